@@ -131,6 +131,11 @@ struct lab app_lab(const struct app *app)
 	};
 }
 
+void app_warn(void *context, const char *text)
+{
+	context_warn(context, text);
+}
+
 void app_show_progress(void *context, const char *what, size_t done, size_t total)
 {
 	context_progress(context, what, done, total);

@@ -7,7 +7,7 @@
 #include "cli/command.h"
 #include "commands/common/aws-settings.h"
 #include "commands/common/journal-entry.h"
-#include "commands/localhsm/child.h"
+#include "lab/child.h"
 #include "lab/renewal.h"
 #include "lab/up.h"
 #include "localhsm/host.h"
@@ -51,7 +51,8 @@ int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void app_finish(struct command_context *context, const struct command *command);
 void app_record(struct command_context *context, const struct command_result *result);
-/* The port progress, whose context is the command's. */
+/* Ports whose context is the command's. */
+void app_warn(void *context, const char *text);
 void app_show_progress(void *context, const char *what, size_t done, size_t total);
 
 #endif

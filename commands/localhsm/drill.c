@@ -14,10 +14,10 @@
 #include "commands/localhsm/lab-time.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/run-estate.h"
-#include "commands/localhsm/network.h"
-#include "lab/workspace.h"
 #include "lab/apply.h"
 #include "lab/movement.h"
+#include "lab/network-guard.h"
+#include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/host-places.h"
 #include "localhsm/journal.h"
@@ -359,7 +359,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	lab_plan_free(contents.plan);
 	/* Each run has a namespace of its own inside this one, but its warnings are not shown. */
 	if (rc == 0)
-		rc = network_guard(context, NETWORK_DENIED, err);
+		rc = network_guard(NETWORK_DENIED, app_warn, context, err);
 	app->host.ports.context = context;
 	app->host.ports.progress = app_show_progress;
 	if (rc == 0)

@@ -10,13 +10,13 @@
 #include "cli/interrupt.h"
 #include "cli/reply.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/output.h"
-#include "lab/verdict.h"
 #include "commands/localhsm/environment.h"
+#include "commands/localhsm/output.h"
 #include "commands/localhsm/run-estate.h"
-#include "commands/localhsm/network.h"
-#include "lab/workspace.h"
 #include "json/json.h"
+#include "lab/network-guard.h"
+#include "lab/verdict.h"
+#include "lab/workspace.h"
 #include "localhsm/journal.h"
 
 #include <stdio.h>
@@ -120,7 +120,7 @@ static int prepare(struct command_context *context, struct scratch *scratch, str
 		rc = write_script(scratch, "probe", probe_sh, err);
 	if (rc == 0)
 		rc = write_script(scratch, "parity.sh", parity_sh, err);
-	return rc == 0 ? network_guard(context, NETWORK_UNUSED, err) : rc;
+	return rc == 0 ? network_guard(NETWORK_UNUSED, app_warn, context, err) : rc;
 }
 
 static int refuse_run(const struct scratch *scratch, int status, struct error *err)

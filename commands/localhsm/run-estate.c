@@ -2,27 +2,20 @@
 #include "commands/localhsm/run-estate.h"
 
 #include "base/error.h"
-#include "base/pool.h"
-#include "base/sandbox.h"
 #include "base/trial.h"
 #include "cli/command.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/client-host.h"
 #include "commands/localhsm/environment.h"
-#include "lab/workspace.h"
 #include "lab/apply.h"
-#include "lab/cover.h"
+#include "lab/network-guard.h"
+#include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
-#include "localhsm/share.h"
 #include "localhsm/snapshot.h"
 
-#include <errno.h>
-#include <linux/capability.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
 /* Programs that make clusters may choose another client host than those that use them. */
 static bool has_one_client(const struct host *host)
@@ -37,27 +30,13 @@ static bool has_one_client(const struct host *host)
 	return is_same;
 }
 
-static int check_reach(const char *home, struct error *err)
-{
-	struct share_view view;
-	int rc = share_describe(home, &view, err);
-
-	if (rc != 0 || !view.uses_tcp)
-		return rc;
-	return error_raisef(err, ERR_RUN,
-	    "The estate is shared, and the command cannot reach its database %s by TCP from a "
-	    "network namespace. Give --network to keep the network, or run on a copy: 'localhsm "
-	    "snapshot save FILE', and then --snapshot FILE",
-	    view.server);
-}
-
 /* The paths are absolute, so the command may change its directory and HOME. */
 int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 {
 	int rc = host_find(host, HOME_MAKE, err);
 
 	if (rc == 0 && !keeps_network)
-		rc = check_reach(host->home.estate, err);
+		rc = network_check_estate(host->home.estate, err);
 	if (rc == 0)
 		rc = host_open_estate(host, true, err);
 	if (rc == 0 && has_one_client(host))
@@ -150,55 +129,4 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 	/* The configurations that it would renew do not exist here. */
 	app->renewal = (struct renewal){.stale = 0};
 	return rc;
-}
-
-/* Without the right to mount, the description alone protects the places. */
-static int cover_places(
-    const struct scratch *scratch, const struct bytes *places, struct error *err)
-{
-	const char *const needed[] = {scratch->path, "/proc/self/exe"};
-	struct pool pool = {.failed = false};
-	struct covers covers = {.count = 0};
-	int rc;
-
-	covers_find(&pool, places, needed, ARRAY_LENGTH(needed), &covers);
-	rc = pool_check(&pool, err);
-	if (rc == 0 && covers.count > 0 && covers_unshare())
-		(void)!covers_mount(&covers, scratch->path);
-	pool_done(&pool);
-	return rc;
-}
-
-/*
- * A new user namespace has given this process all capabilities. Its descendants have none, and may
- * see its descriptors in /proc only after it has given them up.
- */
-static void drop_capabilities(void)
-{
-	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
-
-	if (geteuid() == 0 || syscall(SYS_capget, &header, sets) != 0)
-		return;
-	for (size_t i = 0; i < ARRAY_LENGTH(sets); i++) {
-		sets[i].permitted &= sets[i].inheritable;
-		sets[i].effective &= sets[i].inheritable;
-	}
-	(void)syscall(SYS_capset, &header, sets);
-}
-
-int run_hide_places(const struct scratch *scratch, const struct bytes *places, struct error *err)
-{
-	/* A trial already refuses more than this run would. */
-	const bool is_new = places && !sandbox_variable(TRIAL_DIRECTORY);
-	const char *directory = is_new ? scratch->path : sandbox_value("directory");
-	const int rc = is_new ? cover_places(scratch, places, err) : 0;
-
-	if (rc != 0 || !directory)
-		return rc;
-	drop_capabilities();
-	if ((is_new && !sandbox_describe(directory, places)) || !sandbox_keep(directory))
-		return error_raisef(
-		    err, ERR_RUN, "Cannot hide your estate from the command: %s", strerror(errno));
-	return 0;
 }

@@ -6,7 +6,6 @@
 
 #include <stdbool.h>
 
-struct bytes;
 struct command_context;
 struct error;
 struct host;
@@ -30,13 +29,5 @@ MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct erro
 /* Makes an estate and its client host in the scratch directory. */
 MUST_CHECK int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err);
-
-/*
- * After network_guard, with one thread: keeps the descendants of this process away from the user's
- * places (base/sandbox.h), with mounts where it may make them. places is NULL if the run has no
- * temporary estate: a sandbox in which it runs then goes on. ERR_RUN, ERR_MEMORY.
- */
-MUST_CHECK int run_hide_places(
-    const struct scratch *scratch, const struct bytes *places, struct error *err);
 
 #endif

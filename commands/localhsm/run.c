@@ -7,13 +7,13 @@
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "commands/localhsm/app.h"
-#include "commands/localhsm/child.h"
 #include "commands/localhsm/environment.h"
 #include "commands/localhsm/run-estate.h"
-#include "commands/localhsm/network.h"
-#include "lab/workspace.h"
 #include "lab/apply.h"
+#include "lab/child.h"
+#include "lab/network-guard.h"
 #include "lab/run.h"
+#include "lab/workspace.h"
 #include "localhsm/host-places.h"
 #include "localhsm/server.h"
 
@@ -148,8 +148,9 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = choose_guess(args_text(run->args, OPT_GUESS), err);
 	if (rc == 0)
-		rc = network_guard(run->context,
-		    args_has(run->args, OPT_NETWORK) ? NETWORK_KEPT : NETWORK_OPTIONAL, err);
+		rc = network_guard(
+		    args_has(run->args, OPT_NETWORK) ? NETWORK_KEPT : NETWORK_OPTIONAL, app_warn,
+		    run->context, err);
 	if (rc == 0)
 		rc = run_hide_places(&run->scratch, is_temporary(run) ? &run->places : NULL, err);
 	return rc;

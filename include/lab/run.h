@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct bytes;
 struct error;
 struct scratch;
 
@@ -49,5 +50,13 @@ const char *run_users_endpoint(const struct run_variables *variables);
  */
 MUST_CHECK int run_redirect_aws(const struct run_variables *variables,
     const struct scratch *scratch, const struct run_redirection *request, struct error *err);
+
+/*
+ * After network_guard, with one thread: keeps the descendants of this process away from the user's
+ * places (base/sandbox.h), with mounts where it may make them. places is NULL if the run has no
+ * temporary estate: a sandbox in which it runs then goes on. ERR_RUN, ERR_MEMORY.
+ */
+MUST_CHECK int run_hide_places(
+    const struct scratch *scratch, const struct bytes *places, struct error *err);
 
 #endif

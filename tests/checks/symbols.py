@@ -51,6 +51,9 @@ ALLOWED = {("base", "real-time", "clock_gettime"), ("sqlite-driver", "open", "cl
            *(("drill", "process", name) for name in ("_exit", "clock_gettime", "setenv", "sigaction", "sigprocmask")),
            *(("drill", "isolation", name) for name in ("_exit", "environ", "setenv")),
            ("drill", "run", "_exit"), ("drill", "run", "sigaction"),
+           # run is the parent of the user's command, and passes signals on.
+           *(("run", "child", name) for name in ("_exit", "sigaction", "sigprocmask", "pthread_sigmask")),
+           ("run", "network", "_exit"),
            # Its threads leave all signals to the program's own.
            ("server", "server", "pthread_sigmask")}
 

@@ -1,9 +1,12 @@
-# Sets up the environment in which a command finds the simulation in place of AWS.
+# Starts a command where it finds the simulation in place of AWS.
 
 sources = files(
   'aws-clients.c',
   'aws-profiles.c',
+  'child.c',
   'cover.c',
+  'network.c',
+  'places.c',
   'programs.c',
   'workspace.c',
 )

@@ -2,7 +2,7 @@
  * The child stays in our process group, so the terminal is its own and the terminal's signals reach
  * it directly. We pass on only those that it has not got.
  */
-#include "commands/localhsm/child.h"
+#include "lab/child.h"
 
 #include "base/error.h"
 

@@ -1,10 +1,10 @@
 /* Without CAP_SYS_ADMIN, a network namespace needs a user namespace that owns it. */
-#include "commands/localhsm/network.h"
+#include "lab/network-guard.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "cli/command.h"
 #include "lab/run.h"
+#include "localhsm/share.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -148,7 +148,7 @@ static int try_in_child(void)
 	return failure_of_child(pid);
 }
 
-int network_guard(struct command_context *context, enum network_policy policy, struct error *err)
+int network_guard(enum network_policy policy, network_warn_fn *warn, void *context, struct error *err)
 {
 	const int refusal = policy == NETWORK_KEPT ? 0 : try_in_child();
 	char warning[ERROR_TEXT_MAX];
@@ -170,11 +170,25 @@ int network_guard(struct command_context *context, enum network_policy policy, s
 		    "(%s). Your AWS credentials are still hidden%s",
 		    strerror(refusal),
 		    policy == NETWORK_OPTIONAL ? ". --network turns this warning off" : "");
-		context_warn(context, warning);
+		warn(context, warning);
 	}
 	if (run_has_real_sdk())
-		context_warn(context,
+		warn(context,
 		    SDK_CLIENT " is not localhsm's. A command that calls AWS's programs or "
 			       "libraries by their paths reaches your real clusters");
 	return 0;
+}
+
+int network_check_estate(const char *home, struct error *err)
+{
+	struct share_view view;
+	int rc = share_describe(home, &view, err);
+
+	if (rc != 0 || !view.uses_tcp)
+		return rc;
+	return error_raisef(err, ERR_RUN,
+	    "The estate is shared, and the command cannot reach its database %s by TCP from a "
+	    "network namespace. Give --network to keep the network, or run on a copy: 'localhsm "
+	    "snapshot save FILE', and then --snapshot FILE",
+	    view.server);
 }

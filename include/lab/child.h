@@ -1,6 +1,6 @@
 /* Runs a command as a child process, so that our caller cannot tell the two apart. */
-#ifndef LOCALHSM_COMMANDS_LOCALHSM_CHILD_H
-#define LOCALHSM_COMMANDS_LOCALHSM_CHILD_H
+#ifndef LOCALHSM_LAB_CHILD_H
+#define LOCALHSM_LAB_CHILD_H
 
 #include "base/attributes.h"
 
