@@ -148,7 +148,8 @@ static int try_in_child(void)
 	return failure_of_child(pid);
 }
 
-int network_guard(enum network_policy policy, network_warn_fn *warn, void *context, struct error *err)
+int network_guard(
+    enum network_policy policy, network_warn_fn *warn, void *context, struct error *err)
 {
 	const int refusal = policy == NETWORK_KEPT ? 0 : try_in_child();
 	char warning[ERROR_TEXT_MAX];
