@@ -6,6 +6,7 @@
 #define LOCALHSM_BASE_TRIAL_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct secret;
@@ -39,6 +40,7 @@ static inline const char *trial_fault_name(enum trial_fault fault)
 #define TRIAL_CHANGES "changes"
 #define TRIAL_MADE "made"           /* a byte for each change that was made */
 #define TRIAL_PASSWORDS "passwords" /* a struct trial_password for each use of one */
+#define TRIAL_WRAPS "wraps"         /* the same for each form of each wrapped key */
 #define TRIAL_ELSEWHERE "elsewhere" /* the kind of a change in another estate than the trial's */
 
 struct trial_change {
@@ -70,6 +72,8 @@ struct trial_port {
 	/* Any new password, and those of admins who log in. May be NULL. */
 	void (*password)(
 	    enum password_use use, const struct secret *password, const unsigned char *salt);
+	/* A key has been wrapped. Its notes have the reference as their verifier. May be NULL. */
+	void (*wrapped)(uint64_t reference, const unsigned char *data, size_t len);
 };
 
 #endif

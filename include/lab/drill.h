@@ -65,6 +65,7 @@ struct drill_differences {
 };
 
 #define DRILL_WRAP "key-wrap" /* the kind of read that takes a key out of the estate */
+#define DRILL_DELETE "key-delete"
 
 /* A change or a read that the clean run made. */
 struct drill_change {
@@ -106,6 +107,7 @@ struct drill_trial {
 	enum drill_verdict verdict;
 	bool is_met;      /* false: this time the command did not come to that change */
 	bool has_gone_on; /* the run with the fault made another change after it */
+	bool has_deleted; /* one of its runs has asked to delete a key */
 	bool has_lagged;  /* the service changed something between the first run and the second */
 	const char *command; /* that met the fault, as in struct drill_change; NULL for a guess */
 	struct drill_run runs[DRILL_RUNS_MAX];
@@ -121,6 +123,12 @@ bool drill_is_endless(const struct drill_trial *trial);
 /* The verdict, for --fail-on. A stuck trial that is harmed or endless weighs as DRILL_SILENT. */
 enum drill_verdict drill_weight(const struct drill_trial *trial);
 
+/* Users or clusters, as differences name them. */
+struct drill_subjects {
+	const char **items;
+	size_t count;
+};
+
 struct drill {
 	struct pool pool;
 	const char *const *words; /* the command */
@@ -135,7 +143,11 @@ struct drill {
 	bool has_stopped;     /* at the first trial that failed */
 	const char **varying; /* names that differ from run to run: "signer-<varies>" */
 	size_t n_varying;
-	unsigned limit_seconds;      /* after which a run was ended */
+	struct drill_subjects
+	    hidden; /* users whose password a clean run keeps where no search finds it */
+	struct drill_subjects
+	    closed;             /* clusters in which a clean run leaves no admin who can log in */
+	unsigned limit_seconds; /* after which a run was ended */
 	unsigned clean_milliseconds; /* of a clean run */
 	bool has_mounts; /* each run had a mount namespace, with its copies over the user's files */
 	bool has_input;  /* the runs read the drill's standard input */

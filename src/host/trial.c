@@ -1,6 +1,7 @@
 /* Counts the requests of a trial, across its processes, and says which one meets the fault. */
 #include "base/trial.h"
 
+#include "base/bytes.h"
 #include "base/files.h"
 #include "base/sandbox.h"
 #include "base/secret.h"
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 #define KILL_WAIT_SECONDS 60
+#define WRAPPED_START 15 /* whole groups of base64, and less than a block */
 
 /* Returns the size of the file with these bytes, or 0. The drill has made it. */
 static off_t append(const char *name, const char *bytes, size_t len)
@@ -88,17 +90,42 @@ static void end_change(const struct trial_change *change, bool is_made)
 		kill_trial();
 }
 
+static void add_note(
+    const char *file, struct trial_password note, const unsigned char *value, size_t len)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < len; i++)
+		sum = sum * PASSWORD_FACTOR + value[i];
+	note.len = (uint32_t)len;
+	note.fingerprint = PASSWORD_FINGERPRINT(sum);
+	(void)append(file, (const char *)&note, sizeof(note));
+}
+
 static void note_password(
     enum password_use use, const struct secret *password, const unsigned char *salt)
 {
-	struct trial_password note = {.len = (uint32_t)password->len, .use = use};
-	uint64_t sum = 0;
+	struct trial_password note = {.use = use};
 
-	for (size_t i = 0; i < password->len; i++)
-		sum = sum * PASSWORD_FACTOR + password->data[i];
-	note.fingerprint = PASSWORD_FINGERPRINT(sum);
 	memcpy(&note.verifier, salt, sizeof(note.verifier));
-	(void)append(TRIAL_PASSWORDS, (const char *)&note, sizeof(note));
+	add_note(TRIAL_PASSWORDS, note, password->data, password->len);
+}
+
+/* Its first bytes as they are, in base64 and in hex. */
+static void note_wrapped(uint64_t reference, const unsigned char *data, size_t len)
+{
+	static void (*const forms[])(struct bytes *, const void *, size_t) = {
+	    bytes_append, bytes_append_base64, bytes_append_hex};
+
+	for (size_t i = 0; len >= WRAPPED_START && i < ARRAY_LENGTH(forms); i++) {
+		struct bytes text = BYTES_INIT;
+
+		forms[i](&text, data, WRAPPED_START);
+		if (!bytes_failed(&text))
+			add_note(TRIAL_WRAPS, (struct trial_password){.verifier = reference},
+			    text.data, text.len);
+		bytes_done(&text);
+	}
 }
 
 static void begin_elsewhere(struct trial_change *change)
@@ -109,7 +136,8 @@ static void begin_elsewhere(struct trial_change *change)
 
 void host_join_trial(struct host *host)
 {
-	static const struct trial_port own = {begin_change, end_change, note_password};
+	static const struct trial_port own = {
+	    begin_change, end_change, note_password, note_wrapped};
 	static const struct trial_port other = {begin_elsewhere, end_change};
 	const char *directory = sandbox_variable(TRIAL_DIRECTORY);
 	const char *estate = directory ? path_within(directory, host->home.estate) : NULL;

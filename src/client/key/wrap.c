@@ -2,6 +2,7 @@
 #include "client/private.h"
 
 #include "base/leniency.h"
+#include "base/trial.h"
 #include "crypto/crypto.h"
 #include "partition/key/conditions.h"
 
@@ -170,6 +171,7 @@ int key_wrap(struct connection *connection, const struct wrap_parameters *parame
 	    .wrapping = wrapping,
 	    .approvals = approvals ? approvals : &none,
 	    .wrapped = WRAPPED_KEY_INIT};
+	const struct trial_port *trial = connection->client->ports->trial;
 	int rc = connection_trial_read(connection, "key-wrap", err);
 
 	if (rc == 0)
@@ -181,6 +183,8 @@ int key_wrap(struct connection *connection, const struct wrap_parameters *parame
 	}
 	wrapped_key_done(wrapped);
 	*wrapped = context.wrapped;
+	if (trial && trial->wrapped)
+		trial->wrapped(wrapped->payload_reference, wrapped->data.data, wrapped->data.len);
 	return 0;
 }
 

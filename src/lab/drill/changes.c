@@ -205,6 +205,7 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 			trial->has_gone_on = true;
 		trial->is_met = trial->is_met || has_fault;
 		trial->n_wraps += is_wrap(columns);
+		trial->has_deleted |= strcmp(columns[KIND], DRILL_DELETE) == 0;
 	}
 	read_guesses(&record, &trial->guesses);
 	record_done(&record);

@@ -6,8 +6,6 @@
 #include "base/time.h"
 #include "localhsm/estate.h"
 
-#include <string.h>
-
 #define CLEAN_LIMIT_MS 600000U
 #define DIFFERENCES_SHOWN 10
 #define TICK_MS 20 /* by which the clock of time(2) may be behind */
@@ -136,16 +134,16 @@ int clean_run(
 {
 	const struct drill_request *request = setup->request;
 	const int64_t began = milliseconds_now();
-	struct drill_trial first, second;
+	struct drill_trial second;
 	int rc;
 
 	setup->limit_ms = request->limit_seconds ? request->limit_seconds * 1000 : CLEAN_LIMIT_MS;
-	rc = run_to_success(setup, &first, explanation, err);
+	rc = run_to_success(setup, &setup->passwords.first, explanation, err);
 	drill->clean_milliseconds = (unsigned)(milliseconds_now() - began);
 	if (rc == 0)
 		rc = read_end(setup, 0, &setup->clean, drill, err);
-	for (size_t i = 0; i < drill->n_reads; i++)
-		setup->n_wraps += strcmp(drill->reads[i].kind, DRILL_WRAP) == 0;
+	if (rc == 0)
+		rc = exports_learn(setup, drill, err);
 	if (rc == 0)
 		rc = await_next_second(setup, err);
 	if (rc == 0)
@@ -157,7 +155,7 @@ int clean_run(
 	drill->limit_seconds = setup->limit_ms / 1000;
 	if (rc == 0)
 		rc = check_ends_alike(setup, drill, explanation, err);
-	return rc == 0 ? passwords_learn(setup, &first, err) : rc;
+	return rc == 0 ? passwords_learn(setup, err) : rc;
 }
 
 int clean_run_later(struct setup *setup, struct drill *drill, bool *has_learnt, struct error *err)
@@ -175,5 +173,7 @@ int clean_run_later(struct setup *setup, struct drill *drill, bool *has_learnt, 
 	else
 		setup->n_clean_runs = CLEAN_RUNS_MAX; /* its end must teach nothing */
 	*has_learnt = rc == 0 && differences.count > 0;
-	return *has_learnt ? learn_names(setup, drill, err) : rc;
+	if (*has_learnt)
+		rc = learn_names(setup, drill, err);
+	return *has_learnt && rc == 0 ? passwords_learn(setup, err) : rc;
 }

@@ -219,7 +219,7 @@ int copy_for_trial(const struct setup *setup, size_t number, struct error *err)
 	static const char *const directories[] = {"", "tmp"};
 	static const char *const trees[] = {TRIAL_ESTATE, TRIAL_WORK};
 	static const char *const files[] = {
-	    TRIAL_CHANGES, TRIAL_COUNTER, TRIAL_MADE, TRIAL_PASSWORDS};
+	    TRIAL_CHANGES, TRIAL_COUNTER, TRIAL_MADE, TRIAL_PASSWORDS, TRIAL_WRAPS};
 	char from[PATH_MAX], to[PATH_MAX];
 	struct copy copy = {.ports = setup->request->ports, .root = from, .err = err};
 	int rc = 0;

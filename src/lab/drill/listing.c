@@ -111,7 +111,7 @@ int listing_check(const struct setup *setup, const struct listing *before, struc
 	if (setup->pool->failed || !changed)
 		return pool_check(setup->pool, err);
 	return error_raisef(err, ERR_RUN,
-	    "The first run has %s %s in your own directory, and not in its copy, so the drill "
+	    "A run has %s %s in your own directory, and not in its copy, so the drill "
 	    "stops. Without a mount namespace, the command must reach its files by relative paths, "
 	    "arguments or variables",
 	    how, changed);

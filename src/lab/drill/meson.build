@@ -12,6 +12,7 @@ sources = files(
   'end/item.c',
   'end/names.c',
   'end/read.c',
+  'exports.c',
   'input.c',
   'isolation.c',
   'listing.c',
@@ -26,6 +27,7 @@ sources = files(
   'passwords.c',
   'process.c',
   'run.c',
+  'traces.c',
   'trial.c',
 )
 drill = static_library('drill', sources, kwargs: layer)

@@ -16,8 +16,8 @@
 /* What the clean runs show of the way in which the command keeps passwords. */
 struct clean_passwords {
 	struct password_notes runs[2];
-	bool are_hidden;    /* it keeps a new one where the drill does not find it */
-	bool are_unchecked; /* a clean run leaves no admin who can log in either */
+	struct drill_trial first;
+	struct drill_subjects hidden, closed; /* as in struct drill */
 };
 
 /* What all trials share. */
@@ -32,8 +32,10 @@ struct setup {
 	struct guess_set guesses; /* on which the clean run relied */
 	struct clean_passwords passwords;
 	size_t n_clean_runs;
-	size_t n_wraps; /* of the clean run */
-	int stop;       /* in a worker: a pipe whose other end is closed when the drill ends */
+	/* Of the clean run: its wraps, and the keys that its files hold wrapped at the end. */
+	size_t n_wraps, n_saved;
+	bool only_exports; /* it deletes a key, and unwraps or imports none */
+	int stop;          /* in a worker: a pipe whose other end is closed when the drill ends */
 };
 
 /* A file in the directory of the trial of this number; name may be "". Returns path. */
@@ -90,14 +92,33 @@ bool choose_wants_rerun(const struct setup *setup, const struct drill *drill);
 /* Adds the repetitions that the results call for. may_rerun: a second clean run changes nothing. */
 void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
 
+/* traces.c */
+
+#define TRACE_MAX 64 /* more than the longest password */
+
+/* file is TRIAL_PASSWORDS or TRIAL_WRAPS. The notes are in the drill's pool. */
+MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char *file,
+    struct password_notes *notes, struct error *err);
+/* In the directory or the TMPDIR of that trial. */
+bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
+/* In the command's variables or words, or in the trial's output. */
+bool trace_is_in_texts(
+    const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note);
+/* In the user's directory, before any run. */
+bool trace_was_in_directory(const struct setup *setup, const struct trial_password *note);
+
+/* exports.c */
+
+/* After the first clean run. */
+MUST_CHECK int exports_learn(struct setup *setup, const struct drill *drill, struct error *err);
+/* Adds a difference if the trial has deleted a key that a clean run saves first. */
+MUST_CHECK int exports_check(const struct setup *setup, size_t number, const struct drill_end *end,
+    struct drill_trial *trial, struct error *err);
+
 /* passwords.c */
 
-/* They are in the drill's pool. */
-MUST_CHECK int passwords_read_notes(
-    const struct setup *setup, size_t number, struct password_notes *notes, struct error *err);
-/* After the two clean runs; run is the first. */
-MUST_CHECK int passwords_learn(
-    struct setup *setup, const struct drill_trial *run, struct error *err);
+/* After the two clean runs, and again when the clean end has other names. */
+MUST_CHECK int passwords_learn(struct setup *setup, struct error *err);
 /* Adds a difference for each password that is gone. last_run: where its notes begin, in bytes. */
 MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t last_run,
     const struct drill_end *end, struct drill_trial *trial, struct error *err);
@@ -123,8 +144,8 @@ MUST_CHECK int trial_load(
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
 /*
- * Sets is_met, has_gone_on, n_wraps, command and guesses of a trial with a fault. run_end: the size
- * of TRIAL_CHANGES after the run that had the fault.
+ * Sets is_met, has_gone_on, has_deleted, n_wraps, command and guesses of a trial with a fault.
+ * run_end: the size of TRIAL_CHANGES after the run that had the fault.
  */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err);

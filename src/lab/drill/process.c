@@ -233,7 +233,7 @@ static int keep_sandbox(
 int process_run(const struct setup *setup, size_t number, const char *target, const char *guess,
     struct drill_run *run, struct error *err)
 {
-	const bool is_checked = number == 0 && !setup->isolation->has_mounts;
+	const bool is_checked = !setup->isolation->has_mounts;
 	struct listing before = {.count = 0};
 	sigset_t refusal;
 	int rc = keep_sandbox(setup, number, &refusal, err);

@@ -207,6 +207,8 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	if (rc == 0 && !request->only && !drill->has_stopped)
 		rc = repeat_trials(&setup, drill, err);
 	drop_idle_trials(request, drill);
+	drill->hidden = setup.passwords.hidden;
+	drill->closed = setup.passwords.closed;
 	drill_end_free(setup.clean);
 	drill_end_free(setup.start);
 	isolation_end(&setup, drill);

@@ -3,7 +3,6 @@
 
 #include "base/files.h"
 #include "base/guess.h"
-#include "base/plural.h"
 #include "base/scratch.h"
 #include "base/time.h"
 #include "localhsm/estate.h"
@@ -29,7 +28,7 @@ int trial_read_end(const struct setup *setup, size_t number, struct estate *esta
     struct drill_end **end, struct error *err)
 {
 	struct password_notes notes;
-	const int rc = passwords_read_notes(setup, number, &notes, err);
+	const int rc = traces_read(setup, number, TRIAL_PASSWORDS, &notes, err);
 
 	return rc == 0 ? drill_end_read(estate, setup->start, &notes, end, err) : rc;
 }
@@ -156,26 +155,6 @@ static enum drill_verdict verdict_of(const struct drill_trial *trial)
 	return trial->n_runs == 1 ? DRILL_SAME : DRILL_RECOVERED;
 }
 
-/* No end shows the file to which a command has saved a key that it deletes. */
-static void check_exports(
-    const struct setup *setup, const struct drill_end *end, struct drill_trial *trial)
-{
-	struct drill_differences *found = &trial->differences;
-	size_t n_removed;
-
-	if (!trial->change || trial->n_wraps >= setup->n_wraps)
-		return;
-	n_removed = drill_end_count_removed(setup->clean);
-	if (n_removed == 0 || drill_end_count_removed(end) != n_removed)
-		return;
-	*POOL_ADD(setup->pool, found->items, found->count) = (struct drill_difference){END_LOST,
-	    "a key that the command deletes",
-	    pool_format(setup->pool, "is lost: the trial has wrapped %zu %s, and a clean run %zu",
-		COUNTED(trial->n_wraps, "key"), setup->n_wraps),
-	    THING_KEY, HARM_GONE};
-	drill_differences_sort(found);
-}
-
 static int judge(const struct course *course, struct error *err)
 {
 	const struct setup *setup = course->setup;
@@ -193,7 +172,7 @@ static int judge(const struct course *course, struct error *err)
 	if (rc == 0)
 		rc = drill_end_compare(setup->pool, setup->clean, end, &trial->differences, err);
 	if (rc == 0)
-		check_exports(setup, end, trial);
+		rc = exports_check(setup, course->number, end, trial, err);
 	if (rc == 0)
 		rc =
 		    passwords_check(setup, course->number, course->last_run_begin, end, trial, err);

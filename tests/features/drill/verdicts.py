@@ -106,6 +106,38 @@ class KnownFaultsTest(DrillCase):
                                          "bash", "-c", script).data["trials"]
                 self.assertEqual("locked-out" in [found["kind"] for found in trial["differences"]], is_locked_out)
 
+    def test_what_a_clean_run_hides_or_locks_excuses_nothing_else(self):
+        self.estate.make_users("bob")
+        other = self.estate.up("other")["cluster-id"]
+        self.estate.session(*[f"login --username admin --role admin --password Wrong-pass --cluster-id {other}"] * 24)
+        script = f"""change() {{ admin user change-password --username $1 --role crypto-user --password $2 \\
+                --cluster-id {self.estate.clusters["source"]}; }}
+            [ -e started ] && exit 0
+            : >started; new=$(openssl rand -hex 8)
+            change bob $(openssl rand -hex 8) && change alice $new && echo $new >pw"""
+        data = self.run_drill(script, "--only", "user-change-password:2:killed").data
+        found, = data["trials"][0]["differences"]
+        self.assertEqual(found["kind"], "locked-out")
+        self.assertIn("user alice ", found["subject"])
+        self.assertRegex(" ".join(each["reason"] for each in data["limits"]), "has no admin .* password of .*bob")
+
+    def test_a_deleted_key_is_lost_without_its_wrapped_copy(self):
+        wrap = "alice key wrap aes-no-pad --payload-filter attr.label={} --wrapping-filter attr.label=kek"
+        delete = "alice key delete --filter attr.label={}"
+        retire = wrap.format("data") + " >{} && " + delete.format("data")
+        for script, name, verdict in (
+                (retire.format("saved"), "key-delete:1:killed", "lost"),
+                (retire.format("new && mv new saved"), "key-delete:1:killed", "stuck"),
+                (f"aes root; {wrap.format('root')} --path saved; {delete.format('root')}", "key-wrap:1:throttled",
+                 "lost")):
+            self.assertEqual(self.trial(script, name, status=int(verdict == "lost"))["verdict"], verdict, script)
+
+    def test_it_says_when_no_second_run_met_an_unfinished_hsm(self):
+        script = (f"localhsm cloudhsmv2 create-hsm --cluster-id {self.estate.clusters['source']} "
+                  f"--availability-zone {self.estate.zone()}")
+        limit, = self.run_drill(script, "--only", "CreateHsm:1:killed").data["limits"]
+        self.assertIn("set lag realistic", limit["reason"])
+
     def test_a_refused_login_from_which_the_script_recovers_is_no_finding(self):
         script = f"""change() {{ CLOUDHSM_ROLE=admin CLOUDHSM_PIN=admin:$1 \\
                 cloudhsm-cli user change-password --username admin --role admin --password $(cat next); }}

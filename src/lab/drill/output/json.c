@@ -62,6 +62,9 @@ JSON_ROW(
 	X(NUMBER, "lost", drill_count(drill, DRILL_LOST))
 JSON_ROW(put_counts, COUNT_COLUMNS, const struct drill *drill)
 
+#define LIMIT_COLUMNS(X, IF) X(APPENDED, "reason", drill_append_limit(drill, index, &text))
+JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
+
 #define DRILL_COLUMNS(X, IF)                                                                       \
 	X(BOOL, "passed", drill_passes(view))                                                      \
 	X(APPENDED, "summary", drill_append_summary(view, &text))                                  \
@@ -72,6 +75,7 @@ JSON_ROW(put_counts, COUNT_COLUMNS, const struct drill *drill)
 	X(NUMBER, "reads", view->drill->n_reads)                                                   \
 	X(NUMBER, "reads-without-trial", view->drill->n_skipped_reads)                             \
 	X(TEXTS, "varying-names", EACH(view->drill->n_varying), view->drill->varying[i])           \
+	X(LIST, "limits", EACH(drill_count_limits(view->drill)), put_limit, view->drill, i)        \
 	X(NUMBER, "limit-seconds", view->drill->limit_seconds)                                     \
 	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
 	X(TEXT, "protection-text", drill_protection(view->drill))                                  \

@@ -2,6 +2,7 @@
 #include "lab/drill/output/private.h"
 
 #define VARYING_MAX 3
+#define UNTRIED_MAX 3
 
 static void put_sample(struct page *page, const struct drill *drill)
 {
@@ -25,6 +26,25 @@ static void put_varying(struct page *page, const struct drill *drill)
 	page_put(page, PAGE_PARAGRAPH, "%s.", and_more(drill->n_varying, VARYING_MAX).text);
 }
 
+static void put_untried(struct page *page, const struct drill *drill)
+{
+	const size_t count = drill_count_limits(drill);
+	struct bytes text = BYTES_INIT;
+
+	for (size_t i = 0; i < count; i++) {
+		if (i >= UNTRIED_MAX && i < count - 1)
+			continue;
+		bytes_clear(&text);
+		drill_append_limit(drill, i, &text);
+		page_put(page, PAGE_PARAGRAPH, "%s", bytes_text(&text));
+	}
+	if (count > UNTRIED_MAX + 1)
+		page_put(page, PAGE_PARAGRAPH, "The JSON has %zu more such limits.",
+		    count - UNTRIED_MAX - 1);
+	page->out->failed = page->out->failed || bytes_failed(&text);
+	bytes_done(&text);
+}
+
 static void put_limits(struct page *page, const struct drill_view *view, size_t n_unmet)
 {
 	const struct drill *drill = view->drill;
@@ -46,6 +66,7 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 		put_sample(page, drill);
 	if (drill->n_varying > 0)
 		put_varying(page, drill);
+	put_untried(page, drill);
 	if (n_unmet > 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "%zu %s met no fault, because the command did not come to the request.%s",

@@ -18,6 +18,9 @@ void drill_append_repeat(
     const struct drill_view *view, const struct drill_trial *trial, struct bytes *out);
 /* What protected the files of the user, and what nothing protects. */
 #define DRILL_SHARED "Files outside the current directory are shared by all runs."
+/* What the drill could not try or judge, a sentence for each. */
+size_t drill_count_limits(const struct drill *drill);
+void drill_append_limit(const struct drill *drill, size_t index, struct bytes *out);
 const char *drill_protection(const struct drill *drill);
 
 /* causes.c */

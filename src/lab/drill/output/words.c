@@ -119,3 +119,45 @@ const char *drill_protection(const struct drill *drill)
 	return drill->has_mounts ? "a mount namespace over your estate, client and directory"
 				 : "no mount namespace, but refusals and redirected paths";
 }
+
+static bool lacks_lag(const struct drill *drill)
+{
+	bool creates = false;
+
+	for (size_t i = 0; i < drill->n_trials; i++) {
+		const struct drill_change *change = drill->trials[i].change;
+
+		if (!change || (strcmp(change->kind, "CreateHsm") != 0 &&
+				   strcmp(change->kind, "CreateCluster") != 0))
+			continue;
+		if (drill->trials[i].has_lagged || drill->trials[i].variant == VARIANT_AT_ONCE)
+			return false;
+		creates |= drill->trials[i].fault == TRIAL_KILLED;
+	}
+	return creates;
+}
+
+size_t drill_count_limits(const struct drill *drill)
+{
+	return drill->closed.count + drill->hidden.count + lacks_lag(drill);
+}
+
+void drill_append_limit(const struct drill *drill, size_t index, struct bytes *out)
+{
+	const size_t user = index - drill->closed.count;
+
+	if (index < drill->closed.count)
+		bytes_append_format(out,
+		    "Even after a clean run, %s has no admin who can log in, so the drill did not "
+		    "look for a lock-out there.",
+		    drill->closed.items[index]);
+	else if (user < drill->hidden.count)
+		bytes_append_format(out,
+		    "After a clean run, no file or output has the password of %s. The drill "
+		    "presumes that the command keeps it elsewhere.",
+		    drill->hidden.items[user]);
+	else
+		bytes_append_text(out,
+		    "New HSMs and clusters were ready at once, so no second run met an unfinished "
+		    "one. To try that, run 'localhsm set lag realistic' first.");
+}

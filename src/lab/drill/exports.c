@@ -1,0 +1,88 @@
+/* Keys that a command wraps and then deletes. No end shows the files that hold them. */
+#include "lab/drill/private.h"
+
+#include "base/plural.h"
+
+#include <string.h>
+
+static int count_saved(const struct setup *setup, size_t number, size_t *count, struct error *err)
+{
+	struct password_notes notes;
+	uint64_t *saved = NULL;
+	const int rc = traces_read(setup, number, TRIAL_WRAPS, &notes, err);
+
+	*count = 0;
+	for (size_t i = 0; rc == 0 && i < notes.count; i++) {
+		const struct trial_password *note = &notes.items[i];
+		bool is_counted = false;
+
+		for (size_t j = 0; j < *count && !is_counted; j++)
+			is_counted = saved[j] == note->verifier;
+		if (!is_counted && note->len < TRACE_MAX && trace_is_in_files(setup, number, note))
+			*POOL_ADD(setup->pool, saved, *count) = note->verifier;
+	}
+	return rc == 0 ? pool_check(setup->pool, err) : rc;
+}
+
+static size_t count_kind(const struct drill_change *all, size_t n_all, const char *kind)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < n_all; i++)
+		count += strcmp(all[i].kind, kind) == 0;
+	return count;
+}
+
+int exports_learn(struct setup *setup, const struct drill *drill, struct error *err)
+{
+	const struct drill_change *changes = drill->changes;
+	const size_t count = drill->n_changes;
+
+	setup->n_wraps = count_kind(drill->reads, drill->n_reads, DRILL_WRAP);
+	setup->only_exports = count_kind(changes, count, DRILL_DELETE) > 0 &&
+			      count_kind(changes, count, "key-unwrap") == 0 &&
+			      count_kind(changes, count, "ImportKeyMaterial") == 0;
+	if (!setup->only_exports && drill_end_count_removed(setup->clean) == 0)
+		return 0;
+	return count_saved(setup, 0, &setup->n_saved, err);
+}
+
+/* A key that the command itself has made is in neither the start nor the end. */
+static bool has_deleted_all(
+    const struct setup *setup, const struct drill_end *end, const struct drill_trial *trial)
+{
+	const size_t n_removed = drill_end_count_removed(setup->clean);
+
+	if (n_removed > 0)
+		return drill_end_count_removed(end) == n_removed;
+	return setup->only_exports && setup->n_saved > 0 && trial->has_deleted &&
+	       trial->differences.count == 0;
+}
+
+int exports_check(const struct setup *setup, size_t number, const struct drill_end *end,
+    struct drill_trial *trial, struct error *err)
+{
+	struct drill_differences *found = &trial->differences;
+	const char *detail = NULL;
+	size_t n_saved = 0;
+	int rc = 0;
+
+	if (!trial->change || !has_deleted_all(setup, end, trial))
+		return 0;
+	if (trial->n_wraps < setup->n_wraps)
+		detail = pool_format(setup->pool,
+		    "is lost: the trial has wrapped %zu %s, and a clean run %zu",
+		    COUNTED(trial->n_wraps, "key"), setup->n_wraps);
+	else if (setup->n_saved > 0)
+		rc = count_saved(setup, number, &n_saved, err);
+	if (rc == 0 && !detail && n_saved < setup->n_saved)
+		detail = pool_format(setup->pool,
+		    "is lost: the trial's files hold %zu wrapped %s, and those of a clean run %zu",
+		    COUNTED(n_saved, "key"), setup->n_saved);
+	if (!detail)
+		return rc;
+	*POOL_ADD(setup->pool, found->items, found->count) = (struct drill_difference){
+	    END_LOST, "a key that the command deletes", detail, THING_KEY, HARM_GONE};
+	drill_differences_sort(found);
+	return pool_check(setup->pool, err);
+}

@@ -1,0 +1,119 @@
+/* Looks for a password or a wrapped key, of which the engine has noted a fingerprint. */
+#include "lab/drill/private.h"
+
+#include "base/files.h"
+#include "lab/drill/isolation.h"
+
+#include <fts.h>
+#include <stdio.h>
+#include <string.h>
+
+#define NOTES_MAX ((size_t)256 << 20)
+
+struct scan {
+	const struct trial_password *wanted;
+	uint64_t sum;    /* of the last bytes, as many as the password has */
+	uint64_t oldest; /* the factor of the byte before those */
+	unsigned char window[TRACE_MAX];
+	size_t at;
+	bool is_found;
+};
+
+static struct scan search_for(const struct trial_password *wanted)
+{
+	struct scan search = {.wanted = wanted, .oldest = 1};
+
+	for (uint32_t i = 0; i < wanted->len; i++)
+		search.oldest *= PASSWORD_FACTOR;
+	return search;
+}
+
+static int search_piece(void *context, const void *piece, size_t len, struct error *err UNUSED)
+{
+	struct scan *search = context;
+	const unsigned char *bytes = piece;
+
+	for (size_t i = 0; i < len && !search->is_found; i++, search->at++) {
+		search->sum =
+		    search->sum * PASSWORD_FACTOR + bytes[i] -
+		    search->oldest * search->window[(search->at - search->wanted->len) % TRACE_MAX];
+		search->window[search->at % TRACE_MAX] = bytes[i];
+		search->is_found = PASSWORD_FINGERPRINT(search->sum) == search->wanted->fingerprint;
+	}
+	return 0;
+}
+
+static void search_text(struct scan *search, const char *text)
+{
+	(void)search_piece(search, text, strlen(text) + 1, NULL);
+}
+
+/* What cannot be read keeps nothing. */
+static void search_tree(struct scan *search, char *root)
+{
+	FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+
+	/* glibc's fts_close leaks memory unless fts_read was called. */
+	for (const FTSENT *entry; tree && (entry = fts_read(tree)) && !search->is_found;) {
+		struct error ignored = ERROR_INIT;
+
+		if (entry->fts_info == FTS_F && file_read_pieces(entry->fts_path, SIZE_MAX,
+						    search_piece, search, &ignored) != 0)
+			error_clear(&ignored);
+	}
+	if (tree)
+		(void)fts_close(tree);
+}
+
+bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note)
+{
+	struct scan search = search_for(note);
+	char path[PATH_MAX];
+
+	(void)trial_path(setup, number, TRIAL_WORK, path);
+	search_tree(&search, path);
+	(void)trial_path(setup, number, "tmp", path);
+	search_tree(&search, path);
+	return search.is_found;
+}
+
+bool trace_is_in_texts(
+    const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note)
+{
+	const struct drill_request *request = setup->request;
+	struct scan search = search_for(note);
+
+	for (char *const *variable = request->environment; variable && *variable; variable++)
+		search_text(&search, *variable);
+	for (size_t i = 0; i < request->n_words; i++)
+		search_text(&search, request->words[i]);
+	for (size_t i = 0; i < trial->n_runs; i++)
+		search_text(&search, trial->runs[i].output);
+	return search.is_found;
+}
+
+bool trace_was_in_directory(const struct setup *setup, const struct trial_password *note)
+{
+	struct scan search = search_for(note);
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/" TRIAL_WORK, setup->request->workspace);
+	search_tree(&search, path);
+	return search.is_found;
+}
+
+int traces_read(const struct setup *setup, size_t number, const char *file,
+    struct password_notes *notes, struct error *err)
+{
+	struct bytes text = BYTES_INIT;
+	char path[PATH_MAX];
+	const int rc = file_read(trial_path(setup, number, file, path), NOTES_MAX, &text, err);
+	const size_t count = text.len / sizeof(*notes->items);
+	struct trial_password *items = pool_array(setup->pool, count, sizeof(*items));
+
+	if (items && count > 0)
+		memcpy(items, text.data, count * sizeof(*items));
+	*notes = (struct password_notes){items, items ? count : 0};
+	bytes_done(&text);
+	return rc == 0 ? pool_check(setup->pool, err) : rc;
+}
