@@ -8,7 +8,8 @@ readonly LABEL_CLASHES='
 		| [."key-info" | ."key-owners"[], ."shared-users"[] | .username] as $users
 		| searches(.attributes.label; .attributes.class; $users)] | group_by(.) | map({(.[0]): length}) | add // {};
 	[inputs] as $files | ($files[1] | found) as $before | ($files[2] | found) as $after
-	| $files[0].keys[] | select(.route != "rotate" and .route != "stays" and .route != "undecided")
+	| $files[0].keys[] | select(.route != "undecided")
+	| select((.route != "rotate" and .route != "stays") or ((.waiver | not) and (."destination-reference" // ."may-be-same-as")))
 	| (."new-label" // .label) as $name | select($name != "")
 	| select(any(searches($name; .class; [.owner] + .sharees); ($after[.] // 0) > ($before[.] // 1)))."key-reference"'
 
@@ -66,7 +67,7 @@ check_destination_users() {
 			lack "$text" "$user is missing, or not on every HSM: ${user_failure[create $user]:-run localhsm plan again}"
 		elif [[ ${is_locked[$there]} == true && ${is_locked[source $user]} == false ]]; then
 			lack "$text" "$user is locked. An admin unlocks it with user change-password"
-		elif [[ ${user_route[$user]} == @(restore|replicate) &&
+		elif [[ $kind:${user_route[$user]} == @(*:restore|*:replicate|*clone:exists) &&
 			${user_protection[$user]} != "${has_mfa[$there]} ${is_registered[$there]}" ]]; then
 			lack "$text" "$user has another second factor or registration for quorum"
 		fi
@@ -78,6 +79,22 @@ check_destination_users() {
 	done
 }
 
+# check_copy_again REF NEW_REF: somebody may have changed it while the other keys moved.
+check_copy_again() {
+	local differences
+	[[ ${key_kind[destination $2]} ]] || { record "$1" failed "$2 has left the destination"; return; }
+	compare_with_plan "$1" "$2"
+	[[ ! $differences ]] || record "$1" failed "$2 has changed on the destination, in: ${differences/whole/coverage}"
+}
+
+# is_in_clone REF OWNER: a backup also carries a key that is newer than the plan.
+is_in_clone() {
+	local ours="source $1" theirs="destination $1"
+	[[ $2 && ${usernames[destination]} ]] && list_keys destination "$2" "key-reference=$1" &&
+		[[ ${key_label[$ours]} == "${key_label[$theirs]}" && ${key_material[$ours]} == "${key_material[$theirs]}" &&
+			${key_settings[$ours]} == "${key_settings[$theirs]}" ]]
+}
+
 check_destination_again() {
 	local ref user
 	list_users destination || finding Stop "cloudhsm-cli cannot reach the destination: $cause. Run again."
@@ -86,10 +103,9 @@ check_destination_again() {
 	check_earlier_copies
 	for user in $(users_of destination crypto-user); do
 		[[ ${keys_of[$user]} ]] && can_log_in destination "$user" || continue
-		list_keys destination "$user" brief || { finding Stop "A list has failed: $cause. Fix that."; continue; }
+		list_keys destination "$user" || { finding Stop "A list has failed: $cause. Fix that."; continue; }
 		for ref in ${keys_of[$user]}; do
-			[[ ${result[$ref]} != moved || ${key_kind[destination-brief ${new_reference[$ref]}]} ]] ||
-				record "$ref" failed "${new_reference[$ref]} has left the destination"
+			[[ ${result[$ref]} != moved ]] || check_copy_again "$ref" "${new_reference[$ref]}"
 		done
 	done
 }

@@ -20,7 +20,7 @@ new_key() {
 	[[ ! ${result[$1]} ]] || return 0
 	if [[ $kind == in-place ]]; then
 		! $allows_new_keys || level=''
-	elif leave_key_store "$1" "\"${2//%20/ }\""; then
+	elif leave_key_store "$1" "\"${2//%20/ }\"" || { [[ $kind == *clone ]] && $has_begun && is_in_clone "$1" "$3"; }; then
 		return 0
 	elif [[ ${planned[unlisted $3]} && $3 != kmsuser ]] && ! is_excused "$3"; then
 		step="because the plan lacked the list of $3"

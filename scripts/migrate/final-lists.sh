@@ -34,5 +34,6 @@ save_lists() {
 	done
 	check_refusals
 	[[ ! $other_side ]] || check_labels
+	[[ $kind != kms ]] || check_kms_keys_again
 	report_lacks
 }

@@ -177,10 +177,10 @@ note_missing_protection() {
 		((wanted >= ${planned[source quorum $service]:-0})) || wanted=${planned[source quorum $service]}
 		((wanted >= 2)) && service_quorum destination "$service" && ((value < wanted)) || continue
 		note "Last, run on the destination: quorum token-sign set-quorum-value --service $service --value $wanted"
-		# The plan lists as lost only what the destination lacked then.
-		[[ ${planned[kind]} != new-clone ]] && ((value >= ${planned[destination quorum $service]:-0})) || has_failed=true
+		# An unrelated cluster may lack what it lacked when the plan was made.
+		[[ $kind != *clone ]] && ((value >= ${planned[destination quorum $service]:-0})) || has_failed=true
 	done
-	[[ ${planned[kind]} != new-clone || ${cluster[source type]} == hsm1.medium ]] || check_mtls_of_clone
+	[[ $kind != *clone || ${cluster[source type]} == hsm1.medium ]] || check_mtls_of_clone
 }
 
 # count_mtls SIDE: sets $value to the number of trust anchors, and $answer to the enforcement.

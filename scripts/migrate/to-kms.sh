@@ -157,3 +157,16 @@ migrate_to_kms() {
 	each_key follow_private_key
 	note 'KMS cannot export the keys, nor read what the cluster has encrypted with AES. Keep the source.'
 }
+
+# Somebody may have disabled a key while the others moved. A missing list is a gap.
+check_kms_keys_again() {
+	local -A states
+	local arn its_state ref
+	while read -r arn its_state; do
+		states[$arn]=$its_state
+	done < <(jq -r '."kms-keys".keys[].KeyMetadata | "\(.Arn) \(.KeyState)"' "$lists/source/kms-keys.json" 2>/dev/null)
+	for ref in "${references[@]}"; do
+		[[ ${result[$ref]} != moved || ${states[${new_reference[$ref]}]:-Enabled} == Enabled ]] ||
+			record "$ref" failed "its KMS key is ${states[${new_reference[$ref]}]} now"
+	done
+}

@@ -2,6 +2,7 @@
 #include "lab/verify/private.h"
 
 #include "base/error.h"
+#include "base/text.h"
 
 #include <string.h>
 
@@ -124,7 +125,10 @@ static int check_given_id(const struct verification *verification, struct error 
 		return error_raisef(err, ERR_VERIFY,
 		    "--destination-cluster-id takes the id of the new cluster, which is not the "
 		    "source");
-	return 0;
+	/* The lists may lack a real cluster, which is a gap. Any other word is a slip. */
+	if (starts_with(given, "cluster-"))
+		return 0;
+	return lists_require_cluster(&verification->listed, given, ERR_VERIFY, err);
 }
 
 static void compare_setting(struct verification *verification, enum shown_fact fact,

@@ -70,7 +70,7 @@ JSON_ROW(put_counts, COUNTS_COLUMNS, const struct verification *verification)
 	X(TEXT, "path", input->path)                                                               \
 	X(TEXT, "sha256", input->sha256)                                                           \
 	IF(input->date != 0, TIME, "date", input->date)
-JSON_ROW(put_input, INPUT_COLUMNS, const struct input *input)
+JSON_ROW(put_input, INPUT_COLUMNS, const struct input_file *input)
 
 #define INPUTS_COLUMNS(X, IF)                                                                      \
 	X(OBJECT, "plan", put_input, &verification->plan_file)                                     \

@@ -134,9 +134,11 @@ void verify_find_label_clashes(struct verification *verification)
 	array_sort(before.at, before.count, sizeof(*before.at), by_search);
 	array_sort(after.at, after.count, sizeof(*after.at), by_search_and_origin);
 	for (size_t i = 0; !scratch.failed && after.at && i < plan->n_keys; i++) {
-		if (plan->keys[i].must_arrive && plan->keys[i].copy &&
-		    has_label(&plan->keys[i].wanted))
-			check_key(&plan->keys[i], &before, &after);
+		struct planned_key *key = &plan->keys[i];
+
+		if ((key->must_arrive || key->waiver == WAIVER_FINAL) && key->copy &&
+		    has_label(&key->wanted))
+			check_key(key, &before, &after);
 	}
 	verification->pool.failed |= scratch.failed;
 	pool_done(&scratch);

@@ -223,7 +223,7 @@ static void put_scope(struct page *page, const struct verification *verification
 	page_fact(page, "Not checked");
 }
 
-static void put_input(struct page *page, const char *term, const struct input *input)
+static void put_input(struct page *page, const char *term, const struct input_file *input)
 {
 	char date[TIME_TEXT_SIZE];
 

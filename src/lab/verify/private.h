@@ -182,7 +182,7 @@ struct verify_finding {
 	const char *quote; /* what another reader has said, or NULL */
 };
 
-struct input {
+struct input_file {
 	const char *path, *sha256; /* path NULL: there is none */
 	int64_t date;              /* 0: not known */
 };
@@ -190,7 +190,7 @@ struct input {
 struct verification {
 	struct verify_request request;
 	struct cluster_choice named; /* holds request.destination_id, if that was a name */
-	struct input plan_file, lists, results;
+	struct input_file plan_file, lists, results;
 	int64_t oldest_file; /* of the lists */
 	struct migration_plan plan;
 	struct lists listed;

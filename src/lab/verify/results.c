@@ -117,7 +117,8 @@ static int read_table(struct verification *verification, const char *path, struc
 	while (rc == 0 && table.at < table.end)
 		read_row(verification, &table);
 	if (rc == 0)
-		verification->results = (struct input){path, verify_sha256(verification, &data)};
+		verification->results =
+		    (struct input_file){path, verify_sha256(verification, &data)};
 	array_sort(
 	    verification->claims, verification->n_claims, sizeof(struct claim), compare_references);
 	decoded_done(&text);

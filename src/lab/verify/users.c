@@ -1,6 +1,6 @@
 /*
- * Users, and the policies of a cluster. What a backup carries must be there. What the plan lists
- * as lost is the operator's work: it is reported, and does not fail.
+ * Users, and the policies of a cluster. What a backup carries must be on a clone, also on one that
+ * is older than the plan. Elsewhere, what the plan lists as lost is reported, and does not fail.
  */
 #include "lab/verify/private.h"
 
@@ -27,21 +27,22 @@ static void add_difference(struct verification *verification, struct row *row, b
 	row->end = fails ? END_FAILED : row->end;
 }
 
-/* Returns whether the user has yet to register. */
+/* Returns whether the user lacks it. */
 static bool compare_registration(struct verification *verification, struct row *row, bool is_copied,
     const char *name, bool planned, bool listed)
 {
 	if (planned != listed && (planned || is_copied))
 		add_difference(verification, row, is_copied,
 		    &(struct mismatch){name, truth(planned), truth(listed)});
-	return planned && !listed && !is_copied;
+	return planned && !listed;
 }
 
 static bool compare_user(struct verification *verification, const struct planned_user *user,
     const struct inventory_user *copy, struct row *row)
 {
 	const struct inventory_user *original = find_listed(&verification->source, user->name);
-	const bool is_copied = route_copies(user->route) || !route_moves(user->route);
+	const bool is_copied = route_copies(user->route) || !route_moves(user->route) ||
+			       (user->route == ROUTE_EXISTS && is_clone(&verification->plan));
 	const char *role = user_role_name(copy->role);
 	bool lacks_mfa, lacks_quorum;
 
@@ -69,7 +70,7 @@ static bool compare_user(struct verification *verification, const struct planned
 	if (lacks_quorum)
 		verify_add_detail(
 		    verification, row, "Register with 'user change-quorum token-sign register'.");
-	return lacks_mfa || lacks_quorum;
+	return (lacks_mfa || lacks_quorum) && !is_copied;
 }
 
 static bool must_arrive(const struct migration_plan *plan, const struct planned_user *user)
@@ -202,8 +203,7 @@ static void add_extra_users(struct verification *verification, const struct veri
 static bool check_quorum(struct verification *verification, enum quorum_service service)
 {
 	const struct verify_side *from = &verification->source, *to = &verification->destination;
-	const enum destination_kind kind = verification->plan.kind;
-	const bool is_carried = kind == DESTINATION_NEW_CLONE || kind == DESTINATION_IN_PLACE;
+	const bool is_carried = is_clone(&verification->plan) || is_in_place(&verification->plan);
 	const char *name = quorum_service_name(service);
 	uint64_t wanted = from->quorum[service], listed;
 
@@ -257,7 +257,7 @@ static void check_policies(struct verification *verification)
 		verify_unchecked(verification,
 		    "The quorum values of services: they are not known of both sides.");
 	if (verification->plan.kind != DESTINATION_IN_PLACE)
-		check_mtls(verification, verification->plan.kind == DESTINATION_NEW_CLONE);
+		check_mtls(verification, is_clone(&verification->plan));
 }
 
 void verify_check_users(struct verification *verification)

@@ -68,6 +68,19 @@ class DriftTest(SmallEstate):
         self.assertIn("has left the destination", result.stderr)
         self.verify(self.migrate("--allow-new-keys"))
 
+    def test_a_copy_that_is_changed_during_the_run_fails(self):
+        self.plan_to_other("data")
+        change = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key set-attribute --filter "
+                  f"attr.label=data --name derive --value true --cluster-id {self.other}")
+        result = self.migrate(status=1, env={"HOOK_PATTERN": "key delete", "BEFORE": change})
+        self.assertIn("has changed on the destination, in: derive", result.stderr)
+        self.verify(result, status=1)
+
+    def test_a_new_key_that_the_backup_carries_is_no_fault(self):
+        self.make_plan("--to", "cluster", "--region", "eu-west-1")
+        make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"
+        self.verify(self.migrate(env={"HOOK_PATTERN": "create-hsm", "BEFORE": make}))
+
     def test_hsms_that_disagree_stop_it_and_no_password_is_blamed(self):
         self.plan_to_other("data")
         self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "unreachable")

@@ -14,17 +14,17 @@ ROUTES = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
           "clone": ["--to", "cluster", "--region", "us-west-2"], "cluster": ["--to", "cluster", "--mode", "NON_FIPS"]}
 # The functions that a route's script names but lacks. Add one only if a condition keeps that route from calling it.
 TO_CLUSTERS = {"check_added_destination", "check_destination", "check_destination_again", "check_labels",
-               "check_planned_users", "migrate_to_cluster"}
+               "check_planned_users", "is_in_clone", "migrate_to_cluster"}
 IN_PLACE = {"await_migration", "check_in_place_end", "check_plan_in_place", "choose_levels_in_place", "guard_keys_of",
             "migrate_in_place"}
 NEVER_CALLED = {
-    "in-place": TO_CLUSTERS | {"ask_parser", "check_approvals", "check_key_types", "check_unsettled", "clear_approval",
-                               "flush", "leave_key_store", "migrate_to_kms", "remove_temporary_keys", "start_batch",
-                               "warn_of_undecided"},
+    "in-place": TO_CLUSTERS | {"ask_parser", "check_approvals", "check_key_types", "check_kms_keys_again",
+                               "check_unsettled", "clear_approval", "flush", "leave_key_store", "migrate_to_kms",
+                               "remove_temporary_keys", "start_batch", "warn_of_undecided"},
     "kms": TO_CLUSTERS | IN_PLACE | {"check_unseen_on_clone", "take_copy"},
-    "clone": IN_PLACE | {"activate_cluster", "check_ca", "check_first_admin", "initialize_cluster", "make_ca",
-                         "migrate_to_kms"},
-    "cluster": IN_PLACE | {"check_unseen_on_clone", "clone_keys_of_owner", "find_extra_hsm",
+    "clone": IN_PLACE | {"activate_cluster", "check_ca", "check_first_admin", "check_kms_keys_again",
+                         "initialize_cluster", "make_ca", "migrate_to_kms"},
+    "cluster": IN_PLACE | {"check_kms_keys_again", "check_unseen_on_clone", "clone_keys_of_owner", "find_extra_hsm",
                            "find_source_certificates", "migrate_to_kms", "provide_backup", "remove_extra_hsm"}}
 
 

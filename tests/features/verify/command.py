@@ -384,6 +384,9 @@ class VerifyTest(LabTest):
         self.verify(0)
         self.destination.keys[-1]["attributes"]["extractable"] = True
         self.assertFails("root", "differs", "extractable")
+        self.destination.keys[-1]["attributes"]["extractable"] = False
+        self.destination.keys.append(make_key(701, "root"))
+        self.assertFails("root", "differs", "keys-with-label")
         self.migrate("cluster")
         self.plan["keys"][OLD["mac"]].update({"route": "rotate",
                                               "may-be-same-as": self.copy_of("mac")["key-reference"]})
@@ -474,6 +477,27 @@ class VerifyTest(LabTest):
             self.source.data = {"quorum-values": {"user": 2}, "mtls-enforcement": {"mtls-enforcement-level": "cluster"}}
             self.assertFinding(status, "quorum", "--service user --value 2")
             self.assertFinding(status, "mtls", "enforces")
+
+    def test_a_second_plan_excuses_nothing_that_a_clone_has_lost(self):
+        def plan_again():
+            self.migrate("new-clone")
+            self.plan["destination"].update({"kind": "clone", "cluster-id": OTHER})
+            for user in self.plan["users"]:
+                user["route"] = "exists"
+
+        plan_again()
+        self.verify(0)
+        self.destination.users[2]["quorum"] = []
+        self.assertFails("bob", "differs", "quorum")
+        plan_again()
+        self.source.data = {"quorum-values": {"user": 2}, "mtls-enforcement": {"mtls-enforcement-level": "cluster"}}
+        self.assertFinding(1, "quorum", "--service user --value 2")
+        self.assertFinding(1, "mtls", "enforces")
+
+    def test_a_destination_that_is_neither_an_id_nor_a_name_is_refused(self):
+        self.migrate("new-cluster")
+        result = self.run_verify("--destination-cluster-id", "nope")
+        self.assertIn("There is no cluster nope in the lists, only", result.answer["data"])
 
     def test_the_plan_has_the_quorum_values_from_before(self):
         for target, sides, status in (("in-place", ["source"], 1), ("new-clone", ["source"], 1),

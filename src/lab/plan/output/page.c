@@ -80,8 +80,9 @@ static void put_flow(struct page *page, const struct plan *plan)
 	struct bytes moving = BYTES_INIT;
 	struct page_flow_edge edges[] = {
 	    {from, destination_name(plan), NULL, plan->n_moving, PAGE_GOOD},
-	    {from, "must be replaced", route_name(ROUTE_ROTATE), count[ROUTE_ROTATE], PAGE_BAD},
-	    {from, "no place on the destination", route_name(ROUTE_STAYS), count[ROUTE_STAYS],
+	    {from, "left behind, to be replaced", route_name(ROUTE_ROTATE), count[ROUTE_ROTATE],
+		PAGE_BAD},
+	    {from, "left behind, with no place", route_name(ROUTE_STAYS), count[ROUTE_STAYS],
 		PAGE_BAD},
 	    {from, "needs a repair or a choice", route_name(ROUTE_UNDECIDED),
 		count[ROUTE_UNDECIDED], PAGE_WARNING},

@@ -259,6 +259,9 @@ static void note_lost_policies(struct planner *planner)
 	    planner->destination.cluster.mtls_level != MTLS_CLUSTER)
 		plan_note(
 		    planner, NOTE_LOST, "The enforcement of mutual TLS, and its trust anchors.");
+	else if (from->n_anchors > to->n_anchors)
+		plan_note(planner, NOTE_LOST, "%zu %s for mutual TLS.",
+		    COUNTED(from->n_anchors - to->n_anchors, "trust anchor"));
 }
 
 static void note_lost_in_cluster(struct planner *planner)
