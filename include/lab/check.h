@@ -71,7 +71,8 @@ struct checked_cluster {
 /* It begins as zeros. The caller calls check_report_done, also on failure. */
 struct check_report {
 	struct pool pool;
-	bool is_brief; /* set by a caller who needs no repairs of keys, and no labels in subjects */
+	bool is_brief; /* set by a caller who needs only the names and labels of keys, and no texts
+			*/
 	bool is_from_lists;
 	int64_t now;
 	struct checked_cluster *clusters;

@@ -85,8 +85,9 @@ struct status_item {
 	    has_mfa;                  /* of a user: locked on any HSM, the others on all */
 	uint64_t held_by, missing_on; /* ACTIVE HSMs */
 	bool differs;                 /* among the HSMs that have it */
-	/* If it is missing or differs: a line for a shell that repairs it, or NULL. */
+	/* If it is missing or differs: a line that repairs it, or NULL. */
 	const char *command;
+	bool needs_session; /* the line is not for a shell */
 	/* Who runs the command and what comes first, or why there is none. NULL if consistent. */
 	const char *advice;
 };

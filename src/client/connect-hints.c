@@ -399,9 +399,12 @@ static void advise_unlock(const struct connection *connection, const char *name,
 		    LOCKED "So is every admin. One who is still logged in can set a new password. "
 			   "Otherwise make a cluster from a backup that is older than the lock.",
 		    name, where.list);
+	if (fewest == 0 && connection->links[first].partition.row.quorum[QUORUM_USER] >= QUORUM_MIN)
+		error_add_hint(
+		    err, " That needs a quorum: an interactive session, and --approval.");
 	if (strcmp(name, KMS_USER) == 0)
-		error_add_hint(err,
-		    " A key store must then get the new password, with update-custom-key-store.");
+		error_add_hint(err, " Disconnect a key store first. Give it the new password with "
+				    "update-custom-key-store, and connect it again.");
 	free(users);
 }
 
@@ -423,8 +426,9 @@ void client_advise_login(
 		error_advise(err, "There is no user of this name: see '{cli}user list{cluster}'.");
 	else if ((size_t)__builtin_popcount(account.holders) < connection->n_links)
 		error_advise(err,
-		    "The user %s is missing on %s. Try again: another HSM may answer. Ask %s admin "
-		    "to run '{cli}user create{cluster}' with the same password.",
+		    "The user %s is missing on %s. Try again: another HSM may answer. Unless the "
+		    "user is being deleted, ask %s admin to run '{cli}user create{cluster}' with "
+		    "the same password.",
 		    name, connection_name_hsms(connection, ~account.holders).list, ADMIN_FOR(role));
 	else if (account.differs != 0)
 		error_advise(err,

@@ -67,6 +67,8 @@ int connection_request(struct connection *connection, struct error *err)
 {
 	int rc = admit(connection, err);
 
+	for (size_t i = 0; i < connection->n_links; i++)
+		connection->links[i].refused = false;
 	return rc != 0 ? rc
 		       : connection_delay(connection, connection_chosen_delay(connection), err);
 }

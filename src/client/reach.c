@@ -107,7 +107,8 @@ static void advise(
 		if (link->session.role == ROLE_NONE && !link->wants_factor)
 			bytes_append_format(text, " Ask %s admin to repair %s on %s with %s.",
 			    ADMIN_FOR(connection->role), connection->username, link->hsm.hsm_id,
-			    link->lacks_self ? "'user create' and the same password"
+			    link->lacks_self ? "'user create' and the same password, unless the "
+					       "user is being deleted"
 					     : "'user change-password'");
 	}
 	if (misses & BIT(MISS_USER))

@@ -96,6 +96,11 @@ uint64_t key_view_differences(const struct key_view *a, const struct key_view *b
 
 const char *key_reference_text(uint64_t reference, char text[KEY_REFERENCE_SIZE])
 {
-	(void)snprintf(text, KEY_REFERENCE_SIZE, "0x%016" PRIx64, reference);
+	/* Not snprintf, which takes most of the time of some lists. */
+	text[0] = '0';
+	text[1] = 'x';
+	text[KEY_REFERENCE_SIZE - 1] = '\0';
+	for (size_t i = KEY_REFERENCE_SIZE - 2; i >= 2; i--, reference >>= 4U)
+		text[i] = "0123456789abcdef"[reference & 15U];
 	return text;
 }

@@ -91,7 +91,7 @@ static void end_finding(struct checker *checker)
 	if (checker->name && checker->severity >= checker->least)
 		add_finding(checker);
 	checker->name = checker->label = NULL;
-	checker->is_final = false;
+	checker->is_final = checker->is_wordless = false;
 	bytes_clear(&checker->message);
 	bytes_clear(&checker->advice);
 	bytes_clear(&checker->command);
@@ -119,6 +119,7 @@ void found_key(struct checker *checker, const struct key_record *key)
 	found(checker, checker->reference);
 	key_reference_text(key->reference, checker->reference);
 	checker->label = key->label;
+	checker->is_wordless = checker->report->is_brief;
 	if (!is_irreversible(checker->rule))
 		checker->has_finding[key - checker->cluster->keys] = true;
 }

@@ -55,6 +55,7 @@ struct checker {
 	struct bytes message, advice, command;
 	struct repair_terms terms;
 	bool is_final;
+	bool is_wordless; /* it is about a key, in a brief report */
 };
 /* Frees what it holds, and notes a lack of memory in its pool. */
 void checker_done(struct checker *checker);
@@ -67,8 +68,10 @@ void checker_done(struct checker *checker);
 void found(struct checker *checker, const char *name);
 void found_key(struct checker *checker, const struct key_record *key);
 /* Append to its texts. */
-#define say(checker, ...) bytes_append_format(&(checker)->message, __VA_ARGS__)
-#define advise(checker, ...) bytes_append_format(&(checker)->advice, __VA_ARGS__)
+#define say(checker, ...) append_words(checker, message, __VA_ARGS__)
+#define advise(checker, ...) append_words(checker, advice, __VA_ARGS__)
+#define append_words(checker, text, ...)                                                           \
+	((checker)->is_wordless ? (void)0 : bytes_append_format(&(checker)->text, __VA_ARGS__))
 /* "hsm-a, hsm-b", or "some HSMs" if the mask has none of them. */
 void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text);
 /* "0x0000000000000107 (orders)" */

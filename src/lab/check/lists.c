@@ -37,17 +37,14 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
 
 	if (rc == 0)
 		rc = lists_resolve_name(&lists, &choice, &id, err);
+	if (rc == 0)
+		rc = lists_require_cluster(&lists, id, ERR_LAB, err);
 	report->is_from_lists = true;
 	report->now = now;
 	for (size_t i = 0; rc == 0 && i < lists.n_clusters; i++) {
 		if (!id || strcmp(lists.clusters[i].cluster_id, id) == 0)
 			rc = check_cluster(&lists, &lists.clusters[i], request->least, report, err);
 	}
-	if (rc == 0 && report->n_clusters == 0)
-		rc = error_raisef(err, ERR_LAB,
-		    "There is no cluster %s in the lists, or it is not in service. Collect it too, "
-		    "with --cluster-id",
-		    id);
 	if (rc == 0)
 		report_left_out(report, &lists, id);
 	lists_done(&lists);

@@ -7,6 +7,13 @@
 #include <string.h>
 
 #define AND " &&"
+#define OR_ELSE " || { "
+
+void steps_append_with_program(struct bytes *text, const char *line, bool needs_session)
+{
+	bytes_append_text(text, needs_session ? "cloudhsm-cli " : "");
+	bytes_append_text(text, line);
+}
 
 struct bytes *steps_next(struct bytes *line)
 {
@@ -19,7 +26,14 @@ struct bytes *steps_next(struct bytes *line)
 void steps_finally(struct bytes *line, const char *undo)
 {
 	if (undo[0] != '\0')
-		bytes_append_format(steps_next(line), " %s || { %s; false; }", undo, undo);
+		bytes_append_format(steps_next(line), " %s" OR_ELSE "%s; false; }", undo, undo);
+}
+
+static size_t joint_length(const char *text)
+{
+	if (starts_with(text, AND " "))
+		return strlen(AND " ");
+	return starts_with(text, OR_ELSE) ? strlen(OR_ELSE) : 0;
 }
 
 size_t steps_take(const char **rest)
@@ -27,12 +41,12 @@ size_t steps_take(const char **rest)
 	const char *step = *rest, *at = step;
 	bool is_quoted = false;
 
-	for (; *at != '\0' && (is_quoted || !starts_with(at, AND " ")); at++) {
+	for (; *at != '\0' && (is_quoted || joint_length(at) == 0); at++) {
 		if (*at == '\'')
 			is_quoted = !is_quoted;
 		else if (*at == '\\' && !is_quoted && at[1] != '\0')
 			at++;
 	}
-	*rest = *at != '\0' ? at + strlen(AND " ") : at;
-	return (size_t)(at - step);
+	*rest = at + joint_length(at);
+	return (size_t)(*rest - step);
 }

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"
+#include "base/text.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -71,35 +72,34 @@ static void append_program(struct doctor *doctor, const char *name)
 	if (doctor->host->programs[0] != '\0' &&
 	    !(doctor_find_program(doctor, name, found) && doctor_is_sibling(doctor, found)))
 		path = path_join(doctor->host->programs, name);
-	doctor_words(doctor, path ? path : name);
+	quoted_append_word(doctor_command(doctor), path ? path : name);
 	free(path);
 }
 
 void doctor_program(struct doctor *doctor, const char *name)
 {
-	steps_next(doctor_command(doctor));
+	doctor_append(doctor, steps_next(doctor_command(doctor))->len > 0 ? " " : "");
 	append_program(doctor, name);
 }
 
 void doctor_paste(struct doctor *doctor, const char *line)
 {
 	static const char *const programs[] = {"localhsm", "cloudhsm-cli", "configure-cli"};
+	struct bytes *command = steps_next(doctor_command(doctor));
 
+	bytes_append_text(command, command->len > 0 ? " " : "");
 	while (*line != '\0') {
 		const char *step = line;
-		const size_t len = steps_take(&line);
-		size_t first = strcspn(step, " "), i = 0;
+		const size_t len = steps_take(&line), first = strcspn(step, " ");
+		size_t taken = 0;
 
-		while (i < ARRAY_LENGTH(programs) && strncmp(step, programs[i], first) != 0)
-			i++;
-		if (i < ARRAY_LENGTH(programs)) {
-			doctor_program(doctor, programs[i]);
-		} else {
-			first = 0;
-			doctor_append(
-			    doctor, steps_next(doctor_command(doctor))->len > 0 ? " " : "");
+		for (size_t i = 0; i < ARRAY_LENGTH(programs); i++) {
+			if (strlen(programs[i]) == first && starts_with(step, programs[i])) {
+				append_program(doctor, programs[i]);
+				taken = first;
+			}
 		}
-		bytes_append(doctor_command(doctor), step + first, len - first);
+		bytes_append(command, step + taken, len - taken);
 	}
 }
 
@@ -114,6 +114,7 @@ void doctor_localhsm_with(
     struct doctor *doctor, const char *runner, const char *name, const char *value)
 {
 	assign(doctor, runner, name, value);
+	doctor_append(doctor, " ");
 	append_program(doctor, "localhsm");
 }
 

@@ -70,25 +70,46 @@ static const char *check_of(const struct check_finding *finding, const struct do
 	return finding->label ? "keys" : "cluster";
 }
 
+/* A command was written for the configuration at hand, and cloudhsm-cli reads no library's. */
+static bool has_command(const struct doctor_entry *entry, const struct check_finding *finding)
+{
+	return finding->command &&
+	       (!finding->terms.user || strcmp(entry->component->name, CONFIG_CLI) == 0);
+}
+
+static bool needs_session(const struct doctor_entry *entry, const struct check_finding *finding)
+{
+	return has_command(entry, finding) && finding->terms.needs_session;
+}
+
+static const char *explain_repair(
+    struct doctor *doctor, const struct doctor_entry *entry, const struct check_finding *finding)
+{
+	if (needs_session(entry, finding))
+		return pool_format(&doctor->pool, " After the login, type: %s", finding->command);
+	return finding->is_final && !has_command(entry, finding)
+		   ? " A snapshot replaces the whole estate, and all that is newer is lost."
+		   : "";
+}
+
 /* A rule's command leaves out what this host needs. */
 static void repair(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct check_finding *finding)
 {
 	const struct cluster_view *view = &target->view;
-	/* It was written for the configuration of a library, which cloudhsm-cli does not read. */
-	const bool is_for_other_client =
-	    finding->terms.user && strcmp(entry->component->name, CONFIG_CLI) != 0;
 
 	if (finding->rule == RULE_NOT_READY && view->state == CLUSTER_UNINITIALIZED &&
 	    !finding->command)
 		repair_initialize(doctor, entry, target);
-	else if (finding->command && !is_for_other_client)
+	else if (needs_session(entry, finding))
+		doctor_paste(doctor, "cloudhsm-cli interactive");
+	else if (has_command(entry, finding))
 		doctor_paste(doctor, finding->command);
 	else if (finding->is_final)
 		doctor_paste(doctor, "localhsm snapshot load --replace <FILE>");
 	else
 		doctor_localhsm(doctor, "check", "--cluster-id", view->cluster_id);
-	if (finding->rule == RULE_NO_HSM && view->cluster_certificate)
+	if (finding->rule == RULE_NO_HSM && finding->command && view->cluster_certificate)
 		repair_entry(doctor, entry, target, NULL);
 }
 
@@ -113,9 +134,10 @@ static bool report(struct doctor *doctor, const struct doctor_entry *entry,
 			doctor_localhsm(doctor, "check", "--cluster-id", id);
 		}
 		for (size_t i = 0; group.count <= LINES_MAX && i < group.count; i++) {
-			doctor_report(doctor, check, result, "%s%s%s: %s %s", id,
+			doctor_report(doctor, check, result, "%s%s%s: %s %s%s", id,
 			    first[i].label ? ", key " : "", first[i].label ? first[i].subject : "",
-			    first[i].message, first[i].advice);
+			    first[i].message, first[i].advice,
+			    explain_repair(doctor, entry, &first[i]));
 			repair(doctor, entry, target, &first[i]);
 		}
 	}

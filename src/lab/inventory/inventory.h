@@ -117,6 +117,7 @@ struct inventory_lists {
 	const struct lists_note *notes;
 	size_t n_notes;
 	bool is_first;
+	bool are_of_sdk3; /* its tools have listed the users */
 };
 
 struct inventory {

@@ -179,6 +179,8 @@ class CommandTest(lab.LabTest):
         result = self.estate.run("localhsm", "check")
         self.assertEqual((result.status, result.data["passed"], result.data["verdict"]),
                          (1, False, "Nothing was checked: there is no cluster."))
+        result = self.estate.run("localhsm", "check", "--fail-on", "never")
+        self.assertEqual((result.status, result.data["passed"]), (0, False))
 
     def test_the_journal_gets_no_entry(self):
         estate = self.lab.estate("rehearsed")

@@ -238,6 +238,7 @@ class World:
         hsms = self.hsms()
         for hsm in self.chance.sample(hsms, min(len(hsms), count or self.pick((1, 1, 2)))):
             self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsm}")
+            self.known.has_deleted_hsms = True
 
     def delete_all_hsms(self):
         self.delete_hsms(9)

@@ -69,6 +69,7 @@ class Knowledge:
     quorum: dict = dataclasses.field(default_factory=dict)
     store: str = None
     kms_key: str = None
+    has_deleted_hsms: bool = False
 
     def of_role(self, role):
         return [name for name in self.people if role_of(name) == role and name != "kmsuser"]
@@ -200,9 +201,9 @@ def subject_of(command):
 
 def type_once(estate, known, finding, password):
     """Where, and as whom, the members of the finding say. A user gets the password that the user has."""
-    command, name = finding["command"], finding.get("run-as")
+    command, name = finding.get("session-command", finding["command"]), finding.get("run-as")
     new = known.people.get(subject_of(command), Person()).passwords[0]
-    if not finding.get("in-session"):
+    if "session-command" not in finding:
         login = {"CLOUDHSM_ROLE": role_of(name), "CLOUDHSM_PIN": f"{name}:{password}"} if name else {}
         return estate.run("bash", "-c", TYPIST + command, env={"P": new, **login}).status == 0
     if command.startswith(("user create", "user change-password")):
@@ -215,7 +216,8 @@ def type_once(estate, known, finding, password):
         if role_of(name) == "admin":
             return bool(session.approved(command, finding["approval"], known.of_role("admin")))
         reference = finding["key-reference"]
-        return bool(session.approved(command, finding["approval"], sorted(known.keys[reference].users),
+        signers = known.keys[reference].users - set(re.findall(r"(\w+) must not approve", finding["message"]))
+        return bool(session.approved(command, finding["approval"], sorted(signers),
                                      f"--filter key-reference={reference}"))
 
 

@@ -104,7 +104,7 @@ class Case(lab.LabTest):
         self.assertEqual(finding.get("approval"), approval[0] if approval else None)
         if approval:
             password = f" --password {PASSWORD}" if "password" in finding["command"] else ""
-            self.approved(name, finding["command"] + password, *approval)
+            self.approved(name, finding["session-command"] + password, *approval)
         else:
             self.type(finding["command"], pin(name, role_of(name)) if name else {})
         self.quiet(finding["rule"], finding["subject"])
@@ -713,7 +713,9 @@ class Rules(Case):
         for label in "wrapping", "unwrapping":
             self.waits("trusted-key", "advice", label, says="other findings of the key pair")
         self.repair(self.finds("wrap-and-decrypt", "warning", says="(wrapping) can wrap"))
-        for label in "unwrapping", "wrapping":
+        # The half with the lower reference comes first.
+        for label in sorted(("unwrapping", "wrapping"), key=lambda each: "command" not in self.finds(
+                "trusted-key", "advice", each)):
             self.repair(self.finds("trusted-key", "advice", label))
 
     def test_wrap_and_decrypt_on_one_hsm(self):
@@ -986,8 +988,19 @@ class Whole(Case):
             recipes.make_user_keys(self.estate, "admin")
             users.mfa("admin", "admin")
         finding = self.finds("one-admin", "warning", says="second factor: type it in an interactive session")
-        self.assertEqual((finding["in-session"], finding["command"]),
-                         (True, "user create --username admin2 --role admin"))
+        line = "user create --username admin2 --role admin"
+        self.assertEqual((finding["session-command"], finding["command"]), (line, f"cloudhsm-cli {line}"))
+        self.assertIn(f"cloudhsm-cli {line}", self.estate.run("localhsm", "check", "--output", "csv").stdout)
+        warning, = (each for each in self.estate.run("localhsm", "doctor").data["checks"] if line in each["message"])
+        self.assertTrue(warning["command"].endswith("cloudhsm-cli interactive"), warning)
+
+    def test_no_command_turns_a_check_off_on_a_host_that_must_join(self):
+        self.on("hsm2m")
+        self.do("alice", f"{AES} old")
+        self.estate.lab_command("fault", "set", "--hsm-id", hsms(self.estate)[1], "--kind", "lost-write")
+        self.do("alice", "key delete --filter attr.label=old")
+        os.remove(self.estate.config_path())
+        self.waits("inconsistent-key", "warning", says="from a client that has only this cluster")
 
     def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
         away = hsms(self.on("sdk3"))[1]
@@ -1003,6 +1016,14 @@ class Whole(Case):
             rule for rule, severity, _ in facts(report) if severity == "critical"}
             for report in (check(self.estate), check(self.estate, "--lists", "lists")))
         self.assertEqual((listed, len(own)), (own, 5))
+
+    def test_a_command_from_lists_of_client_sdk_3_names_its_client(self):
+        self.on("sdk3")
+        lock(self.estate, "bob")
+        os.mkdir(self.estate.path("lists"))
+        self.estate.write("lists/log", self.estate.run("key_mgmt_util", stdin="listUsers\nexit\n").stdout)
+        finding, = self.of("locked-user", report=check(self.estate, "--lists", "lists"))
+        self.assertIn("It needs Client SDK 5", finding["message"])
 
     def test_lists_of_client_sdk_3(self):
         self.on("sdk3")

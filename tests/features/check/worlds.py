@@ -22,7 +22,7 @@ from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
 from people import State, follow
 
-SEEDS = range(1, 11)
+SEEDS = (*range(1, 7), 2019, 2022, 2087, 2203)    # the last ones have failed once
 # Of the oracle, before a failure counts. Chance decides which HSM hears a login or signs, so what works on one HSM of
 # three fails 41 times in a row once in 16 million.
 RETRIES = 40
@@ -50,6 +50,12 @@ def owed(known):
     return {("service", "user"), ("restore", "now"), ("restore", "next week"), *[("kms",)] * bool(known.store),
             *(("use", reference, key.owner) for reference, key in known.keys.items()
               if key.is_wanted and known.people[key.owner].is_wanted)}
+
+
+def gone(known, truth):
+    """The keys of users whom only deleted HSMs had. Neither is in the cluster any more."""
+    return {("use", reference, key.owner) for reference, key in known.keys.items()
+            if known.has_deleted_hsms and truth.seen.get(("user", key.owner)) is False}
 
 
 def reporting(report, ability):
@@ -139,7 +145,7 @@ class Trial:
         listed = self.check_lists() if with_lists else None
 
         def missed(truth):
-            lost = owed(self.known) - truth.can
+            lost = owed(self.known) - truth.can - gone(self.known, truth)
             return ([(where, ability) for ability in lost if not reporting(own, ability)] +
                     [("lists", ability) for ability in lost if listed and not reporting(listed, ability) and
                      not is_disclaimed(listed, own, ability)])

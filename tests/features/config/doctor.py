@@ -186,6 +186,16 @@ class DoctorTest(LabTest):
         self.assertEqual(locked["check"], "users")
         self.assertRegex(locked["command"], f"delete-hsm .*{self.env['HSM2']}")
 
+    def test_each_program_of_a_command_is_found_without_the_path(self):
+        self.start()
+        self.type('export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN="alice:$LOCALHSM_ADMIN_PASSWORD";'
+                  "cloudhsm-cli key generate-symmetric aes --label old --key-length-bytes 32;"
+                  "localhsm fault set --hsm-id $HSM2 --kind lost-write;"
+                  "cloudhsm-cli key delete --filter attr.label=old; localhsm fault clear --hsm-id $HSM2")
+        checks = self.estate.run("localhsm", "doctor", env={"PATH": "/none"}).data["checks"]
+        command, = {each["command"] for each in checks if "key delete" in each.get("command", "")}
+        self.assertEqual(command.count("/configure-cli --"), 3, command)
+
     def test_it_agrees_with_status_and_sums_up(self):
         self.start()
         self.type("for name in a b c d; do as_admin user create --username $name --role crypto-user --password "

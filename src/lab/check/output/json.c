@@ -13,9 +13,11 @@
 	X(APPENDED, "message",                                                                     \
 	    bytes_append_format(&text, "%s %s", row->finding->message, row->finding->advice))      \
 	X(TEXT, "source", check_rules[row->finding->rule].source)                                  \
-	X(NONEMPTY, "command", row->finding->command)                                              \
+	IF(row->finding->command, APPENDED, "command",                                             \
+	    steps_append_with_program(                                                             \
+		&text, row->finding->command, row->finding->terms.needs_session))                  \
 	X(NONEMPTY, "run-as", row->finding->terms.user)                                            \
-	IF(row->finding->terms.needs_session, BOOL, "in-session", true)                            \
+	IF(row->finding->terms.needs_session, TEXT, "session-command", row->finding->command)      \
 	X(NONEMPTY, "approval", row->finding->terms.approval)
 JSON_ROW(put_finding, FINDING_COLUMNS, const struct check_row *row)
 
@@ -57,7 +59,7 @@ JSON_ROW(put_counts, COUNT_COLUMNS, const struct check_result *result)
 #define ROWS(X, name, list, put)                                                                   \
 	X(LIST, name, EACH(result->n_rows[list]), put, &result->rows[list][i])
 #define RESULT_COLUMNS(X, IF)                                                                      \
-	X(VERDICT, result->has_passed, result->verdict)                                            \
+	X(VERDICT, result->has_passed && result->report.n_clusters > 0, result->verdict)           \
 	X(TEXT, "verdict", result->verdict)                                                        \
 	X(OBJECT, "counts", put_counts, result)                                                    \
 	X(LIST, "clusters", EACH(result->report.n_clusters), put_cluster,                          \

@@ -23,6 +23,11 @@ static bool has_expired(const struct inventory *cluster, int64_t expires)
 	return expires != 0 && expires <= cluster->now;
 }
 
+static bool must_join(const struct inventory *cluster)
+{
+	return !cluster->is_from_lists && !cluster->client.is_known;
+}
+
 static const char *find_obstacle(const struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -35,6 +40,9 @@ static const char *find_obstacle(const struct checker *checker)
 		return "First make every HSM answer, or some miss the change.";
 	if (cluster->client_refused_on != 0)
 		return "First repair mutual TLS: an HSM refuses this host's client.";
+	if (must_join(cluster) && cluster->mtls_level != MTLS_NONE)
+		return "First give this host's client the cluster, and a certificate for mutual "
+		       "TLS.";
 	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
 				      has_expired(cluster, cluster->ca_expires)))
 		return "No client can do that in strict mode, because a certificate has expired.";
@@ -87,11 +95,6 @@ static bool must_wait(struct checker *checker, const char *obstacle)
 	return false;
 }
 
-static bool must_join(const struct inventory *cluster)
-{
-	return !cluster->is_from_lists && !cluster->client.is_known;
-}
-
 static void clear_the_way(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -122,6 +125,8 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 	    approval        ? NEEDS_APPROVAL
 	    : needs_session ? NEEDS_FACTOR
 			    : "");
+	if (checker->cluster->lists.are_of_sdk3)
+		advise(checker, " It needs Client SDK 5, configured for this cluster.");
 	checker->terms = (struct repair_terms){user->name, approval, needs_session};
 	clear_the_way(checker);
 	return true;

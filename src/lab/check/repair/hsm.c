@@ -103,18 +103,18 @@ void repair_by_new_hsm(struct checker *checker)
 
 /* What goes with some HSMs */
 
-struct names {
+struct name_list {
 	struct bytes text;
 	size_t count;
 };
 
 struct casualties {
-	struct names losses;    /* no other HSM has these */
-	struct names leftovers; /* the other HSMs have deleted these */
+	struct name_list losses;    /* no other HSM has these */
+	struct name_list leftovers; /* the other HSMs have deleted these */
 };
 
 static void add_name(
-    struct names *names, const char *what, const char *name, const struct key_record *key)
+    struct name_list *names, const char *what, const char *name, const struct key_record *key)
 {
 	if (names->count++ >= NAMES_MAX)
 		return;
@@ -152,7 +152,7 @@ static bool survives_alike(const struct inventory_user *user, uint64_t survivors
 }
 
 static void weigh_policies(
-    const struct inventory *cluster, uint64_t survivors, struct names *losses)
+    const struct inventory *cluster, uint64_t survivors, struct name_list *losses)
 {
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
 		bool survives = cluster->quorum_lower_on[service] == 0;
@@ -173,7 +173,8 @@ static void weigh_policies(
 }
 
 /* What works only through the doomed HSMs, although the others have its last change. */
-static void weigh_uses(const struct inventory *cluster, uint64_t survivors, struct names *losses)
+static void weigh_uses(
+    const struct inventory *cluster, uint64_t survivors, struct name_list *losses)
 {
 	const uint64_t with_kms = kms_admitted_on(cluster);
 
@@ -333,7 +334,7 @@ static void replace_hsms(struct checker *checker, uint64_t doomed)
 		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
 }
 
-static void advise_names(struct checker *checker, const char *verb, const struct names *names)
+static void advise_names(struct checker *checker, const char *verb, const struct name_list *names)
 {
 	if (names->count > 0)
 		advise(checker, " That %s %s%s.", verb, bytes_text(&names->text),

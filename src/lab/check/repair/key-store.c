@@ -7,7 +7,8 @@
 
 /* KMS replaces it when it connects, so nobody needs to know it. */
 #define MAKE_PASSWORD "password=$(openssl rand -hex 16)"
-#define NEEDS_ADMIN "test \"$CLOUDHSM_ROLE\" = admin"
+#define NEEDS_ADMIN                                                                                \
+	"(test \"$CLOUDHSM_ROLE\" = admin || ! echo Export CLOUDHSM_ROLE=admin first >&2)"
 #define PASSWORD " \"$password\""
 
 #define BY_HAND                                                                                    \

@@ -67,8 +67,10 @@ static void finish_deletion(
 	advise(checker, ".");
 	if (is_used_by_kms(checker, key))
 		return;
-	/* configure-cli cannot change a configuration that has several clusters. */
-	if (is_alone && (needs_session || cluster->client_has_others)) {
+	/* configure-cli cannot change a configuration that has several clusters, as after two
+	 * joins. */
+	if (is_alone &&
+	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,
 		    " Delete it as %s, from a client that has only this cluster and "
 		    "--disable-key-availability-check.",
@@ -166,11 +168,14 @@ static void set_shares(
 	for (size_t i = 0; i < spread->variance->n_shares; i++) {
 		const struct key_share *share = &spread->variance->shares[i];
 
-		if (share->shared_on != spread->held_by &&
-		    ((share->shared_on & model) != 0) == are_shared)
-			step_cli(checker, "key", are_shared ? "share" : "unshare", "--filter",
-			    filter, "--username", share->user, "--role",
-			    user_role_name(ROLE_CRYPTO_USER));
+		if (share->shared_on == spread->held_by ||
+		    ((share->shared_on & model) != 0) != are_shared)
+			continue;
+		if (key->manage_quorum >= QUORUM_MIN)
+			advise(checker, " %s must not approve: some HSMs refuse that signature.",
+			    share->user);
+		step_cli(checker, "key", are_shared ? "share" : "unshare", "--filter", filter,
+		    "--username", share->user, "--role", user_role_name(ROLE_CRYPTO_USER));
 	}
 }
 

@@ -166,6 +166,19 @@ static void repair_missing(struct checker *checker, const struct inventory_user 
 
 /* A user whom all HSMs have */
 
+/* Also ends the registrations that the user's newest state lacks. */
+static void step_password(struct checker *checker, const struct inventory_user *user)
+{
+	const uint64_t registered_on = user->quorum_on & ~user->mfa_on;
+
+	step_user(checker, "change-password", user);
+	if (repair_drops_mfa(user))
+		quoted_append_words(&checker->command, "--deregister-mfa", "true");
+	if (repair_drops_quorum(user) && registered_on != 0 && user->spread.newest_on != 0 &&
+	    !(registered_on & user->spread.newest_on))
+		quoted_append_words(&checker->command, "--deregister-quorum", "true");
+}
+
 /* Without a quorum, and without another admin. A login reaches the HSMs that take its password. */
 static void repair_own_password(struct checker *checker, const struct inventory_user *user)
 {
@@ -176,7 +189,7 @@ static void repair_own_password(struct checker *checker, const struct inventory_
 	if (repair_drops_quorum(user) && is_indispensable(checker, user))
 		return;
 	if (by_user(checker, user, NULL))
-		step_user(checker, "change-password", user);
+		step_password(checker, user);
 }
 
 static void repair_password(struct checker *checker, const struct inventory_user *user)
@@ -193,15 +206,8 @@ static void repair_password(struct checker *checker, const struct inventory_user
 	if (user->mfa_on != 0 && checker->cluster->is_from_lists)
 		advise(checker,
 		    " If AWS refuses that, follow its guide and turn the second factor off first.");
-	if ((drops_quorum && is_indispensable(checker, user)) || !by_admin(checker, QUORUM_USER))
-		return;
-	step_user(checker, "change-password", user);
-	if (repair_drops_mfa(user))
-		quoted_append_words(&checker->command, "--deregister-mfa", "true");
-	if (drops_quorum && (user->quorum_on & ~user->mfa_on) &&
-	    !(user->quorum_on & ~user->mfa_on & user->spread.newest_on) &&
-	    user->spread.newest_on != 0)
-		quoted_append_words(&checker->command, "--deregister-quorum", "true");
+	if (!(drops_quorum && is_indispensable(checker, user)) && by_admin(checker, QUORUM_USER))
+		step_password(checker, user);
 }
 
 static bool misses_mfa(const struct inventory_user *user)

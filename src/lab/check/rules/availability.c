@@ -134,8 +134,11 @@ void rule_hsm_fault(struct checker *checker)
 	if (cluster->is_from_lists)
 		judge_listed_hsms(checker);
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
+		const bool *has = cluster->hsms[i].faults.has;
+
+		/* Its other faults go with an HSM that is replaced. */
 		for (unsigned kind = 0; kind < FAULT_KINDS; kind++) {
-			if (cluster->hsms[i].faults.has[kind])
+			if (has[FAULT_TAMPER] ? kind == FAULT_TAMPER : has[kind])
 				judge_fault(checker, &cluster->hsms[i], (enum fault_kind)kind);
 		}
 	}

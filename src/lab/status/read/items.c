@@ -20,6 +20,7 @@ static void add_item(struct pool *pool, struct status_list *page, const struct s
 	added->missing_on = spread->missing_on;
 	added->differs = spread->differs;
 	added->command = pool_text(pool, spread->command);
+	added->needs_session = spread->command && spread->terms.needs_session;
 	added->advice = pool_text(pool, spread->advice);
 }
 
