@@ -248,13 +248,15 @@ class Recording(Case):
                  "eni-0a1b2c3d4e5f67890": "<interface-id>", "subnet-0a1b2c3d": "<resource-id>",
                  "ip-10-0-1-5.ec2.internal": "<host>", "HSM1.Corp.Example.COM": "<host>", "hsm.example.co.uk": "<host>",
                  "BUILD7": "<host>", "build7.Office": "<host>", "MALLORY": "<user>", "Mallory": "<user>",
-                 "jdoe": "<user>", "CLUSTER-ABCDEFGHIJK": "<cluster-id>"}
+                 "jdoe": "<user>", "jsmith@acme.de": "<user>", "hsm.acme.bank": "<host>", "for_mallory": "for_<user>",
+                 "CLUSTER-ABCDEFGHIJK": "<cluster-id>"}
         kept = "attr.id=0x123456789012 0x0000123456789012 hsm2m.medium src/main.rs 2026-12-27T07:00:00.123456Z\n"
-        form = "{0} arn:aws:iam::{0}:role/x \\n{0},{0}\n"
-        self.estate.write("log", "".join(map(form.format, masks)) + kept)
+        form = "{0} arn:aws:iam::{0}:role/{1} \\n{0},{0}\n"
+        self.estate.write("log", "".join(form.format(each, "Ops/JSmith") for each in masks) + kept)
         self.wrap('cat "$NOTES/log" >&2')
         self.probe(before=("env", "HOSTNAME=Build7.office", "USER=JDoe"))
-        self.assertEqual(self.steps["hsm-info"]["err"], "".join(map(form.format, masks.values())) + kept)
+        self.assertEqual(self.steps["hsm-info"]["err"],
+                         "".join(form.format(each, "<user>") for each in masks.values()) + kept)
 
     def test_a_mask_does_not_give_the_password_away(self):
         self.begin("admin user change-password --username morgana --role admin --password cloudhsm; "
