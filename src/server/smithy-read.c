@@ -131,6 +131,12 @@ static bool next_token(struct reader *reader, struct token *token)
 
 	*token = (struct token){TOKEN_NULL};
 	reader->start = reader->end;
+	/* libcbor 0.8 refuses the tags 6 to 20 in their form of one byte. */
+	if (reader->end < reader->body->len && reader->body->data[reader->end] >= 0xc6 &&
+	    reader->body->data[reader->end] <= 0xd4) {
+		on_tag(token, reader->body->data[reader->end++] - 0xc0U);
+		return true;
+	}
 	result = cbor_stream_decode(
 	    reader->body->data + reader->end, reader->body->len - reader->end, &callbacks, token);
 	if (result.status == CBOR_DECODER_NEDATA)

@@ -165,7 +165,7 @@ class BodyTest(CborCase):
         self.assertEqual(b"\x00\xff\x01", opened["Plaintext"])
 
     def test_what_counts_as_absent(self):
-        unknown = {"New": [{1: b"x"}, cbor2.CBORTag(2, b"\x01"), float("nan")]}
+        unknown = {"New": [{1: b"x"}, cbor2.CBORTag(2, b"\x01"), cbor2.CBORTag(6, 1), float("nan")]}
         for body in b"", b"\xa0", b"\xbf\xff", b"\xa1\x65Limit\xf6", b"\xa1\x65Limit\xf7", cbor2.dumps(unknown):
             self.assertIn("Keys", cbor2.loads(self.send("ListKeys", body).body))
 
