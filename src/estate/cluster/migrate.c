@@ -142,25 +142,27 @@ int estate_record_client(
 }
 
 /*
- * Whether no client has connected in the window before began. A cluster that is no clone had one
- * when it was activated, but that connection is not recorded.
+ * Whether no client is logged in, and none has connected in the window before began. A cluster that
+ * is no clone had one when it was activated, but that connection is not recorded.
  */
 static int find_idle(struct estate *estate, const struct cluster_row *cluster, int64_t began,
     bool *is_idle, struct error *err)
 {
 	struct hsm_row *hsms = NULL;
-	size_t count = 0;
+	size_t count = 0, logins = 0;
 	int64_t used = 0;
 	int rc = topology_last_use(estate->store, cluster->cluster_id, CLIENT_ANY_SDK, &used, err);
+	const bool counts_from_creation = used == 0 && cluster->source_backup_id[0] == '\0';
 
-	if (rc == 0 && used == 0 && cluster->source_backup_id[0] == '\0')
+	if (rc == 0)
 		rc = store_hsm_list(estate->store, cluster->cluster_id, &hsms, &count, err);
-	for (size_t i = 0; i < count; i++) {
-		if (used == 0 || hsms[i].created < used)
+	for (size_t i = 0; rc == 0 && logins == 0 && i < count; i++) {
+		if (counts_from_creation && (used == 0 || hsms[i].created < used))
 			used = hsms[i].created;
+		rc = store_login_count(estate->store, hsms[i].partition, &logins, err);
 	}
 	free(hsms);
-	*is_idle = used <= began - CLIENT_WINDOW;
+	*is_idle = logins == 0 && used <= began - CLIENT_WINDOW;
 	return rc;
 }
 

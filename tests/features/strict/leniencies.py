@@ -270,6 +270,12 @@ class Leniencies(LabTest):
         page = estate.run("localhsm", "report", "--output", "text", check=True).stdout
         self.assertIn(f"{LENIENCIES['PROGRAM_NAME'].what} (2 commands)", " ".join(page.split()))
 
+    def test_a_client_that_stays_logged_in_is_not_idle(self):
+        estate = self.estate("hsm1", "on")
+        with lab.LiveSession(estate) as session:
+            session.must(f"login --username admin --role admin --password {lab.PASSWORD}")
+            self.assertWorks(estate, TRIGGERS["IDLE_MIGRATION"][1])
+
     def test_a_running_library_follows_the_setting(self):
         estate = self.estate("hsm1", "off")
         result = run(estate, "des3 encrypt encrypt on encrypt decrypt off encrypt")
