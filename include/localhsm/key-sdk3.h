@@ -18,6 +18,8 @@ MUST_CHECK int key_await_hsms(
 
 /* The number of HSMs that answer. Bit n of *logins: HSM n has accepted the login. */
 size_t connection_nodes(const struct connection *connection, uint32_t *logins);
+/* Bit n: HSM n has refused the last request. */
+uint32_t connection_refusals(const struct connection *connection);
 /* Bit n of *holders: HSM n has the key. ERR_KEY_NOT_SINGLE if none has. */
 MUST_CHECK int key_holders(
     struct connection *connection, uint64_t handle, uint32_t *holders, struct error *err);

@@ -254,6 +254,15 @@ size_t connection_nodes(const struct connection *connection, uint32_t *logins)
 	return connection->n_links;
 }
 
+uint32_t connection_refusals(const struct connection *connection)
+{
+	uint32_t refusals = 0;
+
+	for (size_t i = 0; i < connection->n_links; i++)
+		refusals |= (uint32_t)connection->links[i].refused << i;
+	return refusals;
+}
+
 struct hsm_link *connection_first_login(struct connection *connection)
 {
 	for (size_t i = 0; i < connection->n_links; i++) {

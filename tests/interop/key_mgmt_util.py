@@ -297,7 +297,9 @@ class KmuTest(lab.LabTest):
     def test_a_refused_key_needs_only_its_minimum(self):
         hsm = self.estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"][0]["Hsms"][1]["HsmId"]
         self.estate.lab_command("fault", "set", "--hsm-id", hsm, "--kind", "refuses")
-        kept, = self.make("genSymKey -t 31 -s 16 -l refused")
+        answer = self.kmu("genSymKey -t 31 -s 16 -l refused")
+        kept, = handles(answer)
+        self.assertEqual((answer.count("Node id"), answer.count("err state 0x00000000")), (4, 3), answer)
         self.refuses("genSymKey -t 31 -s 16 -l refused -min_srv 2", "The key must reach 2 HSMs, but would reach 1")
         self.estate.lab_command("fault", "clear")
         self.assertEqual(self.find("-l refused"), {kept})

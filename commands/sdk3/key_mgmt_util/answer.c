@@ -43,6 +43,8 @@ static int node_result(const struct kmu_app *app, uint32_t logins, uint32_t node
 		return ERR_CREDENTIALS;
 	if (app->lacking & node)
 		return ERR_KEY_NOT_SINGLE;
+	if (rc == 0 && (connection_refusals(app->connection) & node))
+		return ERR_HSM_REFUSED;
 	/* The tool shows all HSMs as unavailable after a violation of the policy. */
 	return sdk3_code_of(rc) == sdk3_code_of(ERR_POLICY) ? ERR_KEY_AVAILABILITY : rc;
 }

@@ -5,6 +5,7 @@
 #include "commands/sdk3/key.h"
 #include "commands/sdk3/key_mgmt_util/dialect.h"
 #include "commands/sdk3/key_mgmt_util/options.h"
+#include "localhsm/key-absence.h"
 #include "localhsm/key-sdk3.h"
 
 #include <inttypes.h>
@@ -19,6 +20,7 @@ struct search {
 	struct bytes id, modulus, check_value;
 	struct bytes handles; /* as they are printed */
 	size_t count;
+	const char *cause; /* why nothing was found; may be NULL or "" */
 };
 
 static void add_conditions(const struct args *args, struct search *search)
@@ -86,6 +88,8 @@ static int search_keys(struct connection *connection, const struct args *args,
 	add_conditions(args, search);
 	rc = key_list_each(connection, &search->filter, 0, UINT32_MAX, collect, search, &page, err);
 	key_page_done(&page);
+	if (rc == 0 && search->count == 0)
+		search->cause = key_explain_absence(connection, &search->filter, NULL);
 	if (rc == 0 && (bytes_failed(&search->id) || bytes_failed(&search->handles)))
 		rc = error_raise(err, ERR_MEMORY);
 	return rc;
@@ -104,6 +108,8 @@ static int find_key(struct command_context *context, const struct args *args, st
 		reply_print(reply, "\n");
 		kmu_say_call(app, reply);
 	}
+	if (rc == 0 && search.cause && search.cause[0] != '\0')
+		context_hint_after(context, search.cause);
 	kmu_users_done(&search.users);
 	bytes_done(&search.id);
 	bytes_done(&search.modulus);

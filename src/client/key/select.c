@@ -232,7 +232,8 @@ int select_single(struct connection *connection, const struct key_filter *filter
 
 	if (rc)
 		return rc;
-	rc = take_single(&selection, key, err);
+	rc = selection.count == 0 ? refuse_absent_key(connection, filter, err)
+				  : take_single(&selection, key, err);
 	selection_done(&selection);
 	return rc;
 }

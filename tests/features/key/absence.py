@@ -49,6 +49,14 @@ class AbsenceTest(LabTest):
                                 "key", "list", "--filter", "attr.label=hidden", env=ALICE).stdout
         self.assertIn(UNSHARED, " ".join(shown.split()))
 
+    def test_key_mgmt_util(self):
+        estate = self.lab.estate("sdk3")
+        reference = estate.ask(*AES.split(), "hidden", as_user=BOB)["key"]["key-reference"]
+        for line in "findKey -l hidden", f"getKeyInfo -k {int(reference, 16)}":
+            shown = estate.run(sys.executable, "-c", "import pty, sys; pty.spawn(sys.argv[1:])", "key_mgmt_util",
+                               *f"singlecmd loginHSM -u CU -s alice -p {lab.PASSWORD} {line}".split()).stdout
+            self.assertIn(UNSHARED, " ".join(shown.split()), line)
+
     def test_another_cluster(self):
         source = self.estate.clusters["source"]
         self.estate.up("destination")
