@@ -184,6 +184,21 @@ int context_ask_line(
 	return rc;
 }
 
+int context_ask_after(struct command_context *context, const char *text, const char *prompt,
+    char **line, struct error *err)
+{
+	struct bytes whole = BYTES_INIT;
+	int rc;
+
+	bytes_append_format(&whole, "%s.", text);
+	fold_message(&whole);
+	bytes_append_format(&whole, "\n%s", prompt);
+	rc = bytes_failed(&whole) ? error_raise(err, ERR_MEMORY)
+				  : context_ask_line(context, bytes_text(&whole), line, err);
+	bytes_done(&whole);
+	return rc;
+}
+
 /* Whatever the text holds, it begins no line of its own. */
 static void append_said(const char *kind, const char *text, struct bytes *out)
 {

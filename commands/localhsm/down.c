@@ -52,7 +52,7 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static int confirm(struct command_context *context, const char *cluster_id, bool is_shared,
     bool is_deleted, struct error *err)
 {
-	char effect[192], question[256], *line = NULL;
+	char effect[192], *line = NULL;
 	int rc = ERR_PATH_NO_TERMINAL;
 
 	if (is_deleted)
@@ -63,9 +63,8 @@ static int confirm(struct command_context *context, const char *cluster_id, bool
 		(void)snprintf(effect, sizeof(effect),
 		    "down removes the cluster %s with its HSMs, users and keys%s. Its backups stay",
 		    cluster_id, is_shared ? ", for all hosts of the shared estate" : "");
-	(void)snprintf(question, sizeof(question), "%s.\nRemove it? [y/N] ", effect);
 	if (isatty(STDIN_FILENO))
-		rc = context_ask_line(context, question, &line, err);
+		rc = context_ask_after(context, effect, "Remove it? [y/N] ", &line, err);
 	if (rc == ERR_PATH_NO_TERMINAL)
 		return error_raisef(err, ERR_USAGE, "%s. If that is meant, add --yes", effect);
 	if (rc == 0 && strcasecmp(line, "y") != 0 && strcasecmp(line, "yes") != 0)

@@ -18,7 +18,6 @@
 /* Nobody logs in. */
 #define PASSWORD "Thrown-away-1"
 /* More would not fit in an error. */
-#define LISTED_MAX 12
 
 int plan_check_clusters(const char *source, const char *destination, struct error *err)
 {
@@ -27,33 +26,6 @@ int plan_check_clusters(const char *source, const char *destination, struct erro
 		    "--source-cluster-id and --destination-cluster-id name the same cluster. To "
 		    "change its HSM type in place, use --to cluster");
 	return 0;
-}
-
-static const char *list_clusters(const struct lists *lists, struct bytes *ids)
-{
-	for (size_t i = 0; i < lists->n_clusters && i < LISTED_MAX; i++) {
-		const char *id = lists->clusters[i].cluster_id;
-
-		bytes_append_format(ids, "%s%s", i > 0 ? ", " : "", *id ? id : "one without an id");
-	}
-	bytes_append_text(ids, lists->n_clusters > LISTED_MAX ? " and more" : "");
-	return bytes_text(ids);
-}
-
-static int check_is_listed(const struct lists *lists, const char *id, struct error *err)
-{
-	struct bytes ids = BYTES_INIT;
-	int rc;
-
-	for (size_t i = 0; i < lists->n_clusters; i++) {
-		if (!id || strcmp(lists->clusters[i].cluster_id, id) == 0)
-			return 0;
-	}
-	rc = error_raisef(err, ERR_PLAN,
-	    "There is no cluster %s in the lists, only %s. Collect it too, with --cluster-id", id,
-	    list_clusters(lists, &ids));
-	bytes_done(&ids);
-	return rc;
 }
 
 /* describe-clusters shows all clusters of a region, also those that nobody has collected. */
@@ -83,11 +55,11 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 		rc = error_raisef(err, ERR_PLAN,
 		    "The lists show no users or keys of a source. Run collect for it, with "
 		    "--cluster-id. They name %s",
-		    list_clusters(lists, &ids));
+		    lists_name_clusters(lists, &ids));
 	else if (count > 1)
 		rc = error_raisef(err, ERR_USAGE,
 		    "the lists show %zu clusters, so --source-cluster-id must name one: %s",
-		    lists->n_clusters, list_clusters(lists, &ids));
+		    lists->n_clusters, lists_name_clusters(lists, &ids));
 	bytes_done(&ids);
 	return rc;
 }
@@ -105,9 +77,9 @@ static int read_lists(const char *directory, struct plan_request *request,
 	if (rc == 0)
 		rc = plan_check_clusters(request->source_id, request->destination_id, err);
 	if (rc == 0)
-		rc = check_is_listed(lists, request->source_id, err);
+		rc = lists_require_cluster(lists, request->source_id, ERR_PLAN, err);
 	if (rc == 0)
-		rc = check_is_listed(lists, request->destination_id, err);
+		rc = lists_require_cluster(lists, request->destination_id, ERR_PLAN, err);
 	return rc == 0 && !request->source_id ? choose_source(lists, request, err) : rc;
 }
 

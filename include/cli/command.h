@@ -304,6 +304,9 @@ MUST_CHECK int context_ask_password(struct command_context *context, bool confir
  */
 MUST_CHECK int context_ask_line(
     struct command_context *context, const char *prompt, char **line, struct error *err);
+/* The same after a sentence, which is folded to the terminal and gets its full stop. */
+MUST_CHECK int context_ask_after(struct command_context *context, const char *text,
+    const char *prompt, char **line, struct error *err);
 /* Text on standard output at once, while the command goes on. ERR_OUTPUT. */
 MUST_CHECK int context_print(struct command_context *context, const char *text, struct error *err);
 /* One line on stderr, folded to the width of a terminal; hint only when stderr is a terminal. */

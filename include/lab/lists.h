@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 #include "base/bytes.h"
+#include "base/error.h"
 #include "base/pool.h"
 #include "lab/key.h"
 #include "localhsm/estate.h"
@@ -214,6 +215,11 @@ MUST_CHECK int lists_read_files(
     struct lists_file *files, size_t count, struct lists *lists, struct error *err);
 /* The same with all files under directory. ERR_FILE_READ; ERR_LAB if they show no cluster. */
 MUST_CHECK int lists_read(const char *directory, struct lists *lists, struct error *err);
+/* Appends the ids of the first few clusters, and returns that text. */
+const char *lists_name_clusters(const struct lists *lists, struct bytes *ids);
+/* Raises code unless cluster_id is NULL or in the lists. */
+MUST_CHECK int lists_require_cluster(
+    const struct lists *lists, const char *cluster_id, enum error_code code, struct error *err);
 /* As estate_resolve_name, among the clusters of the lists. */
 MUST_CHECK int lists_resolve_name(const struct lists *lists, struct cluster_choice *choice,
     const char **cluster_id, struct error *err);

@@ -161,6 +161,14 @@ class OwnCommandsTest(LabTest):
                 self.assertEqual([text for text in lines if len(text) > 60 and not TO_COPY.match(text)], [])
         self.assertIn(max(map(len, self.screen(rehearsed, 130, "plan", "--to", "kms"))), range(101, 131))
 
+    def test_a_question_is_folded_too(self):
+        estate = self.lab.estate("hsm2m")
+        with Terminal(["env", "-u", "COLUMNS", "localhsm", "down", "--cluster-id", estate.clusters["source"]],
+                      estate.environment(), estate.work, columns=60, is_sized=True) as terminal:
+            terminal.expect(r"\[y/N\]")
+            self.assertLessEqual(max(map(len, terminal.everything.split("\r\n"))), 60)
+            terminal.line("n")
+
     def test_default_formats_on_a_terminal(self):
         estate = self.lab.estate("saved")
         for words in ["api-log"], ["compare", "--source-snapshot", "lab.snapshot"], ["twin", "absent"]:

@@ -7,6 +7,8 @@
 
 #include <stdlib.h>
 
+#define LISTED_MAX 12
+
 /* What happens where a cluster's description lacks a member. */
 static const struct {
 	const char *member;
@@ -55,6 +57,32 @@ struct listed_cluster *lists_find_cluster(const struct lists *lists, const char 
 			return &lists->clusters[i];
 	}
 	return NULL;
+}
+
+const char *lists_name_clusters(const struct lists *lists, struct bytes *ids)
+{
+	for (size_t i = 0; i < lists->n_clusters && i < LISTED_MAX; i++) {
+		const char *id = lists->clusters[i].cluster_id;
+
+		bytes_append_format(ids, "%s%s", i > 0 ? ", " : "", *id ? id : "one without an id");
+	}
+	bytes_append_text(ids, lists->n_clusters > LISTED_MAX ? " and more" : "");
+	return bytes_text(ids);
+}
+
+int lists_require_cluster(
+    const struct lists *lists, const char *cluster_id, enum error_code code, struct error *err)
+{
+	struct bytes ids = BYTES_INIT;
+	int rc;
+
+	if (!cluster_id || lists_find_cluster(lists, cluster_id))
+		return 0;
+	rc = error_raisef(err, code,
+	    "There is no cluster %s in the lists, only %s. Collect it too, with --cluster-id",
+	    cluster_id, lists_name_clusters(lists, &ids));
+	bytes_done(&ids);
+	return rc;
 }
 
 /* Ids become names of files. */

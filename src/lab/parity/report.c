@@ -4,6 +4,7 @@
 #include "localhsm/journal.h"
 
 #include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 
 /*
@@ -68,11 +69,14 @@ static void write_summary(struct json_writer *out, const struct json *header, co
 	const bool is_self_check = json_bool(json_member(header, "simulated"));
 	const size_t same_outcome = counts[SAME] + counts[FIELDS] + counts[WORDING];
 	const size_t compared = same_outcome + counts[LENIENT] + counts[TOO_STRICT];
+	char rest[64] = "";
 
+	if (counts[NOT_COMPARED] > 0)
+		(void)snprintf(rest, sizeof(rest), "; %zu not compared", counts[NOT_COMPARED]);
 	json_write_bool(out, "passed", same_outcome == compared);
 	write_format(out, "summary",
-	    "%s%zu of %zu steps have the same outcome, %zu the same answer",
-	    is_self_check ? "self-check: " : "", same_outcome, compared, counts[SAME]);
+	    "%s%zu of %zu steps have the same outcome, %zu the same answer%s",
+	    is_self_check ? "self-check: " : "", same_outcome, compared, counts[SAME], rest);
 	json_write_bool(out, "self-check", is_self_check);
 	for (size_t i = 0; i < ARRAY_LENGTH(texts); i++)
 		parity_write_text(out, texts[i], json_text(header, texts[i]));

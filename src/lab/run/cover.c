@@ -16,7 +16,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-struct search {
+struct cover_search {
 	struct pool *pool;
 	const char *const *needed;
 	size_t n_needed;
@@ -30,7 +30,7 @@ static bool contains(const char *real, const char *path)
 	return realpath(path, resolved) && path_within(real, resolved);
 }
 
-static void add_cover(const struct search *search, const char *path, const char *substitute)
+static void add_cover(const struct cover_search *search, const char *path, const char *substitute)
 {
 	struct covers *covers = search->covers;
 	char real[PATH_MAX];
@@ -56,7 +56,7 @@ static void add_cover(const struct search *search, const char *path, const char 
 void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
     size_t n_needed, struct covers *covers)
 {
-	const struct search search = {pool, needed, n_needed, covers};
+	const struct cover_search search = {pool, needed, n_needed, covers};
 
 	*covers = (struct covers){.count = 0};
 	for (const char *at = NULL; (at = sandbox_next_place(places, SANDBOX_ESTATE, at)) != NULL;)
