@@ -67,8 +67,7 @@ static void finish_deletion(
 	advise(checker, ".");
 	if (is_used_by_kms(checker, key))
 		return;
-	/* configure-cli cannot change a configuration that has several clusters, as after two
-	 * joins. */
+	/* configure-cli changes only a configuration that has this cluster and no other. */
 	if (is_alone &&
 	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,

@@ -4,6 +4,8 @@
 #include "base/bytes.h"
 #include "unit.h"
 
+#include <string.h>
+
 START_TEST(steps_are_joined)
 {
 	struct bytes line = BYTES_INIT;
@@ -41,7 +43,7 @@ START_TEST(a_label_does_not_end_a_step)
 	len = line.len;
 	steps_add(&line, "two", labels[_i]);
 	rest = bytes_text(&line);
-	ck_assert_uint_eq(steps_take(&rest), len);
+	ck_assert_uint_eq(steps_take(&rest), len + strlen(" && "));
 	ck_assert_mem_eq(rest, "two ", 4);
 	ck_assert_uint_eq(steps_take(&rest), len);
 	ck_assert_str_eq(rest, "");

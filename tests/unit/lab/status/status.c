@@ -121,7 +121,9 @@ START_TEST(a_missing_key_is_awaited_unless_it_was_deleted)
 	lose_writes(&second);
 	succeed(key_delete(connection, KEY_HANDLE(handle), &err));
 	lose_writes(NULL);
-	after(inconsistent_item()->command, "key delete");
+	/* The command needs a client of the cluster, and this host has none. */
+	after(inconsistent_item()->advice, "missed the deletion");
+	after(inconsistent_item()->advice, "Delete it as");
 }
 END_TEST
 
