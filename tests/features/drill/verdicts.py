@@ -109,7 +109,8 @@ class KnownFaultsTest(DrillCase):
     def test_what_a_clean_run_hides_or_locks_excuses_nothing_else(self):
         self.estate.make_users("bob")
         other = self.estate.up("other")["cluster-id"]
-        self.estate.session(*[f"login --username admin --role admin --password Wrong-pass --cluster-id {other}"] * 24)
+        self.estate.run("bash", "-c", "yes -- login --username admin --role admin --password Wrong-pass | "
+                        f"head -n 24 | cloudhsm-cli interactive --cluster-id {other}")
         script = f"""change() {{ admin user change-password --username $1 --role crypto-user --password $2 \\
                 --cluster-id {self.estate.clusters["source"]}; }}
             [ -e started ] && exit 0

@@ -79,7 +79,7 @@ class ParityTest(LabTest):
             "needs-admin": "wording", "needs-user": "changed since the recording", "logout": "not recorded",
             "later": "unknown to this version"})
         self.assertEqual(report["summary"], f"{self.count - 4} of {self.count - 2} steps have the same outcome, "
-                                            f"{self.count - 6} the same answer")
+                                            f"{self.count - 6} the same answer; 3 not compared")
         self.assertEqual(next(step for step in report["steps"] if step["step"] == "hsm-info")["differences"], [
             {"path": "data.hsms[0].vendor", "here": '"Marvell Semiconductors, Inc."'},
             {"path": "data.hsms[1].colour", "there": '"blue"'}])
