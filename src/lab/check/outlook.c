@@ -31,6 +31,11 @@ uint64_t answering_hsms(const struct inventory *cluster)
 	return mask;
 }
 
+uint64_t reached_hsms(const struct inventory *cluster)
+{
+	return answering_hsms(cluster) & ~cluster->client_refused_on;
+}
+
 const struct spread *spread_of(const struct inventory *cluster, const struct key_record *key)
 {
 	static const struct spread listed = {.held_by = LISTED_HSMS};
@@ -85,6 +90,20 @@ bool logs_in_on(const struct inventory_user *user, enum user_role role, uint64_t
 {
 	return is_welcome_on(user, role, hsms) && inventory_agree(user->same_password, hsms) &&
 	       inventory_agree(user->same_key, hsms & user->mfa_on);
+}
+
+const struct inventory_user *find_hidden_lock(const struct inventory *cluster, uint64_t hsms)
+{
+	const uint64_t reached = reached_hsms(cluster);
+
+	for (size_t i = 0; !cluster->is_from_lists && i < cluster->n_users; i++) {
+		const struct inventory_user *user = &cluster->users[i];
+
+		if ((user->locked_on & cluster->serving & hsms) && !(user->locked_on & reached) &&
+		    (user->spread.held_by & reached) && !user->spread.is_deleted)
+			return user;
+	}
+	return NULL;
 }
 
 uint64_t kms_admitted_on(const struct inventory *cluster)

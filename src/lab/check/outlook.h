@@ -11,6 +11,8 @@ bool is_in_service(const struct inventory *cluster);
 size_t count_hsms(uint64_t mask);
 /* The HSMs with contents that no fault keeps from answering. */
 uint64_t answering_hsms(const struct inventory *cluster);
+/* Those of them that admit this host's client. */
+uint64_t reached_hsms(const struct inventory *cluster);
 /* Whether they disagree about more than keys that are yet to be copied. */
 bool hsms_disagree(const struct inventory *cluster);
 
@@ -20,6 +22,9 @@ bool hsms_disagree(const struct inventory *cluster);
 bool is_welcome_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 /* That, and one password and one second factor are sure to fit them all. */
 bool logs_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
+
+/* A user who is locked on one of these HSMs, and on none that the client reaches; or NULL. */
+const struct inventory_user *find_hidden_lock(const struct inventory *cluster, uint64_t hsms);
 
 /* The HSMs that have kmsuser unlocked, with the password of the key store. */
 uint64_t kms_admitted_on(const struct inventory *cluster);

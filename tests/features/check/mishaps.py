@@ -8,7 +8,8 @@ import time
 import recipes
 from checking import AES, role_of
 from lab import PASSWORD
-from people import FIRST_KEY, OTHER_KEY, Key, Knowledge, Person, Session
+from oracle import values_of_each_hsm
+from people import FIRST_KEY, OTHER_KEY, Key, Knowledge, Person, Session, State
 
 FAR_REGION = "eu-west-1"
 SYNC_SECONDS = 300  # in which HSMs copy missing keys
@@ -143,8 +144,14 @@ class World:
 
     def set_quorum(self, service=None, value=None):
         service, value = service or self.pick(("user", "quorum", "cluster")), value or self.pick((1, 2, 2, 3))
-        if self.admin(f"quorum token-sign set-quorum-value --service {service} --value {value}", "quorum"):
+        line = f"quorum token-sign set-quorum-value --service {service} --value {value}"
+        before = self.count_hsms_with(service, value)
+        # In strict mode a change that misses an HSM fails, and is the last change all the same.
+        if self.admin(line, "quorum") or self.count_hsms_with(service, value) > before:
             self.known.quorum[service] = value
+
+    def count_hsms_with(self, service, value):
+        return sum(values.get(service) == value for values in values_of_each_hsm(State(self.estate)))
 
     def shrink_board(self):
         for service in "user", "quorum":
@@ -267,7 +274,9 @@ class World:
 
     def break_hsm(self):
         for hsm in self.chance.sample(hsms := self.hsms(), min(1, len(hsms))):
-            self.localhsm(f"fault set --hsm-id {hsm} --kind {self.pick(('unreachable', 'tamper'))}")
+            kind = self.pick(("unreachable", "tamper"))
+            self.localhsm(f"fault set --hsm-id {hsm} --kind {kind}")
+            self.known.has_deleted_hsms |= kind == "tamper"
             self.broken.add(hsm)
 
     def wait(self):

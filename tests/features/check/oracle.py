@@ -31,6 +31,28 @@ def look_at_users(session, truth):
     return bool(users)
 
 
+def values_of_each_hsm(state):
+    """The quorum values that each HSM shows while the others do not answer."""
+    estate = state.estate
+    cluster, = estate.lab_command("cloudhsmv2", "describe-clusters").answer["Clusters"]
+    hsms = [hsm["HsmId"] for hsm in cluster["Hsms"]]
+    for alone in hsms:
+        state.restore()
+        for hsm in set(hsms) - {alone}:
+            works(estate, "fault", "set", "--hsm-id", hsm, "--kind", "unreachable")
+        result = estate.cli("quorum", "token-sign", "list-quorum-values")
+        yield result.data if result.status == 0 else {}
+    state.restore()
+
+
+def look_for_hidden_values(state, known, truth):
+    """The list of quorum values shows the highest, and does not say that the HSMs disagree."""
+    hidden = {service: value for service, value in known.quorum.items()
+              if truth.seen.get(("quorum", service), value) != value}
+    for values in values_of_each_hsm(state) if hidden else ():
+        truth.seen.update({("quorum", service): MIXED for service in hidden if values.get(service) == hidden[service]})
+
+
 def look_at_keys(session, truth):
     listed = {key["key-reference"]: key for key in (session.ask("key list --verbose") or {}).get("matched_keys", [])}
     for reference, key in session.known.keys.items():
@@ -56,9 +78,9 @@ def try_keys(session, truth, name):
 
 
 def try_admin(session, truth, probe):
-    """Whether a new user gets to all HSMs. If so, tries the other services."""
-    session.as_admin(f"user create --username {probe} --role crypto-user --password {PASSWORD}", "user")
-    if not any((user["username"], user["cluster-coverage"]) == (probe, "full")
+    """Whether one command with one approval brings a new user to all HSMs. If so, tries the other services."""
+    session.as_admin(f"user create --username {probe}_TEAM --role crypto-user --password {PASSWORD}", "user")
+    if not any((user["username"].partition("_")[0], user["cluster-coverage"]) == (probe, "full")
                for user in (session.ask("user list") or {}).get("users", [])):
         return False
     truth.can.add(("service", "user"))
@@ -118,6 +140,7 @@ def find_truth(state, known, with_backups):
     with Session(estate, known) as session:
         if look_at_users(session, truth):
             try_people(session, truth)
+    look_for_hidden_values(state, known, truth)
     if with_backups:
         try_backups(state, truth)
     state.restore()

@@ -146,10 +146,10 @@ class Session:
         return any(self.login_with(name, password) for password in (passwords * 4)[:4])
 
     def approved(self, line, service, names, selector=""):
-        """Tries each set of signers, the largest first."""
+        """Tries each set of signers, the largest first. TEAM in the line becomes the number of the set."""
         choices = [[(name, key) for key in self.known.people[name].keys] + [None] for name in names]
         teams = sorted(([each for each in team if each] for team in itertools.product(*choices)), key=len, reverse=True)
-        for team in (team for team in teams if len(team) > 1):
+        for number, team in enumerate(team for team in teams if len(team) > 1):
             if not selector:
                 self.ask("quorum token-sign delete --scope user")
             if not self.ask(f"quorum token-sign generate --service {service} --token token {selector}"):
@@ -158,7 +158,7 @@ class Session:
             file["signatures"] = [{"username": name, "role": role_of(name), "signature": sign(key, file["token"])}
                                   for name, key in team]
             self.estate.write("token", json.dumps(file))
-            if data := self.ask(f"{line} --approval token"):
+            if data := self.ask(f"{line.replace('TEAM', str(number))} --approval token"):
                 return data
         return None
 
@@ -213,10 +213,11 @@ def type_once(estate, known, finding, password):
             return False
         if "approval" not in finding:
             return bool(session.ask(command))
+        barred = set(re.findall(r"(\w+) must not approve", finding["message"]))
         if role_of(name) == "admin":
-            return bool(session.approved(command, finding["approval"], known.of_role("admin")))
+            return bool(session.approved(command, finding["approval"], sorted(set(known.of_role("admin")) - barred)))
         reference = finding["key-reference"]
-        signers = known.keys[reference].users - set(re.findall(r"(\w+) must not approve", finding["message"]))
+        signers = known.keys[reference].users - barred
         return bool(session.approved(command, finding["approval"], sorted(signers),
                                      f"--filter key-reference={reference}"))
 

@@ -197,6 +197,14 @@ class Rules(Case):
                     self.listed("hsm-fault")
                 self.repair(self.finds("hsm-fault", severity, hsm))
 
+    def test_no_command_brings_back_an_hsm_that_has_locked_a_user(self):
+        *others, hsm = hsms(self.on("three"))
+        with Away(self.estate, *others):
+            lock(self.estate, "dave")
+        self.localhsm(f"fault set --hsm-id {hsm} --kind unreachable")
+        self.finds("hsm-fault", "warning", hsm, says=f"dave is locked on {hsm}")
+        self.assertEqual([each for each in check(self.estate)["findings"] if "fault" in each.get("command", "")], [])
+
     def test_degraded(self):
         hsm = hsms(self.on("three"))[0]
         self.quiet("degraded")
@@ -442,6 +450,16 @@ class Rules(Case):
         self.assertEqual(self.estate.cli("user", "list").status, 1)
         self.waits("mtls-client", "critical", says="its certificate has expired")
         self.waits("one-admin", "warning", says="First repair mutual TLS")
+
+    def test_mtls_client_hides_a_lock(self):
+        other, hsm = hsms(self.on("mtls"))
+        with Away(self.estate, other):
+            lock(self.estate, "alice")
+            self.estate.session(login("admin"), ENFORCE)
+        self.estate.shell("""cd "$LOCALHSM_CLIENT/etc"
+            jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' cloudhsm-cli.cfg >new
+            mv new cloudhsm-cli.cfg""")
+        self.finds("mtls-client", "critical", says=f"Then alice cannot log in, because of a lock on {hsm}.")
 
     # Consistency
 

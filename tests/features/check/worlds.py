@@ -22,7 +22,7 @@ from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
 from people import State, follow
 
-SEEDS = (*range(1, 7), 2019, 2022, 2087, 2203)    # the last ones have failed once
+SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172)    # the last ones have failed once
 # Of the oracle, before a failure counts. Chance decides which HSM hears a login or signs, so what works on one HSM of
 # three fails 41 times in a row once in 16 million.
 RETRIES = 40
@@ -53,7 +53,7 @@ def owed(known):
 
 
 def gone(known, truth):
-    """The keys of users whom only deleted HSMs had. Neither is in the cluster any more."""
+    """The keys of users whom only deleted or wiped HSMs had. Neither is in the cluster any more."""
     return {("use", reference, key.owner) for reference, key in known.keys.items()
             if known.has_deleted_hsms and truth.seen.get(("user", key.owner)) is False}
 

@@ -38,6 +38,8 @@ static const char *find_obstacle(const struct checker *checker)
 		return "Wait until the new HSM is ACTIVE, or it misses the change.";
 	if (inventory_is_partly_listed(cluster))
 		return "First make every HSM answer, or some miss the change.";
+	if (find_hidden_lock(cluster, ~answering_hsms(cluster)))
+		return "First clear the faults of the HSMs.";
 	if (cluster->client_refused_on != 0)
 		return "First repair mutual TLS: an HSM refuses this host's client.";
 	if (must_join(cluster) && cluster->mtls_level != MTLS_NONE)

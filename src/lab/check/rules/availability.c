@@ -15,16 +15,27 @@ static uint64_t unreachable_hsms(const struct inventory *cluster)
 	return mask & inventory_hsms(cluster, HSM_ACTIVE);
 }
 
-static void repair_unreachable(struct checker *checker)
+static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind kind)
 {
 	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *locked =
+	    kind == FAULT_UNREACHABLE ? find_hidden_lock(cluster, ~answering_hsms(cluster)) : NULL;
 
 	advise(checker, "Clear the fault.");
-	for (size_t i = 0; i < cluster->n_hsms; i++) {
-		if ((unreachable_hsms(cluster) >> i) & 1U)
-			step_localhsm(checker, "fault", "clear", "--hsm-id",
-			    cluster->hsms[i].hsm_id, "--kind", fault_kind_name(FAULT_UNREACHABLE));
+	if (locked) {
+		advise(checker, " No command is safe: %s is locked on ", locked->name);
+		name_hsms(checker, locked->locked_on, &checker->advice);
+		advise(checker, ", and cannot log in after 'localhsm fault clear'. " NEXT_CHECK);
+		return;
 	}
+	for (; hsms != 0; hsms &= hsms - 1)
+		step_localhsm(checker, "fault", "clear", "--hsm-id",
+		    cluster->hsms[__builtin_ctzll(hsms)].hsm_id, "--kind", fault_kind_name(kind));
+}
+
+static void repair_unreachable(struct checker *checker)
+{
+	repair_fault(checker, unreachable_hsms(checker->cluster), FAULT_UNREACHABLE);
 }
 
 void rule_not_ready(struct checker *checker)
@@ -100,9 +111,7 @@ static void judge_fault(
 		repair_by_waiting(checker);
 		return;
 	}
-	advise(checker, "Clear the fault.");
-	step_localhsm(
-	    checker, "fault", "clear", "--hsm-id", hsm->hsm_id, "--kind", fault_kind_name(kind));
+	repair_fault(checker, UINT64_C(1) << (hsm - checker->cluster->hsms), kind);
 }
 
 static void judge_listed_hsms(struct checker *checker)

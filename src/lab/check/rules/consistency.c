@@ -181,7 +181,7 @@ static void judge_reach(struct checker *checker, const struct key_record *key, u
 void rule_key_unusable(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const uint64_t reached = answering_hsms(cluster) & ~cluster->client_refused_on;
+	const uint64_t reached = reached_hsms(cluster);
 	bool is_whole;
 
 	if (cluster->is_from_lists && cluster->has_contents)
@@ -212,10 +212,10 @@ void rule_locked_user(struct checker *checker)
 	}
 }
 
-/* A lock on an HSM that does not answer stops no login yet. */
+/* A lock on an HSM that does not answer, or that refuses the client, stops no login yet. */
 static bool can_log_in(const struct inventory *cluster, const struct inventory_user *user)
 {
-	return user && user->crypto_user_on != 0 && !(user->locked_on & answering_hsms(cluster));
+	return user && user->crypto_user_on != 0 && !(user->locked_on & reached_hsms(cluster));
 }
 
 static void judge_owner(struct checker *checker, const struct key_record *key)

@@ -88,6 +88,7 @@ void rule_mtls_anchor(struct checker *checker)
 void rule_mtls_client(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *locked = find_hidden_lock(cluster, cluster->client_refused_on);
 
 	/* No certificate would help there, as mtls-anchor says. */
 	if (!(cluster->client_refused_on & ~closed_hsms(cluster)))
@@ -101,4 +102,9 @@ void rule_mtls_client(struct checker *checker)
 	advise(checker,
 	    "Give it a valid certificate under an anchor that all HSMs have, with "
 	    "--client-cert-hsm-tls-file and --client-key-hsm-tls-file of configure-cli.");
+	if (locked) {
+		advise(checker, " Then %s cannot log in, because of a lock on ", locked->name);
+		name_hsms(checker, locked->locked_on, &checker->advice);
+		advise(checker, ".");
+	}
 }
