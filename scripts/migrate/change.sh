@@ -20,24 +20,28 @@ change() {
 		return
 	fi
 	local IFS=$'\n'
-	lines=($text) IFS=$' \t\n'
+	lines=($text) IFS=$' \t\n' text=''
 	for line in "${lines[@]}"; do
-		log "Change $((++changes))${who:+, as $who}: $line"
+		text+="Change $((++changes))${who:+, as $who}: $line"$'\n'
 	done
+	log "${text%$'\n'}"
 	"${@:3}"
 	status=$?
-	[[ $3 == start_batch ]] || log_result "$first" "$status" # The answers of a batch come later.
+	[[ $3 != start_batch ]] || return "$status" # The answers of a batch come later.
+	text=''
+	add_result "$first" "$status"
+	log "${text%$'\n'}"
 	return "$status"
 }
 
-# log_result NUMBER STATUS: with the id or the reference that $answer has.
-log_result() {
+# add_result NUMBER STATUS: adds a line for the log to $text, with the id or the reference that $answer has.
+add_result() {
 	local number=$1 status=$2 value=''
 	if ((status != 0)); then
-		log "Result $number: failed: $cause"
+		text+="Result $number: failed: $cause"$'\n'
 	else
 		member key-reference || [[ $answer != @(arn:|cluster-|hsm-)* ]] || value=${answer%%[[:space:]]*}
-		log "Result $number: done${value:+: $value}"
+		text+="Result $number: done${value:+: $value}"$'\n'
 	fi
 }
 

@@ -79,6 +79,18 @@ check_destination_users() {
 	done
 }
 
+# Sets $copies. At the end: whether $pages are the last parsed list of $name without its temporary keys. Then they need
+# no parsing. A list in another layout never counts as the same.
+has_same_copies() {
+	((${#pages[@]} > 0)) && copies=$(awk -v label="\"label\": \"$TAG-" -v is_end="${lists:+1}" '
+		/^      [{]$/ { key = ""; next }
+		/^      [}],?$/ { if (is_end || !index(key, label)) printf "%s", key; count++; next }
+		/^       / { key = key $0 "\n"; next }
+		/key-reference/ { exit 1 }
+		END { if (!count) exit 1 }' "${pages[@]}" | sha256sum) || copies=''
+	[[ $lists && $copies && $copies == "${copies_digest[$name]}" ]]
+}
+
 # check_copy_again REF NEW_REF: somebody may have changed it while the other keys moved.
 check_copy_again() {
 	local differences
@@ -91,8 +103,8 @@ check_copy_again() {
 is_in_clone() {
 	local ours="source $1" theirs="destination $1"
 	[[ $2 && ${usernames[destination]} ]] && list_keys destination "$2" "key-reference=$1" &&
-		[[ ${key_label[$ours]} == "${key_label[$theirs]}" && ${key_material[$ours]} == "${key_material[$theirs]}" &&
-			${key_settings[$ours]} == "${key_settings[$theirs]}" ]]
+		[[ ${key_kind[$theirs]} && ${key_label[$ours]} == "${key_label[$theirs]}" &&
+			${key_material[$ours]} == "${key_material[$theirs]}" && ${key_settings[$ours]} == "${key_settings[$theirs]}" ]]
 }
 
 check_destination_again() {

@@ -8,8 +8,10 @@ readonly DROP_LOG=':again
 		$!N; s/\n//; b again
 	}
 	:kept'
-# Prints one answer, without prompts and other lines. A usage error has a line "error:" instead.
-readonly ANSWER_LINES=$DROP_LOG'
+# Prints one answer, without prompts and other lines. A usage error has a line "error:" instead. The first rule only
+# saves time.
+readonly ANSWER_LINES='/Z |\r/!{/^     /{p; d}}
+	'$DROP_LOG'
 	/^     [^\r]*$/ {p; d}
 	s/\r$//; s/^([^ ]+ > )+//; s/^[^ {].*\{$/{/
 	/^[Ee]rror:/ {s/.*password.*/error:/; w /dev/stderr

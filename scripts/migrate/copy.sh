@@ -13,10 +13,11 @@ can_copy() {
 }
 
 # creation_options REF: sets $options, except label and id. What is left out takes its default, and a quorum is then
-# lost silently. Most keys are like the one before.
+# lost silently. Most keys are like an earlier one.
 creation_options() {
 	local pair class=${key_kind[source $1]#* } settings=${key_settings[source $1]% id=*}
-	[[ $options_of != "$class $settings" ]] || return 0
+	options=(${options_of[$class $settings]})
+	((${#options[@]} == 0)) || return 0
 	local attributes=() sharees=() quorum=() is_guarded=true
 	! has_setting source "$1" manage-quorum=0 || is_guarded=false
 	for pair in $settings; do
@@ -33,7 +34,8 @@ creation_options() {
 		*=true | extractable=false | private=false) attributes+=("$pair") ;;
 		esac
 	done
-	options_of="$class $settings" options=("${sharees[@]}" "${quorum[@]}" --attributes "${attributes[@]}")
+	options=("${sharees[@]}" "${quorum[@]}" --attributes "${attributes[@]}")
+	options_of[$class $settings]=${options[*]}
 }
 
 take_status() {
@@ -115,7 +117,8 @@ copy_keys() {
 }
 
 wrap_keys_of_owner() {
-	local step unfinished='' options options_of=''
+	local step unfinished='' options
+	local -A options_of
 	refresh_keys && check_login destination "$owner" && await_keys || return
 	each_key keep_earlier_copy
 	each_key can_copy

@@ -88,7 +88,7 @@ declare -A pin is_imagined leftovers
 # By "VIEW REFERENCE". VIEW is a SIDE, "SIDE-brief" for a list without details, or "plan". Labels are percent-encoded
 declare -A key_kind key_label key_material key_settings key_origin key_state witnessed fingerprint
 # By the arguments of list_keys
-declare -A list_digest list_references
+declare -A list_digest copies_digest list_references
 # By "SIDE NAME": the references of the current owner's temporary keys
 declare -A temporary
 # By reference on the source: the plan, the saved progress, and the outcome

@@ -53,7 +53,7 @@ submit() {
 exchange() {
 	{ printf '%s\n' "$@" >&"${session_input[$slot]}"; } 2>/dev/null &
 	timeout $((ANSWER_TIMEOUT + 2 * $#)) grep -a -i -m $# -B 99999999 -E '^}|^([^ ]+ > )*error:' \
-		<&"${session_output[$slot]}" | sed -n -E "$DROP_LOG"'
+		<&"${session_output[$slot]}" | sed -n -E -e '/Z |error_code|data|signature|reference/!{/^ /d}' -e "$DROP_LOG"'
 			/^ *"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {]/ {p; d}
 			/^ /d; s/^}.*/}/p; s/^([^ ]+ > )*error:.*/error:/Ip'
 }
@@ -79,7 +79,7 @@ start_batch() {
 # Sends the queue, and calls the callbacks of the batch before while the HSMs work.
 send_batch() {
 	local commands=("${sent[@]}") to_call=("${sent_callbacks[@]}") login=$sent_login failure=$sent_failure answers=()
-	local text=$queue_text first=$sent_number i status
+	local text=$queue_text first=$sent_number i status statuses=() lost
 	[[ ! $sent_slot ]] || read_batch
 	sent=("${queue[@]}") sent_callbacks=("${callbacks[@]}") sent_login=$queue_login sent_slot='' sent_number=''
 	queue=() callbacks=() queue_text=''
@@ -87,12 +87,17 @@ send_batch() {
 		sent_number=$((changes + 1))
 		change "$queue_user" "$text" start_batch
 	fi
-	sent_failure=$cause
+	sent_failure=$cause text='' lost='"data": "'${failure:-the session has lost step}\"
 	for i in "${!commands[@]}"; do
-		answer=${answers[i]:-'"data": "'${failure:-the session has lost step}\"}
+		answer=${answers[i]:-$lost}
 		check_answer
-		status=$?
-		[[ ! $first ]] || log_result $((first + i)) "$status"
+		statuses[i]=$?
+		add_result $((first + i)) "${statuses[i]}"
+	done
+	[[ ! $first ]] || log "${text%$'\n'}"
+	for i in "${!commands[@]}"; do
+		answer=${answers[i]:-$lost} status=${statuses[i]}
+		((status == 0)) || check_answer
 		if ((status != 0)) && [[ ${to_call[i]} != take_copy* && ( $cause =~ $BUSY || ! ${answers[i]}$failure ) ]]; then
 			hsm_change "$login" ${commands[i]}
 			status=$?

@@ -101,8 +101,9 @@ prove_keys_in_place() {
 		check_login destination "$owner" && await_keys && each_key prove_clone
 	else
 		why=$cause
-		[[ $overrides ]] && can_log_in source "${admin[source]}" && list_keys source "${admin[source]}" &&
-			each_key prove_label "$why"
+		# A guard has nothing to stop once AWS has migrated the cluster.
+		[[ $overrides || $is_resumed_in_place:$owner == true:kmsuser ]] && can_log_in source "${admin[source]}" &&
+			list_keys source "${admin[source]}" && each_key prove_label "$why"
 	fi
 }
 

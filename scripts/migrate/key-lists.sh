@@ -43,13 +43,14 @@ sum_pages() {
 
 # list_keys SIDE USER [FILTER|brief]: sets $listed to the references. It parses no list that is the same as before.
 list_keys() {
-	local name=$* view=$1 owner=$2 pages sum ref its_kind label material settings origin its_state
+	local name=$* view=$1 owner=$2 copies='' pages sum ref its_kind label material settings origin its_state
 	[[ ${role[$1 $2]} != admin && $3 != brief ]] || view+=-brief owner=''
 	fetch_pages "$1" "$2" ${owner:+--verbose ${3:+--filter $3}} || return
 	sum_pages
 	listed=(${list_references[$name]})
 	[[ $sum != "${list_digest[$name]}" ]] || return 0
-	{ ((${#pages[@]} == 0)) || { [[ $kind != in-place && $sum == '{'* ]] && ask_parser "$owner" "$sum"; } ||
+	[[ ! $other_side || $name != "destination $owner" ]] || ! has_same_copies || return 0
+	{ ((${#pages[@]} == 0)) || { [[ $kind != in-place && ${#pages[@]} == 1 ]] && ask_parser "$owner"; } ||
 		jq -rn --arg owner "$owner" "def pages: inputs; $KEY_LINES" "${pages[@]}"; } >"$work/keys" 2>"$work/errors" ||
 		explain_failure || return
 	for ref in "${listed[@]}"; do
@@ -68,7 +69,7 @@ list_keys() {
 			key_state[$ref]=$its_state
 		[[ $label != "$TAG"* ]] || ! is_temporary $ref || : "${leftovers[$1 $2]:=an earlier run has left them}"
 	done <"$work/keys"
-	list_digest[$name]=$sum list_references[$name]=${listed[*]}
+	list_digest[$name]=$sum copies_digest[$name]=$copies list_references[$name]=${listed[*]}
 }
 
 # find_differences WANTED ACTUAL: sets $differences to the names of the settings that are known, and differ.

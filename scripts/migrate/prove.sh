@@ -59,6 +59,10 @@ lock_down() {
 
 # lock_down_keys NAME VALUE: fails while it finds work.
 lock_down_keys() {
+	local ref all=("${batch[@]}") batch=()
+	for ref in "${all[@]}"; do
+		[[ ${key_settings[source $ref]} != *" $1=$2 "* ]] || batch+=("$ref")
+	done
 	$dry_run || [[ ! $unfinished ]] || list_destination || return
 	unfinished=''
 	each_key lock_down "$@"

@@ -74,11 +74,17 @@ session_send() {
 }
 
 # session_read SECONDS: sets $answer to all lines until one that begins with "}". A usage error has a line "error:"
-# instead, which may quote a password. bash reads a pipe byte by byte, which is too slow for a list of keys.
+# instead, which may quote a password. bash reads a pipe byte by byte, which is too slow for a list of keys. A time
+# limit makes that four times slower, so there is none for a line that a working session is sending in mid-answer.
 session_read() {
-	local +x line seconds=$1 deadline=$((SECONDS + $1))
+	local +x line='' seconds=$1 deadline=$((SECONDS + $1)) from=${session_output[$slot]}
 	answer=''
-	while ((SECONDS <= deadline)) && IFS= read -r -t "$seconds" -u "${session_output[$slot]}" line; do
+	while ((SECONDS <= deadline)); do
+		if $has_sessions && [[ $line == ' '* ]] && read -r -t 0 -u "$from"; then
+			IFS= read -r -u "$from" line
+		else
+			IFS= read -r -t "$seconds" -u "$from" line
+		fi || break
 		answer+=${answer:+$'\n'}$line
 		[[ $line == ' '* ]] || { [[ $line != '}'* && ! $line =~ ^([^ ]+\ \>\ )*[Ee]rror: ]] || break; }
 	done

@@ -160,13 +160,22 @@ migrate_to_kms() {
 
 # Somebody may have disabled a key while the others moved. A missing list is a gap.
 check_kms_keys_again() {
-	local -A states
+	local -A states copies
 	local arn its_state ref
-	while read -r arn its_state; do
+	[[ -f $lists/source/kms-keys.json ]] || return 0
+	while read -r arn its_state ref; do
 		states[$arn]=$its_state
-	done < <(jq -r '."kms-keys".keys[].KeyMetadata | "\(.Arn) \(.KeyState)"' "$lists/source/kms-keys.json" 2>/dev/null)
+		[[ ! $ref || $its_state == Pending*Deletion || ${copies[$ref]} == *Enabled ]] || copies[$ref]="$arn is $its_state"
+	done < <(jq -r --arg source "${cluster_id[source]}" '."kms-keys".keys[].KeyMetadata | (.Description // "" | split(" "))
+		as $words | "\(.Arn) \(.KeyState) \(if $words[0:2] + $words[3:5] == ["CloudHSM", "key", "of", $source]
+			then $words[2] | @uri else "" end)"' "$lists/source/kms-keys.json")
 	for ref in "${references[@]}"; do
-		[[ ${result[$ref]} != moved || ${states[${new_reference[$ref]}]:-Enabled} == Enabled ]] ||
-			record "$ref" failed "its KMS key is ${states[${new_reference[$ref]}]} now"
+		if [[ ${result[$ref]} == moved ]]; then
+			its_state=${states[${new_reference[$ref]}]:-not in the list of KMS}
+			[[ $its_state == Enabled ]] || record "$ref" failed "its KMS key is $its_state now"
+		elif [[ ${route[$ref]} == @(rotate|stays) && ! ${planned[waived $ref]} && ${copies[$ref]:-Enabled} != *Enabled ]]; then
+			lack 'These keys cannot move, and their earlier KMS keys do not work. Enable or delete those.' \
+				"$ref ${shown_label[$ref]}: ${copies[$ref]}"
+		fi
 	done
 }

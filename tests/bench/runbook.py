@@ -109,7 +109,7 @@ def runbook(estate):
         running = pool.submit(estate.run, "localhsm", "run", "--", "sh", "-c",
                               "echo $$ >pid; exec bash move/migrate.sh --rehearsal --credentials people",
                               timeout=3600, check=True)
-        while not concurrent.futures.wait([running], 0.1).done:
+        while not concurrent.futures.wait([running], 0.5).done:
             if os.path.exists(estate.path("pid")):
                 peak = max(peak, kilobytes(estate.read("pid").decode().strip() or "none"))
         running.result()

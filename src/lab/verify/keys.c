@@ -295,12 +295,15 @@ static void judge_open_key(struct verification *verification, const struct plann
 static void judge_waived_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
-	if (!key->copy) {
+	if (!key->copy && !key->kms_key) {
 		row->detail = reason_of(key);
 		verify_waive_key(verification, row, key->waiver);
 		return;
 	}
-	judge_copy(verification, key, row, tally);
+	if (key->kms_key)
+		verify_judge_kms_key(verification, key, row);
+	else
+		judge_copy(verification, key, row, tally);
 	verify_add_detail(
 	    verification, row, "The plan leaves it behind, but the destination has it.");
 	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL) {

@@ -67,11 +67,15 @@ void verify_take_kms_keys(struct verification *verification, const struct json *
 		take_key(verification, at);
 }
 
+static bool awaits_deletion(const struct kms_key *key)
+{
+	return strcmp(key->state, "PendingDeletion") == 0 ||
+	       strcmp(key->state, "PendingReplicaDeletion") == 0;
+}
+
 static bool has_material(const struct kms_key *key)
 {
-	return strcmp(key->state, "PendingDeletion") != 0 &&
-	       strcmp(key->state, "PendingReplicaDeletion") != 0 &&
-	       strcmp(key->state, "PendingImport") != 0;
+	return !awaits_deletion(key) && strcmp(key->state, "PendingImport") != 0;
 }
 
 static bool differs(const char *planned, const char *listed)
@@ -91,12 +95,19 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 			  !differs(key->kms_usage, candidate->usage) &&
 			  key_differences(&key->wanted, &candidate->facts, ALL_FACTS) == 0;
 
-	return 4U * has_material(candidate) + 2U * fits + is_claimed(key, candidate);
+	return 8U * has_material(candidate) + 4U * fits + 2U * is_claimed(key, candidate) +
+	       (strcmp(candidate->state, "Enabled") == 0);
+}
+
+/* A key that cannot move any more may have a KMS key of an earlier plan. */
+static bool may_have(const struct planned_key *key, const struct kms_key *candidate)
+{
+	return key->must_arrive || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
 }
 
 static void offer(struct planned_key *key, struct kms_key *candidate)
 {
-	if (key && key->must_arrive && key->private_key == 0 &&
+	if (key && may_have(key, candidate) && key->private_key == 0 &&
 	    (!key->kms_key || rank(key, candidate) > rank(key, key->kms_key)))
 		key->kms_key = candidate;
 }

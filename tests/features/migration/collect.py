@@ -131,6 +131,11 @@ class CollectTest(Case):
         self.assertGap(self.collect("new"), "fewer keys than it counts", "new")
         self.assertEqual((self.keys("new")["returned_key_count"], self.keys("new")["total_key_count"]), (2, 3))
 
+    def test_a_line_for_an_unknown_user_is_a_gap_only_if_it_may_be_a_slip(self):
+        stale = f"admin officer:{PASSWORD}\n"
+        self.assertGap(self.collect("new", people=ALICE + BOB + stale), "the credentials name an unknown admin", "new")
+        self.assertWhole(self.collect("new", people=ALICE + BOB + ADMIN + stale), "new")
+
     def test_missing_user(self):
         self.assertGap(self.collect(people=ALICE + ADMIN), "only an admin saw 1 of the keys")
         self.assertEqual(self.files(), self.before)

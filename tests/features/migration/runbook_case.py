@@ -151,6 +151,7 @@ class RunbookTest(LabTest):
             str(self.book / "migrate.sh"), "--rehearsal", "--credentials", "/dev/stdin", *options,
             stdin=credentials or self.credentials, env={"CALLS": calls, **(env or {})}, timeout=3600)
         self.calls = self.estate.read("calls").decode(errors="replace").split("\n")
+        self.assertNotRegex(result.stderr, r"line \d+: [a-z]+_[a-z_]+: command not found")
         if status is not None:
             self.assertEqual(result.status, status, str(result))
         return result

@@ -63,6 +63,16 @@ class OverridesTest(RunbookTest):
                 self.estate.lab_command("kms", "generate-data-key", "--key-id", "alias/volumes", "--key-spec",
                                         "AES_256")
 
+    def test_a_connected_key_store_needs_no_override_after_aws_has_migrated(self):
+        self.make_source(kms=STORE)
+        self.plan_it()
+        cluster, = self.aws("cloudhsmv2", "describe-clusters", region="us-east-1")["Clusters"]
+        self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", cluster["ClusterId"], "--hsm-type", "hsm2m.medium",
+                 region="us-east-1")
+        output = self.migrate()
+        self.assertIn("1 of the moved keys were checked by reference and label only", output.stdout)
+        self.verify(output)
+
     def test_without_a_password_it_is_complete_only_if_the_user_is_waived(self):
         for options, status in ([], 1), (["--leave-user", "alice"], 0):
             with self.subTest(options=options):

@@ -14,7 +14,7 @@ ROUTES = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
           "clone": ["--to", "cluster", "--region", "us-west-2"], "cluster": ["--to", "cluster", "--mode", "NON_FIPS"]}
 # The functions that a route's script names but lacks. Add one only if a condition keeps that route from calling it.
 TO_CLUSTERS = {"check_added_destination", "check_destination", "check_destination_again", "check_labels",
-               "check_planned_users", "is_in_clone", "migrate_to_cluster"}
+               "check_planned_users", "has_same_copies", "is_in_clone", "migrate_to_cluster"}
 IN_PLACE = {"await_migration", "check_in_place_end", "check_plan_in_place", "choose_levels_in_place", "guard_keys_of",
             "migrate_in_place"}
 NEVER_CALLED = {

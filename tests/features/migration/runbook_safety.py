@@ -134,6 +134,14 @@ class ResumeTest(SmallEstate):
         self.plan_to_other("data")
         self.assertEqual(self.plan["keys"][0]["route"], "undecided")
 
+    def test_a_copy_that_changes_while_other_keys_move_fails(self):
+        self.plan_to_other()
+        change = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key set-attribute "
+                  f"--cluster-id {self.other} --filter attr.label=data --name sign --value true")
+        result = self.migrate(status=1, env={"HOOK_PATTERN": "key unwrap.*--label=shared", "BEFORE": change})
+        self.assertIn("has changed on the destination, in: sign", result.stderr)
+        self.assertEqual(self.results(), {"data": "failed", "mac": "moved", "shared": "moved", "guarded": "moved"})
+
     def test_the_plan_knows_which_copy_the_runbook_reuses(self):
         self.plan_to_other("data")
         self.migrate()
@@ -153,6 +161,21 @@ class ResumeTest(SmallEstate):
         self.forget_progress()
         self.assertIn("it is not extractable", self.migrate(status=1).stderr)
         self.assertEqual(len(self.keys(self.other)), 1)
+
+    def test_a_new_plan_does_not_hide_the_empty_kms_key_of_a_sealed_key(self):
+        target = "--to", "kms", "--filter", "attr.label=data"
+        self.make_plan(*target)
+        self.migrate()
+        where = "--key-id", self.aws("kms", "list-keys")["Keys"][0]["KeyId"]
+        self.estate.lab_command("kms", "delete-imported-key-material", *where, "--region", REGION)
+        self.estate.ask("key", "set-attribute", "--filter", "attr.label=data", "--name", "extractable", "--value",
+                        "false", "--cluster-id", SOURCE, as_user=login("user0"))
+        self.make_plan(*target)
+        result = self.migrate(status=1)
+        self.assertIn("is PendingImport", result.stdout)
+        self.assertEqual([row["label"] for row in self.verify(result, status=1)["keys"] if row["fails"]], ["data"])
+        self.aws("kms", "schedule-key-deletion", *where)
+        self.verify(self.migrate())
 
     def test_temporary_keys_of_another_plan_do_not_move(self):
         self.make_plan("--to", "kms", "--filter", "attr.label=mac")

@@ -693,6 +693,16 @@ class VerifyTest(LabTest):
         self.files = {"lists/kms-keys.json": {"kms-keys": {"region": "us-east-1", "keys": []}}}
         self.assertFinding(1, "lists", "--kms eu-west-1")
 
+    def test_an_earlier_kms_key_of_a_key_that_cannot_move_must_work_or_go(self):
+        self.migrate("kms")
+        self.plan["keys"][OLD["mac"]]["route"] = "rotate"
+        self.verify(0)
+        for state in "PendingImport", "Disabled":
+            self.copy_of("mac")["KeyMetadata"]["KeyState"] = state
+            self.assertFails("mac", "differs", "key-state")
+        self.copy_of("mac")["KeyMetadata"]["KeyState"] = "PendingDeletion"
+        self.verify(0)
+
     # Documents
 
     def test_documents_show_labels_as_text(self):

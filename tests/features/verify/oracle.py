@@ -211,4 +211,8 @@ def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more
             elif any(use.material and use.material == each.material and behavior(use) not in map(behavior, had)
                      for use in found for each in wanted):
                 harm.append(f"{name} can do more or less with {search[0]} than before")
+    secrets = {use.material for use in wanted if use.material and use.kind != ck.PUBLIC_KEY}
+    harm += [f"{name}, whom the source lacks, can use {use.label}"
+             for name in sorted(after.keys.keys() - set(before.roles))
+             for use in after.keys[name] or [] if use.kind != ck.PUBLIC_KEY and use.material in secrets]
     return harm

@@ -177,10 +177,7 @@ class World:
             self.late.add(name)
 
     def delete_user(self, side, user):
-        """collect takes the line of a user whom no cluster has for a typo, and so for a gap."""
-        if self.cli(side, "admin", f"user delete --username {user} --role {USERS[user]}") and self.route == "kms":
-            self.lines.pop(user, None)
-            del self.passwords[user]
+        self.cli(side, "admin", f"user delete --username {user} --role {USERS[user]}")
 
     def lock_user(self, side, user):
         for _ in range(12):
