@@ -41,6 +41,7 @@ int hsm_connect(struct client *client, const char *address, const char *ca_file,
 	made->single.ca_file = ca_file;
 	rc = connection_begin_read(made, err);
 	if (rc != 0) {
+		connection_advise(made, err);
 		hsm_disconnect(made);
 		return rc;
 	}
