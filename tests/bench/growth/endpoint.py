@@ -4,7 +4,7 @@ import contextlib
 import json
 
 import serving
-from commands import command, read_lab
+from commands import GENERATE, command, each, read_lab
 from meter import Series, children_seconds, clock_of
 
 PAGE = 50
@@ -128,7 +128,18 @@ def backups(lab, size, meter):
     meter.row("clock advance, until they expire", command(estate, "localhsm clock advance --by 100d"))
 
 
+def log_lines(lab, size, meter):
+    estate = lab.estate("hsm2m")
+    each(estate, 1, f"{GENERATE} k")()
+    meter.step("key set-attribute",
+               each(estate, size, "key set-attribute --filter attr.label=k --name id --value 0x01"))
+    with served(estate, meter) as (_, cloudhsm):
+        meter.step("DescribeClusters", lambda: [cloudhsm("DescribeClusters") for _ in range(size)])
+    read_lab(estate, meter, "audit-log", "audit-log --limit 10", "api-log", "api-log --limit 10")
+
+
 SERIES = {
+    "log-lines": Series(500, log_lines),
     "kms-keys": Series(100, kms_keys),
     "kms-grants": Series(100, grants),
     "kms-context-entries": Series(4000, context),

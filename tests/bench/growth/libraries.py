@@ -5,6 +5,7 @@ import ctypes
 import functools
 import glob
 import os
+import pathlib
 import random
 import subprocess
 import sys
@@ -20,6 +21,7 @@ from pkcs11_case import AES_GEN, AES_KEY, EC_GEN, ECB, ECDSA, P256, PIN, USES, Z
 LIBRARY = os.environ["LOCALHSM_TEST_PKCS11"]
 HSM_KEYS = 16666
 LOGOUT_LIMIT = "It wipes each key once, at most 16,666 for each HSM"
+SEARCH_LIMIT = "It reads each key once, at most 16,666"
 AES_KEY_WRAP_PAD = 0x210a  # SoftHSM's name for ZERO_PAD
 SOFTHSM_PIN = "123456"
 OPENSSL = {
@@ -95,17 +97,23 @@ def use_keys(session, keys, meter):
     meter.row("C_Encrypt", calls(session, keys, lambda key: [
         ("C_EncryptInit", ctypes.byref(ecb), key), ("C_Encrypt", block, 16, out, ctypes.byref(length))]))
     meter.read("C_FindObjects, all", finding(session, [ck.template({ck.CLASS: ck.SECRET_KEY})], len(keys)))
+    meter.limits["C_FindObjects, all"] = SEARCH_LIMIT
 
 
-def wrap_keys(session, keys, meter, mechanism=ZERO_PAD):
+def wrap_keys(session, keys, meter, mechanism=ZERO_PAD, spare=0):
+    """With spare, it then destroys so many keys, and unwraps again."""
     kek, wrap = session.generate(AES_GEN, {ck.VALUE_LEN: 32, **USES}), ctypes.byref(ck.Mechanism(mechanism))
     wrapped, length, made = ck.buffer(bytes(40)), ck.ULONG(40), ck.ULONG()
     wanted = ck.template(AES_KEY)
     meter.step("C_WrapKey", calls(session, keys, lambda key: [
         ("C_WrapKey", wrap, kek, key, wrapped, ctypes.byref(length))]))
-    meter.row("C_UnwrapKey and C_DestroyObject", calls(session, keys, lambda _: [
+    unwrap = calls(session, keys, lambda _: [
         ("C_UnwrapKey", wrap, kek, wrapped, length, wanted, len(AES_KEY), ctypes.byref(made)),
-        ("C_DestroyObject", made)]))
+        ("C_DestroyObject", made)])
+    meter.row("C_UnwrapKey and C_DestroyObject", unwrap)
+    if spare:
+        destroying(session, keys[:spare])()
+        meter.row(f"The same, with {spare} more places free", unwrap)
 
 
 def destroying(session, keys):
@@ -153,6 +161,15 @@ def sessions(lab, size, meter):
         meter.row("C_CloseSession", lambda: [session.call("C_CloseSession") for session in opened])
 
 
+def refusals(lab, size, meter):
+    """Each writes two lines to the library's log."""
+    with ours(lab, meter) as session:
+        close = session.module.library.C_CloseSession
+        assert all(meter.step("Calls that fail", lambda: [close(ck.ULONG(0)) for _ in range(size)]))
+    log, = pathlib.Path(os.environ["LOCALHSM_CLIENT"], "run").glob("cloudhsm-pkcs11.log*")
+    assert log.read_text(encoding="utf-8").count("C_CloseSession") >= size
+
+
 def reference_files(lab, size, meter):
     estate = lab.estate("hsm2m")
     run_session(estate, [line for number in range(size) for line in (
@@ -196,7 +213,7 @@ def with_a_full_hsm(first, meter, wrap):
     meter.step("C_GenerateKey", generate)
     use_keys(session, keys, meter)
     meter.row("C_FindObjects, each by label", finding(session, templates(searches, ck.LABEL, "label")))
-    wrap_keys(session, keys, meter, wrap)
+    wrap_keys(session, keys, meter, wrap, spare=100)
     meter.row("C_CloseSession", lambda: session.call("C_CloseSession"))
     return {"C_FindObjects, each by label": searches}
 
@@ -221,6 +238,7 @@ SERIES = {
     "pkcs11-token-keys": Series(1600, functools.partial(aes_keys, token=True)),
     "pkcs11-key-pairs": Series(160, key_pairs),
     "pkcs11-sessions": Series(100, sessions),
+    "pkcs11-log-lines": Series(1000, refusals),
     "openssl-key-files": Series(100, reference_files),
     **({"java-session-keys": Series(1600, java_keys)} if "LOCALHSM_TEST_JDK" in os.environ else {}),
 }
