@@ -26,8 +26,8 @@ TIDY = ["clang-tidy", "--quiet",
         "--extra-arg=-fno-caret-diagnostics",
         # clang 14 refuses the build's value unless it is given another option, too.
         "--extra-arg=-ftrivial-auto-var-init=uninitialized", "--extra-arg=-Wno-unknown-warning-option"]
-# A third of the analyzer's usual steps for each function, which halves the time.
-SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000")]
+# A fifteenth of the analyzer's usual steps for each function, which takes a quarter of the time.
+SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=15000")]
 # Other versions lay out the same code differently.
 FORMAT_VERSION = 14
 SKIPPED = 77

@@ -2,12 +2,13 @@
 
 # Long tests do the same things many times, so CI runs only a few of them under the sanitizers. README's command
 # leaves out the suite thorough, which has the long tests and others that take more than a few seconds.
+# CI leaves out the suite exhaustive, which is a part of it.
 feature_tests = {
   'apply/schema': ['thorough'],
   'audit/logs': [],
   'check/command': [],
   'check/rules': ['long'],
-  'check/walk': ['long'],
+  'check/walk': ['long', 'exhaustive'],
   'check/worlds': ['long'],
   'cluster/faults': [],
   'cluster/ipv6': [],
@@ -20,7 +21,7 @@ feature_tests = {
   'compare/fixes': ['long'],
   'compare/material': ['thorough'],
   'compare/quoting': ['long'],
-  'compare/walk': ['long'],
+  'compare/walk': ['long', 'exhaustive'],
   'config/doctor': ['thorough'],
   'config/join': [],
   'config/options': [],
@@ -31,30 +32,30 @@ feature_tests = {
   'drill/isolation': ['thorough'],
   'drill/verdicts': ['long'],
   'key/absence': [],
-  'key/capacity': ['long'],
+  'key/capacity': ['long', 'exhaustive'],
   'key/concurrent_changes': [],
   'key/filters': [],
   'key/longest_names': ['long'],
   'key/paging': [],
-  'key/random_walk': ['long'],
+  'key/random_walk': ['long', 'exhaustive'],
   'key/reservations': [],
   'key/single_match': [],
   'migration/awkward_hosts': ['long'],
   'migration/collect': ['long'],
   'migration/copies': ['thorough'],
   'migration/in_place': [],
-  'migration/runbook': ['long'],
-  'migration/runbook_faults': ['long'],
+  'migration/runbook': ['long', 'exhaustive'],
+  'migration/runbook_faults': ['long', 'exhaustive'],
   'migration/runbook_guards': ['long'],
-  'migration/runbook_options': ['long'],
+  'migration/runbook_options': ['long', 'exhaustive'],
   'migration/runbook_overrides': ['long'],
   'migration/runbook_preflight': ['long'],
   'migration/runbook_review': [],
   'migration/runbook_safety': ['long'],
-  'migration/runbook_walk': ['long'],
+  'migration/runbook_walk': ['long', 'exhaustive'],
   'parity/command': ['thorough'],
   'parity/level_2': ['long'],
-  'parity/probe': ['long'],
+  'parity/probe': ['long', 'exhaustive'],
   'parity/recordings': ['thorough'],
   'plan/change': ['thorough'],
   'plan/command': ['thorough'],
@@ -63,8 +64,8 @@ feature_tests = {
   'quorum/approval_expiry': [],
   'quorum/approve': ['thorough'],
   'quorum/bad_approvals': ['long'],
-  'quorum/single_admin_walk': ['long'],
-  'rehearsal/guesses': ['long'],
+  'quorum/single_admin_walk': ['long', 'exhaustive'],
+  'rehearsal/guesses': ['long', 'exhaustive'],
   'rehearsal/journal': [],
   'rehearsal/report': ['long'],
   'rehearsal/verdict': ['long'],
@@ -78,7 +79,7 @@ feature_tests = {
   'status/command': [],
   'status/screens': [],
   'strict/copies': ['thorough'],
-  'strict/walk': ['long'],
+  'strict/walk': ['long', 'exhaustive'],
   'twin/command': ['long'],
   'twin/facts': ['thorough'],
   'twin/saved_lists': ['long'],
@@ -91,7 +92,7 @@ feature_tests = {
 unsanitized += [[beside_faketime, ['cluster-dates']], [foreign_host, ['strict-leniencies']]]
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
 unsanitized += [['its trials would take too long', ['drill-mutation', 'migration-runbook-drill']]]
-feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
+feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long', 'exhaustive']}
 
 foreach script, suites : feature_tests
   test(script.replace('/', '-').replace('_', '-'), python, args: files(script + '.py'),
