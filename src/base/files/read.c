@@ -186,7 +186,7 @@ static int check_beginning(
 	const struct file_beginning *beginning = input->beginning;
 	struct stat status;
 
-	if (!beginning || (!is_end && sink->secret->len < beginning->len))
+	if (!beginning || !sink->secret || (!is_end && sink->secret->len < beginning->len))
 		return 0;
 	input->beginning = NULL;
 	if (beginning->check(input->path, sink->secret, err) != 0)
