@@ -1,6 +1,7 @@
 """What keeps a host from its shared estate gets a quick error that names the next step."""
 
 import contextlib
+import functools
 import os
 import shutil
 import socket
@@ -17,6 +18,7 @@ from lab import ALICE, LOGIN_ALICE, LiveSession
 IS_ISOLATED = network.isolate()
 # Debian has servers where only the PATH of root leads.
 SERVER_PROGRAMS = "/usr/sbin"
+CROWDED_JOINS = 20
 SECRET = "s3cr3t-of-the-role"
 CONNECT = "Cannot connect to the database .*{}.*Check that the server runs"
 REPLACED = "was removed or replaced while it was open"
@@ -147,6 +149,15 @@ class AddressTest(RefusalTest):
             for _ in range(2):
                 self.refuses_address("through a pooler in transaction mode.* set pool_mode = session", url)
             self.assertEqual(self.server.sql("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"), "0")
+
+    def test_a_pooler_in_transaction_mode_with_other_clients(self):
+        """They change which backend comes next."""
+        with self.pooler("transaction") as url:
+            hosts = [self.team.host() for _ in range(3)]
+            for _ in range(CROWDED_JOINS):
+                for result in together(*(functools.partial(host.run, "localhsm", "join", self.team.invitation,
+                                                           "--database", url) for host in hosts)):
+                    self.refuses("through a pooler in transaction mode", result)
 
     def test_a_full_pooler(self):
         for more, cause in (("default_pool_size = 1\nquery_wait_timeout = 1\n",

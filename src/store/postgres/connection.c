@@ -6,6 +6,8 @@
 
 /* For a pooler to give a second client a session. One in session mode may have none to spare. */
 #define POOLER_MS 300
+/* In one round, a third client can keep two others on their backends by chance. */
+#define POOLER_ROUNDS 6
 
 /* It has plan_cache_mode. */
 #define OLDEST_SERVER 12
@@ -85,36 +87,49 @@ static void ignore_notice(void *context UNUSED, const char *message UNUSED)
 
 static const char ask_backend[] = "SELECT pg_backend_pid()";
 
-/* The backend that serves another client; 0 if that is not known. */
-static int64_t other_backend(const struct pg_db *db)
+/*
+ * The backend that serves another client; 0 if that is not known yet. While the question of an
+ * earlier call is open, libpq sends no new one.
+ */
+static int64_t other_backend(PGconn *other, const struct deadline *deadline)
 {
-	PGconn *other = dial(db);
-	const struct deadline deadline = deadline_after(POOLER_MS);
-	PGresult *result = NULL;
 	int64_t backend = 0;
 
-	if (pq.status(other) == CONNECTION_OK &&
-	    pq.sendQueryParams(other, ask_backend, 0, NULL, NULL, NULL, NULL, 1) &&
-	    pg_await(other, &deadline))
-		result = pq.getResult(other);
-	if (pq.resultStatus(result) == PGRES_TUPLES_OK)
-		backend = pg_integer(result, 0, 0);
-	pq.clear(result);
-	pq.finish(other);
+	if (pq.status(other) != CONNECTION_OK)
+		return 0;
+	(void)pq.sendQueryParams(other, ask_backend, 0, NULL, NULL, NULL, NULL, 1);
+	while (pg_await(other, deadline)) {
+		PGresult *result = pq.getResult(other);
+
+		if (!result)
+			break;
+		if (pq.resultStatus(result) == PGRES_TUPLES_OK)
+			backend = pg_integer(result, 0, 0);
+		pq.clear(result);
+	}
 	return backend;
 }
 
-/* In transaction mode, clients share a backend. If this misses it, reading head will not. */
+/* In transaction mode, clients share backends. If this misses it, reading head will not. */
 static int check_pooler(struct pg_db *db)
 {
-	int64_t again = 0;
+	struct deadline deadline;
+	PGconn *other;
 	int rc = pg_ask_integer(db, PLAIN(ask_backend), &db->backend);
-	bool is_shared = rc == 0 && other_backend(db) == db->backend;
 
-	if (rc == 0)
+	if (rc != 0)
+		return rc;
+	other = dial(db);
+	deadline = deadline_after(POOLER_MS);
+	for (int i = 0; rc == 0 && i < POOLER_ROUNDS; i++) {
+		const bool is_shared = other_backend(other, &deadline) == db->backend;
+		int64_t again = 0;
+
 		rc = pg_ask_integer(db, PLAIN(ask_backend), &again);
-	if (rc == 0 && (is_shared || again != db->backend))
-		rc = error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
+		if (rc == 0 && (is_shared || again != db->backend))
+			rc = error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
+	}
+	pq.finish(other);
 	return rc;
 }
 
