@@ -148,8 +148,9 @@ class LookTest(lab.LabTest):
             self.estate.run("configure", "-a", address, check=True)
             with self.terminal(*KMU) as terminal:
                 terminal.expect("Hint: .*" + hint)
-            with self.terminal(*CMU) as terminal:
-                terminal.expect("Hint: .*" + hint)
+        self.estate.run("configure", "-m", check=True)
+        with self.terminal(*CMU) as terminal:
+            terminal.expect("Hint: owner_cert_path")
 
     def test_no_password_in_history_or_journal(self):
         self.estate.lab_command("set", "journal", "on")

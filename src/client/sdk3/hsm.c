@@ -41,7 +41,9 @@ int hsm_connect(struct client *client, const char *address, const char *ca_file,
 	made->single.ca_file = ca_file;
 	rc = connection_begin_read(made, err);
 	if (rc != 0) {
-		connection_advise(made, err);
+		/* That advice is for the address of the client's daemon. */
+		if (rc != ERR_HSM_DISCONNECTED)
+			connection_advise(made, err);
 		hsm_disconnect(made);
 		return rc;
 	}
