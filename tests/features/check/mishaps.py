@@ -100,8 +100,15 @@ class World:
         name = name or self.somebody()
         others = [admin for admin in self.known.of_role("admin") if admin != name]
         line = f"user delete --username {name} --role {role_of(name)}"
-        if self.act(others, line, lambda session: session.as_admin(line, "user")):
+        was_whole = self.is_whole(name)
+        # If one HSM has lost the token, it refuses what the others do.
+        if self.act(others, line, lambda session: session.as_admin(line, "user")) or was_whole > self.is_whole(name):
             self.known.people[name].is_wanted = False
+
+    def is_whole(self, name):
+        result = self.estate.cli("user", "list")
+        return result.status == 0 and any((user["username"], user["cluster-coverage"]) == (name, "full")
+                                          for user in result.data["users"])
 
     def new_admin_takes_over(self):
         self.new_user("officer7")

@@ -22,7 +22,7 @@ from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
 from people import State, follow
 
-SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172)    # the last ones have failed once
+SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305)    # the last ones have failed once
 # Of the oracle, before a failure counts. Chance decides which HSM hears a login or signs, so what works on one HSM of
 # three fails 41 times in a row once in 16 million.
 RETRIES = 40
