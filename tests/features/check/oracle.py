@@ -54,8 +54,11 @@ def look_for_hidden_values(state, known, truth):
 
 
 def look_at_keys(session, truth):
-    listed = {key["key-reference"]: key for key in (session.ask("key list --verbose") or {}).get("matched_keys", [])}
+    answer = session.ask("key list --verbose") or {}
+    listed = {key["key-reference"]: key for key in answer.get("matched_keys", [])}
     for reference, key in session.known.keys.items():
+        if key.owner == session.name and answer and reference not in listed:
+            truth.seen["key", reference] = False
         if key.owner != session.name or reference not in listed:
             continue
         info = listed[reference]["key-info"]

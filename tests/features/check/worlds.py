@@ -5,7 +5,7 @@ A world has two to six mishaps (mishaps.py). An oracle tries what can be done in
 and its lists, and a person pastes its commands, alone and in several orders (people.py). A world that fails is shrunk
 to the mishaps that matter.
 
-usage: worlds.py [FIRST_SEED COUNT]    without arguments: ten fixed seeds, and the tests of this test
+usage: worlds.py [FIRST_SEED COUNT]    without arguments: some fixed seeds, and the tests of this test
 """
 
 import collections
@@ -22,7 +22,8 @@ from mishaps import FAR_REGION, SOUND_WORLDS, draw, make_world
 from oracle import MIXED, find_truth
 from people import State, follow
 
-SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305)    # the last ones have failed once
+# All but the first have failed once.
+SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305, 8022, 8066)
 # Of the oracle, before a failure counts. Chance decides which HSM hears a login or signs, so what works on one HSM of
 # three fails 41 times in a row once in 16 million.
 RETRIES = 40
@@ -53,9 +54,9 @@ def owed(known):
 
 
 def gone(known, truth):
-    """The keys of users whom only deleted or wiped HSMs had. Neither is in the cluster any more."""
-    return {("use", reference, key.owner) for reference, key in known.keys.items()
-            if known.has_deleted_hsms and truth.seen.get(("user", key.owner)) is False}
+    """The keys that only deleted or wiped HSMs had, or whose owners only those had. The cluster has no trace."""
+    return {("use", reference, key.owner) for reference, key in known.keys.items() if known.has_deleted_hsms and
+            False in (truth.seen.get(("user", key.owner)), truth.seen.get(("key", reference)))}
 
 
 def reporting(report, ability):

@@ -223,6 +223,9 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 	const size_t shares =
 	    count_shares(spread, model, true) + count_shares(spread, model, false);
 	const size_t choices = shares + count_hsms(attributes & ~(ENDS_FALSE | ENDS_TRUE));
+	/* With more differences than the model has newer changes, it lacks an older one. */
+	const bool is_model_behind =
+	    spread->is_tangled && shares + count_hsms(attributes) > spread->n_missed;
 	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
 
 	if (user)
@@ -234,8 +237,7 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
 		 is_off_somewhere(key, spread, ATTR_MODIFIABLE))
 		advise_frozen(checker, spread);
-	else if (choices > 0 &&
-		 (spread->newest_on == 0 || (spread->is_tangled && choices > spread->n_missed)))
+	else if (choices > 0 && (spread->newest_on == 0 || is_model_behind))
 		advise(checker,
 		    "The audit logs do not show which HSM is right, so no command is safe. "
 		    "Have %s repeat each change that 'key list --verbose' shows as "
