@@ -223,6 +223,15 @@ struct approvers service_approvers(
 	return find_admins(cluster, value, guards != 0 ? guards : hsms);
 }
 
+bool spoils_approval(
+    const struct inventory *cluster, enum quorum_service service, const struct inventory_user *user)
+{
+	uint64_t guards = 0;
+
+	(void)find_guards(cluster, service, cluster->serving, &guards);
+	return (user->admin_on & user->quorum_on) && !signs_on(user, ROLE_ADMIN, guards);
+}
+
 struct approvers approvers_for_value(const struct inventory *cluster, unsigned value)
 {
 	return find_admins(cluster, value, cluster->serving);

@@ -45,6 +45,9 @@ bool can_be_met(const struct approvers *approvers);
 /* For a change that is to reach these HSMs. */
 struct approvers service_approvers(
     const struct inventory *cluster, enum quorum_service service, uint64_t hsms);
+/* Whether some HSMs take the admin's signature, and others refuse the whole token for it. */
+bool spoils_approval(const struct inventory *cluster, enum quorum_service service,
+    const struct inventory_user *user);
 /* As if all HSMs had that value. */
 struct approvers approvers_for_value(const struct inventory *cluster, unsigned value);
 /* A change of a key goes to all HSMs that have it. */

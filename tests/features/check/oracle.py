@@ -75,7 +75,8 @@ def try_keys(session, truth, name):
         if name in key.users and session.on_key(f"crypto sign ecdsa --key-filter {selector} --data aGk= "
                                                 "--hash-function sha256", "key-usage", reference):
             truth.can.add(("use", reference, name))
-        if name == key.owner and key.has_quorum and session.on_key(
+        # A session that some HSMs have refused changes only the others, and lists the key as inconsistent.
+        if name == key.owner and key.has_quorum and truth.seen.get(("key", reference)) is True and session.on_key(
                 f"key set-attribute --filter {selector} --name destroyable --value true", "key-management", reference):
             truth.can.add(("change", reference))
 

@@ -23,7 +23,7 @@ from oracle import MIXED, find_truth
 from people import State, follow
 
 # All but the first have failed once.
-SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305, 8022, 8066)
+SEEDS = (1, 2019, 2022, 2087, 2203, 4076, 4094, 5114, 6001, 6172, 7305, 8022, 8066, 8254, 8337)
 # Of the oracle, before a failure counts. Chance decides which HSM hears a login or signs, so what works on one HSM of
 # three fails 41 times in a row once in 16 million.
 RETRIES = 40

@@ -153,8 +153,14 @@ bool by_admin(struct checker *checker, enum quorum_service service)
 	if (!is_met(&approvers))
 		return must_wait(
 		    checker, "Too few admins can approve that. Repair the quorum first.");
-	return run_as(checker, admin, checker->repairs.is_any_admin_fit ? "an admin" : admin->name,
-	    approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL);
+	if (!run_as(checker, admin, checker->repairs.is_any_admin_fit ? "an admin" : admin->name,
+		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
+		return false;
+	for (size_t i = 0; checker->terms.approval && i < cluster->n_users; i++) {
+		if (spoils_approval(cluster, service, &cluster->users[i]))
+			advise(checker, " %s must not approve.", cluster->users[i].name);
+	}
+	return true;
 }
 
 /* The client must also find the key on enough HSMs, unless its deletion is being finished. */

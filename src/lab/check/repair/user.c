@@ -140,12 +140,8 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 		return;
 	}
 	advise(checker, ".");
-	if (is_indispensable(checker, user) || !by_admin(checker, QUORUM_USER))
-		return;
-	/* The HSMs that have deleted the user would refuse that signature. */
-	if (checker->terms.approval && (user->admin_on & user->quorum_on))
-		advise(checker, " %s must not approve.", user->name);
-	step_user(checker, "delete", user);
+	if (!is_indispensable(checker, user) && by_admin(checker, QUORUM_USER))
+		step_user(checker, "delete", user);
 }
 
 static void repair_missing(struct checker *checker, const struct inventory_user *user)
