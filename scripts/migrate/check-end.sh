@@ -79,12 +79,14 @@ check_destination_users() {
 	done
 }
 
-# Sets $copies. At the end: whether $pages are the last parsed list of $name without its temporary keys. Then they need
-# no parsing. A list in another layout never counts as the same.
+# Sets $copies. At the end: whether $pages show $owner's keys as the last parsed list of $name did, without its temporary
+# keys. Then they need no parsing. A list in another layout never counts as the same.
 has_same_copies() {
-	((${#pages[@]} > 0)) && copies=$(awk -v label="\"label\": \"$TAG-" -v is_end="${lists:+1}" '
-		/^      [{]$/ { key = ""; next }
-		/^      [}],?$/ { if (is_end || !index(key, label)) printf "%s", key; count++; next }
+	((${#pages[@]} > 0)) && copies=$(awk -v label="\"label\": \"$TAG-" -v user="\"username\": \"$owner\"" \
+		-v is_end="${lists:+1}" '
+		/^      [{]$/ { key = ""; is_own = 0; next }
+		/^      [}],?$/ { if (is_own && (is_end || !index(key, label))) printf "%s", key; count += is_own; next }
+		/"username"/ && index(tolower($0), user) { is_own = 1 }
 		/^       / { key = key $0 "\n"; next }
 		/key-reference/ { exit 1 }
 		END { if (!count) exit 1 }' "${pages[@]}" | sha256sum) || copies=''

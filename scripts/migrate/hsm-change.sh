@@ -49,23 +49,21 @@ submit() {
 	return 0
 }
 
-# exchange COMMAND...: prints the members of their answers that the callbacks read.
+# exchange COMMAND...: prints a line for each answer, with the members that the callbacks read, and "}".
 exchange() {
 	{ printf '%s\n' "$@" >&"${session_input[$slot]}"; } 2>/dev/null &
 	timeout $((ANSWER_TIMEOUT + 2 * $#)) grep -a -i -m $# -B 99999999 -E '^}|^([^ ]+ > )*error:' \
 		<&"${session_output[$slot]}" | sed -n -E -e '/Z |error_code|data|signature|reference/!{/^ /d}' -e "$DROP_LOG"'
-			/^ *"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {]/ {p; d}
-			/^ /d; s/^}.*/}/p; s/^([^ ]+ > )*error:.*/error:/Ip'
+			/^ *"(error_code|data|signature|(payload.)?key.reference|wrapped.key.data)": *[^ {]/ {H; d}
+			/^ /d; /^}/ {s/.*//; x; s/\n *//g; s/$/}/p; d}; s/^([^ ]+ > )*error:.*/error:/Ip'
 }
 
 # Sets $answers to those of the last batch. After a line "error:" they may be out of step, so none is believed.
 read_batch() {
-	local line answer='' slot=$sent_slot
+	local line slot=$sent_slot
 	await_batch
-	while read -r line && [[ $line == [\"\}]* ]]; do
-		[[ $line == '}' ]] || { answer+=$line && continue; }
-		[[ $answer == *error_code* ]] || break
-		answers+=("$answer") answer=''
+	while read -r line && [[ $line == *error_code*'}' ]]; do
+		answers+=("${line%?}")
 	done <"$work/batch"
 	[[ ! $line ]] || failure=''
 	((${#answers[@]} == ${#sent[@]})) || session_close 0.1

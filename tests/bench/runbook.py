@@ -66,10 +66,10 @@ def prepare(made, name, keys):
 
 
 def timed(function, *arguments):
-    """Elapsed seconds, the processor seconds of the programs, and the function's result."""
+    """Elapsed seconds, and the processor seconds of the programs."""
     begin, used = time.perf_counter(), sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
-    result = function(*arguments)
-    return time.perf_counter() - begin, sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - used, result
+    function(*arguments)
+    return time.perf_counter() - begin, sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - used
 
 
 def bare(estate, source, destination, references):
@@ -103,17 +103,21 @@ def kilobytes(pid):
 
 
 def runbook(estate):
-    """Megabytes."""
+    estate.run("localhsm", "run", "--", "sh", "-c",
+               "echo $$ >pid; exec bash move/migrate.sh --rehearsal --credentials people", timeout=3600, check=True)
+    shutil.rmtree(estate.path("move", "state"))
+
+
+def megabytes(estate):
+    """In a run of its own, because looking slows the processes."""
     peak = 0
+    estate.restore()
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        running = pool.submit(estate.run, "localhsm", "run", "--", "sh", "-c",
-                              "echo $$ >pid; exec bash move/migrate.sh --rehearsal --credentials people",
-                              timeout=3600, check=True)
-        while not concurrent.futures.wait([running], 0.5).done:
+        running = pool.submit(runbook, estate)
+        while not concurrent.futures.wait([running], 0.1).done:
             if os.path.exists(estate.path("pid")):
                 peak = max(peak, kilobytes(estate.read("pid").decode().strip() or "none"))
         running.result()
-    shutil.rmtree(estate.path("move", "state"))
     return peak / 1e3
 
 
@@ -128,7 +132,7 @@ def compare(made, name, keys, rounds):
     our, our_work, their, their_work = (statistics.median(run[column] for run in runs)
                                         for runs in (ours, theirs) for column in (0, 1))
     print(f"| {keys:,} {name} | {our:.1f} s | {their:.1f} s | {our / their:.1f} | {our_work:.1f} s | "
-          f"{their_work:.1f} s | {our_work / their_work:.1f} | {max(run[2] for run in ours):.0f} MB |", flush=True)
+          f"{their_work:.1f} s | {our_work / their_work:.1f} | {megabytes(estate):.0f} MB |", flush=True)
 
 
 def main(rounds="3", *sizes):
