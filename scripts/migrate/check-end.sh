@@ -82,8 +82,7 @@ check_destination_users() {
 # Sets $copies. At the end: whether $pages show $owner's keys as the last parsed list of $name did, without its temporary
 # keys. Then they need no parsing. A list in another layout never counts as the same.
 has_same_copies() {
-	((${#pages[@]} > 0)) && copies=$(awk -v label="\"label\": \"$TAG-" -v user="\"username\": \"$owner\"" \
-		-v is_end="${lists:+1}" '
+	((${#pages[@]} > 0)) && copies=$(awk -v label="\"label\": \"$TAG-" -v user="\"$owner\"" -v is_end="${lists:+1}" '
 		/^      [{]$/ { key = ""; is_own = 0; next }
 		/^      [}],?$/ { if (is_own && (is_end || !index(key, label))) printf "%s", key; count += is_own; next }
 		/"username"/ && index(tolower($0), user) { is_own = 1 }

@@ -50,6 +50,7 @@ list_keys() {
 	listed=(${list_references[$name]})
 	[[ $sum != "${list_digest[$name]}" ]] || return 0
 	[[ ! $other_side || $name != "destination $owner" ]] || ! has_same_copies || return 0
+	[[ $kind == in-place || ! $owner || $sum == empty || $sum == '{'* ]] || drop_other_keys "$1"
 	{ ((${#pages[@]} == 0)) || { [[ $kind != in-place && ${#pages[@]} == 1 ]] && ask_parser "$owner"; } ||
 		jq -rn --arg owner "$owner" "def pages: inputs; $KEY_LINES" "${pages[@]}"; } >"$work/keys" 2>"$work/errors" ||
 		explain_failure || return

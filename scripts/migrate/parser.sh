@@ -1,4 +1,4 @@
-### One jq for all lists of keys that have one page [clone cluster kms]
+### One jq for all lists of keys [clone cluster kms]
 
 # Each temporary key costs a list, and jq 1.6 takes longer to start than the HSMs take to answer. The parser appends its
 # lines to a file, and then writes a line to standard error. After any other outcome each list gets a jq of its own.
@@ -10,6 +10,28 @@ start_parser() {
 	exec {parser_input}> >(close_inherited && exec 9>&- 2>"$work/parser" >>"$work/parsed" &&
 		exec jq -r --unbuffered "$program")
 	exec {parser_signal}<"$work/parser"
+}
+
+# drop_other_keys SIDE: each list has the public keys of all users. This makes one page of $pages, without the keys that
+# do not name $owner, except those of the source that the plan lacks. Pages in another layout, or that do not add up, stay.
+drop_other_keys() {
+	awk -v side="$1" -v user="\"$owner\"" '
+		BEGIN { printf "{\"data\": {\"matched_keys\": [" }
+		FILENAME == ARGV[1] { if (match($0, /^key[|][^|]*/)) planned[substr($0, 5, RLENGTH - 4)]; next }
+		/^      [{]$/ { key = ""; is_own = 0; next }
+		/^      [}],?$/ {
+			if (is_own || side == "source" && !(ref in planned)) printf "%s{%s}", (kept++ ? "," : ""), key
+			count++; next
+		}
+		/^ *"key-reference": "/ { split($0, words, "\""); ref = words[4]; unique += !seen[ref]++ }
+		/"username"/ && index(tolower($0), user) { is_own = 1 }
+		/^       / { key = key $0; next }
+		/^    "total_key_count": / { totals[$2 + 0]; pages++ }
+		END {
+			for (total in totals) if (total + 0 != count || count != unique) exit 1
+			printf "], \"total_key_count\": %d}}\n", kept
+			exit pages != ARGC - 2
+		}' "$work/plan" "${pages[@]}" >"$work/page.own" && pages=("$work/page.own")
 }
 
 # ask_parser OWNER: prints what KEY_LINES makes of the first of $pages, or fails and prints nothing.

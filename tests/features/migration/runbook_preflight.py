@@ -57,6 +57,20 @@ class DriftTest(SmallEstate):
         self.on_source("user1", *NEW_KEY, "lent", "--share-crypto-users", "user0")
         self.assertIn('"lent"', self.migrate(status=1, credentials=f"crypto-user user0:{PASSWORD}\n").stderr)
 
+    def test_a_long_list_keeps_the_keys_that_matter(self):
+        """The script drops the public keys of other users from it."""
+        pair = "key generate-asymmetric-pair ec --curve secp256r1 --private-label {0} --public-label {0}"
+        for number in range(25):
+            self.on_source("user2", *pair.format(f"pair{number}").split())
+        self.plan_to_other()
+        self.on_source("user1", *pair.format("late").split())
+        alone = f"crypto-user user0:{PASSWORD}\n"
+        output = self.migrate("--preflight", status=1, credentials=alone).stdout
+        self.assertIn('"late"', output)
+        self.assertNotIn("is gone", output)
+        output = self.migrate("--allow-new-keys").stdout
+        self.assertEqual({output.count(f'"pair{number}": public') for number in range(25)}, {2})
+
     def test_a_key_that_comes_during_the_run_is_not_left_in_silence(self):
         self.plan_to_other("data")
         make = f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user1:{PASSWORD} cloudhsm-cli {' '.join(NEW_KEY)} meanwhile"

@@ -19,8 +19,8 @@ IN_PLACE = {"await_migration", "check_in_place_end", "check_plan_in_place", "cho
             "migrate_in_place"}
 NEVER_CALLED = {
     "in-place": TO_CLUSTERS | {"ask_parser", "check_approvals", "check_key_types", "check_kms_keys_again",
-                               "check_unsettled", "clear_approval", "flush", "leave_key_store", "migrate_to_kms",
-                               "remove_temporary_keys", "start_batch", "warn_of_undecided"},
+                               "check_unsettled", "clear_approval", "drop_other_keys", "flush", "leave_key_store",
+                               "migrate_to_kms", "remove_temporary_keys", "start_batch", "warn_of_undecided"},
     "kms": TO_CLUSTERS | IN_PLACE | {"check_unseen_on_clone", "take_copy"},
     "clone": IN_PLACE | {"activate_cluster", "check_ca", "check_first_admin", "check_kms_keys_again",
                          "initialize_cluster", "make_ca", "migrate_to_kms"},
