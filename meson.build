@@ -86,12 +86,18 @@ version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
 # What every layer is built with. An implicit directory would let our time.h hide the system's.
 layer = {'c_args': coverage + version + client_prefix, 'implicit_include_directories': false}
 
+# The options that scripts/test sets. Meson takes link arguments only before the first target.
+if get_option('share-primes')
+  add_project_link_arguments('-Wl,--wrap=crypto_generate,--wrap=crypto_generate_plain_rsa', language: 'c')
+endif
 error_recorder = []
 if get_option('record-errors')
   add_project_link_arguments('-Wl,--wrap=error_raise_list,--wrap=error_raisef', language: 'c')
   error_recorder = static_library('record-errors', 'tests/runner/record-errors.c',
     c_args: '-DRECORD_DIRECTORY="@0@"'.format(meson.project_build_root() / 'raised-errors'))
 endif
+prime_sharer = not get_option('share-primes') ? [] : static_library('share-primes', 'tests/runner/share-primes.c',
+  dependencies: openssl)
 
 # embed.process(FILE, extra_args: NAME) is a source that defines the text of the file as a string.
 embed_program = find_program('scripts/embed.sh')

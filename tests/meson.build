@@ -21,6 +21,9 @@ summary('tests', 'on')
 fast_linker = declare_dependency(
   link_args: get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : [])
 
+# For the environment of a test in which the product must find the primes of its RSA keys: see runner/share-primes.c.
+own_primes = {'LOCALHSM_TEST_PRIMES': ''}
+
 subdir('runner')
 # For the unit tests of the shell, and for tests/table.
 table_faults = static_library('table-faults', 'table/faults.c')

@@ -49,8 +49,9 @@ test('page-readme-prose', python, args: files('readme.py'), depends: tested, env
 
 # Each page also runs after the README, and both before and after each other page. Skipped without that shell.
 foreach shell, pages : {'sh': forward, 'zsh': backward}
-  test('pages-' + shell, python, args: [files('chain.py'), shell, readme, pages], depends: tested, env: test_env,
-    suite: ['runbooks', 'long', shell == 'sh' ? [] : ['thorough', 'exhaustive']], priority: 20, timeout: 600)
+  test('pages-' + shell, python, args: [files('chain.py'), shell, readme, pages], depends: tested,
+    env: test_env + (shell == 'sh' ? own_primes : {}), suite: ['runbooks', 'long', shell == 'sh' ? [] : ['thorough', 'exhaustive']],
+    priority: 20, timeout: 600)
 endforeach
 
 unsanitized += [[foreign_host, ['page-applications', 'page-java']]]

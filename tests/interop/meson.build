@@ -23,7 +23,8 @@ endif
 
 foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
   test(name, python, args: files(name + '.py'), depends: [programs, evp, softhsm],
-    env: interop_env, suite: ['interop', 'long', 'thorough', name in ['softhsm', 'wrap'] ? 'exhaustive' : []],
+    env: interop_env + (name == 'sign' ? own_primes : {}),
+    suite: ['interop', 'long', 'thorough', name in ['softhsm', 'wrap'] ? 'exhaustive' : []],
     timeout: 300, priority: 10)
 endforeach
 

@@ -35,8 +35,6 @@ unit_tests = {
 
 unit_fixtures = ['-iquote', meson.current_source_dir() / 'fixtures']
 toy = static_library('toy', 'fixtures/toy.c', link_with: [table_faults, cli])
-rsa_cache = declare_dependency(link_with: static_library('rsa-cache', 'fixtures/rsa-cache.c'),
-  link_args: '-Wl,--wrap=crypto_generate,--wrap=crypto_generate_plain_rsa')
 
 foreach folder, stems : unit_tests
   foreach stem : stems
@@ -46,9 +44,9 @@ foreach folder, stems : unit_tests
       executable('test-' + name, folder / stem + '.c',
         c_args: [unit_fixtures, feature == 'apply' ? '-DSCHEMA="@0@"'.format(root / 'share/estate.schema.json') : []],
         link_with: [folder == 'cli' ? toy : [], engine],
-        dependencies: [check, cjson, openssl, sqlite, threads, fast_linker, folder == 'crypto' ? [] : rsa_cache]),
+        dependencies: [check, cjson, openssl, sqlite, threads, fast_linker]),
       # A loaded machine under a sanitizer is slow; a hang is a hang at any length.
-      env: ['CK_DEFAULT_TIMEOUT=60'],
+      env: {'CK_DEFAULT_TIMEOUT': '60'} + (folder == 'crypto' ? own_primes : {}),
       # It runs everything out of memory at every turn, which takes long.
       suite: name == 'crypto-memory' ? ['unit', 'long', 'thorough', 'exhaustive'] : ['unit'],
       timeout: 120)
