@@ -93,8 +93,7 @@ test('key-ceremony', bash, args: tests / 'runbooks' / 'key-ceremony.sh',
 foreach name : ['quorum', 'mfa']
   foreach hsms : ['1', '2', '3']
     test(name + '-' + hsms, bash, args: [tests / 'runbooks' / name + '.sh', hsms],
-      depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough', hsms == '2' ? [] : 'exhaustive'],
-      timeout: 120)
+      depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 120)
   endforeach
 endforeach
 

@@ -35,7 +35,7 @@ foreach page, not_run : {
   name = 'page-' + page.split('/')[-1].to_lower()
   run = [page + '.md', not_run.to_string()]
   test(name, python, args: [files('run.py'), run, 'bash'], depends: tested, env: test_env,
-    suite: ['runbooks', 'thorough', 'exhaustive'], timeout: 120)
+    suite: ['runbooks', 'thorough'], timeout: 120)
   if page == 'README'
     readme = run
   else
@@ -50,8 +50,8 @@ test('page-readme-prose', python, args: files('readme.py'), depends: tested, env
 # Each page also runs after the README, and both before and after each other page. Skipped without that shell.
 foreach shell, pages : {'sh': forward, 'zsh': backward}
   test('pages-' + shell, python, args: [files('chain.py'), shell, readme, pages], depends: tested,
-    env: test_env + (shell == 'sh' ? own_primes : {}), suite: ['runbooks', 'long', shell == 'sh' ? [] : ['thorough', 'exhaustive']],
-    priority: 20, timeout: 600)
+    env: test_env + (shell == 'sh' ? own_primes : {}),
+    suite: ['runbooks', 'long', shell == 'sh' ? [] : 'thorough'], priority: 20, timeout: 600)
 endforeach
 
 unsanitized += [[foreign_host, ['page-applications', 'page-java']]]

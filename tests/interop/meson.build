@@ -24,8 +24,7 @@ endif
 foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
   test(name, python, args: files(name + '.py'), depends: [programs, evp, softhsm],
     env: interop_env + (name == 'sign' ? own_primes : {}),
-    suite: ['interop', 'long', 'thorough', name in ['softhsm', 'wrap'] ? 'exhaustive' : []],
-    timeout: 300, priority: 10)
+    suite: ['interop', 'long', 'thorough'], timeout: 300, priority: 10)
 endforeach
 
 test('cloudhsm_mgmt_util', python, args: files('cloudhsm_mgmt_util.py'), depends: [programs, evp, softhsm],

@@ -21,10 +21,8 @@ if not is_sanitized
   test('store-statements', python, args: files('statements.py'), depends: [tested, traced_module, tracer],
     env: test_env + tracer_env,
     suite: 'robust', timeout: 120)
-  foreach name : ['broken_writes', 'key_store_writes', 'set_access', 'short_of_memory']
+  foreach name : ['broken_writes', 'interrupted_commands', 'key_store_writes', 'set_access', 'short_of_memory']
     test(name.replace('_', '-'), python, args: [files(name + '.py'), breaker], priority: 10, kwargs: thoroughly)
   endforeach
-  test('interrupted-commands', python, args: [files('interrupted_commands.py'), breaker], priority: 10,
-    kwargs: robust + {'suite': ['robust', 'thorough', 'exhaustive']})
 endif
 test('snapshots', python, args: [files('snapshots.py'), breaker], kwargs: thoroughly)

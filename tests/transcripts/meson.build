@@ -15,5 +15,4 @@ endforeach
 
 # Most cases run in a session first. Here the same commands run as single ones.
 test('transcripts-second-modes', python, args: [files('run.py'), '--second-modes', transcript_folders],
-  depends: tested, env: test_env, suite: ['transcripts', 'long', 'thorough', 'exhaustive'], timeout: 600,
-  priority: 10)
+  depends: tested, env: test_env, suite: ['transcripts', 'long', 'thorough'], timeout: 600, priority: 10)

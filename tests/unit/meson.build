@@ -48,7 +48,7 @@ foreach folder, stems : unit_tests
       # A loaded machine under a sanitizer is slow; a hang is a hang at any length.
       env: {'CK_DEFAULT_TIMEOUT': '60'} + (folder == 'crypto' ? own_primes : {}),
       # It runs everything out of memory at every turn, which takes long.
-      suite: name == 'crypto-memory' ? ['unit', 'long', 'thorough', 'exhaustive'] : ['unit'],
+      suite: name == 'crypto-memory' ? ['unit', 'long', 'thorough'] : ['unit'],
       timeout: 120)
   endforeach
 endforeach
