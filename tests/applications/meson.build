@@ -117,8 +117,7 @@ if not is_sanitized
       'provider-nginx': [files('openssl-server.sh'), 'provider', 'nginx'],
     }
       test('setting-' + setting.split()[0] + '-' + name, bash, args: arguments, depends: openssl_tested,
-        env: openssl_env + {'LOCALHSM_TEST_SETTING': setting}, suite: ['applications', 'long', 'thorough'],
-        timeout: 180)
+        env: openssl_env + {'LOCALHSM_TEST_SETTING': setting}, suite: ['applications', 'thorough'], timeout: 180)
     endforeach
   endforeach
 endif

@@ -26,6 +26,8 @@ TIDY = ["clang-tidy", "--quiet",
         "--extra-arg=-fno-caret-diagnostics",
         # clang 14 refuses the build's value unless it is given another option, too.
         "--extra-arg=-ftrivial-auto-var-init=uninitialized", "--extra-arg=-Wno-unknown-warning-option"]
+# A fifteenth of the analyzer's usual steps for each function, which takes a quarter of the time.
+SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=15000")]
 # Other versions lay out the same code differently.
 FORMAT_VERSION = 14
 SKIPPED = 77
@@ -69,7 +71,8 @@ def clang_tidy(build):
     # Version 19 takes the function names of cert-err33-c for prefixes: `time` matches timer_delete.
     workaround = ["--checks=-cert-err33-c"] if major_version("clang-tidy") == 19 else []
     paths = [path for path in newer(".c") if os.path.join(tree.ROOT, path) in compiled]
-    return [*TIDY, *workaround, "-p", build], paths
+    depth = [] if os.environ.get("LOCALHSM_TEST_FULL_SIZE") == "1" else SHORT_ANALYSIS
+    return [*TIDY, *workaround, *depth, "-p", build], paths
 
 
 def cppcheck(_build):

@@ -10,13 +10,17 @@ from probing import Recording, guesses, parity, verdicts
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 # It exits 0 on refusals, adds prompts and log lines, changes three texts, hangs once and refuses a set-up step.
-# SIGALRM tells timeout(1) that the time is over.
+# SIGALRM tells timeout(1) that the time is over. Until it sleeps, it may not know its child, and would exit with 143.
 WRAPPER = r"""#!/bin/bash
+hang() {
+  until [[ $(</proc/$PPID/stat) == *'(timeout) S '* ]]; do sleep 0.01; done
+  kill -ALRM $PPID && exec sleep 120
+}
 [[ $1 != --version ]] || exec echo cloudhsm-cli 0.0.0
 [[ $1 != interactive ]] || { printf 'aws-cloudhsm > ' && exec "$REAL_CLI" "$@"; }
 echo 'INFO {connection: 1} is up'
 case " $* " in
-*' --username lhprobe_nobody '*) [[ ! $CLOUDHSM_PIN ]] || { kill -ALRM $PPID && exec sleep 120; } ;;
+*' --username lhprobe_nobody '*) [[ ! $CLOUDHSM_PIN ]] || hang ;;
 *' --label lhprobe-guarded '*) exec echo '{"error_code": 1, "data": "No such attribute"}' ;;
 esac
 out=$("$REAL_CLI" "$@")
