@@ -143,6 +143,8 @@ size_t file_directory_length(const char *path);
 char *path_join(const char *dir, const char *name);
 /* What follows dir in path: "" or "/name". NULL if path is not in it. dir may end in a slash. */
 const char *path_within(const char *dir, const char *path);
+/* Such as /dev/stdin and /proc/self/fd/3, which mean another file, or none, to the next command. */
+bool path_is_transient(const char *path);
 
 /*
  * path as it stands, or behind the working directory if it is relative, in fresh memory. Links are

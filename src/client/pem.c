@@ -61,8 +61,7 @@ static bool is_passing(const char *path)
 {
 	struct stat status;
 
-	if ((strncmp(path, "/dev/", 5) == 0 && strncmp(path, "/dev/shm/", 9) != 0) ||
-	    strncmp(path, "/proc/", 6) == 0)
+	if (path_is_transient(path))
 		return true;
 	return stat(path, &status) == 0 && !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode);
 }

@@ -241,6 +241,12 @@ const char *path_within(const char *dir, const char *path)
 	return path[len] == '/' || path[len] == '\0' ? path + len : NULL;
 }
 
+bool path_is_transient(const char *path)
+{
+	return (path_within("/dev", path) && !path_within("/dev/shm", path)) ||
+	       path_within("/proc", path);
+}
+
 char *path_absolute(const char *path)
 {
 	char *dir, *absolute;

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/files.h"
 #include "base/quoted.h"
 
 #include <stdbool.h>
@@ -131,8 +132,7 @@ static void append_name(struct bytes *out, const char *path, const char *end)
 	struct bytes name = BYTES_INIT;
 
 	/* What comes through a pipe has no name that a second command could use. */
-	if (!*path || (strncmp(path, "/dev/", 5) == 0 && strncmp(path, "/dev/shm/", 9) != 0) ||
-	    strncmp(path, "/proc/", 6) == 0)
+	if (!*path || path_is_transient(path))
 		path = "FILE";
 	bytes_append_format(&name, "%s%s%s", path[0] == '-' ? "./" : "", path, end);
 	quoted_append_word(out, bytes_text(&name));

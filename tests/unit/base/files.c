@@ -396,6 +396,8 @@ START_TEST(exists_and_join)
 	path = path_join("", "b");
 	ck_assert_str_eq(path, "b");
 	free(path);
+	ck_assert(path_is_transient("/dev/stdin") && path_is_transient("/proc/self/fd/3"));
+	ck_assert(!path_is_transient("/dev/shm/key.pem") && !path_is_transient("/devel/key.pem"));
 	ck_assert_str_eq(path_within("/a", "/a/b"), "/b");
 	ck_assert_str_eq(path_within("/a/", "/a/b"), "/b");
 	ck_assert_str_eq(path_within("/a/", "/a"), "");
