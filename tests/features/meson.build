@@ -28,7 +28,7 @@ feature_tests = {
   'config/volume': [],
   'document/verdicts': [],
   'drill/command': [],
-  'drill/isolation': ['long'],
+  'drill/isolation': ['thorough'],
   'drill/verdicts': ['long'],
   'key/absence': [],
   'key/capacity': ['long'],
