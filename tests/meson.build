@@ -76,7 +76,7 @@ subdir('robust')
 foreach name : ['session', '3des', 'kms', 'replicate', 'install', 'opt']
   test(name, bash, args: tests / 'runbooks' / name + '.sh',
     depends: [tested, man_pages, pkcs11_module, openssl_libraries, has_java ? jce : []],
-    env: test_env, suite: 'runbooks', timeout: 120)
+    env: test_env, suite: ['runbooks', name == 'install' ? 'thorough' : []], timeout: 120)
 endforeach
 
 # What is published to be read and run.

@@ -89,7 +89,7 @@ foreach way, servers : {'engine': ['nginx', 'apache'], 'provider': ['nginx', 'ha
   endforeach
   foreach name, arguments : cases
     test(way + '-' + name, bash, args: arguments, depends: openssl_tested, env: openssl_env,
-      suite: ['applications', 'openssl', way == 'provider-first' or name in ['apache', 'haproxy'] ? 'thorough' : []],
+      suite: ['applications', 'openssl', way == 'provider-first' or name in servers ? 'thorough' : []],
       timeout: 180)
   endforeach
 endforeach

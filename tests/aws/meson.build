@@ -7,8 +7,8 @@ aws_env = base_env + {'LOCALHSM_TEST_API_CALL': api_call.full_path()}
 test('aws-cli', find_program('sh'), args: files('alone.sh', 'compare.py'),
   depends: [programs, api_call], env: aws_env, suite: ['aws', 'thorough'], timeout: 600, priority: 5)
 
-thorough = ['classic_commands', 'endpoint_access', 'kms_commands', 'kms_crypto', 'kms_declared', 'kms_multi_region',
-  'run_clients']
+thorough = ['api_members', 'classic_commands', 'endpoint_access', 'kms_commands', 'kms_crypto', 'kms_declared',
+  'kms_multi_region', 'run_clients']
 # The endpoint, with boto3 and AWS CLI as its clients. The test endpoint mostly waits, so it runs beside busy ones.
 foreach name : ['api_members', 'classic_api', 'classic_commands', 'endpoint', 'endpoint_access', 'endpoint_journal',
   'kms_commands', 'kms_crypto', 'kms_declared', 'kms_grants', 'kms_key_store', 'kms_keys', 'kms_managed',

@@ -9,7 +9,8 @@ foreach noun : ['classic', 'cluster', 'cloudhsm_mgmt_util', 'configure', 'contro
   test('transcripts-' + noun, python,
     args: [files('run.py'), '--first-modes', meson.current_source_dir() / noun],
     depends: tested, env: test_env,
-    suite: ['transcripts', noun in ['crypto', 'wrap'] ? 'long' : [], noun in ['key', 'login', 'user'] ? 'quick' : []],
+    suite: ['transcripts', noun in ['crypto', 'wrap'] ? ['long', 'thorough'] : [],
+      noun in ['key', 'login', 'user'] ? 'quick' : []],
     timeout: 300)
 endforeach
 
