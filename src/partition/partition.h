@@ -308,7 +308,7 @@ MUST_CHECK int partition_mtls_set_level(struct partition *partition,
 /* scrypt's N for new passwords: what the setting password-cost says, standard unless it says fast.
  */
 #define PASSWORD_COST_STANDARD 16384
-#define PASSWORD_COST_FAST 64
+#define PASSWORD_COST_FAST 1024
 MUST_CHECK int partition_password_cost(struct store *store, uint64_t *cost, struct error *err);
 
 /*
