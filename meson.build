@@ -45,11 +45,11 @@ coverage = has_libfuzzer ? ['-fsanitize-coverage=inline-8bit-counters,pc-table,t
 
 openssl = dependency('libcrypto', version: '>=3.0')
 sqlite = dependency('sqlite3', version: '>=3.37')
-# Only the header: the library is loaded when an estate is shared.
+# Only the headers: these libraries are loaded when an estate is shared, and when a server starts.
 libpq = dependency('libpq').partial_dependency(compile_args: true, includes: true)
+microhttpd = dependency('libmicrohttpd', version: '>=0.9.73').partial_dependency(compile_args: true, includes: true)
 cjson = dependency('libcjson')
 libedit = dependency('libedit')
-microhttpd = dependency('libmicrohttpd', version: '>=0.9.73')
 libcbor = dependency('libcbor', version: '>=0.8')
 libm = cc.find_library('m', required: false)
 threads = dependency('threads')

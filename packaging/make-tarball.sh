@@ -47,7 +47,9 @@ loaded_libraries() {
 }
 
 add_private_libraries() {
-	loaded_libraries "$prefix"/bin/* | while read -r library; do
+	# The programs load it only when a server starts, so ldd does not list it.
+	microhttpd=$(library_file libmicrohttpd libmicrohttpd.so.12)
+	{ echo "$microhttpd" && loaded_libraries "$prefix"/bin/* "$microhttpd"; } | while read -r library; do
 		cp -L -- "$library" "$prefix/lib/private/"
 		add_licence "$licences" "$library"
 	done
@@ -75,7 +77,7 @@ check_needs() {
 # In another process, a shared OpenSSL or SQLite of ours would be mixed with that of the process.
 check_contents() {
 	check_glibc "$prefix"/bin/* "$prefix"/lib/lib*.so "$prefix"/lib/private/* "$scratch"/native/lib*
-	check_needs '^lib(cbor|cjson|edit|microhttpd|sqlite3)\.' "$prefix"/bin/*
+	check_needs '^lib(cbor|cjson|edit|sqlite3)\.' "$prefix"/bin/*
 	for library in "$prefix"/lib/lib*.so "$scratch"/native/lib*; do
 		case ${library##*/} in
 		libcloudhsm_openssl_*) check_needs '^lib(cjson|crypto)\.' "$library" ;;

@@ -12,6 +12,7 @@ sources = files(
   'hints.c',
   'identity.c',
   'leniency.c',
+  'loader.c',
   'locks.c',
   'locks-holder.c',
   'names.c',

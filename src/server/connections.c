@@ -4,10 +4,10 @@
 #include "base/error.h"
 #include "base/locks.h"
 #include "server/listen.h"
+#include "server/mhd.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <microhttpd.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -140,7 +140,7 @@ static void notify_connection(void *context, struct MHD_Connection *connection, 
 	connections->count++;
 	client = calloc(1, sizeof(*client));
 	*place = client;
-	info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+	info = mhd.get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
 	if (!client || !info)
 		return;
 	client->socket = info->connect_fd;
@@ -151,7 +151,7 @@ static void notify_connection(void *context, struct MHD_Connection *connection, 
 static struct http_client *client_of(struct MHD_Connection *connection)
 {
 	const union MHD_ConnectionInfo *info =
-	    MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+	    mhd.get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
 
 	return info ? info->socket_context : NULL;
 }
@@ -199,22 +199,22 @@ static enum MHD_Result send_answer(struct MHD_Connection *connection, struct ans
 
 	if (!text)
 		return MHD_NO;
-	response = MHD_create_response_from_buffer(len, text, MHD_RESPMEM_MUST_FREE);
+	response = mhd.create_response_from_buffer(len, text, MHD_RESPMEM_MUST_FREE);
 	if (!response) {
 		free(text);
 		return MHD_NO;
 	}
 	if (answer->type)
-		MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
+		mhd.add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
 	if (answer->is_cbor)
-		MHD_add_response_header(response, "smithy-protocol", PROTOCOL_CBOR);
-	MHD_add_response_header(response, "x-amzn-RequestId", answer->request_id);
+		mhd.add_response_header(response, "smithy-protocol", PROTOCOL_CBOR);
+	mhd.add_response_header(response, "x-amzn-RequestId", answer->request_id);
 	if (answer->status == MHD_HTTP_METHOD_NOT_ALLOWED)
-		MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "POST");
+		mhd.add_response_header(response, MHD_HTTP_HEADER_ALLOW, "POST");
 	if (answer->is_page)
 		page_add_headers(answer, response);
-	result = MHD_queue_response(connection, answer->status, response);
-	MHD_destroy_response(response);
+	result = mhd.queue_response(connection, answer->status, response);
+	mhd.destroy_response(response);
 	return result;
 }
 
@@ -230,12 +230,12 @@ static enum MHD_Result add_field(
 static bool read_fields(
     struct MHD_Connection *connection, enum MHD_ValueKind kind, struct fields *fields)
 {
-	const int count = MHD_get_connection_values(connection, kind, NULL, NULL);
+	const int count = mhd.get_connection_values(connection, kind, NULL, NULL);
 
 	if (count <= 0)
 		return true;
 	fields->items = calloc((size_t)count, sizeof(*fields->items));
-	return fields->items && MHD_get_connection_values(connection, kind, add_field, fields) > 0;
+	return fields->items && mhd.get_connection_values(connection, kind, add_field, fields) > 0;
 }
 
 static enum MHD_Result hand_over(struct connections *connections, struct job *job)
@@ -248,7 +248,7 @@ static enum MHD_Result hand_over(struct connections *connections, struct job *jo
 		return MHD_NO;
 	for (size_t i = 0; i < HEADERS; i++)
 		request->headers[i] = fields_find(&request->all_headers, server_header_names[i]);
-	MHD_suspend_connection(job->connection);
+	mhd.suspend_connection(job->connection);
 	*connections->jobs_end = job;
 	connections->jobs_end = &job->next;
 	return MHD_YES;
@@ -264,7 +264,7 @@ static struct job *new_job(struct MHD_Connection *connection, const char *method
 	job->connection = connection;
 	job->request.method = method;
 	job->request.path = path;
-	job->request.headers[HEADER_PROTOCOL] = MHD_lookup_connection_value(
+	job->request.headers[HEADER_PROTOCOL] = mhd.lookup_connection_value(
 	    connection, MHD_HEADER_KIND, server_header_names[HEADER_PROTOCOL]);
 	return job;
 }
@@ -318,7 +318,7 @@ void connections_reply(struct connections *connections, struct job *jobs)
 	for (struct job *job = jobs; job; job = job->next) {
 		if (job->answer.status == 0)
 			refuse_for_now(job, "The server is stopping.");
-		MHD_resume_connection(job->connection);
+		mhd.resume_connection(job->connection);
 		connections->has_replies = true;
 	}
 }
@@ -333,7 +333,7 @@ static void accept_one(struct connections *connections, int listener)
 
 	/* The daemon closes the socket, also if it fails. */
 	if (fd >= 0)
-		(void)MHD_add_connection(connections->daemon, fd, &peer.any, len);
+		(void)mhd.add_connection(connections->daemon, fd, &peer.any, len);
 	else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
 		connections->is_short_of_files = true;
 }
@@ -345,7 +345,7 @@ static int longest_wait(const struct connections *connections)
 
 	if (connections->has_replies)
 		return 0;
-	if (MHD_get_timeout(connections->daemon, &wanted) == MHD_YES && wanted < WATCH_MS)
+	if (mhd.get_timeout(connections->daemon, &wanted) == MHD_YES && wanted < WATCH_MS)
 		return (int)wanted;
 	return connections->count > 0 || connections->is_short_of_files ? WATCH_MS : -1;
 }
@@ -378,7 +378,7 @@ struct job *connections_run(struct connections *connections, bool may_wait)
 	wait_and_accept(connections, may_wait ? longest_wait(connections) : 0);
 	connections->has_replies = false;
 	connections->jobs_end = &jobs;
-	(void)MHD_run(connections->daemon);
+	(void)mhd.run(connections->daemon);
 	connections->jobs_end = NULL;
 	watch(connections);
 	return jobs;
@@ -410,11 +410,14 @@ static unsigned connection_limit(void)
 static int start_daemon(struct connections *connections, struct error *err)
 {
 	const union MHD_DaemonInfo *info = NULL;
+	int rc = mhd_load(err);
 
+	if (rc != 0)
+		return rc;
 	errno = 0;
 	connections->wakeup = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (connections->wakeup >= 0)
-		connections->daemon = MHD_start_daemon(
+		connections->daemon = mhd.start_daemon(
 		    MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL,
 		    NULL, handle, connections, MHD_OPTION_EXTERNAL_LOGGER, ignore, NULL,
 		    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
@@ -423,7 +426,7 @@ static int start_daemon(struct connections *connections, struct error *err)
 		    notify_connection, connections, MHD_OPTION_NOTIFY_COMPLETED, request_done,
 		    connections, MHD_OPTION_END);
 	if (connections->daemon)
-		info = MHD_get_daemon_info(connections->daemon, MHD_DAEMON_INFO_EPOLL_FD);
+		info = mhd.get_daemon_info(connections->daemon, MHD_DAEMON_INFO_EPOLL_FD);
 	if (!info)
 		return error_raisef(err, ERR_SERVE, "Cannot start the HTTP server: %s",
 		    errno != 0 ? strerror(errno) : "libmicrohttpd was built without epoll");
@@ -439,6 +442,7 @@ int connections_open(
 
 	if (!made)
 		return error_raise(err, ERR_MEMORY);
+	made->wakeup = -1;
 	made->limit = connection_limit();
 	rc = start_daemon(made, err);
 	if (rc == 0)
@@ -455,8 +459,8 @@ void connections_close(struct connections *connections)
 	listeners_close(&connections->listeners);
 	if (connections->daemon) {
 		for (int i = 0; i < LAST_RUNS; i++)
-			(void)MHD_run(connections->daemon);
-		MHD_stop_daemon(connections->daemon);
+			(void)mhd.run(connections->daemon);
+		mhd.stop_daemon(connections->daemon);
 	}
 	if (connections->wakeup >= 0)
 		close(connections->wakeup);

@@ -10,6 +10,7 @@ sources = files(
   'health.c',
   'listen.c',
   'metrics.c',
+  'mhd.c',
   'page.c',
   'protocol.c',
   'routes.c',

@@ -5,8 +5,8 @@
 #include "lab/status-page.h"
 #include "localhsm/config.h"
 #include "localhsm/host.h"
+#include "server/mhd.h"
 
-#include <microhttpd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,11 +47,11 @@ void page_add_headers(const struct answer *answer, struct MHD_Response *response
 	char policy[sizeof(POLICY) + UUID_SIZE];
 
 	for (size_t i = 0; i < ARRAY_LENGTH(headers); i++)
-		MHD_add_response_header(response, headers[i].name, headers[i].value);
+		mhd.add_response_header(response, headers[i].name, headers[i].value);
 	(void)snprintf(policy, sizeof(policy), POLICY, answer->request_id);
-	MHD_add_response_header(response, "Content-Security-Policy", policy);
+	mhd.add_response_header(response, "Content-Security-Policy", policy);
 	if (answer->etag[0] != '\0')
-		MHD_add_response_header(response, MHD_HTTP_HEADER_ETAG, answer->etag);
+		mhd.add_response_header(response, MHD_HTTP_HEADER_ETAG, answer->etag);
 }
 
 /* Counted from 0. What is no number from 1 on means the first page. */

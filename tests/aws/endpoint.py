@@ -229,6 +229,16 @@ class ServerTest(EndpointTest):
         self.assertEqual(1, done.status)
         self.assertIn(f"Cannot listen on port {self.port} of 127.0.0.1", done.stderr)
 
+    def test_only_a_server_needs_libmicrohttpd(self):
+        self.estate.write("libmicrohttpd.so.12", "")
+        env = {"LD_LIBRARY_PATH": self.estate.work}
+        self.estate.lab_command("status", env=env)
+        for words in (("serve", "--port", "0"), ("run", "--", "touch", "ran")):
+            done = self.estate.run("localhsm", *words, env=env)
+            self.assertNotEqual(0, done.status)
+            self.assertRegex(done.stderr, r"needs libmicrohttpd: .*/libmicrohttpd.so.12: .*\. Install it")
+        self.assertFalse(os.path.exists(self.estate.path("ran")))
+
     def test_settings_of_clients(self):
         shown = self.estate.run("localhsm", "serve", "--print-env", "--port", str(self.port), check=True).stdout
         script = shown + 'echo "$AWS_ENDPOINT_URL_KMS"; alias awsl'

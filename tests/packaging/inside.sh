@@ -48,6 +48,9 @@ config=$(as_user "$main_job")
 [ "$config" = /home/user/.local/state/localhsm/client/etc/cloudhsm-cli.cfg ] || fail "configured: $config"
 grep -q HSM_IP_ADDRESS /opt/cloudhsm/etc/cloudhsm-cli.cfg || fail 'a user has changed the machine'
 
+step 'the endpoint, whose library the programs load only when they need it'
+as_user 'localhsm run -- true'
+
 step 'the runbooks and the manual'
 as_user /usr/share/localhsm/runbooks/sdk3-custodian.sh
 ! find /usr/share/doc/localhsm -name '*.gz' ! -name 'changelog*' | grep . || fail 'links do not find compressed files'

@@ -2,5 +2,5 @@
 
 foreach name : ['client-sdk', 'deps', 'tarball']
   test('package-' + name, bash, args: tests / 'packaging' / name + '.sh',
-    suite: ['package', name == 'client-sdk' ? 'thorough' : []], timeout: 300)
+    suite: ['package', name == 'deps' ? [] : 'thorough'], timeout: 300)
 endforeach

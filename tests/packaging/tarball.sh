@@ -62,6 +62,9 @@ first="$lab/first place/localhsm-1"
 ln -s "$first/bin/localhsm" link
 LD_DEBUG=libs ./link 2>loaded
 grep -qF "calling init: $first/bin/../lib/private/libcjson.so.1" loaded || fail "$(cat loaded)"
+for library in libmicrohttpd.so.12 libgnutls.so.30; do
+	[ -f "$first/lib/private/$library" ] || fail "no $library, which a server loads"
+done
 [ "$(grep -c '^libc[rj].*: licence in' "$first/licenses/NOTICE")" = 2 ] || fail "$(cat "$first/licenses/NOTICE")"
 grep -q 'Dave Gamble' "$first/licenses/libcjson1.txt" || fail 'no licence of cJSON'
 

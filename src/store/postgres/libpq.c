@@ -2,37 +2,19 @@
 #include "store/postgres/libpq.h"
 
 #include "base/error.h"
+#include "base/loader.h"
 
-#include <dlfcn.h>
 #include <pthread.h>
-#include <stdio.h>
-#include <string.h>
-
-#define LIBRARY "libpq.so.5"
 
 struct libpq pq;
-static char failure[256];
+static char failure[LOADER_FAILURE_SIZE];
 
 static void load(void)
 {
-#define LIBPQ_SYMBOL(name) {"PQ" #name, offsetof(struct libpq, name)},
-	static const struct {
-		const char *name;
-		size_t offset;
-	} symbols[] = {LIBPQ_FUNCTIONS(LIBPQ_SYMBOL)};
-	/* Never unloaded: it leaves callbacks in OpenSSL. */
-	void *library = dlopen(LIBRARY, RTLD_LAZY | RTLD_LOCAL | RTLD_NODELETE);
+#define LIBPQ_SYMBOL(name) {"PQ" #name, (void *)&pq.name},
+	static const struct loader_symbol symbols[] = {LIBPQ_FUNCTIONS(LIBPQ_SYMBOL)};
 
-	if (!library)
-		(void)snprintf(failure, sizeof(failure), "%s", dlerror());
-	for (size_t i = 0; library && i < ARRAY_LENGTH(symbols); i++) {
-		void *address = dlsym(library, symbols[i].name);
-
-		if (!address)
-			(void)snprintf(
-			    failure, sizeof(failure), LIBRARY " has no %s", symbols[i].name);
-		memcpy((char *)&pq + symbols[i].offset, (const void *)&address, sizeof(address));
-	}
+	loader_load("libpq.so.5", symbols, ARRAY_LENGTH(symbols), failure);
 }
 
 int libpq_load(struct error *err)

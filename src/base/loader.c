@@ -1,0 +1,24 @@
+/* Loads a shared library, and finds its functions. */
+#include "base/loader.h"
+
+#include <dlfcn.h>
+#include <stdio.h>
+#include <string.h>
+
+void loader_load(const char *soname, const struct loader_symbol *symbols, size_t count,
+    char failure[LOADER_FAILURE_SIZE])
+{
+	/* Never unloaded: libpq leaves callbacks in OpenSSL. */
+	void *library = dlopen(soname, RTLD_LAZY | RTLD_LOCAL | RTLD_NODELETE);
+
+	if (!library)
+		(void)snprintf(failure, LOADER_FAILURE_SIZE, "%s", dlerror());
+	for (size_t i = 0; library && i < count; i++) {
+		void *address = dlsym(library, symbols[i].name);
+
+		if (!address)
+			(void)snprintf(
+			    failure, LOADER_FAILURE_SIZE, "%s has no %s", soname, symbols[i].name);
+		memcpy(symbols[i].place, (const void *)&address, sizeof(address));
+	}
+}

@@ -1,0 +1,31 @@
+/* Loads libmicrohttpd, and finds its functions. */
+#include "server/mhd.h"
+
+#include "base/error.h"
+#include "base/loader.h"
+
+#include <pthread.h>
+
+struct mhd mhd;
+static char failure[LOADER_FAILURE_SIZE];
+
+static void load(void)
+{
+#define MHD_SYMBOL(name) {"MHD_" #name, (void *)&mhd.name},
+	static const struct loader_symbol symbols[] = {MHD_FUNCTIONS(MHD_SYMBOL)};
+
+	loader_load("libmicrohttpd.so.12", symbols, ARRAY_LENGTH(symbols), failure);
+}
+
+int mhd_load(struct error *err)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, load);
+	if (failure[0] == '\0')
+		return 0;
+	return error_raisef(err, ERR_SERVE,
+	    "The HTTP server needs libmicrohttpd: %s. Install it (libmicrohttpd12 on Debian and "
+	    "Ubuntu, libmicrohttpd elsewhere)",
+	    failure);
+}
