@@ -87,8 +87,8 @@ version = ['-DLOCALHSM_VERSION="@0@"'.format(meson.project_version())]
 layer = {'c_args': coverage + version + client_prefix, 'implicit_include_directories': false}
 
 # The options that scripts/test sets. Meson takes link arguments only before the first target.
-if get_option('share-primes')
-  add_project_link_arguments('-Wl,--wrap=crypto_generate,--wrap=crypto_generate_plain_rsa', language: 'c')
+if get_option('share-crypto')
+  add_project_link_arguments('-Wl,--wrap=crypto_find_primes,--wrap=crypto_generate,--wrap=known_hash_find', language: 'c')
 endif
 error_recorder = []
 if get_option('record-errors')
@@ -96,7 +96,7 @@ if get_option('record-errors')
   error_recorder = static_library('record-errors', 'tests/runner/record-errors.c',
     c_args: '-DRECORD_DIRECTORY="@0@"'.format(meson.project_build_root() / 'raised-errors'))
 endif
-prime_sharer = not get_option('share-primes') ? [] : static_library('share-primes', 'tests/runner/share-primes.c',
+crypto_sharer = not get_option('share-crypto') ? [] : static_library('share-crypto', 'tests/runner/share-crypto.c',
   dependencies: openssl)
 
 # embed.process(FILE, extra_args: NAME) is a source that defines the text of the file as a string.

@@ -17,12 +17,12 @@ if missing.length() > 0
 endif
 summary('tests', 'on')
 
-# For the many small programs of the tests. What is installed keeps the system's linker, and so do the sanitizers.
-fast_linker = declare_dependency(
-  link_args: get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : [])
+# For the many small programs of the tests. What is installed keeps the system's linker.
+fast_linker = declare_dependency(link_args: cc.get_supported_link_arguments('-fuse-ld=gold'))
 
-# For the environment of a test in which the product must find the primes of its RSA keys: see runner/share-primes.c.
-own_primes = {'LOCALHSM_TEST_PRIMES': ''}
+# For the environment of a test in which the product must find its own primes and hash each password:
+# see runner/share-crypto.c.
+own_crypto = {'LOCALHSM_TEST_CRYPTO': ''}
 
 subdir('runner')
 # For the unit tests of the shell, and for tests/table.
@@ -64,6 +64,10 @@ subdir('interop')
 test_env = base_env + {'LOCALHSM_TEST_EVP': evp.full_path()}
 # What a test with test_env has in `depends`, so that `meson test` builds it first. check-depends asks for it.
 tested = [programs, evp]
+
+if get_option('share-crypto')
+  test('runner-share-crypto', python, args: files('runner/share_crypto.py'), depends: tested, env: test_env, suite: 'runner')
+endif
 
 subdir('table')
 subdir('transcripts')

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "crypto/private.h"
 
+#include <openssl/bn.h>
 #include <openssl/core_names.h>
 #include <openssl/dsa.h>
 #include <openssl/params.h>
@@ -40,6 +41,17 @@ static EVP_PKEY *generate_rsa(uint64_t modulus_bits, uint64_t exponent)
 	};
 
 	return is_rsa_spec(modulus_bits, exponent) ? generate("RSA", params) : NULL;
+}
+
+bool crypto_find_primes(BN_CTX *context, int bits, BIGNUM *const *primes, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		do {
+			if (!BN_generate_prime_ex2(primes[i], bits, 0, NULL, NULL, NULL, context))
+				return false;
+		} while (BN_mod_word(primes[i], RSA_EXPONENT_DEFAULT) == 1);
+	}
+	return true;
 }
 
 static EVP_PKEY *generate_ec(enum key_curve curve)

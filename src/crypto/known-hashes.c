@@ -10,13 +10,14 @@
 #include "base/secret.h"
 #include "base/trial.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #define VERIFIER_LEN ((size_t)32)
 
-static void find_path(struct known_hash *known, const char *trial, const struct secret *password,
-    const unsigned char salt[16], uint64_t cost)
+static void find_path(struct known_hash *known, const char *directory,
+    const struct secret *password, const unsigned char salt[16], uint64_t cost)
 {
 	unsigned char key[32] = {0}, mac[32];
 	struct error ignored = ERROR_INIT;
@@ -26,24 +27,23 @@ static void find_path(struct known_hash *known, const char *trial, const struct 
 	memcpy(key + 16, &cost, sizeof(cost));
 	if (crypto_mac(key, secret_text(password), password->len, mac, &ignored) != 0)
 		return;
-	bytes_append_format(&path, "%s../hash-", trial);
+	bytes_append_format(&path, "%s/hash-", directory);
 	bytes_append_hex(&path, mac, sizeof(mac));
 	if (!bytes_failed(&path) && path.len < sizeof(known->path))
 		memcpy(known->path, path.data, path.len + 1);
 	bytes_done(&path);
 }
 
-bool known_hash_find(struct known_hash *known, const struct secret *password,
-    const unsigned char salt[16], uint64_t cost, unsigned char verifier[32])
+bool known_hash_find_in(struct known_hash *known, const char *directory,
+    const struct secret *password, const unsigned char salt[16], uint64_t cost,
+    unsigned char verifier[32])
 {
-	const char *trial = sandbox_variable(TRIAL_DIRECTORY);
 	struct bytes found = BYTES_INIT;
 	char target[2 * VERIFIER_LEN];
 	bool is_found;
 
 	known->path[0] = '\0';
-	if (trial)
-		find_path(known, trial, password, salt, cost);
+	find_path(known, directory, password, salt, cost);
 	is_found = known->path[0] != '\0' &&
 		   readlink(known->path, target, sizeof(target)) == (ssize_t)sizeof(target) &&
 		   bytes_from_hex(&found, target, sizeof(target)) && found.len == VERIFIER_LEN;
@@ -51,6 +51,18 @@ bool known_hash_find(struct known_hash *known, const struct secret *password,
 		memcpy(verifier, found.data, VERIFIER_LEN);
 	bytes_wipe(&found);
 	return is_found;
+}
+
+bool known_hash_find(struct known_hash *known, const struct secret *password,
+    const unsigned char salt[16], uint64_t cost, unsigned char verifier[32])
+{
+	const char *trial = sandbox_variable(TRIAL_DIRECTORY);
+	char directory[PATH_MAX];
+
+	known->path[0] = '\0';
+	return trial &&
+	       snprintf(directory, sizeof(directory), "%s..", trial) < (int)sizeof(directory) &&
+	       known_hash_find_in(known, directory, password, salt, cost, verifier);
 }
 
 void known_hash_add(const struct known_hash *known, const unsigned char verifier[32])

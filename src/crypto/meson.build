@@ -40,4 +40,4 @@ sources = files(
   'x509/mtls.c',
   'x509/parts.c',
 )
-crypto = static_library('crypto', sources, link_with: [key, prime_sharer], dependencies: [openssl, threads], kwargs: layer)
+crypto = static_library('crypto', sources, link_with: [key, crypto_sharer], dependencies: [openssl, threads], kwargs: layer)

@@ -295,16 +295,6 @@ int crypto_key_of_numbers(enum key_type type, enum key_class class,
 	return rc;
 }
 
-/* A prime p for which p - 1 has no factor in common with the exponent. */
-static bool find_prime(BN_CTX *context, int bits, BIGNUM *prime)
-{
-	do {
-		if (!BN_generate_prime_ex2(prime, bits, 0, NULL, NULL, NULL, context))
-			return false;
-	} while (BN_mod_word(prime, RSA_F4) == 1);
-	return true;
-}
-
 int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *err)
 {
 	enum { N, E, D, P, Q, PHI, COUNT };
@@ -326,9 +316,8 @@ int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *e
 		x[i] = BN_CTX_get(context);
 	/* OpenSSL sets the two top bits of a prime, so that the product has the full length. */
 	ok = x[PHI] && bits <= RSA_BITS_MAX && BN_set_word(x[E], RSA_F4) &&
-	     find_prime(context, bits / 2, x[P]) && find_prime(context, bits / 2, x[Q]) &&
-	     BN_mul(x[N], x[P], x[Q], context) && BN_sub(x[PHI], x[N], x[P]) &&
-	     BN_sub(x[PHI], x[PHI], x[Q]) && BN_add_word(x[PHI], 1) &&
+	     crypto_find_primes(context, bits / 2, &x[P], 2) && BN_mul(x[N], x[P], x[Q], context) &&
+	     BN_sub(x[PHI], x[N], x[P]) && BN_sub(x[PHI], x[PHI], x[Q]) && BN_add_word(x[PHI], 1) &&
 	     BN_mod_inverse(x[D], x[E], x[PHI], context);
 	for (size_t i = 0; ok && i < PHI; i++) {
 		places[i]->len = (size_t)BN_bn2bin(x[i], data[i]);

@@ -219,5 +219,7 @@ EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent);
 /* generate.c: like crypto_generate, but an RSA key is such a pair. */
 MUST_CHECK int crypto_generate_stand_in(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err);
+/* generate.c: primes p for which p - 1 has no factor in common with the default exponent. */
+bool crypto_find_primes(BN_CTX *context, int bits, BIGNUM *const *primes, size_t count);
 
 #endif

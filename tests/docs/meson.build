@@ -50,7 +50,7 @@ test('page-readme-prose', python, args: files('readme.py'), depends: tested, env
 # Each page also runs after the README, and both before and after each other page. Skipped without that shell.
 foreach shell, pages : {'sh': forward, 'zsh': backward}
   test('pages-' + shell, python, args: [files('chain.py'), shell, readme, pages], depends: tested,
-    env: test_env + (shell == 'zsh' ? own_primes : {}),
+    env: test_env + (shell == 'zsh' ? own_crypto : {}),
     suite: ['runbooks', 'long', shell == 'sh' ? [] : 'thorough'], priority: 20, timeout: 600)
 endforeach
 

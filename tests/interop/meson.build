@@ -23,7 +23,7 @@ endif
 
 foreach name : ['key_files', 'sign', 'softhsm', 'wrap']
   test(name, python, args: files(name + '.py'), depends: [programs, evp, softhsm],
-    env: interop_env + (name == 'sign' ? own_primes : {}),
+    env: interop_env + (name == 'sign' ? own_crypto : {}),
     suite: ['interop', 'long', 'thorough'], timeout: 300, priority: 10)
 endforeach
 

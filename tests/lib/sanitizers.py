@@ -6,7 +6,7 @@ import sys
 # The sanitizer as a shared library. Our programs have a copy of their own, and refuse a second one.
 RUNTIME = os.environ.get("LOCALHSM_TEST_SANITIZER")
 IS_TSAN = "tsan" in os.path.basename(RUNTIME or "")
-VARIABLES = ("ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS", "LOCALHSM_TEST_SANITIZER", "LOCALHSM_TEST_PRIMES")
+VARIABLES = ("ASAN_OPTIONS", "TSAN_OPTIONS", "UBSAN_OPTIONS", "LOCALHSM_TEST_SANITIZER", "LOCALHSM_TEST_CRYPTO")
 
 
 def inherited():

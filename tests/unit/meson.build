@@ -46,7 +46,7 @@ foreach folder, stems : unit_tests
         link_with: [folder == 'cli' ? toy : [], engine],
         dependencies: [check, cjson, openssl, sqlite, threads, fast_linker]),
       # A loaded machine under a sanitizer is slow; a hang is a hang at any length.
-      env: {'CK_DEFAULT_TIMEOUT': '60'} + (folder == 'crypto' ? own_primes : {}),
+      env: {'CK_DEFAULT_TIMEOUT': '60'} + (folder == 'crypto' ? own_crypto : {}),
       # It runs everything out of memory at every turn, which takes long.
       suite: name == 'crypto-memory' ? ['unit', 'long', 'thorough'] : ['unit'],
       timeout: 120)

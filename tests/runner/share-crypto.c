@@ -1,0 +1,123 @@
+/*
+ * Lets the tests of one run share the primes of their RSA keys and the hashes of their passwords,
+ * which would take a quarter of their time. With -Dshare-crypto=true the linker puts these
+ * functions in front of those of src/crypto. They act only if LOCALHSM_TEST_CRYPTO names a
+ * directory that they can write to.
+ *
+ * Each key takes the next unused pair of primes, so no two keys of a run are equal, and 150 primes
+ * are enough for 11,000 keys.
+ */
+#include "crypto/crypto.h"
+#include "crypto/known-hashes.h"
+#include "crypto/private.h"
+#include "localhsm/key.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <openssl/bn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is part of names. */
+#define WRAP(function)                                                                             \
+	__typeof__(function) real_##function __asm__("__real_" #function),                         \
+	    wrap_##function __asm__("__wrap_" #function)
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+WRAP(crypto_find_primes);
+WRAP(crypto_generate);
+WRAP(known_hash_find);
+
+static const char *shared_directory(void)
+{
+	const char *directory = getenv("LOCALHSM_TEST_CRYPTO");
+
+	return directory && *directory ? directory : NULL;
+}
+
+/* Each call appends a byte to a file, and so gets a number of its own. -1 if it cannot. */
+static long next_number(const char *stem)
+{
+	int file = open(stem, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+	long number;
+
+	if (file < 0)
+		return -1;
+	number = write(file, "", 1) == 1 ? lseek(file, 0, SEEK_CUR) - 1 : -1;
+	(void)close(file);
+	return number;
+}
+
+/* A prime is the target of a link, which appears whole or not at all. */
+static bool load_prime(const char *path, BIGNUM *prime)
+{
+	char digits[RSA_BITS_MAX / 4] = "";
+
+	return readlink(path, digits, sizeof(digits) - 1) > 0 && BN_hex2bn(&prime, digits) > 0;
+}
+
+/* If another test stores its prime first, both use that one. */
+static bool get_prime(const char *stem, long index, int bits, BIGNUM *prime, BN_CTX *context)
+{
+	char path[PATH_MAX], *digits;
+	bool is_stored;
+
+	if (snprintf(path, sizeof(path), "%s-%ld", stem, index) >= (int)sizeof(path))
+		return false;
+	if (load_prime(path, prime))
+		return true;
+	if (!real_crypto_find_primes(context, bits, &prime, 1))
+		return false;
+	digits = BN_bn2hex(prime);
+	is_stored = digits && symlink(digits, path) == 0;
+	OPENSSL_free(digits);
+	return is_stored || load_prime(path, prime);
+}
+
+/* In the order (1, 0), (2, 0), (2, 1), (3, 0), and so on. */
+static bool next_pair(const char *directory, int bits, BIGNUM *const primes[2], BN_CTX *context)
+{
+	char stem[PATH_MAX];
+	long first = 1, second;
+
+	if (snprintf(stem, sizeof(stem), "%s/primes-%d", directory, bits) >= (int)sizeof(stem))
+		return false;
+	for (second = next_number(stem); second >= first; first++)
+		second -= first;
+	return second >= 0 && get_prime(stem, first, bits, primes[0], context) &&
+	       get_prime(stem, second, bits, primes[1], context);
+}
+
+bool wrap_crypto_find_primes(BN_CTX *context, int bits, BIGNUM *const *primes, size_t count)
+{
+	const char *directory = shared_directory();
+
+	return (directory && count == 2 && next_pair(directory, bits, primes, context)) ||
+	       real_crypto_find_primes(context, bits, primes, count);
+}
+
+/* Other keys, and all refusals, are left to the product. */
+int wrap_crypto_generate(
+    const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err)
+{
+	int rc;
+
+	if (!shared_directory() || spec->type != KEY_RSA ||
+	    spec->public_exponent != RSA_EXPONENT_DEFAULT || spec->size < RSA_BITS_MIN ||
+	    spec->size > RSA_BITS_MAX || spec->size % 256 != 0)
+		return real_crypto_generate(spec, material, spki, err);
+	rc = crypto_generate_plain_rsa((int)spec->size, material, err);
+	return rc == 0 ? crypto_public_of_private(material, spki, err) : rc;
+}
+
+/* A drill keeps its own hashes. */
+bool wrap_known_hash_find(struct known_hash *known, const struct secret *password,
+    const unsigned char salt[16], uint64_t cost, unsigned char verifier[32])
+{
+	const char *directory = shared_directory();
+
+	return real_known_hash_find(known, password, salt, cost, verifier) ||
+	       (directory && known->path[0] == '\0' &&
+		   known_hash_find_in(known, directory, password, salt, cost, verifier));
+}
