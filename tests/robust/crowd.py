@@ -87,11 +87,14 @@ class CrowdTest(LabTest):
 
     def test_killed_at_any_moment(self):
         chance = random.Random(20)
-        made = 0
+        began = time.monotonic()
+        self.estate.ask("key", "generate-symmetric", "aes", "--label", "timed", "--key-length-bytes", "32",
+                        as_user=ALICE)
+        duration, made = time.monotonic() - began, 1
         for number in range(40):
             process = self.start(ALICE, "key", "generate-symmetric", "aes", "--label",
                                  f"k{number}", "--key-length-bytes", "32")
-            time.sleep(chance.uniform(0, 0.06))
+            time.sleep(chance.uniform(0, 2 * duration))
             process.send_signal(signal.SIGKILL)
             out, _ = process.communicate()
             made += process.returncode == 0
