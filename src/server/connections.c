@@ -410,10 +410,7 @@ static unsigned connection_limit(void)
 static int start_daemon(struct connections *connections, struct error *err)
 {
 	const union MHD_DaemonInfo *info = NULL;
-	int rc = mhd_load(err);
 
-	if (rc != 0)
-		return rc;
 	errno = 0;
 	connections->wakeup = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
 	if (connections->wakeup >= 0)
@@ -437,12 +434,14 @@ static int start_daemon(struct connections *connections, struct error *err)
 int connections_open(
     struct server_addresses *addresses, struct connections **connections, struct error *err)
 {
-	struct connections *made = calloc(1, sizeof(*made));
-	int rc;
+	struct connections *made;
+	int rc = mhd_load(err);
 
+	if (rc != 0)
+		return rc;
+	made = calloc(1, sizeof(*made));
 	if (!made)
 		return error_raise(err, ERR_MEMORY);
-	made->wakeup = -1;
 	made->limit = connection_limit();
 	rc = start_daemon(made, err);
 	if (rc == 0)
