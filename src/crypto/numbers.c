@@ -6,7 +6,6 @@
 #include "crypto/private.h"
 
 #include <openssl/bn.h>
-#include <openssl/rsa.h>
 
 #define CANDIDATES 100 /* each finds the primes with a probability of one half at least */
 
@@ -315,7 +314,7 @@ int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *e
 	for (size_t i = 0; i < COUNT; i++)
 		x[i] = BN_CTX_get(context);
 	/* OpenSSL sets the two top bits of a prime, so that the product has the full length. */
-	ok = x[PHI] && bits <= RSA_BITS_MAX && BN_set_word(x[E], RSA_F4) &&
+	ok = x[PHI] && bits <= RSA_BITS_MAX && BN_set_word(x[E], RSA_EXPONENT_DEFAULT) &&
 	     crypto_find_primes(context, bits / 2, &x[P], 2) && BN_mul(x[N], x[P], x[Q], context) &&
 	     BN_sub(x[PHI], x[N], x[P]) && BN_sub(x[PHI], x[PHI], x[Q]) && BN_add_word(x[PHI], 1) &&
 	     BN_mod_inverse(x[D], x[E], x[PHI], context);
