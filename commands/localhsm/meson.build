@@ -29,6 +29,7 @@ sources = files(
   'output.c',
   'parity.c',
   'plan.c',
+  'plan-history.c',
   'plan-lists.c',
   'plan-runbook.c',
   'removal.c',
@@ -69,9 +70,7 @@ sources = files(
   'set/show.c',
   'set/word.c',
 )
-# A generator does not find a target of another folder.
-sources += custom_target(input: migrate_script, output: 'migrate.sh.c', capture: true,
-  command: [embed_program, '@INPUT@', 'migrate_sh'])
+sources += runbook_table
 sources += embed.process(root / 'scripts/collect', extra_args: 'collect_sh')
 sources += embed.process(root / 'scripts/probe', extra_args: 'probe_sh')
 sources += embed.process('parity.sh', extra_args: 'parity_sh')

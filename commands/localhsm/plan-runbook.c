@@ -1,125 +1,163 @@
-/* The files of a runbook: the scripts, which depend only on the route, and the plan. */
+/* The files of a runbook: the plan, collect, and the launcher and modules of the plan's route. */
 #include "commands/localhsm/plan-runbook.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "commands/localhsm/plan-history.h"
 #include "lab/plan.h"
 
+#include <dirent.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define SCRIPT_MODE 0777
-#define PLAN_MODE 0666
-#define SCRIPT_MAX (1 << 20) /* bytes: no release has a longer one */
+#define DATA_MODE 0666
+#define SCRIPT_MAX (4 << 20) /* bytes; no release has a longer script */
 
-/* The build makes these of scripts/migrate and scripts/collect. */
-extern const char migrate_sh[], collect_sh[];
+/* The build generates this string from scripts/collect. */
+extern const char collect_sh[];
 
-enum runbook_contents { ABSENT, CURRENT, UNEDITED, FOREIGN };
-
-struct runbook_script {
-	char *path;
-	const char *text;
-	size_t size;
-	enum runbook_contents found;
+struct runbook {
+	const char *directory;
+	const char *route;
+	const struct file_owner *owner;
+	char *package, *launcher, *plan; /* paths */
+	struct runbook_file collect;
 };
 
-/* Whether a title such as "### Backups [clone cluster]" names the route, or names none. */
-static bool is_part_of(const char *title, const char *route)
-{
-	const char *end = title + strcspn(title, "\n");
-	const char *name = memchr(title, '[', (size_t)(end - title));
-	size_t len;
+enum file_state { FILE_ABSENT, FILE_CURRENT, FILE_UNEDITED, FILE_FOREIGN };
 
-	if (!name)
-		return true;
-	for (name++; name < end; name += len + 1) {
-		len = strcspn(name, " ]\n");
-		if (len == strlen(route) && memcmp(name, route, len) == 0)
+typedef int file_action(const struct runbook *runbook, const char *path,
+    const struct runbook_file *wanted, struct error *err);
+
+static const char *route_of(const struct plan *plan)
+{
+	static const char prefix[] = "new-";
+	const char *kind = destination_kind_name(plan->kind);
+
+	return strncmp(kind, prefix, strlen(prefix)) == 0 ? kind + strlen(prefix) : kind;
+}
+
+/* Compares the file at path with the one to be written there. wanted is NULL if there is none. */
+static enum file_state inspect(const char *path, const struct runbook_file *wanted)
+{
+	struct bytes text = BYTES_INIT;
+	struct error ignored = ERROR_INIT;
+	enum file_state state = FILE_FOREIGN;
+	struct stat status;
+
+	if (lstat(path, &status) != 0)
+		return FILE_ABSENT;
+	if (file_read_regular(path, SCRIPT_MAX, &text, &ignored) == 0) {
+		/* A symbolic link is never replaced: it may point into an installation. */
+		if (wanted && text.len == wanted->size &&
+		    memcmp(text.data, wanted->text, text.len) == 0)
+			state = FILE_CURRENT;
+		else if (S_ISREG(status.st_mode) && plan_is_unedited_script(&text))
+			state = FILE_UNEDITED;
+	}
+	bytes_done(&text);
+	return state;
+}
+
+static int apply_to_file(const struct runbook *runbook, const struct runbook_file *file,
+    file_action *action, struct error *err)
+{
+	char *path = path_join(runbook->directory, file->name);
+	const int rc = path ? action(runbook, path, file, err) : error_raise(err, ERR_MEMORY);
+
+	free(path);
+	return rc;
+}
+
+/* Calls action for collect, and then for each of the route's files. */
+static int each_wanted_file(const struct runbook *runbook, file_action *action, struct error *err)
+{
+	int rc = apply_to_file(runbook, &runbook->collect, action, err);
+
+	for (size_t i = 0; i < n_runbook_files && rc == 0; i++) {
+		if (strcmp(runbook_files[i].route, runbook->route) == 0)
+			rc = apply_to_file(runbook, &runbook_files[i], action, err);
+	}
+	return rc;
+}
+
+static bool is_wanted_module(const struct runbook *runbook, const char *name)
+{
+	for (size_t i = 0; i < n_runbook_files; i++) {
+		const char *module = path_within(RUNBOOK_PACKAGE, runbook_files[i].name);
+
+		if (module && strcmp(runbook_files[i].route, runbook->route) == 0 &&
+		    strcmp(module + 1, name) == 0)
 			return true;
 	}
 	return false;
 }
 
-/* Appends the parts of migrate.sh that a kind of destination needs. */
-static void append_parts(struct bytes *script, enum destination_kind kind)
+/*
+ * Calls action for each entry in the package directory that the route doesn't need. Hidden files
+ * are skipped, because an interrupted file_write() can leave one, which the next one removes.
+ */
+static int each_surplus_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
-	static const char new_prefix[] = "new-", next_title[] = "\n### ";
-	const char *route = destination_kind_name(kind), *part, *next;
+	DIR *package = opendir(runbook->package);
+	const struct dirent *entry;
+	int rc = 0;
 
-	if (strncmp(route, new_prefix, strlen(new_prefix)) == 0)
-		route += strlen(new_prefix);
-	for (part = migrate_sh; *part != '\0'; part = next) {
-		next = strstr(part, next_title);
-		next = next ? next + 1 : part + strlen(part);
-		if (is_part_of(part, route))
-			bytes_append(script, part, (size_t)(next - part));
-	}
-}
-
-static bool has_text(const struct bytes *bytes, const char *text, size_t size)
-{
-	return bytes->len == size && memcmp(bytes_text(bytes), text, size) == 0;
-}
-
-/* As a release wrote it, as it is installed, or as it is written for any route. */
-static bool is_unedited(const struct bytes *text)
-{
-	bool found =
-	    plan_is_released_script(text) || has_text(text, migrate_sh, strlen(migrate_sh));
-	struct bytes script = BYTES_INIT;
-
-	for (enum destination_kind kind = 0; kind <= DESTINATION_KMS && !found; kind++) {
-		append_parts(&script, kind);
-		found = !bytes_failed(&script) && has_text(text, bytes_text(&script), script.len);
-		bytes_clear(&script);
-	}
-	bytes_done(&script);
-	return found;
-}
-
-static void look_at(struct runbook_script *script)
-{
-	struct bytes text = BYTES_INIT;
-	struct error ignored = ERROR_INIT;
-	struct stat status;
-
-	if (lstat(script->path, &status) != 0)
-		script->found = ABSENT;
-	else if (file_read_regular(script->path, SCRIPT_MAX, &text, &ignored) != 0)
-		script->found = FOREIGN;
-	else if (has_text(&text, script->text, script->size))
-		script->found = CURRENT;
-	else /* Writing would follow a link, perhaps into an installation. */
-		script->found = S_ISREG(status.st_mode) && is_unedited(&text) ? UNEDITED : FOREIGN;
-	bytes_done(&text);
-}
-
-/* The user may have edited a script, or have other files of these names. */
-static int check_free(const struct runbook_script *migrate, const struct runbook_script *collect,
-    const char *plan, struct error *err)
-{
-	const char *taken = NULL;
-
-	if (migrate->found == FOREIGN)
-		taken = migrate->path;
-	else if (migrate->found == ABSENT && file_exists(plan))
-		taken = plan;
-	else if (collect->found == FOREIGN)
-		taken = collect->path;
-	if (!taken)
+	if (!package)
 		return 0;
+	while (rc == 0 && (entry = readdir(package)) != NULL) {
+		char *path;
+
+		if (entry->d_name[0] == '.' || is_wanted_module(runbook, entry->d_name))
+			continue;
+		path = path_join(runbook->package, entry->d_name);
+		rc = path ? action(runbook, path, NULL, err) : error_raise(err, ERR_MEMORY);
+		free(path);
+	}
+	(void)closedir(package);
+	return rc;
+}
+
+static int reject_foreign(const char *path, struct error *err)
+{
 	return error_raisef(err, ERR_PLAN,
-	    "%s exists, and is not a runbook's file as this version writes it. Move it away, or "
-	    "name another directory with --runbook",
-	    taken);
+	    "%s was edited or was not written by localhsm, so the runbook was not written. Move it "
+	    "away, or specify another directory with --runbook",
+	    path);
+}
+
+static int check_replaceable(const struct runbook *runbook UNUSED, const char *path,
+    const struct runbook_file *wanted, struct error *err)
+{
+	return inspect(path, wanted) == FILE_FOREIGN ? reject_foreign(path, err) : 0;
+}
+
+/* Fails if writing the runbook would overwrite or delete anything of the user's. */
+static int check_directory(const struct runbook *runbook, struct error *err)
+{
+	struct stat status;
+	int rc;
+
+	if (lstat(runbook->package, &status) == 0 && !S_ISDIR(status.st_mode))
+		return reject_foreign(runbook->package, err);
+	/* Without a launcher beside it, plan.json is presumably some other program's file. */
+	if (lstat(runbook->launcher, &status) != 0 && file_exists(runbook->plan))
+		return error_raisef(err, ERR_PLAN,
+		    "%s exists without a " RUNBOOK_SCRIPT " beside it, so it may not be a "
+		    "runbook's plan. Move it away, or specify another directory with --runbook",
+		    runbook->plan);
+	rc = each_wanted_file(runbook, check_replaceable, err);
+	return rc != 0 ? rc : each_surplus_file(runbook, check_replaceable, err);
 }
 
 static int make_directory(const char *path, const struct file_owner *owner, struct error *err)
 {
-	/* Its own error is about the estate's directory, and has a hint to match. */
+	/* ERR_HOME_UNUSABLE has a hint about the estate's directory, which would mislead here. */
 	struct error cause = ERROR_INIT;
 	int rc = directory_make(path, owner, &cause);
 
@@ -130,27 +168,45 @@ static int make_directory(const char *path, const struct file_owner *owner, stru
 	return rc;
 }
 
-static int write_script(
-    const struct runbook_script *script, const struct file_owner *owner, struct error *err)
+static int write_file(const struct runbook *runbook, const char *path,
+    const struct runbook_file *wanted, struct error *err)
 {
-	if (script->found == CURRENT)
+	const mode_t mode = path_within(RUNBOOK_PACKAGE, wanted->name) ? DATA_MODE : SCRIPT_MODE;
+
+	if (inspect(path, wanted) == FILE_CURRENT)
 		return 0;
-	return file_write(script->path, script->text, script->size, SCRIPT_MODE, owner, err);
+	return file_write(path, wanted->text, wanted->size, mode, runbook->owner, err);
 }
 
-/* The scripts come first, so that a run that was killed can be repeated. */
-static int write_all(const struct runbook_script *migrate, const struct runbook_script *collect,
-    const char *path, const struct plan *plan, const struct file_owner *owner, struct error *err)
+static int remove_file(const struct runbook *runbook UNUSED, const char *path,
+    const struct runbook_file *wanted UNUSED, struct error *err)
+{
+	if (unlink(path) == 0 || errno == ENOENT)
+		return 0;
+	return error_raisef(err, ERR_PLAN,
+	    "Can't remove %s, which the new plan doesn't need: %s. Remove it, and plan again", path,
+	    strerror(errno));
+}
+
+/* The plan is put in place last, so that the command can be repeated if it is killed. */
+static int write_all(
+    const struct runbook *runbook, const struct plan *plan, char **saved_plan, struct error *err)
 {
 	struct file_draft *draft = NULL;
-	int rc = file_draft_begin(path, PLAN_MODE, owner, &draft, err);
+	int rc = make_directory(runbook->directory, runbook->owner, err);
 
+	if (rc == 0)
+		rc = file_draft_begin(runbook->plan, DATA_MODE, runbook->owner, &draft, err);
 	if (rc == 0)
 		rc = plan_write_file(plan, draft, err);
 	if (rc == 0)
-		rc = write_script(collect, owner, err);
+		rc = plan_history_save(runbook->directory, plan, runbook->owner, saved_plan, err);
 	if (rc == 0)
-		rc = write_script(migrate, owner, err);
+		rc = make_directory(runbook->package, runbook->owner, err);
+	if (rc == 0)
+		rc = each_wanted_file(runbook, write_file, err);
+	if (rc == 0)
+		rc = each_surplus_file(runbook, remove_file, err);
 	if (rc == 0)
 		return file_draft_end(draft, true, err);
 	file_draft_drop(draft);
@@ -158,32 +214,31 @@ static int write_all(const struct runbook_script *migrate, const struct runbook_
 }
 
 int runbook_write(const char *directory, const struct plan *plan, const struct file_owner *owner,
-    struct error *err)
+    char **saved_plan, struct error *err)
 {
-	struct runbook_script migrate = {.path = path_join(directory, RUNBOOK_SCRIPT)};
-	struct runbook_script collect = {
-	    path_join(directory, RUNBOOK_COLLECT), collect_sh, strlen(collect_sh)};
-	char *path = path_join(directory, RUNBOOK_PLAN);
-	struct bytes parts = BYTES_INIT;
+	const struct runbook runbook = {
+	    .directory = directory,
+	    .route = route_of(plan),
+	    .owner = owner,
+	    .package = path_join(directory, RUNBOOK_PACKAGE),
+	    .launcher = path_join(directory, RUNBOOK_SCRIPT),
+	    .plan = path_join(directory, RUNBOOK_PLAN),
+	    .collect = {.name = RUNBOOK_COLLECT,
+		.text = (const unsigned char *)collect_sh,
+		.size = strlen(collect_sh)},
+	};
 	int rc;
 
-	append_parts(&parts, plan->kind);
-	migrate.text = bytes_text(&parts);
-	migrate.size = parts.len;
-	if (migrate.path && collect.path && path && !bytes_failed(&parts)) {
-		look_at(&migrate);
-		look_at(&collect);
-		rc = check_free(&migrate, &collect, path, err);
+	*saved_plan = NULL;
+	if (runbook.package && runbook.launcher && runbook.plan) {
+		rc = check_directory(&runbook, err);
+		if (rc == 0)
+			rc = write_all(&runbook, plan, saved_plan, err);
 	} else {
 		rc = error_raise(err, ERR_MEMORY);
 	}
-	if (rc == 0)
-		rc = make_directory(directory, owner, err);
-	if (rc == 0)
-		rc = write_all(&migrate, &collect, path, plan, owner, err);
-	bytes_done(&parts);
-	free(migrate.path);
-	free(collect.path);
-	free(path);
+	free(runbook.package);
+	free(runbook.launcher);
+	free(runbook.plan);
 	return rc;
 }

@@ -19,6 +19,7 @@
 #include "localhsm/config.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A page with more rows has pushed its verdict off the terminal. */
@@ -125,8 +126,8 @@ static const struct option_spec options[] = {
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
-	.help = "Also write " RUNBOOK_PLAN " and the scripts " RUNBOOK_SCRIPT
-		" and " RUNBOOK_COLLECT " to this directory"},
+	.help = "Also write the runbook to this directory: " RUNBOOK_PLAN ", " RUNBOOK_SCRIPT
+		" with its Python modules, and " RUNBOOK_COLLECT},
 };
 
 static const struct example examples[] = {
@@ -234,6 +235,27 @@ static void advise_rehearsal(
 	bytes_done(&hint);
 }
 
+static int write_runbook(struct command_context *context, const char *directory,
+    const struct plan *plan, struct error *err)
+{
+	struct app *app = context->app;
+	struct bytes text = BYTES_INIT;
+	char *saved;
+	const int rc = runbook_write(directory, plan, home_owner(&app->host.home), &saved, err);
+
+	if (saved) {
+		bytes_append_text(&text, "A migration has already made changes, so the earlier "
+					 "plan was saved as ");
+		quoted_append_word(&text, saved);
+		bytes_append_text(&text, ". Keep it: it may be the only record of the keys and "
+					 "users that the source had before.");
+		context_warn_after(context, bytes_text(&text));
+	}
+	bytes_done(&text);
+	free(saved);
+	return rc;
+}
+
 static void warn_of_gaps(struct command_context *context, const struct plan *plan)
 {
 	char text[1024];
@@ -312,8 +334,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	else if (rc == 0)
 		rc = plan_in_estate(&app->host, request, &plan, err);
 	if (rc == 0 && args_has(args, OPT_RUNBOOK))
-		rc = runbook_write(
-		    args_text(args, OPT_RUNBOOK), &plan, home_owner(&app->host.home), err);
+		rc = write_runbook(context, args_text(args, OPT_RUNBOOK), &plan, err);
 	if (rc == 0)
 		show(&plan, args, reply);
 	if (rc == 0)
@@ -346,9 +367,11 @@ const struct command command_plan = {
 	"--to cluster takes the route that carries most. A change of the HSM type alone is done in "
 	"place, unless you give --region. Otherwise the new cluster is a clone, if a backup can be "
 	"restored to it. If not, or with --unrelated, it is an unrelated cluster.\n\n"
-	"With --runbook, plan also writes a bash script that carries the plan out and proves each "
-	"key. Rehearse it with 'localhsm run -- bash DIR/migrate.sh --rehearsal --credentials "
-	"FILE'. The script has run only against this simulation, never against AWS.",
+	"With --runbook, plan also writes a script that carries out the plan and verifies each "
+	"key. The script needs Python 3.7 or later. Rehearse it with 'localhsm run -- bash "
+	"DIR/migrate.sh --rehearsal --credentials FILE'. It has run only against this simulation, "
+	"never against AWS. If a migration has already made changes, plan first saves the "
+	"directory's earlier plan as plan-DATE.json.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -285,8 +285,8 @@ MUST_CHECK int plan_make(struct estate *estate, const struct plan_request *reque
 /* Appends the JSON of a plan, without an envelope. ERR_FILE_WRITE, ERR_MEMORY. */
 MUST_CHECK int plan_write_file(
     const struct plan *plan, struct file_draft *draft, struct error *err);
-/* Whether this is migrate.sh as an earlier release wrote it. */
-bool plan_is_released_script(const struct bytes *script);
+/* True if this is migrate.sh, a runbook module, or an earlier collect, as a release wrote it. */
+bool plan_is_unedited_script(const struct bytes *script);
 
 /* Writes the members that plan_reply declares into an open object. */
 extern const struct reply_node plan_reply;

@@ -31,7 +31,7 @@ SHORT_ANALYSIS = [f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-confi
 # Other versions lay out the same code differently.
 FORMAT_VERSION = 14
 SKIPPED = 77
-RUNBOOK_PARTS = "scripts/migrate/"
+RUNBOOK = "scripts/migrate"
 OLDER = {line for line in tree.read("tests/checks/unlinted.txt").splitlines() if line and not line.startswith("#")}
 
 
@@ -96,15 +96,22 @@ def mandoc(build):
     return ["mandoc", "-T", "lint"], tree.files(".1", ".5", ".7", folders=[os.path.join(build, "man")])
 
 
-def shellcheck(build):
-    """The parts of migrate.sh are no scripts by themselves, so it reads what the build has made of them."""
-    scripts = sorted(path for path in shell_scripts() if not path.startswith(RUNBOOK_PARTS))
-    return ["shellcheck", "--external-sources"], [*scripts, os.path.relpath(
-        os.path.join(build, RUNBOOK_PARTS, "migrate.sh"), tree.ROOT)]
+def mypy(build):
+    """Checks the runbook, which is the only Python code that users run. It must work on Python 3.7."""
+    command = ["mypy", "--strict", "--no-error-summary", f"--cache-dir={build}/mypy"]
+    # Recent versions of mypy no longer support 3.7 as a target.
+    if subprocess.run(["mypy", "--python-version=3.7", "--version"], capture_output=True, check=False).returncode == 0:
+        command.append("--python-version=3.7")
+    return command, tree.files(".py", folders=[RUNBOOK])
+
+
+def shellcheck(_build):
+    parts = {f"{RUNBOOK}/{name}" for name in tree.read(f"{RUNBOOK}/parts.txt").split()}
+    return ["shellcheck", "--external-sources"], sorted(set(shell_scripts()) - parts)
 
 
 LINTERS = {linter.__name__.replace("_", "-"): linter
-           for linter in (clang_format, clang_tidy, cppcheck, esbuild, flake8, mandoc, shellcheck)}
+           for linter in (clang_format, clang_tidy, cppcheck, esbuild, flake8, mandoc, mypy, shellcheck)}
 
 
 def findings(command):
@@ -117,8 +124,8 @@ def main(linter, build, *chosen):
     paths = [path for path in paths if not chosen or path in chosen]
     faults = [f"unlinted.txt names {path}, which is not there" for path in sorted(OLDER)
               if not os.path.exists(os.path.join(tree.ROOT, path))]
-    # clang-tidy's analyzer carries state from one file to the next.
-    size = 1 if linter == "clang-tidy" else 50
+    # clang-tidy's analyzer carries state from one file to the next. mypy must see the whole package at once.
+    size = {"clang-tidy": 1, "mypy": 1000}.get(linter, 50)
     batches = [command + paths[at:at + size] for at in range(0, len(paths), size)]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         faults += filter(None, pool.map(findings, batches))

@@ -21,8 +21,8 @@ foreach name, arguments : {
   test('check-' + name.replace('_', '-'), python, args: [files(name + '.py'), arguments], kwargs: static_check)
 endforeach
 
-foreach linter : ['clang-format', 'clang-tidy', 'cppcheck', 'esbuild', 'flake8', 'mandoc', 'shellcheck']
+foreach linter : ['clang-format', 'clang-tidy', 'cppcheck', 'esbuild', 'flake8', 'mandoc', 'mypy', 'shellcheck']
   test('check-' + linter, python, args: [files('lint.py'), linter, meson.project_build_root()],
-    depends: {'mandoc': man_pages, 'shellcheck': migrate_script}.get(linter, []),
+    depends: linter == 'mandoc' ? man_pages : [],
     kwargs: static_check + {'suite': ['static', 'lint']})
 endforeach

@@ -116,7 +116,7 @@ class Description(ChangeCase):
             collect = file.read()
         os.mkdir(self.estate.path("book"))
         self.estate.write("book/collect", "mine")
-        self.assertIn("book/collect exists", self.run_plan(self.estate, "--to", "kms", "--runbook", "book").data)
+        self.assertIn("book/collect was edited", self.run_plan(self.estate, "--to", "kms", "--runbook", "book").data)
         self.assertEqual((os.listdir(self.estate.path("book")), self.estate.read("book/collect")),
                          (["collect"], b"mine"))
         os.remove(self.estate.path("book/collect"))

@@ -1,4 +1,4 @@
-/* The plan in a runbook's directory. */
+/* Writes a runbook's plan.json, and recognizes the scripts that localhsm writes beside it. */
 #include "lab/plan.h"
 
 #include "base/bytes.h"
@@ -12,6 +12,7 @@
 #define INDENT 2
 /* The plan of a full cluster has 15 MB, so it is written in pieces. */
 #define PIECE 65536
+#define HEX_DIGEST_LEN ((size_t)2 * CRYPTO_SHA256_LEN)
 
 struct draft_output {
 	struct bytes text;
@@ -55,24 +56,68 @@ int plan_write_file(const struct plan *plan, struct file_draft *draft, struct er
 	return output.rc;
 }
 
-bool plan_is_released_script(const struct bytes *script)
+static bool has_sha256(const struct bytes *text, const char *hex_digest)
 {
-	/* The SHA-256 of migrate.sh in each release, and then of collect. */
-	static const char *const released[] = {
-	    "61641fe5f179f8643fe09011c43affb89c2e6936b3f1c54278e69f19e59b3c25",
-	    "1871319833b8866676244fe3beaa87770c01cf18163dc579aca14ff4ef754fd4",
-	    "aab8d5be707e1a77306597d0f052d5c6a681b5aee1296e39f1ffacde3379bfeb",
-	    "4454e05bc37964a79ff9512ba8b770a8443a364c15ff41a4ad31aa9d470af401",
-	};
 	unsigned char digest[CRYPTO_SHA256_LEN];
 	struct error ignored = ERROR_INIT;
 	struct bytes hex = BYTES_INIT;
-	bool found = false;
+	bool matches;
 
-	if (crypto_sha256(script->data, script->len, digest, &ignored) == 0)
+	if (!bytes_failed(text) &&
+	    crypto_sha256(bytes_text(text), text->len, digest, &ignored) == 0)
 		bytes_append_hex(&hex, digest, sizeof(digest));
-	for (size_t i = 0; i < ARRAY_LENGTH(released); i++)
-		found = found || strcmp(bytes_text(&hex), released[i]) == 0;
+	matches = hex.len == HEX_DIGEST_LEN && memcmp(hex.data, hex_digest, HEX_DIGEST_LEN) == 0;
 	bytes_done(&hex);
+	return matches;
+}
+
+/* Verifies the checksum line that scripts/migrate/bundle.py adds to the launcher and each module.
+ */
+static bool has_valid_checksum_line(const struct bytes *script)
+{
+	static const char prefix[] = "# SHA-256 of this file without this line: ";
+	const size_t line_len = strlen(prefix) + HEX_DIGEST_LEN + 1;
+	const char *text = bytes_text(script);
+	const char *line = memmem(text, script->len, prefix, strlen(prefix));
+	struct bytes rest = BYTES_INIT;
+	size_t offset;
+	bool is_valid;
+
+	if (!line)
+		return false;
+	offset = (size_t)(line - text);
+	if (script->len - offset < line_len || line[line_len - 1] != '\n')
+		return false;
+	bytes_append(&rest, text, offset);
+	bytes_append(&rest, line + line_len, script->len - offset - line_len);
+	is_valid = has_sha256(&rest, line + strlen(prefix));
+	bytes_done(&rest);
+	return is_valid;
+}
+
+bool plan_is_unedited_script(const struct bytes *script)
+{
+	/* Released scripts without a checksum line. When collect changes, add its released digest.
+	 */
+	static const char *const released[] = {
+	    /* migrate.sh and collect in 0.2.0 */
+	    "61641fe5f179f8643fe09011c43affb89c2e6936b3f1c54278e69f19e59b3c25",
+	    "aab8d5be707e1a77306597d0f052d5c6a681b5aee1296e39f1ffacde3379bfeb",
+	    /* migrate.sh and collect in 0.3.0 */
+	    "1871319833b8866676244fe3beaa87770c01cf18163dc579aca14ff4ef754fd4",
+	    "4454e05bc37964a79ff9512ba8b770a8443a364c15ff41a4ad31aa9d470af401",
+	    /* migrate.sh in 0.4.0: as installed, and for in-place, cluster, clone, and kms */
+	    "92e4aa965797b88eddd2a8e483d9aff59f5fca43132115bc0531e839fd853e46",
+	    "b78b54f8d4799c843c572c7e9391b41085681c62b6b1b96fdb0be1c8a80365bf",
+	    "7c4556168c8c342391d08bfd1a5001f8fa46f22d1d1e697a67aa1f3ed8decb6d",
+	    "d908cc353a237c821f23db886fcd1bd17c5d6cb2f6ea23d8de339e56d3b9d939",
+	    "b51c4064d0f48d8068d56476beae48426d99aae6f8c594cb99c66c2e5f5c388a",
+	    /* collect in 0.4.0 */
+	    "91d9b69e93315ece201e1760db144562e8264fad41ff59095e3ccad0af43a0d6",
+	};
+	bool found = has_valid_checksum_line(script);
+
+	for (size_t i = 0; i < ARRAY_LENGTH(released) && !found; i++)
+		found = has_sha256(script, released[i]);
 	return found;
 }

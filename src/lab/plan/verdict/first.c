@@ -295,4 +295,6 @@ void plan_note_first(struct planner *planner)
 		note_in_place(planner);
 	if (plan_makes_cluster(plan))
 		note_new_cluster(planner);
+	plan_note(planner, NOTE_FIRST,
+	    "Make sure that the host that runs migrate.sh has Python 3.7 or later.");
 }
