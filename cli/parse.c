@@ -184,6 +184,9 @@ static int take_positional(struct parser *parser, int index, char *word, size_t 
 static bool is_clearly_positional(
     const struct parser *parser, const struct option_spec *option, const char *word)
 {
+	/* "--" separates a secret from the command line of another program. */
+	if ((option->flags & OPTION_REST) != 0 && parser->only_words)
+		return true;
 	if ((option->flags & OPTION_IN_USAGE) == 0)
 		return option->type == OPTION_PATH && parser->after_secret && file_exists(word);
 	return !parser->after_secret || option->type != OPTION_PATH || strcmp(word, "-") == 0 ||
