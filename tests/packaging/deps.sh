@@ -48,3 +48,23 @@ chmod +x "$lab/new"/*
 tool apt-get "[ \"\$2\" != install ] || $(command -v cp) '$lab/new'/* '$lab/bin'"
 says 0 'Installing: meson ninja-build libssl-dev libsqlite3-dev'
 says 0 ''
+
+# The script turns off the services that it installs, even if the installation fails, and leaves the others alone.
+ln -s "$(command -v grep)" "$lab/bin/"
+mkdir "$lab/installed"
+# shellcheck disable=SC2016
+tool dpkg-query "[ -e '$lab/installed/'"'"$4" ] && echo installed'
+for name in service update-rc.d; do
+	tool "$name" "echo $name \"\$*\" >>'$lab/calls'"
+done
+rm "$lab/bin/ninja"
+for status in 0 100; do
+	rm -f "$lab/installed"/* "$lab/calls"
+	touch "$lab/installed/nginx-common"
+	tool apt-get "[ \"\$2\" = install ] || exit 0; : >'$lab/installed/haproxy'; exit $status"
+	says 1 'Stopping and disabling the new haproxy service'
+	diff - "$lab/calls" <<-'END'
+		service haproxy stop
+		update-rc.d haproxy disable
+	END
+done
