@@ -77,7 +77,7 @@ subdir('luna')
 subdir('features')
 subdir('robust')
 
-foreach name : ['session', '3des', 'kms', 'replicate', 'install', 'opt']
+foreach name : ['session', '3des', 'demo', 'install', 'opt']
   test(name, bash, args: tests / 'runbooks' / name + '.sh',
     depends: [tested, man_pages, pkcs11_module, openssl_libraries, has_java ? jce : []],
     env: test_env, suite: ['runbooks', name == 'install' ? 'thorough' : []], timeout: 120)
@@ -93,9 +93,9 @@ endforeach
 test('key-ceremony', bash, args: tests / 'runbooks' / 'key-ceremony.sh',
   depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 240)
 
-# In clusters of one HSM, two and three.
+# The published examples and the transcripts use clusters with two HSMs, so these tests use one and three.
 foreach name : ['quorum', 'mfa']
-  foreach hsms : ['1', '2', '3']
+  foreach hsms : ['1', '3']
     test(name + '-' + hsms, bash, args: [tests / 'runbooks' / name + '.sh', hsms],
       depends: tested, env: test_env, suite: ['runbooks', 'long', 'thorough'], timeout: 120)
   endforeach

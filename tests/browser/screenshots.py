@@ -1,6 +1,7 @@
 """screenshots.py DIRECTORY [KEYS]: takes pictures of the page of an empty, a small and a full estate.
 
-It also takes the documents of a migration, 500 pixels wide. docs/status.png is full-top.png.
+It also takes the documents of a migration, 500 pixels wide. The manual uses two of the pictures: docs/status.png is
+full-top.png, and docs/migration.png is migration.png.
 """
 
 import contextlib
@@ -10,6 +11,8 @@ import sys
 import lab
 from chromium import Chromium
 from estates import begin_joining, hsms_of, make_keys, name, open_unfolded, serve, set_fault, write_documents
+
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir)
 
 
 def grow_small(estate):
@@ -32,6 +35,17 @@ def grow_full(estate, keys):
     begin_joining(estate, green)
 
 
+def write_rehearsal_report(estate):
+    """Rehearses the migration of docs/migrating.md, and returns the path of its HTML report."""
+    estate.lab_command("apply", os.path.join(ROOT, "share", "migration.example.json"))
+    estate.lab_command("set", "journal", "on")
+    estate.lab_command("plan", "--to", "cluster", "--mode", "NON_FIPS", "--runbook", "runbook")
+    estate.write("people", "admin admin:Passw0rd!\ncrypto-user alice:Passw0rd!\n")
+    estate.run("localhsm", "run", "--", "bash", "runbook/migrate.sh", "--rehearsal", "--credentials", "people",
+               check=True, timeout=600)
+    return estate.write("report.html", estate.run("localhsm", "report", "--output", "html").stdout)
+
+
 def main(directory, keys="60"):
     with lab.Lab() as place, contextlib.closing(Chromium()) as browser:
         estate = lab.Estate(place, "estate")
@@ -51,6 +65,9 @@ def main(directory, keys="60"):
         for command, path in write_documents(estate).items():
             open_unfolded(browser, path)
             browser.screenshot(os.path.join(directory, f"{command}-500.png"))
+        browser.emulate(860)
+        browser.open("file://" + write_rehearsal_report(lab.Estate(place, "rehearsal")))
+        browser.screenshot(os.path.join(directory, "migration.png"), ".bands")
 
 
 if __name__ == "__main__":

@@ -15,19 +15,22 @@ import markdown
 
 OTHERS = ["ARCHITECTURE.md", "HACKING.md", "SECURITY.md", "tests/interop/README.md"]
 LINK = re.compile(r"\]\(([^)\s]+)\)")
+ANCHOR = re.compile(r'<a id="([\w-]+)">')
+MARKUP = re.compile(r"<!--.*?-->|</?a\b[^>]*>", re.DOTALL)
 MAN_PAGE = re.compile(r"\b((?:localhsm|cloudhsm-cli|configure-cli)[a-z0-9-]*)\(([157])\)")
 MAN_COMMAND = re.compile(r"`man (cloudhsm-cli[a-z0-9-]*)`")
 SCREEN = 40, 80
 # What the first screen has: it is installed, and there are a cluster and a key.
 START = ("scripts/package --install", "localhsm up", "cloudhsm-cli key generate", "scripts/demo", "scripts/test")
-# Of README.md and docs/*.md, as wc -w counts. Reference belongs in the man pages.
-MOST_WORDS = 32000
+# The limit for the prose of README.md and docs/*.md, without code blocks and comments. Details belong in the man pages.
+MOST_WORDS = 27000
 
 
 def anchors(page):
-    """The names that GitHub gives to the headings of a page."""
+    """The link targets of a page: its explicit anchors, and the names that GitHub gives to its headings."""
     found = set()
     for _, line in markdown.prose(page):
+        found.update(ANCHOR.findall(line))
         if line.startswith("#"):
             words = line.lstrip("#").strip().lower()
             found.add(re.sub(r"[^\w\- ]", "", words).replace(" ", "-"))
@@ -67,7 +70,8 @@ def screen_faults():
 
 
 def length_faults():
-    words = sum(len(markdown.read(page).split()) for page in markdown.pages())
+    texts = ("\n".join(line for _, line in markdown.prose(page)) for page in markdown.pages())
+    words = sum(1 for text in texts for word in MARKUP.sub(" ", text).split() if re.search(r"\w", word))
     if words > MOST_WORDS:
         yield f"the manual has {words} words, and may have {MOST_WORDS}: move reference to the man pages"
 
@@ -88,7 +92,7 @@ def source_faults(directory):
     faults += [f"{page}: no page links to it" for page in all_pages() if page not in linked | {"README.md"}]
     tested = markdown.read("tests/docs/meson.build") + markdown.read("tests/postgres/meson.build")
     faults += [f"{page}: tests/docs/meson.build does not run it" for page in markdown.pages()
-               if f"'{page.removesuffix('.md')}'" not in tested]
+               if page != "README.md" and f"'{page.removesuffix('.md')}'" not in tested]
     return faults
 
 

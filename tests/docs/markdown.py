@@ -29,6 +29,13 @@ class Block:
         self.page, self.place, self.language, self.not_run = page, f"{page}:{number}", language, not_run
         self.number, self.lines = number, []
 
+    @classmethod
+    def of(cls, page, place, language, text):
+        """Returns a block that a test adds to those of the page."""
+        block = cls(page, place, language, None)
+        block.lines = text.split("\n")
+        return block
+
     @property
     def is_file(self):
         """Whether the block is a script that the reader saves, and not what they type."""

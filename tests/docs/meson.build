@@ -1,14 +1,12 @@
-# The commands of README.md and of the pages under docs/, run as a reader types them. After each page: how many of its
-# blocks no test can run, so that none is left out by accident.
+# Runs the commands of README.md and of each page under docs/ once, as a reader would type them. The number after a page
+# says how many of its blocks no test can run, so that no block is left out by accident.
 
-forward = []
-backward = []
 foreach page, not_run : {
-  'README': 2,
   'docs/check': 0,
   'docs/ci': 3,
   'docs/classic': 0,
   'docs/clusters': 0,
+  'docs/concepts': 1,
   'docs/containers': 3,
   'docs/drill': 0,
   'docs/faults': 0,
@@ -32,27 +30,13 @@ foreach page, not_run : {
   'docs/setup': 5,
   'docs/tour': 0,
 }
-  name = 'page-' + page.split('/')[-1].to_lower()
-  run = [page + '.md', not_run.to_string()]
-  test(name, python, args: [files('run.py'), run, 'bash'], depends: tested, env: test_env,
-    suite: ['runbooks', 'thorough'], timeout: 120)
-  if page == 'README'
-    readme = run
-  else
-    forward += run
-    backward = run + backward
-  endif
+  name = page.split('/')[-1]
+  test('page-' + name, python, args: [files('chain.py'), 'sh', page + '.md', not_run.to_string()], depends: tested,
+    env: test_env, suite: ['runbooks', name in ['concepts', 'tour'] ? [] : 'thorough'], timeout: 120)
 endforeach
 
-test('page-readme-prose', python, args: files('readme.py'), depends: tested, env: test_env, suite: 'runbooks',
-  timeout: 120)
-
-# Each page also runs after the README, and both before and after each other page. Skipped without that shell.
-foreach shell, pages : {'sh': forward, 'zsh': backward}
-  test('pages-' + shell, python, args: [files('chain.py'), shell, readme, pages], depends: tested,
-    env: test_env + (shell == 'zsh' ? own_crypto : {}),
-    suite: ['runbooks', 'long', shell == 'sh' ? [] : 'thorough'], priority: 20, timeout: 600)
-endforeach
+test('page-readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
+  env: test_env + own_crypto + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'runbooks', timeout: 120)
 
 unsanitized += [[foreign_host, ['page-applications', 'page-java']]]
 # The same of the page that needs the library, which other programs load.

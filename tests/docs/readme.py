@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The README works when it is typed in order, with the commands of its prose. After each, its key can still be used.
 
-The prose before the first block describes programs that the reader has not installed yet.
+The prose before the first block describes programs that the reader has not installed yet. The test uses zsh, and a
+home in which an earlier estate was destroyed. The tests of the other pages run the first block in an empty home.
 """
 
 import sys
@@ -10,21 +11,25 @@ import markdown
 import run
 
 README = "README.md"
+BLOCKS_NOT_RUN = 1
+EARLIER_SESSION = """(
+localhsm set password-cost fast
+localhsm up --hsm-type hsm1.medium --hsms 1 --admin-password Earlier-1
+for library in pkcs11 jce dyn openssl-provider; do "configure-$library" --log-level info; done
+configure -a 10.0.1.4
+localhsm destroy --yes
+)"""
 STILL_WORKS = "cloudhsm-cli key list --filter attr.label=data | jq -e '.data.total_key_count == 1'"
-# The reader ends a server with Ctrl-C, once it has printed the page's address.
-SERVE = """localhsm serve --port 0 >/dev/null 2>"$TMPDIR/said" &
-until grep -qs '^Status page: http' "$TMPDIR/said"; do kill -0 $!; sleep 0.1; done
-kill $!
-wait $! || :"""
 
 
 def main():
     blocks = run.runnable(README)
     prose = [block for block in markdown.prose_commands(README) if block.number > blocks[0].number]
     for block in prose:
-        block.lines = [SERVE if block.lines == ["localhsm serve"] else block.lines[0], STILL_WORKS]
-    faults = [] if prose else ["no command was found in the prose"]
-    return run.check("bash", sorted(blocks + prose, key=lambda block: block.number), faults)
+        block.lines = [block.lines[0], STILL_WORKS]
+    faults = run.markup_faults(README, BLOCKS_NOT_RUN) + ([] if prose else ["no command was found in the prose"])
+    earlier = markdown.Block.of(README, "before", "sh", EARLIER_SESSION)
+    return run.check("zsh", [earlier, *sorted(blocks + prose, key=lambda block: block.number)], faults)
 
 
 if __name__ == "__main__":

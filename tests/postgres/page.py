@@ -36,7 +36,7 @@ def main(page, not_run):
             return text
 
         run.script = script_for_this_server
-        return chain.main("bash", [page, not_run], PROLOGUE)
+        return chain.main("bash", page, not_run, PROLOGUE)
 
 
 if __name__ == "__main__":
