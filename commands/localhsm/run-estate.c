@@ -2,6 +2,7 @@
 #include "commands/localhsm/run-estate.h"
 
 #include "base/error.h"
+#include "base/ports.h"
 #include "base/trial.h"
 #include "cli/command.h"
 #include "commands/localhsm/app.h"
@@ -12,6 +13,7 @@
 #include "lab/workspace.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
+#include "localhsm/hsm-rules.h"
 #include "localhsm/snapshot.h"
 
 #include <stdlib.h>
@@ -93,6 +95,51 @@ static int apply(struct app *app, const struct fresh_contents *contents, struct 
 	return rc;
 }
 
+/* The password is exported so that the command can log in as the admin. */
+static int ensure_admin_password(struct app *app, struct error *err)
+{
+	char password[UUID_SIZE];
+	int rc;
+
+	if (app->admin_password.len > 0) {
+		rc = user_password_check(&app->admin_password, err);
+		if (rc != 0)
+			error_prefix(err, "LOCALHSM_ADMIN_PASSWORD");
+		return rc;
+	}
+	rc = ports_uuid(&app->host.ports, password, err);
+	password[PASSWORD_MAX] = '\0';
+	if (rc == 0 && secret_set_text(&app->admin_password, password) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	secret_wipe(password, sizeof(password));
+	return rc == 0 ? app_export_password(app, err) : rc;
+}
+
+static int create_cluster(struct app *app, const struct fresh_contents *contents, struct error *err)
+{
+	const struct lab_cluster_request request = {
+	    .hsm_type = hsm_type_name(HSM_TYPE_HSM2M_MEDIUM),
+	    .mode = contents->mode,
+	    .hsms = LAB_HSMS_DEFAULT,
+	    .password = &app->admin_password,
+	    .crypto_users = contents->crypto_users,
+	    .n_crypto_users = contents->n_crypto_users};
+	struct cluster_view cluster;
+	struct lab lab;
+	int rc = ensure_admin_password(app, err);
+
+	if (rc == 0)
+		rc = host_edit_config(&app->host, err);
+	lab = app_lab(app);
+	if (rc == 0)
+		rc = estate_in_region(app->host.estate, contents->region, &lab.estate, err);
+	if (rc == 0)
+		rc = lab_make_cluster(&lab, &request, &cluster, err);
+	if (rc == 0)
+		cluster_view_done(&cluster);
+	return rc;
+}
+
 static int choose_home(
     struct host *host, const struct scratch *scratch, bool has_users_client, struct error *err)
 {
@@ -126,6 +173,8 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 		rc = estate_set(app->host.estate, "strict", "on", err);
 	if (rc == 0 && contents->plan)
 		rc = apply(app, contents, err);
+	if (rc == 0 && contents->n_crypto_users > 0)
+		rc = create_cluster(app, contents, err);
 	/* The configurations that it would renew do not exist here. */
 	app->renewal = (struct renewal){.stale = 0};
 	return rc;

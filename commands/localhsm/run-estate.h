@@ -5,18 +5,28 @@
 #include "base/attributes.h"
 
 #include <stdbool.h>
+#include <stddef.h>
 
 struct command_context;
 struct error;
 struct host;
 struct lab_plan;
+struct lab_user;
 struct scratch;
 
-/* What a throw-away estate begins with. What is not given is NULL. */
+/* The initial contents of a temporary estate. Unused fields are NULL or zero. */
 struct fresh_contents {
 	const char *snapshot;
 	const char *plan_path;
 	struct lab_plan *plan; /* applied after the snapshot is loaded */
+	/*
+	 * If there are crypto users, a cluster is created for them. Its admin's password is
+	 * LOCALHSM_ADMIN_PASSWORD, which is set to a random password if it is empty.
+	 */
+	const struct lab_user *crypto_users;
+	size_t n_crypto_users;
+	const char *region; /* the Region of that cluster */
+	const char *mode;   /* its mode; NULL means FIPS */
 	bool is_strict;
 	/* The directory has a copy of the user's client host, and the snapshot is the user's. */
 	bool has_users_client;

@@ -9,6 +9,7 @@
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/environment.h"
 #include "commands/localhsm/run-estate.h"
+#include "commands/localhsm/up-users.h"
 #include "lab/apply.h"
 #include "lab/child.h"
 #include "lab/network-guard.h"
@@ -22,7 +23,22 @@
 
 #define WAIT_MS 250
 
-enum option { OPT_COMMAND, OPT_FRESH, OPT_APPLY, OPT_SNAPSHOT, OPT_STRICT, OPT_NETWORK, OPT_GUESS };
+enum option {
+	OPT_COMMAND,
+	OPT_CRYPTO_USER,
+	OPT_MODE,
+	OPT_FRESH,
+	OPT_APPLY,
+	OPT_SNAPSHOT,
+	OPT_STRICT,
+	OPT_NETWORK,
+	OPT_GUESS
+};
+
+static const struct option_choice modes[] = {
+    {.value = "FIPS", .help = "Allow only FIPS-approved algorithms"},
+    {.value = "NON_FIPS", .help = "Allow every algorithm that CloudHSM supports"},
+};
 
 static const struct option_choice guesses[] = {
 #define LEFT_OUT(name, text)
@@ -38,22 +54,32 @@ static const struct option_spec options[] = {
 	.metavar = "COMMAND",
 	.flags = OPTION_POSITIONAL | OPTION_REST | OPTION_REQUIRED,
 	.help = "The program to run, and its arguments"},
+    [OPT_CRYPTO_USER] = {.name = "crypto-user",
+	.type = OPTION_SECRET,
+	.flags = OPTION_REPEATS,
+	.metavar = "NAME:PASSWORD",
+	.help = "Create a temporary cluster with this crypto user. Repeat the option for more "
+		"users. Implies --fresh"},
+    [OPT_MODE] = {.name = "mode",
+	CHOICES(modes),
+	.default_text = "FIPS",
+	.help = "Mode of the cluster that --crypto-user creates"},
     [OPT_FRESH] = {.name = "fresh",
 	.type = OPTION_FLAG,
-	.help = "Use an empty estate that is removed afterwards"},
+	.help = "Use an empty, temporary estate instead of your own"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Create what this JSON file declares first; - reads all of standard input. Implies "
-		"--fresh"},
+	.help = "Create the resources that this JSON file declares before the command starts. Use "
+		"- to read standard input. Implies --fresh"},
     [OPT_SNAPSHOT] = {.name = "snapshot",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Begin with the estate of this snapshot. Implies --fresh"},
+	.help = "Load this snapshot before the command starts. Implies --fresh"},
     [OPT_STRICT] = {.name = "strict",
 	.type = OPTION_FLAG,
-	.help = "Refuse what only localhsm accepts, as after set strict on. Implies --fresh, so "
-		"the estate is empty without --apply or --snapshot"},
+	.help = "Reject requests that localhsm normally accepts but AWS rejects. Implies --fresh, "
+		"so the estate is empty unless you add --crypto-user, --apply, or --snapshot"},
     [OPT_NETWORK] = {.name = "network",
 	.type = OPTION_FLAG,
 	.help = "Let the command use the network"},
@@ -61,13 +87,15 @@ static const struct option_spec options[] = {
 	CHOICES(guesses),
 	.metavar = "NAME",
 	.flags = OPTION_ANY_CASE,
-	.help = "Answer this guess about AWS the other way. The name may have hyphens for its "
-		"underscores"},
+	.help = "Use the alternative behavior for this guess about AWS. The name is not "
+		"case-sensitive, and may have hyphens instead of underscores"},
 };
 
 static const struct example examples[] = {
-    {"Show the environment that a command gets", "run --network -- env"},
-    {"Run a command on a throw-away estate, and keep the network",
+    {"Run a command as a crypto user of a temporary cluster",
+	"run --network --strict --crypto-user alice:Passw0rd! -- cloudhsm-cli key list"},
+    {"Show the command's environment variables", "run --network -- env"},
+    {"Run a command on a temporary estate that a file declares",
 	"run --network --apply estate.json -- localhsm status"},
 };
 
@@ -75,25 +103,47 @@ struct run {
 	struct command_context *context;
 	const struct args *args;
 	struct fresh_contents contents;
+	struct up_users users;
+	struct aws_settings aws;
 	struct bytes places; /* of the user, if the estate is temporary */
 	struct scratch scratch;
 	struct child child;
 };
 
-/* The name of the option does not say that. */
+static int check(const struct args *args, struct error *err)
+{
+	if (!args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_MODE))
+		return error_raise(err, ERR_USAGE,
+		    "'--mode' requires '--crypto-user <NAME:PASSWORD>', because it sets the mode "
+		    "of "
+		    "the cluster that is created for that user");
+	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_APPLY))
+		return error_raise(err, ERR_USAGE,
+		    "'--crypto-user' can't be used with '--apply'. Declare the cluster and its "
+		    "users in the file instead");
+	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_SNAPSHOT))
+		return error_raise(err, ERR_USAGE,
+		    "'--crypto-user' can't be used with '--snapshot'. Create the user before you "
+		    "save the snapshot, or declare the user in a file and add '--apply <FILE>'");
+	return 0;
+}
+
+/* Users may not expect --strict to replace their estate with an empty one. */
 static void warn_of_empty_estate(const struct run *run)
 {
 	if (run->contents.is_strict && !run->contents.plan && !run->contents.snapshot &&
-	    !args_has(run->args, OPT_FRESH))
+	    run->users.count == 0 && !args_has(run->args, OPT_FRESH))
 		context_warn(run->context,
-		    "--strict gives the command an empty estate, not yours. Fill it with --apply "
-		    "FILE, or run 'localhsm snapshot save FILE' and add --snapshot FILE. --fresh "
-		    "turns this warning off");
+		    "--strict runs the command on an empty estate, not on yours. To create a "
+		    "cluster, add --crypto-user NAME:PASSWORD or --apply FILE. To use a copy of "
+		    "your "
+		    "estate, run 'localhsm snapshot save FILE' and add --snapshot FILE. To silence "
+		    "this warning, add --fresh");
 }
 
 static bool is_temporary(const struct run *run)
 {
-	return args_has(run->args, OPT_FRESH) || run->contents.plan_path ||
+	return args_has(run->args, OPT_FRESH) || run->users.count > 0 || run->contents.plan_path ||
 	       run->contents.snapshot || run->contents.is_strict;
 }
 
@@ -121,42 +171,7 @@ static int choose_guess(const char *name, struct error *err)
 	return environment_set(GUESS_VARIABLE, name, err);
 }
 
-static int prepare(struct run *run, struct error *err)
-{
-	struct app *app = run->context->app;
-	int rc = app_export_password(app, err);
-
-	if (rc == 0 && run->contents.plan_path)
-		rc = lab_plan_read(run->contents.plan_path, getenv, &run->contents.plan, err);
-	if (rc != 0)
-		return rc;
-	/* Until here Ctrl-C ends the process at once: there is nothing to remove. */
-	interrupt_hold(&app->host.ports);
-	app->host.ports.progress = NULL;
-	rc = workspace_make(&run->scratch, getenv, err);
-	if (rc == 0 && is_temporary(run))
-		rc = host_list_places(&app->host, &run->places, err);
-	if (rc == 0)
-		rc = prepare_estate(run, err);
-	child_block_signals();
-	if (rc == 0)
-		rc = ports_check_interrupt(&app->host.ports, err);
-	if (rc == 0)
-		rc = environment_put_programs_first(&run->scratch, err);
-	if (rc == 0)
-		rc = environment_set("LOCALHSM_RUN", "1", err);
-	if (rc == 0)
-		rc = choose_guess(args_text(run->args, OPT_GUESS), err);
-	if (rc == 0)
-		rc = network_guard(
-		    args_has(run->args, OPT_NETWORK) ? NETWORK_KEPT : NETWORK_OPTIONAL, app_warn,
-		    run->context, err);
-	if (rc == 0)
-		rc = run_hide_places(&run->scratch, is_temporary(run) ? &run->places : NULL, err);
-	return rc;
-}
-
-/* An empty variable is no region, and a profile that does not exist has no settings. */
+/* Invalid AWS settings cause only a warning, because the command may not need them. */
 static int read_settings(
     struct command_context *context, struct aws_settings *settings, struct error *err)
 {
@@ -183,17 +198,79 @@ static int read_settings(
 	return aws_settings_set_region(settings, aws_region_of_environment(), err);
 }
 
-static int redirect_aws(const struct run *run, uint16_t port, struct error *err)
+static int read_users(struct run *run, struct error *err)
 {
-	struct aws_settings settings = {.region = NULL};
-	int rc = read_settings(run->context, &settings, err);
-	const struct run_redirection request = {port, args_has(run->args, OPT_NETWORK),
-	    settings.region, settings.output, aws_settings_each_line};
+	const int mode = args_choice(run->args, OPT_MODE);
+	int rc = up_users_read(run->args, OPT_CRYPTO_USER, &run->users, err);
+
+	run->contents.crypto_users = run->users.at;
+	run->contents.n_crypto_users = run->users.count;
+	run->contents.mode = mode < 0 ? NULL : modes[mode].value;
+	return rc;
+}
+
+/* With several users, only the command knows which one it wants to log in as. */
+static int export_credentials(const struct run *run, struct error *err)
+{
+	int rc;
+
+	if (run->users.count != 1)
+		return 0;
+	rc = environment_set("CLOUDHSM_ROLE", "crypto-user", err);
+	if (rc != 0)
+		return rc;
+	return environment_set(
+	    "CLOUDHSM_PIN", secret_text(args_secret_at(run->args, OPT_CRYPTO_USER, 0)), err);
+}
+
+static int prepare(struct run *run, struct error *err)
+{
+	struct app *app = run->context->app;
+	int rc = app_export_password(app, err);
 
 	if (rc == 0)
-		rc = run_redirect_aws(&environment_variables, &run->scratch, &request, err);
-	aws_settings_done(&settings);
+		rc = read_users(run, err);
+	if (rc == 0 && run->contents.plan_path)
+		rc = lab_plan_read(run->contents.plan_path, getenv, &run->contents.plan, err);
+	if (rc == 0)
+		rc = read_settings(run->context, &run->aws, err);
+	if (rc != 0)
+		return rc;
+	run->contents.region = run->aws.region;
+	/* Until here Ctrl-C ends the process at once: there is nothing to remove. */
+	interrupt_hold(&app->host.ports);
+	app->host.ports.progress = NULL;
+	rc = workspace_make(&run->scratch, getenv, err);
+	if (rc == 0 && is_temporary(run))
+		rc = host_list_places(&app->host, &run->places, err);
+	if (rc == 0)
+		rc = prepare_estate(run, err);
+	child_block_signals();
+	if (rc == 0)
+		rc = ports_check_interrupt(&app->host.ports, err);
+	if (rc == 0)
+		rc = environment_put_programs_first(&run->scratch, err);
+	if (rc == 0)
+		rc = environment_set("LOCALHSM_RUN", "1", err);
+	if (rc == 0)
+		rc = export_credentials(run, err);
+	if (rc == 0)
+		rc = choose_guess(args_text(run->args, OPT_GUESS), err);
+	if (rc == 0)
+		rc = network_guard(
+		    args_has(run->args, OPT_NETWORK) ? NETWORK_KEPT : NETWORK_OPTIONAL, app_warn,
+		    run->context, err);
+	if (rc == 0)
+		rc = run_hide_places(&run->scratch, is_temporary(run) ? &run->places : NULL, err);
 	return rc;
+}
+
+static int redirect_aws(const struct run *run, uint16_t port, struct error *err)
+{
+	const struct run_redirection request = {port, args_has(run->args, OPT_NETWORK),
+	    run->aws.region, run->aws.output, aws_settings_each_line};
+
+	return run_redirect_aws(&environment_variables, &run->scratch, &request, err);
 }
 
 /* The endpoint runs in threads of this process, so it cannot outlive it. */
@@ -247,6 +324,7 @@ static int run_command(struct command_context *context, const struct args *args,
 	int rc = prepare(&run, &failure);
 
 	lab_plan_free(run.contents.plan);
+	up_users_done(&run.users);
 	bytes_done(&run.places);
 	if (rc == 0)
 		rc = serve_command(&run, &failure);
@@ -254,6 +332,7 @@ static int run_command(struct command_context *context, const struct args *args,
 		show_failure(context, &failure);
 	if (rc != 0 && interrupt_signal() != 0)
 		child_set_signal(&run.child, interrupt_signal());
+	aws_settings_done(&run.aws);
 	host_close(&app->host);
 	if (workspace_remove(&run.scratch, &failure) != 0)
 		context_warn(context, failure.text);
@@ -264,37 +343,44 @@ static int run_command(struct command_context *context, const struct args *args,
 
 const struct command command_run = {
     .path = "run",
-    .summary = "Run a command against the simulation, cut off from AWS",
+    .summary = "Run a command against the simulator, isolated from AWS",
     .description =
-	"Starts the endpoint of localhsm serve on a free port, runs the command, and stops the "
-	"endpoint. Write -- before the command. No shell reads its words, and the journal does not "
-	"keep them.\n\n"
-	"The command finds the programs of localhsm first on PATH. AWS CLI and the SDKs call the "
-	"endpoint, with dummy credentials: yours are hidden. Profiles keep their names, regions "
-	"and output formats. LOCALHSM_RUN is 1, and AWS_ENDPOINT_URL has the address. With "
-	"--network, your own AWS_ENDPOINT_URL stays, for the services that are not simulated.\n\n"
-	"The command runs in a network namespace that has only its own loopback interface. If the "
-	"system does not allow that, a warning says so, and the command runs with the network. "
-	"Unless you are root, sudo does not work in the namespace. This guards against mistakes, "
-	"not against hostile code: the command can read your files.\n\n"
-	"The command uses your estate, which is created if it does not exist. With --fresh, "
-	"--apply, --snapshot or --strict it gets a temporary estate and client host instead, with "
-	"fast password checks. Yours are then hidden, also from programs that clear their "
-	"environment: see localhsm-environment(7). A snapshot is loaded before a file is applied. "
-	"A shared estate "
-	"needs --network, unless its database is reached by a Unix socket.\n\n"
-	"Where the behaviour of AWS is not known, localhsm guesses. With --guess, the programs, "
-	"the "
-	"libraries and the endpoint act on another plausible answer to one guess, and the "
-	"client's log says so. LOCALHSM_GUESS has its name. localhsm's own commands do not "
-	"change.\n\n"
-	"Signals are passed on to the command, and the exit status is the command's. It is 125 if "
-	"run itself fails, 126 if the command cannot be executed, and 127 if it is not found.",
+	"Runs a command, such as a test suite or an admin script, so that it uses localhsm instead "
+	"of AWS. Put -- before the command. The command is executed directly, without a shell, and "
+	"its arguments are not recorded in the journal (the command history).\n\n"
+	"By default, the command uses your estate (your simulated AWS account), which is created "
+	"if it doesn't exist. With --crypto-user, --apply, --snapshot, --strict, or --fresh, the "
+	"command uses a temporary estate and client configuration instead, and can't reach yours. "
+	"The temporary estate has fast password checks, and is deleted when the command exits. If "
+	"you specify both --snapshot and --apply, the snapshot is loaded first.\n\n"
+	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. With exactly one "
+	"crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's credentials. The "
+	"password of the user 'admin' is in LOCALHSM_ADMIN_PASSWORD, and is random unless you set "
+	"that variable yourself.\n\n"
+	"LOCALHSM_PKCS11_MODULE is set to the path of the PKCS #11 library, LOCALHSM_RUN is set to "
+	"1, and localhsm's programs come first on PATH. The AWS CLI and the AWS SDKs call a local "
+	"endpoint, whose address is in AWS_ENDPOINT_URL. Your AWS credentials are replaced with "
+	"dummy ones, but your profiles keep their names, Regions, and output formats. With "
+	"--network, your own AWS_ENDPOINT_URL still applies to services that localhsm doesn't "
+	"simulate. localhsm-environment(7) lists all the variables.\n\n"
+	"Unless you specify --network, the command runs in a network namespace that has only a "
+	"loopback interface. In that namespace, sudo works only for root, and a shared estate can "
+	"be reached only through a Unix socket. If the system doesn't allow namespaces, run prints "
+	"a warning and leaves the network available. This isolation protects against mistakes, not "
+	"against malicious code: the command can still read your files.\n\n"
+	"A guess is an unconfirmed assumption about how AWS behaves. With --guess, the CloudHSM "
+	"tools, the libraries, and the endpoint use a plausible alternative behavior for one "
+	"guess, so that you can test whether your code depends on it. LOCALHSM_GUESS is set to the "
+	"name of the guess. Commands that exist only in localhsm are not affected.\n\n"
+	"Signals are forwarded to the command, and run exits with the command's exit status. The "
+	"status is 125 if run itself fails, 126 if the command can't be executed, and 127 if the "
+	"command is not found.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_SILENT,
     .flags = COMMAND_PRIVATE,
+    .check = check,
     .run = run_command,
 };

@@ -25,7 +25,8 @@ struct run_variables {
 
 /*
  * Makes a directory in the workspace, with links to our programs in `programs`, and puts it first
- * on PATH. ERR_RUN, ERR_MEMORY.
+ * on PATH. Also sets LOCALHSM_PKCS11_MODULE to the PKCS #11 library that was installed with those
+ * programs. ERR_RUN, ERR_MEMORY.
  */
 MUST_CHECK int run_put_programs_first(const struct run_variables *variables,
     const struct scratch *scratch, const char *programs, struct error *err);

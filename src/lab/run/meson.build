@@ -11,4 +11,10 @@ sources = files(
   'workspace.c',
 )
 sources += embed.process('aws-wrapper.sh', extra_args: 'aws_wrapper_sh')
-run = static_library('run', sources, kwargs: layer)
+
+# The path is relative so that it stays valid in a staged or moved installation.
+libdir_from_bindir = run_command('realpath', '--canonicalize-missing', '--no-symlinks',
+  '--relative-to', get_option('prefix') / get_option('bindir'), get_option('prefix') / get_option('libdir'),
+  check: true).stdout().strip()
+run = static_library('run', sources,
+  kwargs: layer + {'c_args': layer['c_args'] + ['-DLIBDIR_FROM_BINDIR="@0@"'.format(libdir_from_bindir)]})

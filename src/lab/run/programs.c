@@ -66,14 +66,35 @@ int search_path_prepend(const struct run_variables *variables, const char *name,
 	return rc;
 }
 
+/*
+ * Returns whether the PKCS #11 library that belongs to these programs exists. It is missing if
+ * localhsm was built without p11-kit's header.
+ */
+static bool find_pkcs11_module(const char *programs, char module[PATH_MAX])
+{
+	/* The configured installation, the layout of the tarball, and a build directory. */
+	static const char *const directories[] = {LIBDIR_FROM_BINDIR, "../lib", "libraries/pkcs11"};
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(directories); i++) {
+		if (snprintf(path, sizeof(path), "%s/%s/libcloudhsm_pkcs11.so", programs,
+			directories[i]) < (int)sizeof(path) &&
+		    realpath(path, module))
+			return true;
+	}
+	return false;
+}
+
 int run_put_programs_first(const struct run_variables *variables, const struct scratch *scratch,
     const char *programs, struct error *err)
 {
-	char directory[PATH_MAX];
+	char directory[PATH_MAX], module[PATH_MAX];
 	int rc = workspace_add_directory(scratch, PROGRAMS_DIRECTORY, err);
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++)
 		rc = link_program(variables->get("PATH"), scratch, programs, names[i], err);
+	if (rc == 0 && find_pkcs11_module(programs, module))
+		rc = variables->set("LOCALHSM_PKCS11_MODULE", module, err);
 	if (rc != 0)
 		return rc;
 	return search_path_prepend(variables, "PATH",

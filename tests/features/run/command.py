@@ -237,5 +237,41 @@ class EstateTest(RunTest):
         self.assertEqual("1\n", self.estate.shell(self.COUNT).stdout)
 
 
+class CryptoUserTest(RunTest):
+    USER = ("--crypto-user", "carol:Car0l-pass!")
+    MODE = "localhsm status --output json | jq -r '.data.clusters[].mode'\n"
+
+    def test_one_user_is_ready_to_log_in(self):
+        said = self.script('echo "$CLOUDHSM_ROLE $CLOUDHSM_PIN"\n' + self.MODE +
+                           "cloudhsm-cli key generate-symmetric aes --label k --key-length-bytes 32 | jq .error_code\n"
+                           'CLOUDHSM_ROLE=admin CLOUDHSM_PIN="admin:$LOCALHSM_ADMIN_PASSWORD" cloudhsm-cli key list |'
+                           " jq .error_code", "--strict", *self.USER, env=ALICE)
+        self.assertEqual(["crypto-user carol:Car0l-pass!", "FIPS", "0", "0"], said.splitlines())
+
+    def test_several_users_and_a_mode(self):
+        said = self.script('echo "${CLOUDHSM_PIN-unset}"\n' + self.MODE +
+                           "cloudhsm-cli user list | jq -r '.data.users[] | select(.role == \"crypto-user\").username'",
+                           *self.USER, "--crypto-user", "dave:" + PASSWORD, "--mode", "NON_FIPS")
+        self.assertEqual(["unset", "NON_FIPS", "carol", "dave"], said.splitlines())
+
+    def test_invalid_options_are_rejected_without_showing_the_password(self):
+        self.assertUsage(self.run_it("--mode", "FIPS", "--", "true"), "--crypto-user")
+        self.assertUsage(self.run_it(*self.USER, "--apply", "file", "--", "true"), "--apply")
+        self.assertUsage(self.run_it(*self.USER, "--snapshot", "file", "--", "true"), "--snapshot")
+        self.assertUsage(self.run_it("--crypto-user", "carol:Car0l", "with-a-space", "--", "true"), "quotes")
+        for value in "Car0l-pass!", "carol:Car0l", "admin:Car0l-pass!":
+            done = self.run_it("--crypto-user", value, "--", "echo", "started")
+            self.assertEqual((125, ""), (done.status, done.stdout))
+            self.assertIn("--crypto-user", done.stderr)
+            self.assertNotIn("Car0l", done.stderr)
+
+    def test_the_pkcs11_library_is_found_beside_the_programs(self):
+        os.makedirs(directory := os.path.join(self.lab.prefix, "lib"))
+        self.addCleanup(shutil.rmtree, directory)
+        module = shutil.copy(os.devnull, os.path.join(directory, "libcloudhsm_pkcs11.so"))
+        for options in (), ("--fresh",), self.USER:
+            self.assertEqual(module + "\n", self.script('echo "$LOCALHSM_PKCS11_MODULE"', *options))
+
+
 if __name__ == "__main__":
     lab.main()
