@@ -76,6 +76,10 @@ def run(shell, text):
             os.mkdir(folder)
         for program in lab.built("LOCALHSM_TEST_PROGRAMS", "{}"):
             shutil.copy2(program, programs)
+        if "LOCALHSM_TEST_PKCS11" in os.environ:
+            # `localhsm run` looks for the library next to the programs, as in an installation.
+            os.mkdir(os.path.join(top, "lib"))
+            os.symlink(os.environ["LOCALHSM_TEST_PKCS11"], os.path.join(top, "lib", "libcloudhsm_pkcs11.so"))
         text = text.replace(JAR_OF_THE_PAGE, os.environ.get("LOCALHSM_TEST_JAR", JAR_OF_THE_PAGE))
         text = SHARED_FILE.sub(in_the_tree, text)
         typed = os.path.join(top, "typed")
