@@ -38,7 +38,7 @@ aws() {
 }
 
 client() {
-	local log='2026-01-02T03:04:05.000Z INFO  [7] ThreadId(1) [pool] Adding: Hsm { "data": "x", Port: 2223 } }'
+	local log='2026-01-02T03:04:05.000+02:00 INFO  [7] ThreadId(1) [pool] Adding: Hsm { "data": "x", Port: 2223 } }'
 	local start=("thread 'CloudHSM Worker' panicked at 'failed to create appender: Os { code: 13 }', rolling.rs:1:1"
 		'note: run with RUST_BACKTRACE=1' 'Error writing to log file. Falling back to standard error.' "$log")
 	[[ $1 != --version || ! $CLIENT_VERSION ]] || exec echo "$CLIENT_VERSION (localhsm)"

@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import re
 import shlex
 import shutil
 
@@ -308,6 +309,50 @@ class CollectTest(Case):
         self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
         self.assertGap(self.collect(f"--cluster-id {self.cluster} new"), "alice was not asked for", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
+
+    def test_a_nightly_job_does_not_repeat_a_rejected_login(self):
+        def night(script="sh '{}' --credentials nightly new"):
+            result = self.estate.shell("export PATH=$PWD/bin:$PATH XDG_STATE_HOME=$PWD/state; "
+                                       + script.format(COLLECT), check=False)
+            return result, self.estate.read("logins").count(b"admin")
+
+        self.wrap("cloudhsm-cli", NOTE_LOGINS)
+        self.estate.write("nightly", "admin admin:outdated\n" + ALICE + BOB)
+        self.assertEqual(night()[1], 1)
+        result, logins = night()
+        self.assertEqual((logins, self.keys("new")["listed_by"]), (1, ["alice", "bob"]))
+        self.assertGap(result, "an earlier login was rejected", "new")
+        marker = pathlib.Path(re.search("until you modify nightly or remove (.*)", result.stderr)[1])
+        self.assertRegex(marker.read_text(), r"\ARejected with the credentials: inode \d+, modified [-\d:.T]+\n\Z")
+        marker.unlink()
+        self.assertEqual([night()[1], night()[1]], [2, 2])
+        # Nothing shows whether the password in a pipe has changed.
+        self.assertEqual([night("cat nightly | sh '{}' --credentials /dev/stdin new")[1] for _ in range(2)], [3, 3])
+        self.estate.write("nightly", ADMIN + ALICE + BOB)
+        self.assertWhole(night()[0], "new")
+        self.assertFalse(marker.exists())
+
+    def test_only_a_possible_rejection_is_remembered(self):
+        def refuse(text):
+            return f"""{{ echo '{{"error_code": 1, "data": "{text}"}}'; exit 1; }}"""
+
+        self.wrap("sleep", "exit 0")
+        for script, is_remembered in (
+                (f'[ "$1" != key ] || {refuse("Response Code: 187")}', False),
+                (f'[ "$1" != key ] || touch down; [ ! -e down ] || {refuse("An outage")}', False),
+                (f'[ "$1" != key ] || {refuse("An unfamiliar message")}', True)):
+            with self.subTest(script=script):
+                self.estate.shell("rm -f down")
+                self.wrap("cloudhsm-cli", script)
+                self.assertGap(self.collect(people=ALICE), "alice failed")
+                self.assertEqual(os.path.exists(self.estate.path("state")), is_remembered)
+
+    def test_log_lines_in_local_time(self):
+        for zone in "+02:00", "-09:30":
+            line = f"2026-01-02T03:04:05.204{zone} INFO  [7] ThreadId(2) [pool] Added Hsm {{ Port: 2223 }}"
+            self.wrap("cloudhsm-cli", f"""cloudhsm-cli "$@" | sed '/"matched_keys"/a {line}'; exit""")
+            self.assertWhole(self.collect())
+            self.assertEqual(self.files(), self.before)
 
     def test_credentials_from_windows(self):
         text = ("# ours\n\n  " + ALICE.replace(" ", "\t") + BOB.rstrip()).replace("\n", "\r\n")
