@@ -20,6 +20,7 @@ sources = files(
   'key/export.c',
   'key/find.c',
   'key/make.c',
+  'key/material.c',
   'key/message.c',
   'key/replicate.c',
   'key/select.c',

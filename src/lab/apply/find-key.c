@@ -28,10 +28,27 @@ static int check_kind(
 		return place_refuse_member(&key->place, "curve", err,
 		    "the key is on %s, which cannot be changed", key_curve_name(view->curve));
 	if (key->type != KEY_EC && size != key->size)
-		return place_refuse_member(&key->place,
-		    key->type == KEY_RSA ? "modulus-size-bits" : "key-length-bytes", err,
+		return place_refuse_member(&key->place, declared_size_member(key), err,
 		    "it is %" PRIu64 ", which cannot be changed", size);
 	return 0;
+}
+
+static int check_material(struct connection *connection, const struct declared_key *key,
+    const struct key_view *view, struct error *err)
+{
+	char reference[KEY_REFERENCE_SIZE];
+	bool is_same = false;
+
+	if (!key->material_member)
+		return 0;
+	if (key_has_material(connection, view->reference, &key->material, &is_same, err) != 0)
+		return place_blame(&key->place, key->material_member, err);
+	if (is_same)
+		return 0;
+	return place_refuse_member(&key->place, key->material_member, err,
+	    "key %s already has this label and different material, which can't be replaced. "
+	    "Use another label, or delete the key if you no longer need it",
+	    key_reference_text(view->reference, reference));
 }
 
 static int check_quorum(
@@ -126,8 +143,8 @@ static int check_approval(const struct declared_key *key, const struct declared_
 	    view->manage_quorum);
 }
 
-static int take_half(enum hsm_type hsm, struct declared_key *key, struct declared_half *half,
-    const struct key_view *view, struct error *err)
+static int take_half(struct connection *connection, enum hsm_type hsm, struct declared_key *key,
+    struct declared_half *half, const struct key_view *view, struct error *err)
 {
 	int rc;
 
@@ -136,7 +153,9 @@ static int take_half(enum hsm_type hsm, struct declared_key *key, struct declare
 		    &key->place, half->label_member, err, "the cluster has two such keys");
 	half->is_there = true;
 	half->reference = view->reference;
-	rc = check_kind(key, view, err);
+	rc = check_material(connection, key, view, err);
+	if (rc == 0)
+		rc = check_kind(key, view, err);
 	if (rc == 0)
 		rc = check_quorum(key, view, err);
 	if (rc == 0)
@@ -146,8 +165,8 @@ static int take_half(enum hsm_type hsm, struct declared_key *key, struct declare
 	return rc == 0 ? check_approval(key, half, view, err) : rc;
 }
 
-static int take_view(
-    struct declared_cluster *cluster, const struct key_view *view, struct error *err)
+static int take_view(struct connection *connection, struct declared_cluster *cluster,
+    const struct key_view *view, struct error *err)
 {
 	int rc = 0;
 
@@ -156,7 +175,8 @@ static int take_view(
 
 		for (size_t j = 0; rc == 0 && j < key->n_halves; j++) {
 			if (is_meant(cluster, key, &key->halves[j], view))
-				rc = take_half(cluster->type, key, &key->halves[j], view, err);
+				rc = take_half(
+				    connection, cluster->type, key, &key->halves[j], view, err);
 		}
 	}
 	return rc;
@@ -188,7 +208,7 @@ int apply_find_keys(
 	if (rc != 0)
 		return place_blame(&cluster->keys_place, NULL, err);
 	for (size_t i = 0; rc == 0 && i < page.count; i++)
-		rc = take_view(cluster, &page.keys[i], err);
+		rc = take_view(connection, cluster, &page.keys[i], err);
 	key_page_done(&page);
 	return rc == 0 ? check_halves(cluster, err) : rc;
 }

@@ -23,8 +23,6 @@ struct declared_store {
 	enum lab_action action;
 };
 
-enum declared_flag { FLAG_UNDECLARED, FLAG_FALSE, FLAG_TRUE };
-
 /* Texts and trees are the document's. NULL and 0: not declared. */
 struct declared_kms_key {
 	struct place place, aliases_place;

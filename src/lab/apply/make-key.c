@@ -5,6 +5,7 @@
 #include "lab/apply/find.h"
 #include "localhsm/client.h"
 #include "localhsm/kept-key.h"
+#include "localhsm/key-numbers.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -123,22 +124,69 @@ static int fill_order(const struct declared_key *key, struct order *order, struc
 	return 0;
 }
 
-static int make_key(struct connection *connection, struct declared_key *key, struct error *err)
+static int generate_key(struct connection *connection, struct declared_key *key,
+    const struct order *order, struct error *err)
 {
 	const struct key_spec spec = {key->type, key->size, key->exponent, key->curve};
-	struct order order = {.sharees = NULL};
 	struct key_view views[2] = {{.reference = 0}, {.reference = 0}};
-	int rc = fill_order(key, &order, err);
+	int rc = key_generate(connection, &spec, &order->templates[0], &views[0],
+	    &order->templates[1], &views[1], err);
 
-	if (rc == 0)
-		rc = key_generate(connection, &spec, &order.templates[0], &views[0],
-		    &order.templates[1], &views[1], err);
-	free(order.sharees);
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++) {
-		key->halves[i].is_there = true;
 		key->halves[i].reference = views[i].reference;
 		key_view_done(&views[i]);
 	}
+	return rc;
+}
+
+static int import_half(struct connection *connection, const struct declared_key *key,
+    struct declared_half *half, const struct key_template *template, struct error *err)
+{
+	const struct key_number secret = {key->material.secret.data, key->material.secret.len};
+	const struct key_number spki = {key->material.spki.data, key->material.spki.len};
+	struct key_numbers numbers = {.curve = CURVE_NONE};
+	struct key_view view;
+	int rc;
+
+	if (half->class == KEY_CLASS_SECRET)
+		numbers.value = secret;
+	else
+		numbers.encoded = half->class == KEY_CLASS_PRIVATE ? secret : spki;
+	rc = key_create(connection, template, key->type, half->class, &numbers, &view, err);
+	if (rc != 0)
+		return rc;
+	half->reference = view.reference;
+	key_view_done(&view);
+	return 0;
+}
+
+/* Imports both keys of a pair in one transaction, because a later run rejects an incomplete pair.
+ */
+static int import_key(const struct target *target, struct declared_key *key,
+    const struct order *order, struct error *err)
+{
+	struct estate *estate = target->work->lab->estate;
+	int rc = estate_bundle_begin(estate, err);
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		rc = import_half(
+		    target->connection, key, &key->halves[i], &order->templates[i], err);
+	return estate_bundle_end(estate, rc, err);
+}
+
+static int make_key(const struct target *target, struct declared_key *key, struct error *err)
+{
+	struct order order = {.sharees = NULL};
+	int rc = fill_order(key, &order, err);
+
+	if (rc == 0)
+		rc = key->material_member ? import_key(target, key, &order, err)
+					  : generate_key(target->connection, key, &order, err);
+	free(order.sharees);
+	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
+		key->halves[i].is_there = true;
 	return rc;
 }
 
@@ -213,7 +261,7 @@ static int provide_key(const struct target *target, struct declared_key *key, st
 	int rc = 0;
 
 	if (!key->halves[0].is_there) {
-		rc = make_key(target->connection, key, err);
+		rc = make_key(target, key, err);
 		action = LAB_CREATED;
 	} else if (is_otherwise(key)) {
 		rc = change_at_once(target, key, err);

@@ -103,6 +103,7 @@ static int provide_cluster(
     const struct work *work, struct declared_cluster *cluster, struct error *err)
 {
 	enum lab_action action = cluster->ca_file ? LAB_CHANGED : LAB_UNCHANGED;
+	bool is_reconfigured = false;
 	int rc = 0;
 
 	if (!cluster->is_there) {
@@ -115,6 +116,15 @@ static int provide_cluster(
 	}
 	if (rc != 0)
 		return place_blame(&cluster->place, NULL, err);
+	rc = apply_set_certificate_storage(work->lab, cluster, &is_reconfigured, err);
+	if (rc != 0) {
+		/* The error message must count a cluster that was just created or extended. */
+		work->report->created += !cluster->is_there;
+		work->report->changed += action == LAB_CHANGED && !cluster->ca_file;
+		return place_blame(&cluster->place, "certificate-storage", err);
+	}
+	if (is_reconfigured && action == LAB_UNCHANGED)
+		action = LAB_CHANGED;
 	work->report->changed -= cluster->ca_file != NULL;
 	return work_report(work, cluster, LAB_CLUSTER, cluster->name, action, err);
 }

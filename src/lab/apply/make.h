@@ -21,6 +21,11 @@ MUST_CHECK int work_report(const struct work *work, const struct declared_cluste
 /* make.c: the clusters and what they hold, after apply_find. */
 MUST_CHECK int apply_make(const struct work *work, struct error *err);
 
+/* certificate-storage.c: applies the cluster's option, and saves the configuration if it changed.
+ */
+MUST_CHECK int apply_set_certificate_storage(const struct lab *lab,
+    const struct declared_cluster *cluster, bool *is_changed, struct error *err);
+
 /* The cluster that is being filled, and the one that it was cloned from. */
 struct target {
 	const struct work *work;

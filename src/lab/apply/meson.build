@@ -2,6 +2,7 @@
 
 sources = files(
   'apply.c',
+  'certificate-storage.c',
   'find.c',
   'find-key.c',
   'kms.c',
@@ -15,6 +16,7 @@ sources = files(
   'read.c',
   'read-key.c',
   'read-kms.c',
+  'read-material.c',
   'read-network.c',
   'read-room.c',
   'read-source.c',

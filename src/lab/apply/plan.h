@@ -7,6 +7,7 @@
 #include "lab/apply.h"
 #include "lab/apply/place.h"
 #include "localhsm/estate.h"
+#include "localhsm/key-material.h"
 #include "localhsm/key.h"
 #include "localhsm/quorum.h"
 #include "localhsm/user.h"
@@ -22,6 +23,9 @@ struct error;
 #define PLAN_CLUSTERS_MAX 16
 #define PLAN_KEYS_MAX 4096
 #define PLAN_NONE SIZE_MAX /* no index */
+
+/* A boolean field that leaves the current setting unchanged if it is omitted. */
+enum declared_flag { FLAG_UNDECLARED, FLAG_FALSE, FLAG_TRUE };
 
 struct declared_user {
 	struct place place;
@@ -60,6 +64,8 @@ struct declared_key {
 	uint64_t size;     /* of secret keys in bytes, of RSA in bits */
 	uint64_t exponent; /* RSA */
 	enum key_curve curve;
+	const char *material_member; /* such as "material-file"; NULL if the key is generated */
+	struct key_material material;
 	struct declared_half
 	    halves[2]; /* the secret or private key, and the public one of a pair */
 	size_t n_halves;
@@ -79,6 +85,7 @@ struct declared_cluster {
 	struct declared_user admin;     /* the first one, who is not among users */
 	size_t source;                  /* index of the plan's clusters, or PLAN_NONE */
 	unsigned quorum[QUORUM_VALUES]; /* 0: not declared */
+	enum declared_flag certificate_storage;
 	struct declared_user *users;
 	size_t n_users;
 	struct declared_key *keys;
@@ -108,15 +115,34 @@ MUST_CHECK int apply_read_password(const struct lab_plan *plan, const struct pla
     const char *const names[2], const char *const given[2], struct secret *password,
     struct error *err);
 
+/* Stores a JSON boolean as an enum declared_flag. For the take function of a struct json_field. */
+bool apply_take_flag(const struct json *value, void *flag);
+
+/* The fields that apply_read_material() reads, for the field table of a key. */
+#define MATERIAL_FIELDS                                                                            \
+	{"material", JSON_STRING, 0, JSON_NOWHERE},                                                \
+	    {"material-env", JSON_STRING, 0, JSON_NOWHERE},                                        \
+	    {"material-file", JSON_STRING, 0, JSON_NOWHERE}
+
+/*
+ * read-material.c: reads a key's known material, and sets *member to the name of the field that
+ * supplied it, or to NULL if the key has none. The caller frees material, even after a failure.
+ */
+MUST_CHECK int apply_read_material(const struct lab_plan *plan, const struct place *place,
+    const struct json *object, const char **member, struct secret *material, struct error *err);
+
 /* The index of the cluster of that name, or PLAN_NONE. */
 size_t declared_find_cluster(const struct lab_plan *plan, const char *name);
 
 /* The index of the cluster's user of that name, or PLAN_NONE. */
 size_t declared_find_user(const struct declared_cluster *cluster, const char *username);
 
+/* read-key.c: returns the name of the field that declares the key's size or curve. */
+const char *declared_size_member(const struct declared_key *key);
+
 /* read-key.c: one key of the cluster, whose users have been read. */
-MUST_CHECK int apply_read_key(const struct declared_cluster *cluster, const struct json *value,
-    struct declared_key *key, struct error *err);
+MUST_CHECK int apply_read_key(const struct lab_plan *plan, const struct declared_cluster *cluster,
+    const struct json *value, struct declared_key *key, struct error *err);
 
 /* read-room.c: whether an HSM of the cluster can hold all its users, and all its keys. */
 MUST_CHECK int apply_check_users(const struct declared_cluster *cluster, struct error *err);

@@ -5,6 +5,7 @@
 #include "base/utf8.h"
 #include "localhsm/hsm-rules.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,8 +63,9 @@ static const struct json_field aes_fields[] = {
     KEY_TYPE_FIELD,
     LABEL_FIELD("label", 0),
     OWNER_FIELD,
-    {"key-length-bytes", JSON_NUMBER, JSON_REQUIRED, AT(size), .reason = AES_REASON},
+    {"key-length-bytes", JSON_NUMBER, 0, AT(size), .reason = AES_REASON},
     ATTRIBUTES_FIELD("attributes", 0),
+    MATERIAL_FIELDS,
     SHARED_FIELD,
     QUORUM_FIELD,
 };
@@ -71,8 +73,9 @@ static const struct json_field secret_fields[] = {
     KEY_TYPE_FIELD,
     LABEL_FIELD("label", 0),
     OWNER_FIELD,
-    {"key-length-bytes", JSON_NUMBER, JSON_REQUIRED, AT(size), .reason = SECRET_REASON},
+    {"key-length-bytes", JSON_NUMBER, 0, AT(size), .reason = SECRET_REASON},
     ATTRIBUTES_FIELD("attributes", 0),
+    MATERIAL_FIELDS,
     SHARED_FIELD,
     QUORUM_FIELD,
 };
@@ -81,10 +84,11 @@ static const struct json_field rsa_fields[] = {
     LABEL_FIELD("private-label", 0),
     LABEL_FIELD("public-label", 1),
     OWNER_FIELD,
-    {"modulus-size-bits", JSON_NUMBER, JSON_REQUIRED, AT(size), .reason = RSA_REASON},
+    {"modulus-size-bits", JSON_NUMBER, 0, AT(size), .reason = RSA_REASON},
     {"public-exponent", JSON_NUMBER, 0, AT(exponent), .reason = EXPONENT_REASON},
     ATTRIBUTES_FIELD("private-attributes", 0),
     ATTRIBUTES_FIELD("public-attributes", 1),
+    MATERIAL_FIELDS,
     SHARED_FIELD,
     QUORUM_FIELD,
 };
@@ -93,9 +97,10 @@ static const struct json_field ec_fields[] = {
     LABEL_FIELD("private-label", 0),
     LABEL_FIELD("public-label", 1),
     OWNER_FIELD,
-    {"curve", JSON_STRING, JSON_REQUIRED, AT(curve), .words = curves, .take = take_curve},
+    {"curve", JSON_STRING, 0, AT(curve), .words = curves, .take = take_curve},
     ATTRIBUTES_FIELD("private-attributes", 0),
     ATTRIBUTES_FIELD("public-attributes", 1),
+    MATERIAL_FIELDS,
     SHARED_FIELD,
     QUORUM_FIELD,
 };
@@ -138,26 +143,91 @@ static int check_curve(
 {
 	if (hsm_type_has_key(cluster->type, cluster->mode, key->type, key->curve))
 		return 0;
-	return place_refuse_member(&key->place, "curve", err, "%s has no %s keys in mode %s",
-	    hsm_type_name(cluster->type), key_curve_name(key->curve),
-	    cluster_mode_name(cluster->mode));
+	return place_refuse_member(&key->place,
+	    key->material_member ? key->material_member : "curve", err,
+	    "%s has no %s keys in mode %s", hsm_type_name(cluster->type),
+	    key_curve_name(key->curve), cluster_mode_name(cluster->mode));
+}
+
+/* Rejects a size or an exponent, whether it was declared or comes from the key material. */
+static int reject_number(const struct declared_key *key, const char *member, uint64_t number,
+    const char *reason, struct error *err)
+{
+	if (!key->material_member)
+		return place_refuse_member(&key->place, member, err, "%s", reason);
+	return place_refuse_member(&key->place, key->material_member, err,
+	    "the %s value of the material is %" PRIu64 ", but %s", member, number, reason);
 }
 
 static int check_size(
     const struct hsm_limits *limits, const struct declared_key *key, struct error *err)
 {
-	const struct place *place = &key->place;
+	const char *member = declared_size_member(key);
 
 	if (key->type == KEY_AES && !hsm_has_size(&limits->aes, key->size))
-		return place_refuse_member(place, "key-length-bytes", err, AES_REASON);
+		return reject_number(key, member, key->size, AES_REASON, err);
 	if (key->type == KEY_GENERIC_SECRET && !hsm_has_size(&limits->generic_secret, key->size))
-		return place_refuse_member(place, "key-length-bytes", err, SECRET_REASON);
+		return reject_number(key, member, key->size, SECRET_REASON, err);
 	if (key->type == KEY_RSA && !hsm_has_size(&limits->rsa, key->size))
-		return place_refuse_member(place, "modulus-size-bits", err, RSA_REASON);
+		return reject_number(key, member, key->size, RSA_REASON, err);
 	if (key->type == KEY_RSA &&
 	    (key->exponent < limits->rsa_exponent_min || key->exponent % 2 == 0))
-		return place_refuse_member(place, "public-exponent", err, EXPONENT_REASON);
+		return reject_number(key, "public-exponent", key->exponent, EXPONENT_REASON, err);
 	return 0;
+}
+
+/* Key material */
+
+const char *declared_size_member(const struct declared_key *key)
+{
+	if (key->type == KEY_EC)
+		return "curve";
+	return key->type == KEY_RSA ? "modulus-size-bits" : "key-length-bytes";
+}
+
+/* The size, curve, and exponent are optional with known material, but they must agree with it. */
+static int adopt_spec(const struct json *object, const struct key_spec *spec,
+    struct declared_key *key, struct error *err)
+{
+	const char *member = declared_size_member(key);
+
+	if (json_member(object, "curve") && key->curve != spec->curve)
+		return place_refuse_member(&key->place, member, err,
+		    "the key material uses the curve %s", key_curve_name(spec->curve));
+	if (key->type != KEY_EC && json_member(object, member) && key->size != spec->size)
+		return place_refuse_member(&key->place, member, err,
+		    "the key material has %" PRIu64 " %s", spec->size,
+		    key->type == KEY_RSA ? "bits" : "bytes");
+	if (json_member(object, "public-exponent") && key->exponent != spec->public_exponent)
+		return place_refuse_member(&key->place, "public-exponent", err,
+		    "the key material has the public exponent %" PRIu64, spec->public_exponent);
+	key->size = spec->size;
+	key->exponent = spec->public_exponent;
+	key->curve = spec->curve;
+	return 0;
+}
+
+static int read_material(const struct lab_plan *plan, const struct json *object,
+    struct declared_key *key, struct error *err)
+{
+	const char *path = json_string(json_member(object, "material-file"));
+	struct key_spec spec = {.type = key->type};
+	int rc = apply_read_material(
+	    plan, &key->place, object, &key->material_member, &key->material.secret, err);
+
+	if (rc != 0)
+		return rc;
+	if (!key->material_member)
+		return json_member(object, declared_size_member(key))
+			   ? 0
+			   : place_refuse_member(&key->place, declared_size_member(key), err,
+				 "this field is required unless you specify the key material");
+	if (!key_type_rows[key->type].is_pair)
+		spec.size = key->material.secret.len;
+	else if (key_material_parse_private(path ? path : "(decoded from base64)", key->type,
+		     &key->material, &spec, err) != 0)
+		return place_blame(&key->place, key->material_member, err);
+	return adopt_spec(object, &spec, key, err);
 }
 
 /* Attributes */
@@ -390,8 +460,8 @@ static int check_unique(
 	return 0;
 }
 
-int apply_read_key(const struct declared_cluster *cluster, const struct json *value,
-    struct declared_key *key, struct error *err)
+int apply_read_key(const struct lab_plan *plan, const struct declared_cluster *cluster,
+    const struct json *value, struct declared_key *key, struct error *err)
 {
 	const struct place owner = {.within = &key->place, .name = "owner"};
 	const struct hsm_limits *limits = hsm_limits(cluster->type);
@@ -404,6 +474,8 @@ int apply_read_key(const struct declared_cluster *cluster, const struct json *va
 	key->size = members.size;
 	key->exponent = members.exponent;
 	key->curve = members.curve;
+	if (rc == 0)
+		rc = read_material(plan, value, key, err);
 	if (rc == 0)
 		rc = key->type == KEY_EC ? check_curve(cluster, key, err)
 					 : check_size(limits, key, err);

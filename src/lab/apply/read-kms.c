@@ -1,14 +1,11 @@
 /* Reads the member kms of a document. KMS itself judges the values later. */
 #include "lab/apply/kms.h"
 
-#include "base/bytes.h"
-#include "base/files.h"
+#include "base/error.h"
 #include "localhsm/api-model.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define MATERIAL_FILE_MAX 4096
 
 void declared_kms_free(struct declared_kms *kms)
 {
@@ -121,70 +118,22 @@ static int read_store(struct lab_plan *plan, const struct json *value, struct er
 
 /* Where the material of a key comes from */
 
-enum origin { FROM_TEXT, FROM_VARIABLE, FROM_FILE, FROM_STORE, ORIGINS };
-static const char *const origins[ORIGINS] = {
-    "material", "material-env", "material-file", "key-store"};
-
-static int decode_material(const char *text, struct declared_kms_key *key, struct error *err)
-{
-	struct bytes plain = BYTES_INIT;
-	int rc = 0;
-
-	if (!bytes_from_base64(&plain, text, strlen(text)))
-		rc = place_refuse_member(
-		    &key->place, key->material_member, err, "the material must be base64");
-	else if (bytes_failed(&plain) || secret_set(&key->material, plain.data, plain.len) != 0)
-		rc = error_raise(err, ERR_MEMORY);
-	bytes_wipe(&plain);
-	return rc;
-}
-
-static int read_material(const struct lab_plan *plan, enum origin origin, const char *given,
-    struct declared_kms_key *key, struct error *err)
-{
-	const char *text = given, *member = origins[origin];
-	int rc = 0;
-
-	key->material_member = member;
-	if (origin == FROM_VARIABLE)
-		text = plan->variable ? plan->variable(given) : NULL;
-	if (!text)
-		return place_refuse_member(
-		    &key->place, member, err, "the environment has no variable %s", given);
-	if (origin != FROM_FILE)
-		rc = decode_material(text, key, err);
-	else if (file_read_secret_any(given, MATERIAL_FILE_MAX, &key->material, err) != 0)
-		rc = place_blame(&key->place, member, err);
-	if (rc == 0 && key->material.len == 0)
-		return place_refuse_member(&key->place, member, err, "the material is empty");
-	return rc;
-}
-
 static int read_origin(const struct lab_plan *plan, const struct json *object,
     struct declared_kms_key *key, struct error *err)
 {
-	enum origin origin = FROM_TEXT;
-	const char *given = NULL;
+	const char *store = json_string(json_member(object, "key-store"));
+	int rc = apply_read_material(
+	    plan, &key->place, object, &key->material_member, &key->material, err);
 
-	for (enum origin i = 0; i < ORIGINS; i++) {
-		const char *text = json_string(json_member(object, origins[i]));
-
-		if (!text)
-			continue;
-		if (given)
-			return place_refuse(&key->place, err, "%s and %s cannot both be given",
-			    origins[origin], origins[i]);
-		origin = i;
-		given = text;
-	}
-	if (!given)
-		return 0;
-	if (origin != FROM_STORE)
-		return read_material(plan, origin, given, key, err);
-	key->store = find_store(plan->kms, given);
+	if (rc != 0 || !store)
+		return rc;
+	if (key->material_member)
+		return place_refuse(&key->place, err, "specify either %s or key-store, not both",
+		    key->material_member);
+	key->store = find_store(plan->kms, store);
 	return key->store ? 0
 			  : place_refuse_member(&key->place, "key-store", err,
-				"the file declares no key store %s", given);
+				"the file declares no key store %s", store);
 }
 
 /* Keys */
@@ -272,12 +221,6 @@ static int check_settings(const struct declared_kms_key *key, struct error *err)
 	return 0;
 }
 
-static bool take_flag(const struct json *value, void *place)
-{
-	*(enum declared_flag *)place = json_bool(value) ? FLAG_TRUE : FLAG_FALSE;
-	return true;
-}
-
 /* Of a member that the operation has. */
 static const struct api_shape *shape_of(const char *operation, const char *name)
 {
@@ -295,7 +238,7 @@ static int read_members(const struct json *object, struct declared_kms_key *key,
 	const struct json_field fields[] = {
 	    {"aliases", JSON_ARRAY, 0, AT(aliases)},
 	    {"key-id", JSON_STRING, 0, AT(declared_id)},
-	    {"multi-region", JSON_BOOL, 0, AT(multi_region), .take = take_flag},
+	    {"multi-region", JSON_BOOL, 0, AT(multi_region), .take = apply_take_flag},
 	    {"key-spec", JSON_STRING, 0, AT(spec),
 		.words = shape_of("CreateKey", "KeySpec")->words},
 	    {"key-usage", JSON_STRING, 0, AT(usage),
@@ -303,14 +246,12 @@ static int read_members(const struct json *object, struct declared_kms_key *key,
 	    {"region", JSON_STRING, 0, AT(region)},
 	    {"description", JSON_STRING, 0, AT(description)},
 	    {"tags", JSON_OBJECT, 0, AT(tags)},
-	    {"enabled", JSON_BOOL, 0, AT(enabled), .take = take_flag},
-	    {"rotation", JSON_BOOL, 0, AT(rotation), .take = take_flag},
+	    {"enabled", JSON_BOOL, 0, AT(enabled), .take = apply_take_flag},
+	    {"rotation", JSON_BOOL, 0, AT(rotation), .take = apply_take_flag},
 	    {"rotation-period-in-days", JSON_NUMBER, 0, AT(rotation_days), .min = period->min,
 		.max = period->max},
-	    {origins[FROM_TEXT], JSON_STRING, 0, JSON_NOWHERE},
-	    {origins[FROM_VARIABLE], JSON_STRING, 0, JSON_NOWHERE},
-	    {origins[FROM_FILE], JSON_STRING, 0, JSON_NOWHERE},
-	    {origins[FROM_STORE], JSON_STRING, 0, JSON_NOWHERE},
+	    MATERIAL_FIELDS,
+	    {"key-store", JSON_STRING, 0, JSON_NOWHERE},
 	};
 
 	key->region = estate_region_at(0);

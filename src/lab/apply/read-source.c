@@ -37,7 +37,7 @@ static bool is_common(const struct pair *pair)
 static int check_size(const struct pair *pair, struct error *err)
 {
 	const struct declared_key *key = pair->key, *other = pair->other;
-	const char *member = key->type == KEY_RSA ? "modulus-size-bits" : "key-length-bytes";
+	const char *member = declared_size_member(key);
 
 	if (key->type == KEY_EC && key->curve != other->curve)
 		return place_refuse_member(&key->place, "curve", err, "it must be %s: " COPIED,
@@ -49,6 +49,17 @@ static int check_size(const struct pair *pair, struct error *err)
 		return place_refuse_member(&key->place, "public-exponent", err,
 		    "it must be %" PRIu64 ": " COPIED, other->exponent, pair->source->name);
 	return 0;
+}
+
+static int check_material(const struct pair *pair, struct error *err)
+{
+	const struct declared_key *key = pair->key;
+
+	if (!key->material_member ||
+	    secret_equal(&key->material.secret, &pair->other->material.secret))
+		return 0;
+	return place_refuse_member(&key->place, key->material_member, err,
+	    COPIED ", so that cluster must declare the same material", pair->source->name);
 }
 
 static int check_kind(const struct pair *pair, struct error *err)
@@ -179,8 +190,10 @@ static int check_attributes(const struct pair *pair, size_t half, struct error *
 
 static int check_pair(const struct pair *pair, struct error *err)
 {
-	int rc = check_kind(pair, err);
+	int rc = check_material(pair, err);
 
+	if (rc == 0)
+		rc = check_kind(pair, err);
 	if (rc == 0)
 		rc = check_quorum(pair, err);
 	if (rc == 0)

@@ -19,6 +19,7 @@ static void key_done(struct declared_key *key)
 {
 	for (size_t i = 0; i < key->n_halves; i++)
 		attribute_list_done(&key->halves[i].attributes);
+	key_material_done(&key->material);
 	free(key->sharees);
 }
 
@@ -56,6 +57,12 @@ size_t declared_find_user(const struct declared_cluster *cluster, const char *us
 	return PLAN_NONE;
 }
 
+bool apply_take_flag(const struct json *value, void *flag)
+{
+	*(enum declared_flag *)flag = json_bool(value) ? FLAG_TRUE : FLAG_FALSE;
+	return true;
+}
+
 /* Passwords */
 
 int apply_read_password(const struct lab_plan *plan, const struct place *place,
@@ -66,14 +73,14 @@ int apply_read_password(const struct lab_plan *plan, const struct place *place,
 
 	if (text && variable)
 		return place_refuse(
-		    place, err, "%s and %s cannot both be given", names[0], names[1]);
+		    place, err, "specify either %s or %s, not both", names[0], names[1]);
 	if (!text && !variable)
 		return place_refuse_member(place, names[0], err, "it is missing");
 	if (variable && plan->variable)
 		text = plan->variable(variable);
 	if (!text)
 		return place_refuse_member(
-		    place, names[1], err, "the environment has no variable %s", variable);
+		    place, names[1], err, "the environment variable %s is not set", variable);
 	if (secret_set_text(password, text) != 0)
 		return error_raise(err, ERR_MEMORY);
 	return user_password_check(password, err) == 0 ? 0 : place_blame(place, names[0], err);
@@ -155,7 +162,8 @@ static int read_users(const struct lab_plan *plan, struct declared_cluster *clus
 	return rc;
 }
 
-static int read_keys(struct declared_cluster *cluster, const struct json *array, struct error *err)
+static int read_keys(const struct lab_plan *plan, struct declared_cluster *cluster,
+    const struct json *array, struct error *err)
 {
 	int rc = 0;
 
@@ -168,7 +176,7 @@ static int read_keys(struct declared_cluster *cluster, const struct json *array,
 
 		key->place =
 		    (struct place){.within = &cluster->keys_place, .index = cluster->n_keys};
-		rc = apply_read_key(cluster, value, key, err);
+		rc = apply_read_key(plan, cluster, value, key, err);
 		cluster->n_keys++;
 	}
 	return rc;
@@ -180,6 +188,7 @@ struct cluster_members {
 	const char *name, *hsm_type, *mode, *source, *password[2];
 	uint64_t hsms;
 	bool mfa;
+	enum declared_flag certificate_storage;
 	const struct json *quorum, *users, *keys;
 };
 /* Of the enumerations in estate.h, in their order. */
@@ -197,6 +206,7 @@ static const struct json_field cluster_fields[] = {
     {"admin-password-env", JSON_STRING, 0, AT(password[1])},
     {"admin-mfa", JSON_BOOL, 0, AT(mfa)},
     {"source", JSON_STRING, 0, AT(source)},
+    {"certificate-storage", JSON_BOOL, 0, AT(certificate_storage), .take = apply_take_flag},
     {"quorum-values", JSON_OBJECT, 0, AT(quorum)},
     {"users", JSON_ARRAY, 0, AT(users), .max = HSM_USERS_MAX},
     {"keys", JSON_ARRAY, 0, AT(keys), .max = PLAN_KEYS_MAX},
@@ -242,6 +252,9 @@ static int read_shape(const struct lab_plan *plan, const struct cluster_members 
 	if (!hsm_type_has_mode(cluster->type, cluster->mode))
 		return place_refuse_member(&cluster->place, "mode", err, "%s has no mode but %s",
 		    hsm_type_name(cluster->type), cluster_mode_name(CLUSTER_MODE_FIPS));
+	if (cluster->certificate_storage == FLAG_TRUE && cluster->type == HSM_TYPE_HSM1_MEDIUM)
+		return place_refuse_member(&cluster->place, "certificate-storage", err,
+		    "hsm1.medium clusters can't store certificates. Use hsm2m.medium");
 	if (source && !hsm_type_takes_backup(cluster->type, source->type))
 		return place_refuse_member(&cluster->place, "hsm-type", err,
 		    "a cluster of %s cannot be made from a backup of %s",
@@ -298,7 +311,7 @@ static int read_contents(const struct lab_plan *plan, const struct cluster_membe
 	if (rc == 0)
 		rc = apply_check_users(cluster, err);
 	if (rc == 0 && members->keys)
-		rc = read_keys(cluster, members->keys, err);
+		rc = read_keys(plan, cluster, members->keys, err);
 	return rc == 0 ? apply_check_keys(cluster, err) : rc;
 }
 
@@ -310,6 +323,7 @@ static int read_cluster(const struct lab_plan *plan, const struct json *value,
 	    &cluster->place, value, cluster_fields, ARRAY_LENGTH(cluster_fields), &members, err);
 
 	cluster->hsms = members.hsms;
+	cluster->certificate_storage = members.certificate_storage;
 	cluster->admin = (struct declared_user){
 	    .place = cluster->place, .username = "admin", .role = ROLE_ADMIN, .mfa = members.mfa};
 	if (rc == 0)

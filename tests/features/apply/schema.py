@@ -106,6 +106,10 @@ BOTH_REFUSE = (
      "clusters[0].keys[1].public-attributes.sensitive"),
     ("clusters.0.keys.2.curve", "prime256v1", "clusters[0].keys[2].curve"),
     ("clusters.0.keys.2.curve", GONE, "clusters[0].keys[2].curve"),
+    ("clusters.0.keys.1.modulus-size-bits", GONE, "clusters[0].keys[1].modulus-size-bits"),
+    ("clusters.0.keys.0.material", 1, "clusters[0].keys[0].material"),
+    ("clusters.0.certificate-storage", True, "clusters[0].certificate-storage"),
+    ("clusters.1.certificate-storage", "on", "clusters[1].certificate-storage"),
 )
 
 COMMAND_REFUSES = (
@@ -130,6 +134,7 @@ COMMAND_REFUSES = (
     ("clusters.1.keys.0.key-length-bytes", 24, "clusters[1].keys[0].key-length-bytes"),
     ("clusters.1.keys.0.key-type", "generic-secret", "clusters[1].keys[0].key-type"),
     ("clusters.0.keys.0.key-quorum-values", GONE, "clusters[1].keys[0].key-quorum-values"),
+    ("clusters.1.keys.0.material", "A" * 43 + "=", "clusters[1].keys[0].material"),
     ("clusters.1.keys.0.attributes.wrap", True, "clusters[1].keys[0].attributes.wrap"),
     ("clusters.1.keys.0.attributes.id", "0x02", "clusters[1].keys[0].attributes.id"),
     ("clusters.1.keys.0.shared-with", ["bob", "carol"], "clusters[1].keys[0].shared-with"),

@@ -1,0 +1,67 @@
+/* Reads the known material of an HSM key or a KMS key from the document, a variable, or a file. */
+#include "lab/apply/plan.h"
+
+#include "base/error.h"
+#include "base/files.h"
+
+#include <string.h>
+
+#define MATERIAL_FILE_MAX ((size_t)64 * 1024)
+
+enum material_source { FROM_TEXT, FROM_VARIABLE, FROM_FILE, SOURCES };
+static const char *const sources[SOURCES] = {"material", "material-env", "material-file"};
+
+static int decode(const struct place *place, const char *member, const char *text,
+    struct secret *material, struct error *err)
+{
+	struct bytes plain = BYTES_INIT;
+	int rc = 0;
+
+	if (!bytes_from_base64(&plain, text, strlen(text)))
+		rc = place_refuse_member(place, member, err, "the material must be base64");
+	else if (bytes_failed(&plain) || secret_set(material, plain.data, plain.len) != 0)
+		rc = error_raise(err, ERR_MEMORY);
+	bytes_wipe(&plain);
+	return rc;
+}
+
+static int read_source(const struct lab_plan *plan, const struct place *place,
+    enum material_source source, const char *value, struct secret *material, struct error *err)
+{
+	const char *text = value, *member = sources[source];
+	int rc = 0;
+
+	if (source == FROM_VARIABLE)
+		text = plan->variable ? plan->variable(value) : NULL;
+	if (!text)
+		return place_refuse_member(
+		    place, member, err, "the environment variable %s is not set", value);
+	if (source != FROM_FILE)
+		rc = decode(place, member, text, material, err);
+	else if (file_read_secret_any(value, MATERIAL_FILE_MAX, material, err) != 0)
+		rc = place_blame(place, member, err);
+	if (rc == 0 && material->len == 0)
+		return place_refuse_member(place, member, err, "the material is empty");
+	return rc;
+}
+
+int apply_read_material(const struct lab_plan *plan, const struct place *place,
+    const struct json *object, const char **member, struct secret *material, struct error *err)
+{
+	enum material_source source = FROM_TEXT;
+	const char *value = NULL;
+
+	for (enum material_source i = 0; i < SOURCES; i++) {
+		const char *text = json_string(json_member(object, sources[i]));
+
+		if (!text)
+			continue;
+		if (value)
+			return place_refuse(place, err, "specify either %s or %s, not both",
+			    sources[source], sources[i]);
+		source = i;
+		value = text;
+	}
+	*member = value ? sources[source] : NULL;
+	return value ? read_source(plan, place, source, value, material, err) : 0;
+}

@@ -1,0 +1,192 @@
+#!/usr/bin/env python3
+"""Tests HSM keys with known material, and certificate storage, in a declared estate."""
+
+import base64
+import hmac
+import json
+import os
+import pathlib
+
+from jsonschema import Draft202012Validator
+
+import lab
+from lab import LabTest
+from recipes import DECLARED
+
+SCHEMA = pathlib.Path(DECLARED).with_name("estate.schema.json")
+
+# The AES-128 example of FIPS 197, appendix C.1.
+AES_KEY = bytes(range(16))
+PLAINTEXT = bytes.fromhex("00112233445566778899aabbccddeeff")
+CIPHERTEXT = bytes.fromhex("69c4e0d86a7b0430d8cdb78070b4c55a")
+HMAC_KEY = bytes(range(32, 72))
+
+
+def encode(data):
+    return base64.b64encode(data).decode()
+
+
+def secret_key(key_type, fields):
+    return {"key-type": key_type, "label": key_type, "owner": "alice", **fields}
+
+
+def key_pair(key_type, fields, label=None):
+    label = label or key_type
+    return {"key-type": key_type, "private-label": label, "public-label": label, "owner": "alice", **fields}
+
+
+def cluster(keys=(), fields=None):
+    return {"name": "ci", "admin-password": lab.PASSWORD, "keys": list(keys),
+            "users": [{"username": "alice", "role": "crypto-user", "password": lab.PASSWORD}], **(fields or {})}
+
+
+class ApplyTest(LabTest):
+    def setUp(self):
+        super().setUp()
+        self.estate = self.lab.estate("none")
+        self.validator = Draft202012Validator(json.loads(SCHEMA.read_text(encoding="utf-8")))
+
+    def run_apply(self, clusters, env=None):
+        self.estate.write("estate.json", json.dumps({"clusters": clusters}))
+        return self.estate.run("localhsm", "apply", "estate.json", env=env)
+
+    def apply(self, *clusters, env=None):
+        """Applies a valid document, and returns the numbers of created, changed, and unchanged items."""
+        self.validator.validate({"clusters": list(clusters)})
+        result = self.run_apply(clusters, env)
+        self.assertEqual(result.status, 0, str(result))
+        return result.data["created"], result.data["changed"], result.data["unchanged"]
+
+    def assert_rejected(self, declared, message):
+        result = self.run_apply([declared])
+        self.assertEqual(result.status, 1, str(result))
+        self.assertIn(message, result.data)
+
+    def pkcs11_tool(self, *arguments, check=True):
+        return self.estate.run("pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--login",
+                               "--pin", f"alice:{lab.PASSWORD}", *arguments, check=check)
+
+    def generate_ec(self, path, curve="P-256"):
+        self.estate.shell(f"openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:{curve} -out {path}")
+
+
+class KnownKeyTest(ApplyTest):
+    def test_secret_keys_produce_known_results(self):
+        declared = cluster([
+            secret_key("aes", {"material": encode(AES_KEY), "attributes": {"id": "0x01", "encrypt": True}}),
+            secret_key("generic-secret", {"material-env": "KEY", "key-length-bytes": 40,
+                                          "attributes": {"id": "0x02", "extractable": False}})])
+        env = {"KEY": encode(HMAC_KEY)}
+        self.assertEqual(self.apply(declared, env=env), (4, 0, 0))
+        self.assertEqual(self.apply(declared, env=env), (0, 0, 4))
+
+        self.estate.write("plain", PLAINTEXT)
+        self.pkcs11_tool("--encrypt", "-m", "AES-ECB", "--id", "01", "-i", "plain", "-o", "encrypted")
+        self.assertEqual(self.estate.read("encrypted"), CIPHERTEXT)
+        self.pkcs11_tool("--sign", "-m", "SHA256-HMAC", "--id", "02", "-i", "plain", "-o", "mac")
+        self.assertEqual(self.estate.read("mac"), hmac.digest(HMAC_KEY, PLAINTEXT, "sha256"))
+
+        # This key has no key check value and isn't extractable, so no HSM command reveals the difference.
+        declared["keys"][1] = secret_key("generic-secret", {"material": encode(HMAC_KEY[::-1])})
+        declared["keys"].insert(0, secret_key("aes", {"label": "new", "key-length-bytes": 16}))
+        self.assert_rejected(declared, "already has this label and different material")
+        self.assertEqual(self.estate.ask("key", "list", as_user=lab.ALICE)["total_key_count"], 2)
+
+    def test_key_pairs_in_each_format(self):
+        self.generate_ec("ec.pem")
+        self.estate.shell("""set -e
+            openssl genrsa -traditional -out rsa.pem 2048
+            openssl genpkey -algorithm ed25519 -out ed25519.pem
+            openssl pkcs8 -topk8 -nocrypt -in ec.pem -outform DER -out ec.der""")
+        usage = {"private-attributes": {"sign": True}}
+        keys = [key_pair("rsa", {"material-file": "rsa.pem", "public-exponent": 65537, **usage}),
+                key_pair("ec", {"material": encode(self.estate.read("ec.der")), **usage}),
+                key_pair("ec", {"material-file": "ed25519.pem", "curve": "ed25519"}, label="ed25519")]
+        mode = {"mode": "NON_FIPS"}
+        self.assertEqual(self.apply(cluster(keys, mode)), (5, 0, 0))
+
+        for label in ("rsa", "ec", "ed25519"):
+            self.estate.ask("key", "generate-file", "--encoding", "pem", "--path", f"{label}.pub", "--filter",
+                            f"attr.label={label}", "attr.class=public-key", "attr.local=false", as_user=lab.ALICE)
+            self.estate.shell(f"openssl pkey -in {label}.pem -pubout | cmp - {label}.pub")
+        self.estate.write("plain", PLAINTEXT)
+        signed = self.estate.ask("crypto", "sign", "rsa-pkcs", "--key-filter", "attr.label=rsa",
+                                 "attr.class=private-key", "--hash-function", "sha256", "--data-path", "plain",
+                                 as_user=lab.ALICE)
+        self.estate.write("signature", base64.b64decode(signed["signature"]))
+        self.estate.shell("openssl dgst -sha256 -prverify rsa.pem -signature signature plain")
+
+        keys[1] = key_pair("ec", {"material-file": "ec.pem"})
+        self.assertEqual(self.apply(cluster(keys, mode)), (0, 0, 5))
+        self.generate_ec("ec.pem")
+        self.assert_rejected(cluster(keys, mode), "already has this label and different material")
+
+        self.estate.ask("key", "generate-file", "--encoding", "reference-pem", "--path", "ec.pem", "--filter",
+                        "attr.label=ec", "attr.class=private-key", as_user=lab.ALICE)
+        self.assert_rejected(cluster(keys, mode), "material-file: the material is a reference to a key")
+
+    def test_clone_has_the_same_key(self):
+        keys = [secret_key("aes", {"material": encode(AES_KEY)})]
+        clusters = cluster(keys), cluster(keys, {"name": "clone", "source": "ci"})
+        self.apply(*clusters)
+        self.assertEqual(self.apply(*clusters), (0, 0, 6))
+
+    def test_invalid_material_is_rejected_before_any_change(self):
+        self.generate_ec("ec.pem")
+        self.generate_ec("p192.pem", "P-192")
+        self.estate.shell("""set -e
+            openssl genrsa -out rsa1024.pem 1024
+            openssl genpkey -algorithm ed25519 -out ed25519.pem
+            openssl pkey -in ec.pem -pubout -out public.pem
+            openssl pkey -in ec.pem -aes128 -passout pass:secret -out encrypted.pem""")
+        for key, message in (
+                (secret_key("aes", {"material": "?"}), "material: the material must be base64"),
+                (secret_key("aes", {"material": ""}), "material: the material is empty"),
+                (secret_key("aes", {"material": encode(AES_KEY + b"\n")}), "is 17, but it must be 16, 24 or 32"),
+                (secret_key("aes", {"material": encode(AES_KEY), "key-length-bytes": 32}), "material has 16 bytes"),
+                (secret_key("aes", {"material-env": "UNSET"}), "variable UNSET is not set"),
+                (secret_key("aes", {"material-file": "absent"}), "No such file"),
+                (secret_key("generic-secret", {"material": encode(bytes(801))}), "is 801, but"),
+                (key_pair("rsa", {"material-file": "ec.pem"}), "must be an RSA private key"),
+                (key_pair("rsa", {"material-file": "rsa1024.pem"}), "2048 to 4096 bits"),
+                (key_pair("ec", {"material-file": "p192.pem"}), "must be an EC private key"),
+                (key_pair("ec", {"material": encode(b"\x30\x03abc")}), "must be an EC private key"),
+                (key_pair("ec", {"material-file": "ec.pem", "curve": "secp384r1"}), "uses the curve secp256r1"),
+                (key_pair("ec", {"material-file": "ed25519.pem"}), "in mode FIPS"),
+                (key_pair("ec", {"material-file": "public.pem"}), "public key"),
+                (key_pair("ec", {"material-file": "encrypted.pem"}), "encrypted")):
+            with self.subTest(key=key):
+                self.validator.validate({"clusters": [cluster([key])]})
+                self.assert_rejected(cluster([key]), message)
+
+        both = cluster([secret_key("aes", {"material": encode(AES_KEY), "material-file": "ec.pem"})])
+        self.assertFalse(self.validator.is_valid({"clusters": [both]}))
+        self.assert_rejected(both, "specify either material or material-file, not both")
+        self.assertFalse(os.path.exists(self.estate.database()))
+
+
+class CertificateStorageTest(ApplyTest):
+    def can_store_certificate(self):
+        result = self.pkcs11_tool("--write-object", "certificate.der", "--type", "cert", check=False)
+        return result.status == 0
+
+    def test_option_controls_the_library(self):
+        self.generate_ec("ec.pem")
+        self.estate.shell("openssl req -new -x509 -key ec.pem -subj /CN=test -outform DER -out certificate.der")
+        enabled, disabled = (cluster(fields={"certificate-storage": value}) for value in (True, False))
+
+        self.assertEqual(self.apply(enabled), (2, 0, 0))
+        self.assertEqual(self.apply(enabled), (0, 0, 2))
+        self.assertEqual(self.apply(cluster()), (0, 0, 2))
+        self.assertTrue(self.can_store_certificate())
+        self.assertEqual(self.apply(disabled), (0, 1, 1))
+        self.assertFalse(self.can_store_certificate())
+
+        # After this command, the library reads its own configuration file.
+        self.estate.run("configure-pkcs11", "--log-level", "info", check=True)
+        self.assertEqual(self.apply(enabled), (0, 1, 1))
+        self.assertTrue(self.can_store_certificate())
+
+
+if __name__ == "__main__":
+    lab.main()
