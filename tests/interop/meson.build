@@ -32,3 +32,10 @@ test('cloudhsm_mgmt_util', python, args: files('cloudhsm_mgmt_util.py'), depends
 
 test('key_mgmt_util', python, args: files('key_mgmt_util.py'), depends: [programs, evp, softhsm],
   env: interop_env, suite: ['interop', 'thorough'], timeout: 300)
+
+# Python loads both PKCS #11 libraries, and SoftHSM is not instrumented.
+unsanitized += [[foreign_host, ['pkcs11-softhsm-table']]]
+if not is_sanitized
+  test('pkcs11-softhsm-table', python, args: files('softhsm_table.py'), depends: [programs, pkcs11_module],
+    env: base_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'interop', timeout: 120)
+endif

@@ -39,21 +39,32 @@ def as_hex(data):
     return data.hex() or "-"
 
 
+def softhsm_module():
+    """Returns the path of SoftHSM's PKCS #11 library."""
+    modules = [path for pattern in MODULES for path in glob.glob(pattern)]
+    if not modules:
+        raise FileNotFoundError(f"SoftHSM was not found. Searched: {', '.join(MODULES)}")
+    return modules[0]
+
+
+def write_softhsm_config(directory):
+    """Creates an empty token directory and a configuration for it, and returns the configuration's path."""
+    os.makedirs(os.path.join(directory, "tokens"))
+    config = os.path.join(directory, "softhsm2.conf")
+    with open(config, "w", encoding="utf-8") as file:
+        file.write(f"directories.tokendir = {directory}/tokens\nobjectstore.backend = file\n"
+                   "log.level = ERROR\nslots.removable = false\n")
+    return config
+
+
 class SoftHsm:
     """One token, in a directory of its own."""
 
     def __init__(self, directory):
-        os.makedirs(os.path.join(directory, "tokens"))
-        config = os.path.join(directory, "softhsm2.conf")
-        with open(config, "w", encoding="utf-8") as file:
-            file.write(f"directories.tokendir = {directory}/tokens\nobjectstore.backend = file\n"
-                       "log.level = ERROR\nslots.removable = false\n")
+        config = write_softhsm_config(directory)
         program = (os.environ.get("LOCALHSM_TEST_SOFTHSM")
                    or os.path.join(lab.BUILD, "tests", "interop", "softhsm"))
-        modules = [path for pattern in MODULES for path in glob.glob(pattern)]
-        if not modules:
-            raise FileNotFoundError(f"SoftHSM is at none of {', '.join(MODULES)}")
-        self.process = subprocess.Popen([program, modules[0]], env={"SOFTHSM2_CONF": config},
+        self.process = subprocess.Popen([program, softhsm_module()], env={"SOFTHSM2_CONF": config},
                                         encoding="ascii", stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE)
 
