@@ -3,7 +3,7 @@
 
 foreach page, not_run : {
   'docs/check': 0,
-  'docs/ci': 3,
+  'docs/ci': 2,
   'docs/classic': 0,
   'docs/clusters': 0,
   'docs/concepts': 1,
@@ -38,11 +38,14 @@ endforeach
 test('page-readme', python, args: files('readme.py'), depends: [tested, pkcs11_module],
   env: test_env + own_crypto + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()}, suite: 'runbooks', timeout: 120)
 
-unsanitized += [[foreign_host, ['page-applications', 'page-java']]]
+unsanitized += [[foreign_host, ['page-applications', 'page-java', 'page-softhsm']]]
 # The same of the page that needs the library, which other programs load.
 if not is_sanitized
   test('page-applications', python, args: [files('chain.py'), 'bash', 'docs/applications' + '.md', '5'],
     depends: [tested, openssl_tested], env: openssl_env, suite: ['runbooks', 'thorough'], timeout: 120)
+  test('page-softhsm', python, args: [files('chain.py'), 'sh', 'docs/softhsm' + '.md', '1'],
+    depends: [tested, pkcs11_module], env: test_env + {'LOCALHSM_TEST_PKCS11': pkcs11_module.full_path()},
+    suite: 'runbooks', timeout: 120)
 endif
 
 if tests_java and not is_sanitized

@@ -90,6 +90,8 @@ feature_tests = {
 }
 unsanitized += [[beside_faketime, ['cluster-dates']], [foreign_host, ['strict-leniencies']]]
 feature_tests += is_sanitized ? {} : {'cluster/dates': [], 'strict/leniencies': ['thorough']}
+unsanitized += [[foreign_host, ['apply-known-keys']]]
+feature_tests += is_sanitized ? {} : {'apply/known_keys': []}
 unsanitized += [['its trials would take too long', ['drill-mutation', 'migration-runbook-drill']]]
 feature_tests += is_sanitized ? {} : {'drill/mutation': ['long'], 'migration/runbook_drill': ['long']}
 
