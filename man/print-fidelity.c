@@ -47,10 +47,12 @@ static void print_guess(enum guess_id id, struct bytes *out)
 	bytes_append_text(out, ".It\n");
 	man_sentences(guess_text(id), out);
 	if (guess_is_standing(id))
-		bytes_append_text(out, "(not reported)\n");
+		bytes_append_text(out, "Reports don't list this guess.\n");
 	if (guess_other_answer(id)) {
-		bytes_append_format(out, ".Pp\n.Fl -guess Cm %s :\n", guess_name(id));
+		bytes_append_text(out, ".Pp\n");
 		man_sentences(guess_other_answer(id), out);
+		bytes_append_format(
+		    out, "To simulate this, use\n.Fl -guess Cm %s .\n", guess_name(id));
 	}
 }
 
@@ -73,25 +75,28 @@ int main(void)
 
 	bytes_append_text(&page,
 	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-FIDELITY 7\n.Os\n.Sh NAME\n.Nm localhsm-fidelity\n"
-	    ".Nd what strict mode refuses, and what localhsm guesses\n.Sh DESCRIPTION\n");
-	man_sentences("This page lists the leniencies of localhsm, and its guesses about the "
-		      "behaviour of AWS. localhsm-errors(7) marks the messages whose wording is "
-		      "guessed.",
+	    ".Nd what strict mode rejects, and what localhsm guesses about AWS\n.Sh DESCRIPTION\n");
+	man_sentences("This page lists the requests that localhsm accepts but AWS rejects, and the "
+		      "unconfirmed assumptions (guesses) that localhsm makes about AWS. For error "
+		      "messages whose wording is guessed, see localhsm-errors(7).",
 	    &page);
 	bytes_append_text(&page, ".Sh LENIENCIES\n");
-	man_sentences("A leniency is something that localhsm accepts although AWS refuses it, or "
-		      "may refuse it. By default it works, and the client's log and the report "
-		      "name it. After 'localhsm set strict on' it is refused. A leniency is "
-		      "confirmed if AWS's documentation or a measurement shows that it fails "
-		      "there. A report also lists the others as guesses.",
+	man_sentences(
+	    "A leniency is something that localhsm accepts by default, although AWS rejects "
+	    "it or might reject it. The client log and 'localhsm report' name each "
+	    "leniency that you relied on. To reject them all, run 'localhsm set strict "
+	    "on'. A leniency is confirmed if AWS's documentation or a measurement shows "
+	    "that it fails on AWS. Reports also list unconfirmed leniencies as guesses.",
 	    &page);
 	print_leniencies(false, "Confirmed", &page);
 	print_leniencies(true, "Not confirmed", &page);
 	bytes_append_text(&page, ".Sh GUESSES\n");
-	man_sentences("A report lists a guess when a command, a call of the endpoint or a library "
-		      "has acted on it. Some guesses are not reported, because they apply to every "
-		      "use, or to details that the journal does not record. Many have another "
-		      "plausible answer, which 'localhsm run --guess' and 'localhsm drill' try.",
+	man_sentences("'localhsm report' lists the guesses that your commands, API calls, and "
+		      "applications relied on. It omits guesses that apply all the time, and "
+		      "guesses about details that the command history (the journal) doesn't "
+		      "record. Many guesses have a plausible alternative. To test a script against "
+		      "one alternative, use 'localhsm run --guess'. To test it against every "
+		      "alternative that affects it, use 'localhsm drill'.",
 	    &page);
 	print_guesses(&page);
 	bytes_append_text(&page, ".Sh SEE ALSO\n");

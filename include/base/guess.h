@@ -32,9 +32,9 @@ enum guess_id {
 #define GUESS_THIRD(first, second, third, ...) third
 
 const char *guess_name(enum guess_id id); /* "DES3_IN_FIPS" */
-/* "that hsm2m.medium clusters in FIPS mode refuse 3DES keys" */
+/* The assumption, in complete sentences: "localhsm assumes that ..." or "localhsm guesses ...". */
 const char *guess_text(enum guess_id id);
-/* "that an RSA key cannot be trusted"; NULL if it has no other answer. */
+/* The alternative behavior, as a sentence that starts with "On AWS,". NULL if there is none. */
 const char *guess_other_answer(enum guess_id id);
 /* Whether reports leave it out. */
 bool guess_is_standing(enum guess_id id);

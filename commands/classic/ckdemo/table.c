@@ -31,7 +31,7 @@ static const struct manual_section manual[] = {
     {"CAVEATS", "The real menu has more entries, such as slot events and options. "
 		"DES, CAST, SEED, ARIA, DSA, Diffie-Hellman, the TRANSLA, IPSEC and SET "
 		"mechanisms, and RSA keys below 2048 bits are not simulated.\n\n"
-		"These are guesses:"},
+		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
 };
 
 static const struct line_style line_style = {.start = &start};

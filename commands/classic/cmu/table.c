@@ -26,7 +26,7 @@ static const struct manual_section manual[] = {
     {"CAVEATS", "This is Luna's cmu, not cloudhsm_mgmt_util. It lacks certify, requestcertificate, "
 		"selfsigncertificate, importkey, and the commands for attestation. It asks for the "
 		"token and the password, but not for other options that are left out.\n\n"
-		"These are guesses:"},
+		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
 };
 
 static const struct line_style line_style = {

@@ -67,7 +67,7 @@ static const struct manual_section manual[] = {
 		"rights of the serial console. "
 		"It has no commands for the network, certificates, SNMP, backup HSMs or the secure "
 		"audit log, and it lists only the policies that localhsm enforces.\n\n"
-		"These are guesses:"},
+		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
 };
 
 static const struct line_style line_style = {

@@ -35,7 +35,7 @@ static const struct manual_section manual[] = {
 	"configure --cmu again.\n\n"
 	"A script answers each question on a line of its own."},
     {"ENVIRONMENT", SDK3_ENVIRONMENT},
-    {"CAVEATS", "These are guesses:"},
+    {"CAVEATS", "Some behavior of the real program is undocumented, so localhsm guesses it:"},
 };
 
 const struct program cloudhsm_mgmt_util = {

@@ -69,7 +69,7 @@ static const struct manual_section manual[] = {
 		"with PKCS #5 padding.\n\n"
 		"Without -timeout, the real tool waits for -min_srv HSMs forever. Here it does so "
 		"only if the estate has realistic lag, and fails at once otherwise.\n\n"
-		"These are guesses:"},
+		"Some behavior of the real program is undocumented, so localhsm guesses it:"},
 };
 
 static const struct line_style line_style = {
