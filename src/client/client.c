@@ -209,6 +209,18 @@ static int refuse_certificate(
 	return error_raise(err, ERR_CERTIFICATE);
 }
 
+/* A common mistake is to use the cluster's certificate from DescribeClusters as the CA file. */
+static int check_unverified(const struct client *client, const char *certificate,
+    const char *anchor, const struct error *reason, struct error *err)
+{
+	if (!crypto_certificate_is_among(certificate, anchor))
+		return refuse_certificate(client, reason, err);
+	if (leniency_allows(LENIENCY_CLUSTER_CERTIFICATE_AS_CA))
+		return 0;
+	refuse_certificate(client, reason, err);
+	return leniency_blame(LENIENCY_CLUSTER_CERTIFICATE_AS_CA, err);
+}
+
 static int verify_certificate(
     const struct client *client, const char *certificate, const char *anchor, struct error *err)
 {
@@ -220,7 +232,7 @@ static int verify_certificate(
 		certificate, anchor, client->anchor ? NULL : &now, &untimely) == 0)
 		return 0;
 	if (crypto_verify_certificate(certificate, anchor, NULL, &reason) != 0)
-		return refuse_certificate(client, &reason, err);
+		return check_unverified(client, certificate, anchor, &reason, err);
 	if (leniency_allows(LENIENCY_CERTIFICATE_TIME))
 		return 0;
 	refuse_certificate(client, &untimely, err);

@@ -359,10 +359,13 @@ MUST_CHECK int crypto_check_cluster_certificate(const char *csr, const char *sig
 /*
  * What the client does at connect: does certificate verify under one of the certificates in anchor?
  * ERR_CERTIFICATE_INVALID with OpenSSL's number, depth and sentence: "20 at depth 0: unable to …".
- * now NULL: time is not checked.
+ * If now is NULL, the dates are not checked. A copy of the certificate itself in anchor is ignored,
+ * unless it is self-signed.
  */
 MUST_CHECK int crypto_verify_certificate(
     const char *certificate, const char *anchor, const int64_t *now, struct error *err);
+/* True if the PEM text in certificates contains the given certificate. */
+bool crypto_certificate_is_among(const char *certificate, const char *certificates);
 
 /* When the first of the certificates expires, in seconds since 1970. 0 if they cannot be read. */
 int64_t crypto_certificate_expiry(const char *pem);

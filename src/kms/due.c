@@ -106,13 +106,11 @@ static int release_primary(struct store *store, const struct kms_key *replica, s
 	return rc;
 }
 
-/* With its aliases and materials, which go with the row, its tags, policy and used tokens. */
+/* Also deletes the key's tags and policy. Its aliases and key material are deleted with its row. */
 static int delete_key(struct store *store, const struct kms_key *key, struct error *err)
 {
 	int rc = kms_tag_clear(store, key, err);
 
-	if (rc == 0)
-		rc = kms_token_clear(store, key, err);
 	if (rc == 0)
 		rc = kms_record_event(store, "DeleteKey", key, NULL, err);
 	if (rc == 0)

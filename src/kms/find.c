@@ -28,7 +28,10 @@ int kms_refuse_access(
 	    denied ? denied : "this resource");
 }
 
-/* No key of another account has a policy that lets this one in. */
+/*
+ * No key in another account grants access to the caller. AWS treats a malformed account ID like
+ * any other account's, because it checks authorization first.
+ */
 static int check_account(
     struct store *store, const char *region, const char *account, struct error *err)
 {
@@ -45,11 +48,11 @@ static int strip_arn(struct store *store, const char *region, const char **name,
 
 	if (strncmp(*name, "arn:", strlen("arn:")) != 0)
 		return 0;
-	if (!arn_parse(*name, &arn) || strcmp(arn.service, "kms") != 0)
+	if (!arn_parse(*name, &arn) || strcmp(arn.service, "kms") != 0 || arn.region[0] == '\0')
 		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
 	if (strcmp(arn.region, region) != 0)
 		return error_raise_known(err, ERR_API_NOT_FOUND, "Invalid arn %s", arn.region);
-	if (!arn_is_in_region(&arn, region) || !account_is_valid(arn.account))
+	if (!arn_is_in_region(&arn, region))
 		return error_raisef(err, ERR_API_NOT_FOUND, "Invalid arn %s", *name);
 	*name = arn.resource;
 	return check_account(store, region, arn.account, err);

@@ -300,16 +300,6 @@ MUST_CHECK int kms_material_pending(struct store *store, const struct kms_key *k
 MUST_CHECK int kms_material_promote(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 
-/* used-token.c */
-
-/*
- * Remembers that the key has taken this import token. id has no line break, and expires is of
- * store_monotonic_now.
- */
-MUST_CHECK int kms_token_use(struct store *store, const struct kms_key *key, const char *id,
-    int64_t expires, bool *was_used, struct error *err);
-MUST_CHECK int kms_token_clear(struct store *store, const struct kms_key *key, struct error *err);
-
 /* tag.c */
 
 /* Adds or replaces a tag. After the last one of a request, call kms_tag_check_count. */

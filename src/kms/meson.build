@@ -14,6 +14,5 @@ sources = files(
   'multi-region.c',
   'state.c',
   'tag.c',
-  'used-token.c',
 )
 kms = static_library('kms', sources, kwargs: layer)

@@ -52,10 +52,13 @@ class RegionTest(ArnCase):
         self.kms.create_alias(AliasName="alias/parts", TargetKeyId=key)
         for name in arn, arn.replace(f"key/{key}", "alias/parts"):
             self.kms.describe_key(KeyId=name)
-            self.refused("AccessDeniedException",
-                         f"User: arn:aws:iam::{FIRST}:user/admin is not authorized to perform: kms:Encrypt on",
-                         self.kms.encrypt, KeyId=name.replace(FIRST, SECOND), Plaintext=b"text")
-            for right, wrong in ("aws", "aws-cn"), ("kms", "s3"), ("us-east-1", "us-east-2"), (FIRST, ""):
+            for account in SECOND, "notanumericaccount", FIRST[1:], FIRST + "0", "":
+                self.refused("AccessDeniedException",
+                             f"User: arn:aws:iam::{FIRST}:user/admin is not authorized to perform: kms:Encrypt on",
+                             self.kms.encrypt, KeyId=name.replace(FIRST, account), Plaintext=b"text")
+            extra_colon = name.replace(":kms:", ":kms::")
+            self.refused("NotFoundException", f"Invalid arn {extra_colon}", self.kms.describe_key, KeyId=extra_colon)
+            for right, wrong in ("aws", "aws-cn"), ("kms", "s3"), ("us-east-1", "us-east-2"):
                 self.refused("NotFoundException", "Invalid arn", self.kms.describe_key,
                              KeyId=name.replace(right, wrong, 1))
         self.refused("NotFoundException", "Invalid arn", self.kms.describe_key, KeyId=arn.replace("key/", ""))

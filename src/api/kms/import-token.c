@@ -4,10 +4,8 @@
 #include "api/kms/private.h"
 #include "base/error.h"
 #include "base/guess.h"
-#include "base/leniency.h"
 #include "crypto/crypto.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define TOKEN_PURPOSE "kms import token"
@@ -74,16 +72,6 @@ static int read_token(const struct secret *plain, const struct kms_key *key,
 		   : error_raise(err, ERR_MEMORY);
 }
 
-static int identify(const struct secret *sealed, struct import_token *token, struct error *err)
-{
-	unsigned char digest[CRYPTO_SHA256_LEN];
-	int rc = crypto_sha256(sealed->data, sealed->len, digest, err);
-
-	for (size_t i = 0; rc == 0 && i < IMPORT_TOKEN_ID_BYTES; i++)
-		(void)snprintf(&token->id[2 * i], sizeof(token->id) - 2 * i, "%02x", digest[i]);
-	return rc;
-}
-
 int import_token_open(struct store *store, const struct json *input, const struct kms_key *key,
     struct import_token *token, struct error *err)
 {
@@ -103,23 +91,9 @@ int import_token_open(struct store *store, const struct json *input, const struc
 		    "The import token has expired: it lives for 24 hours. Call "
 		    "GetParametersForImport again.");
 	}
-	if (rc == 0)
-		rc = identify(&sealed, token, err);
 	secret_done(&sealed);
 	secret_done(&plain);
 	return rc;
-}
-
-int import_token_spend(struct store *store, const struct kms_key *key,
-    const struct import_token *token, struct error *err)
-{
-	bool was_used = false;
-	int rc = kms_token_use(store, key, token->id, token->expires, &was_used, err);
-
-	if (rc != 0 || !was_used || leniency_allows(LENIENCY_KMS_USED_IMPORT_TOKEN))
-		return rc;
-	refuse_token("has been used: call GetParametersForImport again.", err);
-	return leniency_blame(LENIENCY_KMS_USED_IMPORT_TOKEN, err);
 }
 
 int import_token_unwrap(const struct json *input, const struct import_token *token,

@@ -24,14 +24,11 @@ extern const char *const import_wrapping_names[];
 /* With an AES key between, so that an RSA key has room, too. */
 bool import_takes_any_length(enum import_wrapping wrapping);
 
-#define IMPORT_TOKEN_ID_BYTES 12
-
 struct import_token {
 	char key_name[KMS_UNIQUE_NAME_SIZE];
 	enum import_wrapping wrapping;
 	int64_t expires; /* of store_monotonic_now */
 	struct secret private_key;
-	char id[2 * IMPORT_TOKEN_ID_BYTES + 1]; /* in hex, after import_token_open */
 };
 
 MUST_CHECK int import_token_seal(
@@ -40,9 +37,6 @@ MUST_CHECK int import_token_seal(
  * ExpiredImportTokenException. */
 MUST_CHECK int import_token_open(struct store *store, const struct json *input,
     const struct kms_key *key, struct import_token *token, struct error *err);
-/* In the transaction of the import. Strict mode takes each token once. */
-MUST_CHECK int import_token_spend(struct store *store, const struct kms_key *key,
-    const struct import_token *token, struct error *err);
 /* The EncryptedKeyMaterial of the input. InvalidCiphertextException. */
 MUST_CHECK int import_token_unwrap(const struct json *input, const struct import_token *token,
     struct secret *material, struct error *err);

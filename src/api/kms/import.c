@@ -1,7 +1,7 @@
 /*
- * Key material that comes from outside, wrapped for KMS. What the caller gets for that is an RSA
- * key, and a token that has its private half, sealed: nothing is kept until an import has
- * used it.
+ * Imported key material. GetParametersForImport returns an RSA public key and an import token,
+ * which contains the encrypted private key. Nothing is stored for a token. As on AWS, it can be
+ * used any number of times until it expires.
  */
 #include "api/kms/private.h"
 
@@ -319,7 +319,6 @@ static int check_importable(const struct kms_key *key, struct error *err)
 struct delivery {
 	struct kms_key key; /* as it was found, with the public half of the material */
 	struct secret material;
-	struct import_token token; /* without its private key */
 };
 
 /* The check of a large RSA key is slow, so this comes before others have to wait for the estate. */
@@ -327,7 +326,7 @@ static int unpack(
     struct estate *estate, const struct json *input, struct delivery *delivery, struct error *err)
 {
 	struct store *store = estate_store(estate);
-	struct import_token *token = &delivery->token;
+	struct import_token token = {.private_key = SECRET_INIT};
 	int64_t expires;
 	int rc = kms_begin_read(estate, input, KMS_BY_ID, &delivery->key, err);
 
@@ -337,11 +336,11 @@ static int unpack(
 	if (rc == 0)
 		rc = read_expiry(store, input, &expires, err);
 	if (rc == 0)
-		rc = import_token_open(store, input, &delivery->key, token, err);
+		rc = import_token_open(store, input, &delivery->key, &token, err);
 	store_end_read(store);
 	if (rc == 0)
-		rc = import_token_unwrap(input, token, &delivery->material, err);
-	secret_done(&token->private_key);
+		rc = import_token_unwrap(input, &token, &delivery->material, err);
+	secret_done(&token.private_key);
 	return rc == 0 ? check_material(&delivery->key, &delivery->material, err) : rc;
 }
 
@@ -385,8 +384,6 @@ static int save_delivery(struct estate *estate, const struct json *input, struct
 		rc = check_importable(&key, err);
 	if (rc == 0 && key.spec != delivery->key.spec)
 		rc = refuse_material("a key of this kind", &key, err);
-	if (rc == 0)
-		rc = import_token_spend(estate_store(estate), &key, &delivery->token, err);
 	if (rc == 0) {
 		bytes_done(&key.public_key);
 		key.public_key = delivery->key.public_key;
@@ -401,8 +398,7 @@ static int save_delivery(struct estate *estate, const struct json *input, struct
 static int import_material(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	struct delivery delivery = {
-	    {.public_key = BYTES_INIT}, SECRET_INIT, {.private_key = SECRET_INIT}};
+	struct delivery delivery = {{.public_key = BYTES_INIT}, SECRET_INIT};
 	int rc = unpack(estate, input, &delivery, err);
 
 	if (rc == 0)

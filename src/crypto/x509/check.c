@@ -133,6 +133,29 @@ int crypto_check_cluster_certificate(const char *csr, const char *signed_certifi
 	return rc;
 }
 
+/* Removes every copy of certificate from list, and returns true if there was one. */
+static bool remove_copies(STACK_OF(X509) * list, const X509 *certificate)
+{
+	const int before = sk_X509_num(list);
+
+	for (int i = before - 1; i >= 0; i--) {
+		if (X509_cmp(sk_X509_value(list, i), certificate) == 0)
+			X509_free(sk_X509_delete(list, i));
+	}
+	return sk_X509_num(list) < before;
+}
+
+bool crypto_certificate_is_among(const char *certificate, const char *certificates)
+{
+	X509 *wanted = certificate_read(certificate);
+	STACK_OF(X509) *list = certificate_read_chain(certificates);
+	const bool found = wanted && list && remove_copies(list, wanted);
+
+	sk_X509_pop_free(list, X509_free);
+	X509_free(wanted);
+	return found;
+}
+
 int crypto_verify_certificate(
     const char *certificate, const char *anchor, const int64_t *now, struct error *err)
 {
@@ -148,6 +171,9 @@ int crypto_verify_certificate(
 	} else if (!trusted) {
 		rc = certificate_invalid(err, "The CA certificate", "is not a PEM certificate");
 	} else {
+		/* With X509_V_FLAG_PARTIAL_CHAIN, OpenSSL would accept it as its own anchor. */
+		if (X509_self_signed(subject, 0) != 1)
+			(void)remove_copies(trusted, subject);
 		number = certificate_verify(subject, trusted, NULL, &check, &depth);
 		if (number != X509_V_OK)
 			rc = error_raisef(err, ERR_CERTIFICATE_INVALID, "%d at depth %d: %s",

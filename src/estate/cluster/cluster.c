@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/guess.h"
+#include "base/leniency.h"
 #include "base/text.h"
 
 #include <stdlib.h>
@@ -158,6 +159,17 @@ static int check_is_empty(struct estate *estate, const char *cluster_id, struct 
 	    cluster_id);
 }
 
+static int check_state_allows_deletion(const struct cluster_row *cluster, struct error *err)
+{
+	if (cluster->state == CLUSTER_DELETE_IN_PROGRESS)
+		return estate_refuse_state(cluster, err);
+	if (cluster->state != CLUSTER_CREATE_IN_PROGRESS ||
+	    leniency_allows(LENIENCY_DELETE_WHILE_CREATING))
+		return 0;
+	estate_refuse_state(cluster, err);
+	return leniency_blame(LENIENCY_DELETE_WHILE_CREATING, err);
+}
+
 static int delete (
     struct estate *estate, const char *cluster_id, struct cluster_view *cluster, struct error *err)
 {
@@ -167,8 +179,7 @@ static int delete (
 
 	if (rc != 0)
 		return rc;
-	if (row.state == CLUSTER_DELETE_IN_PROGRESS)
-		rc = estate_refuse_state(&row, err);
+	rc = check_state_allows_deletion(&row, err);
 	if (rc == 0)
 		rc = check_is_empty(estate, cluster_id, err);
 	if (rc == 0) {

@@ -30,6 +30,10 @@ TRIGGERS = {
         "availability-zone": "us-east-1a"}]}]}' | localhsm apply -
         localhsm cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids subnet-87654321""",
         "The subnet ID 'subnet-87654321' does not exist"),
+    "DELETE_WHILE_CREATING": (
+        "hsm2m", f"localhsm set lag realistic; id=$({CREATE} --hsm-type hsm2m.medium --mode FIPS | "
+        "jq -r .Cluster.ClusterId); localhsm cloudhsmv2 delete-cluster --cluster-id $id",
+        "CloudHsmInvalidRequestException"),
     "QUORUM_TOKEN_WHILE_OFF": ("quorum", f"{TOKEN} quorum", "needs no quorum"),
     "ADMIN_TOKEN_WHILE_OFF": ("quorum", f"{TOKEN} user", "needs no quorum"),
     "USER_ABOVE_QUORUM": ("quorum", "set_quorum user 3; set_quorum quorum 2", "Invalid quorum value"),
@@ -62,6 +66,9 @@ TRIGGERS = {
     "SIGNER_ROLE": ("quorum", "set_quorum user 2; approved_user dave drop_roles; cloudhsm-cli user list | grep dave",
                     "lacks its role"),
     "CERTIFICATE_TIME": ("hsm2m", "localhsm clock advance --by 3653d; cloudhsm-cli user list", "HSM is disconnected"),
+    "CLUSTER_CERTIFICATE_AS_CA": (
+        "hsm2m", "cluster_certificate >own.crt; configure-cli --hsm-ca-cert own.crt; cloudhsm-cli user list",
+        "HSM is disconnected"),
     "WRONG_PORT": ("hsm2m", "sed -i s/2223/2224/ $CONFIG; cloudhsm-cli user list", "HSM is disconnected"),
     "WEEKLY_LOG": ("hsm2m", "configure-cli --log-rotation weekly", "invalid value 'weekly'"),
     "TUNNEL_OPTIONS": ("mtls", "configure-cli --server-client-cert-file ssl-client.pem --server-client-key-file "
@@ -101,7 +108,6 @@ TESTED_IN = {
     **dict.fromkeys(["KMS_GRANT_PRINCIPAL", "KMS_RETIRE_BY_ID"], "aws/kms_grants.py"),
     **dict.fromkeys(["KMS_CONTEXT", "KMS_TAG_CHARACTERS", "KMS_IMPORTED_ROTATION_STATUS", "KMS_ED25519_DIGEST"],
                     "aws/kms_refusals.py"),
-    "KMS_USED_IMPORT_TOKEN": "aws/kms_crypto.py",
     **dict.fromkeys(["KMS_ROTATION_STATUS", "KMS_DISCONNECT_AGAIN"], "aws/kms_key_store.py"),
 
     # Java
@@ -173,6 +179,8 @@ class Leniencies(LabTest):
             alice key list --filter attr.key-type=aes attr.curve=prime256v1 attr.public-exponent=0x010001 attr.id=0x
             alice key generate-file --encoding pem --path f --filter attr.label=sign-priv
             configure-cli --log-rotation hourly
+            cluster_certificate | cat - "$LOCALHSM_CLIENT/etc/customerCA.crt" >chain.crt
+            configure-cli --hsm-ca-cert chain.crt
             sed -i '0,/2223/s//2224/' $CONFIG; cloudhsm-cli user list
             sed 's/$/\r/' wrapping.pem >f; import_pem f
             register_edited cat
@@ -212,6 +220,13 @@ class Leniencies(LabTest):
                 repair = next(check["command"] for check in estate.run("localhsm", "doctor").data["checks"]
                               if check["result"] == "broken")
                 self.assertWorks(estate, f"{repair}; cloudhsm-cli user list")
+
+    def test_a_new_cluster_can_be_deleted_after_its_creation_or_by_down(self):
+        create = f"id=$({CREATE} --hsm-type hsm2m.medium --mode FIPS | jq -r .Cluster.ClusterId)"
+        self.assertWorks(self.estate("hsm2m", "on"), f"""
+            localhsm set lag realistic
+            {create}; localhsm clock advance --by 1h; localhsm cloudhsmv2 delete-cluster --cluster-id $id
+            {create}; localhsm down --cluster-id $id --yes""")
 
     def test_quorum_values_in_the_documented_order(self):
         self.assertWorks(self.estate("quorum", "on"), f"set_quorum user 2; {TOKEN} user; set_quorum quorum 2; "

@@ -10,6 +10,10 @@ by_hand() {
 	configure-cli --cluster-id "$SOURCE" "$@"
 }
 
+cluster_certificate() {
+	localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Certificates.ClusterCertificate' --output text
+}
+
 # lists_users LINE: the line of a session lists the users.
 lists_users() { cloudhsm-cli interactive "${@:2}" <<<"$1" | grep '"users"'; }
 

@@ -116,6 +116,7 @@ static const struct {
     {by_root, chain_i1, NULL},
     {by_root, stranger, "20 at depth 0: unable to get local issuer certificate"},
     {by_i1, root, "20 at depth 0: unable to get local issuer certificate"},
+    {by_root, by_root, "20 at depth 0: unable to get local issuer certificate"},
     {"", root, "The certificate of the cluster is not a PEM certificate"},
     {by_root, "nonsense", "The CA certificate is not a PEM certificate"},
 };
