@@ -4,6 +4,8 @@
  */
 #include "server/private.h"
 
+#include "base/array.h"
+#include "base/text.h"
 #include "json/json.h"
 #include "json/writer.h"
 #include "localhsm/api-model.h"
@@ -107,8 +109,22 @@ static const char *type_in_protocol(
 	return id;
 }
 
-void answer_error(
-    struct answer *answer, unsigned status, const char *type, const char *member, const char *text)
+/* True for the exceptions that operations can raise, but that no service's API model declares. */
+static bool is_unmodeled(const char *type)
+{
+	static const char *const types[] = {"AccessDeniedException", "NotAuthorizedException",
+	    "SerializationException", "ThrottlingException", "UnknownOperationException",
+	    "UnrecognizedClientException", "ValidationException"};
+
+	return text_is_among(type, types, ARRAY_LENGTH(types));
+}
+
+/*
+ * Without a model to name the message field, CBOR clients disagree on its spelling: the Go SDK
+ * reads only "message", and others read "Message". An unmodeled error therefore contains both.
+ */
+static void write_error(struct answer *answer, unsigned status, const char *type,
+    const char *member, const char *text, bool is_modeled)
 {
 	struct json_writer writer;
 	struct json *error;
@@ -119,7 +135,12 @@ void answer_error(
 	json_writer_init_tree(&writer);
 	json_write_object(&writer, NULL);
 	json_write_text(&writer, "__type", type_in_protocol(answer, type, id, sizeof(id)));
-	json_write_optional(&writer, member, text);
+	if (answer->is_cbor && !is_modeled) {
+		json_write_optional(&writer, "message", text);
+		json_write_optional(&writer, "Message", text);
+	} else {
+		json_write_optional(&writer, member, text);
+	}
 	json_write_end(&writer);
 	error = json_writer_take(&writer);
 	if (!error)
@@ -131,7 +152,13 @@ void answer_error(
 	json_free(error);
 }
 
+void answer_error(
+    struct answer *answer, unsigned status, const char *type, const char *member, const char *text)
+{
+	write_error(answer, status, type, member, text, !is_unmodeled(type));
+}
+
 void answer_refuse(struct answer *answer, unsigned status, const char *type, const char *text)
 {
-	answer_error(answer, status, type, "message", text);
+	write_error(answer, status, type, "message", text, false);
 }

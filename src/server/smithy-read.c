@@ -83,32 +83,37 @@ static void on_text(void *token, cbor_data data, decoded_length len)
 	*(struct token *)token = (struct token){TOKEN_TEXT, .argument = len, .data = data};
 }
 
-static const struct cbor_callbacks callbacks = {
-    .uint8 = on_uint8,
-    .uint16 = on_uint16,
-    .uint32 = on_uint32,
-    .uint64 = on_uint64,
-    .negint8 = on_negint8,
-    .negint16 = on_negint16,
-    .negint32 = on_negint32,
-    .negint64 = on_negint64,
-    .float2 = on_float,
-    .float4 = on_float,
-    .float8 = on_double,
-    .boolean = on_bool,
-    .tag = on_tag,
-    .byte_string = on_bytes,
-    .string = on_text,
-    .array_start = on_array,
-    .map_start = on_map,
-    .byte_string_start = on_open_bytes,
-    .string_start = on_open_text,
-    .indef_array_start = on_open_array,
-    .indef_map_start = on_open_map,
-    .indef_break = on_break,
-    .null = on_null,
-    .undefined = on_null, /* as Smithy requires */
-};
+/* Starts from libcbor's defaults, so that a callback added by a later version is never NULL. */
+static struct cbor_callbacks token_callbacks(void)
+{
+	struct cbor_callbacks callbacks = cbor_empty_callbacks;
+
+	callbacks.uint8 = on_uint8;
+	callbacks.uint16 = on_uint16;
+	callbacks.uint32 = on_uint32;
+	callbacks.uint64 = on_uint64;
+	callbacks.negint8 = on_negint8;
+	callbacks.negint16 = on_negint16;
+	callbacks.negint32 = on_negint32;
+	callbacks.negint64 = on_negint64;
+	callbacks.float2 = on_float;
+	callbacks.float4 = on_float;
+	callbacks.float8 = on_double;
+	callbacks.boolean = on_bool;
+	callbacks.tag = on_tag;
+	callbacks.byte_string = on_bytes;
+	callbacks.string = on_text;
+	callbacks.array_start = on_array;
+	callbacks.map_start = on_map;
+	callbacks.byte_string_start = on_open_bytes;
+	callbacks.string_start = on_open_text;
+	callbacks.indef_array_start = on_open_array;
+	callbacks.indef_map_start = on_open_map;
+	callbacks.indef_break = on_break;
+	callbacks.null = on_null;
+	callbacks.undefined = on_null; /* as Smithy requires */
+	return callbacks;
+}
 
 struct reader {
 	const struct bytes *body;
@@ -127,6 +132,7 @@ static bool fail(struct reader *reader, const char *fault)
 
 static bool next_token(struct reader *reader, struct token *token)
 {
+	const struct cbor_callbacks callbacks = token_callbacks();
 	struct cbor_decoder_result result;
 
 	*token = (struct token){TOKEN_NULL};

@@ -97,7 +97,8 @@ class CborCase(EndpointTest):
     def assert_refusal(self, response, status, name, text):
         answer = cbor2.loads(response.body)
         self.assertEqual((status, name), (response.status, answer["__type"].partition("#")[2]))
-        self.assertIn(text, answer.get("message", answer.get("Message", "")))
+        self.assertIn(text, answer.get("message", ""))
+        self.assertEqual(answer.get("message"), answer.get("Message"))
 
 
 class BothProtocols:
@@ -246,6 +247,16 @@ class RequestTest(CborCase):
         for service in "monitoring", "s3", "sts":
             self.assert_refusal(self.post("/service/Other/operation/List", b"", {**CBOR, **scope(service)}),
                                 400, "UnknownOperationException", f"does not simulate {service}")
+
+    def test_only_unmodeled_errors_have_both_spellings_of_the_message(self):
+        arn = "arn:aws:kms:us-east-1:999999999999:key/" + "0" * 32
+        for operation, members, name, fields in [
+                ("DescribeKey", {"KeyId": arn}, "AccessDeniedException", {"message", "Message"}),
+                ("ListKeys", {"Limit": 0}, "ValidationException", {"message", "Message"}),
+                ("DescribeKey", {"KeyId": "alias/none"}, "NotFoundException", {"message"})]:
+            answer = cbor2.loads(self.send(operation, cbor2.dumps(members)).body)
+            self.assertEqual((f"com.amazonaws.kms#{name}", fields), (answer.pop("__type"), set(answer)))
+            self.assertEqual(1, len(set(answer.values())))
 
     def test_a_server_that_is_full(self):
         """Nine bodies that never end fill its memory for bodies. One that comes after them is refused."""
