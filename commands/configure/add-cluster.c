@@ -9,7 +9,6 @@
 #include "commands/configure/options.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
-#include "localhsm/pem.h"
 
 #include <stdlib.h>
 
@@ -42,19 +41,6 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Connect to a second cluster", "add-cluster --cluster-id <CLUSTER_ID>"},
 };
-
-static int check_files(const struct args *args, struct error *err)
-{
-	int rc = 0;
-
-	if (args_has(args, OPT_CA))
-		rc = pem_check_certificate(args_text(args, OPT_CA), err);
-	if (rc == 0 && args_has(args, OPT_MTLS_CERTIFICATE))
-		rc = pem_check_certificate(args_text(args, OPT_MTLS_CERTIFICATE), err);
-	if (rc == 0 && args_has(args, OPT_MTLS_KEY))
-		rc = pem_check_private_key(args_text(args, OPT_MTLS_KEY), err);
-	return rc;
-}
 
 static int refuse_address(const struct app *app, const char *cluster_id, struct error *err)
 {
@@ -118,7 +104,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct app *app = context->app;
 	bool named = false;
-	int rc = check_files(args, err);
+	int rc = check_file_options(context, args, err);
 
 	if (rc == 0)
 		rc = add(app, args, &named, err);

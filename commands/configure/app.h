@@ -31,6 +31,10 @@ MUST_CHECK int app_save(struct app *app, struct error *err);
  */
 MUST_CHECK int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err);
 
+/* files.c: validates the certificate and key files in args. Warns about missing or empty files. */
+MUST_CHECK int check_file_options(
+    struct command_context *context, const struct args *args, struct error *err);
+
 /* configure.c: whether its options say which cluster is meant. */
 bool configure_names_cluster(const struct args *args);
 

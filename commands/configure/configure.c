@@ -8,7 +8,6 @@
 #include "commands/common/complete.h"
 #include "commands/configure/options.h"
 #include "localhsm/config.h"
-#include "localhsm/pem.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -250,24 +249,6 @@ static int check(const struct args *args, struct error *err)
 	return rc == 0 ? check_documented(args, err) : rc;
 }
 
-static int check_files(const struct args *args, struct error *err)
-{
-	static const enum option certificates[] = {
-	    OPT_CA, OPT_MTLS_CERTIFICATE, OPT_TUNNEL_CERTIFICATE};
-	static const enum option keys[] = {OPT_MTLS_KEY, OPT_TUNNEL_KEY};
-	int rc = 0;
-
-	for (size_t i = 0; i < ARRAY_LENGTH(certificates) && rc == 0; i++) {
-		if (args_has(args, certificates[i]))
-			rc = pem_check_certificate(args_text(args, certificates[i]), err);
-	}
-	for (size_t i = 0; i < ARRAY_LENGTH(keys) && rc == 0; i++) {
-		if (args_has(args, keys[i]))
-			rc = pem_check_private_key(args_text(args, keys[i]), err);
-	}
-	return rc;
-}
-
 static int set_cluster(struct app *app, const struct args *args, struct error *err)
 {
 	const char *cluster_id = args_text(args, OPT_CLUSTER_ID);
@@ -342,7 +323,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	 */
 	if (config_cluster_count(app->host.config) > 1)
 		return error_raise(err, ERR_CONFIG_SEVERAL);
-	rc = check_files(args, err);
+	rc = check_file_options(context, args, err);
 	if (rc == 0)
 		rc = set_cluster(app, args, err);
 	if (rc == 0)
@@ -381,7 +362,8 @@ const struct command command_configure = {
 	"file yet, it is created with AWS's defaults.\n\n"
 	"Name a cluster by the addresses of its HSMs (-a) or by its id (--cluster-id), which "
 	"is looked up in the estate. Certificates and keys are not copied: the file holds "
-	"their absolute paths.\n\n"
+	"their absolute paths. A certificate or key file that is missing or empty causes only a "
+	"warning, so you can configure a container image before you mount the file.\n\n"
 	"On success, only warnings are printed. If an option is refused, nothing is changed. Once "
 	"the "
 	"file has several clusters, change them with add-cluster and remove-cluster.",
@@ -404,7 +386,8 @@ const struct command command_configure_pkcs11 = {
 	"etc/cloudhsm-cli.cfg, which the library uses until then.\n\n"
 	"Name a cluster by the addresses of its HSMs (-a) or by its id (--cluster-id), which "
 	"is looked up in the estate. Certificates and keys are not copied: the file holds "
-	"their absolute paths.\n\n"
+	"their absolute paths. A certificate or key file that is missing or empty causes only a "
+	"warning, so you can configure a container image before you mount the file.\n\n"
 	"On success, only warnings are printed. If an option is refused, nothing is changed. Once "
 	"the "
 	"file has several clusters, change them with add-cluster and remove-cluster. Applications "

@@ -4,6 +4,7 @@ sources = files(
   'add-cluster.c',
   'app.c',
   'configure.c',
+  'files.c',
   'manual.c',
   'remove-cluster.c',
   'table.c',

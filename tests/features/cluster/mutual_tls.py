@@ -327,7 +327,10 @@ class ClientTest(MutualTlsLab):
                 fresh = self.host(f"fresh{number}")
                 result = self.estate.run("configure-cli", "--client-cert-hsm-tls-file", shop.path(certificate),
                                          "--client-key-hsm-tls-file", shop.path(key), env=fresh)
-                if key != "stray.key":
+                if text == missing:
+                    self.assertEqual(result.status, 0, str(result))
+                    self.assertIn("doesn't exist yet", result.stderr)
+                elif key != "stray.key":
                     self.assertStartError(result)
         # One of the two alone, and one that was left empty.
         half = self.host("half")
