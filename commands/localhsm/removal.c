@@ -1,6 +1,7 @@
 /* What destroy and leave do to the client host, and their answer. */
 #include "commands/localhsm/removal.h"
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "cli/reply.h"
 #include "commands/localhsm/advice.h"
@@ -8,18 +9,24 @@
 #include "commands/localhsm/sharing.h"
 #include "localhsm/config.h"
 #include "localhsm/estate.h"
+#include "localhsm/kept-key.h"
 #include "localhsm/snapshot.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const struct reply_node cluster[] = {{.name = "", .type = REPLY_STRING}};
+static const struct reply_node string[] = {{.name = "", .type = REPLY_STRING}};
 
 static const struct reply_node members[] = {
     {.name = "estate", .type = REPLY_STRING},
     SHARING_REPLY_FIELDS,
-    LIST_NODE("removed-from-config", cluster),
+    LIST_NODE("removed-from-config", string),
+    {.name = "kept-user-keys",
+	.type = REPLY_ARRAY,
+	.flags = REPLY_OPTIONAL,
+	.children = string,
+	.n_children = 1},
 };
 
 const struct reply_node removal_answer = OBJECT_NODE("", members);
@@ -117,9 +124,45 @@ static void clean_config(struct command_context *context, struct ids *ids)
 	ids_done(ids);
 }
 
-static void show(const struct app *app, const struct share_view *view, const struct ids *ids,
-    struct reply *reply)
+struct key_listing {
+	struct reply *reply;
+	size_t count;
+};
+
+static void show_kept_key(void *context, const char *path)
 {
+	struct key_listing *listing = context;
+
+	if (listing->count++ == 0)
+		reply_array(listing->reply, "kept-user-keys");
+	reply_string(listing->reply, NULL, path);
+}
+
+/* These keys are kept on purpose: snapshots and other hosts can still have the users. */
+static void show_kept_keys(struct command_context *context, const char *home, struct reply *reply)
+{
+	struct key_listing listing = {reply, 0};
+	struct bytes warning = BYTES_INIT;
+
+	kept_keys_each(home, show_kept_key, &listing);
+	if (listing.count == 0)
+		return;
+	reply_end(reply);
+	bytes_append_format(&warning,
+	    "The users' unencrypted signing keys are still in %s/" KEPT_KEYS_DIRECTORY ". A "
+	    "snapshot or another copy of the estate needs them for MFA and quorum approvals. If "
+	    "you no longer need the keys, delete that directory",
+	    home);
+	if (!bytes_failed(&warning))
+		context_warn_after(context, bytes_text(&warning));
+	bytes_done(&warning);
+}
+
+static void show(struct command_context *context, const struct share_view *view,
+    const struct ids *ids, struct reply *reply)
+{
+	const struct app *app = context->app;
+
 	reply_object(reply, NULL);
 	reply_string(reply, "estate", app->host.home.estate);
 	sharing_reply_fill(reply, view);
@@ -127,6 +170,7 @@ static void show(const struct app *app, const struct share_view *view, const str
 	for (size_t i = 0; i < ids->count; i++)
 		reply_string(reply, NULL, ids->at[i]);
 	reply_end(reply);
+	show_kept_keys(context, app->host.home.estate, reply);
 	reply_end(reply);
 }
 
@@ -155,7 +199,7 @@ int removal_run(struct command_context *context,
 		    "host's configuration. Run 'localhsm doctor' for the next step");
 	if (rc == 0) {
 		clean_config(context, &ids);
-		show(app, view, &ids, reply);
+		show(context, view, &ids, reply);
 	}
 	ids_done(&ids);
 	return rc;

@@ -28,6 +28,9 @@ void kept_key_find(const char *home, const struct user_row *user, struct secret 
 /* Another key that the file holds becomes <username>.pem.1, .2 and so on, and is still found. */
 MUST_CHECK int kept_key_write(const char *home, const char *cluster_id, const char *username,
     const struct secret *key, const struct file_owner *owner, struct error *err);
+/* Calls visit with the path of each key file of every cluster, in sorted order. */
+void kept_keys_each(
+    const char *home, void (*visit)(void *context, const char *path), void *context);
 /* Undoes kept_key_write for a cluster that was not made after all. username NULL: for all. */
 void kept_keys_remove(const char *home, const char *cluster_id, const char *username);
 

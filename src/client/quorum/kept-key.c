@@ -130,6 +130,15 @@ int kept_key_write(const char *home, const char *cluster_id, const char *usernam
 	return rc;
 }
 
+void kept_keys_each(const char *home, void (*visit)(void *context, const char *path), void *context)
+{
+	glob_t files = list_files(home, "*", "*", ".pem*");
+
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		visit(context, files.gl_pathv[i]);
+	globfree(&files);
+}
+
 void kept_keys_remove(const char *home, const char *cluster_id, const char *username)
 {
 	char path[PATH_MAX];

@@ -9,6 +9,7 @@ import lab
 import signing
 from lab import PASSWORD, LabTest
 from recipes import DECLARED_QUORUM
+from sharing import local_only
 from signing import Member
 
 
@@ -63,6 +64,14 @@ class OfficersTest(LabTest):
         with Member(self.estate, "admin") as admin:
             token = self.approved(admin.enter().token("user", "token"), "admin", "admin2", "admin3")
             admin.data("user", "delete", "--username", "alice", "--role", "crypto-user", "--approval", token)
+
+    @local_only("a shared estate is destroyed by its name")
+    def test_destroy_names_the_keys_that_it_keeps(self):
+        directory = self.keys / self.up("--admins", "2").data["cluster-id"]
+        result = self.estate.run("localhsm", "destroy", "--yes")
+        self.assertEqual(result.data["kept-user-keys"], [str(directory / "admin.pem"), str(directory / "admin2.pem")])
+        self.assertEqual(sorted(result.data["kept-user-keys"]), sorted(map(str, directory.iterdir())))
+        self.assertIn(f"unencrypted signing keys are still in {self.keys}.", result.stderr)
 
     def test_admins_alone(self):
         self.assertEqual(self.up("--admins", "2").status, 0)
