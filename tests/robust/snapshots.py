@@ -20,6 +20,7 @@ import sys
 import uuid
 
 import lab
+import sanitizers
 from lab import ADMIN, LOGIN_ADMIN, PASSWORD, LabTest
 from sharing import local_only
 
@@ -254,6 +255,19 @@ class SnapshotTest(LabTest):
                     self.assertIn(REPLACED, result.stdout + result.stderr)
         self.assertEqual(self.names(), {"alice", "bob"})
         self.assertNothingLeft()
+
+    @local_only("it traces the flushes of SQLite's files")
+    def test_loading_flushes_each_new_directory_and_each_move(self):
+        parent = os.path.realpath(self.estate.path("parent"))
+        home = os.path.join(parent, "home")
+        self.estate.run("strace", "-y", "-o", "trace", "-e", "trace=%file,fsync", "localhsm", "snapshot", "load", FILE,
+                        env={"LOCALHSM_HOME": home, **sanitizers.for_strace()}, check=True)
+        calls = [line for line in self.estate.read("trace").decode().splitlines()
+                 if re.match(r"(mkdir|rename|fsync).* = 0$", line)]
+        for call, path in [("mkdir", parent), ("mkdir", home), ("rename", f"{home}/estate.key"),
+                           ("rename", f"{home}/estate.db")]:
+            index = next(i for i, line in enumerate(calls) if line.startswith(call) and f'"{path}"' in line)
+            self.assertRegex(calls[index + 1], rf"fsync\(\d+<{re.escape(os.path.dirname(path))}>\)")
 
     def broken(self, at, how, *words):
         env = self.estate.environment({"LD_PRELOAD": BREAKER, "BREAK_AT": str(at), "BREAK_WITH": how,

@@ -148,8 +148,11 @@ static int make_one(const char *path, const struct file_owner *owner)
 	struct stat status;
 	int number;
 
-	if (mkdir(path, DIRECTORY_MODE) == 0)
+	if (mkdir(path, DIRECTORY_MODE) == 0) {
+		/* Otherwise a power failure could lose the directory, and every file flushed in it. */
+		file_sync_directory(path);
 		return directory_hand_over(path, owner);
+	}
 	/* Of a directory that is there mkdir may say something else, on a read-only file system for
 	 * one. */
 	number = errno;

@@ -94,21 +94,39 @@ static int move_in(const struct sqlite_db *db, const char *name, struct error *e
 	return rc;
 }
 
-/* The side files are those of the old database as long as the new one has not come. */
+static int flush_home(const struct sqlite_db *db, struct error *err)
+{
+	const int number = home_sync(db);
+
+	return number == 0 ? 0 : error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(number));
+}
+
+/*
+ * Moves the pending estate into place, or completes a move that was interrupted.
+ *
+ * After a power failure, a file system can keep a later rename and lose an earlier one. The flush
+ * after each move ensures that the new database never appears with the old key or the old log, and
+ * that the pending directory is removed only after both of its files are safely in place.
+ */
 static int move_all_in(const struct sqlite_db *db, struct error *err)
 {
 	int rc = 0;
 
+	/* Until the new database has been moved, the log and its index belong to the old one. */
 	if (is_there(db, PENDING_NAME "/estate.db")) {
 		rc = home_remove_file(db, "", "estate.db-wal", err);
 		if (!rc)
 			rc = home_remove_file(db, "", "estate.db-shm", err);
-		if (!rc)
-			rc = move_in(db, "estate.key", err);
-		if (!rc)
-			rc = move_in(db, "estate.db", err);
-		(void)home_sync(db);
 	}
+	/* Move the key even if the database has already moved, because no other key opens it. */
+	if (!rc)
+		rc = move_in(db, "estate.key", err);
+	if (!rc)
+		rc = flush_home(db, err);
+	if (!rc)
+		rc = move_in(db, "estate.db", err);
+	if (!rc)
+		rc = flush_home(db, err);
 	return rc ? rc : home_remove_directory(db, PENDING_NAME, err);
 }
 

@@ -339,6 +339,20 @@ START_TEST(what_was_interrupted_is_finished)
 }
 END_TEST
 
+/* A file system can keep the rename of the database and lose the earlier rename of the key. */
+START_TEST(a_key_that_was_left_behind_is_moved)
+{
+	static const unsigned char old_key[32] = {1};
+
+	interrupt(STEP_DATABASE);
+	move("estate.key", "estate.new/estate.key");
+	succeed(file_write(beside("estate.key"), old_key, sizeof(old_key), 0600, NULL, &err));
+	succeed(estate_open(home, false, NULL, &ports, &estate, &err));
+	expect_nothing_left();
+	ck_assert(has_user(ip, "saved"));
+}
+END_TEST
+
 START_TEST(nobody_goes_on_beside_one_that_waits)
 {
 	ck_assert_int_eq(mkdir(beside("estate.new"), 0700), 0);
@@ -414,6 +428,7 @@ int main(void)
 	tcase_add_loop_test(cases, an_estate_that_was_altered_is_refused, 0, ARRAY_LENGTH(edits));
 	tcase_add_test(cases, a_key_that_was_exchanged_is_not_saved);
 	tcase_add_loop_test(cases, what_was_interrupted_is_finished, STEP_WHOLE, STEP_DATABASE + 1);
+	tcase_add_test(cases, a_key_that_was_left_behind_is_moved);
 	tcase_add_test(cases, nobody_goes_on_beside_one_that_waits);
 	tcase_add_test(cases, what_a_killed_loading_left_goes);
 	tcase_add_test(cases, destroys_its_own_files_only);
