@@ -180,8 +180,7 @@ static const char caveats[] =
     "values, such as --mgf sha256, its own name at the start of a session's line, and files that "
     "are saved in an unusual way. Its log names them, and after localhsm set strict on they are "
     "refused. localhsm-fidelity(7) has the list.\n\n"
-    "Where the service's behaviour is not published, this program does what is most "
-    "likely. These are guesses:";
+    "Where AWS doesn't document its behavior, localhsm makes the following guesses:";
 
 const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"DESCRIPTION", description},

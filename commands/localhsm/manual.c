@@ -84,6 +84,6 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
 	"host. The names of further CA certificates contain the id of their cluster.\n"
 	"etc/customerCA-previous.crt\tThe previous customerCA.crt, whose cluster was deleted."},
     {"CAVEATS",
-	"Where the behaviour of AWS is unknown, localhsm does what is likely. report lists the "
-	"guesses that a rehearsal relied on. These are guesses:"},
+	"Where the behavior of AWS is unknown, localhsm makes the following guesses. To see which "
+	"ones your commands relied on, run localhsm report."},
 };

@@ -207,8 +207,8 @@ static void log_other_answer(const struct ports *ports)
 
 	if (id != GUESS_COUNT)
 		ports_log(ports, LOG_LEVEL_WARN, "guess",
-		    "'localhsm run --guess %s' is in effect. localhsm assumes %s", guess_name(id),
-		    guess_other_answer(id));
+		    "'localhsm run --guess %s' is simulating an alternative behavior. %s",
+		    guess_name(id), guess_other_answer(id));
 }
 
 static void open_log_of(struct host *host, const struct config *config, const char **warning)

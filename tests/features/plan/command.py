@@ -163,7 +163,7 @@ class Routes(PlanCase):
             plan = self.plan(estate, "--to", "cluster", *words)
             self.assertEqual(plan["destination"]["kind"], "new-cluster")
             self.assertIn(f"A split would leave 1 key behind instead of {left}", said(plan, "split"))
-            self.assertIn("refuse 3DES keys", said(plan, "guesses"))
+            self.assertIn("reject 3DES keys", said(plan, "guesses"))
             self.assertEqual("FIPS mode" in said(plan, "lost"), words[1] == "NON_FIPS")
 
     def test_better_plans_reckon_with_keys_outside_the_filter(self):

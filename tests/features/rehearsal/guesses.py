@@ -407,7 +407,7 @@ class Guesses(LabTest):
                             "alice key nothing 2>/dev/null; echo $?; localhsm snapshot load none; echo $?; "
                             'cat "$LOCALHSM_CLIENT"/run/cloudhsm-cli.log*')
         self.assertEqual(re.findall(r"(?m)^\d$", result.stdout), ["0", "2", "1"])
-        self.assertIn(f"CLI_EXIT_STATUS' is in effect. localhsm assumes {GUESSES['CLI_EXIT_STATUS'].other}",
+        self.assertIn(f"CLI_EXIT_STATUS' is simulating an alternative behavior. {GUESSES['CLI_EXIT_STATUS'].other}",
                       result.stdout)
         names = [name for name, guess in GUESSES.items() if guess.other]
         refusal = estate.run("localhsm", "run", "--guess", "AUDIT_NAMES", "--", "true")

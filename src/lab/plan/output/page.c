@@ -253,7 +253,7 @@ static void put_group(struct page *page, const struct plan *plan, size_t index)
 	page_end_block(page, PAGE_SUBHEADING);
 	page_say(page, "%s", decision->reason);
 	if (decision->guess)
-		page_say(page, " It is a guess %s.", decision->guess);
+		page_say(page, " This relies on a guess: %s", decision->guess);
 	page_end_block(page, PAGE_PARAGRAPH);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < plan->n_keys; i++) {

@@ -5,8 +5,6 @@
 #include "lab/plan/words.h"
 #include "localhsm/api-kms.h"
 
-#include <ctype.h>
-
 static void note_presumed(struct planner *planner)
 {
 	const struct plan_tally *tally = &planner->tally;
@@ -112,7 +110,7 @@ static void note_guess(struct planner *planner, const char **noted, const char *
 	if (*noted || !guess)
 		return;
 	*noted = guess;
-	plan_note(planner, NOTE_GUESS, "%c%s.", toupper((unsigned char)*guess), guess + 1);
+	plan_note(planner, NOTE_GUESS, "%s", guess);
 }
 
 static void note_guesses(struct planner *planner)
