@@ -120,7 +120,7 @@ class WordTest(TextLab):
                 [*cli, "key", "import", "pem", "--cluster-id", self.source, "--path", BYTES, "--label", "x",
                  "--key-type-class", "rsa-public"],
                 ["configure-cli", LABEL], ["configure-cli", "-a", LABEL], ["configure-cli", "--log-level", LABEL],
-                ["configure-cli", "-a", "127.0.0.1", "--hsm-ca-cert", LABEL],
+                ["configure-cli", "-a", "127.0.0.1", "--hsm-ca-cert", f"{LABEL}/"],
                 ["configure-cli", "-a", "127.0.0.1", "--hsm-ca-cert", BYTES],
                 ["localhsm", LABEL], ["localhsm", "up", f"--{LABEL}"], ["localhsm", "audit-log", "--cluster-id", LABEL],
                 ["localhsm", "snapshot", "save", f"none/{LABEL}"], ["localhsm", "snapshot", "load", BYTES],
@@ -136,6 +136,10 @@ class WordTest(TextLab):
                 refused = self.estate.run(*words, env=ALICE)
                 self.assertNotEqual(refused.status, 0)
                 self.assertHarmless((refused.stdout + refused.stderr).encode(), words)
+
+    def test_the_warning_about_a_missing_certificate(self):
+        self.show("configure-cli", "-a", "127.0.0.1", "--hsm-ca-cert", LABEL, says="doesn't exist yet",
+                  env={"LOCALHSM_CLIENT": self.estate.path("image")})
 
     def test_inputs_of_the_control_plane(self):
         """AWS CLI repeats its input with the lines that it has."""
