@@ -58,6 +58,9 @@ struct server_access {
 	const char *ec2_url;
 };
 
+/* Loads the HTTP library without starting a server. Returns ERR_SERVE if it is missing. */
+int server_check_library(struct error *err);
+
 /*
  * Serves the estate of host, whose home must have been found, and which nobody else uses until
  * server_stop. Fills in the ports that were 0. Tunes the process's malloc for many threads.

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "base/loader.h"
+#include "localhsm/server.h"
 
 #include <pthread.h>
 
@@ -28,4 +29,9 @@ int mhd_load(struct error *err)
 	    "The HTTP server needs libmicrohttpd: %s. Install it (libmicrohttpd12 on Debian and "
 	    "Ubuntu, libmicrohttpd elsewhere)",
 	    failure);
+}
+
+int server_check_library(struct error *err)
+{
+	return mhd_load(err);
 }
