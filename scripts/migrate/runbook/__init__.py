@@ -1,0 +1,23 @@
+"""Migrates the users and keys of an AWS CloudHSM cluster as plan.json describes, and verifies each key.
+
+This program has run only against the localhsm simulator, never against AWS. Read it and rehearse it before you use
+--real.
+
+To learn what a run can change, read two modules: gate.py, which every change passes through, and the module of the
+migration method (in_place.py, to_clone.py, to_cluster.py, or to_kms.py), which begins with a list of its changes.
+main.py shows the order of a run.
+
+The code follows these rules:
+
+1. Only host.py starts processes. Every aws or cloudhsm-cli command is either on a list of read-only commands or runs
+   inside Gate.change.
+2. A command that failed may still have taken effect, so a command that creates something is repeated only after a list
+   shows that it didn't. A change is done when every HSM shows it. Saved progress is only a hint.
+3. A run deletes only what it created: its own files, temporary keys (temporary.py), and one temporary HSM (backup.py).
+4. Attributes that would make a mistake permanent are set after the key is verified, unless that would need more quorum
+   approvals.
+5. Passwords travel only through pipes and the environment of cloudhsm-cli. A rejected password is not tried again.
+6. One failed key doesn't stop the others, and cleanup runs after every exception and signal.
+
+An "inventory" is a directory of command output that the script "collect" saves. A "route" is a migration method.
+"""

@@ -1,0 +1,259 @@
+"""A user on one cluster: logging in, running commands, and listing keys.
+
+Failed logins lock out a user, and with it the user's applications. Each password is therefore tried only once. After a
+rejection, no run tries the password again until its line in the credentials file changes.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Callable, Iterator, Sequence, TypeVar
+
+from .client import Client, Login, LoginFailed
+from .connection import KMS_USER, Connection, User
+from .credentials import Passwords
+from .errors import Failure, PermanentFailure, Silence, Throttled
+from .keys import Key, key_from_list, owners_of, read_reference
+from .report import Report
+from .signing import Signer
+from .state import RejectedPasswords
+from .values import Json
+from .waiting import Waiter
+
+T = TypeVar("T")
+PAGE_SIZE = 500
+
+
+@dataclass(frozen=True)
+class LoginTools:
+    client: Client
+    signer: Signer
+    rejected: RejectedPasswords
+    waiter: Waiter
+    report: Report
+
+
+class Account:
+    def __init__(self, cluster: Connection, name: str, passwords: Passwords, tools: LoginTools) -> None:
+        self.cluster = cluster
+        self.name = name  # In lowercase.
+        self.can_log_in = False  # True after check_login has succeeded, until a login fails.
+        self.was_rejected = False  # True if a login failed in this run or an earlier one.
+        self.obstacle = "The user doesn't exist."  # Why the user can't log in.
+        self.keys: dict[str, Key] = {}  # The keys that the user owns, from the last call of refresh_keys.
+        self._passwords = passwords
+        self._tools = tools
+        self._login: Login | None = None
+
+    @property
+    def user(self) -> User:
+        return self.cluster.user(self.name)
+
+    @property
+    def password(self) -> str:
+        return self._passwords.get((self.name, self.user.role), "")
+
+    # Commands
+
+    def read(self, *words: str) -> Json:
+        return run_as([self], lambda logins: self._tools.client.read(self.cluster.selector, logins, words))
+
+    def change(self, *words: str, retry: bool = True, together_with: Account | None = None) -> Json | None:
+        """Runs a command through the gate. For a replication, together_with is the user on the destination."""
+        accounts = [self, together_with] if together_with else [self]
+        return run_as(accounts, lambda logins: self._tools.client.change(self.cluster.selector, logins, words, retry))
+
+    def require_every_hsm(self) -> None:
+        if not self.user.is_assumed:
+            self.cluster.require_every_hsm(self.read)
+
+    # Key lists
+
+    def _list_entries(self, *options: str) -> Iterator[Json]:
+        """Yields the entries of all pages. Fails if the pages don't add up, so that a partial list is never used."""
+        self.require_login()
+        references: list[str] = []
+        totals: set[int] = set()
+        token = ""
+        while not self.user.is_assumed:
+            try:
+                page = self.read("key", "list", *options, "--max-items", str(PAGE_SIZE),
+                                 *(["--starting-token", token] if token else []))
+            except Failure as failure:
+                error = PermanentFailure if isinstance(failure, PermanentFailure) else Failure
+                raise error(f"Can't list the keys of {self.name} on the {self.cluster.side}. {failure}") from None
+            totals.add(page["total_key_count"].integer())
+            for entry in page["matched_keys"].array_or_empty():
+                references.append(read_reference(entry))
+                yield entry
+            previous_token, token = token, page["next_token"].text_or("")
+            if token in ("", previous_token):
+                break
+        if totals - {len(references)} or len(set(references)) != len(references):
+            raise Failure(f"The keys of {self.name} on the {self.cluster.side} changed while they were being listed.")
+
+    def list_labels(self, *options: str) -> dict[str, str]:
+        """Returns the labels of all keys that the user can see, by reference. An admin can't see anything more."""
+        return {read_reference(entry): entry["attributes"]["label"].text_or("")
+                for entry in self._list_entries(*options)}
+
+    def find_keys(self, key_filter: str) -> dict[str, Key]:
+        """Returns the user's own keys that match a filter."""
+        return {read_reference(entry): key_from_list(entry, self.name)
+                for entry in self._list_entries("--verbose", "--filter", key_filter) if self.name in owners_of(entry)}
+
+    def refresh_keys(self) -> dict[str, str]:
+        """Updates self.keys. Returns the labels of other users' public and shared keys, by reference."""
+        own, other_labels = {}, {}
+        for entry in self._list_entries("--verbose"):
+            if self.name in owners_of(entry):
+                own[read_reference(entry)] = key_from_list(entry, self.name)
+            else:
+                other_labels[read_reference(entry)] = entry["attributes"]["label"].text_or("")
+        self.keys = own
+        return other_labels
+
+    # Logins
+
+    def require_login(self) -> Login:
+        """Fails unless the password is known to work. Doesn't contact the cluster."""
+        if not self.can_log_in or not self._login:
+            raise PermanentFailure(f"{self.name} can't log in to the {self.cluster.side}. {self.obstacle}")
+        return self._login
+
+    def check_login(self) -> None:
+        """Tries the password unless it has been tried before. No other method uses an untested password."""
+        if not self.can_log_in and not self.was_rejected:
+            try:
+                self._login = self._prepare_login()
+            except Failure as failure:
+                self.obstacle = str(failure)
+            else:
+                if not self.user.is_assumed:
+                    self._try_login(self._login)
+                self.can_log_in = True
+        self.require_login()
+
+    def tries_login(self) -> bool:
+        """Like check_login, but returns false instead of failing."""
+        try:
+            self.check_login()
+        except Failure:
+            return False
+        return True
+
+    def forget_login(self) -> None:
+        """Makes check_login test a working password again, as is necessary after AWS has replaced the HSMs."""
+        self.can_log_in = False
+
+    def forget_rejection(self) -> None:
+        self._tools.rejected.forget(self.cluster.id, self.name)
+
+    def _prepare_login(self) -> Login:
+        """Fails if a login attempt would be pointless or dangerous."""
+        user, tools = self.user, self._tools
+        if not user.role:
+            raise Failure("The user doesn't exist.")
+        # A lockout of kmsuser would make every key in the key store unusable.
+        if self.name == KMS_USER and (not self.password or self.cluster.may_have_connected_key_store()):
+            raise Failure("AWS KMS controls this user's password while a custom key store is connected. Disconnect the "
+                          "key store, and add the user to the credentials file.")
+        if not self.password:
+            raise Failure(f"The credentials file has no line '{user.role} {self.name}:PASSWORD'.")
+        if not user.is_on_every_hsm:
+            raise Failure("The user is not on every HSM, so the password was not tried.")
+        if user.is_locked:
+            raise Failure("The user is locked out. An admin can unlock the user with 'user change-password'.")
+        if tools.rejected.contains(self.cluster.id, self.name, self._fingerprint()):
+            self.was_rejected = True
+            raise Failure("The login failed in an earlier run. To avoid a lockout, the password won't be tried again "
+                          "until you change it in the credentials file. If the password is now correct, delete "
+                          f"{tools.rejected.path(self.cluster.id, self.name)}.")
+        mfa_key = self._mfa_key()
+        if user.has_mfa and not mfa_key:
+            raise Failure(f"The user has MFA enabled. Put the user's private key {self.name}.pem in the --signing-keys "
+                          "directory, or disable MFA during the migration.")
+        if user.has_mfa and not tools.client.capabilities.has_sessions:
+            raise Failure("The user has MFA enabled, which requires an interactive cloudhsm-cli session, but "
+                          f"{tools.client.capabilities.session_problem}. Disable MFA during the migration.")
+        if mfa_key:
+            tools.signer.unlock(mfa_key)
+        return Login(self.cluster.side, self.cluster.selector, self.name, user.role, self.password, mfa_key)
+
+    def _mfa_key(self) -> Path | None:
+        return self._tools.signer.key_file(self.cluster.id, self.name) if self.user.has_mfa else None
+
+    def _fingerprint(self) -> str:
+        return RejectedPasswords.fingerprint(self.cluster.description.certificate, self.name, self.password,
+                                             self._mfa_key())
+
+    def _try_login(self, login: Login) -> None:
+        try:
+            self._tools.client.log_in(login)
+        except LoginFailed as failed:
+            self.handle_failed_login(failed.cause)
+        # A login can succeed although one HSM has another password. The simulator warns about that. AWS's client may
+        # not, so the absence of a warning proves nothing.
+        if "refused the login" in self._tools.client.remarks:
+            self._tools.report.disagreement(self.cluster.side, f"the password of {self.name}")
+        self.forget_rejection()
+
+    def handle_failed_login(self, cause: Failure) -> None:
+        """Blocks further logins and fails. Returns only if a password that had worked met an outage that is now over.
+
+        AWS has several messages for a rejected login, so the cause is determined by listing the users.
+        """
+        try:
+            self.cluster.list_users()
+        except Failure:
+            if self.can_log_in and self._outage_ends():
+                return
+            advice = "The cluster isn't responding, so the password may be correct."
+        else:
+            advice = self._advice_after_rejection()
+            if not (self.can_log_in or self.user.has_conflicts or isinstance(cause, (Throttled, Silence))):
+                self._remember_rejection()
+        self.can_log_in, self.was_rejected = False, True
+        self.obstacle = f"The login failed, and won't be retried, to avoid a lockout. {cause} {advice}"
+        self.require_login()
+
+    def _outage_ends(self) -> bool:
+        try:
+            self._tools.waiter.for_hsms(f"the {self.cluster.side} responds", self.cluster.list_users)
+        except Failure:
+            return False
+        return True
+
+    def _advice_after_rejection(self) -> str:
+        if self.user.has_conflicts:
+            return "The HSMs disagree about this user, so the password may be correct."
+        if self.user.has_mfa:
+            return f"Check the password, and the key {self.name}.pem in the --signing-keys directory."
+        if self.cluster.side == "source":
+            return "Correct the password in the credentials file."
+        return "Specify the correct password with --destination-credentials."
+
+    def _remember_rejection(self) -> None:
+        try:
+            self.cluster.require_every_hsm()
+        except Failure:
+            return  # The unreachable HSM may have caused the failure.
+        try:
+            self._tools.rejected.add(self.cluster.id, self.name, self._fingerprint())
+        except OSError as error:
+            self._tools.report.warn(
+                f"Can't write {self._tools.rejected.path(self.cluster.id, self.name)}: {error.strerror}. The next run "
+                f"will try the rejected password of {self.name} again, which counts toward a lockout.")
+
+
+def run_as(accounts: Sequence[Account], action: Callable[[Sequence[Login]], T]) -> T:
+    """Runs a command as these users. If an outage prevents the login, waits for the outage to end."""
+    while True:
+        logins = [account.require_login() for account in accounts]
+        try:
+            return action(logins)
+        except LoginFailed as failed:
+            accounts[logins.index(failed.login)].handle_failed_login(failed.cause)
+            if failed.command_failure:
+                raise failed.command_failure from None  # The command may have taken effect, so don't repeat it.

@@ -1,0 +1,143 @@
+"""Obtains quorum approvals, from the keys in --signing-keys or from people who sign the token in DIR/approval."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import time
+from pathlib import Path
+from typing import Sequence
+
+from .accounts import Account
+from .client import Client
+from .errors import Failure
+from .files import OWNERSHIP_MARK, choose_directory, remove
+from .options import Options
+from .report import Report
+from .signing import Signer, decode_base64
+from .text import listing, plural, shell_word
+from .values import Json
+
+TOKEN_LIFETIME = 600  # Seconds.
+SIGNATURE_BYTES = 256  # A shorter file is an RSA-2048 signature that is still being written.
+
+
+def registered_approvers(candidates: Sequence[Account], required: int) -> list[Account]:
+    """Returns the candidates who have registered a signing key, or fails if there are too few."""
+    approvers = [account for account in candidates if account.user.is_registered]
+    if len(approvers) < required:
+        raise Failure(f"This step requires {required} approvals on the {candidates[0].cluster.side}, but only "
+                      f"{len(approvers)} of the possible approvers ({listing(each.name for each in candidates)}) "
+                      "registered a signing key there. Have them run 'user change-quorum token-sign register', and "
+                      "then run the same command again.")
+    return approvers
+
+
+class Approvals:
+    def __init__(self, runbook_directory: Path, scratch: Path, options: Options, client: Client, signer: Signer,
+                 report: Report) -> None:
+        self._runbook_directory = runbook_directory
+        self._scratch = scratch
+        self._is_dry_run = options.dry_run
+        self._seconds = options.approval_timeout
+        self._client = client
+        self._signer = signer
+        self._report = report
+        self._directory: Path | None = None
+        self._signature_names: set[str] = set()
+
+    def obtain(self, requester: Account, candidates: Sequence[Account], required: int, purpose: str,
+               details: Sequence[str], token_options: Sequence[str]) -> str:
+        """Has a new token signed, and returns the path of the signed token file.
+
+        The purpose completes the sentence "Approval is required to ...". The token is valid for one command, and only
+        in the requester's current session.
+        """
+        approvers = registered_approvers(candidates, required)
+        self._signature_names.update(f"{name}.sig" for name in requester.cluster.users)
+        token_file, signed_file = self._scratch / "token.json", self._scratch / "approved.json"
+        names, deadline = listing(approver.name for approver in approvers), time.monotonic() + self._seconds
+        while True:
+            requester.change("quorum", "token-sign", "generate", "--token", str(token_file), *token_options)
+            if self._is_dry_run:
+                self._report.say(f"Wait until {required} of these users have signed the token: {names}.")
+                return str(signed_file)
+            document = Json.load(token_file)
+            token = decode_base64(document["token"])
+            request = "\n  ".join([
+                f"Approval is required on the {requester.cluster.side} to {purpose}.", *details,
+                f"Token: {token.hex()}",
+                "The token can be used once. It isn't bound to this command, so the HSM would accept it for another."])
+            directory = self._publish(token_file, token, request)
+            self._sign_with_own_keys(directory, approvers, required, token)
+            signatures = self._await_signatures(directory, approvers, required, request, deadline)
+            if len(signatures) >= required:
+                break
+            self._client.close_sessions()  # Logging out discards the unused token.
+            if time.monotonic() >= deadline:
+                self._seconds = 0  # Nobody is responding, so don't wait for later approvals.
+                raise Failure(f"The required {required} approvals (from {names}) didn't arrive in time. Run the same "
+                              "command again when the approvers are available, or pass --signing-keys.")
+            self._report.say("The token has expired. All approvers must sign the new token that follows.")
+        self._report.log(f"{request}\n  Signed by: {' '.join(signature['username'] for signature in signatures)}")
+        signed_file.write_text(document.dump(signatures=signatures))
+        return str(signed_file)
+
+    def _publish(self, token_file: Path, token: bytes, request: str) -> Path:
+        directory = self._directory = choose_directory(self._runbook_directory / "approval")
+        try:
+            self.remove_files()
+            directory.mkdir(exist_ok=True)
+            (directory / OWNERSHIP_MARK).touch()
+            (directory / "token.json").write_bytes(token_file.read_bytes())
+            (directory / "request.txt").write_text(f"{request}\n")
+            (directory / "token.bin").write_bytes(token)
+        except OSError as error:
+            raise Failure(f"Can't write the approval request to {directory}: {error.strerror}.") from None
+        return directory
+
+    def _sign_with_own_keys(self, directory: Path, approvers: Sequence[Account], required: int, token: bytes) -> None:
+        keys: dict[str, Path] = {}
+        for approver in approvers:
+            if len(keys) < required:
+                with contextlib.suppress(Failure):
+                    keys[approver.name] = self._signer.usable_key(approver.cluster.id, approver.name)
+        for name, key in keys.items():
+            (directory / f"{name}.sig").write_bytes(self._signer.sign(key, token))
+
+    @staticmethod
+    def _read_signatures(directory: Path, approvers: Sequence[Account]) -> list[dict[str, str]]:
+        signatures = []
+        for approver in approvers:
+            with contextlib.suppress(OSError):
+                signature = (directory / f"{approver.name}.sig").read_bytes()
+                if len(signature) >= SIGNATURE_BYTES:
+                    signatures.append({"username": approver.name, "role": approver.user.role,
+                                       "signature": base64.b64encode(signature).decode()})
+        return signatures
+
+    def _await_signatures(self, directory: Path, approvers: Sequence[Account], required: int, request: str,
+                          deadline: float) -> list[dict[str, str]]:
+        """Waits until there are enough signatures, the token expires, or the deadline passes."""
+        signatures = self._read_signatures(directory, approvers)
+        deadline = min(deadline, time.monotonic() + TOKEN_LIFETIME)
+        if len(signatures) < required and time.monotonic() < deadline:
+            self._report.say(
+                f"{request}\nWithin {plural(round(deadline - time.monotonic()), 'second')}, {required} of these users "
+                f"must each sign the token: {listing(approver.name for approver in approvers)}. To sign it, run:\n"
+                "  openssl pkeyutl -sign -inkey PRIVATE_KEY -pkeyopt digest:sha256 "
+                f"-in {shell_word(str(directory / 'token.bin'))} -out {shell_word(str(directory))}/USERNAME.sig")
+        while len(signatures) < required and time.monotonic() < deadline:
+            time.sleep(1)
+            signatures = self._read_signatures(directory, approvers)
+        return signatures
+
+    def remove_files(self) -> None:
+        """Removes the request and its signatures, but not other files that approvers have put in the directory."""
+        if not self._directory or not (self._directory / OWNERSHIP_MARK).is_file():
+            return
+        for name in ["request.txt", "token.json", "token.bin", *self._signature_names]:
+            remove(self._directory / name)
+        if [path.name for path in self._directory.iterdir()] == [OWNERSHIP_MARK]:
+            remove(self._directory / OWNERSHIP_MARK)
+            self._directory.rmdir()

@@ -1,0 +1,272 @@
+"""Sends commands to cloudhsm-cli: in an interactive session where possible, and otherwise in a process of their own.
+
+In each method, "selector" contains the arguments that select the cluster, and "logins" contains the users to run the
+command as: none, one, or for a replication, one user on each cluster.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Callable, Sequence
+
+from .answers import read_response
+from .errors import Failure, NoResponse, Silence, Throttled
+from .gate import READ_ONLY_CLI, Gate, require_read_only
+from .guards import Programs
+from .host import Host, Outcome
+from .session import Session, is_plain, is_quotable
+from .signing import Signer
+from .values import Json
+from .waiting import Waiter
+
+# A quorum token is valid only in the session that generated it, and other users could read a password in an argument.
+SESSION_ONLY_OPTIONS = {"--token", "--signed-token", "--approval", "--payload-approval", "--password"}
+# These commands are harmless if they run twice, so they are sent again if their response is lost.
+REPEATABLE = re.compile("key (wrap|generate-file|set-attribute|replicate) |crypto sign ")
+MFA_TOKEN_SECONDS = 30
+TYPING_SECONDS = 1800
+
+
+@dataclass(frozen=True)
+class Login:
+    side: str
+    selector: tuple[str, ...]
+    username: str
+    role: str
+    password: str = field(repr=False)
+    mfa_key: Path | None
+
+
+class LoginFailed(Failure):
+    def __init__(self, login: Login, cause: Failure) -> None:
+        super().__init__(str(cause))
+        self.login = login
+        self.cause = cause
+        self.command_failure: Failure | None = None  # Set if the command was sent, and so may have taken effect.
+
+
+@dataclass
+class Capabilities:
+    """What this host's cloudhsm-cli supports. client_checks.py finds out."""
+
+    session_problem: str | None = "the client has not been tested yet"  # Why sessions can't be used, as a clause.
+    accepts_piped_input: bool = False  # True even if the client withholds its responses until the input ends.
+    supports_quotes: bool = False
+    supports_quoted_spaces: bool | None = None  # Testing this requires a login, so it happens on first use.
+
+    @property
+    def has_sessions(self) -> bool:
+        return self.session_problem is None
+
+
+def requires_session(words: Sequence[str]) -> bool:
+    return any(word.partition("=")[0] in SESSION_ONLY_OPTIONS for word in words)
+
+
+def login_variables(logins: Sequence[Login]) -> dict[str, str]:
+    variables = {}
+    for prefix, login in zip(("CLOUDHSM", "DESTINATION_CLOUDHSM"), logins):
+        variables[f"{prefix}_ROLE"] = login.role
+        variables[f"{prefix}_PIN"] = f"{login.username}:{login.password}"
+    return variables
+
+
+class Client:
+    def __init__(self, host: Host, programs: Programs, gate: Gate, waiter: Waiter, signer: Signer) -> None:
+        self.capabilities = Capabilities()
+        self.config_path = programs.client_config
+        self.remarks = ""  # What the client printed in addition to the response of its last login or process.
+        self._host = host
+        self._cli = programs.cli
+        self._gate = gate
+        self._waiter = waiter
+        self._signer = signer
+        self._sessions: dict[tuple[str, ...], tuple[Sequence[Login], Session]] = {}
+
+    # Commands
+
+    def read(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Json:
+        require_read_only(READ_ONLY_CLI, words)
+        try:
+            return self._waiter.retry(lambda: self._prepare(selector, logins, words)())
+        except Failure as failure:
+            self._check_logins_after(failure, logins, words)
+            raise
+
+    def change(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str],
+               retry: bool = True) -> Json | None:
+        """Runs a command through the gate. If retry is true, repeats the command while the HSM is busy."""
+        def attempt() -> Json | None:
+            send = self._unreachable if self._gate.dry_run else self._prepare(selector, logins, words)
+            return self._through_gate(selector, logins, words, send)
+
+        try:
+            try:
+                return self._waiter.retry(attempt) if retry else attempt()
+            except NoResponse:
+                if not (REPEATABLE.match(" ".join(words)) and not requires_session(words)
+                        and self._uses_session(logins, words)):
+                    raise
+                return self._waiter.retry(attempt)
+        except Failure as failure:
+            self._check_logins_after(failure, logins, words)
+            raise
+
+    def change_in_one_piece(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> None:
+        """Pipes a whole session to a client that withholds its responses. The caller must check the result."""
+        def send() -> Json:
+            lines = [f"login --username {login.username} --role {login.role} --password={login.password}"
+                     for login in logins]
+            self.pipe(selector, [*lines, " ".join(words)])
+            return Json(None, "The response from cloudhsm-cli")
+
+        self._through_gate(selector, logins, words, send)
+
+    def change_on_terminal(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> None:
+        """Runs a command that prompts the operator for a new password."""
+        self._through_gate(selector, logins, words, lambda: self._parse(self._host.run_on_terminal(
+            [self._cli, *words, *selector], login_variables(logins), TYPING_SECONDS)))
+
+    def _through_gate(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str],
+                      send: Callable[[], Json]) -> Json | None:
+        command = ["cloudhsm-cli", *words, *(selector if len(logins) < 2 else ())]
+        return self._gate.change(command, logins[-1].username if logins else "nobody", send)
+
+    @staticmethod
+    def _unreachable() -> Json:
+        raise AssertionError("The gate must not send a command in a dry run.")
+
+    def _prepare(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Callable[[], Json]:
+        """Logs in if the command will use a session, and returns a function that sends the command."""
+        if self._is_quoting_untested(logins, words):
+            self._test_quoted_spaces(self._session(selector, logins))
+        if not self._uses_session(logins, words):
+            return lambda: self._run_process(selector, logins, words)
+        session = self._session(selector, logins)
+        return lambda: session.ask(words)
+
+    def _check_logins_after(self, failure: Failure, logins: Sequence[Login], words: Sequence[str]) -> None:
+        """A separate process doesn't show whether its login or its command failed, so this tests each login alone."""
+        if isinstance(failure, (Throttled, LoginFailed)) or self._uses_session(logins, words):
+            return
+        try:
+            for login in logins:
+                self.log_in(login)
+        except LoginFailed as failed:
+            failed.command_failure = failure
+            raise
+
+    # Choosing between a session and a process
+
+    def _can_log_in_to_session(self, login: Login) -> bool:
+        capabilities = self.capabilities
+        return capabilities.has_sessions and (
+            is_plain(login.password) or capabilities.supports_quotes and is_quotable(login.password))
+
+    def _can_quote(self, logins: Sequence[Login], words: Sequence[str]) -> bool:
+        # It is not known how AWS's client treats quotation marks and backslashes inside quotation marks.
+        return (bool(logins) and all(map(self._can_log_in_to_session, logins)) and self.capabilities.supports_quotes
+                and is_quotable(*words) and not re.search("['\"\\\\]", "".join(words)))
+
+    def _is_quoting_untested(self, logins: Sequence[Login], words: Sequence[str]) -> bool:
+        return (self.capabilities.supports_quoted_spaces is None and not is_plain(*words)
+                and not requires_session(words) and self._can_quote(logins, words))
+
+    def _test_quoted_spaces(self, session: Session) -> None:
+        try:
+            session.ask(["key", "list", "--filter", "attr.label=localhsm-migrate $no #key"])
+            self.capabilities.supports_quoted_spaces = True
+        except Failure:
+            self.capabilities.supports_quoted_spaces = False
+
+    def _uses_session(self, logins: Sequence[Login], words: Sequence[str]) -> bool:
+        if requires_session(words) or any(login.mfa_key for login in logins):
+            return True
+        if is_plain(*words):
+            return bool(logins) and all(map(self._can_log_in_to_session, logins))
+        return bool(self.capabilities.supports_quoted_spaces) and self._can_quote(logins, words)
+
+    # Separate processes
+
+    def _run_process(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Json:
+        # A command for two clusters has its own options for their IDs.
+        command = [self._cli, *words, *(selector if len(logins) < 2 else ())]
+        return self._parse(self._host.run(command, variables=login_variables(logins)))
+
+    def _parse(self, outcome: Outcome) -> Json:
+        self.remarks = outcome.stderr
+        try:
+            return read_response(outcome.stdout.split("\n"), [])
+        except Silence:
+            raise NoResponse(outcome.error_message()) from None
+
+    def pipe(self, selector: Sequence[str], lines: Sequence[str], seconds: float | None = None) -> str:
+        """Sends all the lines of a session at once, and returns everything that the client printed."""
+        outcome = self._host.run([self._cli, "interactive", *selector], seconds=seconds,
+                                 stdin="".join(f"{line}\n" for line in [*lines, "quit"]))
+        return outcome.stdout + outcome.stderr
+
+    # Sessions and logins
+
+    def log_in(self, login: Login) -> None:
+        """Tests a login, and raises LoginFailed if it doesn't work."""
+        self.remarks = ""
+        if login.mfa_key or self._can_log_in_to_session(login):
+            self._session(login.selector, [login])
+            return
+        try:
+            self._waiter.retry(lambda: self._run_process(login.selector, [login], ["key", "list", "--max-items", "1"]))
+        except Failure as failure:
+            raise LoginFailed(login, failure) from None
+
+    def start_session(self, selector: Sequence[str]) -> Session:
+        dialog = self._host.start_dialog([self._cli, "interactive", *selector])
+        return Session(dialog, self.capabilities.supports_quotes)
+
+    def _session(self, selector: Sequence[str], logins: Sequence[Login]) -> Session:
+        """Returns a logged-in session. Each cluster has at most one for an admin and one for a crypto user."""
+        slot = tuple(f"{login.side} {login.role}" for login in logins)
+        if slot in self._sessions:
+            current_logins, session = self._sessions[slot]
+            if session.is_open and current_logins == logins:
+                return session
+            session.close()
+        if not self.capabilities.has_sessions:
+            raise Failure("This step requires an interactive cloudhsm-cli session, but "
+                          f"{self.capabilities.session_problem}.")
+        session = self.start_session(selector)
+        self._sessions[slot] = logins, session
+        for login in logins:
+            try:
+                self._send_login(session, login)
+            except Failure as failure:
+                session.close()
+                raise LoginFailed(login, failure) from None
+        self.remarks = "\n".join(session.remarks)
+        return session
+
+    def _send_login(self, session: Session, login: Login) -> None:
+        words = ["login", *login.selector, "--username", login.username, "--role", login.role,
+                 f"--password={login.password}"]
+        if not login.mfa_key:
+            self._waiter.retry(lambda: session.ask(words))
+            return
+        token = self._host.scratch / "mfa.json"
+        if token.exists():
+            token.unlink()
+        session.send([*words, "mfa-token-sign", "--token", str(token)])
+        deadline = time.monotonic() + MFA_TOKEN_SECONDS
+        while time.monotonic() < deadline:
+            time.sleep(0.1)
+            if token.exists() and token.stat().st_size > 0:
+                self._signer.sign_token_file(token, login.mfa_key)
+                break
+        session.ask([])  # The client prompts for the signed file. An empty line selects the same file.
+
+    def close_sessions(self) -> None:
+        while self._sessions:
+            _, (_, session) = self._sessions.popitem()
+            session.close()

@@ -1,0 +1,104 @@
+"""Checks that apply to both the source and the destination."""
+
+from __future__ import annotations
+
+from typing import Callable
+
+from .accounts import Account
+from .client import Client
+from .cluster import Cluster
+from .connection import ADMIN, KMS_USER
+from .errors import Failure
+from .keys import INCONSISTENT, Key
+from .plan import REPLAN, Plan
+from .report import Level, Report
+
+FOREIGN_TEMPORARY_KEYS = ("These temporary keys belong to another migration, and may be trusted wrapping keys. Delete "
+                          "them unless that migration is still running.")
+
+
+def describe_cluster(cluster: Cluster, report: Report) -> bool:
+    try:
+        cluster.describe()
+    except Failure as failure:
+        report.finding(Level.STOP, f"Can't describe the {cluster.side} cluster. {failure} Check your AWS account and "
+                       "permissions.")
+        return False
+    return True
+
+
+def check_is_ready(cluster: Cluster, report: Report) -> None:
+    if not cluster.description.is_ready:
+        states = ", ".join(cluster.description.operations_in_progress) or f"it is {cluster.description.state}"
+        report.finding(Level.STOP, f"The {cluster.side} cluster {cluster.id} is not ready: {states}. Wait until the "
+                       "cluster and all of its HSMs are ACTIVE.")
+
+
+def check_type_and_mode(cluster: Cluster, report: Report) -> None:
+    planned, actual = cluster.planned, cluster.description
+    mode = actual.mode or planned.mode  # An old AWS CLI doesn't show the mode.
+    if (actual.hsm_type, mode) != (planned.hsm_type, planned.mode):
+        report.finding(Level.STOP, f"The plan is for {planned.hsm_type} in {planned.mode} mode, but {cluster.id} is "
+                       f"{actual.hsm_type} in {mode} mode. {REPLAN}")
+
+
+def check_agreement(cluster: Cluster, client: Client, report: Report,
+                    will_repair: Callable[[str], bool] = lambda _: False) -> None:
+    """Checks that all HSMs respond and agree. A user for whom will_repair returns true is not reported."""
+    try:
+        cluster.require_every_hsm()
+    except Failure as failure:
+        report.finding(Level.STOP, f"Not every HSM responds. {failure} Check the state of the HSMs and the network "
+                       "route to them.")
+    configuration = cluster.configuration()
+    if len(cluster.description.hsms) == 1 and not (configuration and configuration.skips_availability_check):
+        report.finding(Level.STOP, f"The {cluster.side} has only one HSM, but the client uses only keys that are on at "
+                       "least two. Add an HSM.")
+    for name, user in cluster.users.items():
+        if user.has_conflicts and not will_repair(name):
+            report.disagreement(cluster.side, f"the user {name}")
+    commands = {"the quorum values": ("quorum", "token-sign", "list-quorum-values")}
+    if cluster.supports_mtls:
+        commands["the mutual TLS trust anchors"] = ("cluster", "mtls", "list-trust-anchors")
+    for subject, words in commands.items():
+        try:
+            if cluster.read(*words).count(INCONSISTENT) or "Fewer approvals" in client.remarks:
+                report.disagreement(cluster.side, subject)
+        except Failure as failure:
+            report.finding(Level.NOT_CHECKED, f"Can't read {subject} of the {cluster.side}. {failure} Try again.")
+
+
+def report_login_problem(account: Account, failure: Failure, plan: Plan, report: Report) -> None:
+    """A rejected password is a warning, and so is a missing password if the user has keys to migrate."""
+    has_keys = plan.has_keys_to_migrate(account.name)
+    if account.name in plan.excluded_users and not has_keys:
+        return
+    if account.was_rejected or has_keys and account.name != KMS_USER:
+        report.finding(Level.WARNING, "These users can't log in, so their keys can't be migrated or verified.",
+                       str(failure))
+    else:
+        report.finding(Level.NOT_CHECKED, "These users can't log in, so new or changed keys that they own may go "
+                       "unnoticed.", str(failure))
+
+
+def check_admins(cluster: Cluster, report: Report, is_required: bool,
+                 will_create: Callable[[str], bool] = lambda _: False) -> None:
+    """Tries each admin password once."""
+    for account in cluster.accounts(ADMIN):
+        try:
+            if account.password:
+                account.check_login()
+        except Failure as failure:
+            if not will_create(account.name):
+                report.finding(Level.WARNING, "These admins can't log in.", str(failure))
+    try:
+        cluster.admin()
+    except Failure as failure:
+        if is_required or any(account.was_rejected for account in cluster.accounts(ADMIN)):
+            report.finding(Level.WARNING, f"The steps that require an admin will fail. {failure}")
+
+
+def report_foreign_temporary_key(key: Key, side: str, report: Report) -> None:
+    subject = f"{key.reference} of {key.owner} on the {side}"
+    report.finding(Level.WARNING, FOREIGN_TEMPORARY_KEYS, subject)
+    report.fail(FOREIGN_TEMPORARY_KEYS, subject)

@@ -1,0 +1,59 @@
+"""Reads the credentials files, with the same syntax as collect. No message quotes their contents."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+from typing import Dict, Tuple
+
+from .errors import Fatal
+from .options import Options
+from .report import Report
+
+Passwords = Dict[Tuple[str, str], str]  # By lowercase username and role.
+LINE = re.compile(r"(crypto-user|admin)[ \t]+([A-Za-z0-9_.-]+):([^\r]+)")
+LIKELY_MISTAKE = re.compile(r"""[ \t].*|.*[ \t]|.*[ \t]#.*|".*"|'.*'""")
+
+
+def read_file(path: Path, report: Report) -> Passwords:
+    """Accepts byte order marks, CR LF line endings, and UTF-16, which Windows tools produce."""
+    try:
+        data = path.read_bytes()
+    except OSError as error:
+        raise Fatal(f"Can't read the credentials file {path}: {error.strerror}.") from None
+    is_utf16 = data.startswith((b"\xff\xfe", b"\xfe\xff"))
+    text = data.decode("utf-16", "replace") if is_utf16 else data.decode("utf-8", "surrogateescape")
+    passwords: Passwords = {}
+    for number, line in enumerate(text.replace("\0", "").split("\n"), 1):
+        line = line.lstrip("\ufeff \t").rstrip("\r")
+        if not line or line.startswith("#"):
+            continue
+        place, match = f"In {path}, line {number}", LINE.fullmatch(line)
+        if is_utf16 and re.search(r"[^\t -~]", line):
+            raise Fatal(f"{place} contains non-ASCII characters. Save the file as UTF-8.")
+        if not match:
+            raise Fatal(f"{place} is not in the format ROLE USERNAME:PASSWORD. Correct that line.")
+        role, username, password = match.groups()
+        if passwords.setdefault((username.lower(), role), password) != password:
+            raise Fatal(f"{place} has a second password for the same user. If the user's password differs on the "
+                        "destination, put that line in a file for --destination-credentials.")
+        if LIKELY_MISTAKE.fullmatch(password):
+            report.warn(f"{place} has spaces, quotation marks, or a comment that will be treated as part of the "
+                        "password.")
+    return passwords
+
+
+def read_environment() -> Passwords:
+    match = LINE.fullmatch(f"{os.environ.get('CLOUDHSM_ROLE')} {os.environ.get('CLOUDHSM_PIN')}")
+    if not match:
+        raise Fatal("Set CLOUDHSM_ROLE to admin or crypto-user and CLOUDHSM_PIN to USERNAME:PASSWORD, or specify "
+                    "--credentials FILE.")
+    return {(match[2].lower(), match[1]): match[3]}
+
+
+def read_credentials(options: Options, report: Report) -> tuple[Passwords, Passwords]:
+    """Returns the passwords for the source and for the destination, which default to the source's."""
+    source = read_file(options.credentials, report) if options.credentials else read_environment()
+    different = read_file(options.destination_credentials, report) if options.destination_credentials else {}
+    return source, {**source, **different}

@@ -1,0 +1,61 @@
+"""Writes files so that they survive a crash of the host."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from pathlib import Path
+
+from .keys import TAG
+
+OWNERSHIP_MARK = f".{TAG}"  # A file with this name shows that a run created the directory and may reuse it.
+
+
+def flush(path: Path) -> None:
+    """Flushes a file, or the entries of a directory, to disk."""
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def make_directory(path: Path) -> None:
+    if not path.is_dir():
+        make_directory(path.parent)
+        path.mkdir(exist_ok=True)
+        flush(path.parent)
+
+
+def write_durably(path: Path, text: str, draft: Path | None = None, mode: int = 0o600) -> None:
+    """Replaces a file. After a crash, the file has either its old contents or all of its new contents."""
+    draft = draft or path.with_name(f"{path.name}.new")
+    with draft.open("w", encoding="utf-8", errors="replace", newline="") as file:
+        os.fchmod(file.fileno(), mode)
+        file.write(text)
+        file.flush()
+        os.fsync(file.fileno())
+    draft.replace(path)
+    flush(path.parent)
+
+
+def read_remains(path: Path) -> str:
+    """Reads a file that may be missing or truncated. A crash can also leave NUL bytes in place of unwritten data."""
+    try:
+        return path.read_bytes().partition(b"\0")[0].decode("utf-8", "replace")
+    except FileNotFoundError:
+        return ""
+
+
+def remove(path: Path) -> None:
+    with contextlib.suppress(FileNotFoundError):
+        path.unlink()
+
+
+def choose_directory(wanted: Path) -> Path:
+    """Returns the first of NAME, NAME-2, NAME-3, and so on that doesn't exist or that has OWNERSHIP_MARK."""
+    path, number = wanted, 1
+    while os.path.lexists(path) and not (path / OWNERSHIP_MARK).is_file():
+        number += 1
+        path = wanted.with_name(f"{wanted.name}-{number}")
+    return path

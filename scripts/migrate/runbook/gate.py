@@ -1,0 +1,104 @@
+"""The gate through which every change to a cluster or an AWS account passes.
+
+An aws or cloudhsm-cli command either matches one of the two read-only patterns below, or runs inside Gate.change. That
+method rejects every change until the preflight is over, only prints the command in a dry run, and logs the command and
+its result. Logging in and out, and printing a program's version or help, are the only other commands.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Callable, Sequence
+
+from .errors import Failure, Fatal, Interrupted
+from .report import STDOUT, Report, write_line
+from .text import printable, shell_command
+from .values import Json
+
+# With --generate-cli-skeleton, aws parses the command and sends no request.
+READ_ONLY_AWS = (r"\S+ (describe-\S+|list-\S+|get-caller-identity|get-public-key|simulate-principal-policy"
+                 r"|\S+ --generate-cli-skeleton) ")
+READ_ONLY_CLI = r"(user list|key list|cluster hsm-info|quorum token-sign list-\S+|cluster mtls (list|get)-\S+) "
+
+# Where a response identifies the resource that was created or changed.
+RESOURCE_FIELDS = (("key", "key-reference"), ("public_key", "key-reference"), ("private_key", "key-reference"),
+                   ("Hsm", "HsmId"), ("Cluster", "ClusterId"), ("KeyMetadata", "Arn"))
+
+
+def require_read_only(pattern: str, words: Sequence[str]) -> None:
+    if not re.match(pattern, " ".join(words) + " "):
+        raise Fatal(f"Internal error: '{' '.join(words[:2])}' is not a read-only command, so it was not run.")
+
+
+def resources_in(response: Json) -> str:
+    try:
+        found = [response[outer][inner] for outer, inner in RESOURCE_FIELDS]
+        return " ".join(printable(value.text()) for value in found if value.exists)
+    except Failure:
+        return ""
+
+
+class Gate:
+    def __init__(self, report: Report, dry_run: bool) -> None:
+        self.dry_run = dry_run
+        self.changes = 0  # The number of changes that this run has sent.
+        self._report = report
+        self._is_open = False
+        self._is_changing = False
+        self._has_deferred_signal = False
+        self._ignores_signals = False
+
+    def open(self) -> None:
+        self._report.log("The preflight is over")
+        self._is_open = True
+
+    def change(self, command: Sequence[str], user: str, send: Callable[[], Json]) -> Json | None:
+        """Calls send, which runs the command, and returns its response. A dry run returns None."""
+        shown = shell_command(command)
+        if not self._is_open:
+            raise Fatal(f"Internal error: the preflight is not over, so this command was not run: {shown}")
+        if self.dry_run:
+            write_line(STDOUT, f"{shown}  # as {user}" if user else shown)
+            return None
+        self.changes += 1
+        self._report.log(f"Change {self.changes}, as {user}: {shown}" if user else f"Change {self.changes}: {shown}")
+        self._is_changing = True
+        try:
+            response = send()
+            resources = resources_in(response)
+            self._report.log(f"Result {self.changes}: done" + (f": {resources}" if resources else ""))
+            return response
+        except Failure as failure:
+            self._report.log(f"Result {self.changes}: failed: {failure}")
+            raise
+        finally:
+            self._is_changing = False
+            if self._has_deferred_signal:
+                self._has_deferred_signal = False
+                raise Interrupted
+
+    def change_this_host(self, command: Sequence[str], run: Callable[[], None]) -> None:
+        """Changes the client configuration. The preflight may do that, because it must reach the destination."""
+        if self.dry_run:
+            write_line(STDOUT, shell_command(command))
+            return
+        self._report.log(f"Change of this host: {shell_command(command)}")
+        try:
+            run()
+        except Failure as failure:
+            self._report.log(f"Result: failed: {failure}")
+            raise
+        self._report.log("Result: done")
+
+    def handle_signal(self, _number: int, _frame: object) -> None:
+        """Interrupts the run. If a change is in progress, waits for its response first so that the result is logged."""
+        if self._ignores_signals:
+            return
+        self.ignore_signals()
+        if not self._is_changing:
+            raise Interrupted
+        self._has_deferred_signal = True
+
+    def ignore_signals(self) -> None:
+        """Protects the cleanup from further signals."""
+        self._ignores_signals = True

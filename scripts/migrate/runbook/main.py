@@ -1,0 +1,208 @@
+"""The order of a run: guards, preflight, migration, final check, cleanup, and summary."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import importlib
+import os
+import platform
+import re
+import shutil
+import signal
+import tempfile
+import traceback
+from pathlib import Path
+from typing import Sequence
+
+from .aws import Aws
+from .client import Client
+from .credentials import read_credentials
+from .errors import Failure, Fatal, Interrupted, UsageError
+from .gate import Gate
+from .guards import find_programs, guard_account, guard_real, guard_rehearsal
+from .host import Host
+from .keys import TAG
+from .options import HELP, HelpRequested, Options, read_options
+from .plan import Plan, read_plan
+from .report import STDERR, STDOUT, Report, write_line
+from .route import BaseRoute, Setup
+from .signing import Signer
+from .state import locked
+from .summary import Ending, describe_aws_activity, is_complete, print_summary
+from .text import printable, shell_command
+from .waiting import Waiter
+
+EXIT_COMPLETE, EXIT_INCOMPLETE, EXIT_USAGE, EXIT_INTERRUPTED = 0, 1, 2, 130
+# The module for each type of destination. A runbook directory contains only the module that its plan needs.
+ROUTE_MODULES = {"in-place": "in_place", "clone": "to_clone", "new-clone": "to_clone", "cluster": "to_cluster",
+                 "new-cluster": "to_cluster", "kms": "to_kms"}
+
+
+def main(launcher: str, arguments: Sequence[str]) -> int:
+    """Returns the exit status. The launcher is the absolute path of migrate.sh, which is next to plan.json."""
+    os.umask(0o077)
+    report = Report()
+    try:
+        options = read_options(arguments)
+        report.is_dry_run = options.dry_run
+        with contextlib.ExitStack() as resources:
+            status = run(Path(launcher), arguments, options, report, resources)
+    except HelpRequested:
+        write_line(STDOUT, HELP)
+        status = EXIT_COMPLETE
+    except UsageError as error:
+        report.warn(f"{error} For help, pass --help.")
+        status = EXIT_USAGE
+    except (Exception, Interrupted, KeyboardInterrupt) as error:
+        # run reports the errors that occur after the preflight.
+        ending = report_error(error, report)
+        report.warn("This run has not changed any cluster.")
+        status = EXIT_INTERRUPTED if ending is Ending.INTERRUPTED else EXIT_INCOMPLETE
+    report.log(f"Exited with status {status}")
+    return status
+
+
+def report_error(error: BaseException, report: Report) -> Ending:
+    report.print_findings(STDERR)
+    if isinstance(error, (Interrupted, KeyboardInterrupt)):
+        report.warn("The run was interrupted by a signal.")
+        return Ending.INTERRUPTED
+    if isinstance(error, (Fatal, Failure)):
+        report.warn(str(error))
+    elif isinstance(error, OSError):
+        report.warn(f"A file operation failed on this host: {error}.")
+    else:
+        details = "".join(traceback.format_exception(type(error), error, error.__traceback__))
+        report.warn(f"Internal error. Please report it with these details:\n{details.rstrip()}")
+    return Ending.STOPPED
+
+
+def run(launcher: Path, arguments: Sequence[str], options: Options, report: Report,
+        resources: contextlib.ExitStack) -> int:
+    gate = Gate(report, options.dry_run)
+    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+        if signal.getsignal(number) != signal.SIG_IGN:  # nohup ignores SIGHUP.
+            signal.signal(number, gate.handle_signal)
+    scratch = Path(tempfile.mkdtemp(prefix=f"{TAG}."))
+    resources.callback(shutil.rmtree, scratch, ignore_errors=True)
+    host = Host(scratch)
+
+    source_passwords, destination_passwords = read_credentials(options, report)
+    programs = find_programs(host, options.mode, report)
+    if options.mode == "rehearsal":
+        aws = Aws(host, gate, guard_rehearsal(host, programs, launcher))
+    else:
+        guard_real(host, programs)
+        aws = Aws(host, gate, None)
+    plan = read_plan(launcher.parent / "plan.json")
+    route_class = load_route(plan)
+    if not plan.is_complete:
+        report.note("The plan was created from an incomplete inventory, so it may be missing keys and users.")
+
+    if not options.is_read_only:
+        resources.enter_context(locked(launcher.parent, host))
+        report.open_log(launcher.parent, options.mode)
+        log_inputs(launcher, arguments, report)
+        log_versions(host, programs.cli, aws, report)
+    caller_arn = guard_account(aws, plan.source.region, report) if options.mode == "real" else ""
+    aws.extend_old_api_model(plan.source.region)
+    waiter = Waiter(host, options, report)
+    signer = Signer(host, options.signing_keys, plan.source.cluster_id, options.approval_timeout)
+    client = Client(host, programs, gate, waiter, signer)
+    resources.callback(client.close_sessions)
+    route = route_class(Setup(options, plan, source_passwords, destination_passwords, caller_arn, report, host,
+                              programs, gate, aws, client, waiter, signer))
+
+    run_preflight(route)
+    if options.preflight:
+        report.say("The preflight found no problems in what it could check. Nothing was changed.")
+        return EXIT_COMPLETE
+    return run_migration(route)
+
+
+def load_route(plan: Plan) -> type[BaseRoute]:
+    try:
+        route_class: type[BaseRoute] = importlib.import_module(f"{__package__}.{ROUTE_MODULES[plan.kind]}").Route
+    except (KeyError, ModuleNotFoundError):
+        raise Fatal(f"This runbook doesn't include the code for a destination of the type '{plan.kind}', which "
+                    f"{plan.path} specifies. Run 'localhsm plan --runbook' again.") from None
+    return route_class
+
+
+def log_inputs(launcher: Path, arguments: Sequence[str], report: Report) -> None:
+    user, directory = os.environ.get("USER") or f"user {os.getuid()}", launcher.parent
+    report.log(f"Started by {user} on {platform.node()}: {shell_command(['bash', str(launcher), *arguments])}")
+    modules = sorted(Path(__file__).parent.glob("*.py"))  # There are none if the launcher contains the modules.
+    files = {launcher.name: launcher, **{f"runbook/{path.name}": path for path in modules},
+             "collect": directory / "collect", "plan.json": directory / "plan.json"}
+    for name, path in files.items():
+        if path.is_file():
+            report.log(f"SHA-256 of {name}: {hashlib.sha256(path.read_bytes()).hexdigest()}")
+
+
+def log_versions(host: Host, cli: str, aws: Aws, report: Report) -> None:
+    report.log(f"Version: Python {platform.python_version()}")
+    for command in [cli, "--version"], ["aws", "--version", *aws.endpoint_options], ["openssl", "version"]:
+        output = host.version(*command)
+        line = re.search("(cloudhsm-cli|aws-cli|OpenSSL).*", output)  # The client may also print log entries.
+        report.log(f"Version of {shutil.which(command[0])}: {printable(line[0] if line else output.strip())}")
+
+
+def run_preflight(route: BaseRoute) -> None:
+    try:
+        route.check_options()
+        route.preflight()
+    except (Fatal, Interrupted):
+        # The preflight waits for an operation that an earlier run started.
+        if route.waiter.unfinished_wait:
+            for sentence in describe_aws_activity([route.source], route.waiter.unfinished_wait):
+                route.report.say(sentence)
+        raise
+    route.judge_preflight()
+    if not route.options.preflight:
+        route.finish_preflight()
+        route.client.close_sessions()
+
+
+def run_migration(route: BaseRoute) -> int:
+    report, options = route.report, route.options
+    ending, has_finished = Ending.FINISHED, False
+    route.progress.create_directory()
+    route.results.write()
+    try:
+        try:
+            route.gate.open()
+            route.source_check.is_preflight_over = True
+            report.say(f"Starting {'a rehearsal of the' if options.mode == 'rehearsal' else 'the real'} migration "
+                       f"from {route.source.id} to {route.destination_name()} in {route.plan.destination.region}.")
+            route.migrate()
+            has_finished = True
+            if not options.dry_run:
+                route.final_check()
+        finally:
+            route.gate.ignore_signals()
+    except (Exception, Interrupted) as error:
+        ending = report_error(error, report)
+    return conclude(route, ending, has_finished)
+
+
+def conclude(route: BaseRoute, ending: Ending, has_finished: bool) -> int:
+    """Cleans up and prints the summary. Only SIGKILL or a crash of the host can skip this."""
+    report, options = route.report, route.options
+    route.waiter.hsm_attempts = 2
+    # An interrupted session may be in the middle of a response, so the cleanup needs new sessions.
+    for step in route.client.close_sessions, lambda: route.clean_up(has_finished), route.results.write:
+        try:
+            step()
+        except Exception as error:
+            report_error(error, report)
+            report.fail("The cleanup didn't finish, because of the error above this summary.")
+    report.print_findings(STDERR)
+    has_ended_early = ending is not Ending.FINISHED and not options.dry_run
+    activity = describe_aws_activity(route.clusters(), route.waiter.unfinished_wait) if has_ended_early else []
+    inventory = route.inventory.directory if route.inventory and ending is Ending.FINISHED else None
+    print_summary(ending, activity, route.results, report, options, route.plan.path, inventory)
+    if ending is Ending.INTERRUPTED:
+        return EXIT_INTERRUPTED
+    return EXIT_COMPLETE if is_complete(ending, route.results, report, options.dry_run) else EXIT_INCOMPLETE

@@ -1,0 +1,178 @@
+"""Parses the command line.
+
+This module doesn't use argparse, which accepts abbreviations and quotes stray arguments, which may be passwords.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Sequence
+
+from .errors import UsageError
+from .text import printable
+
+HELP = """\
+usage: bash migrate.sh --rehearsal|--real --credentials FILE [option...]
+
+Migrates the users and keys of an AWS CloudHSM cluster as plan.json in the same directory describes.
+
+  --rehearsal                     Run against the simulator: localhsm run -- bash migrate.sh --rehearsal ...
+  --real                          Run against AWS
+  --credentials FILE              Passwords, one user per line: ROLE USERNAME:PASSWORD. FILE can be /dev/stdin
+  --destination-credentials FILE  Passwords that differ on the destination, including those of new users
+  --preflight                     Only compare the clusters with the plan, as every run does first
+  --dry-run                       Log in and read, but print the commands that change something instead of running them
+  --allow-new-keys                Continue if the source has keys or users that aren't in the plan, and list them
+  --skip-iam-check                Don't check the required permissions with the IAM policy simulator
+  --single-commands               Start cloudhsm-cli for each command, and never send a password through a pipe
+  --signing-keys DIR              Sign quorum and MFA tokens with DIR/CLUSTER_ID/USERNAME.pem or DIR/USERNAME.pem
+  --approval-timeout SECONDS      How long to wait for people. Default: 1800, or 30 in a rehearsal without a terminal
+  --rsa-bits 2048|3072|4096       The size of temporary RSA wrapping keys. Default: 4096, or 2048 in a rehearsal
+
+For an in-place migration, these options override checks that AWS doesn't require. Each use is logged:
+  --allow-connected-key-store     Continue if kmsuser can't log in. Its keys are checked only by reference and label
+  --allow-missing-passwords       Continue if other crypto users can't log in, with the same limitation
+  --allow-warnings                Continue after preflight findings other than Stop
+
+If the plan creates a cluster:
+  --destination-cluster-id ID     Use this active cluster instead of creating one
+  --subnet-ids ID,ID...           The cluster's subnets. Default: the source's. Required with --real in another Region
+  --hsms NUMBER                   The number of HSMs. Default: as planned
+  --backup-id ID                  Restore this backup of the source instead of a new backup
+  --ca-cert FILE                  The CA certificate. For a clone, this is the source's CA certificate
+  --ca-key FILE                   The CA's private key, to sign the new cluster's certificate. Default: create a CA
+
+Passphrases of private keys are read from SIGNING_KEY_PASS_PHRASE, one per line, or prompted for on the terminal.
+
+The exit status is 0 if the migration is complete, 2 for a usage error, 130 after a signal, and 1 otherwise. After a
+failure or an interruption, run the same command again. It finds its earlier work and creates nothing twice."""
+
+IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords", "--allow-warnings")
+FLAGS = ("--rehearsal", "--real", "--preflight", "--dry-run", "--allow-new-keys", "--skip-iam-check",
+         "--single-commands", *IN_PLACE_OVERRIDES)
+PATH_OPTIONS = ("--credentials", "--destination-credentials", "--signing-keys", "--ca-cert", "--ca-key")
+# The pattern of each other option's value, and its description for the error message.
+VALUE_FORMATS = {
+    "--approval-timeout": ("0|[1-9][0-9]{0,5}", "a number of seconds"),
+    "--rsa-bits": ("2048|3072|4096", "2048, 3072, or 4096"),
+    "--hsms": ("[2-9]|1[0-9]|2[0-8]", "a number from 2 to 28, because the client uses only keys that are on two HSMs"),
+    "--destination-cluster-id": ("cluster-[a-zA-Z0-9]+", "a cluster ID, such as cluster-abcdefghijk"),
+    "--backup-id": ("backup-[a-zA-Z0-9]+", "a backup ID, such as backup-abcdefghijk"),
+    "--subnet-ids": ("(subnet-[a-f0-9]+[, ]?)+", "subnet IDs that are separated by commas"),
+}
+
+
+class HelpRequested(Exception):
+    pass
+
+
+@dataclass(frozen=True)
+class Options:
+    mode: str  # "rehearsal" or "real"
+    preflight: bool
+    dry_run: bool
+    allow_new_keys: bool
+    skip_iam_check: bool
+    single_commands: bool
+    overrides: tuple[str, ...]  # The options of IN_PLACE_OVERRIDES that were passed.
+    credentials: Path | None
+    destination_credentials: Path | None
+    signing_keys: Path | None
+    approval_timeout: int
+    rsa_bits: int
+    destination_cluster_id: str
+    subnet_ids: tuple[str, ...]
+    hsms: int | None
+    backup_id: str
+    ca_cert: Path | None
+    ca_key: Path | None
+
+    @property
+    def is_read_only(self) -> bool:
+        return self.preflight or self.dry_run
+
+
+def split_arguments(arguments: Sequence[str]) -> tuple[set[str], dict[str, str]]:
+    """Returns the flags, and the values of the other options."""
+    flags: set[str] = set()
+    values: dict[str, str] = {}
+    remaining = iter(enumerate(arguments, 1))
+    for position, argument in remaining:
+        name, equals, value = argument.partition("=")
+        if argument in ("-h", "--help"):
+            raise HelpRequested
+        if argument in FLAGS:
+            flags.add(argument)
+        elif not argument.startswith("--"):
+            raise UsageError(f"Argument {position} is not an option.")
+        elif name in FLAGS:
+            raise UsageError(f"{name} doesn't accept a value.")
+        elif name not in PATH_OPTIONS and name not in VALUE_FORMATS:
+            raise UsageError(f"Unknown option {printable(name)}.")
+        else:
+            values[name] = value if equals else next(remaining, (0, ""))[1]
+            if not values[name]:
+                raise UsageError(f"{name} requires a value.")
+    return flags, values
+
+
+def choose_mode(flags: set[str]) -> str:
+    if {"--rehearsal", "--real"} <= flags:
+        raise UsageError("Specify only one of --rehearsal and --real.")
+    if "--rehearsal" in flags:
+        return "rehearsal"
+    if "--real" in flags:
+        return "real"
+    if "--preflight" in flags:
+        return "rehearsal" if os.environ.get("LOCALHSM_RUN") else "real"
+    raise UsageError("Specify --rehearsal or --real.")
+
+
+def check_values(values: dict[str, str]) -> None:
+    if "--credentials" not in values and not os.environ.get("CLOUDHSM_PIN"):
+        raise UsageError("Specify --credentials FILE.")
+    for name, (pattern, description) in VALUE_FORMATS.items():
+        if name in values and not re.fullmatch(pattern, values[name]):
+            raise UsageError(f"{name} requires {description}.")
+    if "--signing-keys" in values and not os.path.isdir(values["--signing-keys"]):
+        raise UsageError("--signing-keys requires a directory.")
+    for name in "--ca-cert", "--ca-key":
+        if name in values and not os.access(values[name], os.R_OK):
+            raise UsageError(f"Can't read the {name} file.")
+    if "--ca-key" in values and "--ca-cert" not in values:
+        raise UsageError("--ca-key requires --ca-cert.")
+    if "--destination-cluster-id" in values and values.keys() & {"--subnet-ids", "--backup-id", "--ca-key"}:
+        raise UsageError("--destination-cluster-id can't be combined with --subnet-ids, --backup-id, or --ca-key.")
+
+
+def read_options(arguments: Sequence[str]) -> Options:
+    flags, values = split_arguments(arguments)
+    mode = choose_mode(flags)
+    check_values(values)
+    paths = {name: Path(values[name]) for name in PATH_OPTIONS if name in values}
+    is_rehearsal = mode == "rehearsal"
+    if is_rehearsal:
+        # localhsm twin stores the signing keys of its users there.
+        paths.setdefault("--signing-keys", Path(os.environ.get("LOCALHSM_HOME", "/"), "user-keys"))
+    return Options(
+        mode=mode,
+        preflight="--preflight" in flags,
+        dry_run="--dry-run" in flags,
+        allow_new_keys="--allow-new-keys" in flags,
+        skip_iam_check="--skip-iam-check" in flags,
+        single_commands="--single-commands" in flags,
+        overrides=tuple(name for name in IN_PLACE_OVERRIDES if name in flags),
+        credentials=paths.get("--credentials"),
+        destination_credentials=paths.get("--destination-credentials"),
+        signing_keys=paths.get("--signing-keys"),
+        approval_timeout=int(values.get("--approval-timeout", 30 if is_rehearsal and not os.isatty(1) else 1800)),
+        rsa_bits=int(values.get("--rsa-bits", 2048 if is_rehearsal else 4096)),
+        destination_cluster_id=values.get("--destination-cluster-id", ""),
+        subnet_ids=tuple(re.findall("subnet-[a-f0-9]+", values.get("--subnet-ids", ""))),
+        hsms=int(values["--hsms"]) if "--hsms" in values else None,
+        backup_id=values.get("--backup-id", ""),
+        ca_cert=paths.get("--ca-cert"),
+        ca_key=paths.get("--ca-key"))

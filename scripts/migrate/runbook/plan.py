@@ -1,0 +1,205 @@
+"""Reads plan.json. Every name that becomes part of a command or a path is validated here."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from .errors import Failure, Fatal
+from .keys import TAG, Key, key_from_plan
+from .text import quoted
+from .values import Json
+
+REPLAN = "Run 'collect' and 'localhsm plan --lists' again."
+NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
+QUORUM_SERVICES = ("user", "quorum", "cluster")
+
+
+@dataclass(frozen=True)
+class PlannedCluster:
+    """Fields that don't apply, such as the ID of a cluster that doesn't exist yet, are empty or zero."""
+
+    cluster_id: str
+    region: str
+    hsm_type: str
+    mode: str
+    network_type: str
+    hsms: int
+    certificate_sha256: str
+    is_twin: bool
+    quorum_values: dict[str, int]
+
+
+@dataclass(frozen=True)
+class PlannedUser:
+    name: str  # In lowercase.
+    spelling: str  # The name as the source spells it.
+    role: str
+    method: str
+    has_mfa: bool
+    is_registered: bool  # True if the user has registered a signing key for quorum approvals.
+    was_unlocked: bool
+    is_unlisted: bool  # True if the inventory was missing this user's keys.
+
+
+@dataclass(frozen=True)
+class PlannedKey:
+    key: Key
+    method: str  # Empty if the key is outside the plan's filter.
+    owner_spelling: str
+    reason: str
+    new_label: str  # The label for the copy of a key that has none.
+    is_excluded: bool  # True if the user excluded the key, as with 'localhsm plan --leave-key'.
+    is_unseen: bool  # True if the inventory showed that the key exists, but not its attributes.
+    earlier_copy: str  # For a key that can't be migrated, the reference of a copy that the destination already has.
+    kms_spec: str
+    kms_usage: str
+    private_key: str  # For a public key that is migrated to KMS, the reference of its private key.
+
+    @property
+    def is_migrated(self) -> bool:
+        return bool(self.method) and self.method not in NOT_MIGRATED
+
+
+@dataclass(frozen=True)
+class Plan:
+    path: Path
+    kind: str  # "in-place", "clone", "new-clone", "cluster", "new-cluster", or "kms".
+    is_complete: bool  # False if the inventory was missing data.
+    migrates_all_keys: bool
+    gaps: tuple[str, ...]  # The users whose keys the inventory was missing. "-" represents any other missing data.
+    source: PlannedCluster
+    destination: PlannedCluster
+    users: dict[str, PlannedUser]
+    excluded_users: frozenset[str]
+    keys: dict[str, PlannedKey]  # All keys of the source, by reference.
+    keys_by_owner: dict[str, list[PlannedKey]]  # The owner is empty for keys that only an admin listed.
+    destination_users: frozenset[str]  # The users and keys that only the destination had.
+    destination_keys: frozenset[str]
+    rehearsal_subnets: tuple[str, ...]
+    backup_retention_days: int
+    tags: tuple[tuple[str, str], ...]
+    extra_hsm_zone: str  # The Availability Zone for the temporary HSM that triggers a backup, or "any".
+    iam_actions: tuple[str, ...]
+
+    @property
+    def owners(self) -> list[str]:
+        """The users who own keys to migrate."""
+        return sorted(filter(self.has_keys_to_migrate, self.keys_by_owner))
+
+    def has_keys_to_migrate(self, owner: str) -> bool:
+        return any(planned.is_migrated for planned in self.keys_by_owner.get(owner, []))
+
+    def looks_temporary(self, key: Key) -> bool:
+        """Returns true if the key has the label and ID of a temporary key from this or any other migration."""
+        return (key.label.startswith(f"{TAG}-") and key.label[len(TAG) + 1:] in self.users
+                and bool(re.match("[0-9a-f]{32}", key.id)))
+
+
+def name(value: Json, pattern: str = "[A-Za-z0-9_.~-]*") -> str:
+    text = value.text_or("")
+    if not re.fullmatch(pattern, text):
+        raise Failure(f"It contains the invalid name {quoted(text)}.")
+    return text
+
+
+def read_cluster(entry: Json) -> PlannedCluster:
+    return PlannedCluster(
+        cluster_id=name(entry["cluster-id"]),
+        region=name(entry["region"], "[a-z0-9-]+"),
+        hsm_type=name(entry["hsm-type"]),
+        mode=name(entry["mode"]),
+        network_type=name(entry["network-type"]),
+        hsms=entry["hsms"].integer_or(0),
+        certificate_sha256=name(entry["certificate-sha256"]),
+        is_twin=entry["twin"].is_set,
+        quorum_values={service: entry["quorum-values"][service].integer_or(0) for service in QUORUM_SERVICES})
+
+
+def read_user(entry: Json) -> PlannedUser:
+    return PlannedUser(
+        name=name(entry["username"]).lower(),
+        spelling=entry["username"].text(),
+        role=name(entry["role"]),
+        method=name(entry["route"]),
+        has_mfa=entry["mfa"].is_set,
+        is_registered=entry["quorum"].is_set,
+        was_unlocked=entry["locked-out"].scalar() is False,
+        is_unlisted=entry["unlisted"].is_set)
+
+
+def read_key(entry: Json, is_plan_complete: bool) -> PlannedKey:
+    method, has_waiver = name(entry["route"]), entry["waiver"].is_set
+    is_unseen = entry["unseen"].is_set or not (entry["owner"].exists or is_plan_complete)
+    copy = name(entry["destination-reference"]) or name(entry["may-be-same-as"])
+    planned = PlannedKey(
+        key=key_from_plan(entry),
+        method=method,
+        owner_spelling=name(entry["owner"]),
+        reason=entry["reason"].text_or(""),
+        new_label=entry["new-label"].text_or(""),
+        is_excluded=entry["waiver"].scalar() == "user",
+        is_unseen=is_unseen and not method and not has_waiver,
+        earlier_copy=copy if method in ("rotate", "stays") and not has_waiver else "",
+        kms_spec=name(entry["key-spec"]),
+        kms_usage=name(entry["key-usage"]),
+        private_key=name(entry["private-key"]))
+    if planned.is_migrated and not planned.key.owner:
+        raise Failure(f"It has no owner for key {planned.key}.")
+    return planned
+
+
+def read_gaps(root: Json, users: list[PlannedUser]) -> tuple[str, ...]:
+    """Returns nothing if the plan also has another problem: a required repair or an undecided key."""
+    if root["needs-repair"].scalar() is not False or any(
+            key["route"].scalar() == "undecided" and not key["waiver"].is_set for key in root["keys"].array()):
+        return ()
+    if root["gaps"].exists:
+        return tuple(sorted({name(gap["keys-of"]).lower() or "-" for gap in root["gaps"].array()}))
+    return tuple(sorted(user.name for user in users if user.is_unlisted))
+
+
+def parse_plan(path: Path, root: Json) -> Plan:
+    if root["format"].scalar() != 1:
+        raise Failure("It is not in plan format 1.")
+    destination, is_complete = root["destination"], root["complete"].is_set
+    keys: dict[str, PlannedKey] = {}
+    keys_by_owner: dict[str, list[PlannedKey]] = {}
+    for entry in root["keys"].array() + root["other-keys"].array_or_empty():
+        planned = read_key(entry, is_complete)
+        if keys.setdefault(planned.key.reference, planned) is not planned:
+            raise Failure(f"It lists the key reference {planned.key.reference} twice.")
+        keys_by_owner.setdefault(planned.key.owner, []).append(planned)
+    users = [read_user(entry) for entry in root["users"].array()]
+    other_users = destination["other-users"].array_or_empty()
+    optional_actions = [action.text() for action in root["optional-iam-actions"].array_or_empty()]
+    actions = [name(action, r"[\w-]+:\w+") for action in root["iam-actions"].array_or_empty()]
+    return Plan(
+        path=path,
+        kind=name(destination["kind"]),
+        is_complete=is_complete,
+        migrates_all_keys=root["all-keys-move"].is_set,
+        gaps=read_gaps(root, users),
+        source=read_cluster(root["source"]),
+        destination=read_cluster(destination),
+        users={user.name: user for user in users},
+        excluded_users=frozenset(name(user["username"]).lower() for user in root["users"].array() + other_users
+                                 if user["waiver"].scalar() == "user"),
+        keys=keys,
+        keys_by_owner=keys_by_owner,
+        destination_users=frozenset(name(user["username"]).lower() for user in other_users),
+        destination_keys=frozenset(name(key["key-reference"]) for key in destination["other-keys"].array_or_empty()),
+        rehearsal_subnets=tuple(map(name, destination["rehearsal-subnet-ids"].array_or_empty())),
+        backup_retention_days=destination["backup-retention-days"].integer_or(0),
+        tags=tuple((tag["key"].text(), tag["value"].text_or("")) for tag in destination["tags"].array_or_empty()),
+        # The earliest plans have neither a date nor a zone.
+        extra_hsm_zone=name(root["extra-hsm"]["availability-zone"]) if root["date"].exists else "any",
+        iam_actions=tuple(action for action in actions if action not in optional_actions))
+
+
+def read_plan(path: Path) -> Plan:
+    try:
+        return parse_plan(path, Json.load(path))
+    except Failure as failure:
+        raise Fatal(f"Can't use the plan {path}. {failure} Run 'localhsm plan --runbook' again.") from None

@@ -1,0 +1,53 @@
+"""Checks that every HSM of a cluster has a key, and compares keys that keep their references."""
+
+from __future__ import annotations
+
+from typing import Callable
+
+from .accounts import Account
+from .errors import Failure
+from .keys import Key, differences, setting_differences
+from .text import listing
+from .waiting import Waiter
+
+
+def refresh_from_every_hsm(account: Account) -> None:
+    account.refresh_keys()
+    account.require_every_hsm()
+
+
+def await_synchronization(account: Account, waiter: Waiter, ignore: Callable[[Key], bool] = lambda _: False) -> None:
+    """Refreshes the user's keys, and waits while AWS copies new keys to the HSMs that don't have them.
+
+    This function fails only if an HSM is unreachable. A key that remains on only some HSMs fails later, on its own.
+    """
+    def check() -> None:
+        refresh_from_every_hsm(account)
+        for key in account.keys.values():
+            if not key.is_on_every_hsm and not ignore(key):
+                raise Failure(f"Key {key} is not on every HSM of the {account.cluster.side}.")
+
+    try:
+        waiter.for_hsms("AWS has synchronized the keys", check)
+    except Failure:
+        refresh_from_every_hsm(account)
+
+
+def key_on_every_hsm(account: Account, reference: str) -> Key:
+    """Looks up a key in the user's most recent list."""
+    key, side = account.keys.get(reference), account.cluster.side
+    if not key:
+        raise Failure(f"The {side} doesn't have key {reference}.")
+    if not key.is_on_every_hsm:
+        raise Failure(f"Key {reference} is not on every HSM of the {side}. When all HSMs are reachable, run the same "
+                      "command again.")
+    return key
+
+
+def replica_differences(original: Key, replica: Key) -> str:
+    """Names everything that differs between two keys that should be identical. Returns "" if nothing does."""
+    found = setting_differences(original, replica) + differences(original.origin, replica.origin)
+    found += [] if original.has_same_type(replica) else ["type"]
+    found += [] if original.label == replica.label else ["label"]
+    found += ["key material"] if original.has_other_material(replica) else []
+    return listing(found)

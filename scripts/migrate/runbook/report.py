@@ -1,0 +1,138 @@
+"""Everything that a run tells people: messages, the log file, findings, and notes for the summary."""
+
+from __future__ import annotations
+
+import contextlib
+import enum
+import itertools
+import os
+import time
+from pathlib import Path
+from typing import Collection
+
+from .errors import Fatal
+from .text import printable
+
+STDOUT, STDERR = 1, 2
+MAX_SUBJECTS_IN_SUMMARY = 10
+
+
+class Level(enum.Enum):
+    """The severity of a finding, worst first."""
+
+    STOP = "Stop"
+    WARNING = "Warning"
+    NOT_CHECKED = "Not checked"
+
+
+def write_all(descriptor: int, text: str) -> None:
+    data = text.encode("utf-8", "backslashreplace")
+    while data:
+        data = data[os.write(descriptor, data):]
+
+
+def write_line(descriptor: int, text: str) -> None:
+    """Ignores errors, because a closed terminal or pipe must not keep the run from deleting its temporary keys."""
+    with contextlib.suppress(OSError):
+        write_all(descriptor, f"{text}\n")
+
+
+class Report:
+    def __init__(self) -> None:
+        self.is_dry_run = False  # If true, messages are printed as shell comments between the commands.
+        self.has_failed = False  # True if something other than a key has made the migration incomplete.
+        self.log_path: Path | None = None
+        self._log: int | None = None
+        self._notes: dict[str, list[str]] = {}
+        self._findings: dict[tuple[Level, str], list[str]] = {}
+        self._known_findings: set[tuple[Level, str, str]] = set()
+
+    # The log file
+
+    def open_log(self, directory: Path, mode: str) -> None:
+        """Creates a new log file. A run never writes to the log of another run."""
+        stem = f"{mode}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
+        for number in itertools.count(1):
+            path = directory / (f"{stem}.log" if number == 1 else f"{stem}-{number}.log")
+            try:
+                self._log = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_APPEND, 0o600)
+            except FileExistsError:
+                continue
+            except OSError as error:
+                raise Fatal(f"Can't create the log file {path}: {error.strerror}.") from None
+            self.log_path = path
+            return
+
+    def log(self, text: str) -> None:
+        if self._log is None:
+            return
+        now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+        try:
+            write_all(self._log, "".join(f"{now} {line}\n" for line in text.split("\n")))
+        except OSError as error:
+            self.fail(f"The log file {self.log_path} is incomplete, because a write failed: {error.strerror}.")
+
+    # Messages
+
+    def say(self, text: str) -> None:
+        self.log(text)
+        write_line(STDOUT, "# " + text.replace("\n", "\n# ") if self.is_dry_run else text)
+
+    def warn(self, text: str) -> None:
+        self.log(text)
+        write_line(STDERR, f"migrate.sh: {text}")
+
+    # Notes for the summary
+
+    def note(self, text: str, subject: str = "") -> None:
+        """Adds something that the operator must know or do. Subjects of the same text are listed under it."""
+        subjects = self._notes.setdefault(text, [])
+        if subject and subject not in subjects:
+            subjects.append(subject)
+
+    def fail(self, text: str, subject: str = "") -> None:
+        """Adds a note, and makes the run exit with status 1."""
+        self.note(text, subject)
+        self.has_failed = True
+
+    def override(self, option: str, consequence: str) -> None:
+        """Records that a command-line option has let the run pass a safety check."""
+        text = f"Overridden with {option}: {consequence}"
+        if text not in self._notes:
+            self.say(text)
+        self.note(text)
+
+    def print_notes(self) -> None:
+        for text, subjects in list(self._notes.items()):
+            hidden = len(subjects) - MAX_SUBJECTS_IN_SUMMARY
+            shown = subjects[:MAX_SUBJECTS_IN_SUMMARY] + ([f"and {hidden} more"] if hidden > 0 else [])
+            self.say("\n    ".join([f"- {text}", *shown]))
+
+    # Findings of the preflight and the final check
+
+    def finding(self, level: Level, text: str, subject: str = "") -> None:
+        """Records a finding, once per run. Subjects of the same text are printed together."""
+        if (level, text, subject) not in self._known_findings:
+            self._known_findings.add((level, text, subject))
+            self._findings.setdefault((level, text), []).extend([printable(subject)] if subject else [])
+
+    def disagreement(self, side: str, subject: str) -> None:
+        self.finding(Level.STOP, f"The HSMs of the {side} disagree about the following. If it is a new key, wait a few "
+                     "minutes for AWS to synchronize it. Otherwise, repeat the change that an HSM missed.", subject)
+
+    def pending_findings(self) -> list[tuple[Level, str]]:
+        """Returns the findings that haven't been printed yet, worst first."""
+        return sorted(self._findings, key=lambda finding: list(Level).index(finding[0]))
+
+    def allow_repeats(self, level: Level) -> None:
+        """Lets a later check report the findings of this level again."""
+        self._known_findings = {known for known in self._known_findings if known[0] != level}
+
+    def print_findings(self, descriptor: int, blocking: Collection[Level] = ()) -> bool:
+        """Prints the pending findings, and returns true if any of them has a blocking level."""
+        pending = self.pending_findings()
+        for level, text in pending:
+            lines = "\n    ".join([f"{level.value}: {text}", *self._findings.pop((level, text))])
+            self.log(lines)
+            write_line(descriptor, lines)
+        return any(level in blocking for level, _ in pending)

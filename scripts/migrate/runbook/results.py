@@ -1,0 +1,174 @@
+"""The result for each key, the progress line, and the results CSV file."""
+
+from __future__ import annotations
+
+import csv
+import io
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Callable, Sequence
+
+from .errors import Failure, Fatal
+from .files import read_remains, write_durably
+from .options import Options
+from .plan import Plan, PlannedKey
+from .report import Report
+from .text import plural, quoted
+
+# The values of the CSV file's "result" column.
+PENDING, MIGRATED, FAILED, UNVERIFIED, LEFT = "pending", "moved", "failed", "unproved", "left"
+
+# The values of its "proof" column, and how messages explain them.
+CHECK_VALUE = "check value"
+WITNESS = "witness"
+EARLIER_WITNESS = "witness in an earlier run"
+PUBLIC_KEY = "public key"
+SIGNATURE = "public key and signature"
+SECOND_IMPORT = "second import"
+EARLIER_SECOND_IMPORT = "second import in an earlier run"
+EQUAL_LISTS = "equal lists"
+EARLIER_RUN = "an earlier run"
+LABEL_ONLY = "reference and label only"
+PROOF_DESCRIPTIONS = {
+    CHECK_VALUE: "verified by key check value",
+    WITNESS: "verified by wrapping both keys with the same key",
+    EARLIER_WITNESS: "verified in an earlier run",
+    PUBLIC_KEY: "verified by public key",
+    SIGNATURE: "verified by public key and a test signature",
+    SECOND_IMPORT: "verified by importing the key material again",
+    EARLIER_SECOND_IMPORT: "verified in an earlier run",
+    EQUAL_LISTS: "verified by comparing all listed attributes",
+    EARLIER_RUN: "verified in an earlier run",
+    LABEL_ONLY: "checked only by reference and label",
+}
+
+CSV_HEADER = '"old-reference","new-reference","label","owner","route","result","proof","detail"\n'
+PROGRESS_INTERVAL = 5  # Seconds between progress lines.
+
+
+@dataclass
+class Row:
+    """One line of the CSV file."""
+
+    reference: str
+    label: str
+    owner: str
+    method: str
+    result: str
+    detail: str = ""
+    new_reference: str = ""
+    proof: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.reference} {quoted(self.label)}"
+
+
+def first_row(plan: Plan, planned: PlannedKey) -> Row:
+    row = Row(planned.key.reference, planned.key.label, planned.owner_spelling, planned.method, PENDING)
+    if plan.looks_temporary(planned.key):  # The plan was created after a run was killed.
+        row.result, row.detail = LEFT, "a temporary key of a runbook"
+    elif not planned.is_migrated:
+        row.result, row.detail = LEFT, planned.reason
+    return row
+
+
+def as_text_cell(text: str) -> str:
+    """Keeps a spreadsheet from evaluating the text as a formula."""
+    return f"'{text}" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else text
+
+
+class Results:
+    def __init__(self, plan: Plan, options: Options, report: Report, state_directory: Path) -> None:
+        self.path = plan.path.parent / f"result-{options.mode}.csv"
+        self.rows = {reference: first_row(plan, planned) for reference, planned in plan.keys.items() if planned.method}
+        self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
+        self.keys_to_migrate = len(self.having(PENDING))
+        self._is_dry_run = options.dry_run
+        self._report = report
+        self._draft = state_directory / "result.new"
+        self._work_done = 0  # In percent of one key.
+        self._started_at: float | None = None
+        self._progress_shown_at: float | None = None
+
+    def having(self, result: str) -> list[Row]:
+        return [row for row in self.rows.values() if row.result == result]
+
+    def add_unplanned(self, reference: str, label: str, owner: str) -> Row:
+        self.unplanned[reference] = Row(reference, label, owner, "", LEFT, "not in the plan")
+        return self.unplanned[reference]
+
+    # Recording results
+
+    def succeed(self, row: Row, detail: str = "") -> None:
+        """Records a migrated key. The caller has set row.new_reference and row.proof."""
+        row.result, row.detail = MIGRATED, detail or row.detail
+        if not self._is_dry_run:
+            self._report.say(f"  {row.reference} -> {row.new_reference} {quoted(row.label)}: "
+                             f"{PROOF_DESCRIPTIONS[row.proof]}")
+
+    def fail(self, row: Row, reason: str) -> None:
+        row.result, row.detail = FAILED, reason
+        self._report.warn(f"Key {row} failed. {reason}")
+
+    def give_up(self, row: Row, reason: str) -> None:
+        """Records the failure of a pending key. If the key has a copy that wasn't verified, the result says so."""
+        if row.result != PENDING:
+            return
+        if row.new_reference and not row.proof:
+            row.result, row.detail = UNVERIFIED, reason
+            self._report.warn(f"Key {row} is on the destination as {row.new_reference}, but is not verified. {reason}")
+        else:
+            self.fail(row, reason)
+
+    def each(self, rows: Sequence[Row], step: Callable[[Row], object], percent: int = 0) -> None:
+        """Runs a step for each pending key. A key whose step fails is finished, and the others continue.
+
+        For the progress line, percent is this step's share of all the work on a key.
+        """
+        if percent and self._started_at is None:
+            self._started_at = time.monotonic()
+        for row in rows:
+            if row.result == PENDING:
+                try:
+                    step(row)
+                except Failure as failure:
+                    self.give_up(row, str(failure))
+            if percent:
+                self._work_done += percent
+                self._show_progress(is_end_of_step=row is rows[-1])
+
+    def _show_progress(self, is_end_of_step: bool) -> None:
+        if self._is_dry_run or self._started_at is None:
+            return
+        now, total = time.monotonic(), 100 * self.keys_to_migrate
+        is_first_line = self._progress_shown_at is None and is_end_of_step
+        if not is_first_line and now - (self._progress_shown_at or self._started_at) < PROGRESS_INTERVAL:
+            return
+        self._progress_shown_at = now
+        seconds = int((now - self._started_at) * (total - self._work_done) / self._work_done)
+        remaining = plural(seconds, "second") if seconds < 120 else plural(seconds // 60, "minute")
+        self._report.say(f"Progress: {100 * self._work_done // total}% of {plural(self.keys_to_migrate, 'key')}, "
+                         f"about {remaining} remaining")
+
+    # The CSV file
+
+    def would_overwrite_other_file(self) -> bool:
+        """Returns true if the CSV file's path has a file that isn't a results file, or what a crash left of one."""
+        try:
+            first_line = read_remains(self.path).partition("\n")[0]
+        except OSError:
+            return True
+        return "old-reference" not in first_line and not CSV_HEADER.startswith(first_line)
+
+    def write(self) -> None:
+        if self._is_dry_run:
+            return
+        text = io.StringIO()
+        csv.writer(text, quoting=csv.QUOTE_ALL, lineterminator="\n").writerows(
+            [row.reference, row.new_reference, as_text_cell(row.label), as_text_cell(row.owner), row.method, row.result,
+             row.proof, as_text_cell(row.detail)] for row in [*self.rows.values(), *self.unplanned.values()])
+        try:
+            write_durably(self.path, CSV_HEADER + text.getvalue(), self._draft)
+        except OSError as error:
+            raise Fatal(f"Can't write the results file {self.path}: {error.strerror}.") from None

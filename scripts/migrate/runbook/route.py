@@ -1,0 +1,249 @@
+"""The steps that all migration methods share. The module of each method defines a subclass that is named Route.
+
+main.py calls the public steps in this order: check_options, preflight, judge_preflight, finish_preflight, migrate,
+final_check, and clean_up. Only a subclass's migrate and clean_up change a cluster.
+"""
+
+from __future__ import annotations
+
+import abc
+import time
+from dataclasses import dataclass
+from typing import Callable, Collection, Sequence
+
+from .accounts import LoginTools
+from .aws import Aws
+from .client import Client
+from .client_checks import check_sessions, check_source_is_configured
+from .cluster import Cluster
+from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster
+from .credentials import Passwords
+from .errors import Failure, Fatal, UsageError
+from .files import choose_directory
+from .final_checks import FinalInventory
+from .gate import Gate
+from .guards import Programs
+from .host import Host
+from .options import Options
+from .plan import Plan
+from .preflight import check_aws_commands, check_iam_actions, check_read_permission, check_source_identity
+from .report import STDERR, STDOUT, Level, Report
+from .results import EARLIER_RUN, MIGRATED, PENDING, Results, Row
+from .signing import Signer
+from .source_checks import SourceCheck
+from .state import Progress, RejectedPasswords
+from .text import listing, plural
+from .waiting import Waiter
+
+RESULTS_INTERVAL = 60  # Seconds between updates of the CSV file.
+
+
+@dataclass(frozen=True)
+class Setup:
+    """What main.py prepares for a route. The route passes each of its steps only the parts that the step needs."""
+
+    options: Options
+    plan: Plan
+    source_passwords: Passwords
+    destination_passwords: Passwords
+    caller_arn: str  # Empty in a rehearsal.
+    report: Report
+    host: Host
+    programs: Programs
+    gate: Gate
+    aws: Aws
+    client: Client
+    waiter: Waiter
+    signer: Signer
+
+
+class BaseRoute(abc.ABC):
+    key_methods: Collection[str] = ()  # The values of a key's "route" in the plan that this route can carry out.
+    keeps_references = False  # True if keys keep their references, and a KMS key store's keys are migrated too.
+    backup_permission_level = Level.WARNING  # Most routes need to list backups only for the final inventory.
+    final_blocking_levels: Collection[Level] = (Level.STOP,)
+
+    def __init__(self, setup: Setup) -> None:
+        self.options, self.plan, self.report = setup.options, setup.plan, setup.report
+        self.host, self.programs, self.gate = setup.host, setup.programs, setup.gate
+        self.aws, self.client, self.waiter, self.signer = setup.aws, setup.client, setup.waiter, setup.signer
+        self.directory = self.plan.path.parent
+        self.login_tools = LoginTools(self.client, self.signer, RejectedPasswords(self.directory, self.options.mode),
+                                      self.waiter, self.report)
+        self.source = Cluster("source", self.plan.source, setup.source_passwords, self.aws, self.login_tools)
+        describe_cluster(self.source, self.report)  # The marker of the saved progress depends on its certificate.
+        self.progress = Progress(self.plan, self.options, self.source.description.certificate)
+        self.results = Results(self.plan, self.options, self.report, self.progress.directory)
+        self.source_check = SourceCheck(self.source, self.plan, self.results, self.client, self.report,
+                                        self.options.allow_new_keys)
+        self.inventory: FinalInventory | None = None  # Set when the final check begins.
+        self._caller_arn = setup.caller_arn
+
+    # What each route must provide
+
+    @abc.abstractmethod
+    def destination_name(self) -> str:
+        """Names the destination for messages, as in "from cluster-abc to DESTINATION"."""
+
+    @abc.abstractmethod
+    def aws_commands(self) -> list[str]:
+        """Returns each aws command that only migrate runs, with all of its options and with placeholder values."""
+
+    @abc.abstractmethod
+    def check_planned_work(self) -> None:
+        """Runs the route's own preflight checks."""
+
+    @abc.abstractmethod
+    def migrate(self) -> None:
+        """Makes the changes, and records the result for each key."""
+
+    @abc.abstractmethod
+    def check_final_state(self) -> None:
+        """Runs the route's own final checks. The inventory has been saved, and the source has been checked again."""
+
+    # What a route can override
+
+    def clusters(self) -> list[Cluster]:
+        return [self.source]
+
+    def collect_options(self) -> list[str]:
+        return []
+
+    def accepted_options(self) -> Collection[str]:
+        """Returns the options that only some routes accept and that this route does."""
+        return ()
+
+    def clean_up(self, has_finished: bool) -> None:
+        """Runs before the summary, however the migration ended. has_finished is true if migrate returned."""
+
+    # The preflight
+
+    def check_options(self) -> None:
+        options = self.options
+        restricted = [("--destination-cluster-id", options.destination_cluster_id, "a plan that creates a cluster"),
+                      ("--subnet-ids", options.subnet_ids, "a plan that creates a cluster"),
+                      ("--backup-id", options.backup_id, "a plan that creates a clone"),
+                      ("--ca-key", options.ca_key, "a plan that creates an unrelated cluster"),
+                      *((name, name, "an in-place migration") for name in options.overrides)]
+        for name, value, purpose in restricted:
+            if value and name not in self.accepted_options():
+                raise UsageError(f"{name} applies only to {purpose}.")
+        for row in self.results.having(PENDING):
+            if row.method not in self.key_methods:
+                raise Fatal(f"The plan has the method '{row.method}' for key {row}, which doesn't work with a "
+                            f"destination of the type '{self.plan.kind}'. Run 'localhsm plan --runbook' again.")
+
+    def preflight(self) -> None:
+        """Compares the clusters and this host with the plan, and records findings."""
+        if self.source.description.state:
+            self.check_source_cluster()
+            self.source_check.compares_material = check_source_identity(self.source, self.options.mode, self.report)
+        check_source_is_configured(self.source, self.client, self.report)
+        check_sessions(self.source, self.client, self.report, self.options.single_commands)
+        self.source_check.check()
+        self.check_planned_work()
+        self.check_permissions()
+        check_aws_commands(self.aws, self.source.region, self.aws_commands(), self.report)
+        self._check_files()
+
+    def check_source_cluster(self) -> None:
+        """Compares AWS's description of the source with the plan."""
+        check_is_ready(self.source, self.report)
+        check_type_and_mode(self.source, self.report)
+        self.check_hsm_count()
+
+    def check_hsm_count(self) -> None:
+        count = len(self.source.description.hsms)
+        if count != self.plan.source.hsms:
+            self.report.finding(Level.WARNING, f"The source has {plural(count, 'HSM')}, but the plan expects "
+                                f"{self.plan.source.hsms}. {self.source_check.replan_advice()}")
+
+    def check_permissions(self) -> None:
+        for region in dict.fromkeys(cluster.region for cluster in self.clusters()):
+            check_read_permission(self.aws, region, ["cloudhsmv2", "describe-backups", "--query", "length(Backups)"],
+                                  "cloudhsm:DescribeBackups", self.backup_permission_level, self.report)
+        if self.options.skip_iam_check:
+            self.report.override("--skip-iam-check", "The permissions for changes were not checked with the IAM policy "
+                                 "simulator.")
+        elif self.options.mode == "real" and self.plan.iam_actions:
+            try:
+                check_iam_actions(self.aws, self.source.region, self._caller_arn, self.plan.iam_actions, self.report)
+            except Failure as failure:
+                self.report_unchecked_permissions(failure)
+
+    def report_unchecked_permissions(self, failure: Failure) -> None:
+        self.report.finding(Level.NOT_CHECKED, f"Can't check the permissions for changes. {failure} Make sure that you "
+                            "have the permissions that plan.json lists under 'iam-actions'.")
+
+    def _check_files(self) -> None:
+        if not self.options.is_read_only and self.results.would_overwrite_other_file():
+            self.report.finding(Level.STOP, f"The run would overwrite {self.results.path}, which this script didn't "
+                                "create. Move or rename that file.")
+        if not (self.directory / "collect").is_file():
+            self.report.finding(Level.WARNING, f"The script {self.directory}/collect is missing, so the run can't save "
+                                "the final inventory. Run 'localhsm plan --runbook' again.")
+
+    def judge_preflight(self) -> None:
+        """Prints the findings, and raises Fatal if the migration must not start."""
+        self.stop_at_findings([Level.STOP, Level.WARNING] if self.options.preflight else [Level.STOP])
+        if not self.options.preflight:
+            self.require_owner_login()
+
+    def stop_at_findings(self, levels: Collection[Level], advice: str = "") -> None:
+        if self.report.print_findings(STDOUT if self.options.preflight else STDERR, levels):
+            raise Fatal(f"The preflight found problems, which are listed above. {advice}".strip())
+
+    def require_owner_login(self) -> None:
+        owners = self.plan.owners
+        if owners and not any(self.source.account(owner).can_log_in for owner in owners):
+            raise Fatal(f"None of the users who own keys ({listing(owners)}) can log in to the source. Correct the "
+                        "credentials file.")
+
+    def finish_preflight(self) -> None:
+        """Runs the checks that require a change to this host. It is skipped with --preflight."""
+
+    # The migration
+
+    def for_each_owner(self, methods: Collection[str], migrate_keys: Callable[[str, Sequence[Row]], None]) -> None:
+        """Calls migrate_keys with each owner's pending keys. If it fails, so do the keys that are still pending."""
+        written_at = time.monotonic()
+        for owner in self.plan.owners:
+            rows = [self.results.rows[planned.key.reference] for planned in self.plan.keys_by_owner[owner]
+                    if planned.method in methods]
+            rows = [row for row in rows if row.result == PENDING]
+            if not rows:
+                continue
+            self.report.say(f"Keys of {owner}:")
+            try:
+                migrate_keys(owner, rows)
+            except Failure as failure:
+                for row in rows:
+                    self.results.give_up(row, str(failure))
+            self.finish_owner()
+            if time.monotonic() - written_at >= RESULTS_INTERVAL:
+                self.results.write()
+                written_at = time.monotonic()
+
+    def finish_owner(self) -> None:
+        """Runs after each owner's keys, even if they failed."""
+
+    # The final check
+
+    def final_check(self) -> None:
+        """Checks everything again, because keys can change during a run and an HSM can miss a change."""
+        self.client.close_sessions()
+        self.inventory = FinalInventory(choose_directory(self.directory / f"lists-{self.options.mode}"),
+                                        self.directory / "collect", self.host, self.signer, self.report,
+                                        self.source_check.is_excused)
+        self.report.say(f"Saving the final inventory in {self.inventory.directory}.")
+        for cluster in self.clusters():
+            self.inventory.save(cluster, self.collect_options(), needs_key_store_keys=self.keeps_references)
+        self.source_check.check()
+        self.check_final_state()
+        for reference, drift in self.source_check.drift.items():
+            row = self.results.rows.get(reference)
+            if row and row.result == MIGRATED and row.proof != EARLIER_RUN:
+                self.results.fail(row, f"The key was migrated, but no longer matches the plan. {drift.message}")
+        self.inventory.record_rejected_logins(self.clusters())
+        if self.report.print_findings(STDERR, self.final_blocking_levels):
+            self.report.fail("The final check found problems, which are listed above this summary.")

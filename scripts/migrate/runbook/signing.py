@@ -1,0 +1,117 @@
+"""Signs with the private keys of --signing-keys and --ca-key. A passphrase reaches openssl only through a pipe."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import os
+import select
+import termios
+from pathlib import Path
+
+from .errors import Failure
+from .host import Host
+from .text import printable
+from .values import Json
+
+
+def decode_base64(value: Json) -> bytes:
+    try:
+        return base64.b64decode(value.text())
+    except ValueError:
+        raise Failure("A response contains invalid base64 data.") from None
+
+
+def prompt_for_secret(prompt: str, seconds: int) -> str | None:
+    """Reads a line from the terminal without echo. Unlike getpass, returns None if nobody responds in time."""
+    with contextlib.suppress(OSError, termios.error), open("/dev/tty", "r+b", buffering=0) as terminal:
+        normal, silent = termios.tcgetattr(terminal), termios.tcgetattr(terminal)
+        silent[3] &= ~termios.ECHO  # Item 3 contains the local modes.
+        termios.tcsetattr(terminal, termios.TCSANOW, silent)
+        try:
+            terminal.write(os.fsencode(prompt))
+            line = terminal.readline() if select.select([terminal], [], [], seconds)[0] else b""
+            terminal.write(b"\n")
+        finally:
+            termios.tcsetattr(terminal, termios.TCSANOW, normal)
+        return os.fsdecode(line).rstrip("\n") if line else None
+    return None
+
+
+class Signer:
+    def __init__(self, host: Host, directory: Path | None, source_id: str, prompt_seconds: int) -> None:
+        self.passphrases = [line for line in os.environ.get("SIGNING_KEY_PASS_PHRASE", "").split("\n") if line]
+        self._host = host
+        self._directory = directory
+        self._source_id = source_id
+        self._prompt_seconds = prompt_seconds
+        self._passphrase_of: dict[Path, str | None] = {}  # None means that no passphrase decrypts the key.
+
+    def key_file(self, cluster_id: str, username: str) -> Path | None:
+        """Finds a user's private key. The destination uses the source's key unless it has its own."""
+        if not self._directory:
+            return None
+        paths = [self._directory / folder / f"{username}.pem" for folder in (cluster_id, self._source_id, "")]
+        return next((path for path in paths if os.path.isfile(path)), None)
+
+    def usable_key(self, cluster_id: str, username: str) -> Path:
+        key = self.key_file(cluster_id, username)
+        if not key:
+            raise Failure(f"The --signing-keys directory has no private key {username}.pem.")
+        self.unlock(key)
+        return key
+
+    def unlock(self, key: Path) -> str:
+        """Returns the key's passphrase, which is empty if the key isn't encrypted. Prompts only on first use."""
+        if key not in self._passphrase_of:
+            try:
+                is_encrypted = b"ENCRYPTED" in key.read_bytes()
+            except OSError as error:
+                raise Failure(f"Can't read {key}: {error.strerror}.") from None
+            self._passphrase_of[key] = self._find_passphrase(key) if is_encrypted else ""
+        passphrase = self._passphrase_of[key]
+        if passphrase is None:
+            raise Failure(f"{key} requires a passphrase. Add it to SIGNING_KEY_PASS_PHRASE, or run the script on a "
+                          "terminal and type it.")
+        return passphrase
+
+    def _find_passphrase(self, key: Path) -> str | None:
+        def decrypts(passphrase: str) -> bool:
+            command = ["openssl", "pkey", "-in", str(key), "-noout", "-passin", "stdin"]
+            return self._host.run(command, stdin=f"{passphrase}\n").status == 0
+
+        for known in self.passphrases:
+            if decrypts(known):
+                return known
+        for _ in range(3):
+            typed = prompt_for_secret(f"Passphrase for {printable(str(key))}: ", self._prompt_seconds)
+            if typed is None:
+                break
+            if decrypts(typed):
+                self.passphrases.append(typed)
+                return typed
+        return None
+
+    def openssl(self, key: Path, *arguments: str) -> str:
+        """Runs an openssl command that reads the private key."""
+        return self._host.output("openssl", *arguments, "-passin", "stdin", stdin=f"{self.unlock(key)}\n")
+
+    def public_key(self, key: Path) -> str:
+        return self.openssl(key, "pkey", "-in", str(key), "-pubout")
+
+    def sign(self, key: Path, digest: bytes) -> bytes:
+        digest_file, signature_file = self._host.scratch / "digest", self._host.scratch / "signature"
+        digest_file.write_bytes(digest)
+        self.openssl(key, "pkeyutl", "-sign", "-inkey", str(key), "-pkeyopt", "digest:sha256",
+                     "-in", str(digest_file), "-out", str(signature_file))
+        return signature_file.read_bytes()
+
+    def sign_token_file(self, path: Path, key: Path) -> None:
+        """Adds the signatures to a token file for MFA or for registering a signing key."""
+        document = Json.load(path)
+        tokens = []
+        for token in document["tokens"].array():
+            fields = token.scalars()
+            fields["signed"] = base64.b64encode(self.sign(key, decode_base64(token["unsigned"]))).decode()
+            tokens.append(fields)
+        path.write_text(document.dump(tokens=tokens))

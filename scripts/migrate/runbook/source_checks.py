@@ -1,0 +1,258 @@
+"""Compares the users and keys of the source with the plan, before the first change and again after the last.
+
+A route adapts the comparison by overriding the methods in the first section of SourceCheck.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from .accounts import Account
+from .client import Client
+from .cluster import Cluster
+from .cluster_checks import (FOREIGN_TEMPORARY_KEYS, check_admins, check_agreement, report_foreign_temporary_key,
+                             report_login_problem)
+from .connection import CRYPTO_USER, KMS_USER
+from .errors import Failure
+from .keys import INCONSISTENT, TAG, Key, differences
+from .plan import REPLAN, Plan, PlannedKey
+from .report import Level, Report
+from .results import Results, Row
+from .text import listing
+
+
+@dataclass(frozen=True)
+class Drift:
+    """How a key on the source differs from the plan. With neither is_deleted nor changed, the HSMs disagree."""
+
+    message: str
+    is_deleted: bool = False
+    changed: tuple[str, ...] = ()
+
+    @property
+    def is_another_key(self) -> bool:
+        return "type" in self.changed or "key material" in self.changed
+
+
+class SourceCheck:
+    def __init__(self, source: Cluster, plan: Plan, results: Results, client: Client, report: Report,
+                 allow_new_keys: bool) -> None:
+        self.source = source
+        self.plan = plan
+        self.results = results
+        self.report = report
+        self.allow_new_keys = allow_new_keys
+        self.compares_material = True  # False for a twin, whose keys have other material than the plan shows.
+        self.requires_admin = False
+        self.is_preflight_over = False
+        self.drift: dict[str, Drift] = {}  # By reference.
+        self.unlisted_users: list[str] = []  # The crypto users whose keys the last check couldn't list.
+        self.admin_labels: dict[str, str] = {}  # The last key list of an admin.
+        self._client = client
+        self._other_labels: dict[str, str] = {}  # The public and shared keys in the lists of non-owners.
+
+    # What a route can override
+
+    def replan_advice(self) -> str:
+        """The next step after the source has changed."""
+        return REPLAN
+
+    def is_excused(self, username: str) -> bool:
+        """Returns true if the migration can be complete without this user's key list."""
+        return username in self.plan.excluded_users
+
+    def is_own_temporary_key(self, key: Key) -> bool:
+        return False
+
+    def is_accounted_for(self, reference: str, label: str, owner: str) -> bool:
+        """Returns true if a key that isn't in the plan needs no finding. The owner is empty if it is unknown."""
+        return False
+
+    def report_login_problem(self, account: Account, failure: Failure) -> None:
+        report_login_problem(account, failure, self.plan, self.report)
+
+    def report_new_user(self, name: str) -> None:
+        if self.allow_new_keys:
+            self.report.override("--allow-new-keys", f"The user {name} is not in the plan.")
+        self.report_changed_user(f"{name} is new")
+
+    def report_new_key(self, row: Row) -> None:
+        user = self.plan.users.get(row.owner)
+        level, advice = Level.STOP, "To continue without these keys, pass --allow-new-keys."
+        if user and user.is_unlisted and user.name != KMS_USER and not self.is_excused(user.name):
+            advice = f"Include the password of {user.name}, whose keys were missing from the plan's inventory."
+        elif self.allow_new_keys:
+            level, advice = Level.WARNING, "A later run can then migrate these keys."
+            self.report.override("--allow-new-keys", "The source has keys that are not in the plan.")
+        self.report.finding(level, f"The source has new keys that are not in the plan. {self.replan_advice()} {advice}",
+                            f"{row} of {row.owner}" if row.owner else str(row))
+
+    def report_replaced_key(self, planned: PlannedKey) -> None:
+        """Called if a reference that the plan doesn't migrate now belongs to another key."""
+
+    def report_unlisted_temporary_key(self, reference: str, owner: str) -> None:
+        """Called for a key with a temporary key's label whose owner can't log in."""
+        self.report.fail(FOREIGN_TEMPORARY_KEYS, f"{reference} of {owner} on the source")
+
+    # The whole check
+
+    def check(self) -> None:
+        self.unlisted_users = []
+        try:
+            self.source.list_users()
+        except Failure as failure:
+            self.report.finding(Level.STOP, f"cloudhsm-cli can't reach the source. {failure} Check the client "
+                                "configuration and the network.")
+            return
+        check_agreement(self.source, self._client, self.report)
+        self._check_users()
+        for account in self.source.accounts(CRYPTO_USER):
+            if not self._check_owner(account):
+                self.unlisted_users.append(account.name)
+        check_admins(self.source, self.report, self.requires_admin)
+        self._check_mtls_enforcement()
+        self._check_keys_of_unlisted_users()
+
+    def require_as_planned(self, reference: str) -> Key:
+        """Returns a key of the source, or fails if it has changed. A reference can belong to another key by now."""
+        if reference in self.drift:
+            raise Failure(self.drift[reference].message)
+        key = self.source.account(self.plan.keys[reference].key.owner).keys.get(reference)
+        if not key:
+            raise Failure(f"The source doesn't have this key. {self.replan_advice()}")
+        return key
+
+    # Users
+
+    def report_changed_user(self, subject: str) -> None:
+        self.report.finding(Level.WARNING, f"These users don't match the plan. {self.replan_advice()}", subject)
+
+    def _check_users(self) -> None:
+        for account in self.source.accounts():
+            if account.name not in self.plan.users:
+                self.report_new_user(account.name)
+        for name, planned in self.plan.users.items():
+            user = self.source.user(name)
+            if name in self.plan.excluded_users:
+                continue
+            if user.role != planned.role:
+                self.report_changed_user(f"the {planned.role} {name} no longer exists")
+            elif (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered):
+                self.report_changed_user(f"{name} has enabled or disabled MFA, or a quorum signing key")
+
+    def _check_mtls_enforcement(self) -> None:
+        account = next((account for account in self.source.accounts() if account.can_log_in), None)
+        if not account or not self.source.supports_mtls:
+            return
+        try:
+            if account.read("cluster", "mtls", "get-enforcement").count(INCONSISTENT):
+                self.report.disagreement("source", "the mutual TLS enforcement level")
+        except Failure as failure:
+            self.report.finding(Level.NOT_CHECKED, f"Can't read the mutual TLS enforcement level. {failure} Try again.")
+
+    # Keys
+
+    def _check_owner(self, account: Account) -> bool:
+        """Returns false if the user's keys couldn't be listed."""
+        try:
+            account.check_login()
+        except Failure as failure:
+            self.report_login_problem(account, failure)
+            return False
+        try:
+            self.check_keys_of(account)
+        except Failure as failure:
+            self.report.finding(Level.STOP, f"{failure} Fix the cause, and run the same command again.")
+            return False
+        return True
+
+    def check_keys_of(self, account: Account) -> None:
+        """Lists a user's keys, and compares them with the plan."""
+        other_labels = account.refresh_keys()
+        self._other_labels.update((reference, label) for reference, label in other_labels.items()
+                                  if reference not in self.plan.keys and not label.startswith(f"{TAG}-"))
+        for key in account.keys.values():
+            if not self.plan.looks_temporary(key):
+                self._check_key(account, key)
+            elif not self.is_own_temporary_key(key):
+                report_foreign_temporary_key(key, "source", self.report)
+        for planned in self.plan.keys_by_owner.get(account.name, []):
+            if planned.key.reference not in account.keys:
+                self._report_drift(planned)
+
+    def _check_key(self, account: Account, key: Key) -> None:
+        if not key.is_consistent or key.label == INCONSISTENT and self._has_conflicting_labels(account, key):
+            self.report.disagreement("source", f"key {key} of {account.name}")
+            self.drift[key.reference] = Drift("The HSMs of the source disagree about this key.")
+        planned = self.plan.keys.get(key.reference)
+        if not planned:
+            self._found_new_key(key.reference, key.label, account.name)
+            return
+        expected = planned.key
+        changed = differences(expected.settings, key.settings) + differences(expected.origin, key.origin)
+        changed += ["type"] if expected.key_type and not expected.has_same_type(key) else []
+        changed += ["label"] if expected.label != key.label else []
+        changed += ["key material"] if self.compares_material and expected.has_other_material(key) else []
+        if not changed:
+            return
+        if (planned.method in ("", "rotate", "stays") and not planned.is_excluded
+                and ("type" in changed or "key material" in changed)):
+            self.report_replaced_key(planned)
+        self._report_drift(planned, tuple(changed))
+
+    @staticmethod
+    def _has_conflicting_labels(account: Account, key: Key) -> bool:
+        """Distinguishes conflicting labels from the actual label "inconsistent", which a search would find."""
+        try:
+            return key.reference not in account.list_labels("--filter", f"attr.label={INCONSISTENT}")
+        except Failure:
+            return True
+
+    def _report_drift(self, planned: PlannedKey, changed: tuple[str, ...] = ()) -> None:
+        """Reports a changed key, or a deleted key if nothing has changed."""
+        if planned.is_excluded or self.plan.looks_temporary(planned.key):
+            return
+        what = f"has changed ({listing(changed)})" if changed else "no longer exists"
+        self.drift[planned.key.reference] = Drift(f"The key {what} on the source. {self.replan_advice()}",
+                                                  is_deleted=not changed, changed=changed)
+        self.report.finding(Level.WARNING, f"These keys don't match the plan. {self.replan_advice()}",
+                            f"{planned.key} {what}")
+
+    def _found_new_key(self, reference: str, label: str, owner: str = "") -> None:
+        if reference not in self.results.unplanned and not self.is_accounted_for(reference, label, owner):
+            self.report_new_key(self.results.add_unplanned(reference, label, owner))
+
+    def _is_unknown(self, reference: str) -> bool:
+        return reference not in self.plan.keys and not self.source.find_key(reference)
+
+    def _check_keys_of_unlisted_users(self) -> None:
+        """Uses what other users can see. That an admin sees every key is an assumption, so this verifies no key."""
+        for reference, label in self._other_labels.items():
+            if self._is_unknown(reference):
+                self._found_new_key(reference, label)
+        admin = self.source.find_admin()
+        if not admin or self.is_preflight_over and not self.unlisted_users:
+            return
+        try:
+            self.admin_labels = admin.list_labels()
+        except Failure as failure:
+            self.report.finding(Level.NOT_CHECKED, f"{failure} Try again.")
+            return
+        temporary_labels = {f"{TAG}-{name}": name for name in self.unlisted_users}
+        for reference, label in self.admin_labels.items():
+            if self._is_unknown(reference) and label in temporary_labels:
+                self.report_unlisted_temporary_key(reference, temporary_labels[label])
+            elif self._is_unknown(reference):
+                self._found_new_key(reference, label)
+        admin_sees_all = all(reference in self.admin_labels
+                             for account in self.source.accounts() for reference in account.keys)
+        for owner in [*self.unlisted_users, ""]:
+            for planned in self.plan.keys_by_owner.get(owner, []):
+                reference = planned.key.reference
+                if self.source.find_key(reference):
+                    continue
+                if reference not in self.admin_labels:
+                    if admin_sees_all:
+                        self._report_drift(planned)
+                elif self.admin_labels[reference] != planned.key.label:
+                    self._report_drift(planned, ("label",))

@@ -1,0 +1,204 @@
+"""The directory DIR/state: the lock, the saved progress, and the record of rejected passwords.
+
+Released versions wrote the same files, and a new version must be able to finish their interrupted runs. Don't change
+the file names, their formats, or the way that the marker is computed.
+"""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import os
+import re
+import shutil
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Iterator
+
+from .errors import Fatal
+from .files import flush, make_directory, read_remains, remove, write_durably
+from .host import Host
+from .options import Options
+from .plan import Plan
+
+LOCK_WAIT_SECONDS = 2.5  # The last commands of a killed run may still be finishing.
+
+
+def digest(*fields: str, suffix: bytes = b"") -> str:
+    return hashlib.sha256(os.fsencode("".join(f"{field}\n" for field in fields)) + suffix).hexdigest()
+
+
+def encode_certificate(certificate: str) -> str:
+    return base64.b64encode(certificate.encode()).decode()
+
+
+def is_only_run(own_lock: Path, scratch: Path) -> bool:
+    """Returns false if another run holds a lock. Removes the locks and scratch directories of runs that have ended."""
+    for lock in own_lock.parent.glob("lock.*"):
+        if lock == own_lock or not lock.is_fifo():
+            continue
+        try:
+            os.close(os.open(lock, os.O_WRONLY | os.O_NONBLOCK))
+            return False
+        except OSError:
+            abandoned = scratch.with_suffix(lock.suffix)
+            with contextlib.suppress(OSError):
+                if abandoned.lstat().st_uid == os.getuid():
+                    shutil.rmtree(abandoned)
+            remove(lock)
+    return True
+
+
+@contextlib.contextmanager
+def locked(directory: Path, host: Host) -> Iterator[None]:
+    """Keeps other runs out of the directory.
+
+    Each run and its child processes hold a FIFO open. Opening that FIFO for writing fails once all of them have exited,
+    however they exited. The FIFO has the same suffix as the run's scratch directory.
+    """
+    lock, draft = (directory / "state" / f"{name}{host.scratch.suffix}" for name in ("lock", "new"))
+    try:
+        make_directory(lock.parent)
+        os.mkfifo(draft)
+        host.lock = os.open(draft, os.O_RDWR)
+        draft.rename(lock)
+    except OSError as error:
+        raise Fatal(f"Can't create a lock in {lock.parent}: {error.strerror}.") from None
+    try:
+        deadline = time.monotonic() + LOCK_WAIT_SECONDS
+        while not is_only_run(lock, host.scratch):
+            if time.monotonic() > deadline:
+                raise Fatal(f"Another run of {directory}/migrate.sh is in progress. Wait for it to finish.")
+            time.sleep(0.1)
+        yield
+    finally:
+        remove(lock)
+
+
+class Progress:
+    """Records for the next run, which checks each one against the clusters before it relies on it.
+
+    Each record is on disk before its method returns. A record ends with a newline, so one that a crash truncated is
+    recognized and ignored.
+    """
+
+    def __init__(self, plan: Plan, options: Options, source_certificate: str) -> None:
+        # A twin has the same IDs and key references as its original, but another cluster certificate. The marker
+        # therefore distinguishes this migration from all others. It names the progress directory, and identifies the
+        # temporary keys, clusters, and backups that this migration creates. Command-line options don't affect it.
+        target = plan.destination
+        self.source_identity = digest(plan.source.cluster_id, encode_certificate(source_certificate))[:32]
+        self.marker = digest(self.source_identity, plan.kind, target.cluster_id, target.region, target.hsm_type,
+                             target.mode)[:32]
+        self.directory = plan.path.parent / "state" / f"{options.mode}-{self.marker}"
+        self._mode = options.mode
+        self._is_read_only = options.is_read_only
+
+    def create_directory(self) -> None:
+        if not self._is_read_only:
+            with self._writing():
+                make_directory(self.directory)
+
+    def all_markers(self) -> frozenset[str]:
+        """Returns this migration's marker and the markers of earlier plans in the same directory."""
+        matches = [re.search("-([0-9a-f]{32})$", path.name) for path in self.directory.parent.glob(f"{self._mode}-*")]
+        return frozenset([self.marker, *(match[1] for match in matches if match)])
+
+    @contextlib.contextmanager
+    def _writing(self) -> Iterator[None]:
+        try:
+            yield
+        except OSError as error:
+            raise Fatal(f"Can't save the progress in {self.directory}: {error.strerror}.") from None
+
+    def exists(self, name: str) -> bool:
+        """Returns true even if the record is truncated."""
+        return (self.directory / name).is_file()
+
+    def lines(self, name: str) -> list[str]:
+        """Returns the complete lines of a record."""
+        return read_remains(self.directory / name).split("\n")[:-1]
+
+    def read(self, name: str) -> str | None:
+        """Returns a one-line record, or None if it is missing or truncated."""
+        return next(iter(self.lines(name)), None)
+
+    def save(self, name: str, line: str) -> None:
+        if not self._is_read_only:
+            with self._writing():
+                write_durably(self.directory / name, f"{line}\n")
+
+    def append(self, name: str, line: str) -> None:
+        if self._is_read_only:
+            return
+        path = self.directory / name
+        with self._writing(), path.open("a+b") as file:
+            size = file.seek(0, os.SEEK_END)
+            if size > 0 and os.pread(file.fileno(), 1, size - 1) != b"\n":
+                file.truncate(sum(len(complete.encode()) + 1 for complete in self.lines(name)))
+            file.write(f"{line}\n".encode())
+            file.flush()
+            os.fsync(file.fileno())
+            if size == 0:
+                flush(self.directory)
+
+    def forget(self, name: str) -> None:
+        if not self._is_read_only and self.exists(name):
+            with self._writing():
+                remove(self.directory / name)
+                flush(self.directory)
+
+
+@dataclass(frozen=True)
+class SavedKey:
+    new_reference: str
+    proof: str  # Empty if the copy had not been verified yet.
+
+
+class SavedKeys:
+    """The copies that earlier runs created. Each destination has its own file, because key references aren't unique."""
+
+    def __init__(self, progress: Progress, destination: str) -> None:
+        self._progress = progress
+        self._name = f"keys-{destination}"
+        matches = [re.fullmatch(r"(0x\S+) (\S+) ?(.*)", line) for line in progress.lines(self._name)]
+        self.by_reference = {match[1]: SavedKey(match[2], match[3]) for match in matches if match}
+        self.original_of = {match[2]: match[1] for match in matches if match}
+
+    def save(self, reference: str, new_reference: str, proof: str = "") -> None:
+        """Records a copy for the next run. This run's dictionaries don't change."""
+        self._progress.append(self._name, f"{reference} {new_reference} {proof}")
+
+    def was_verified(self, reference: str, new_reference: str) -> bool:
+        saved = self.by_reference.get(reference)
+        return saved is not None and saved.new_reference == new_reference and bool(saved.proof)
+
+
+class RejectedPasswords:
+    """Remembers rejected passwords, even in a read-only run, because each failed login counts toward a lockout."""
+
+    def __init__(self, directory: Path, mode: str) -> None:
+        self._directory = directory / "state"
+        self._mode = mode
+
+    def path(self, cluster_id: str, username: str) -> Path:
+        return self._directory / f"refused-{self._mode}-{cluster_id}-{username}"
+
+    @staticmethod
+    def fingerprint(certificate: str, username: str, password: str, mfa_key: Path | None) -> str:
+        """Returns 12 bits of a digest: enough to notice a change, but matched by one in 4,096 other passwords."""
+        key = mfa_key.read_bytes() if mfa_key and os.access(mfa_key, os.R_OK) else b""
+        return digest(encode_certificate(certificate), username, password, suffix=key)[:3]
+
+    def contains(self, cluster_id: str, username: str, fingerprint: str) -> bool:
+        return read_remains(self.path(cluster_id, username)).strip() == fingerprint
+
+    def add(self, cluster_id: str, username: str, fingerprint: str) -> None:
+        make_directory(self._directory)
+        write_durably(self.path(cluster_id, username), f"{fingerprint}\n")
+
+    def forget(self, cluster_id: str, username: str) -> None:
+        with contextlib.suppress(OSError):
+            self.path(cluster_id, username).unlink()

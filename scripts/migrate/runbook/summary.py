@@ -1,0 +1,94 @@
+"""The summary at the end of a run: how the run ended, what state the clusters are in, and what to do next."""
+
+from __future__ import annotations
+
+import enum
+from pathlib import Path
+from typing import Sequence
+
+from .cluster import Cluster
+from .errors import Failure
+from .options import Options
+from .report import Report
+from .results import FAILED, LABEL_ONLY, LEFT, MIGRATED, PENDING, UNVERIFIED, Results
+from .text import listing, plural, shell_command
+
+
+class Ending(enum.Enum):
+    FINISHED = enum.auto()
+    STOPPED = enum.auto()
+    INTERRUPTED = enum.auto()
+
+
+def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> list[str]:
+    """Asks AWS whether it is still changing the clusters. Ending the script doesn't cancel such an operation."""
+    sentences = []
+    for cluster in clusters:
+        if not cluster.id:
+            continue
+        try:
+            operations = cluster.describe().operations_in_progress
+        except Failure as failure:
+            command = ["aws", "cloudhsmv2", "describe-clusters", "--region", cluster.region, "--filters",
+                       f"clusterIds={cluster.id}"]
+            sentences.append(f"AWS may still be working on {cluster.id}, but its state can't be read. {failure} "
+                             f"To check, run: {shell_command(command)}")
+            continue
+        if operations:
+            sentences.append(f"AWS is still working on {cluster.id} ({listing(operations)}), and will continue without "
+                             "this script.")
+        else:
+            sentences.append(f"AWS has no operation in progress on {cluster.id}, which is {cluster.description.state}.")
+    if unfinished_wait:
+        sentences.append(f"The script was waiting until {unfinished_wait}. Ending the script doesn't cancel anything "
+                         "that AWS has started.")
+    return sentences
+
+
+def is_complete(ending: Ending, results: Results, report: Report, dry_run: bool) -> bool:
+    unfinished = [FAILED, UNVERIFIED] if dry_run else [FAILED, UNVERIFIED, PENDING]
+    return ending is Ending.FINISHED and not report.has_failed and not any(map(results.having, unfinished))
+
+
+def headline(ending: Ending, results: Results, report: Report, dry_run: bool) -> str:
+    subject = "Dry run" if dry_run else "Migration"
+    if ending is Ending.INTERRUPTED:
+        return f"{subject} interrupted by a signal. To continue, run the same command again."
+    if ending is Ending.STOPPED:
+        return f"{subject} stopped by the error above. After you fix the cause, run the same command again."
+    if dry_run:
+        return "Dry run finished."
+    if is_complete(ending, results, report, dry_run):
+        return "Migration complete."
+    return "Migration incomplete. Fix the problems that this run reported, and then run the same command again."
+
+
+def key_counts(results: Results, dry_run: bool) -> str:
+    count = {result: len(results.having(result)) for result in (MIGRATED, FAILED, UNVERIFIED, PENDING, LEFT)}
+    if dry_run:
+        return (f"Nothing was changed. {plural(count[FAILED] + count[UNVERIFIED], 'key')} would fail, and the plan "
+                f"doesn't migrate {plural(count[LEFT], 'key')}.")
+    return (f"Keys: {count[MIGRATED]} migrated, {count[FAILED]} failed, {count[UNVERIFIED]} not verified, "
+            f"{count[PENDING]} not finished, {count[LEFT]} excluded or can't be migrated")
+
+
+def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results, report: Report, options: Options,
+                  plan: Path, inventory: Path | None) -> None:
+    weakly_checked = sum(row.proof == LABEL_ONLY for row in results.having(MIGRATED))
+    if weakly_checked:
+        report.note(f"Only the reference and label were checked for {weakly_checked} of the migrated keys.")
+    for row in results.unplanned.values():
+        report.note("These keys are not in the plan, so this script didn't copy or verify them.", str(row))
+    report.say("")
+    report.say(headline(ending, results, report, options.dry_run))
+    for sentence in aws_activity:
+        report.say(sentence)
+    report.say(key_counts(results, options.dry_run))
+    if not options.dry_run:
+        report.say(f"Results for each key: {results.path}")
+        report.say(f"Log: {report.log_path}")
+    report.print_notes()
+    if inventory:
+        command = ["localhsm", "verify", "--plan", str(plan), "--lists", str(inventory)]
+        command += ["--allow-new-keys"] if options.allow_new_keys else []
+        report.say(f"To verify the migration: {shell_command(command)}")

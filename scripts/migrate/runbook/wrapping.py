@@ -1,0 +1,79 @@
+"""Wraps keys, and runs the other commands that a key's quorum value can require approvals for."""
+
+from __future__ import annotations
+
+from typing import Sequence
+
+from .accounts import Account
+from .approvals import Approvals, registered_approvers
+from .cluster import Cluster
+from .errors import Failure
+from .keys import Key
+from .plan import REPLAN
+from .temporary import TemporaryKey, TemporaryKeys
+from .text import shell_command
+from .values import Json
+
+OAEP = ("--hash-function", "sha256", "--mgf", "mgf1-sha256")
+
+
+def possible_approvers(cluster: Cluster, key: Key) -> list[Account]:
+    return [cluster.account(name) for name in (key.owner, *key.shared_users)]
+
+
+def check_wrappable(source: Cluster, key: Key) -> None:
+    """Fails for the problems that can be detected before anything is created for the key."""
+    if not key.has("extractable"):
+        raise Failure(f"The key is not extractable. {REPLAN}")
+    if key.has("wrap-with-trusted"):
+        source.admin()
+    if key.needs_approval:
+        registered_approvers(possible_approvers(source, key), key.manage_quorum)
+
+
+def wrapped_data(response: Json | None, reference: str) -> str:
+    """Returns the base64 data from the response to "key wrap", or a placeholder in a dry run."""
+    if response is None:
+        return "DATA"
+    if response["payload-key-reference"].text_or(reference) != reference:
+        raise Failure("cloudhsm-cli returned the wrapped data of another key.")
+    return response["wrapped-key-data"].text()
+
+
+def describe_transport_key(key: TemporaryKey, destination: str) -> list[str]:
+    """Tells approvers who will be able to unwrap a key that is wrapped with this public key."""
+    return [f"Wrapping key: {key.reference}, the public transport key of {destination}",
+            f"Fingerprint of the transport key: SHA-256 {key.fingerprint}"]
+
+
+class Wrapper:
+    def __init__(self, approvals: Approvals, temporary: TemporaryKeys) -> None:
+        self._approvals = approvals
+        self._temporary = temporary
+
+    def manage(self, cluster: Cluster, key: Key, words: Sequence[str], approval_option: str = "--approval",
+               details: Sequence[str] = ()) -> Json | None:
+        """Runs a command as the key's owner, with approvals if the key requires them."""
+        owner = cluster.account(key.owner)
+        if not key.needs_approval:
+            return owner.change(*words)
+        token = self._approvals.obtain(
+            owner, possible_approvers(cluster, key), key.manage_quorum,
+            purpose=f"run '{' '.join(words[:2])}' on key {key.reference} of {key.owner}",
+            details=[f"Key: {key} of {key.owner}, in {cluster.id}",
+                     f"Command: {shell_command(['cloudhsm-cli', *words, *cluster.selector])}", *details],
+            token_options=["--service", "key-management", "--filter", key.filter])
+        return owner.change(*words, approval_option, token)
+
+    def wrap(self, key: Key, wrapping_key: TemporaryKey, mechanism: Sequence[str], details: Sequence[str]) -> str:
+        """Returns the wrapped key in base64. The details describe the wrapping key to approvers."""
+        if key.has("wrap-with-trusted"):
+            wrapping_key.cluster.admin()
+            try:
+                self._temporary.set_flag(wrapping_key, "trusted")
+            except Failure as failure:
+                raise Failure("The key has wrap-with-trusted=true, but its wrapping key couldn't be marked as trusted. "
+                              f"{failure} If the next run reports the same error, rotate the key or migrate it to a "
+                              "clone.") from None
+        words = ["key", "wrap", *mechanism, "--payload-filter", key.filter, "--wrapping-filter", wrapping_key.filter]
+        return wrapped_data(self.manage(wrapping_key.cluster, key, words, "--payload-approval", details), key.reference)
