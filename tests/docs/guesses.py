@@ -22,7 +22,7 @@ NO_RECORDING = "No recording from AWS exists yet, so there is no figure.\n"
 AREAS = {4: "Users and login", 5: "Keys", 7: "Quorum, MFA and mutual TLS"}
 # Errors of those areas that cloudhsm-cli never gives: those of Client SDK 3, of the libraries and of localhsm.
 OF_OTHER_PROGRAMS = {426, 534, *range(440, 500), *range(550, 600), *range(741, 800)}
-SHARES = {"one in two": 1 / 2, "three in five": 3 / 5, "two in three": 2 / 3, "three in four": 3 / 4}
+SHARES = {"half": 1 / 2, "three-fifths": 3 / 5, "two-thirds": 2 / 3, "three-quarters": 3 / 4}
 # By the folder that raises an exception. The errors of Classic are guesses by errors.def.
 API_AREAS = {"cloudhsmv2": ["src/api/cloudhsmv2/*.c", "src/estate/**/*.c"], "KMS": ["src/api/kms/*.c", "src/kms/*.c"],
              "Requests to either: JSON, CBOR, HTTP and signatures": ["src/api/*.c", "src/server/*.c"]}
@@ -85,8 +85,8 @@ def faults(man_page):
     page = markdown.read(PAGE)
     if page != updated(page):
         yield f"{PAGE} is out of date: run tests/docs/guesses.py --update"
-    if f"About {share()} of the refusals of `cloudhsm-cli`" not in " ".join(markdown.read("README.md").split()):
-        yield f"README.md must say that about {share()} of the refusals of cloudhsm-cli are guessed"
+    if f"About {share()} of `cloudhsm-cli` error messages" not in " ".join(markdown.read("README.md").split()):
+        yield f"README.md must say that about {share()} of cloudhsm-cli error messages have guessed wording"
     printed = letters(markdown.read(os.path.abspath(man_page)))
     texts = [text for guess in guess_list.GUESSES.values() for text in (guess.text, guess.other) if text]
     texts += [f"{each.what}. On AWS, {each.aws}" for each in LENIENCIES.values()]
