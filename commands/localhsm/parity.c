@@ -1,4 +1,4 @@
-/* parity: how a cluster's answers to the probe differ from ours. */
+/* localhsm parity: runs the probe on a temporary cluster, and compares it with a recording. */
 #include "lab/parity.h"
 
 #include "commands/localhsm/commands.h"
@@ -38,13 +38,14 @@ static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED,
-	.help = "The recording that the probe has written"},
+	.help = "The file that the probe script recorded on a real cluster"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Compare a recording with localhsm's answers", "parity recording.jsonl"},
-    {"Write the differences for a ticket", "parity recording.jsonl --output markdown"},
+    {"Compare a recording of a real cluster with localhsm", "parity recording.jsonl"},
+    {"Format the differences as Markdown for a bug report",
+	"parity recording.jsonl --output markdown"},
 };
 
 static const struct reply_node text_node = {"", REPLY_STRING};
@@ -86,7 +87,9 @@ static int check_programs(struct error *err)
 	for (size_t i = 0; i < ARRAY_LENGTH(names); i++) {
 		if (!path_search(getenv("PATH"), names[i], found))
 			return error_raisef(err, ERR_RUN,
-			    "The probe needs %s, which is not on PATH. Install it", names[i]);
+			    "The probe script requires %s, which isn't on your PATH. Install it "
+			    "and try again",
+			    names[i]);
 	}
 	return 0;
 }
@@ -136,7 +139,9 @@ static int refuse_run(const struct scratch *scratch, int status, struct error *e
 		last = last ? last + 1 : bytes_text(&log);
 	}
 	error_raisef(err, ERR_RUN,
-	    "Cannot probe a local cluster like the recorded one (status %d): %s", status, last);
+	    "Can't repeat the recorded steps on a temporary localhsm cluster. The script exited "
+	    "with status %d and this message: %s",
+	    status, last);
 	bytes_done(&log);
 	return ERR_RUN;
 }
@@ -243,18 +248,30 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_parity = {
     .path = "parity",
-    .summary = "Compare a real cluster's answers to the probe with localhsm's",
+    .summary = "Compare localhsm with a recording of a real cluster",
     .description =
-	"The script probe, in share/localhsm, records the answers of a real cluster. parity runs "
-	"the same steps on a temporary cluster of the same type, mode and size, and compares the "
-	"answers. It needs bash, jq and openssl. It uses neither your estate nor the network, and "
-	"runs nothing that the recording contains.\n\n"
-	"Each step gets a verdict: same; wording, if both sides refuse it in other words; fields, "
-	"if it passes on both with other members or values; too strict, if it fails only here; "
-	"lenient, if it fails only there; or not compared. Each guess that a step rests on is "
-	"confirmed, refuted or open.\n\n"
-	"A recording of localhsm itself is headed self-check, and says nothing about AWS.\n\n"
-	"The exit status is 1 if a step passes on one side and fails on the other.",
+	"Shows where localhsm behaves differently from a real CloudHSM cluster. First, run the "
+	"probe script (share/localhsm/probe in the installation directory) on one of your client "
+	"hosts. The script runs a series of cloudhsm-cli commands, called steps, and records their "
+	"output. For details, see localhsm-probe(7).\n\n"
+	"This command repeats the steps on a temporary localhsm cluster with the same HSM type, "
+	"mode, and number of HSMs, and compares the results. It requires bash, jq, and openssl. It "
+	"doesn't use the network or your existing localhsm clusters, and it never runs commands "
+	"from the recording.\n\n"
+	"The report groups the steps by how they differ. In JSON output, each step's 'verdict' "
+	"field has one of these values:\n\n"
+	"- same: Both clusters produced equivalent output.\n"
+	"- wording: The step failed on both clusters, with different error messages.\n"
+	"- fields: The step succeeded on both clusters, with different output fields or values.\n"
+	"- too strict: The step failed in localhsm, but succeeded on the recorded cluster.\n"
+	"- lenient: The step succeeded in localhsm, but failed on the recorded cluster.\n"
+	"- not compared: The step couldn't be compared, for example because it timed out.\n\n"
+	"A guess is an assumption that localhsm makes where AWS's behavior is unknown. "
+	"For each guess that the steps test, "
+	"the report says whether the recording confirms it, refutes it, or leaves it open.\n\n"
+	"If you run the probe against localhsm instead of a real cluster, the report is labeled as "
+	"a self-check. A self-check tells you nothing about how AWS behaves.\n\n"
+	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
@@ -262,6 +279,6 @@ const struct command command_parity = {
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
-    .progress = "Probing a local cluster",
+    .progress = "Running the probe on a temporary cluster",
     .run = run,
 };

@@ -54,10 +54,10 @@ static const struct subject {
 };
 
 static const struct {
-	const char *name, *doubt;
+	const char *name, *what, *doubt;
 } leniencies[LENIENCY_COUNT] = {
-#define KNOWN(name, what, aws) {#name, NULL},
-#define DOUBTFUL(name, what, aws) {#name, "that AWS accepts " what},
+#define KNOWN(name, what, aws) {#name, what, NULL},
+#define DOUBTFUL(name, what, aws) {#name, what, "localhsm assumes that AWS accepts " what "."},
 #include "base/leniencies.def"
 };
 
@@ -300,4 +300,13 @@ void parity_write_leniencies(struct json_writer *out, const struct step *step)
 			json_write_text(out, NULL, leniencies[i].name);
 	}
 	json_write_end(out);
+}
+
+const char *parity_describe_leniency(const char *name)
+{
+	for (int i = 0; i < LENIENCY_COUNT; i++) {
+		if (strcmp(leniencies[i].name, name) == 0)
+			return leniencies[i].what;
+	}
+	return name;
 }

@@ -1,11 +1,21 @@
-/* The report as a document. Whatever comes from a recording is quoted. */
+/*
+ * Formats the JSON report from report.c as text, Markdown, or HTML. A recording is untrusted input,
+ * so every string that comes from it is printed with page_quote().
+ */
 #include "lab/parity/private.h"
 
+#include "base/plural.h"
 #include "lab/document/page.h"
 
 #include <string.h>
 
-#define DIFFERENCES_MAX 10 /* of one step; JSON has all */
+#define DIFFERENCES_MAX 10 /* per step; the JSON output has all of them */
+#define FINDINGS_HEADING "Exit statuses and extra output"
+
+/* The JSON field that contains each side's value, and the name of that side for readers. */
+static const struct {
+	const char *field, *name;
+} sides[SIDES] = {[HERE] = {"here", "localhsm"}, [THERE] = {"there", "recording"}};
 
 static const struct json *first(const struct json *object, const char *list)
 {
@@ -17,7 +27,7 @@ static bool has(const struct json *object, const char *name, const char *value)
 	return strcmp(json_text(object, name), value) == 0;
 }
 
-/* The first element with that value, from this one on. */
+/* Returns the first array element, starting at item, in which the field has this value. */
 static const struct json *find(const struct json *item, const char *name, const char *value)
 {
 	while (item && !has(item, name, value))
@@ -25,48 +35,68 @@ static const struct json *find(const struct json *item, const char *name, const 
 	return item;
 }
 
-static unsigned number(const struct json *object, const char *name)
+static size_t number(const struct json *object, const char *name)
 {
-	return (unsigned)json_number(json_member(object, name));
+	return (size_t)json_number(json_member(object, name));
 }
 
-static void say_side(struct page *page, const struct json *item, const char *side, const char *none)
+/* Prints the two values of a field or an exit status. */
+static void say_values(struct page *page, const struct json *item)
 {
-	const char *text = json_string(json_member(item, side));
+	for (enum parity_side side = HERE; side < SIDES; side++) {
+		const char *value = json_string(json_member(item, sides[side].field));
 
-	page_say(page, "%s: %s", side,
-	    !text           ? none
-	    : *text == '\0' ? "fails without a message"
-			    : "");
-	page_quote(page, text ? text : "");
+		if (value && *value != '\0')
+			page_quote(page, value);
+		else
+			page_say(page, "%s", value ? "empty" : "missing");
+		page_say(page, "%s", side == HERE ? " in localhsm, but " : " in the recording");
+	}
 }
 
-static void put_sides(struct page *page, const struct json *item, const char *name)
+static void put_differences(struct page *page, const struct json *differences)
 {
-	page_quote(page, json_text(item, name));
-	page_say(page, ", ");
-	say_side(page, item, "here", "absent");
-	page_say(page, ", ");
-	say_side(page, item, "there", "absent");
-	page_end_block(page, PAGE_DETAIL);
+	const size_t count = json_count(differences);
+
+	for (size_t i = 0; i < count && i < DIFFERENCES_MAX; i++) {
+		page_quote(page, json_text(json_at(differences, i), "path"));
+		page_say(page, " is ");
+		say_values(page, json_at(differences, i));
+		page_end_block(page, PAGE_DETAIL);
+	}
+	if (count > DIFFERENCES_MAX)
+		page_put(
+		    page, PAGE_DETAIL, "To see all %zu differences, use --output json.", count);
+}
+
+/* Prints each side's error message, or says that the step succeeded on that side. */
+static void put_messages(struct page *page, const struct json *step)
+{
+	for (enum parity_side side = HERE; side < SIDES; side++) {
+		const char *message = json_string(json_member(step, sides[side].field));
+
+		page_say(page, "%s: ", sides[side].name);
+		if (message && *message != '\0')
+			page_quote(page, message);
+		else
+			page_say(
+			    page, "%s", message ? "(failed without a message)" : "(succeeded)");
+		page_end_block(page, PAGE_DETAIL);
+	}
 }
 
 static void put_step(struct page *page, const struct json *step)
 {
-	const size_t n_differences = json_count(json_member(step, "differences"));
-
 	page_quote(page, json_text(step, "step"));
-	for (const struct json *each = first(step, "leniencies"); each; each = json_next(each))
-		page_say(page, ", with the leniency %s", json_string(each));
 	page_end_block(page, PAGE_ITEM);
-	for (size_t i = 0; i < n_differences && i < DIFFERENCES_MAX; i++)
-		put_sides(page, json_at(json_member(step, "differences"), i), "path");
-	if (n_differences > DIFFERENCES_MAX)
-		page_put(page, PAGE_DETAIL, "%zu more: see --output json",
-		    n_differences - DIFFERENCES_MAX);
-	for (enum parity_side side = HERE; n_differences == 0 && side < SIDES; side++) {
-		say_side(page, step, side == HERE ? "here" : "there", "passes");
-		page_end_block(page, PAGE_DETAIL);
+	if (first(step, "differences"))
+		put_differences(page, json_member(step, "differences"));
+	else
+		put_messages(page, step);
+	for (const struct json *each = first(step, "leniencies"); each; each = json_next(each)) {
+		page_say(page, "Unless strict mode is on, localhsm deliberately accepts ");
+		page_say_visible(page, parity_describe_leniency(json_string(each)));
+		page_put(page, PAGE_DETAIL, ".");
 	}
 }
 
@@ -75,8 +105,10 @@ static void put_steps(
 {
 	const struct json *step = find(steps, "verdict", verdict->name);
 
-	if (step)
-		page_put(page, PAGE_HEADING, "%s", verdict->heading);
+	if (!step)
+		return;
+	page_put(page, PAGE_HEADING, "%s", verdict->heading);
+	page_put(page, PAGE_PARAGRAPH, "%s", verdict->introduction);
 	for (; step; step = find(json_next(step), "verdict", verdict->name))
 		put_step(page, step);
 }
@@ -84,89 +116,75 @@ static void put_steps(
 static void put_findings(struct page *page, const struct json *finding)
 {
 	if (finding)
-		page_put(page, PAGE_HEADING, "Exit statuses and other output");
+		page_put(page, PAGE_HEADING, FINDINGS_HEADING);
 	for (; finding; finding = json_next(finding)) {
-		page_put(page, PAGE_ITEM, "%s, in %u of the steps", json_text(finding, "text"),
-		    number(finding, "steps"));
-		put_sides(page, finding, "step");
+		page_put(page, PAGE_ITEM, "%s (%zu %s).", json_text(finding, "text"),
+		    COUNTED(number(finding, "steps"), "step"));
+		page_say(page, "For example, step ");
+		page_quote(page, json_text(finding, "step"));
+		if (has(finding, "topic", "extra-output")) {
+			page_say(page, " printed this line: ");
+			page_quote(page, json_text(finding, "there"));
+		} else {
+			page_say(page, " exited with status ");
+			say_values(page, finding);
+			page_say(page, ".");
+		}
+		page_end_block(page, PAGE_DETAIL);
+	}
+}
+
+/* Says how a step that depends on a refuted guess differed. Prints nothing if it didn't differ. */
+static void put_evidence(struct page *page, const struct json *step)
+{
+	for (enum verdict verdict = LENIENT; verdict < SAME; verdict++) {
+		if (!has(step, "verdict", parity_verdicts[verdict].name))
+			continue;
+		page_quote(page, json_text(step, "step"));
+		page_put(page, PAGE_DETAIL, ": %s.", parity_verdicts[verdict].of_step);
 	}
 }
 
 static void put_refuted(struct page *page, const struct json *steps, const struct json *guess)
 {
-	const bool is_text = has(guess, "kind", "text");
-
 	page_quote(page, json_text(guess, "name"));
-	page_say(page, ": %s", is_text ? "the text " : json_text(guess, "text"));
-	page_quote(page, is_text ? json_text(guess, "text") : "");
+	page_say(page, ": ");
+	if (has(guess, "kind", "text")) {
+		page_say(page, "localhsm guesses the wording of this error message: ");
+		page_quote(page, json_text(guess, "text"));
+	} else {
+		page_say_visible(page, json_text(guess, "text"));
+	}
 	page_end_block(page, PAGE_ITEM);
+	/* A different exit status is reported as a finding, and doesn't change a step's verdict. */
+	if (has(guess, "name", "CLI_EXIT_STATUS")) {
+		page_put(page, PAGE_DETAIL, "See \"" FINDINGS_HEADING "\" above.");
+		return;
+	}
+	for (const struct json *name = first(guess, "steps"); name; name = json_next(name))
+		put_evidence(page, find(steps, "step", json_string(name)));
 	if (json_member(guess, "line")) {
-		page_say(page, "for errors.def: ");
+		page_say(page, "To correct localhsm, replace this error's row in "
+			       "include/base/errors.def with the following: ");
 		page_quote(page, json_text(guess, "line"));
 		page_end_block(page, PAGE_DETAIL);
-		return;
-	}
-	/* The findings have shown its steps. */
-	if (has(guess, "name", "CLI_EXIT_STATUS"))
-		return;
-	for (const struct json *name = first(guess, "steps"); name; name = json_next(name)) {
-		const struct json *step = find(steps, "step", json_string(name));
-
-		if (has(step, "verdict", "same") || json_member(step, "reason"))
-			continue;
-		page_say(page, "%s: ", json_text(step, "verdict"));
-		if (has(step, "verdict", "wording")) {
-			put_sides(page, step, "step");
-		} else {
-			page_quote(page, json_string(name));
-			page_end_block(page, PAGE_DETAIL);
-		}
 	}
 }
 
-/* One item, with the names of all elements that have this value. */
-static void put_names(struct page *page, const struct json *item, const char *member,
-    const char *value, const char *name)
+/* Prints one list item that names every element in which the field has this value, if any does. */
+static void put_names(struct page *page, const char *introduction, const struct json *item,
+    const char *field, const char *value, const char *name)
 {
-	item = find(item, member, value);
+	item = find(item, field, value);
 	if (!item)
 		return;
-	page_say(page, "%s", value);
-	for (const char *joint = ": "; item; joint = ", ") {
-		page_say(page, "%s", joint);
+	page_say(page, "%s", introduction);
+	for (const char *separator = ": "; item; separator = ", ") {
+		page_say(page, "%s", separator);
 		page_quote(page, json_text(item, name));
-		item = find(json_next(item), member, value);
+		item = find(json_next(item), field, value);
 	}
 	page_end_block(page, PAGE_ITEM);
-}
-
-static void put_guesses(struct page *page, const struct json *report)
-{
-	const struct json *guesses = first(report, "guesses");
-	const struct json *guess = find(guesses, "result", "refuted");
-
-	if (guess)
-		page_put(page, PAGE_HEADING, "Refuted guesses");
-	for (; guess; guess = find(json_next(guess), "result", "refuted"))
-		put_refuted(page, first(report, "steps"), guess);
-	/* That localhsm agrees with itself confirms nothing. */
-	if (json_bool(json_member(report, "self-check")))
-		return;
-	page_put(page, PAGE_HEADING, "Other guesses");
-	put_names(page, guesses, "result", "confirmed", "name");
-	put_names(page, guesses, "result", "open", "name");
-}
-
-static void put_not_compared(struct page *page, const struct json *steps)
-{
-	if (find(steps, "verdict", parity_verdicts[NOT_COMPARED].name))
-		page_put(page, PAGE_HEADING, "%s", parity_verdicts[NOT_COMPARED].heading);
-	for (const struct json *step = steps; step; step = json_next(step)) {
-		const char *reason = json_string(json_member(step, "reason"));
-
-		if (reason && find(steps, "reason", reason) == step)
-			put_names(page, step, "reason", reason, "step");
-	}
 }
 
 static size_t count_guesses(const struct json *report, const char *result)
@@ -178,22 +196,67 @@ static size_t count_guesses(const struct json *report, const char *result)
 	return count;
 }
 
+static void put_refuted_guesses(struct page *page, const struct json *report)
+{
+	const struct json *guess = find(first(report, "guesses"), "result", "refuted");
+
+	if (!guess)
+		return;
+	page_put(page, PAGE_HEADING, "Refuted guesses");
+	page_put(page, PAGE_PARAGRAPH,
+	    "A guess is an assumption that localhsm makes where AWS's behavior is unknown. The "
+	    "recording contradicts the following guesses.");
+	for (; guess; guess = find(json_next(guess), "result", "refuted"))
+		put_refuted(page, first(report, "steps"), guess);
+}
+
+static void put_other_guesses(struct page *page, const struct json *report)
+{
+	const struct json *guesses = first(report, "guesses");
+
+	/* A recording of localhsm agrees with localhsm's guesses, but that confirms nothing. */
+	if (json_bool(json_member(report, "self-check")) ||
+	    count_guesses(report, "refuted") == json_count(json_member(report, "guesses")))
+		return;
+	page_put(page, PAGE_HEADING, "Confirmed and open guesses");
+	page_put(page, PAGE_PARAGRAPH,
+	    "To see what each of these guesses assumes about AWS, use --output json.");
+	put_names(
+	    page, "The recording confirms these guesses", guesses, "result", "confirmed", "name");
+	put_names(page, "The recording neither confirms nor refutes these guesses", guesses,
+	    "result", "open", "name");
+}
+
+static void put_not_compared(struct page *page, const struct json *steps)
+{
+	if (find(steps, "verdict", parity_verdicts[NOT_COMPARED].name))
+		page_put(page, PAGE_HEADING, "%s", parity_verdicts[NOT_COMPARED].heading);
+	for (enum skip_reason reason = SKIP_NOT_RECORDED; reason < SKIP_REASONS; reason++)
+		put_names(page, parity_skip_reasons[reason].explanation, steps, "reason",
+		    parity_skip_reasons[reason].name, "step");
+}
+
 static void put_facts(struct page *page, const struct json *report)
 {
 	const size_t n_steps = json_count(json_member(report, "steps"));
 
-	for (const struct json *note = first(report, "notes"); note; note = json_next(note))
-		page_put(page, PAGE_PARAGRAPH, "%s.", json_string(note));
-	page_say(page, "%s, %s, HSMs: %u", json_text(report, "hsm-type"), json_text(report, "mode"),
-	    number(report, "hsms"));
+	page_say(page, "%s, with ", json_text(report, "date"));
+	page_quote(page, json_text(report, "client"));
+	page_fact(page, "Recorded");
+	page_say(page, "%s, %s mode, %zu %s", json_text(report, "hsm-type"),
+	    json_text(report, "mode"), COUNTED(number(report, "hsms"), "HSM"));
 	page_fact(page, "Cluster");
-	page_say(page, "%zu of level %u; not compared: %zu", n_steps, number(report, "level"),
-	    n_steps - number(report, "compared"));
+	page_say(page, "%s",
+	    number(report, "level") == 1 ? "Level 1 (read-only commands, without credentials)"
+					 : "Level 2 (creates and deletes test users and keys)");
+	page_fact(page, "Probe");
+	page_say(page, "%zu of %zu compared", number(report, "compared"), n_steps);
 	page_fact(page, "Steps");
 	if (json_bool(json_member(report, "self-check")))
-		page_say(page, "%zu reached", json_count(json_member(report, "guesses")));
+		page_say(page, "%zu exercised, but a self-check can't confirm any of them",
+		    json_count(json_member(report, "guesses")));
 	else
-		page_say(page, "%zu confirmed, %zu refuted, %zu open",
+		page_say(page, "%zu confirmed, %zu refuted, %zu still open",
 		    count_guesses(report, "confirmed"), count_guesses(report, "refuted"),
 		    count_guesses(report, "open"));
 	page_fact(page, "Guesses");
@@ -201,23 +264,23 @@ static void put_facts(struct page *page, const struct json *report)
 
 void parity_write_page(struct bytes *out, const struct json *report, struct page_medium medium)
 {
-	struct bytes title = BYTES_INIT;
 	struct page page;
 
-	bytes_append_format(
-	    &title, "%s (%s, ", json_text(report, "summary"), json_text(report, "date"));
-	/* As in a table, since a title is not wrapped. HTML escapes the title as a whole. */
-	page_form_quote(medium.form == PAGE_HTML ? PAGE_TEXT : medium.form, true,
-	    json_text(report, "client"), &title);
-	bytes_append_char(&title, ')');
-	page_begin(&page, medium, bytes_text(&title), out);
+	page_begin(&page, medium, json_text(report, "summary"), out);
+	for (const struct json *note = first(report, "notes"); note; note = json_next(note))
+		page_put(&page, PAGE_PARAGRAPH, "%s.", json_string(note));
 	put_facts(&page, report);
+	page_put(&page, PAGE_PARAGRAPH,
+	    "Each step is a cloudhsm-cli command that the probe script ran on the recorded "
+	    "cluster, "
+	    "and again on a temporary localhsm cluster. A step has the same outcome if it "
+	    "succeeded "
+	    "on both clusters or failed on both.");
 	for (enum verdict verdict = LENIENT; verdict < SAME; verdict++)
 		put_steps(&page, first(report, "steps"), &parity_verdicts[verdict]);
 	put_findings(&page, first(report, "findings"));
-	put_guesses(&page, report);
+	put_refuted_guesses(&page, report);
+	put_other_guesses(&page, report);
 	put_not_compared(&page, first(report, "steps"));
 	page_end(&page);
-	out->failed |= bytes_failed(&title);
-	bytes_done(&title);
 }

@@ -14,8 +14,28 @@ enum parity_side { HERE, THERE, SIDES };
 
 enum verdict { NOT_COMPARED, LENIENT, TOO_STRICT, FIELDS, WORDING, SAME, VERDICTS };
 extern const struct verdict_words {
-	const char *name, *heading;
+	const char *name;         /* in JSON */
+	const char *heading;      /* of the section that lists these steps */
+	const char *introduction; /* of that section */
+	const char *of_step;      /* a sentence about one such step */
 } parity_verdicts[VERDICTS];
+
+/* Why a step could not be compared. */
+enum skip_reason {
+	SKIP_NONE,
+	SKIP_NOT_RECORDED,
+	SKIP_UNKNOWN,
+	SKIP_CHANGED,
+	SKIP_TIMED_OUT,
+	SKIP_DIVERGED,
+	SKIP_BLOCKED,
+	SKIP_BLOCKED_BOTH,
+	SKIP_REASONS
+};
+extern const struct skip_words {
+	const char *name;        /* in JSON */
+	const char *explanation; /* introduces the list of these steps */
+} parity_skip_reasons[SKIP_REASONS];
 
 /* KIND_START is an error before the command could run. KIND_SILENT failed without a message. */
 enum answer_kind { KIND_SUCCESS, KIND_REFUSAL, KIND_USAGE, KIND_START, KIND_SILENT, KINDS };
@@ -33,9 +53,9 @@ struct step {
 	const struct json *records[SIDES]; /* NULL if that side lacks the step */
 	struct answer answers[SIDES];
 	enum verdict verdict;
-	const char *reason; /* why it is not compared */
-	bool has_diverged;  /* it, or a step that it needs, has another outcome */
-	bool has_statuses;  /* both sides have one, for the same kind of answer */
+	enum skip_reason reason;
+	bool has_diverged; /* it, or a step that it needs, has another outcome */
+	bool has_statuses; /* both sides have one, for the same kind of answer */
 	struct json *differences;
 	struct bytes extra_output; /* the first such line there */
 	const char *guesses;       /* from the journal, with leniencies, one a line; may be NULL */
@@ -78,5 +98,7 @@ void parity_compare_step(
 
 void parity_write_guesses(struct json_writer *out, const struct parity_comparison *comparison);
 void parity_write_leniencies(struct json_writer *out, const struct step *step);
+/* What localhsm accepts under the leniency with this name, as a noun phrase. */
+const char *parity_describe_leniency(const char *name);
 
 #endif

@@ -17,7 +17,8 @@
 #define RECORDING_MAX ((size_t)16 << 20)
 #define STEPS_MAX 4000
 
-#define REFUSAL(what) "%s, line %zu: " what ". Use the file as 'bash probe >FILE' wrote it"
+#define REFUSAL(what)                                                                              \
+	"%s, line %zu: " what ". Use the unedited output of one run of 'bash probe >FILE'"
 
 struct recording_reader {
 	struct recording *recording;
@@ -62,9 +63,12 @@ static int refuse_member(void *context, const struct json_fault *fault)
 {
 	const struct recording_reader *reader = context;
 
-	return error_raisef(reader->err, ERR_LAB, REFUSAL("the member %s %s"), reader->path,
-	    reader->line, fault->name,
-	    fault->kind == JSON_FAULT_MISSING ? "is missing" : "has a value that is not known");
+	if (fault->kind == JSON_FAULT_MISSING)
+		return error_raisef(reader->err, ERR_LAB,
+		    REFUSAL("The record is missing the required field '%s'"), reader->path,
+		    reader->line, fault->name);
+	return error_raisef(reader->err, ERR_LAB, REFUSAL("The field '%s' has an invalid value"),
+	    reader->path, reader->line, fault->name);
 }
 
 static int check_header(struct recording_reader *reader, const struct json *header)
@@ -74,11 +78,12 @@ static int check_header(struct recording_reader *reader, const struct json *head
 	const char *date = json_string(json_member(header, "date"));
 
 	if (json_type_of(format) != JSON_NUMBER)
-		return refuse(reader, "this is not the header that a recording begins with");
+		return refuse(reader, "The first record isn't the header of a probe recording");
 	if (json_number(format) != FORMAT)
 		return error_raisef(reader->err, ERR_LAB,
-		    "%s has format %g, and this version reads format %d. Use the localhsm that the "
-		    "probe came with",
+		    "%s uses recording format %g, but this version of localhsm reads only format "
+		    "%d. "
+		    "Use the version of localhsm that the probe script came from",
 		    reader->path, json_number(format), FORMAT);
 	if (date && fnmatch("[0-9][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]", date, 0) != 0)
 		return refuse_member(reader, &(struct json_fault){JSON_FAULT_VALUE, "date"});
@@ -93,11 +98,12 @@ static int add_step(struct recording_reader *reader, const struct json *record)
 	int rc;
 
 	if (json_member(record, "format"))
-		return refuse(reader, "a second recording begins");
+		return refuse(
+		    reader, "The file contains a second recording, which starts on this line");
 	if (json_count(steps) == STEPS_MAX)
-		return refuse(reader, "there are more than " DIGITS_OF(STEPS_MAX) " steps");
+		return refuse(reader, "The recording has more than " DIGITS_OF(STEPS_MAX) " steps");
 	if (json_member(steps, name))
-		return refuse(reader, "this step was recorded before");
+		return refuse(reader, "This step appears twice in the recording");
 	rc = json_read_object(&members, record, step_fields, ARRAY_LENGTH(step_fields), NULL);
 	if (rc == 0 && !json_set(steps, name, json_copy(record)))
 		rc = error_raise(reader->err, ERR_MEMORY);
@@ -113,8 +119,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    REFUSAL("this record is not valid JSON (in its %s)"), reader->path,
-		    reader->line, reason);
+		    REFUSAL("The record isn't valid JSON (record %s)"), reader->path, reader->line,
+		    reason);
 	if (!recording->header) {
 		recording->header = record;
 		return check_header(reader, record);
@@ -146,7 +152,7 @@ static int read_records(struct recording_reader *reader, const char *text)
 		size_t len = *text == '{' ? parity_object_length(text) : strcspn(text, "\r\n");
 
 		if (len == 0 && strstr(text, "\n{"))
-			return refuse(reader, "this record does not end");
+			return refuse(reader, "The JSON record on this line is incomplete");
 		if (len == 0) {
 			recording->cut_line = reader->line;
 			break;
@@ -160,8 +166,10 @@ static int read_records(struct recording_reader *reader, const char *text)
 	if (rc == 0 && json_count(recording->steps) == 0)
 		return error_raisef(reader->err, ERR_LAB,
 		    recording->header
-			? "%s has no steps: the probe was stopped at its start. Run it again"
-			: "%s has no recording of the probe. Make one with 'bash probe >FILE'",
+			? "%s contains no steps, because the probe stopped before its first step. "
+			  "Run the probe again"
+			: "%s isn't a probe recording. To create one, run 'bash probe >FILE' on a "
+			  "CloudHSM client host",
 		    reader->path);
 	return rc;
 }
@@ -176,8 +184,9 @@ int recording_read(const char *path, struct recording *recording, struct error *
 	if (decoded_open(&text, bytes_text(&data), data.len) != 0 || !recording->steps)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0 && memchr(text.start, '\0', text.len))
-		rc = error_raisef(
-		    err, ERR_LAB, "%s is not text. If it is compressed, unpack it first", path);
+		rc = error_raisef(err, ERR_LAB,
+		    "%s isn't a text file. If the recording is compressed, decompress it first",
+		    path);
 	if (rc == 0)
 		rc = read_records(&(struct recording_reader){recording, path, 1, err}, text.start);
 	decoded_done(&text);

@@ -4,7 +4,6 @@
 #include "localhsm/journal.h"
 
 #include <stdlib.h>
-#include <stdio.h>
 #include <string.h>
 
 /*
@@ -63,20 +62,47 @@ static void write_format(struct json_writer *out, const char *name, const char *
 	json_write_text(out, name, text);
 }
 
+static void write_headline(
+    struct json_writer *out, bool is_self_check, const size_t *counts, size_t compared)
+{
+	const char *subject = is_self_check ? "Self-check" : "Comparison";
+	const size_t diverged = counts[LENIENT] + counts[TOO_STRICT];
+	const size_t differing = counts[FIELDS] + counts[WORDING];
+	struct bytes text = BYTES_INIT;
+
+	if (diverged > 0 && differing > 0)
+		bytes_append_format(&text,
+		    "%s failed: %zu of %zu steps had a different outcome, and %zu more had "
+		    "different "
+		    "output",
+		    subject, diverged, compared, differing);
+	else if (diverged > 0)
+		bytes_append_format(&text, "%s failed: %zu of %zu steps had a different outcome",
+		    subject, diverged, compared);
+	else if (differing > 0)
+		bytes_append_format(&text,
+		    "%s passed: %zu of %zu steps had the same outcome, but %zu had different "
+		    "output",
+		    subject, compared, compared, differing);
+	else
+		bytes_append_format(&text, "%s passed: %zu of %zu steps had the same outcome",
+		    subject, compared, compared);
+	if (counts[NOT_COMPARED] > 0)
+		bytes_append_format(&text, " (%zu not compared)", counts[NOT_COMPARED]);
+	json_write_text(out, "summary", bytes_text(&text));
+	out->failed |= bytes_failed(&text);
+	bytes_done(&text);
+}
+
 static void write_summary(struct json_writer *out, const struct json *header, const size_t *counts)
 {
 	static const char *const texts[] = {"date", "client", "probe", "hsm-type", "mode"};
 	const bool is_self_check = json_bool(json_member(header, "simulated"));
 	const size_t same_outcome = counts[SAME] + counts[FIELDS] + counts[WORDING];
 	const size_t compared = same_outcome + counts[LENIENT] + counts[TOO_STRICT];
-	char rest[64] = "";
 
-	if (counts[NOT_COMPARED] > 0)
-		(void)snprintf(rest, sizeof(rest), "; %zu not compared", counts[NOT_COMPARED]);
 	json_write_bool(out, "passed", same_outcome == compared);
-	write_format(out, "summary",
-	    "%s%zu of %zu steps have the same outcome, %zu the same answer%s",
-	    is_self_check ? "self-check: " : "", same_outcome, compared, counts[SAME], rest);
+	write_headline(out, is_self_check, counts, compared);
 	json_write_bool(out, "self-check", is_self_check);
 	for (size_t i = 0; i < ARRAY_LENGTH(texts); i++)
 		parity_write_text(out, texts[i], json_text(header, texts[i]));
@@ -94,36 +120,49 @@ static void write_notes(struct json_writer *out, const struct recording *there)
 	json_write_array(out, "notes");
 	if (json_bool(json_member(there->header, "simulated")))
 		json_write_text(out, NULL,
-		    "This is a recording of localhsm itself. It says nothing about AWS, and "
-		    "settles no guess");
+		    "This recording was created with localhsm, not with a real cluster. It tells "
+		    "you "
+		    "nothing about how AWS behaves");
 	if (there->cut_line > 0)
-		write_format(out, NULL, "The recording is cut in line %zu, which was not used",
+		write_format(out, NULL,
+		    "The recording is truncated. The partial record on line %zu was ignored",
 		    there->cut_line);
 	if (!there->end)
-		write_format(out, NULL, "The recording is incomplete: it has no last record%s",
+		write_format(out, NULL,
+		    "The recording is incomplete, because the probe's final record is missing%s",
 		    json_number(json_member(there->header, "level")) > 1
-			? ". Run the probe with --clean, if you have not"
+			? ". The probe might have left test users and keys on the cluster. To "
+			  "delete "
+			  "them, run the probe again with --clean"
 			: "");
 	if (n_left > 0)
 		write_format(out, NULL,
-		    "The probe could not remove %zu of its users and keys. Run it with --clean",
+		    "The probe couldn't delete %zu of the test users and keys that it created. To "
+		    "delete them, run the probe again with --clean",
 		    n_left);
-	if (there->n_skipped > 0)
+	if (there->n_skipped == 1)
 		write_format(out, NULL,
-		    "Lines that are no records were skipped: %zu, first line %zu", there->n_skipped,
+		    "Line %zu of the recording was ignored, because it isn't a JSON record",
 		    there->first_skipped);
+	if (there->n_skipped > 1)
+		write_format(out, NULL,
+		    "%zu lines of the recording were ignored, because they aren't JSON records. "
+		    "The "
+		    "first is line %zu",
+		    there->n_skipped, there->first_skipped);
 	json_write_end(out);
 }
 
 /* What many steps have in common: the exit status of each kind of answer, and extra output. */
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {
-    [KIND_SUCCESS] = "A success has another exit status",
-    [KIND_REFUSAL] = "A refusal has another exit status",
-    [KIND_USAGE] = "A usage error has another exit status",
-    [KIND_START] = "An error at the start has another exit status",
-    [KIND_SILENT] = "A failure without a message has another exit status",
-    [EXTRA_OUTPUT] = "Prompts or log lines stand around the answer",
+    [KIND_SUCCESS] = "Successful commands had a different exit status on the recorded cluster",
+    [KIND_REFUSAL] = "Rejected commands had a different exit status on the recorded cluster",
+    [KIND_USAGE] = "Usage errors had a different exit status on the recorded cluster",
+    [KIND_START] = "Startup errors had a different exit status on the recorded cluster",
+    [KIND_SILENT] = "Silent failures had a different exit status on the recorded cluster",
+    [EXTRA_OUTPUT] =
+	"The recorded output contains prompts or log lines that localhsm doesn't print",
 };
 
 static bool has_finding(const struct step *step, unsigned finding)
@@ -166,7 +205,7 @@ static void write_step(struct json_writer *out, const struct step *step)
 	json_write_object(out, NULL);
 	parity_write_text(out, "step", step->name);
 	json_write_text(out, "verdict", parity_verdicts[step->verdict].name);
-	json_write_optional(out, "reason", step->reason);
+	json_write_optional(out, "reason", parity_skip_reasons[step->reason].name);
 	if (step->verdict == WORDING || step->verdict == TOO_STRICT)
 		parity_write_text(out, "here", bytes_text(&step->answers[HERE].text));
 	if (step->verdict == WORDING || step->verdict == LENIENT)
@@ -228,13 +267,16 @@ int parity_compare(const struct recording *here, const struct journal_report *jo
 		return error_raise(err, ERR_MEMORY);
 	if (!list_steps(&comparison, here, journal, there))
 		rc = error_raise(err, ERR_INTERNAL,
-		    "the journal does not have the commands that the probe counts");
+		    "localhsm's command history doesn't match the commands that the probe ran");
 	else if ((*report = make_report(&comparison, there)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)
 		rc = error_raise(err, ERR_LAB,
-		    "No step of the recording can be compared: they were blocked, have timed out, "
-		    "or have changed since. Record again with the probe of this version");
+		    "None of the steps in the recording can be compared, because they were "
+		    "skipped, "
+		    "timed out, or came from a different version of the probe. Create a new "
+		    "recording "
+		    "with the probe script from this version of localhsm");
 	for (size_t i = 0; i < comparison.n_steps; i++)
 		step_done(&comparison.steps[i]);
 	free(comparison.steps);

@@ -1,17 +1,43 @@
-/* Gives a step its verdict. */
+/* Compares the two responses to one step of the probe, and classifies the difference. */
 #include "lab/parity/private.h"
 
 #include "base/text.h"
 
-#define NEEDS_DIVERGED "needs a step with another outcome"
-
 const struct verdict_words parity_verdicts[VERDICTS] = {
-    [NOT_COMPARED] = {"not compared", "Not compared"},
-    [LENIENT] = {"lenient", "Lenient: passes here and fails there"},
-    [TOO_STRICT] = {"too strict", "Too strict: fails here and passes there"},
-    [FIELDS] = {"fields", "Fields: both pass, with other members or values"},
-    [WORDING] = {"wording", "Wording: both refuse, in other words"},
-    [SAME] = {"same", NULL},
+    [NOT_COMPARED] = {"not compared", "Steps that weren't compared"},
+    [LENIENT] = {"lenient", "Steps that succeeded only in localhsm",
+	"localhsm is too lenient: these commands failed on the recorded cluster. A script that "
+	"uses them can pass its tests in localhsm and then fail on a real cluster.",
+	"This step succeeded in localhsm, but failed on the recorded cluster"},
+    [TOO_STRICT] = {"too strict", "Steps that failed only in localhsm",
+	"localhsm is too strict: these commands succeeded on the recorded cluster. A script that "
+	"works on a real cluster can fail in localhsm.",
+	"This step failed in localhsm, but succeeded on the recorded cluster"},
+    [FIELDS] = {"fields", "Steps with different output fields",
+	"These commands succeeded on both clusters, but their output has different fields or "
+	"values. This matters if your scripts read those fields.",
+	"This step returned different fields or values on the recorded cluster"},
+    [WORDING] = {"wording", "Steps with different error messages",
+	"These commands failed on both clusters, but with different error messages. This matters "
+	"if your scripts parse error messages.",
+	"This step failed with a different error message on the recorded cluster"},
+    [SAME] = {"same"},
+};
+
+const struct skip_words parity_skip_reasons[SKIP_REASONS] = {
+    [SKIP_NOT_RECORDED] = {"not recorded", "These steps are missing from the recording"},
+    [SKIP_UNKNOWN] = {"unknown to this version",
+	"These steps are in the recording, but this version of the probe doesn't have them"},
+    [SKIP_CHANGED] = {"changed since the recording",
+	"These steps run a different command now than when the recording was created"},
+    [SKIP_TIMED_OUT] = {"timed out", "These steps timed out on at least one cluster"},
+    [SKIP_DIVERGED] = {"needs a step with another outcome",
+	"These steps depend on an earlier step that succeeded on only one of the clusters"},
+    [SKIP_BLOCKED] = {"blocked",
+	"The probe skipped these steps on one cluster, because a step that they depend on failed"},
+    [SKIP_BLOCKED_BOTH] = {"blocked on both sides",
+	"The probe skipped these steps on both clusters, because a step that they depend on "
+	"failed"},
 };
 
 /* The name is the first len bytes. */
@@ -53,22 +79,21 @@ static int count_sides(const struct step *step, const char *flag)
 	       json_bool(json_member(step->records[THERE], flag));
 }
 
-/* Why a step cannot be compared; NULL if it can. */
-static const char *find_reason(const struct step *step)
+static enum skip_reason find_reason(const struct step *step)
 {
 	const struct json *here = step->records[HERE], *there = step->records[THERE];
 
 	if (!here || !there)
-		return here ? "not recorded" : "unknown to this version";
+		return here ? SKIP_NOT_RECORDED : SKIP_UNKNOWN;
 	if (strcmp(json_text(here, "words"), json_text(there, "words")) != 0)
-		return "changed since the recording";
+		return SKIP_CHANGED;
 	if (count_sides(step, "timeout") > 0)
-		return "timed out";
+		return SKIP_TIMED_OUT;
 	if (step->has_diverged)
-		return NEEDS_DIVERGED;
+		return SKIP_DIVERGED;
 	if (count_sides(step, "blocked") > 0)
-		return count_sides(step, "blocked") == SIDES ? "blocked on both sides" : "blocked";
-	return NULL;
+		return count_sides(step, "blocked") == SIDES ? SKIP_BLOCKED_BOTH : SKIP_BLOCKED;
+	return SKIP_NONE;
 }
 
 static enum verdict find_verdict(struct parity_comparison *comparison, struct step *step)
@@ -85,7 +110,7 @@ static enum verdict find_verdict(struct parity_comparison *comparison, struct st
 	if (here->kind == KIND_SUCCESS)
 		parity_compare_fields(comparison, step);
 	if (lists_diverged_key(comparison, step)) {
-		step->reason = NEEDS_DIVERGED;
+		step->reason = SKIP_DIVERGED;
 		return NOT_COMPARED;
 	}
 	return json_count(step->differences) > 0 ? FIELDS : SAME;
@@ -106,7 +131,7 @@ void parity_compare_step(
 	parity_read_answer(here, step->records[HERE]);
 	parity_read_answer(there, step->records[THERE]);
 	step->has_diverged |= (here->kind == KIND_SUCCESS) != (there->kind == KIND_SUCCESS);
-	step->verdict = step->reason ? NOT_COMPARED : find_verdict(comparison, step);
+	step->verdict = step->reason != SKIP_NONE ? NOT_COMPARED : find_verdict(comparison, step);
 	if (step->verdict == NOT_COMPARED)
 		return;
 	step->has_statuses = here->kind == there->kind && here->status >= 0 && there->status >= 0;

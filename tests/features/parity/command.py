@@ -43,9 +43,9 @@ class ParityTest(LabTest):
             "LOCALHSM_ERROR_DETAIL": "1"})
         self.assertEqual((result.status, result.stderr), (0, ""), str(result))
         self.assertEqual(result.stdout.partition("\n")[0],
-                         f"self-check: {self.count} of {self.count} steps have the same outcome, {self.count} the same "
-                         f"answer ({self.recording.header['date']}, {self.recording.header['client']})")
-        self.assertIn("says nothing about AWS", result.stdout)
+                         f"Self-check passed: {self.count} of {self.count} steps had the same outcome")
+        self.assertIn(f"{self.recording.header['date']}, with {self.recording.header['client']}", result.stdout)
+        self.assertIn("nothing about how AWS behaves", " ".join(result.stdout.split()))
         self.assertNotIn("confirmed", result.stdout)
         self.assertEqual((estate.stored(), estate.log()), before)
         self.assertEqual(os.listdir(estate.path("tmp")), [])
@@ -78,8 +78,8 @@ class ParityTest(LabTest):
             "hsm-info": "fields", "empty-variables": "lenient", "half-credentials": "too strict",
             "needs-admin": "wording", "needs-user": "changed since the recording", "logout": "not recorded",
             "later": "unknown to this version"})
-        self.assertEqual(report["summary"], f"{self.count - 4} of {self.count - 2} steps have the same outcome, "
-                                            f"{self.count - 6} the same answer; 3 not compared")
+        self.assertEqual(report["summary"], f"Comparison failed: 2 of {self.count - 2} steps had a different outcome, "
+                                            "and 2 more had different output (3 not compared)")
         self.assertEqual(next(step for step in report["steps"] if step["step"] == "hsm-info")["differences"], [
             {"path": "data.hsms[0].vendor", "here": '"Marvell Semiconductors, Inc."'},
             {"path": "data.hsms[1].colour", "there": '"blue"'}])
@@ -114,30 +114,31 @@ class ParityTest(LabTest):
         result = parity(self.estate, text.encode("utf-16"))
         self.assertEqual((result.status, verdicts(result.data)), (0, {}))
         _, cut, incomplete, skipped = result.data["notes"]
-        self.assertIn(f"cut in line {text.count(chr(10)) + 1},", cut)
-        self.assertIn("no last record", incomplete)
-        self.assertIn("skipped: 1, first line 1", skipped)
+        self.assertIn(f"partial record on line {text.count(chr(10)) + 1} ", cut)
+        self.assertIn("final record is missing", incomplete)
+        self.assertIn("Line 1 of the recording was ignored", skipped)
 
     def test_last_record_says_what_is_left(self):
         notes = parity(self.estate, self.text + '{"end":true,"left":["user lhprobe_a"]}\n').data["notes"]
-        self.assertIn("could not remove 1 of its users and keys", notes[-1])
+        self.assertIn("couldn't delete 1 of the test users and keys", notes[-1])
 
     def test_files_that_cannot_be_used(self):
         header, first, *rest = self.text.splitlines(keepends=True)
         many = "".join(f'{{"step":"{number}","words":"","out":"","err":""}}\n' for number in range(4001))
         for content, message in [
-                ("", "has no recording"), (header[:50], "has no recording"), (header, "has no steps"),
-                (first, "line 1: this is not the header"), (gzip.compress(self.text.encode()), "unpack it"),
-                (header + first[:90] + "\n" + rest[0], "line 2: this record does not end"),
-                (header + "{step}", "line 2: this record is not valid JSON"),
-                (header + first + first, "line 3: this step was recorded before"),
-                (self.text * 2, "a second recording begins"), (header + many, "more than 4000 steps"),
-                (header + " " * 2 ** 24, "too large"), (header + '{"step":"a"}', "member words is missing"),
-                (self.text.replace('"format":1', '"format":2'), "has format 2"),
-                (self.text.replace('"simulated":true,', ""), "member simulated is missing"),
-                (self.text.replace('"hsms":2', '"hsms":29'), "member hsms has a value"),
-                (self.text.replace('"mode":"FIPS"', '"mode":"$(touch ran)"'), "member mode has a value"),
-                (self.text.replace('"words":"', '"words":"0'), "No step of the recording can be compared")]:
+                ("", "isn't a probe recording"), (header[:50], "isn't a probe recording"),
+                (header, "contains no steps"), (first, "line 1: The first record isn't the header"),
+                (gzip.compress(self.text.encode()), "decompress it"),
+                (header + first[:90] + "\n" + rest[0], "line 2: The JSON record on this line is incomplete"),
+                (header + "{step}", "line 2: The record isn't valid JSON"),
+                (header + first + first, "line 3: This step appears twice"),
+                (self.text * 2, "contains a second recording"), (header + many, "more than 4000 steps"),
+                (header + " " * 2 ** 24, "too large"), (header + '{"step":"a"}', "missing the required field 'words'"),
+                (self.text.replace('"format":1', '"format":2'), "uses recording format 2"),
+                (self.text.replace('"simulated":true,', ""), "missing the required field 'simulated'"),
+                (self.text.replace('"hsms":2', '"hsms":29'), "'hsms' has an invalid value"),
+                (self.text.replace('"mode":"FIPS"', '"mode":"$(touch ran)"'), "'mode' has an invalid value"),
+                (self.text.replace('"words":"', '"words":"0'), "None of the steps in the recording can be compared")]:
             with self.subTest(message=message):
                 result = parity(self.estate, content)
                 self.assertRefused(result)
@@ -147,7 +148,7 @@ class ParityTest(LabTest):
         os.mkdir(self.estate.path("bin"))
         os.symlink(shutil.which("bash"), self.estate.path("bin/bash"))
         result = self.estate.run("env", "PATH=bin", self.lab.program("localhsm"), "parity", "recording.jsonl")
-        self.assertRefused(result, "The probe needs jq, which is not on PATH. Install it")
+        self.assertRefused(result, "The probe script requires jq, which isn't on your PATH. Install it and try again")
 
     def test_recorded_text_stays_text(self):
         odd = "\x1b[2J\x9b\u202e`|\n# $(touch ran)"

@@ -80,7 +80,7 @@ class LevelTwoTest(LabTest):
         self.assertEqual(verdicts(report),
                          {name: "blocked on both sides" for name, step in steps.items() if step.get("blocked")})
         self.assertEqual((self.self_check.status, report["findings"], guesses(report, "refuted")), (0, [], {}))
-        self.assertRegex(report["summary"], r"^self-check: (\d{3}) of \1 steps have the same outcome, \1 the same")
+        self.assertRegex(report["summary"], r"^Self-check passed: (\d{3}) of \1 steps had the same outcome($| \()")
 
     def test_a_guess_that_is_tried_in_part_stays_open(self):
         self.assertIn("KEY_LIMITS", guesses(self.self_check.data, "open"))
@@ -124,8 +124,9 @@ class LevelTwoTest(LabTest):
             "wrap-fixed": "wording", "wrap-not-permitted": "wording",
             **dict.fromkeys({*followers, "admin-key-list", "key-order"}, "needs a step with another outcome")})
         self.assertEqual([(each["text"], each.get("here"), each["there"]) for each in report["findings"]], [
-            ("A refusal has another exit status", "1", "0"),
-            ("Prompts or log lines stand around the answer", None, "INFO {connection: 1} is up")])
+            ("Rejected commands had a different exit status on the recorded cluster", "1", "0"),
+            ("The recorded output contains prompts or log lines that localhsm doesn't print", None,
+             "INFO {connection: 1} is up")])
         self.assertEqual({name: guess.get("line") for name, guess in guesses(report, "refuted").items()}, {
             "USERNAME_CHARACTER": r'''ERROR(414, USERNAME_CHARACTER, CLASS_ANSWER, "The \"name\" cannot have '{}' in '''
                                   'it", "Only letters, digits and _ are allowed.")',
@@ -133,7 +134,7 @@ class LevelTwoTest(LabTest):
                                    '"Its attribute extractable must be true.")',
             "KEY_NOT_PERMITTED": None, "CLI_EXIT_STATUS": None, "SESSION_PROMPTS": None})
         self.assertIn("WRAP_WITH_TRUSTED_STAYS", guesses(report, "open"))
-        self.assertRegex(report["summary"], r"^\d+ of \d+ steps")
+        self.assertRegex(report["summary"], r"^Comparison failed: 1 of \d+ steps")
 
 
 if __name__ == "__main__":

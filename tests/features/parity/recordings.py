@@ -62,7 +62,7 @@ class RecordingsTest(LabTest):
         (folder / "a.jsonl").write_text(str(recording))
         self.assertEqual(check(self.estate, folder, update=True), [])
         figure, *listed = (folder / "a.known").read_text().splitlines()
-        self.assertRegex(figure, r"^\d+ of \d+ steps .*, cloudhsm-cli 0.0.0, hsm2m.medium, FIPS\)$")
+        self.assertRegex(figure, r"^Comparison failed: 1 of \d+ steps .*, cloudhsm-cli 0.0.0, hsm2m.medium, FIPS\)$")
         self.assertEqual(listed, ["too strict: logout"])
         printed = subprocess.check_output(
             [sys.executable, "-c", "import guesses, sys; print(guesses.figures(sys.argv[1]))", folder],
