@@ -19,18 +19,19 @@ extern const char *const output_text_aliases[];
 
 /* Each command offers FORMATS_BASIC or FORMATS_PAGE, and may add others. */
 #define FORMATS_BASIC                                                                              \
-	{"text", "For people", output_text_aliases},                                               \
+	{"text", "Plain text for reading in a terminal", output_text_aliases},                     \
 	{                                                                                          \
-		"json", "For a script"                                                             \
+		"json", "JSON for scripts"                                                         \
 	}
-#define FORMATS_PAGE FORMATS_BASIC, {"markdown", "For a ticket"}, FORMAT_HTML
+#define FORMATS_PAGE                                                                               \
+	FORMATS_BASIC, {"markdown", "Markdown for tickets and pull requests"}, FORMAT_HTML
 #define FORMAT_HTML                                                                                \
 	{                                                                                          \
-		"html", "One file for a browser"                                                   \
+		"html", "A self-contained web page"                                                \
 	}
 #define FORMAT_CSV                                                                                 \
 	{                                                                                          \
-		"csv", "Only the rows, for a spreadsheet"                                          \
+		"csv", "The table rows as CSV, for spreadsheets"                                   \
 	}
 #define FORMAT_JUNIT                                                                               \
 	{                                                                                          \
@@ -40,7 +41,7 @@ extern const char *const output_text_aliases[];
 #define OUTPUT_OPTION_OF(formats, otherwise)                                                       \
 	{                                                                                          \
 		.name = "output", CHOICES(formats), .default_text = (otherwise),                   \
-		.help = "Format of the answer"                                                     \
+		.help = "The output format"                                                        \
 	}
 #define OUTPUT_OPTION(formats) OUTPUT_OPTION_OF(formats, "text on a terminal, otherwise json")
 #define OUTPUT_OPTION_JSON(formats) OUTPUT_OPTION_OF(formats, "json")
