@@ -1,0 +1,172 @@
+/* Explains an empty search by a key with a similar label, or with other attributes. */
+#include "client/key/near-miss.h"
+
+#include "base/bytes.h"
+#include "client/private.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+/*
+ * No index finds similar labels, so each search examines every key. Without a limit, an application
+ * that looks for each key before it creates it would take quadratic time.
+ */
+#define KEYS_EXAMINED_MAX 20000
+
+struct search {
+	const struct hsm_link *link;
+	const struct key_filter *filter;
+	struct key_condition *name; /* the condition on the label or, failing that, on the ID */
+	size_t *keys_examined;
+};
+
+/* The key that fails the fewest conditions so far. */
+struct closest {
+	bool is_found;
+	uint64_t reference;
+	char label[KEY_LABEL_SIZE];
+	enum key_class class;
+	size_t n_differences;                   /* not counting the search's name */
+	const struct key_condition *difference; /* the class if it differs, or else the first */
+};
+
+static struct key_condition *find_condition(
+    const struct key_filter *filter, enum key_attribute attribute)
+{
+	for (size_t i = 0; i < filter->count; i++) {
+		if (!filter->conditions[i].is_reference &&
+		    filter->conditions[i].attribute == attribute)
+			return &filter->conditions[i];
+	}
+	return NULL;
+}
+
+/* Not tolower, because the application may have chosen any locale. */
+static int lowercase(char c)
+{
+	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+static bool is_similar(const char *label, const char *other)
+{
+	static const char spaces[] = " \t\r\n";
+
+	for (;; label++, other++) {
+		label += strspn(label, spaces);
+		other += strspn(other, spaces);
+		if (lowercase(*label) != lowercase(*other))
+			return false;
+		if (*label == '\0')
+			return true;
+	}
+}
+
+static void consider(const struct search *search, const struct key_view *key, struct closest *best)
+{
+	struct closest candidate = {
+	    .is_found = true, .reference = key->reference, .class = key->class};
+
+	for (size_t i = 0; i < search->filter->count; i++) {
+		struct key_condition *condition = &search->filter->conditions[i];
+
+		if (condition == search->name ||
+		    key_filter_matches(&(struct key_filter){condition, 1}, key))
+			continue;
+		if (candidate.n_differences++ == 0 ||
+		    (!condition->is_reference && condition->attribute == ATTR_CLASS))
+			candidate.difference = condition;
+	}
+	if (best->is_found && best->n_differences <= candidate.n_differences)
+		return;
+	memcpy(candidate.label, key->label, sizeof(candidate.label));
+	*best = candidate;
+}
+
+/* Considers the keys that have exactly the search's name, or those that have a similar label. */
+static void find_closest(const struct search *search, bool is_exact, struct closest *best)
+{
+	const struct key_filter candidates = {search->name, is_exact ? 1 : 0};
+	const struct hsm_link *link = search->link;
+	struct key_ref *refs = NULL;
+	size_t count = 0;
+
+	if (*search->keys_examined >= KEYS_EXAMINED_MAX ||
+	    partition_key_find(
+		&link->partition, &link->session, &candidates, &refs, &count, NULL) != 0)
+		return;
+	*search->keys_examined += count;
+	for (size_t i = 0; i < count; i++) {
+		struct key_object key;
+
+		if (partition_key_load(
+			&link->partition, &link->session, refs[i].handle, &key, NULL) != 0)
+			break;
+		if (is_exact ||
+		    (key.view.label[0] != '\0' && is_similar(key.view.label, search->name->text)))
+			consider(search, &key.view, best);
+		key_object_done(&key);
+	}
+	free(refs);
+}
+
+static void append_difference(const struct closest *key, struct bytes *out)
+{
+	const struct key_condition *difference = key->difference;
+
+	if (difference->is_reference)
+		bytes_append_text(out, "the search specified a different key reference.");
+	else if (difference->attribute == ATTR_CLASS)
+		bytes_append_format(out, "its class is '%s', and the search specified '%s'.",
+		    key_class_name(key->class), key_class_name((enum key_class)difference->number));
+	else
+		bytes_append_format(out, "the search specified a different value for '%s'.",
+		    key_attribute_name(difference->attribute));
+}
+
+static void explain_other_attribute(
+    const struct search *search, const struct closest *key, struct bytes *out)
+{
+	bytes_append_format(out, "Key 0x%016" PRIx64 " (%s) has the requested %s, but ",
+	    key->reference, key->label[0] != '\0' ? key->label : "no label",
+	    search->name->attribute == ATTR_LABEL ? "label" : "ID");
+	append_difference(key, out);
+}
+
+static void explain_similar_label(
+    const struct search *search, const struct closest *key, struct bytes *out)
+{
+	bytes_append_format(out,
+	    "The search was for the label \"%s\", but key 0x%016" PRIx64
+	    " has the label \"%s\". Labels must match exactly, including case and spaces.",
+	    search->name->text, key->reference, key->label);
+	if (!key->difference)
+		return;
+	bytes_append_text(out, " In addition, ");
+	append_difference(key, out);
+}
+
+void near_miss_explain(const struct connection *connection, const struct key_filter *filter,
+    size_t *keys_examined, struct bytes *explanation)
+{
+	struct key_condition *label = find_condition(filter, ATTR_LABEL);
+	struct search search = {
+	    .filter = filter, .name = label ? label : find_condition(filter, ATTR_ID)};
+	struct closest best = {.is_found = false};
+
+	for (size_t i = 0; !search.link && i < connection->n_links; i++) {
+		if (connection->links[i].session.role != ROLE_NONE)
+			search.link = &connection->links[i];
+	}
+	if (!search.link || !search.name)
+		return;
+	search.keys_examined = keys_examined;
+	find_closest(&search, true, &best);
+	if (best.difference)
+		explain_other_attribute(&search, &best, explanation);
+	if (best.is_found || !label)
+		return;
+	find_closest(&search, false, &best);
+	if (best.is_found)
+		explain_similar_label(&search, &best, explanation);
+}
