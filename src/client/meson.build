@@ -22,6 +22,7 @@ sources = files(
   'key/make.c',
   'key/material.c',
   'key/message.c',
+  'key/near-miss.c',
   'key/replicate.c',
   'key/select.c',
   'key/sign.c',

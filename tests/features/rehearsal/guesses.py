@@ -160,6 +160,10 @@ TRIGGERS = {
                        f"classic get-client-configuration {CLIENT}"),
     "PKCS11_LATE_REFUSAL": ("keys", "aes mute --attributes id=0x77 encrypt=false; p11_encrypt 77",
                             "configure-pkcs11 --disable-validate-key-at-init; p11_encrypt 77"),
+    "PKCS11_TOKEN_LABEL": ("keys", "configure-pkcs11 -a $(localhsm cloudhsmv2 describe-clusters --output text "
+                           "--query 'Clusters[0].Hsms[0].EniIp'); p11 --list-slots",
+                           "configure-pkcs11 --cluster-id $SOURCE; p11 --list-slots"),
+    "PKCS11_SEARCH_BEFORE_LOGIN": ("keys", "p11 --list-objects", 'pkcs11-tool --module "$MODULE" --list-objects'),
     "OPENSSL_DETAILS": ("keys", "ec secp256r1 --private-attributes sign=true; "
                         "alice key generate-file --encoding reference-pem --path f --filter attr.label=q; sign_with f",
                         "wrap aes-pkcs5-pad q kek --path q; alice key delete --filter attr.label=q; "
@@ -318,6 +322,8 @@ OTHER_ANSWERS = {
     "KMS_ROTATION_RESTARTS": ("^the date stays", "rotation_date_after_a_day"),
     "KMS_POLICY_CONDITIONS": ("MalformedPolicyDocumentException",),
     "PKCS11_LATE_REFUSAL": ("CKR_FUNCTION_FAILED",),
+    "PKCS11_TOKEN_LABEL": ("token label *: cluster-",),
+    "PKCS11_SEARCH_BEFORE_LOGIN": ("C_FindObjectsInit failed.*CKR_USER_NOT_LOGGED_IN",),
     "OPENSSL_DETAILS": (FAILS,),
 }
 

@@ -161,7 +161,8 @@ class Leniencies(LabTest):
                 self.assertEqual(logs(estate).count(f"localhsm accepts {row.what}. On AWS, {row.aws}."), 1)
                 report = estate.lab_command("report").data
                 self.assertEqual(report["leniencies"], [{"leniency": row.what, "on-aws": row.aws, "commands": 1}])
-                self.assertEqual({"guess": f"that AWS accepts {row.what}", "commands": 1} in report["guesses"],
+                doubt = f"localhsm assumes that AWS accepts {row.what}."
+                self.assertEqual({"guess": doubt, "commands": 1} in report["guesses"],
                                  row.is_doubtful)
 
     def test_strict_refuses_each_and_logs_why(self):
