@@ -14,7 +14,7 @@
 /* A doubtful leniency is a guess, too. Beside a sentence, earlier releases stored this as well. */
 static const char *const doubts[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) NULL,
-#define DOUBTFUL(name, what, aws) "that AWS accepts " what,
+#define DOUBTFUL(name, what, aws) "localhsm assumes that AWS accepts " what ".",
 #include "base/leniencies.def"
 };
 
@@ -57,10 +57,11 @@ static const uint32_t released[] = {
     [LENIENCY_JCE_SOFTWARE_KEY] = 0x7a35da0c,
 };
 
-/* Leniencies of earlier releases that turned out to work on AWS: the name, and the sentence. */
+/* Leniencies that earlier releases recorded, by name or as a sentence, and that no longer exist. */
 static const char *const withdrawn[] = {
     GUESS_LENIENCY_MARK "PKCS11_DERIVED_SENSITIVE",
     GUESS_LENIENCY_MARK "CKA_SENSITIVE in the template of C_DeriveKey",
+    GUESS_LENIENCY_MARK "KMS_USED_IMPORT_TOKEN",
 };
 
 static bool is_withdrawn(const char *line, size_t len)

@@ -36,11 +36,11 @@ static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 		page_end_block(page, PAGE_PARAGRAPH);
 		return;
 	}
-	page_say(page, "It is not known what the service does here. localhsm did what is likely:");
+	page_say(page, "The rehearsal relied on these unconfirmed assumptions about AWS:");
 	page_end_block(page, PAGE_PARAGRAPH);
 	for (size_t i = 0; i < rehearsal->guesses.count; i++) {
 		if (rehearsal->guesses.at[i].is_refusal) {
-			page_say(page, "these words of a refusal: ");
+			page_say(page, "localhsm guesses the wording of this error: ");
 			page_quote(page, rehearsal->guesses.at[i].text);
 		} else {
 			page_say(page, "%s", rehearsal->guesses.at[i].text);
