@@ -13,6 +13,7 @@
 #include "lab/apply.h"
 #include "lab/child.h"
 #include "lab/network-guard.h"
+#include "lab/run-diagnostics.h"
 #include "lab/run.h"
 #include "lab/workspace.h"
 #include "localhsm/host-places.h"
@@ -42,7 +43,7 @@ static const struct option_choice modes[] = {
 
 static const struct option_choice guesses[] = {
 #define LEFT_OUT(name, text)
-#define CHOICE(name, text, other) {name, "The guess: " text ". The other answer: " other},
+#define CHOICE(name, text, other) {name, text " " other},
 #define AREA(name, page, title)
 #define RECORDED(name, area, ...) GUESS_BY_TEXTS(LEFT_OUT, CHOICE, __VA_ARGS__)(#name, __VA_ARGS__)
 #define STANDING RECORDED
@@ -255,6 +256,8 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = export_credentials(run, err);
 	if (rc == 0)
+		rc = run_collect_diagnostics(&environment_variables, &run->scratch, err);
+	if (rc == 0)
 		rc = choose_guess(args_text(run->args, OPT_GUESS), err);
 	if (rc == 0)
 		rc = network_guard(
@@ -308,6 +311,21 @@ static void show_failure(struct command_context *context, const struct error *fa
 	context_advise(context, failure);
 }
 
+static void print_line(void *context, const char *label, const char *text)
+{
+	context_say(context, label, text);
+}
+
+static void show_library_errors(const struct run *run)
+{
+	struct error failure = ERROR_INIT;
+
+	if (run_summarize_diagnostics(&run->scratch, print_line, run->context, &failure) == 0)
+		return;
+	error_prefix(&failure, "The errors of the CloudHSM libraries can't be shown");
+	context_warn(run->context, failure.text);
+}
+
 static int run_command(struct command_context *context, const struct args *args,
     struct reply *reply UNUSED, struct error *err UNUSED)
 {
@@ -330,6 +348,8 @@ static int run_command(struct command_context *context, const struct args *args,
 		rc = serve_command(&run, &failure);
 	if (rc != 0)
 		show_failure(context, &failure);
+	else if (run.child.status != 0)
+		show_library_errors(&run);
 	if (rc != 0 && interrupt_signal() != 0)
 		child_set_signal(&run.child, interrupt_signal());
 	aws_settings_done(&run.aws);
@@ -363,6 +383,13 @@ const struct command command_run = {
 	"dummy ones, but your profiles keep their names, Regions, and output formats. With "
 	"--network, your own AWS_ENDPOINT_URL still applies to services that localhsm doesn't "
 	"simulate. localhsm-environment(7) lists all the variables.\n\n"
+	"If the command fails, run prints each distinct error that the PKCS #11, JCE, and OpenSSL "
+	"libraries returned to it, with the number of occurrences, the cause, and the fix. It also "
+	"prints warnings about keys that permit no operation, and about searches that missed a "
+	"key. "
+	"This summary goes to standard error, and is limited to the 15 most frequent errors and "
+	"the "
+	"first 5 warnings.\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, sudo works only for root, and a shared estate can "
 	"be reached only through a Unix socket. If the system doesn't allow namespaces, run prints "

@@ -67,6 +67,10 @@ struct application {
 	/* Cleared when the estate changes. After a change to a session key the caller clears it. */
 	struct use_cache keys;
 	struct guess_set journaled;
+	/* For application-report.h. The path is empty unless the process is under localhsm run. */
+	char diagnostics_path[PATH_MAX];
+	uint32_t warnings[256]; /* hashes of the warnings that were reported */
+	size_t n_warnings;
 };
 
 void application_init(struct application *application, const struct application_options *options);

@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The program of an entry that has only the guesses of a library. */
+/* The program of an entry that records a library's guesses or one of its failed calls. */
 #define JOURNAL_LIBRARY "library"
 
 struct ports;

@@ -13,6 +13,9 @@ struct connection;
 struct key_filter;
 struct key_view;
 
+/* In the log, an explanation follows this sentence. */
+#define KEY_NOT_FOUND "No key was found. "
+
 /* What a filter cannot express. */
 struct key_test {
 	/* spki: the SubjectPublicKeyInfo, or empty. */
@@ -23,9 +26,9 @@ struct key_test {
 
 /*
  * Call it directly after a search that has found nothing, outside of transactions. test may be
- * NULL. If the estate has such a key, it returns sentences that say why the user does not see it,
- * and logs them once. Otherwise it returns "". The text is valid until the connection is used
- * again.
+ * NULL. If the estate has a matching key that the user can't see, or if the user can see a key that
+ * almost matches, it returns an explanation and logs it once. Otherwise it returns "". The text is
+ * valid until the connection is used again.
  *
  * A search that is repeated costs nothing until the estate changes. After that, only one by label,
  * id or reference is explained again.

@@ -17,8 +17,8 @@ endif
 sdk_version = '5.18.1'
 java_prefix = get_option('client-prefix') != '' ? get_option('client-prefix') : get_option('prefix')
 jni = static_library('jni',
-  'native/argument.c', 'native/call.c', 'native/entry.c', 'native/find.c', 'native/make.c', 'native/scratch.c',
-  'native/session.c', 'native/test-estate.c', 'native/use-key.c',
+  'native/argument.c', 'native/call.c', 'native/entry.c', 'native/failure.c', 'native/find.c', 'native/make.c',
+  'native/scratch.c', 'native/session.c', 'native/test-estate.c', 'native/use-key.c',
   c_args: see_jni + ['-DJAVA_PREFIX="@0@"'.format(java_prefix)],
   dependencies: threads)
 # Not by link_whole: the symbols of archives are hidden.

@@ -3,6 +3,7 @@
 
 #include "base/reword.h"
 #include "libraries/openssl/login.h"
+#include "localhsm/application-report.h"
 #include "localhsm/application.h"
 #include "localhsm/crypto-context.h"
 
@@ -248,7 +249,7 @@ int hsm_request(const struct reference *key, const struct request *request, unsi
 
 	if (rc == 0 && job.result.len > *len)
 		rc = error_raisef(err, ERR_DATA_LENGTH,
-		    "the result has %zu bytes, and the buffer only %zu", job.result.len, *len);
+		    "the result has %zu bytes, but the buffer has only %zu", job.result.len, *len);
 	if (rc == 0) {
 		memcpy(out, bytes_text(&job.result), job.result.len);
 		*len = job.result.len;
@@ -332,21 +333,34 @@ int hsm_generate_rsa(uint64_t bits, uint64_t exponent, struct key_view *key, str
 
 int hsm_unsupported(struct error *err, const char *what, const char *instead)
 {
-	return error_never_ok(error_raisef(
-	    err, ERR_LAB, "The %s does not support %s. Use %s", front_end.name, what, instead));
+	error_raisef(err, ERR_LAB, "The %s does not support %s", front_end.name, what);
+	error_advise(err, "Use %s.", instead);
+	return ERR_LAB;
 }
 
 /* The usual hints are for users of cloudhsm-cli. */
 static void advise(struct error *err)
 {
 	if (err->code == ERR_KEY_NOT_PERMITTED)
-		error_advise(err, "Set it with 'cloudhsm-cli key set-attribute'.");
+		error_advise(err, "On CloudHSM, this attribute defaults to false. Set it with "
+				  "'cloudhsm-cli key set-attribute'.");
 	else if (err->code == ERR_QUORUM_FAILED)
-		error_advise(err, "OpenSSL cannot pass an approval: use a key without a quorum.");
+		error_advise(err,
+		    "OpenSSL can't submit a quorum approval. Use a key that doesn't require one.");
 	else if (err->code == ERR_MFA_REQUIRED)
-		error_advise(
-		    err, "OpenSSL cannot pass a second factor: use a crypto user without one.");
+		error_advise(err,
+		    "OpenSSL doesn't support MFA. Log in as a crypto user who doesn't use MFA.");
 	application_fit_hint(&application, err);
+}
+
+/* This runs as a job, because writing to the journal needs our OpenSSL context and a large stack.
+ */
+static int report_failure(void *failure, struct error *err UNUSED)
+{
+	application_lock(&application);
+	application_report_error(&application, "request", NULL, failure);
+	application_unlock(&application);
+	return 0;
 }
 
 int hsm_result(int rc, struct error *err)
@@ -375,6 +389,7 @@ int hsm_result(int rc, struct error *err)
 	}
 	application_unlock(&application);
 	application_end(&application);
+	(void)run(report_failure, err, NULL);
 	ERR_raise_data(error_library, REASON_FAILED, "%s%s%s", err->text, joint, err->hint);
 	if (report_to_application)
 		report_to_application("%s: %s%s%s", front_end.name, err->text, joint, err->hint);

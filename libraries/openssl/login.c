@@ -67,12 +67,13 @@ int login_from_environment(struct connection *connection, struct error *err)
 	/* Its name in Client SDK 3. */
 	if (!pin)
 		pin = getenv("n3fips_password");
-	if (!pin)
-		return error_raise(err, ERR_LAB,
-		    "CLOUDHSM_PIN is not set. Set it to <USERNAME>:<PASSWORD> of a crypto user. "
-		    "nginx also needs the line 'env CLOUDHSM_PIN;'");
-	if (!strchr(pin, ':'))
-		return error_raise(err, ERR_LAB,
-		    "CLOUDHSM_PIN has no colon. Set it to <USERNAME>:<PASSWORD> of a crypto user");
+	if (!pin || !strchr(pin, ':')) {
+		error_raise(
+		    err, ERR_LAB, pin ? "CLOUDHSM_PIN has no colon" : "CLOUDHSM_PIN is not set");
+		error_set_hint(err, "Set it to <USERNAME>:<PASSWORD> of a crypto user.");
+		if (!pin)
+			error_add_hint(err, " For nginx, also add the line 'env CLOUDHSM_PIN;'.");
+		return ERR_LAB;
+	}
 	return log_in_unless_refused(connection, pin, err);
 }

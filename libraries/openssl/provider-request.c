@@ -83,7 +83,7 @@ static int read_settings(const struct operation *operation, int (*get)(void *, O
 
 	if (!get(operation->software, asked))
 		return error_raise(
-		    err, ERR_LAB, "OpenSSL does not tell the parameters of the operation");
+		    err, ERR_LAB, "OpenSSL did not provide the parameters of the operation");
 	settings->has_label = OSSL_PARAM_modified(asked) && asked->return_size > 0;
 	return 0;
 }

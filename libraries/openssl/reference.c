@@ -54,7 +54,8 @@ int reference_set_modulus(struct reference *reference, const BIGNUM *modulus, st
 	unsigned char half[PUBLIC_HALF_MAX];
 
 	if (!modulus || BN_num_bytes(modulus) > PUBLIC_HALF_MAX)
-		return error_raise(err, ERR_KEY_NUMBERS, "no key of an HSM has such a modulus");
+		return error_raise(err, ERR_KEY_NUMBERS,
+		    "the modulus is missing, or is larger than CloudHSM supports");
 	return reference_set_public(reference, half, (size_t)BN_bn2bin(modulus, half), err);
 }
 
@@ -192,17 +193,19 @@ static int refuse_absent(
 	    key_explain_absence(application->connection, KEY_HANDLE(reference->number), &test);
 	const char *user = connection_username(application->connection);
 
-	if (cause[0] != '\0')
-		return error_raisef(err, ERR_LAB,
-		    "Key 0x%016" PRIx64
-		    " not found: user %s sees no private key with the public key of this file. %s",
-		    reference->number, user, cause);
-	return error_raisef(err, ERR_LAB,
+	error_raisef(err, ERR_LAB,
 	    "Key 0x%016" PRIx64
-	    " not found: user %s sees no private key with the public key of this file. It "
-	    "was deleted, is not shared, or is in another cluster (the estate is %s). "
-	    "Write the file again with 'cloudhsm-cli key generate-file'",
-	    reference->number, user, application->host.home.estate);
+	    " not found: user %s has no access to a private key that matches this key file",
+	    reference->number, user);
+	if (cause[0] != '\0') {
+		error_append(err, ". %s", cause);
+		return ERR_LAB;
+	}
+	error_append(err,
+	    ". The key was deleted, is not shared, or is in another cluster (the estate is %s)",
+	    application->host.home.estate);
+	error_set_hint(err, "Generate the file again with 'cloudhsm-cli key generate-file'.");
+	return ERR_LAB;
 }
 
 int reference_find(struct application *application, const struct reference *reference,

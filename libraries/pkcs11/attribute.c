@@ -2,6 +2,7 @@
 #include "libraries/pkcs11/attribute.h"
 
 #include "libraries/pkcs11/names.h"
+#include "localhsm/application-report.h"
 
 #define KIND(type, is_public) (1U << (2 * (type) + (is_public)))
 #define BOTH(type) (KIND(type, false) | KIND(type, true))
@@ -152,6 +153,21 @@ static void append_point(struct bytes *value, const struct key_view *key)
 	}
 }
 
+#define SECRET_ATTRIBUTE "CloudHSM never returns secret key material such as %s"
+#define WRAP_INSTEAD "To export a key, wrap it with C_WrapKey"
+
+/* Other tokens return the value of a key that is extractable and not sensitive. */
+static struct result refuse_secret(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
+{
+	if (!key_view_flag(key, ATTR_SENSITIVE) && key_view_flag(key, ATTR_EXTRACTABLE))
+		application_warn(&module.application, LOG_MODULE,
+		    SECRET_ATTRIBUTE ", even if the key's CKA_SENSITIVE is false. " WRAP_INSTEAD
+				     ".",
+		    attribute_name(type).text);
+	return refuse_read(
+	    CKR_ATTRIBUTE_SENSITIVE, SECRET_ATTRIBUTE FIX WRAP_INSTEAD, attribute_name(type).text);
+}
+
 static struct result append(
     const struct key_view *key, CK_ATTRIBUTE_TYPE type, enum form form, struct bytes *value)
 {
@@ -201,9 +217,7 @@ static struct result append(
 		append_number(value, key->key_length_bytes);
 		break;
 	case FORM_SECRET:
-		return refuse(CKR_ATTRIBUTE_SENSITIVE,
-		    "%s is sensitive: a key leaves the HSM only by C_WrapKey",
-		    attribute_name(type).text);
+		return refuse_secret(key, type);
 	}
 	return bytes_failed(value) ? refuse_memory() : RESULT_OK;
 }
@@ -222,13 +236,13 @@ bool attribute_is_readable(const struct key_view *key, CK_ATTRIBUTE_TYPE type)
 	return rule && rule->form != FORM_SECRET && contains(rule->readable, key->type, key->class);
 }
 
-/* It is the commonest mistake with a pair. */
+/* The most common mistake with a key pair is to use the attribute with the wrong key. */
 static const char *other_half(unsigned keys, enum key_type type, enum key_class class)
 {
 	if (class == KEY_CLASS_PUBLIC && contains(keys, type, KEY_CLASS_PRIVATE))
-		return "; it belongs to the private key";
+		return ". It is an attribute of the private key";
 	if (class == KEY_CLASS_PRIVATE && contains(keys, type, KEY_CLASS_PUBLIC))
-		return "; it belongs to the public key";
+		return ". It is an attribute of the public key";
 	return "";
 }
 
@@ -238,36 +252,42 @@ struct result attribute_read(
 	const struct rule *rule = find_rule(type);
 
 	if (!rule)
-		return refuse(CKR_ATTRIBUTE_TYPE_INVALID, "Keys of CloudHSM have no %s",
+		return refuse_read(CKR_ATTRIBUTE_TYPE_INVALID, "CloudHSM keys don't have %s",
 		    attribute_name(type).text);
 	if (!contains(rule->readable, key->type, key->class))
-		return refuse(CKR_ATTRIBUTE_TYPE_INVALID, "A %s of type %s has no %s%s",
-		    key_class_rows[key->class].name, key_type_rows[key->type].name,
-		    attribute_name(type).text, other_half(rule->readable, key->type, key->class));
+		return refuse_read(CKR_ATTRIBUTE_TYPE_INVALID, "%ss don't have %s%s",
+		    key_kind_name(key->type, key->class).text, attribute_name(type).text,
+		    other_half(rule->readable, key->type, key->class));
 	return append(key, type, rule->form, value);
 }
 
 struct result attribute_may_be_given(
     CK_ATTRIBUTE_TYPE type, enum making making, enum key_type key_type, enum key_class class)
 {
-	static const char *const verbs[MAKINGS] = {"generate", "create", "unwrap", "derive"};
+	static const char *const verbs[MAKINGS] = {
+	    "generating", "importing", "unwrapping", "deriving"};
 	const struct rule *rule = find_rule(type);
 
 	if (!rule)
 		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
-		    "Keys of CloudHSM have no %s. Remove it from the template",
+		    "CloudHSM keys don't have %s" FIX "Remove the attribute from the template",
 		    attribute_name(type).text);
 	if (rule->given[making] == TYPE_INVALID)
-		return refuse(CKR_ATTRIBUTE_TYPE_INVALID, "A template to %s a key must not have %s",
-		    verbs[making], attribute_name(type).text);
+		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
+		    "%s is not allowed in a template for %s keys" FIX
+		    "Remove the attribute from the template",
+		    attribute_name(type).text, verbs[making]);
 	if (rule->given[making] == READ_ONLY)
 		return refuse(CKR_ATTRIBUTE_READ_ONLY,
-		    "The HSM sets %s. Remove it from the template", attribute_name(type).text);
+		    "%s is read-only, because the HSM sets it" FIX
+		    "Remove the attribute from the template",
+		    attribute_name(type).text);
 	if (!contains(rule->given[making], key_type, class))
 		return refuse(CKR_TEMPLATE_INCONSISTENT,
-		    "A template to %s a %s of type %s must not have %s%s", verbs[making],
-		    key_class_rows[class].name, key_type_rows[key_type].name,
-		    attribute_name(type).text, other_half(rule->given[making], key_type, class));
+		    "%s is not allowed in a template for %s %ss%s" FIX
+		    "Remove the attribute from this template, even if its value is false",
+		    attribute_name(type).text, verbs[making], key_kind_name(key_type, class).text,
+		    other_half(rule->given[making], key_type, class));
 	/* pkcs11-tool asks that generic secrets encrypt, too: they get the flag, and never do. */
 	if (key_type == KEY_GENERIC_SECRET && (type == CKA_ENCRYPT || type == CKA_DECRYPT))
 		return tolerate(LENIENCY_PKCS11_SECRET_ENCRYPTS, CKR_TEMPLATE_INCONSISTENT);

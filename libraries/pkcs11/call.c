@@ -49,10 +49,12 @@ struct result call_enter(enum call_kind kind)
 		return refuse(CKR_GENERAL_ERROR, CRYPTO_CONTEXT_GONE);
 	if (is_initialized)
 		return RESULT_OK;
-	return refuse(CKR_CRYPTOKI_NOT_INITIALIZED, "%s",
-	    module.is_open
-		? "After fork(), the child must call C_Initialize and log in again"
-		: "The library is not initialized. Call C_Initialize, and check its result");
+	if (module.is_open)
+		return refuse(CKR_CRYPTOKI_NOT_INITIALIZED,
+		    "The library was initialized in a parent process, before fork()" FIX
+		    "Call C_Initialize and log in again in the child process");
+	return refuse(CKR_CRYPTOKI_NOT_INITIALIZED,
+	    "The library is not initialized" FIX "Call C_Initialize, and check its return code");
 }
 
 struct result call_request(const struct session *session, struct operation *operation)

@@ -64,11 +64,7 @@ bool store_knows(CK_ATTRIBUTE_TYPE type)
 	return find_rule(type) < N_ATTRIBUTES;
 }
 
-static struct result refuse_unknown(CK_ATTRIBUTE_TYPE type)
-{
-	return refuse(CKR_ATTRIBUTE_TYPE_INVALID, "Certificates of CloudHSM have no %s",
-	    attribute_name(type).text);
-}
+#define UNKNOWN_ATTRIBUTE "CloudHSM certificates don't have %s"
 
 bool store_has(const struct session *session)
 {
@@ -178,7 +174,8 @@ struct result store_read(const struct session *session, CK_OBJECT_HANDLE object,
 	if (!is_ok(result))
 		return result;
 	if (rule == N_ATTRIBUTES)
-		return refuse_unknown(type);
+		return refuse_read(
+		    CKR_ATTRIBUTE_TYPE_INVALID, UNKNOWN_ATTRIBUTE, attribute_name(type).text);
 	given = find_pair(&certificate->attributes, type, &len);
 	if (given)
 		bytes_append(value, given, len);
@@ -204,19 +201,24 @@ static struct result check_value(const CK_ATTRIBUTE *attribute, enum rule rule)
 	if ((rule == RULE_TRUE || rule == RULE_FALSE) &&
 	    (attribute->ulValueLen != 1 ||
 		(*(const CK_BBOOL *)attribute->pValue != CK_FALSE) != (rule == RULE_TRUE)))
-		return refuse_value("%s of a certificate must be %s",
+		return refuse_value("A certificate's %s must be %s" FIX
+				    "Remove the attribute from the template",
 		    attribute_name(attribute->type).text, rule == RULE_TRUE ? "true" : "false");
 	if (attribute->type == CKA_VALUE && attribute->ulValueLen == 0)
-		return refuse_value("CKA_VALUE must not be empty");
+		return refuse_value("The certificate's CKA_VALUE is empty" FIX
+				    "Set it to the DER-encoded certificate");
 	if ((attribute->type == CKA_START_DATE || attribute->type == CKA_END_DATE) &&
 	    attribute->ulValueLen != 0 && attribute->ulValueLen != sizeof(CK_DATE))
-		return refuse_value(
-		    "%s must be a CK_DATE, or empty", attribute_name(attribute->type).text);
+		return refuse_value("%s has an invalid length" FIX
+				    "Set it to a CK_DATE, or leave it empty",
+		    attribute_name(attribute->type).text);
 	if (attribute->type == CKA_CERTIFICATE_TYPE && !is_number(attribute, CKC_X_509))
-		return refuse_value("CKA_CERTIFICATE_TYPE must be CKC_X_509");
+		return refuse_value("CloudHSM stores only X.509 certificates" FIX
+				    "Set CKA_CERTIFICATE_TYPE to CKC_X_509");
 	if (attribute->type == CKA_CERTIFICATE_CATEGORY && !is_number(attribute, 0))
 		return refuse_value(
-		    "CKA_CERTIFICATE_CATEGORY must be CK_CERTIFICATE_CATEGORY_UNSPECIFIED");
+		    "CKA_CERTIFICATE_CATEGORY must be CK_CERTIFICATE_CATEGORY_UNSPECIFIED" FIX
+		    "Remove the attribute from the template");
 	return RESULT_OK;
 }
 
@@ -228,11 +230,15 @@ static struct result check(const CK_ATTRIBUTE *attribute, bool is_new)
 	enum rule rule;
 
 	if (index == N_ATTRIBUTES)
-		return refuse_unknown(attribute->type);
+		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
+		    UNKNOWN_ATTRIBUTE FIX "Remove the attribute from the template",
+		    attribute_name(attribute->type).text);
 	rule = attributes[index].rule;
 	if (rule == RULE_SET || (!is_new && rule != RULE_FREE))
 		return refuse(CKR_ATTRIBUTE_READ_ONLY,
-		    "%s of a certificate is read-only; only CKA_LABEL and CKA_ID can change",
+		    "A certificate's %s is read-only" FIX
+		    "Remove the attribute from the template. You can change only CKA_LABEL and "
+		    "CKA_ID",
 		    attribute_name(attribute->type).text);
 	result = template_check_length(attribute, attributes[index].most);
 	return is_ok(result) ? check_value(attribute, rule) : result;

@@ -47,7 +47,13 @@ struct result crypt_init(struct session *session, enum key_purpose purpose,
 	operation->iv = request.iv;
 	operation->refusal = request.refusal;
 	operation->overhead = purpose == KEY_TO_DECRYPT ? request.overhead : 0;
-	return RESULT_OK;
+	if (is_ok(request.refusal))
+		return RESULT_OK;
+	operation->refusal_cause = cause_save();
+	if (operation->refusal_cause)
+		return RESULT_OK;
+	operation_end(operation);
+	return refuse_memory();
 }
 
 static CK_RV length_code(enum key_purpose purpose)
@@ -55,27 +61,28 @@ static CK_RV length_code(enum key_purpose purpose)
 	return purpose == KEY_TO_DECRYPT ? CKR_ENCRYPTED_DATA_LEN_RANGE : CKR_DATA_LEN_RANGE;
 }
 
-static const char *lengths_of(enum cipher_mechanism cipher)
+static const char *length_advice(enum cipher_mechanism cipher)
 {
 	switch ((int)cipher) {
 	case CIPHER_AES_ECB:
 	case CIPHER_AES_CBC:
 	case CIPHER_AES_CBC_PAD:
-		return "works on blocks of 16 bytes. Only encryption with CKM_AES_CBC_PAD takes "
-		       "any length";
+		return "pass whole blocks of 16 bytes. To encrypt data of any length, use "
+		       "CKM_AES_CBC_PAD";
 	case CIPHER_DES3_ECB:
 	case CIPHER_DES3_CBC:
 	case CIPHER_DES3_CBC_PAD:
-		return "works on blocks of 8 bytes. Only encryption with CKM_DES3_CBC_PAD takes "
-		       "any length";
+		return "pass whole blocks of 8 bytes. To encrypt data of any length, use "
+		       "CKM_DES3_CBC_PAD";
 	case CIPHER_AES_CTR:
-		return "takes as many blocks as ulCounterBits can count";
+		return "increase ulCounterBits so that the counter can number every block";
 	case CIPHER_AES_GCM:
 	case CIPHER_CLOUDHSM_AES_GCM:
-		return "needs the tag after the ciphertext";
+		return "append the authentication tag to the ciphertext";
 	default:
-		return "encrypts as much as the modulus holds beside the padding, and decrypts the "
-		       "length of the modulus";
+		return "the plaintext and its padding must fit in the modulus, and the ciphertext "
+		       "must "
+		       "be exactly as long as the modulus";
 	}
 }
 
@@ -84,9 +91,9 @@ static struct result refuse_data(
 {
 	if (err->code != ERR_DATA_LENGTH)
 		return refuse_error(err);
-	return refuse(length_code(purpose), "%s. %s %s", err->text,
+	return refuse(length_code(purpose), "%s" FIX "With %s, %s", err->text,
 	    mechanism_name(operation->mechanism->type).text,
-	    lengths_of(operation->mechanism->cipher));
+	    length_advice(operation->mechanism->cipher));
 }
 
 /* What each call with data begins with. An error ends the operation, unless it is one of order. */
@@ -102,12 +109,14 @@ static struct result check_call(
 		return operation_refuse_inactive();
 	if (is_whole && operation->has_begun)
 		return operation_refuse_whole();
-	if (!is_ok(operation->refusal))
+	if (!is_ok(operation->refusal)) {
+		cause_restore(operation->refusal_cause);
 		result = operation->refusal;
-	else if (!is_whole && !cipher_takes_pieces(operation->cipher))
+	} else if (!is_whole && !cipher_takes_pieces(operation->cipher)) {
 		result = operation_refuse_pieces(operation, CKR_MECHANISM_INVALID);
-	else
+	} else {
 		result = operation_check_length(operation, len, length_code(purpose));
+	}
 	if (!is_ok(result))
 		operation_end(operation);
 	return result;

@@ -33,13 +33,15 @@ static struct result read_kdf(
 	}
 	if (kdf != CKD_NULL)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "kdf must be one of CKD_CLOUDHSM_X963_SHA1_KDF to "
-		    "CKD_CLOUDHSM_X963_SHA512_KDF, or CKD_NULL, not 0x%lx",
+		    "CloudHSM does not support the key derivation function 0x%lx" FIX
+		    "Set kdf to one of CKD_CLOUDHSM_X963_SHA1_KDF through "
+		    "CKD_CLOUDHSM_X963_SHA512_KDF",
 		    kdf);
 	if (!config_ecdh_without_kdf(module.application.host.config, session->slot))
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "The kdf CKD_NULL needs {configure-setting} --enable-ecdh-without-kdf. "
-		    "Otherwise use CKD_CLOUDHSM_X963_SHA256_KDF");
+		    "ECDH with CKD_NULL is disabled by default" FIX
+		    "Set kdf to CKD_CLOUDHSM_X963_SHA256_KDF, or run {configure-setting} "
+		    "--enable-ecdh-without-kdf");
 	return RESULT_OK;
 }
 
@@ -53,10 +55,12 @@ static struct result read_ecdh(
 	if (!is_ok(result))
 		return result;
 	if (!ecdh.pPublicData || ecdh.ulPublicDataLen == 0)
-		return refuse(CKR_MECHANISM_PARAM_INVALID, "pPublicData must be the peer's point");
+		return refuse(CKR_MECHANISM_PARAM_INVALID,
+		    "pPublicData is empty" FIX "Set it to the peer's public point");
 	if (ecdh.ulSharedDataLen > 0 && !ecdh.pSharedData)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "pSharedData is NULL, but ulSharedDataLen is not 0");
+		    "pSharedData is NULL, but ulSharedDataLen is not 0" FIX
+		    "Pass a valid pointer, or set the length to 0");
 	parameters->mechanism = DERIVE_ECDH;
 	parameters->shared_info = ecdh.pSharedData;
 	parameters->shared_info_len = ecdh.ulSharedDataLen;
@@ -71,8 +75,8 @@ static struct result read_prf(CK_PRF_TYPE prf, struct derive_parameters *paramet
 
 	if (!mechanism || mechanism->signs != NO_SIGNATURE || mechanism->cipher == CIPHER_RSA_RAW)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "prftype must be CKM_AES_CMAC or one of CKM_SHA_1_HMAC to CKM_SHA512_HMAC, not "
-		    "%s",
+		    "The counter KDF does not support %s as its prftype" FIX
+		    "Use CKM_AES_CMAC, or one of CKM_SHA_1_HMAC through CKM_SHA512_HMAC",
 		    mechanism_name(prf).text);
 	parameters->prf = mechanism->cipher;
 	parameters->hash = mechanism->hash;
@@ -156,7 +160,8 @@ struct result derive_key(struct session *session, const CK_MECHANISM *mechanism,
 	if (is_ok(result))
 		result = template_kind(wanted, &type, &class);
 	if (is_ok(result) && class != KEY_CLASS_SECRET)
-		result = refuse_value("CKA_CLASS of a derived key must be CKO_SECRET_KEY");
+		result = refuse_value(
+		    "Only secret keys can be derived" FIX "Set CKA_CLASS to CKO_SECRET_KEY");
 	if (!is_ok(result))
 		return result;
 	result = template_read(wanted, MADE_DERIVED, type, class, &template);

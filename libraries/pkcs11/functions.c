@@ -12,15 +12,17 @@ static const char *fault_of(const CK_C_INITIALIZE_ARGS *args, CK_RV *code)
 	if (!args)
 		return NULL;
 	if (args->pReserved)
-		return "pReserved must be NULL";
+		return "pReserved is not NULL" FIX "Set it to NULL";
 	if (!args->CreateMutex && !args->DestroyMutex && !args->LockMutex && !args->UnlockMutex)
 		return NULL;
 	if (!args->CreateMutex || !args->DestroyMutex || !args->LockMutex || !args->UnlockMutex)
-		return "Give all four mutex functions, or none";
+		return "Only some of the mutex functions are set" FIX
+		       "Set all four mutex functions, or none of them";
 	*code = CKR_CANT_LOCK;
-	return args->flags & CKF_OS_LOCKING_OK ? NULL
-					       : "The library cannot use the application's mutex "
-						 "functions. Set CKF_OS_LOCKING_OK";
+	return args->flags & CKF_OS_LOCKING_OK
+		   ? NULL
+		   : "The library can't use the application's mutex functions" FIX
+		     "Set CKF_OS_LOCKING_OK";
 }
 
 static struct result initialize(const CK_C_INITIALIZE_ARGS *args, bool is_initialized)
@@ -36,7 +38,8 @@ static struct result initialize(const CK_C_INITIALIZE_ARGS *args, bool is_initia
 		return refuse(code, "%s", fault);
 	if (is_initialized)
 		return refuse(CKR_CRYPTOKI_ALREADY_INITIALIZED,
-		    "The library is initialized already. Call C_Initialize once in each process");
+		    "The library is already initialized" FIX
+		    "Call C_Initialize only once in each process");
 	return module_open();
 }
 
@@ -66,7 +69,7 @@ static struct result finalize(struct result entered, const void *reserved)
 	if (!is_ok(entered))
 		return entered;
 	if (reserved)
-		return refuse(CKR_ARGUMENTS_BAD, "pReserved must be NULL");
+		return refuse(CKR_ARGUMENTS_BAD, "pReserved is not NULL" FIX "Set it to NULL");
 	module_close();
 	return RESULT_OK;
 }
@@ -194,7 +197,8 @@ EXPORTED_CALL C_OpenSession(
 {
 	WITH_TOKENS(application || notify
 			? refuse(CKR_ARGUMENTS_BAD,
-			      "pApplication and Notify must be NULL. For pkcs11-provider, set "
+			      "CloudHSM does not support session callbacks" FIX
+			      "Pass NULL for pApplication and Notify. For pkcs11-provider, set "
 			      "pkcs11-module-quirks = no-session-callbacks")
 			: session_open(id, flags, session));
 }

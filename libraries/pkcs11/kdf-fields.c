@@ -30,18 +30,21 @@ static struct result take_counter(const CK_PRF_DATA_PARAM *field, struct kdf_inp
 	CK_ULONG words[2], width;
 
 	if (input->counter_bits > 0)
-		return refuse(
-		    CKR_MECHANISM_PARAM_INVALID, "pDataParams must have only one counter");
+		return refuse(CKR_MECHANISM_PARAM_INVALID,
+		    "pDataParams has more than one counter" FIX "Remove the extra counters");
 	if (!field->pValue ||
 	    (field->ulValueLen != sizeof(words[0]) && field->ulValueLen != sizeof(words)))
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "The counter must be a CK_SP800_108_COUNTER_FORMAT of %zu bytes",
+		    "The counter field has an invalid length" FIX
+		    "Pass a CK_SP800_108_COUNTER_FORMAT of %zu bytes",
 		    sizeof(words[0]));
 	memcpy(words, field->pValue, field->ulValueLen);
 	width = words[field->ulValueLen / sizeof(words[0]) - 1];
 	if (!is_width(width, COUNTER_BITS_MAX))
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "ulWidthInBits of the counter must be 16 or 32, not %lu", width);
+		    "CloudHSM does not support a counter of %lu bits" FIX
+		    "Set the counter's ulWidthInBits to 16 or 32",
+		    width);
 	input->counter_bits = (unsigned)width;
 	if (field->ulValueLen == sizeof(words))
 		return tolerate(LENIENCY_PKCS11_KDF_FIELDS, CKR_MECHANISM_PARAM_INVALID);
@@ -68,8 +71,9 @@ static struct result take_length(const CK_PRF_DATA_PARAM *field, struct kdf_inpu
 
 	if (!read_length(field, &width))
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "The length must be a CK_SP800_108_DKM_LENGTH_FORMAT with dkmLengthMethod "
-		    "SP800_108_DKM_LENGTH_SUM_OF_KEYS and ulWidthInBits 8, 16, 32 or 64");
+		    "The length field is invalid" FIX
+		    "Pass a CK_SP800_108_DKM_LENGTH_FORMAT whose dkmLengthMethod is "
+		    "SP800_108_DKM_LENGTH_SUM_OF_KEYS and whose ulWidthInBits is 8, 16, 32, or 64");
 	for (CK_ULONG shift = width; shift > 0; shift -= 8)
 		bytes_append_u8(place_of(input), (uint8_t)(input->length_bits >> (shift - 8)));
 	return (width & (width - 1)) == 0
@@ -81,7 +85,8 @@ static struct result take_bytes(const CK_PRF_DATA_PARAM *field, struct kdf_input
 {
 	if (!field->pValue && field->ulValueLen > 0)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "pValue of a field of type %lu is NULL, but its ulValueLen is not 0",
+		    "In a field of type %lu, pValue is NULL, but ulValueLen is not 0" FIX
+		    "Pass a valid pointer, or set the length to 0",
 		    field->type);
 	bytes_append(place_of(input), field->pValue, field->ulValueLen);
 	return RESULT_OK;
@@ -121,8 +126,9 @@ static struct result take_field(
 	if (field->type == numbering->bytes || field->type == SP800_108_BYTE_ARRAY)
 		return take_bytes(field, input);
 	return refuse(CKR_MECHANISM_PARAM_INVALID,
-	    "pDataParams has a field of type %lu. Beside CK_SP800_108_ITERATION_VARIABLE it takes "
-	    "only CK_SP800_108_DKM_LENGTH and CK_SP800_108_BYTE_ARRAY",
+	    "pDataParams has an unsupported field of type %lu" FIX
+	    "With CK_SP800_108_ITERATION_VARIABLE, use only CK_SP800_108_DKM_LENGTH and "
+	    "CK_SP800_108_BYTE_ARRAY fields",
 	    field->type);
 }
 
@@ -151,8 +157,9 @@ static struct result take_by_name(
 
 	if (!counter || !length)
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
-		    "pDataParams needs CK_SP800_108_ITERATION_VARIABLE, or else both "
-		    "SP800_108_COUNTER_FORMAT and SP800_108_DKM_FORMAT");
+		    "pDataParams is missing a required field" FIX
+		    "Include both SP800_108_COUNTER_FORMAT and SP800_108_DKM_FORMAT, or "
+		    "CK_SP800_108_ITERATION_VARIABLE");
 	result = take_counter(counter, input);
 	if (is_ok(result) && label)
 		result = take_bytes(label, input);
@@ -173,7 +180,8 @@ struct result kdf_read_fields(
 	struct result result;
 
 	if (!list)
-		return refuse(CKR_MECHANISM_PARAM_INVALID, "pDataParams must not be NULL");
+		return refuse(CKR_MECHANISM_PARAM_INVALID,
+		    "pDataParams must not be NULL" FIX "Pass the array of fields");
 	result = find_field(list, count, CK_SP800_108_ITERATION_VARIABLE)
 		     ? take_in_order(list, count, input)
 		     : take_by_name(list, count, input);

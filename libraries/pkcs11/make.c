@@ -3,18 +3,21 @@
 
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/mechanism.h"
+#include "libraries/pkcs11/usage.h"
 
 /* What the HSM does not take of the template has one code; all else is as everywhere. */
 static struct result refuse_making(const struct template *template, const struct error *err)
 {
 	if (err->code == ERR_KEY_SIZE && (template->value_len > 0 || template->modulus_bits > 0))
-		return refuse_value("%s. %s is %lu", err->text,
-		    template->value_len > 0 ? "CKA_VALUE_LEN" : "CKA_MODULUS_BITS",
+		return refuse_value("%s. The template's %s is %lu" FIX
+				    "Request a supported key size",
+		    err->text, template->value_len > 0 ? "CKA_VALUE_LEN" : "CKA_MODULUS_BITS",
 		    template->value_len + template->modulus_bits);
 	switch ((int)err->code) {
 	case ERR_PUBLIC_EXPONENT:
-		return refuse_value(
-		    "%s. CKA_PUBLIC_EXPONENT is big-endian, such as 01 00 01", err->text);
+		return refuse_value("%s" FIX "Set CKA_PUBLIC_EXPONENT to a supported value in "
+				    "big-endian byte order, such as 01 00 01",
+		    err->text);
 	case ERR_KEY_SIZE:
 	case ERR_ATTRIBUTE_VALUE:
 	case ERR_KEY_LABEL:
@@ -32,7 +35,7 @@ struct result make_check_session(const struct session *session)
 		return refuse_read_only();
 	if (connection_role(session_connection(session)) == ROLE_NONE)
 		return refuse(CKR_USER_NOT_LOGGED_IN,
-		    "No user is logged in. Call C_Login before you make an object");
+		    "No user is logged in" FIX "Call C_Login before you create an object");
 	return RESULT_OK;
 }
 
@@ -46,6 +49,7 @@ struct result make_answer(struct session *session, const struct template *templa
 	result = template->engine.session ? session_own(session, view->reference) : RESULT_OK;
 	if (is_ok(result))
 		result = handle_give(session, view->reference, key);
+	usage_check_new_key(view, template);
 	key_view_done(view);
 	return result;
 }
@@ -136,15 +140,18 @@ static struct result check_pair(enum key_type type, const struct template *publi
 		return public_template->numbers.curve != CURVE_NONE ? RESULT_OK
 								    : refuse_missing(CKA_EC_PARAMS);
 	if (set == 0 || private_template->parameter_set == 0)
-		return refuse(
-		    CKR_TEMPLATE_INCOMPLETE, "Both templates need CKA_CLOUDHSM_PARAMETER_SET");
+		return refuse(CKR_TEMPLATE_INCOMPLETE,
+		    "A template is missing CKA_CLOUDHSM_PARAMETER_SET" FIX
+		    "Add it to both templates");
 	if (set > CKP_CLOUDHSM_ML_DSA_87)
-		return refuse_value("CKA_CLOUDHSM_PARAMETER_SET must be CKP_CLOUDHSM_ML_DSA_44, "
-				    "_65 or _87, not %lu",
+		return refuse_value(
+		    "CKA_CLOUDHSM_PARAMETER_SET has the invalid value %lu" FIX
+		    "Use CKP_CLOUDHSM_ML_DSA_44, CKP_CLOUDHSM_ML_DSA_65, or CKP_CLOUDHSM_ML_DSA_87",
 		    set);
 	if (set != private_template->parameter_set)
 		return refuse(CKR_TEMPLATE_INCONSISTENT,
-		    "CKA_CLOUDHSM_PARAMETER_SET must be the same in both templates");
+		    "The two templates have different values for CKA_CLOUDHSM_PARAMETER_SET" FIX
+		    "Use the same value in both");
 	return RESULT_OK;
 }
 
@@ -222,8 +229,9 @@ static struct result check_numbers(
 		return result;
 	}
 	if (type == KEY_ML_DSA)
-		return refuse(
-		    CKR_TEMPLATE_INCOMPLETE, "ML-DSA keys cannot be imported, only generated");
+		return refuse(CKR_TEMPLATE_INCOMPLETE,
+		    "CloudHSM can't import ML-DSA keys" FIX
+		    "Generate the key pair with C_GenerateKeyPair");
 	if (class != KEY_CLASS_SECRET && numbers->curve == CURVE_NONE)
 		return refuse_missing(CKA_EC_PARAMS);
 	return class == KEY_CLASS_PUBLIC ? require(&numbers->ec_point, CKA_EC_POINT)
@@ -261,7 +269,8 @@ struct result make_from_numbers(
 		result = template_kind(wanted, &type, &class);
 	if (is_ok(result) && !fits(type, class))
 		result = refuse(CKR_TEMPLATE_INCONSISTENT,
-		    "CKA_CLASS and CKA_KEY_TYPE disagree: there is no %s of type %s",
+		    "The class '%s' is not valid for the key type '%s'" FIX
+		    "Correct CKA_CLASS or CKA_KEY_TYPE",
 		    key_class_rows[class].name, key_type_rows[type].name);
 	if (!is_ok(result))
 		return result;

@@ -154,14 +154,15 @@ static const char *alternative_to(CK_MECHANISM_TYPE type)
 {
 	switch (type) {
 	case CKM_AES_KEY_WRAP_PAD:
-		return "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (RFC 5649) or _PKCS5_PAD";
+		return "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD (RFC 5649) or "
+		       "CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD";
 	case CKM_EDDSA:
 		return "Use CKM_CLOUDHSM_EDDSA";
 	case CKM_EC_EDWARDS_KEY_PAIR_GEN:
 		return "Use CKM_EC_KEY_PAIR_GEN with the OID of Ed25519 in CKA_EC_PARAMS";
 	default:
-		return "C_GetMechanismList and C_GetMechanismInfo, or pkcs11-tool -M, show what it "
-		       "supports";
+		return "Use a supported mechanism. To list them, call C_GetMechanismList or run "
+		       "pkcs11-tool -M";
 	}
 }
 
@@ -169,17 +170,17 @@ static const char *name_of_use(unsigned use)
 {
 	switch (use) {
 	case USE_GENERATE:
-		return " to generate this kind of key";
+		return " for generating this type of key";
 	case USE_DIGEST:
-		return " to hash";
+		return " for hashing";
 	case USE_SIGN:
-		return " to sign or verify";
+		return " for signing or verification";
 	case USE_ENCRYPT:
-		return " to encrypt or decrypt";
+		return " for encryption or decryption";
 	case USE_WRAP:
-		return " to wrap or unwrap";
+		return " for wrapping or unwrapping";
 	case USE_DERIVE:
-		return " to derive keys";
+		return " for key derivation";
 	default:
 		return "";
 	}
@@ -189,11 +190,12 @@ struct result mechanism_refuse(CK_MECHANISM_TYPE type, unsigned use)
 {
 	if (type == CKM_AES_KEY_WRAP)
 		return refuse(CKR_MECHANISM_INVALID,
-		    "CloudHSM does not support %s%s. Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, "
-		    "_PKCS5_PAD or "
-		    "_ZERO_PAD, or choose one of them with {configure-setting} "
-		    "--aes-key-wrap-mapping",
+		    "CloudHSM does not support %s%s" FIX
+		    "Use CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD (RFC 3394), "
+		    "CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, or CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD. "
+		    "To keep your code unchanged, map the mechanism to one of these with "
+		    "{configure-setting} --aes-key-wrap-mapping",
 		    mechanism_name(type).text, name_of_use(use));
-	return refuse(CKR_MECHANISM_INVALID, "CloudHSM does not support %s%s. %s",
+	return refuse(CKR_MECHANISM_INVALID, "CloudHSM does not support %s%s" FIX "%s",
 	    mechanism_name(type).text, name_of_use(use), alternative_to(type));
 }

@@ -28,6 +28,7 @@ sources = files(
   'slot.c',
   'template.c',
   'template-read.c',
+  'usage.c',
   'wrap.c',
 )
 pkcs11_module = shared_module('cloudhsm_pkcs11', sources,

@@ -33,13 +33,14 @@ struct operation {
 	const struct mechanism *mechanism; /* NULL: none is active */
 	struct key_wanted wanted; /* its key, and the module's changes when it was opened */
 	uint64_t changes;
-	struct key_use *use;    /* it makes or checks signatures */
-	struct cipher *cipher;  /* it encrypts, decrypts, or makes codes */
-	struct digest *digest;  /* of a message that comes in pieces */
-	bool has_begun;         /* a piece has come */
-	unsigned char *iv;      /* the application's place for the HSM's IV; or NULL */
-	struct result refusal;  /* what the call that has the data answers */
-	struct error *deferred; /* the same about its key, which was not opened; or NULL */
+	struct key_use *use;         /* it makes or checks signatures */
+	struct cipher *cipher;       /* it encrypts, decrypts, or makes codes */
+	struct digest *digest;       /* of a message that comes in pieces */
+	bool has_begun;              /* a piece has come */
+	unsigned char *iv;           /* the application's place for the HSM's IV; or NULL */
+	struct result refusal;       /* what the call that has the data answers */
+	struct error *refusal_cause; /* from cause_save, if there is a refusal */
+	struct error *deferred;      /* why its key could not be opened, or NULL */
 	size_t overhead; /* the bytes that encryption added: they do not count against the limit */
 	size_t taken;    /* the bytes of all pieces so far */
 };
@@ -109,7 +110,8 @@ void session_drop(struct session *session);
 void session_close_all(size_t slot);
 #define refuse_read_only()                                                                         \
 	refuse(CKR_SESSION_READ_ONLY,                                                              \
-	    "The session is read-only. Open it with CKF_RW_SESSION, even to make a session key")
+	    "The session is read-only" FIX                                                         \
+	    "Open it with CKF_RW_SESSION. CloudHSM requires that even to create a session key")
 /* From now on the key ends with the session. */
 struct result session_own(struct session *session, uint64_t handle);
 /* After a key was destroyed, by this session or another. */

@@ -1,4 +1,4 @@
-/* Names of attributes and mechanisms. */
+/* Names of attributes, mechanisms, return codes, and kinds of keys. */
 #include "libraries/pkcs11/names.h"
 
 #include "base/attributes.h"
@@ -61,6 +61,29 @@ static const struct named mechanisms[] = {
     NAMED(CKM_EC_EDWARDS_KEY_PAIR_GEN), NAMED(CKM_EDDSA), NAMED(CKM_MD5), NAMED(CKM_MD5_HMAC),
     NAMED(CKM_MD5_RSA_PKCS),
 };
+
+static const struct named return_codes[] = {
+    NAMED(CKR_ACTION_PROHIBITED), NAMED(CKR_ARGUMENTS_BAD), NAMED(CKR_ATTRIBUTE_READ_ONLY),
+    NAMED(CKR_ATTRIBUTE_SENSITIVE), NAMED(CKR_ATTRIBUTE_TYPE_INVALID),
+    NAMED(CKR_ATTRIBUTE_VALUE_INVALID), NAMED(CKR_BUFFER_TOO_SMALL), NAMED(CKR_CANT_LOCK),
+    NAMED(CKR_CRYPTOKI_ALREADY_INITIALIZED), NAMED(CKR_CRYPTOKI_NOT_INITIALIZED),
+    NAMED(CKR_DATA_INVALID), NAMED(CKR_DATA_LEN_RANGE), NAMED(CKR_DEVICE_ERROR),
+    NAMED(CKR_DEVICE_MEMORY), NAMED(CKR_ENCRYPTED_DATA_INVALID),
+    NAMED(CKR_ENCRYPTED_DATA_LEN_RANGE), NAMED(CKR_FUNCTION_FAILED),
+    NAMED(CKR_FUNCTION_NOT_PARALLEL), NAMED(CKR_FUNCTION_NOT_SUPPORTED), NAMED(CKR_GENERAL_ERROR),
+    NAMED(CKR_HOST_MEMORY), NAMED(CKR_KEY_FUNCTION_NOT_PERMITTED), NAMED(CKR_KEY_HANDLE_INVALID),
+    NAMED(CKR_KEY_NOT_WRAPPABLE), NAMED(CKR_KEY_SIZE_RANGE), NAMED(CKR_KEY_TYPE_INCONSISTENT),
+    NAMED(CKR_KEY_UNEXTRACTABLE), NAMED(CKR_MECHANISM_INVALID), NAMED(CKR_MECHANISM_PARAM_INVALID),
+    NAMED(CKR_OBJECT_HANDLE_INVALID), NAMED(CKR_OPERATION_ACTIVE),
+    NAMED(CKR_OPERATION_NOT_INITIALIZED), NAMED(CKR_PIN_INCORRECT), NAMED(CKR_SESSION_COUNT),
+    NAMED(CKR_SESSION_HANDLE_INVALID), NAMED(CKR_SESSION_PARALLEL_NOT_SUPPORTED),
+    NAMED(CKR_SESSION_READ_ONLY), NAMED(CKR_SIGNATURE_INVALID), NAMED(CKR_SIGNATURE_LEN_RANGE),
+    NAMED(CKR_SLOT_ID_INVALID), NAMED(CKR_TEMPLATE_INCOMPLETE), NAMED(CKR_TEMPLATE_INCONSISTENT),
+    NAMED(CKR_UNWRAPPING_KEY_HANDLE_INVALID), NAMED(CKR_UNWRAPPING_KEY_TYPE_INCONSISTENT),
+    NAMED(CKR_USER_ALREADY_LOGGED_IN), NAMED(CKR_USER_NOT_LOGGED_IN), NAMED(CKR_USER_TYPE_INVALID),
+    NAMED(CKR_WRAPPED_KEY_INVALID), NAMED(CKR_WRAPPING_KEY_HANDLE_INVALID),
+    NAMED(CKR_WRAPPING_KEY_TYPE_INCONSISTENT),
+};
 /* clang-format on */
 
 static struct name find_name(
@@ -86,4 +109,33 @@ struct name attribute_name(CK_ATTRIBUTE_TYPE type)
 struct name mechanism_name(CK_MECHANISM_TYPE type)
 {
 	return find_name(mechanisms, ARRAY_LENGTH(mechanisms), "mechanism", type);
+}
+
+struct name return_code_name(CK_RV code)
+{
+	return find_name(return_codes, ARRAY_LENGTH(return_codes), "code", code);
+}
+
+static const char *key_type_title(enum key_type type)
+{
+	static const char *const titles[KEY_TYPES] = {[KEY_AES] = "AES",
+	    [KEY_DES3] = "3DES",
+	    [KEY_GENERIC_SECRET] = "generic secret",
+	    [KEY_RSA] = "RSA",
+	    [KEY_EC] = "EC",
+	    [KEY_ML_DSA] = "ML-DSA",
+	    [KEY_DSA] = "DSA"};
+
+	return titles[type] ? titles[type] : key_type_rows[type].name;
+}
+
+struct name key_kind_name(enum key_type type, enum key_class class)
+{
+	static const char *const nouns[KEY_CLASSES] = {[KEY_CLASS_SECRET] = "key",
+	    [KEY_CLASS_PRIVATE] = "private key",
+	    [KEY_CLASS_PUBLIC] = "public key"};
+	struct name name;
+
+	(void)snprintf(name.text, sizeof(name.text), "%s %s", key_type_title(type), nouns[class]);
+	return name;
 }

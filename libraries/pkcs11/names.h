@@ -3,6 +3,7 @@
 #define LOCALHSM_LIBRARIES_PKCS11_NAMES_H
 
 #include "libraries/pkcs11/cryptoki.h"
+#include "localhsm/key-table.h"
 
 struct name {
 	char text[48];
@@ -10,5 +11,8 @@ struct name {
 
 struct name attribute_name(CK_ATTRIBUTE_TYPE type);
 struct name mechanism_name(CK_MECHANISM_TYPE type);
+struct name return_code_name(CK_RV code);
+/* Such as "AES key" or "EC private key". */
+struct name key_kind_name(enum key_type type, enum key_class class);
 
 #endif

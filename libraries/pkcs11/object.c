@@ -1,10 +1,14 @@
 /* Finding keys, reading their attributes, and deleting them. */
+#include "base/guess.h"
 #include "libraries/pkcs11/attribute.h"
 #include "libraries/pkcs11/certificate-store.h"
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/template.h"
+#include "libraries/pkcs11/usage.h"
+#include "localhsm/application-report.h"
 #include "localhsm/client.h"
 #include "localhsm/key-absence.h"
+#include "localhsm/key-search.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -103,6 +107,8 @@ static struct result fill(const struct session *session, CK_OBJECT_HANDLE object
 
 	if (key && template_is_one(attribute->type) && attribute_is_of(key, attribute->type))
 		return template_fill(session, object, attribute);
+	if (key)
+		usage_check_read(key, attribute->type);
 	result = read_value(session, object, key, attribute->type, &value);
 	if (is_ok(result))
 		result = give(value.data, value.len, attribute->pValue, &attribute->ulValueLen);
@@ -156,9 +162,11 @@ static struct result refuse_change(CK_ATTRIBUTE_TYPE type)
 	    (attribute != ATTR_COUNT && (key_attribute_rows[attribute].traits & SET_BY_OWNER));
 
 	return refuse(CKR_FUNCTION_NOT_SUPPORTED,
-	    "C_SetAttributeValue cannot change %s of a key. %s", attribute_name(type).text,
-	    cli_can ? "For a token key, run cloudhsm-cli key set-attribute"
-		    : "It is fixed when the key is made");
+	    "On CloudHSM, C_SetAttributeValue can't change a key's %s" FIX "%s",
+	    attribute_name(type).text,
+	    cli_can ? "Set the attribute when you create the key or, for a token key, use "
+		      "cloudhsm-cli key set-attribute"
+		    : "Create a new key, because this attribute is fixed when a key is created");
 }
 
 static struct result read_change(const CK_ATTRIBUTE *attribute, struct change *change)
@@ -257,6 +265,10 @@ struct search {
 	char label[KEY_LABEL_SIZE];
 	bool has_id, has_class;
 	bool is_for_keys; /* false if no key has the class */
+	/* The first key that met the conditions, but not the rest of the template. */
+	bool has_near_miss;
+	char near_miss_label[KEY_LABEL_SIZE];
+	CK_ATTRIBUTE_TYPE near_miss_difference;
 };
 
 static void add_class(struct search *search, const CK_ATTRIBUTE *wanted)
@@ -295,49 +307,68 @@ static bool add(struct search *search, const CK_ATTRIBUTE *wanted)
 	return true;
 }
 
-static bool is_like(const struct session *session, CK_OBJECT_HANDLE object,
+/* Returns the first attribute of the template that the object doesn't match, or NULL. */
+static const CK_ATTRIBUTE *find_difference(const struct session *session, CK_OBJECT_HANDLE object,
     const struct key_view *key, const CK_ATTRIBUTE *template, CK_ULONG count)
 {
+	const CK_ATTRIBUTE *difference = NULL;
 	struct bytes value = BYTES_INIT;
-	bool same = true;
 
-	for (CK_ULONG i = 0; i < count && same; i++) {
+	for (CK_ULONG i = 0; i < count && !difference; i++) {
+		bool same;
+
 		bytes_clear(&value);
 		same = (key ? attribute_is_readable(key, template[i].type)
 			    : store_knows(template[i].type)) &&
 		       is_ok(read_value(session, object, key, template[i].type, &value)) &&
 		       value.len == template[i].ulValueLen &&
 		       (value.len == 0 || memcmp(value.data, template[i].pValue, value.len) == 0);
+		if (!same)
+			difference = &template[i];
 	}
 	bytes_done(&value);
-	return same;
+	return difference;
 }
 
 struct matches {
 	const CK_ATTRIBUTE *template;
 	CK_ULONG count;
 	struct session *session;
+	struct search *search;
 };
 
 static void take(void *context, const struct key_view *key)
 {
 	const struct matches *matches = context;
+	struct search *search = matches->search;
+	const CK_ATTRIBUTE *difference = find_difference(
+	    matches->session, key->reference, key, matches->template, matches->count);
 
-	if (is_like(matches->session, key->reference, key, matches->template, matches->count))
+	if (!difference) {
 		matches->session->found[matches->session->n_found++] = key->reference;
+	} else if (!search->has_near_miss) {
+		search->has_near_miss = true;
+		memcpy(search->near_miss_label, key->label, sizeof(search->near_miss_label));
+		search->near_miss_difference = difference->type;
+	}
 }
 
 static struct result search_keys(
     struct session *session, struct search *search, const CK_ATTRIBUTE *template, CK_ULONG count)
 {
 	const struct key_filter *filter = &(struct key_filter){search->conditions, search->count};
-	struct matches matches = {template, count, session};
+	struct matches matches = {template, count, session, search};
 	struct connection *connection = session_connection(session);
-	struct key_page page = {.keys = NULL};
 	struct error err = ERROR_INIT;
 	size_t n_candidates = 0;
-	int rc = key_find(connection, filter, &session->found, &n_candidates, &err);
+	int rc = key_search(connection, filter, &session->found, &n_candidates, &err);
 
+	if (hides_keys(session, (enum error_code)rc) && !store_has(session) &&
+	    !guess_holds(GUESS_PKCS11_SEARCH_BEFORE_LOGIN))
+		return refuse(CKR_USER_NOT_LOGGED_IN,
+		    "No user is logged in, and --guess PKCS11_SEARCH_BEFORE_LOGIN makes a search "
+		    "fail in "
+		    "that case" FIX "Call C_Login before you search");
 	/* Certificates need no login. */
 	if (hides_keys(session, (enum error_code)rc) ||
 	    (rc == ERR_USER_REQUIRED && template_is_certificate(&(struct wanted){template, count})))
@@ -350,8 +381,7 @@ static struct result search_keys(
 	}
 	/* There can be more by then, which are left out. */
 	if (rc == 0)
-		rc =
-		    key_list_each(connection, filter, 0, n_candidates, take, &matches, &page, &err);
+		rc = key_search_each(connection, filter, n_candidates, take, &matches, &err);
 	return rc == 0 ? RESULT_OK : refuse_error(&err);
 }
 
@@ -374,7 +404,7 @@ static struct result search_certificates(
 		result = store_at(session, i, &object);
 		if (!is_ok(result) || object == 0)
 			return result;
-		if (is_like(session, object, NULL, template, count))
+		if (!find_difference(session, object, NULL, template, count))
 			grown[session->n_found++] = object;
 	}
 	return RESULT_OK;
@@ -388,7 +418,23 @@ static void explain_absence(const struct session *session, struct search *search
     const CK_ATTRIBUTE *template, CK_ULONG count)
 {
 	const bool is_named = search->label[0] != '\0' || search->has_id;
+	const CK_ATTRIBUTE *label = template_find(&(struct wanted){template, count}, CKA_LABEL);
 
+	if (label && label->ulValueLen > 0 && memchr(label->pValue, 0, label->ulValueLen)) {
+		application_warn(&module.application, LOG_MODULE,
+		    KEY_NOT_FOUND "The CKA_LABEL in the search template contains a NUL byte, which "
+				  "no label has. Compute its length with strlen, not sizeof.");
+		return;
+	}
+	if (is_named && search->has_near_miss) {
+		application_warn(&module.application, LOG_MODULE,
+		    KEY_NOT_FOUND "A key (%s) has the requested %s, but its %s doesn't match the "
+				  "search template.",
+		    search->near_miss_label[0] != '\0' ? search->near_miss_label : "no label",
+		    search->label[0] != '\0' ? "label" : "ID",
+		    attribute_name(search->near_miss_difference).text);
+		return;
+	}
 	for (CK_ULONG i = 0; i < count; i++) {
 		const CK_ATTRIBUTE *wanted = &template[i];
 
@@ -399,8 +445,8 @@ static void explain_absence(const struct session *session, struct search *search
 			return;
 		}
 	}
-	(void)key_explain_absence(session_connection(session),
-	    &(struct key_filter){search->conditions, search->count}, NULL);
+	application_explain_empty_search(&module.application, session_connection(session),
+	    &(struct key_filter){search->conditions, search->count});
 }
 
 struct result object_find_init(
@@ -411,8 +457,8 @@ struct result object_find_init(
 	struct result result = RESULT_OK;
 
 	if (session->is_finding)
-		return refuse(CKR_OPERATION_ACTIVE,
-		    "A search is still active in this session. End it with C_FindObjectsFinal");
+		return refuse(CKR_OPERATION_ACTIVE, "A search is still active in this session" FIX
+						    "Finish it with C_FindObjectsFinal");
 	for (CK_ULONG i = 0; i < count && is_ok(result); i++)
 		result = template_check_length(&template[i], ULONG_MAX);
 	if (!is_ok(result))

@@ -7,28 +7,30 @@ struct result operation_check_idle(const struct operation *operation)
 	if (!operation->mechanism)
 		return RESULT_OK;
 	return refuse(CKR_OPERATION_ACTIVE,
-	    "An operation with %s is still active in this session. A call that only asks for the "
-	    "length does not end it; each thread needs a session of its own",
+	    "An operation with %s is still active in this session" FIX
+	    "Finish that operation first; a call that only queries the output length doesn't "
+	    "finish it. Use a separate session for each thread",
 	    mechanism_name(operation->mechanism->type).text);
 }
 
 struct result operation_refuse_inactive(void)
 {
 	return refuse(CKR_OPERATION_NOT_INITIALIZED,
-	    "No such operation is active in this session. Call its Init function first, and again "
-	    "after each result or error");
+	    "This operation is not active in the session" FIX
+	    "Call its Init function first. Call it again after the operation completes or fails");
 }
 
 struct result operation_refuse_whole(void)
 {
-	return refuse(CKR_OPERATION_ACTIVE, "A single-part call cannot follow an Update call. End "
-					    "the operation with its Final function");
+	return refuse(CKR_OPERATION_ACTIVE, "A single-part call can't follow an Update call" FIX
+					    "Finish the operation with its Final function");
 }
 
 struct result operation_refuse_pieces(const struct operation *operation, CK_RV code)
 {
 	return refuse(code,
-	    "%s is single-part: pass all data in one call, without Update and Final",
+	    "%s is single-part on CloudHSM" FIX
+	    "Pass all the data in one call instead of calling the Update and Final functions",
 	    mechanism_name(operation->mechanism->type).text);
 }
 
@@ -38,6 +40,9 @@ struct result operation_check_length(const struct operation *operation, size_t l
 
 	if (operation->mechanism->most == 0 || len <= most)
 		return RESULT_OK;
-	return refuse(code, "%s takes at most %zu bytes in one call, not %zu",
+	return refuse(code,
+	    "%s accepts at most %zu bytes in one call, but the data has %zu bytes" FIX
+	    "Split the data into smaller messages or, if the mechanism supports it, into several "
+	    "Update calls",
 	    mechanism_name(operation->mechanism->type).text, most, len);
 }

@@ -11,8 +11,8 @@ struct result give_length(size_t needed, const void *out, CK_ULONG *given)
 	if (!out || room >= needed)
 		return RESULT_OK;
 	return refuse(CKR_BUFFER_TOO_SMALL,
-	    "The output has a length of %zu, but the buffer only of %lu. A call with a NULL buffer "
-	    "gives the length",
+	    "The output has a length of %zu, but the buffer's length is only %lu" FIX
+	    "Call the function with a NULL buffer first to get the required length",
 	    needed, room);
 }
 

@@ -17,9 +17,10 @@ struct result parameter_copy(
     const CK_MECHANISM *given, void *parameter, size_t size, const char *what)
 {
 	if (!given->pParameter || given->ulParameterLen != size)
-		return refuse_parameter("pParameter of %s must be %s of %zu bytes, but has %lu",
-		    mechanism_name(given->mechanism).text, what, size,
-		    given->pParameter ? given->ulParameterLen : 0);
+		return refuse_parameter("The parameter for %s has %lu bytes" FIX
+					"Set pParameter to %s (%zu bytes)",
+		    mechanism_name(given->mechanism).text,
+		    given->pParameter ? given->ulParameterLen : 0, what, size);
 	memcpy(parameter, given->pParameter, size);
 	return RESULT_OK;
 }
@@ -46,8 +47,9 @@ static struct result read_hash(
 			return RESULT_OK;
 		}
 	}
-	return refuse_parameter("hashAlg must be one of CKM_SHA_1 to CKM_SHA512, and mgf the "
-				"CKG_MGF1_ of the same hash; they are %s and 0x%lx",
+	return refuse_parameter("CloudHSM does not support hashAlg %s with mgf 0x%lx" FIX
+				"Set hashAlg to a SHA-1 or SHA-2 mechanism, and set mgf to the "
+				"CKG_MGF1 constant for the same hash function",
 	    mechanism_name(hash).text, mgf);
 }
 
@@ -60,7 +62,8 @@ static struct result read_pss(const struct mechanism *mechanism, const CK_MECHAN
 	if (is_ok(result))
 		result = read_hash(pss.hashAlg, pss.mgf, &parameters->hash);
 	if (is_ok(result) && mechanism->hashes && parameters->hash != mechanism->hash)
-		result = refuse_parameter("hashAlg must be the hash of %s, not %s",
+		result = refuse_parameter("The mechanism is %s, but hashAlg is %s" FIX
+					  "Set hashAlg to the mechanism's hash function",
 		    mechanism_name(mechanism->type).text, mechanism_name(pss.hashAlg).text);
 	parameters->mgf = parameters->hash;
 	parameters->salt_length = pss.sLen;
@@ -80,10 +83,11 @@ static struct result read_eddsa(const CK_MECHANISM *given, struct sign_parameter
 	struct result result =
 	    given->ulParameterLen == 0
 		? RESULT_OK
-		: parameter_copy(given, &eddsa, sizeof(eddsa), "empty or a CK_EDDSA_PARAMS");
+		: parameter_copy(given, &eddsa, sizeof(eddsa), "NULL or to a CK_EDDSA_PARAMS");
 
 	if (is_ok(result) && eddsa.context_len > 0)
-		result = refuse_parameter("ulContextDataLen must be 0: Ed25519 takes no context");
+		result = refuse_parameter("CloudHSM does not support a context for Ed25519" FIX
+					  "Set ulContextDataLen to 0");
 	if (eddsa.ph_flag != CK_FALSE)
 		parameters->mechanism = SIGN_ED25519PH;
 	return result;
@@ -122,8 +126,8 @@ static struct result read_ctr(const CK_MECHANISM *given, struct cipher_parameter
 	if (!is_ok(result))
 		return result;
 	if (ctr.ulCounterBits == 0 || ctr.ulCounterBits > CTR_BITS_MAX)
-		return refuse_parameter(
-		    "ulCounterBits must be 1 to %d, not %lu", CTR_BITS_MAX, ctr.ulCounterBits);
+		return refuse_parameter("ulCounterBits is %lu" FIX "Use a value from 1 to %d",
+		    ctr.ulCounterBits, CTR_BITS_MAX);
 	parameters->counter_bits = (unsigned)ctr.ulCounterBits;
 	memcpy(parameters->iv, ctr.cb, sizeof(ctr.cb));
 	return RESULT_OK;
@@ -141,22 +145,26 @@ static bool is_zero(const unsigned char *data, size_t len)
 /* CKM_AES_GCM has the IV at pIv. CloudHSM's own mechanism has it in the data. */
 static struct result read_gcm(const CK_MECHANISM *given, CK_GCM_PARAMS *gcm)
 {
-	struct result result =
-	    parameter_copy(given, gcm, sizeof(*gcm), "a CK_GCM_PARAMS with ulIvBits,");
+	struct result result = parameter_copy(
+	    given, gcm, sizeof(*gcm), "a CK_GCM_PARAMS that includes the ulIvBits field");
 
 	if (!is_ok(result))
 		return result;
 	if (gcm->ulAADLen > 0 && !gcm->pAAD)
-		return refuse_parameter("pAAD is NULL, but ulAADLen is not 0");
+		return refuse_parameter("pAAD is NULL, but ulAADLen is not 0" FIX
+					"Pass a valid pointer, or set the length to 0");
 	if (gcm->ulTagBits < GCM_TAG_MIN || gcm->ulTagBits > GCM_TAG_MAX || gcm->ulTagBits % 8 != 0)
-		return refuse_parameter("ulTagBits must be %d to %d in steps of 8, not %lu",
-		    GCM_TAG_MIN, GCM_TAG_MAX, gcm->ulTagBits);
+		return refuse_parameter("ulTagBits is %lu" FIX "Use a multiple of 8 from %d to %d",
+		    gcm->ulTagBits, GCM_TAG_MIN, GCM_TAG_MAX);
 	if (given->mechanism != CKM_AES_GCM && gcm->ulIvLen != 0)
 		return refuse_parameter(
-		    "ulIvLen must be 0: CKM_CLOUDHSM_AES_GCM has the IV before the ciphertext");
+		    "CKM_CLOUDHSM_AES_GCM doesn't accept an IV parameter, because it prepends the "
+		    "IV to the ciphertext" FIX "Set ulIvLen to 0");
 	if (given->mechanism == CKM_AES_GCM && (!gcm->pIv || gcm->ulIvLen != WRAP_IV_LEN))
-		return refuse_parameter("CKM_AES_GCM needs a pIv with ulIvLen %d, not %lu: zeros "
-					"to encrypt, which the HSM replaces with its IV",
+		return refuse_parameter(
+		    "CKM_AES_GCM requires a %d-byte IV, but the IV has %lu bytes" FIX
+		    "Pass a buffer of the required length in pIv. For encryption, fill it with "
+		    "zeros; the HSM replaces them with the IV that it generates",
 		    WRAP_IV_LEN, gcm->pIv ? gcm->ulIvLen : 0);
 	return RESULT_OK;
 }
@@ -166,10 +174,12 @@ static struct result check_new_iv(const CK_GCM_PARAMS *gcm)
 {
 	if (gcm->ulIvBits != 0 && gcm->ulIvBits != WRAP_IV_LEN * 8UL)
 		return refuse_parameter(
-		    "ulIvBits must be 0 or %d, not %lu", WRAP_IV_LEN * 8, gcm->ulIvBits);
+		    "ulIvBits is %lu" FIX "Set it to 0 or %d", gcm->ulIvBits, WRAP_IV_LEN * 8);
 	if (!is_zero(gcm->pIv, WRAP_IV_LEN))
-		return refuse_parameter("The HSM makes the IV of CKM_AES_GCM. Fill pIv with zeros "
-					"before each message, and read the IV from it afterwards");
+		return refuse_parameter(
+		    "The application supplied its own IV for CKM_AES_GCM, but on CloudHSM the HSM "
+		    "generates the IV" FIX "Fill pIv with zeros before each message, and read the "
+		    "generated IV from it afterward");
 	return RESULT_OK;
 }
 
@@ -209,8 +219,8 @@ static struct result check_oaep(const CK_RSA_PKCS_OAEP_PARAMS *oaep, enum hash_f
 	struct result result = read_hash(oaep->hashAlg, oaep->mgf, hash);
 
 	if (is_ok(result) && oaep->ulSourceDataLen > 0)
-		return refuse_parameter(
-		    "OAEP takes no label: pSourceData must be NULL, and ulSourceDataLen 0");
+		return refuse_parameter("CloudHSM does not support OAEP labels" FIX
+					"Set pSourceData to NULL and ulSourceDataLen to 0");
 	if (is_ok(result) && oaep->pSourceData)
 		return tolerate(LENIENCY_PKCS11_OAEP_LABEL, CKR_MECHANISM_PARAM_INVALID);
 	return result;
@@ -267,10 +277,11 @@ static struct result read_rsa_aes(const CK_MECHANISM *given, struct wrap_paramet
 	if (is_ok(result) && wrap.ulAESKeyBits != 128 && wrap.ulAESKeyBits != 192 &&
 	    wrap.ulAESKeyBits != 256)
 		result = refuse_parameter(
-		    "ulAESKeyBits must be 128, 192 or 256, not %lu", wrap.ulAESKeyBits);
+		    "ulAESKeyBits is %lu" FIX "Use 128, 192, or 256", wrap.ulAESKeyBits);
 	if (is_ok(result))
 		result = wrap.pOAEPParams ? check_oaep(wrap.pOAEPParams, &parameters->hash)
-					  : refuse_parameter("pOAEPParams must not be NULL");
+					  : refuse_parameter("pOAEPParams must not be NULL" FIX
+							     "Pass a CK_RSA_PKCS_OAEP_PARAMS");
 	parameters->mgf = parameters->hash;
 	parameters->aes_bits = (unsigned)wrap.ulAESKeyBits;
 	return result;

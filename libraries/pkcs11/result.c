@@ -4,17 +4,28 @@
 #include "localhsm/config.h"
 #include "base/hints.h"
 #include "base/ports.h"
+#include "base/sentence.h"
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/names.h"
+#include "localhsm/application-report.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
-#define LOG_MODULE "cloudhsm_pkcs11"
 #define LOG_IN "Call C_Login with the PIN <username>:<password> of a crypto user"
-#define PAD "CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD wraps keys of any length"
-#define NO_QUORUM "PKCS #11 cannot pass an approval: use a key without a quorum, or cloudhsm-cli"
+#define PAD "Use CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, which wraps keys of any length"
+#define NO_QUORUM                                                                                  \
+	"PKCS #11 can't submit a quorum approval. Use a key that doesn't require one, or use "     \
+	"cloudhsm-cli"
+
+/* The cause of this thread's latest failure. Its hint is the fix. */
+static _Thread_local struct {
+	struct error cause;
+	bool is_harmless;
+} latest;
 
 /* Other errors are CKR_FUNCTION_FAILED. The advice replaces the hint, which is for cloudhsm-cli. */
 static const struct translation {
@@ -24,10 +35,11 @@ static const struct translation {
 } translations[] = {
     {ERR_MEMORY, CKR_HOST_MEMORY},
     {ERR_CREDENTIALS, CKR_PIN_INCORRECT,
-	"The PIN must be <username>:<password> of a crypto user; an admin cannot log in"},
+	"Use a PIN of the form <username>:<password> for a crypto user. Admins can't log in "
+	"through PKCS #11"},
     {ERR_USER_LOCKED, CKR_PIN_INCORRECT},
     {ERR_MFA_REQUIRED, CKR_PIN_INCORRECT,
-	"C_Login cannot pass a second factor: use a crypto user without one"},
+	"C_Login doesn't support MFA. Log in as a crypto user who doesn't use MFA"},
     {ERR_ALREADY_LOGGED_IN, CKR_USER_ALREADY_LOGGED_IN, "Call C_Logout first"},
     {ERR_NOT_LOGGED_IN, CKR_USER_NOT_LOGGED_IN, LOG_IN},
     {ERR_USER_REQUIRED, CKR_USER_NOT_LOGGED_IN, LOG_IN},
@@ -41,42 +53,66 @@ static const struct translation {
     {ERR_QUORUM_FAILED, CKR_FUNCTION_FAILED, NO_QUORUM},
     {ERR_KEY_AVAILABILITY, CKR_FUNCTION_FAILED},
     {ERR_MECHANISM, CKR_FUNCTION_FAILED,
-	"The hash is weaker than the key. Use a stronger one, or run {configure-setting} "
-	"--enable-ecdsa-with-weak-hash-function"},
+	"The hash function is weaker than the key. Use a stronger hash function, or run "
+	"{configure-setting} --enable-ecdsa-with-weak-hash-function"},
     {ERR_KEY_NOT_SINGLE, CKR_KEY_HANDLE_INVALID},
     {ERR_KEY_NOT_PERMITTED, CKR_KEY_FUNCTION_NOT_PERMITTED},
     {ERR_KEY_NOT_OWNER, CKR_FUNCTION_FAILED,
-	"A user with whom a key is shared can use it, but not change, wrap or destroy it"},
+	"Log in as the key's owner. Other users can use a shared key, but can't change, wrap, or "
+	"destroy it"},
     {ERR_KEY_TYPE_MISMATCH, CKR_KEY_TYPE_INCONSISTENT},
-    {ERR_KEY_LABEL, CKR_FUNCTION_FAILED, "CKA_LABEL must be text in UTF-8"},
+    {ERR_KEY_LABEL, CKR_FUNCTION_FAILED, "Set CKA_LABEL to valid UTF-8 text"},
     {ERR_KEY_LIMIT, CKR_DEVICE_MEMORY},
     {ERR_DATA_LENGTH, CKR_DATA_LEN_RANGE},
     {ERR_SIGNATURE, CKR_SIGNATURE_INVALID,
-	"The key, the mechanism and the data must match the signature. ECDSA signatures are r and "
-	"s, not DER"},
+	"Use the same key pair, mechanism, and data as for signing. An ECDSA signature must be r "
+	"followed by s, not DER"},
     {ERR_KEY_NOT_DESTROYABLE, CKR_ACTION_PROHIBITED,
-	"Its CKA_DESTROYABLE is false; cloudhsm-cli key set-attribute can change that for a token "
-	"key"},
-    {ERR_KEY_NOT_MODIFIABLE, CKR_ACTION_PROHIBITED, "Its CKA_MODIFIABLE is false"},
+	"Create the key with CKA_DESTROYABLE true. For a token key, you can also change the "
+	"attribute with cloudhsm-cli key set-attribute"},
+    {ERR_KEY_NOT_MODIFIABLE, CKR_ACTION_PROHIBITED, "Create the key with CKA_MODIFIABLE true"},
     {ERR_KEY_NOT_EXTRACTABLE, CKR_KEY_UNEXTRACTABLE,
-	"Only a key that was made with CKA_EXTRACTABLE true can be wrapped"},
+	"To be able to wrap a key, create it with CKA_EXTRACTABLE true"},
     {ERR_WRAP_TRUSTED, CKR_KEY_NOT_WRAPPABLE,
-	"Its CKA_WRAP_WITH_TRUSTED is true, so the wrapping key needs CKA_TRUSTED, which an admin "
-	"sets on a token key with cloudhsm-cli key set-attribute"},
+	"The key has CKA_WRAP_WITH_TRUSTED set, so the wrapping key must have CKA_TRUSTED set. An "
+	"admin can set that attribute on a token key with cloudhsm-cli key set-attribute"},
     {ERR_WRAP_TEMPLATE, CKR_KEY_HANDLE_INVALID,
-	"It must have every attribute of the wrapping key's CKA_WRAP_TEMPLATE"},
+	"Wrap only keys that match every attribute in the wrapping key's CKA_WRAP_TEMPLATE"},
     {ERR_UNWRAP_TEMPLATE, CKR_TEMPLATE_INCONSISTENT,
-	"Leave out the attributes of the unwrapping key's CKA_UNWRAP_TEMPLATE"},
-    {ERR_WRAP_TOO_LARGE, CKR_KEY_SIZE_RANGE, "CKM_RSA_AES_KEY_WRAP wraps keys of any length"},
+	"Omit the attributes that the unwrapping key's CKA_UNWRAP_TEMPLATE already sets"},
+    {ERR_WRAP_TOO_LARGE, CKR_KEY_SIZE_RANGE,
+	"Use CKM_RSA_AES_KEY_WRAP, which wraps keys of any length"},
     {ERR_WRAP_LENGTH, CKR_KEY_SIZE_RANGE, PAD},
     {ERR_WRAP_SHORT, CKR_KEY_SIZE_RANGE, PAD},
     {ERR_UNWRAP_FAILED, CKR_WRAPPED_KEY_INVALID,
-	"The unwrapping key, the mechanism and its parameters must match those of the wrapping, "
-	"and CKA_KEY_TYPE the wrapped key"},
+	"Use the key, mechanism, and parameters that correspond to those used for wrapping, and "
+	"set CKA_KEY_TYPE to the type of the wrapped key"},
     {ERR_DECRYPTION, CKR_ENCRYPTED_DATA_INVALID},
     {ERR_DERIVE, CKR_MECHANISM_PARAM_INVALID},
-    {ERR_SALT_LENGTH, CKR_MECHANISM_PARAM_INVALID, "Change sLen"},
+    {ERR_SALT_LENGTH, CKR_MECHANISM_PARAM_INVALID, "Change sLen in CK_RSA_PKCS_PSS_PARAMS"},
     {ERR_LIBRARY, CKR_MECHANISM_INVALID},
+};
+
+/* General advice, for errors that have no hint about the specific situation. */
+static const struct {
+	enum error_code error;
+	const char *advice;
+} fallbacks[] = {
+    {ERR_POLICY,
+	"Use an algorithm that this cluster permits; see localhsm-policy(7). If your real cluster "
+	"is not in FIPS mode, create the test cluster with --mode NON_FIPS"},
+    {ERR_ATTRIBUTE_VALUE, "Remove the attribute from the template, or change its value"},
+    {ERR_KEY_SIZE, "Use a key of a supported size"},
+    {ERR_KEY_NUMBERS,
+	"Check the key material in the template. Integers must be unsigned and big-endian"},
+    {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the mechanism"},
+    {ERR_DATA_LENGTH,
+	"Check the length of the input. Mechanisms such as CKM_ECDSA and CKM_RSA_PKCS_PSS expect a "
+	"hash, not the message"},
+    {ERR_DECRYPTION,
+	"Use the key and parameters that correspond to those used for encryption, and check that "
+	"the ciphertext is complete"},
+    {ERR_DERIVE, "Check the mechanism's parameters and the CKA_VALUE_LEN of the new key"},
 };
 
 static struct translation translate(const struct error *err)
@@ -94,30 +130,80 @@ CK_RV code_of(const struct error *err)
 	return translate(err).code;
 }
 
-static void log_with_hint(const struct error *err)
+/* Without a log, only standard error can tell the user why a call failed. */
+static void write_line(const char *text, const char *joint, const char *fix)
 {
-	const struct ports *ports = &module.application.host.ports;
-	const char *joint = err->hint[0] != '\0' ? error_joint(err) : "";
-
 	if (module.application.host.log)
-		ports_log(
-		    ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s%s%s", err->text, joint, err->hint);
-	else
-		(void)fprintf(stderr, LOG_MODULE ": %s%s%s\n", err->text, joint, err->hint);
+		ports_log(&module.application.host.ports,
+		    latest.is_harmless ? LOG_LEVEL_INFO : LOG_LEVEL_ERROR, LOG_MODULE, "%s%s%s",
+		    text, joint, fix);
+	else if (!latest.is_harmless)
+		(void)fprintf(stderr, LOG_MODULE ": %s%s%s\n", text, joint, fix);
+}
+
+static void record_cause(const struct error *cause, bool is_harmless)
+{
+	latest.cause = *cause;
+	latest.is_harmless = is_harmless;
+	write_line(cause->text, cause->hint[0] != '\0' ? error_joint(cause) : "", cause->hint);
+}
+
+/* Moves the text after FIX to the front of the hint. */
+static void separate_fix(struct error *cause)
+{
+	char *marker = strstr(cause->text, FIX), hint[ERROR_HINT_MAX];
+
+	if (!marker)
+		return;
+	sentence_print(hint, sizeof(hint), "%s%s%s", marker + strlen(FIX),
+	    cause->hint[0] != '\0' ? ". " : "", cause->hint);
+	memcpy(cause->hint, hint, sizeof(hint));
+	*marker = '\0';
+}
+
+static PRINTF_LIKE(2, 0) void format_cause(bool is_harmless, const char *format, va_list args)
+{
+	struct error cause;
+
+	error_vraisef(&cause, ERR_LAB, format, args);
+	/* The configure tool may be unable to change the file that is in use. */
+	if (hint_names_tool(&cause))
+		application_fit_hint(&module.application, &cause);
+	separate_fix(&cause);
+	record_cause(&cause, is_harmless);
 }
 
 void log_cause(const char *format, ...)
 {
-	struct error cause;
 	va_list args;
 
 	va_start(args, format);
-	error_vraisef(&cause, ERR_LAB, format, args);
+	format_cause(false, format, args);
 	va_end(args);
-	/* The tool may be unable to change the file that is in use. */
-	if (hint_names_tool(&cause))
-		application_fit_hint(&module.application, &cause);
-	log_with_hint(&cause);
+}
+
+void log_harmless_cause(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	format_cause(true, format, args);
+	va_end(args);
+}
+
+struct error *cause_save(void)
+{
+	struct error *copy = malloc(sizeof(*copy));
+
+	if (copy)
+		*copy = latest.cause;
+	return copy;
+}
+
+void cause_restore(const struct error *cause)
+{
+	latest.cause = *cause;
+	latest.is_harmless = false;
 }
 
 void log_error(const struct error *err)
@@ -125,6 +211,10 @@ void log_error(const struct error *err)
 	const char *advice = translate(err).advice;
 	struct error fitted = *err;
 
+	for (size_t i = 0; i < ARRAY_LENGTH(fallbacks); i++) {
+		if (fallbacks[i].error == err->code && err->hint[0] == '\0')
+			advice = fallbacks[i].advice;
+	}
 	if (advice)
 		error_set_hint(&fitted, advice);
 	if (err->code == ERR_CREDENTIALS && err->hint[0] != '\0') { /* it names the cause */
@@ -132,24 +222,32 @@ void log_error(const struct error *err)
 		error_add_hint_of(&fitted, err);
 	}
 	application_fit_hint(&module.application, &fitted);
-	log_with_hint(&fitted);
+	record_cause(&fitted, false);
 }
 
 void log_return(const char *name, struct result result)
 {
-	if (is_ok(result))
+	const CK_RV code = result_code(result);
+	char line[128];
+
+	if (code == CKR_OK) {
 		ports_log(&module.application.host.ports, LOG_LEVEL_DEBUG, LOG_MODULE,
-		    "%s returned 0x%08lx", name, CKR_OK);
-	else
-		log_cause("%s failed, returning 0x%08lx", name, result_code(result));
+		    "%s returned 0x%08lx", name, code);
+		return;
+	}
+	(void)snprintf(line, sizeof(line), "%s failed, returning 0x%08lx", name, code);
+	write_line(line, "", "");
+	if (!latest.is_harmless)
+		application_report_error(
+		    &module.application, name, return_code_name(code).text, &latest.cause);
 }
 
 struct result refuse_handle(CK_RV code, uint64_t handle)
 {
 	return refuse(code,
-	    "The user sees no object with the handle 0x%" PRIx64
-	    ". Log in, and get handles from C_FindObjects in each run; a key without CKA_TOKEN "
-	    "ends with its session",
+	    "No object that the user can see has the handle 0x%" PRIx64 FIX
+	    "Log in, and get handles from C_FindObjects instead of storing them. Note that a key "
+	    "without CKA_TOKEN is destroyed when its session closes",
 	    handle_shown(handle));
 }
 
@@ -160,9 +258,10 @@ struct result refuse_key(const struct error *err, uint64_t handle, CK_ATTRIBUTE_
 	if (err->code != ERR_KEY_NOT_PERMITTED)
 		return refuse_error(err);
 	return refuse(code_of(err),
-	    "%s. Make the key 0x%" PRIx64
-	    " with %s true, or run cloudhsm-cli key set-attribute if it is a token key",
-	    err->text, handle_shown(handle), attribute_name(usage).text);
+	    "Key 0x%" PRIx64 " does not permit this operation, because its %s is false" FIX
+	    "Create the key with %s true; on CloudHSM, most usage attributes default to false. For "
+	    "a token key, you can also change the attribute with cloudhsm-cli key set-attribute",
+	    handle_shown(handle), attribute_name(usage).text, attribute_name(usage).text);
 }
 
 struct result tolerate(enum leniency_id leniency, CK_RV code)

@@ -29,12 +29,31 @@ struct NAMED_MEMBERS_ONLY result {
 
 #define RESULT_OK ((struct result){.logged_code = CKR_OK})
 
+#define LOG_MODULE "cloudhsm_pkcs11"
+
 /*
- * Logs the cause: what is wrong, what is allowed, and what cures it. Never put a PIN, data or the
- * value of a key into it. The caller holds the mutex.
+ * Logs the cause of a failure, and remembers it for log_return. The format states what is wrong,
+ * followed by FIX and what the user can do about it. Neither part ends with a period. Never include
+ * a PIN, the application's data, or key material. The caller holds the mutex.
  */
 #define refuse(code, ...) (log_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
+#define FIX "\n"
 void log_cause(const char *format, ...) PRINTF_LIKE(1, 2);
+
+/*
+ * Like refuse, for an attribute that C_GetAttributeValue can't return. Applications routinely probe
+ * for attributes, so this is neither logged nor reported as an error.
+ */
+#define refuse_read(code, ...)                                                                     \
+	(log_harmless_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
+void log_harmless_cause(const char *format, ...) PRINTF_LIKE(1, 2);
+
+/*
+ * For a failure that a later call returns. cause_save returns a copy of this thread's latest cause
+ * for the caller to free, or NULL if memory runs out. cause_restore makes it the latest one again.
+ */
+struct error *cause_save(void);
+void cause_restore(const struct error *cause);
 
 static inline CK_RV result_code(struct result result)
 {
@@ -52,9 +71,12 @@ static inline struct result with_code(struct result result, CK_RV code)
 	return (struct result){.logged_code = is_ok(result) ? CKR_OK : code};
 }
 
-#define refuse_memory() refuse(CKR_HOST_MEMORY, "Out of memory")
+#define refuse_memory()                                                                            \
+	refuse(                                                                                    \
+	    CKR_HOST_MEMORY, "The process is out of memory" FIX "Free some memory, and try again")
 /* argument: its name in the standard. */
-#define refuse_null(argument) refuse(CKR_ARGUMENTS_BAD, "%s must not be NULL", (argument))
+#define refuse_null(argument)                                                                      \
+	refuse(CKR_ARGUMENTS_BAD, "%s must not be NULL" FIX "Pass a valid pointer", (argument))
 
 /* The code for an error of the engine. It also notes a lost estate. */
 CK_RV code_of(const struct error *err);
@@ -72,7 +94,7 @@ struct result refuse_handle(CK_RV code, uint64_t handle);
 /* A leniency of leniencies.def: success by default, and the code under strict. */
 struct result tolerate(enum leniency_id leniency, CK_RV code);
 
-/* The last line of a call, in the words of the real library. */
+/* Logs the last line of a call in the real library's format, and reports a failed call. */
 void log_return(const char *name, struct result result);
 
 #endif

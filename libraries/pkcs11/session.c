@@ -23,6 +23,7 @@ void operation_end(struct operation *operation)
 	key_use_free(operation->use);
 	cipher_free(operation->cipher);
 	digest_free(operation->digest);
+	free(operation->refusal_cause);
 	free(operation->deferred);
 	*operation = (struct operation){.mechanism = NULL};
 }
@@ -40,9 +41,10 @@ struct result session_find(CK_SESSION_HANDLE handle, struct session **session)
 	if (index >= SESSIONS_MAX || !module.sessions[index].is_open ||
 	    handle_of(&module.sessions[index]) != handle)
 		return refuse(CKR_SESSION_HANDLE_INVALID,
-		    "No open session has the handle 0x%lx. Call C_OpenSession; sessions also end "
-		    "with C_Finalize, in a forked child, and when a snapshot is loaded or the "
-		    "database is lost",
+		    "No open session has the handle 0x%lx" FIX
+		    "Open a new session with C_OpenSession. Sessions also become invalid after "
+		    "C_Finalize or fork(), when a snapshot is loaded, and when the database "
+		    "connection is lost",
 		    handle);
 	*session = &module.sessions[index];
 	return RESULT_OK;
@@ -61,8 +63,9 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 	if (!is_ok(result))
 		return result;
 	if ((flags & CKF_SERIAL_SESSION) == 0)
-		return refuse(
-		    CKR_SESSION_PARALLEL_NOT_SUPPORTED, "flags must have CKF_SERIAL_SESSION");
+		return refuse(CKR_SESSION_PARALLEL_NOT_SUPPORTED,
+		    "Parallel sessions are not supported" FIX
+		    "Include CKF_SERIAL_SESSION in the flags");
 	if (!hash_table_reserve(&module.open))
 		return refuse_memory();
 	for (; module.first_free < SESSIONS_MAX; module.first_free++) {
@@ -80,7 +83,9 @@ struct result session_open(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *han
 		return RESULT_OK;
 	}
 	return refuse(CKR_SESSION_COUNT,
-	    "An application can have %d sessions. End some with C_CloseSession", SESSIONS_MAX);
+	    "The application has reached the limit of %d open sessions" FIX
+	    "Close unused sessions with C_CloseSession",
+	    SESSIONS_MAX);
 }
 
 static void disown(struct owned_key *key)
@@ -220,10 +225,14 @@ struct result session_login(
 
 	if (type != CKU_USER)
 		return refuse(CKR_USER_TYPE_INVALID,
-		    "userType must be CKU_USER, not %lu. Admins use cloudhsm-cli", type);
+		    "userType is %lu, but CloudHSM supports only CKU_USER and has no security "
+		    "officer (SO)" FIX
+		    "Log in as a crypto user with CKU_USER. For admin tasks, use cloudhsm-cli",
+		    type);
 	if (connection_role(connection) != ROLE_NONE)
 		return refuse(CKR_USER_ALREADY_LOGGED_IN,
-		    "A user is logged in already: all sessions of a slot share one login");
+		    "A user is already logged in, and all sessions of a slot share one login" FIX
+		    "Log in only once, or call C_Logout first");
 	if (!pin)
 		return refuse_null("pPin");
 	if (secret_set(&text, pin, len) != 0)
@@ -245,7 +254,8 @@ struct result session_logout(const struct session *session)
 	module.lost_logins &= ~SLOT_BIT(session->slot);
 	if (connection_role(session_connection(session)) == ROLE_NONE)
 		return refuse(CKR_USER_NOT_LOGGED_IN,
-		    "No user is logged in: one C_Logout ends the login for all sessions of a slot");
+		    "No user is logged in" FIX
+		    "Call C_Logout only once, because it logs out all sessions of the slot");
 	cache_clear();
 	/* Session keys end with the login. */
 	for (size_t i = 0; i < SESSIONS_MAX; i++) {

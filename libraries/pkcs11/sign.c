@@ -225,8 +225,9 @@ static int make(const struct operation *operation, const void *data, size_t len,
 static struct result refuse_signing(const struct error *err)
 {
 	if (err->code == ERR_DECRYPTION)
-		return refuse(
-		    CKR_DATA_INVALID, "The data of CKM_RSA_X_509 must be below the modulus");
+		return refuse(CKR_DATA_INVALID,
+		    "The input for CKM_RSA_X_509 is too large" FIX
+		    "Pad the data so that, as a big-endian integer, it is less than the modulus");
 	return refuse_error(err);
 }
 
@@ -301,10 +302,12 @@ struct result operation_verify(struct session *session, const void *data, size_t
 		return result;
 	if (signature_len != signature_length(operation))
 		result = refuse(CKR_SIGNATURE_LEN_RANGE,
-		    "A signature of %s with this key has %zu bytes, not %zu%s",
+		    "A %s signature for this key must have %zu bytes, not %zu" FIX "%s",
 		    mechanism_name(operation->mechanism->type).text, signature_length(operation),
 		    signature_len,
-		    operation->mechanism->signs == SIGN_ECDSA ? ". It is r and s, not DER" : "");
+		    operation->mechanism->signs == SIGN_ECDSA
+			? "Pass the signature as r followed by s, not DER"
+			: "Pass the complete signature, and check that the key is the right one");
 	else
 		result = finish_message(operation, &data, &len, is_whole, value);
 	taken = detach(operation);

@@ -1,8 +1,10 @@
 /* Slots and tokens: each cluster of the configuration is one. */
 #include "libraries/pkcs11/module.h"
 
+#include "base/guess.h"
 #include "libraries/pkcs11/slot-id.h"
 #include "localhsm/client.h"
+#include "localhsm/config.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -24,8 +26,9 @@ struct result slot_find(CK_SLOT_ID id, size_t *slot)
 {
 	if (slot_index(id) >= module.application.n_clusters)
 		return refuse(CKR_SLOT_ID_INVALID,
-		    "No slot has the id 0x%lx. Take ids from C_GetSlotList, such as 0x%lx: they "
-		    "are not indexes. For SunPKCS11, set slotListIndex",
+		    "No slot has the ID 0x%lx" FIX
+		    "Get slot IDs from C_GetSlotList. They are not indexes: the first one is "
+		    "0x%lx. For SunPKCS11, set slotListIndex instead of slot",
 		    id, slot_id(0));
 	*slot = slot_index(id);
 	return RESULT_OK;
@@ -56,6 +59,15 @@ static void describe(const struct hsm_info *hsm, CK_TOKEN_INFO *info)
 	info->firmwareVersion.minor = (unsigned char)strtoul(hsm->firmware_version_minor, NULL, 10);
 }
 
+/* A configuration that was written with -a has no cluster ID. */
+static const char *token_label(size_t slot)
+{
+	const char *cluster_id = config_cluster_id(module.application.host.config, slot);
+
+	return cluster_id[0] == '\0' || guess_holds(GUESS_PKCS11_TOKEN_LABEL) ? TOKEN_LABEL
+									      : cluster_id;
+}
+
 struct result slot_token_info(size_t slot, CK_TOKEN_INFO *info)
 {
 	struct error err = ERROR_INIT;
@@ -77,7 +89,7 @@ struct result slot_token_info(size_t slot, CK_TOKEN_INFO *info)
 	    .ulTotalPrivateMemory = CK_UNAVAILABLE_INFORMATION,
 	    .ulFreePrivateMemory = CK_UNAVAILABLE_INFORMATION,
 	};
-	fill_text(info->label, sizeof(info->label), TOKEN_LABEL);
+	fill_text(info->label, sizeof(info->label), token_label(slot));
 	fill_text(info->utcTime, sizeof(info->utcTime), "");
 	if (count > 0)
 		describe(&hsms[0], info);

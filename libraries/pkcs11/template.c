@@ -10,7 +10,8 @@ static struct result copy_value(
     const CK_ATTRIBUTE *attribute, void *value, size_t size, const char *type)
 {
 	if (!attribute->pValue || attribute->ulValueLen != size)
-		return refuse_value("%s must be a %s: its ulValueLen must be %zu, not %lu",
+		return refuse_value("%s must be a %s, so its length must be %zu, not %lu" FIX
+				    "Correct the attribute's pValue and ulValueLen",
 		    attribute_name(attribute->type).text, type, size,
 		    attribute->pValue ? attribute->ulValueLen : 0);
 	memcpy(value, attribute->pValue, size);
@@ -30,7 +31,8 @@ static struct result expect_number(const CK_ATTRIBUTE *attribute, CK_ULONG wante
 	if (!is_ok(result) || number == wanted)
 		return result;
 	return refuse(CKR_TEMPLATE_INCONSISTENT,
-	    "%s must be 0x%lx for this mechanism and key, not 0x%lx",
+	    "%s must be 0x%lx for this mechanism and key, not 0x%lx" FIX
+	    "Correct the attribute, or remove it from the template",
 	    attribute_name(attribute->type).text, wanted, number);
 }
 
@@ -50,8 +52,8 @@ static struct result read_class(const CK_ATTRIBUTE *attribute, enum key_class *c
 
 	if (!is_ok(result) || key_class_from_pkcs11(number, class))
 		return result;
-	return refuse_value(
-	    "CKA_CLASS must be CKO_SECRET_KEY, CKO_PRIVATE_KEY or CKO_PUBLIC_KEY, not 0x%lx",
+	return refuse_value("CloudHSM does not support the CKA_CLASS 0x%lx here" FIX
+			    "Use CKO_SECRET_KEY, CKO_PRIVATE_KEY, or CKO_PUBLIC_KEY",
 	    number);
 }
 
@@ -62,18 +64,21 @@ static struct result read_type(const CK_ATTRIBUTE *attribute, enum key_type *typ
 
 	if (!is_ok(result) || key_type_from_pkcs11(number, type))
 		return result;
-	return refuse_value("CKA_KEY_TYPE must be CKK_AES, CKK_DES3, CKK_RSA, CKK_EC or, also for "
-			    "an HMAC, CKK_GENERIC_SECRET, not 0x%lx",
+	return refuse_value("CloudHSM does not support the CKA_KEY_TYPE 0x%lx" FIX
+			    "Use CKK_AES, CKK_DES3, CKK_RSA, CKK_EC, or CKK_GENERIC_SECRET, which "
+			    "is also the type for HMAC keys",
 	    number);
 }
 
 struct result template_check_length(const CK_ATTRIBUTE *attribute, CK_ULONG most)
 {
 	if (attribute->ulValueLen > 0 && !attribute->pValue)
-		return refuse_value("pValue of %s is NULL, but its ulValueLen is not 0",
+		return refuse_value("For %s, pValue is NULL, but ulValueLen is not 0" FIX
+				    "Pass a valid pointer, or set the length to 0",
 		    attribute_name(attribute->type).text);
 	if (attribute->ulValueLen > most)
-		return refuse_value("%s can have at most %lu bytes, not %lu",
+		return refuse_value("%s can have at most %lu bytes, not %lu" FIX
+				    "Use a shorter value",
 		    attribute_name(attribute->type).text, most, attribute->ulValueLen);
 	return RESULT_OK;
 }
@@ -83,7 +88,8 @@ struct result template_copy_label(const CK_ATTRIBUTE *attribute, char label[KEY_
 	struct result result =
 	    attribute->ulValueLen < KEY_LABEL_SIZE
 		? template_check_length(attribute, KEY_LABEL_SIZE)
-		: refuse_value("CKA_LABEL can have at most %d characters", KEY_LABEL_MAX);
+		: refuse_value("CKA_LABEL can have at most %d characters" FIX "Use a shorter label",
+		      KEY_LABEL_MAX);
 
 	if (!is_ok(result))
 		return result;
@@ -91,8 +97,8 @@ struct result template_copy_label(const CK_ATTRIBUTE *attribute, char label[KEY_
 		memcpy(label, attribute->pValue, attribute->ulValueLen);
 	label[attribute->ulValueLen] = '\0';
 	if (strlen(label) < attribute->ulValueLen)
-		return refuse_value(
-		    "CKA_LABEL must not contain a NUL: take its length with strlen, not sizeof");
+		return refuse_value("CKA_LABEL must not contain a NUL byte" FIX
+				    "Compute its length with strlen, not sizeof");
 	return RESULT_OK;
 }
 
@@ -114,8 +120,8 @@ static struct result read_exponent(const CK_ATTRIBUTE *attribute, struct templat
 	*exponent = 0;
 	template->has_exponent = true;
 	if (!bytes || attribute->ulValueLen == 0 || attribute->ulValueLen > sizeof(*exponent))
-		return refuse_value("CKA_PUBLIC_EXPONENT must be a big-endian number of 1 to %zu "
-				    "bytes, such as 01 00 01",
+		return refuse_value("CKA_PUBLIC_EXPONENT must have 1 to %zu bytes" FIX
+				    "Pass a big-endian integer, such as 01 00 01",
 		    sizeof(*exponent));
 	for (CK_ULONG i = 0; i < attribute->ulValueLen; i++)
 		*exponent = *exponent << 8 | bytes[i];
@@ -128,14 +134,17 @@ static struct result read_curve(const CK_ATTRIBUTE *attribute, enum key_curve *c
 	    key_curve_from_oid(attribute->pValue, attribute->pValue ? attribute->ulValueLen : 0);
 	if (*curve != CURVE_NONE)
 		return RESULT_OK;
-	return refuse_value("CKA_EC_PARAMS must be the DER OID of secp224r1, secp256r1, secp384r1, "
-			    "secp521r1, secp256k1 or Ed25519, not a name or explicit parameters");
+	return refuse_value(
+	    "CKA_EC_PARAMS does not identify a supported curve" FIX
+	    "Pass the DER-encoded OID of secp224r1, secp256r1, secp384r1, secp521r1, secp256k1, or "
+	    "Ed25519. CloudHSM doesn't accept curve names or explicit parameters");
 }
 
 static struct result take_number(const CK_ATTRIBUTE *attribute, struct key_number *number)
 {
 	if (!attribute->pValue || attribute->ulValueLen == 0)
-		return refuse_value("%s must not be empty", attribute_name(attribute->type).text);
+		return refuse_value("%s must not be empty" FIX "Set it to the key's value",
+		    attribute_name(attribute->type).text);
 	*number = (struct key_number){attribute->pValue, attribute->ulValueLen};
 	return RESULT_OK;
 }
@@ -158,7 +167,8 @@ static struct attribute_value *next_value(struct template *template, enum key_at
 
 static struct result refuse_twice(const CK_ATTRIBUTE *attribute)
 {
-	return refuse(CKR_TEMPLATE_INCONSISTENT, "The template has %s twice",
+	return refuse(CKR_TEMPLATE_INCONSISTENT,
+	    "The template has %s twice" FIX "Remove the duplicate",
 	    attribute_name(attribute->type).text);
 }
 
@@ -188,13 +198,14 @@ static struct result take_flag(
 		return RESULT_OK;
 	}
 	if (flag == ATTR_TRUSTED)
-		return on ? refuse_value("CKA_TRUSTED must be false: only an admin can set it, "
-					 "with cloudhsm-cli key set-attribute")
+		return on ? refuse_value("CKA_TRUSTED must be false for a new key" FIX
+					 "Remove the attribute from the template, and have an "
+					 "admin set it later with cloudhsm-cli key set-attribute")
 			  : RESULT_OK;
 	if (flag == ATTR_EXTRACTABLE && !on && template->class == KEY_CLASS_PUBLIC)
 		return refuse(CKR_TEMPLATE_INCONSISTENT,
-		    "CKA_EXTRACTABLE of a public key must be true or left out; false belongs to "
-		    "the private key");
+		    "CKA_EXTRACTABLE can't be false for a public key" FIX
+		    "Set the attribute only in the private key's template");
 	value = next_value(template, flag);
 	if (!value)
 		return refuse_twice(attribute);
@@ -210,8 +221,9 @@ static struct result check_private(const CK_ATTRIBUTE *attribute)
 
 	if (!is_ok(result) || is_private)
 		return result;
-	return refuse_value("CKA_PRIVATE must be true or left out, even for a public key. "
-			    "pkcs11-tool needs --private");
+	return refuse_value(
+	    "The template sets CKA_PRIVATE to false, but on CloudHSM every key is private, even a "
+	    "public key" FIX "Set CKA_PRIVATE to true, or omit it. For pkcs11-tool, add --private");
 }
 
 /* One attribute of a template in the template, as the engine compares it. */
@@ -252,8 +264,9 @@ static struct result read_condition(
 		*condition = (struct key_condition){.attribute = attribute_flag(attribute->type)};
 		if (condition->attribute == ATTR_COUNT)
 			return refuse(CKR_TEMPLATE_INCONSISTENT,
-			    "A wrap or unwrap template cannot have %s. It takes class, type, "
-			    "label, id, length and booleans",
+			    "%s is not allowed in a wrap or unwrap template" FIX
+			    "Use only CKA_CLASS, CKA_KEY_TYPE, CKA_LABEL, CKA_ID, CKA_VALUE_LEN, "
+			    "and Boolean attributes",
 			    attribute_name(attribute->type).text);
 		result = read_flag(attribute, &flag);
 		condition->number = flag;
@@ -271,8 +284,9 @@ static struct result read_conditions(const CK_ATTRIBUTE *attribute, struct condi
 		return with_code(refuse_twice(attribute), CKR_ATTRIBUTE_VALUE_INVALID);
 	if (attribute->ulValueLen % sizeof(*list) != 0 || count > TEMPLATE_FLAGS_MAX ||
 	    (count > 0 && !list))
-		return refuse_value(
-		    "%s must be an array of at most %d CK_ATTRIBUTE, with its ulValueLen in bytes",
+		return refuse_value("%s has an invalid length" FIX
+				    "Pass an array of at most %d CK_ATTRIBUTE elements, and set "
+				    "ulValueLen to its size in bytes",
 		    attribute_name(attribute->type).text, TEMPLATE_FLAGS_MAX);
 	conditions->filter.conditions = conditions->conditions;
 	for (size_t i = 0; i < count && is_ok(result); i++)
@@ -329,7 +343,8 @@ static struct result take_material(
 	case CKA_COEFFICIENT:
 		return RESULT_OK; /* they follow from the others */
 	default:
-		return refuse(CKR_ATTRIBUTE_TYPE_INVALID, "A template cannot have %s",
+		return refuse(CKR_ATTRIBUTE_TYPE_INVALID,
+		    "%s is not allowed in a template" FIX "Remove the attribute from the template",
 		    attribute_name(attribute->type).text);
 	}
 }
@@ -347,7 +362,8 @@ static struct result take(const CK_ATTRIBUTE *attribute, enum making making, enu
 		if (is_ok(result) && flag == ATTR_SENSITIVE &&
 		    is_open_pair(attribute, making, class))
 			return refuse_value(
-			    "CKA_SENSITIVE of a generated private key must be true or left out");
+			    "CKA_SENSITIVE can't be false for a generated private key" FIX
+			    "Set it to true, or omit it");
 		return result;
 	}
 	switch (attribute->type) {
@@ -441,11 +457,14 @@ struct result template_kind(const struct wanted *wanted, enum key_type *type, en
 	/* The codes are as measured on the real service. */
 	if (class_of(wanted, CKO_SECRET_KEY) == CKO_DATA)
 		return refuse(CKR_TEMPLATE_INCOMPLETE,
-		    "CloudHSM stores no CKO_DATA objects, only keys and certificates");
+		    "CloudHSM does not support CKO_DATA objects, only keys and certificates" FIX
+		    "Store the data outside the HSM, and encrypt it with an HSM key if it is "
+		    "secret");
 	if (template_is_certificate(wanted))
 		return refuse(CKR_FUNCTION_FAILED,
-		    "A CKO_CERTIFICATE needs C_CreateObject and "
-		    "{configure-setting} --enable-certificate-storage");
+		    "A CKO_CERTIFICATE can be created only with C_CreateObject, and only if "
+		    "certificate storage is enabled" FIX
+		    "Run {configure-setting} --enable-certificate-storage");
 	result = given ? read_class(given, class) : refuse_missing(CKA_CLASS);
 	if (!is_ok(result))
 		return result;

@@ -13,7 +13,10 @@ _Static_assert(TEMPLATE_FLAGS_MAX >= ATTR_COUNT, "a template cannot hold all att
 
 #define refuse_value(...) refuse(CKR_ATTRIBUTE_VALUE_INVALID, __VA_ARGS__)
 #define refuse_missing(type)                                                                       \
-	refuse(CKR_TEMPLATE_INCOMPLETE, "The template needs %s", attribute_name(type).text)
+	refuse(CKR_TEMPLATE_INCOMPLETE,                                                            \
+	    "The template is missing %s, which CloudHSM requires" FIX                              \
+	    "Add the attribute to the template",                                                   \
+	    attribute_name(type).text)
 
 /* What the application gives. */
 struct wanted {

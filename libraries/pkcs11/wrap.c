@@ -39,7 +39,8 @@ static struct result refuse_wrapping(const struct session *session, CK_OBJECT_HA
 	case ERR_KEY_TYPE_MISMATCH:
 		return object_class(session, key, &class) && class == KEY_CLASS_PUBLIC
 			   ? refuse(CKR_KEY_NOT_WRAPPABLE,
-				 "A public key cannot be wrapped. Read it with C_GetAttributeValue")
+				 "A public key can't be wrapped" FIX
+				 "Read it with C_GetAttributeValue instead")
 			   : with_code(refuse_error(err), CKR_WRAPPING_KEY_TYPE_INCONSISTENT);
 	default:
 		return refuse_key(err, wrapping, CKA_WRAP);
@@ -130,9 +131,9 @@ struct result unwrap_key(struct session *session, const CK_MECHANISM *given,
 	if (is_ok(result))
 		result = template_kind(wanted, &type, &class);
 	if (is_ok(result) && (class == KEY_CLASS_PUBLIC || type == KEY_ML_DSA))
-		result =
-		    refuse_value("CKA_CLASS and CKA_KEY_TYPE must name a secret key, or a private "
-				 "RSA or EC key. Import a public key with C_CreateObject");
+		result = refuse_value(
+		    "Only secret keys and RSA or EC private keys can be unwrapped" FIX
+		    "Check CKA_CLASS and CKA_KEY_TYPE. To import a public key, use C_CreateObject");
 	if (!is_ok(result))
 		return result;
 	result = template_read(wanted, MADE_UNWRAPPED, type, class, &template);

@@ -5,6 +5,7 @@ sources = files(
   'array.c',
   'bytes.c',
   'descriptor.c',
+  'diagnostic.c',
   'encoding.c',
   'error.c',
   'guess.c',

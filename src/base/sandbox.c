@@ -2,6 +2,7 @@
 #include "base/sandbox.h"
 
 #include "base/bytes.h"
+#include "base/diagnostic.h"
 #include "base/process.h"
 #include "base/trial.h"
 
@@ -90,8 +91,8 @@ void sandbox_add_place(struct bytes *places, const char *name, const char *path)
 
 static void add_variables(struct bytes *text)
 {
-	static const char *const patterns[] = {
-	    "LOCALHSM_HOME=*", "LOCALHSM_CLIENT=*", "LOCALHSM_GUESS=*", "LOCALHSM_TRIAL*"};
+	static const char *const patterns[] = {"LOCALHSM_HOME=*", "LOCALHSM_CLIENT=*",
+	    "LOCALHSM_GUESS=*", "LOCALHSM_TRIAL*", (DIAGNOSTICS_VARIABLE "=*")};
 
 	for (char **entry = environ; entry && *entry; entry++) {
 		for (size_t i = 0; i < ARRAY_LENGTH(patterns); i++) {

@@ -67,14 +67,13 @@ static int take(struct bytes *out, const void *data, size_t len, struct error *e
 
 static int refuse_length(struct error *err, size_t len)
 {
-	return error_raisef(
-	    err, ERR_DATA_LENGTH, "%zu bytes are none that the mechanism takes", len);
+	return error_raisef(err, ERR_DATA_LENGTH, "this mechanism does not accept %zu bytes", len);
 }
 
 static int refuse_excess(struct error *err, size_t len, size_t limit)
 {
-	return error_raisef(err, ERR_DATA_LENGTH,
-	    "%zu bytes are none that the mechanism takes: the limit is %zu", len, limit);
+	return error_raisef(
+	    err, ERR_DATA_LENGTH, "the data has %zu bytes, but the limit is %zu", len, limit);
 }
 
 /* Blocks */
@@ -147,7 +146,7 @@ static int add_blocks(
 	int rc = 0;
 
 	if (counter_runs_over(cipher, len))
-		return error_raise(err, ERR_DATA_LENGTH, "the counter would begin again");
+		return error_raise(err, ERR_DATA_LENGTH, "the counter would wrap around");
 	cipher->taken += len;
 	while (rc == 0 && len > 0) {
 		size_t now = len < 4096 ? len : 4096;

@@ -57,7 +57,8 @@ static int agree(const struct secret *material, const struct derive_parameters *
 			   EVP_PKEY_derive(context, NULL, &len) != 1))
 		rc = crypto_ran_out_of_memory()
 			 ? error_raise(err, ERR_MEMORY)
-			 : error_raise(err, ERR_DERIVE, "the point is none of the key's curve");
+			 : error_raise(err, ERR_DERIVE,
+			       "the peer's public point is not on the key's curve");
 	if (rc == 0 && secret_resize(shared, len) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0 && EVP_PKEY_derive(context, shared->data, &len) != 1)
@@ -105,7 +106,8 @@ static int derive_ecdh(const struct secret *material, const struct derive_parame
 	if (rc == 0 && parameters->has_kdf)
 		rc = run_x963(&shared, parameters, out, err);
 	else if (rc == 0 && out->len > shared.len)
-		rc = error_raise(err, ERR_DERIVE, "the shared number is shorter than the key");
+		rc = error_raise(
+		    err, ERR_DERIVE, "the shared secret is shorter than the requested key");
 	else if (rc == 0)
 		memcpy(out->data, shared.data + shared.len - out->len, out->len);
 	secret_done(&shared);

@@ -141,8 +141,9 @@ static int encode_rsa(const struct key_numbers *numbers, struct bytes *out, stru
 			append_number(&content, all[i]);
 		crypto_append_der(out, DER_SEQUENCE, content.data, content.len);
 	} else {
-		rc = crypto_ran_out_of_memory() ? error_raise(err, ERR_MEMORY)
-						: refuse(err, "they are none of an RSA key");
+		rc = crypto_ran_out_of_memory()
+			 ? error_raise(err, ERR_MEMORY)
+			 : refuse(err, "the values do not form a valid RSA key");
 	}
 	bytes_wipe(&content);
 	BN_CTX_end(context);
@@ -170,7 +171,7 @@ static int append_algorithm(
 		return 0;
 	}
 	if (!crypto_curve_group(curve))
-		return refuse(err, "there is no curve of that kind");
+		return refuse(err, "the curve is not supported");
 	bytes_append(out, ec_algorithm, sizeof(ec_algorithm));
 	bytes_append(out, key_curve_rows[curve].oid, key_curve_rows[curve].oid_len);
 	return 0;
@@ -235,7 +236,7 @@ static int store_public(EVP_PKEY *key, struct bytes *spki, struct error *err)
 	else if (key && crypto_is_consistent(key, KEY_CLASS_PUBLIC))
 		rc = crypto_store_public(key, spki, err);
 	else
-		rc = refuse(err, "they are none of a public key");
+		rc = refuse(err, "the values do not form a valid public key");
 	EVP_PKEY_free(key);
 	return rc;
 }
@@ -287,7 +288,8 @@ int crypto_key_of_numbers(enum key_type type, enum key_class class,
 	if (rc == 0) {
 		rc = crypto_check_material(type, class, material, err);
 		if (rc == ERR_UNWRAP_FAILED)
-			rc = refuse(err, "they are none of a key of this type and size");
+			rc =
+			    refuse(err, "the values do not form a valid key of this type and size");
 	}
 	if (rc == 0 && class == KEY_CLASS_PRIVATE)
 		rc = crypto_public_of_private(material, spki, err);

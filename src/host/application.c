@@ -2,9 +2,11 @@
 #include "localhsm/application.h"
 
 #include "base/bytes.h"
+#include "base/diagnostic.h"
 #include "base/guess.h"
 #include "base/hints.h"
 #include "base/leniency.h"
+#include "base/sandbox.h"
 #include "base/secret.h"
 #include "base/visible.h"
 #include "host/home-private.h"
@@ -41,6 +43,9 @@ static _Thread_local bool is_exiting;
 
 void application_init(struct application *application, const struct application_options *options)
 {
+	/* The variable is read now, because servers clear the environment of their workers. */
+	const char *diagnostics = sandbox_variable(DIAGNOSTICS_VARIABLE);
+
 	/* The mutex is held for microseconds: a thread that waits should not sleep at once. */
 	*application = (struct application){.options = *options,
 	    .gate = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP,
@@ -48,6 +53,8 @@ void application_init(struct application *application, const struct application_
 	host_init(&application->host, options->find_prefix);
 	application->host.program = options->program;
 	(void)file_id_read(AT_FDCWD, "/", &application->root);
+	(void)snprintf(application->diagnostics_path, sizeof(application->diagnostics_path), "%s",
+	    diagnostics ? diagnostics : "");
 }
 
 /* A leniency can be met with or without the mutex, which guards the estate and the log. */

@@ -169,6 +169,12 @@ decrypts second
 key set-attribute --filter attr.label=second attr.class=private-key --name decrypt --value false
 fails_with 'attribute decrypt is not true' decrypts second
 grep -q "Set it with 'cloudhsm-cli key set-attribute'" "$LOCALHSM_HOME/client/run/cloudhsm-$program.log"*
+if localhsm run --network -- env OPENSSL_CONF="$PWD/hsm.cnf" \
+	openssl pkeyutl "${options[@]}" -decrypt -inkey second.key -in secret -out plain 2>summary; then
+	fail 'the key decrypted'
+fi
+grep -qE '^Error 1 of 1: .*\(OpenSSL (engine|provider), 1 time\)' summary || fail "$(cat summary)"
+grep -q '^  Fix: .*key set-attribute' summary || fail "$(cat summary)"
 key set-attribute --filter attr.label=second attr.class=private-key --name decrypt --value true
 decrypts second
 

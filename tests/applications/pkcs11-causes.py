@@ -33,8 +33,8 @@ class CauseTest(p.Pkcs11Case):
         module, session, out = self.module, self.session, ctypes.byref(ck.ULONG())
         slot, reader = module.slots()[0], module.open(ck.SERIAL_SESSION)
         self.check(
-            (0x3, "No slot has the id 0x0.*C_GetSlotList", lambda: module.call("C_OpenSession", 0, 4, None, None, out)),
-            (ck.ARGUMENTS_BAD, "pApplication and Notify must be NULL.*no-session-callbacks",
+            (0x3, "No slot has the ID 0x0.*C_GetSlotList", lambda: module.call("C_OpenSession", 0, 4, None, None, out)),
+            (ck.ARGUMENTS_BAD, "NULL for pApplication and Notify.*no-session-callbacks",
              lambda: module.call("C_OpenSession", slot, 4, out, None, out)),
             (ck.SESSION_PARALLEL_NOT_SUPPORTED, "CKF_SERIAL_SESSION", lambda: module.open(0)),
             (ck.SESSION_READ_ONLY, "CKF_RW_SESSION", lambda: reader.generate(p.AES_GEN, {ck.VALUE_LEN: 16})),
@@ -61,57 +61,102 @@ class CauseTest(p.Pkcs11Case):
             self.estate.ask("key", "generate-asymmetric-pair", "ec", "--curve", "secp256r1", "--public-label", label,
                             "--private-label", label, "--private-attributes", f"id=0x{label.encode().hex()}",
                             as_user=BOB)
-        # The user sees a key of this label, and a certificate is no key.
-        self.assertEqual(causes({ck.LABEL: b"bobs", ck.KEY_TYPE: ck.AES}), [])
+        # The user can see the public key with this label.
+        [cause] = causes({ck.LABEL: b"bobs", ck.KEY_TYPE: ck.AES}, times=50)
+        self.assertIn("(bobs) has the requested label, but its CKA_KEY_TYPE doesn't match", cause)
+        # A search for a certificate is not meant to find a key.
         self.assertEqual(causes({**named, ck.CLASS: CERTIFICATE}), [])
         for template, label in ({**named, ck.ID: b"bobs", ck.TOKEN: True}, "bobs"), ({ck.ID: b"other"}, "other"):
             [cause] = causes(template, times=50)
             self.assertIn(f"({label}) belongs to bob, and is not shared with alice", cause)
 
+    def logged_by(self, call):
+        before = len(self.log())
+        call()
+        return "\n".join(self.log()[before:])
+
+    def test_a_search_that_almost_matches(self):
+        self.aes({ck.LABEL: b"pay roll", ck.ENCRYPT: True})
+        self.aes({ck.LABEL: b"Orders", ck.ID: b"\7", ck.ENCRYPT: True, ck.TOKEN: True})
+        for template, cause in (
+                ({ck.LABEL: b"Pay Roll"}, 'label "Pay Roll", but key .* has the label "pay roll"'),
+                ({ck.LABEL: b" payroll  "}, 'label " payroll  ", but key .* has the label "pay roll"'),
+                ({ck.LABEL: b"orders", ck.CLASS: ck.PRIVATE_KEY}, 'has the label "Orders".*class is .secret-key'),
+                ({ck.LABEL: b"Orders", ck.CLASS: ck.PRIVATE_KEY}, "requested label, but its class is .secret-key"),
+                ({ck.ID: b"\7", ck.CLASS: ck.PRIVATE_KEY}, "requested ID, but its class is .secret-key"),
+                ({ck.LABEL: b"Orders", ck.ID: b"\6"}, "requested label, but .* different value for 'id'"),
+                ({ck.LABEL: b"Orders", ck.DECRYPT: True}, "requested label, but its CKA_DECRYPT doesn't match"),
+                ({ck.LABEL: b"Orders\0"}, "contains a NUL byte")):
+            with self.subTest(cause):
+                self.assertRegex(self.logged_by(lambda: self.assertEqual([], self.session.find(template))),
+                                 f" WARN .*No key was found.*{cause}")
+        self.assertEqual("", self.logged_by(lambda: self.session.find({ck.LABEL: b"Order"})))
+
+    def test_a_key_that_permits_no_operation(self):
+        def pair(label, private):
+            return lambda: self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256}, {ck.LABEL: label, **private})
+
+        self.assertRegex(self.logged_by(pair(b"idle", {})),
+                         ' WARN .*EC private key "idle" permits no operation, .*: CKA_SIGN, CKA_DERIVE')
+        self.assertRegex(self.logged_by(lambda: self.aes({ck.LABEL: b"plain"})),
+                         'AES key "plain" permits no operation other than CMAC, .*CKA_ENCRYPT')
+        for call in pair(b"idle", {}), pair(b"signer", {ck.SIGN: True}), lambda: self.aes({ck.SIGN: True}):
+            self.assertEqual("", self.logged_by(call))
+        self.estate.ask(*"key generate-symmetric aes --key-length-bytes 16 --label from-cli".split(), as_user=ALICE)
+        [key] = self.session.find({ck.LABEL: b"from-cli"})
+        self.assertEqual("", self.logged_by(lambda: self.session.get(key, ck.LABEL)))
+        self.assertIn('"from-cli" permits no operation', self.logged_by(lambda: self.session.get(key, ck.ENCRYPT)))
+
+    def test_reading_an_unavailable_attribute_is_not_an_error(self):
+        _, private = self.ec_pair()
+        for key, attribute, cause in ((self.key, ck.VALUE, "CKA_VALUE.*C_WrapKey"),
+                                      (private, ck.VERIFY, "CKA_VERIFY.*attribute of the public key"),
+                                      (private, ALLOWED_MECHANISMS, "CKA_ALLOWED_MECHANISMS")):
+            logged = self.logged_by(lambda: self.assertRaises(ck.Refused, self.session.get, key, attribute))
+            self.assertRegex(logged, f" INFO .*{cause}.*\n.* INFO .*C_GetAttributeValue failed")
+            self.assertNotIn("ERROR", logged)
+
     def test_templates(self):
         session, rsa = self.session, {ck.MODULUS_BITS: 2048, ck.PUBLIC_EXPONENT: b"\1\0\1"}
         self.check(
-            (VALUE, "CKA_PRIVATE must be true.*--private", lambda: self.aes({ck.PRIVATE: False})),
+            (VALUE, "CKA_PRIVATE to true.*--private", lambda: self.aes({ck.PRIVATE: False})),
             (VALUE, "sensitive cannot be set to the value false by", lambda: self.aes({ck.SENSITIVE: False})),
             (VALUE, "CKA_TOKEN must be a CK_BBOOL.* 1, not 4", lambda: self.aes({ck.TOKEN: bytes(4)})),
             (VALUE, "CKA_VALUE_LEN must be a CK_ULONG", lambda: self.aes({ck.VALUE_LEN: b"\x20"})),
             (VALUE, "16.* 32 bytes.*CKA_VALUE_LEN is 256", lambda: self.aes({ck.VALUE_LEN: 256})),
             (VALUE, "CKA_LABEL must not contain a NUL", lambda: self.aes({ck.LABEL: b"key\0"})),
             (VALUE, "CKA_TRUSTED must be false.*admin", lambda: self.aes({TRUSTED: True})),
-            (ck.ATTRIBUTE_READ_ONLY, "The HSM sets CKA_LOCAL", lambda: self.aes({ck.LOCAL: True})),
-            (ck.ATTRIBUTE_TYPE_INVALID, "no CKA_ALLOWED_MECHANISMS", lambda: self.aes({ALLOWED_MECHANISMS: b""})),
-            (ck.ATTRIBUTE_TYPE_INVALID, "no attribute 0x80001234", lambda: self.aes({0x80001234: True})),
+            (ck.ATTRIBUTE_READ_ONLY, "CKA_LOCAL is read-only", lambda: self.aes({ck.LOCAL: True})),
+            (ck.ATTRIBUTE_TYPE_INVALID, "have CKA_ALLOWED_MECHANISMS", lambda: self.aes({ALLOWED_MECHANISMS: b""})),
+            (ck.ATTRIBUTE_TYPE_INVALID, "have attribute 0x80001234", lambda: self.aes({0x80001234: True})),
             (ck.TEMPLATE_INCONSISTENT, "CKA_KEY_TYPE must be 0x1f", lambda: self.aes({ck.KEY_TYPE: ck.DES3})),
-            (ck.TEMPLATE_INCOMPLETE, "needs CKA_VALUE_LEN", lambda: session.generate(p.AES_GEN, {})),
-            (ck.TEMPLATE_INCOMPLETE, "needs CKA_PUBLIC_EXPONENT",
+            (ck.TEMPLATE_INCOMPLETE, "missing CKA_VALUE_LEN", lambda: session.generate(p.AES_GEN, {})),
+            (ck.TEMPLATE_INCOMPLETE, "missing CKA_PUBLIC_EXPONENT",
              lambda: session.generate_pair(p.RSA_GEN, {ck.MODULUS_BITS: 2048}, {})),
             (VALUE, "2048.*CKA_MODULUS_BITS is 1024",
              lambda: session.generate_pair(p.RSA_GEN, {**rsa, ck.MODULUS_BITS: 1024}, {})),
             (VALUE, "65537.*CKA_PUBLIC_EXPONENT",
              lambda: session.generate_pair(p.RSA_GEN, {**rsa, ck.PUBLIC_EXPONENT: b"\3"}, {})),
-            (ck.TEMPLATE_INCONSISTENT, "must not have CKA_MODULUS_BITS; it belongs to the public key",
+            (ck.TEMPLATE_INCONSISTENT, "CKA_MODULUS_BITS is not allowed.*attribute of the public key",
              lambda: session.generate_pair(p.RSA_GEN, rsa, {ck.MODULUS_BITS: 2048})),
-            (VALUE, "CKA_EC_PARAMS must be the DER OID", lambda: self.ec_pair(b"\x13\x0aprime256v1")),
+            (VALUE, "CKA_EC_PARAMS.*DER-encoded OID", lambda: self.ec_pair(b"\x13\x0aprime256v1")),
             (VALUE, "CKA_SENSITIVE", lambda: self.ec_pair(more={ck.SENSITIVE: False})),
             (VALUE, "Ed25519.* FIPS mode", lambda: self.ec_pair(p.ED25519)),
             (ck.FUNCTION_FAILED, "3DES.* FIPS mode", lambda: session.generate(p.DES3_GEN, {})),
             (VALUE, "CKA_KEY_TYPE.*CKK_GENERIC_SECRET",
              lambda: session.create({**p.AES_KEY, ck.KEY_TYPE: 0x2b, ck.VALUE: bytes(32)})),
             (ck.TEMPLATE_INCOMPLETE, "CKO_DATA", lambda: session.create({ck.CLASS: 0})),
-            (ck.TEMPLATE_INCOMPLETE, "needs CKA_SUBJECT", lambda: session.create({ck.CLASS: 1, 0x80: 0})),
-            (ck.ATTRIBUTE_TYPE_INVALID, "unwrap a key must not have CKA_VALUE_LEN",
+            (ck.TEMPLATE_INCOMPLETE, "missing CKA_SUBJECT", lambda: session.create({ck.CLASS: 1, 0x80: 0})),
+            (ck.ATTRIBUTE_TYPE_INVALID, "CKA_VALUE_LEN is not allowed in a template for unwrapping",
              lambda: session.unwrap(Mechanism(p.NO_PAD), self.key, bytes(40), {**p.AES_KEY, ck.VALUE_LEN: 32})))
 
     def test_objects(self):
         session, (_, private) = self.session, self.ec_pair()
         self.check(
-            (ck.ATTRIBUTE_SENSITIVE, "CKA_VALUE is sensitive.*C_WrapKey", lambda: session.get(self.key, ck.VALUE)),
-            (ck.ATTRIBUTE_TYPE_INVALID, "no CKA_VERIFY; it belongs to the public key",
-             lambda: session.get(private, ck.VERIFY)),
             (ck.OBJECT_HANDLE_INVALID, "handle 0x5.*C_FindObjects", lambda: session.get(5, ck.LABEL)),
             (ck.FUNCTION_NOT_SUPPORTED, "CKA_SIGN.*key set-attribute",
              lambda: session.call("C_SetAttributeValue", private, ck.template({ck.SIGN: False}), 1)),
-            (ck.FUNCTION_NOT_SUPPORTED, "CKA_SENSITIVE.*fixed when the key is made",
+            (ck.FUNCTION_NOT_SUPPORTED, "CKA_SENSITIVE.*fixed when a key is created",
              lambda: session.call("C_SetAttributeValue", private, ck.template({ck.SENSITIVE: False}), 1)),
             (ck.ACTION_PROHIBITED, "CKA_DESTROYABLE",
              lambda: session.call("C_DestroyObject", self.aes({DESTROYABLE: False}))),
@@ -140,31 +185,31 @@ class CauseTest(p.Pkcs11Case):
                                        private)
 
         self.check(
-            (PARAMETER, "The HSM makes the IV.*zeros", encrypt(p.gcm(b"1" * 12))),
-            (PARAMETER, "ulIvLen 12, not 16", encrypt(p.gcm(bytes(16)))),
-            (PARAMETER, "ulIvBits must be 0 or 96, not 12", encrypt(p.gcm(iv_bits=12))),
-            (PARAMETER, "ulTagBits must be 64 to 128.*not 16", encrypt(p.gcm(tag_bits=16))),
-            (PARAMETER, "CK_GCM_PARAMS with ulIvBits",
+            (PARAMETER, "the HSM generates the IV.*zeros", encrypt(p.gcm(b"1" * 12))),
+            (PARAMETER, "12-byte IV.* 16 bytes", encrypt(p.gcm(bytes(16)))),
+            (PARAMETER, "ulIvBits is 12.*0 or 96", encrypt(p.gcm(iv_bits=12))),
+            (PARAMETER, "ulTagBits is 16.*64 to 128", encrypt(p.gcm(tag_bits=16))),
+            (PARAMETER, "CK_GCM_PARAMS.*ulIvBits",
              encrypt(Mechanism(p.GCM, structure(buffer(bytes(12)), 12, None, 0, 128)))),
-            (PARAMETER, "CKM_AES_CBC must be an IV of 16 bytes, but has 0", encrypt(Mechanism(p.CBC))),
+            (PARAMETER, "CKM_AES_CBC has 0 bytes.*an IV .16 bytes", encrypt(Mechanism(p.CBC))),
             (ck.DATA_LEN_RANGE, "blocks of 16 bytes.*CKM_AES_CBC_PAD", encrypt(Mechanism(p.ECB), b"short")),
             (ck.MECHANISM_INVALID, "CKM_AES_GCM is single-part",
              lambda: session.run_in_pieces("Encrypt", p.gcm(), self.key, bytes(32), 16)),
-            (ck.MECHANISM_INVALID, "CKM_AES_CCM to encrypt", encrypt(Mechanism(0x1088))),
-            (ck.MECHANISM_INVALID, "CKM_AES_KEY_WRAP to wrap.*--aes-key-wrap-mapping",
+            (ck.MECHANISM_INVALID, "CKM_AES_CCM for encryption", encrypt(Mechanism(0x1088))),
+            (ck.MECHANISM_INVALID, "CKM_AES_KEY_WRAP for wrapping.*--aes-key-wrap-mapping",
              lambda: session.wrap(Mechanism(0x2109), self.key, self.key)),
             (ck.MECHANISM_INVALID, "CKM_EDDSA.*CKM_CLOUDHSM_EDDSA",
              lambda: session.run("Sign", Mechanism(0x1057), private, b"")),
             (PARAMETER, "mgf .* same hash", encrypt(p.oaep(mgf=1), key=self.rsa_public)),
-            (PARAMETER, "no label", encrypt(p.oaep(label=buffer(b"l"), length=1), key=self.rsa_public)),
+            (PARAMETER, "OAEP labels", encrypt(p.oaep(label=buffer(b"l"), length=1), key=self.rsa_public)),
             (ck.FUNCTION_FAILED, "FIPS mode", encrypt(Mechanism(0x1), key=self.rsa_public)),
             (PARAMETER, "CK_RSA_PKCS_PSS_PARAMS", lambda: session.run("Sign", Mechanism(0x43), self.rsa, b"")),
             (ck.FUNCTION_FAILED, "configure-pkcs11 --enable-ecdsa-with-weak-hash-function",
              lambda: session.run("Sign", Mechanism(0x1042), private, b"")),
-            (PARAMETER, "CKD_NULL needs configure-pkcs11 --enable-ecdh-without-kdf", ecdh(1)),
-            (PARAMETER, "CKD_CLOUDHSM_X963_SHA1_KDF.*not 0x6", ecdh(6)),
-            (PARAMETER, "counter must be 16 or 32, not 4", lambda: self.derive(p.kdf((1, p.words(4))))),
-            (PARAMETER, "prftype.*not CKM_SHA256", lambda: self.derive(p.kdf((1, p.words(32)), prf=p.SHA256))))
+            (PARAMETER, "CKD_NULL.*configure-pkcs11 --enable-ecdh-without-kdf", ecdh(1)),
+            (PARAMETER, "0x6.*CKD_CLOUDHSM_X963_SHA1_KDF", ecdh(6)),
+            (PARAMETER, "counter of 4 bits.*16 or 32", lambda: self.derive(p.kdf((1, p.words(4))))),
+            (PARAMETER, "CKM_SHA256 as its prftype", lambda: self.derive(p.kdf((1, p.words(32)), prf=p.SHA256))))
 
     def test_order_of_calls(self):
         session, (public, private) = self.module.open(), self.ec_pair()
@@ -179,7 +224,7 @@ class CauseTest(p.Pkcs11Case):
         session.call("C_FindObjectsInit", None, 0)
         self.check(
             (ck.OPERATION_ACTIVE, "CKM_ECDSA is still active", lambda: session.call("C_SignInit", ecdsa, private)),
-            (ck.BUFFER_TOO_SMALL, "length of 64.* of 8", sign),
+            (ck.BUFFER_TOO_SMALL, "length of 64.* only 8", sign),
             (ck.SIGNATURE_LEN_RANGE, "64 bytes, not 71.*not DER",
              lambda: session.call("C_Verify", bytes(32), 32, bytes(71), 71)),
             (ck.OPERATION_ACTIVE, "C_FindObjectsFinal", lambda: session.find({})))
@@ -242,12 +287,21 @@ class OneHsmTest(p.Pkcs11Case):
     RECIPE = "single"
 
     def test_availability_and_login(self):
+        self.addCleanup(self.session.login, p.PIN)
         self.refuses(ck.FUNCTION_FAILED, "configure-pkcs11 --disable-key-availability-check",
                      lambda: self.aes({ck.TOKEN: True}))
         self.session.call("C_Logout")
         self.refuses(ck.USER_NOT_LOGGED_IN, "C_Login", self.aes)
         self.refuses(ck.PIN_INCORRECT, "<username>:<password>", lambda: self.session.login(PASSWORD))
         self.assertNotIn(PASSWORD, "".join(self.log()))
+
+    def test_a_token_key_is_found_but_cannot_be_used(self):
+        self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
+        self.estate.ask(*"key generate-symmetric aes --key-length-bytes 16 --label alone".split(), as_user=ALICE)
+        [key] = self.session.find({ck.LABEL: b"alone"})
+        self.assertEqual([key], self.session.find({ck.LABEL: b"alone", ck.TOKEN: True}))
+        self.refuses(ck.FUNCTION_FAILED, "at least 2 HSMs",
+                     lambda: self.session.call("C_SignInit", ctypes.byref(Mechanism(p.CMAC)), key))
 
 
 class AdviceTest(p.Pkcs11Case):

@@ -114,7 +114,7 @@ class FaultTest(unittest.TestCase):
             {ck.DECRYPT: True, ck.TOKEN: True})
         sealed = session.run("Encrypt", RSA_PKCS, public, b"data")
         self.refuses(ck.DATA_LEN_RANGE, session.run, "Encrypt", RSA_PKCS, public, bytes(246))
-        self.assertIn("246 bytes are none that the mechanism takes: the limit is 245", self.log())
+        self.assertIn("the data has 246 bytes, but the limit is 245", self.log())
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][1]["hsm-id"]
         for code, *fault in ((ck.FUNCTION_FAILED, "throttled"), (ck.FUNCTION_FAILED, "unreachable", "--hsm-id", hsm),
                              (ck.DEVICE_ERROR, "unreachable")):

@@ -106,7 +106,7 @@ class FipsTest(StrictCase):
                                 (p.EC_GEN, {ck.EC_PARAMS: p.P256})):
             pair = self.session.generate_pair(mechanism, {**size, ck.EXTRACTABLE: True}, {ck.EXTRACTABLE: False})
             self.assertEqual([b"\1", b"\0"], [self.session.get(key, ck.EXTRACTABLE) for key in pair])
-        self.refuses(ck.TEMPLATE_INCONSISTENT, "belongs to the private key",
+        self.refuses(ck.TEMPLATE_INCONSISTENT, "only in the private key's template",
                      lambda: self.session.generate_pair(p.EC_GEN, {ck.EC_PARAMS: p.P256, ck.EXTRACTABLE: False}, {}))
 
     def test_a_private_key_has_the_point_of_its_pair(self):

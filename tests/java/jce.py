@@ -5,6 +5,7 @@ import filecmp
 import glob
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import unittest
@@ -231,12 +232,14 @@ class Estates(JavaTest):
 
 
 class Tools(JavaTest):
-    def tool(self, name, *words):
+    def tool_words(self, name, *words):
         options = (*JVM, "-classpath", JAR)
-        return self.estate.run(
-            f"{JDK}/bin/{name}", *("-J" + option for option in options), *words, "-providerClass",
-            "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider", "-keystore", "k.store", "-storetype", "CLOUDHSM",
-            "-storepass", "changeit", "-keypass", "changeit", env=USER | sanitizers.for_java(), check=True).stdout
+        return [f"{JDK}/bin/{name}", *("-J" + option for option in options), *words, "-providerClass",
+                "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider", "-keystore", "k.store", "-storetype",
+                "CLOUDHSM", "-storepass", "changeit", "-keypass", "changeit"]
+
+    def tool(self, name, *words):
+        return self.estate.run(*self.tool_words(name, *words), env=USER | sanitizers.for_java(), check=True).stdout
 
     def test_keytool_and_jarsigner(self):
         self.start("hsm2m")
@@ -268,6 +271,17 @@ class Tools(JavaTest):
             self.tool("keytool", "-list", "-alias", "bobs")
         log, = glob.glob(f"{self.estate.client}/run/cloudhsm-jce.log*")
         self.assertEqual(1, self.estate.read(log).count(b"(bobs) belongs to bob, and is not shared with alice"))
+
+    def test_run_explains_errors_and_similar_aliases(self):
+        self.start("hsm2m")
+        self.tool("keytool", "-genseckey", "-alias", "data", "-keyalg", "aes", "-keysize", "256")
+        keytool = shlex.join(["env", *(f"{name}={value}" for name, value in sanitizers.for_java().items()),
+                              *self.tool_words("keytool", "-list", "-alias", "DATA")])
+        said = self.estate.run("localhsm", "run", "--network", "--", "sh", "-c",
+                               f"{keytool}; HSM_PASSWORD=Wrong-one {keytool}", env=USER).stderr
+        self.assertRegex(said, r"'login' operation failed \(JCE, 1 time\).\n  Cause: Incorrect .*\n  Fix: .*password")
+        self.assertRegex(said, r'Warning: No key was found.*"DATA".* has the label "data"')
+        self.assertNotIn("Wrong-one", said)
 
     def test_keytool_beside_dsa_keys(self):
         self.start("sdk3")

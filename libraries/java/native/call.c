@@ -3,7 +3,6 @@
 
 #include "base/hints.h"
 #include "base/reword.h"
-#include "localhsm/config.h"
 #include "localhsm/crypto-context.h"
 
 #include <pthread.h>
@@ -91,8 +90,7 @@ static int run_in_session(const struct operation *operation, struct call *call)
 		/* The text for a failed login is known from the JCE provider. */
 		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
 			reword_refusal(&call->err);
-		ports_log(&application->host.ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s: %s",
-		    operation->name, call->err.text);
+		failure_report(application, operation->name, &call->err);
 		application_unlock(application);
 	}
 	application_note_result(application, rc);
@@ -131,7 +129,6 @@ void call_run(const void *request, size_t len, struct bytes *answer)
 {
 	struct call call = {.answer = answer, .err = ERROR_INIT};
 	const char *name;
-	bool has_hint;
 
 	bytes_reader_init(&call.request, request, len);
 	name = take_text(&call);
@@ -139,11 +136,7 @@ void call_run(const void *request, size_t len, struct bytes *answer)
 	give_text(&call, "");
 	if (run_named(name, &call) == 0)
 		return;
-	/* Refusal.java has its own advice in place of the hints of errors.def. */
-	has_hint = call.err.hint[0] != '\0';
-	hint_fit(&call.err, &(struct hint_reader){.component = CONFIG_JCE});
-	if (!has_hint)
-		error_set_hint(&call.err, "");
+	failure_advise(&call.err);
 	bytes_wipe(answer);
 	give_text(&call, error_name(call.err.code));
 	give_text(&call, call.err.text);

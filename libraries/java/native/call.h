@@ -35,6 +35,14 @@ void call_run(const void *request, size_t len, struct bytes *answer);
 /* At the end of the process: logs out, removes temporary estates, and lets no more calls begin. */
 void call_end_all(void);
 
+/* failure.c */
+
+/* Replaces the hint with advice for Java developers, or with "" if there is none. */
+void failure_advise(struct error *err);
+/* Logs and reports a failed operation. The caller holds the mutex, or has the only reference. */
+void failure_report(
+    struct application *application, const char *operation, const struct error *err);
+
 /*
  * argument.c: the next argument, borrowed from the request. One that is missing or wrong yields a
  * harmless value, and makes call_check fail.

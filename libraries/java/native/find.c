@@ -2,8 +2,8 @@
 #include "libraries/java/native/call.h"
 
 #include "base/secret.h"
+#include "localhsm/application-report.h"
 #include "localhsm/config.h"
-#include "localhsm/key-absence.h"
 
 #include <stdlib.h>
 
@@ -60,7 +60,8 @@ int run_find(struct call *call)
 	if (rc == 0)
 		rc = key_find(call->application->connection, &filter, &handles, &count, &call->err);
 	if (rc == 0 && count == 0)
-		(void)key_explain_absence(call->application->connection, &filter, NULL);
+		application_explain_empty_search(
+		    call->application, call->application->connection, &filter);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		rc = give_key(call, handles[i]);
 		/* Another process has deleted it meanwhile. */

@@ -116,7 +116,7 @@ static int connect_to(struct application *application, const char *directory,
 	if (rc == 0)
 		rc = read_availability_option(application, &settings->options, err);
 	if (rc != 0)
-		ports_log(&host->ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s", err->text);
+		failure_report(application, "connect", err);
 	return rc;
 }
 

@@ -2,7 +2,10 @@
  * clusters. */
 #include "localhsm/key-absence.h"
 
+#include "base/bytes.h"
 #include "base/names.h"
+#include "base/sentence.h"
+#include "client/key/near-miss.h"
 #include "client/private.h"
 #include "store/rows/estate.h"
 
@@ -34,6 +37,7 @@ struct absences {
 	size_t n_searches;
 	uint64_t logged[LINES_MAX]; /* hashes */
 	size_t n_logged;
+	size_t keys_examined; /* by near_miss_explain */
 };
 
 struct inquiry {
@@ -173,6 +177,17 @@ static bool look_in_own(
 	return true;
 }
 
+static void look_for_near_miss(const struct inquiry *inquiry, char cause[CAUSE_SIZE])
+{
+	struct bytes explanation = BYTES_INIT;
+
+	near_miss_explain(inquiry->connection, inquiry->filter,
+	    &inquiry->connection->absences->keys_examined, &explanation);
+	if (!bytes_failed(&explanation))
+		sentence_print(cause, CAUSE_SIZE, "%s", bytes_text(&explanation));
+	bytes_done(&explanation);
+}
+
 static void find_cause(const struct inquiry *inquiry, char cause[CAUSE_SIZE])
 {
 	const struct absences *absences = inquiry->connection->absences;
@@ -197,6 +212,8 @@ static void find_cause(const struct inquiry *inquiry, char cause[CAUSE_SIZE])
 			    "is to %s.",
 			    key.name, place->cluster_id, key.owner, own);
 	}
+	if (cause[0] == '\0')
+		look_for_near_miss(inquiry, cause);
 }
 
 /* Remembering */
@@ -250,9 +267,8 @@ static void log_once(const struct connection *connection, const char *cause)
 	if (absences->n_logged == LINES_MAX)
 		return;
 	absences->logged[absences->n_logged++] = hash;
-	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::key",
-	    "No key was found. %s%s", cause,
-	    absences->n_logged == LINES_MAX ? " Further causes are not logged." : "");
+	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::key", KEY_NOT_FOUND "%s%s",
+	    cause, absences->n_logged == LINES_MAX ? " Further causes are not logged." : "");
 }
 
 /* NULL if memory runs out. A search that is new gets an entry that has seen nothing. */

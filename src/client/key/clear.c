@@ -20,7 +20,7 @@ static int kind_of(enum key_type type, enum key_class class, const struct key_nu
 	if (rc)
 		return rc;
 	if (info.type != type)
-		rc = error_raise(err, ERR_KEY_NUMBERS, "they are those of a key of another type");
+		rc = error_raise(err, ERR_KEY_NUMBERS, "the values belong to a different key type");
 	kind->spec.curve = info.curve;
 	kind->spec.size = info.modulus_bits;
 	crypto_public_info_done(&info);
@@ -39,7 +39,8 @@ int key_create(struct connection *connection, const struct key_template *templat
 
 	key_object_init(&key);
 	if (type == KEY_ML_DSA || numbers->curve == CURVE_ED25519)
-		rc = error_raise(err, ERR_KEY_TYPE_MISMATCH, "such keys cannot come in clear");
+		rc = error_raise(err, ERR_KEY_TYPE_MISMATCH,
+		    "keys of this type cannot be imported in plaintext");
 	if (!rc)
 		rc = crypto_key_of_numbers(type, class, numbers, &material, &spki, err);
 	if (!rc)

@@ -2,6 +2,7 @@
 #include "client/private.h"
 
 #include "base/guess.h"
+#include "localhsm/key-search.h"
 #include "partition/key/conditions.h"
 
 #include <stddef.h>
@@ -139,11 +140,18 @@ static int fill_page(struct connection *connection, const struct selection *sele
 	return rc;
 }
 
-static int select_for_list(struct connection *connection, const struct key_filter *filter,
+struct query {
+	const struct key_filter *filter;
+	bool checks_availability;
+};
+
+static int select_for_list(struct connection *connection, const struct query *query,
     struct selection *selection, struct error *err)
 {
-	int rc = select_keys(connection, filter, selection, err);
+	int rc = query->checks_availability ? connection_check_availability(connection, err) : 0;
 
+	if (rc == 0)
+		rc = select_keys(connection, query->filter, selection, err);
 	if (rc != 0 || selection->count < 2 || guess_holds(GUESS_LIST_ORDER))
 		return rc;
 	for (size_t i = 0, j = selection->count - 1; i < j; i++, j--) {
@@ -155,7 +163,7 @@ static int select_for_list(struct connection *connection, const struct key_filte
 	return 0;
 }
 
-static int try_list(struct connection *connection, const struct key_filter *filter, uint64_t offset,
+static int try_list(struct connection *connection, const struct query *query, uint64_t offset,
     uint64_t max_items, struct bytes *packed, struct key_page *page, struct error *err)
 {
 	struct selection selection;
@@ -164,9 +172,7 @@ static int try_list(struct connection *connection, const struct key_filter *filt
 	memset(page, 0, sizeof(*page));
 	if (rc)
 		return rc;
-	rc = connection_check_availability(connection, err);
-	if (!rc)
-		rc = select_for_list(connection, filter, &selection, err);
+	rc = select_for_list(connection, query, &selection, err);
 	if (!rc) {
 		rc = fill_page(connection, &selection, offset, max_items, packed, page, err);
 		selection_done(&selection);
@@ -175,7 +181,7 @@ static int try_list(struct connection *connection, const struct key_filter *filt
 	return rc;
 }
 
-static int list(struct connection *connection, const struct key_filter *filter, uint64_t offset,
+static int list(struct connection *connection, const struct query *query, uint64_t offset,
     uint64_t max_items, struct bytes *packed, struct key_page *page, struct error *err)
 {
 	unsigned waited = 0;
@@ -185,7 +191,7 @@ static int list(struct connection *connection, const struct key_filter *filter, 
 	if (rc != 0)
 		return rc;
 	do {
-		rc = try_list(connection, filter, offset, max_items, packed, page, err);
+		rc = try_list(connection, query, offset, max_items, packed, page, err);
 	} while (connection_try_again(connection, rc, &waited, err));
 	return rc;
 }
@@ -193,7 +199,7 @@ static int list(struct connection *connection, const struct key_filter *filter, 
 int key_list(struct connection *connection, const struct key_filter *filter, uint64_t offset,
     uint64_t max_items, struct key_page *page, struct error *err)
 {
-	return list(connection, filter, offset, max_items, NULL, page, err);
+	return list(connection, &(struct query){filter, true}, offset, max_items, NULL, page, err);
 }
 
 int key_list_each(struct connection *connection, const struct key_filter *filter, uint64_t offset,
@@ -201,28 +207,40 @@ int key_list_each(struct connection *connection, const struct key_filter *filter
     struct key_page *page, struct error *err)
 {
 	struct bytes packed = BYTES_INIT;
-	int rc = list(connection, filter, offset, max_items, &packed, page, err);
+	int rc =
+	    list(connection, &(struct query){filter, true}, offset, max_items, &packed, page, err);
 
 	if (!rc)
 		show_packed(&packed, page->count, show, context);
 	return rc;
 }
 
-static int try_find(struct connection *connection, const struct key_filter *filter,
+int key_search_each(struct connection *connection, const struct key_filter *filter,
+    uint64_t max_keys, void (*visit)(void *context, const struct key_view *key), void *context,
+    struct error *err)
+{
+	struct bytes packed = BYTES_INIT;
+	struct key_page page;
+	int rc = list(connection, &(struct query){filter, false}, 0, max_keys, &packed, &page, err);
+
+	if (rc == 0)
+		show_packed(&packed, page.count, visit, context);
+	return rc;
+}
+
+static int try_find(struct connection *connection, const struct query *query,
     struct selection *selection, struct error *err)
 {
 	int rc = connection_begin_read(connection, err);
 
 	if (rc)
 		return rc;
-	rc = connection_check_availability(connection, err);
-	if (!rc)
-		rc = select_for_list(connection, filter, selection, err);
+	rc = select_for_list(connection, query, selection, err);
 	connection_end_read(connection);
 	return rc;
 }
 
-int key_find(struct connection *connection, const struct key_filter *filter, uint64_t **handles,
+static int find(struct connection *connection, const struct query *query, uint64_t **handles,
     size_t *count, struct error *err)
 {
 	struct selection selection;
@@ -233,7 +251,7 @@ int key_find(struct connection *connection, const struct key_filter *filter, uin
 	if (rc != 0)
 		return rc;
 	do {
-		rc = try_find(connection, filter, &selection, err);
+		rc = try_find(connection, query, &selection, err);
 	} while (connection_try_again(connection, rc, &waited, err));
 	if (rc)
 		return rc;
@@ -246,6 +264,18 @@ int key_find(struct connection *connection, const struct key_filter *filter, uin
 	}
 	selection_done(&selection);
 	return found ? 0 : error_raise(err, ERR_MEMORY);
+}
+
+int key_find(struct connection *connection, const struct key_filter *filter, uint64_t **handles,
+    size_t *count, struct error *err)
+{
+	return find(connection, &(struct query){filter, true}, handles, count, err);
+}
+
+int key_search(struct connection *connection, const struct key_filter *filter, uint64_t **handles,
+    size_t *count, struct error *err)
+{
+	return find(connection, &(struct query){filter, false}, handles, count, err);
 }
 
 static bool names_session_key(const struct connection *connection, const struct key_filter *filter)

@@ -88,8 +88,9 @@ static bool are_all_standing(const char *lines)
 }
 
 /*
- * A library's row has only guesses. If reports list none of them, it is no command. Such rows go to
- * the end, and *count becomes the number of the others.
+ * A library's row records either a failed call or only guesses. If reports list none of these
+ * guesses, the row doesn't count as a command. Such rows are moved to the end, and *count becomes
+ * the number of the other rows.
  */
 static int set_aside_standing(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)
@@ -101,7 +102,8 @@ static int set_aside_standing(
 	for (size_t i = 0; i < *count; i++) {
 		const struct journal_row row = rows[i];
 
-		if (strcmp(row.program, JOURNAL_LIBRARY) == 0 && are_all_standing(row.guesses)) {
+		if (strcmp(row.program, JOURNAL_LIBRARY) == 0 && row.status == 0 &&
+		    are_all_standing(row.guesses)) {
 			bytes_append_format(&lines, "%s%s", lines.len > 0 ? "\n" : "", row.guesses);
 		} else {
 			rows[i] = rows[kept];

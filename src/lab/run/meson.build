@@ -5,6 +5,7 @@ sources = files(
   'aws-profiles.c',
   'child.c',
   'cover.c',
+  'diagnostics.c',
   'network.c',
   'places.c',
   'programs.c',

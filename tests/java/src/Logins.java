@@ -26,7 +26,7 @@ class Logins extends Program {
         same(AuthenticationExceptionCause.UNAUTHENTICATED,
                 refused(AuthenticationException.class, "", () -> aes("early", false)).getCloudHsmExceptionCause());
         Exception lost = refused(ProviderException.class, LOST, () -> keyStore().getKey("early", null));
-        check(lost.getCause().getMessage().contains("Sign in first"), "the cause says what to do");
+        check(lost.getCause().getMessage().contains("Log in first"), "the cause says what to do");
         refused(FailedLoginException.class, "user:password", () -> provider.login(null, pin(PASSWORD)));
         refused(FailedLoginException.class, "between 8 and 32", () -> provider.login(null, pin("alice:short")));
 

@@ -29,10 +29,6 @@ public final class Refusal extends Exception {
     public static final Set<String> LENGTH =
             Set.of("DATA_LENGTH", "SALT_LENGTH", "WRAP_TOO_LARGE", "WRAP_LENGTH", "WRAP_SHORT");
 
-    /** Errors whose advice below names configure-jce. */
-    private static final Set<String> NEEDS_TOOL =
-            Set.of("CONFIG_HOSTNAME", "MANY_CLUSTERS", "MECHANISM", "KEY_AVAILABILITY");
-
     private static final String LOST = "The underlying Provider connection was lost: "
             + "Communication with the device was lost during the execution of the function.";
     private static final String UNEXPECTED = "Unexpected error with the Provider: ";
@@ -42,8 +38,8 @@ public final class Refusal extends Exception {
 
     /** namesTool: the text or the hint sends the user to configure-jce. */
     Refusal(String code, String text, String hint, boolean namesTool) {
-        super((text + (text.endsWith(".") ? " " : ". ") + advice(code, hint)).strip()
-                + (namesTool || NEEDS_TOOL.contains(code) ? aboutConfigFile() : ""), null, false, false);
+        super((text + (text.endsWith(".") ? " " : ". ") + hint).strip() + (namesTool ? aboutConfigFile() : ""),
+                null, false, false);
         this.code = code;
         this.text = text;
     }
@@ -55,23 +51,6 @@ public final class Refusal extends Exception {
             return "";
         }
         return " configure-jce does not edit " + file + ": change it by hand, or use the default file.";
-    }
-
-    /** The engine's standing hints are for users of cloudhsm-cli. */
-    private static String advice(String code, String hint) {
-        return switch (code) {
-            case "USER_REQUIRED", "CRYPTO_USER_REQUIRED" -> "Sign in first: HSM_USER and HSM_PASSWORD, or login()";
-            case "CONFIG_HOSTNAME", "MANY_CLUSTERS" ->
-                "Run configure-jce --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig.";
-            case "CERTIFICATE" -> "The configured CA has not signed the certificate of the cluster. " + hint;
-            case "POLICY" -> "See localhsm-policy(7). For a throw-away estate, set -Dlocalhsm.jce.mode=NON_FIPS.";
-            case "MECHANISM" -> "In FIPS mode, the hash must be at least as strong as the curve, unless you run"
-                    + " configure-jce --enable-ecdsa-with-weak-hash-function.";
-            case "KEY_NOT_PERMITTED" -> "Set that KeyAttribute when you make the key.";
-            case "KEY_NOT_SINGLE" -> "The key was deleted or unshared, or it was a session key of an earlier login.";
-            case "KEY_AVAILABILITY" -> "Add an HSM, or run configure-jce --disable-key-availability-check.";
-            default -> hint;
-        };
     }
 
     public static Refusal of(RuntimeException thrown) {

@@ -1,0 +1,85 @@
+/* Adds advice for Java developers to an error, and logs and reports it. */
+#include "libraries/java/native/call.h"
+
+#include "base/hints.h"
+#include "localhsm/application-report.h"
+#include "localhsm/config.h"
+
+#define LOG_IN "Log in first: set HSM_USER and HSM_PASSWORD, or call login()."
+#define CHOOSE_CLUSTER                                                                             \
+	"Run {configure} --cluster-id <CLUSTER ID>, or pass a CloudHsmProviderConfig."
+
+/* This advice replaces the engine's hint, which is written for users of cloudhsm-cli. */
+static const struct advice {
+	enum error_code code;
+	const char *text;
+} replacements[] = {
+    {ERR_USER_REQUIRED, LOG_IN},
+    {ERR_CRYPTO_USER_REQUIRED, LOG_IN},
+    {ERR_CONFIG_HOSTNAME, CHOOSE_CLUSTER},
+    {ERR_MANY_CLUSTERS, CHOOSE_CLUSTER},
+    {ERR_POLICY,
+	"Use an algorithm that this cluster permits; see localhsm-policy(7). If your real cluster "
+	"is not in FIPS mode, create the test cluster with --mode NON_FIPS or, if the provider "
+	"creates it, set -Dlocalhsm.jce.mode=NON_FIPS."},
+    {ERR_MECHANISM,
+	"In FIPS mode, the hash function must be at least as strong as the curve. Use a stronger "
+	"one, or run {configure} --enable-ecdsa-with-weak-hash-function."},
+    {ERR_KEY_NOT_PERMITTED,
+	"Set that KeyAttribute to true when you create the key. In keys that other tools create, "
+	"most usage attributes default to false; set them with cloudhsm-cli key set-attribute."},
+    {ERR_KEY_NOT_SINGLE,
+	"The key was deleted or unshared, or it was a session key from an earlier login. Look up "
+	"the key again, or create a new one."},
+    {ERR_KEY_AVAILABILITY, "Add an HSM, or run {configure} --disable-key-availability-check."},
+};
+
+/* General advice, for errors that have no hint about the specific situation. */
+static const struct advice fallbacks[] = {
+    {ERR_KEY_NOT_EXTRACTABLE, "Create the key with KeyAttribute.EXTRACTABLE set to true."},
+    {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the algorithm."},
+    {ERR_ATTRIBUTE_VALUE, "Remove the KeyAttribute, or change its value."},
+    {ERR_DECRYPTION,
+	"Use the key and parameters that correspond to those used for encryption, and check that "
+	"the ciphertext is complete."},
+};
+
+static void apply(const struct advice *table, size_t count, struct error *err)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (table[i].code == err->code)
+			error_set_hint(err, table[i].text);
+	}
+}
+
+void failure_advise(struct error *err)
+{
+	bool has_hint;
+
+	apply(replacements, ARRAY_LENGTH(replacements), err);
+	if (err->hint[0] == '\0')
+		apply(fallbacks, ARRAY_LENGTH(fallbacks), err);
+	if (err->code == ERR_CERTIFICATE) {
+		const struct error original = *err;
+
+		error_set_hint(
+		    err, "The cluster's certificate was not signed by the configured CA. ");
+		if (original.hint[0] != '\0')
+			error_add_hint_of(err, &original);
+	}
+	/* hint_fit would add the default hint, which is written for users of cloudhsm-cli. */
+	has_hint = err->hint[0] != '\0';
+	hint_fit(err, &(struct hint_reader){.component = CONFIG_JCE});
+	if (!has_hint)
+		error_set_hint(err, "");
+}
+
+void failure_report(struct application *application, const char *operation, const struct error *err)
+{
+	struct error advised = *err;
+
+	failure_advise(&advised);
+	ports_log(&application->host.ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s: %s%s%s", operation,
+	    advised.text, advised.hint[0] != '\0' ? error_joint(&advised) : "", advised.hint);
+	application_report_error(application, operation, NULL, &advised);
+}

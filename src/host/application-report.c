@@ -1,0 +1,136 @@
+/* Sends a library's errors and warnings to localhsm run and to the journal. */
+#include "localhsm/application-report.h"
+
+#include "base/diagnostic.h"
+#include "base/names.h"
+#include "base/sentence.h"
+#include "localhsm/application.h"
+#include "localhsm/config.h"
+#include "localhsm/crypto-context.h"
+#include "localhsm/journal.h"
+#include "localhsm/key-absence.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define CALL_TEXT_SIZE 128
+#define STRICT_FIX                                                                                 \
+	"Change the application so that it doesn't depend on this behavior, or turn off strict "   \
+	"mode."
+
+static const char *library_name(const struct application *application)
+{
+	static const char *const names[][2] = {{CONFIG_PKCS11, "PKCS #11"}, {CONFIG_JCE, "JCE"},
+	    {CONFIG_DYN, "OpenSSL engine"}, {CONFIG_OPENSSL_PROVIDER, "OpenSSL provider"}};
+
+	for (size_t i = 0; application->host.program && i < ARRAY_LENGTH(names); i++) {
+		if (strcmp(application->host.program, names[i][0]) == 0)
+			return names[i][1];
+	}
+	return "library";
+}
+
+static void tell_run(const struct application *application, struct diagnostic diagnostic)
+{
+	if (application->diagnostics_path[0] == '\0')
+		return;
+	diagnostic.library = library_name(application);
+	diagnostic_append(application->diagnostics_path, &diagnostic);
+}
+
+/* If the estate itself failed, a write would only fail again, possibly after a long wait. */
+static bool can_write_journal(const struct application *application, enum error_code code)
+{
+	const bool estate_works =
+	    !error_is_fault(code) || code == ERR_HSM_DISCONNECTED || code == ERR_CERTIFICATE;
+
+	return estate_works && application->host.estate && !application->is_inherited &&
+	       !crypto_context_is_gone();
+}
+
+static void add_to_journal(
+    struct application *application, const char *call, const struct error *err)
+{
+	char line[CALL_TEXT_SIZE];
+	/* ERR_LAB keeps reports from listing the cause as a guessed message of cloudhsm-cli. */
+	const struct journal_entry entry = {.program = JOURNAL_LIBRARY,
+	    .line = line,
+	    .status = 1,
+	    .error = ERR_LAB,
+	    .refusal = err->text,
+	    .answer = ""};
+	struct error failure = ERROR_INIT;
+
+	if (!can_write_journal(application, err->code) ||
+	    !estate_journal_is_on(application->host.estate))
+		return;
+	(void)snprintf(line, sizeof(line), "%s %s", application->host.program, call);
+	if (estate_journal_add(application->host.estate, &entry, &failure) != 0)
+		ports_log(&application->host.ports, LOG_LEVEL_WARN, "journal",
+		    "The failure of %s could not be recorded in the journal: %s", call,
+		    failure.text);
+}
+
+void application_report_error(
+    struct application *application, const char *call, const char *result, const struct error *err)
+{
+	const bool needs_strict_fix = err->code == ERR_STRICT && err->hint[0] == '\0';
+	char failure[CALL_TEXT_SIZE];
+
+	if (result)
+		(void)snprintf(failure, sizeof(failure), "%s returned %s", call, result);
+	else
+		(void)snprintf(failure, sizeof(failure), "The '%s' operation failed", call);
+	tell_run(application, (struct diagnostic){.is_error = true,
+				  .failure = failure,
+				  .cause = err->text,
+				  .fix = needs_strict_fix ? STRICT_FIX : err->hint});
+	add_to_journal(application, call, err);
+}
+
+/* Returns false if the message was seen before, or if the limit on warnings has been reached. */
+static bool is_new_warning(struct application *application, const char *message)
+{
+	const uint32_t hash = names_hash(message, strlen(message));
+
+	for (size_t i = 0; i < application->n_warnings; i++) {
+		if (application->warnings[i] == hash)
+			return false;
+	}
+	if (application->n_warnings == ARRAY_LENGTH(application->warnings))
+		return false;
+	application->warnings[application->n_warnings++] = hash;
+	return true;
+}
+
+static void warn_run(const struct application *application, const char *message)
+{
+	tell_run(application, (struct diagnostic){.failure = "", .cause = message, .fix = ""});
+}
+
+void application_warn(
+    struct application *application, const char *log_module, const char *format, ...)
+{
+	char message[ERROR_TEXT_MAX];
+	va_list args;
+
+	va_start(args, format);
+	sentence_vprint(message, sizeof(message), format, args);
+	va_end(args);
+	if (!is_new_warning(application, message))
+		return;
+	ports_log(&application->host.ports, LOG_LEVEL_WARN, log_module, "%s", message);
+	warn_run(application, message);
+}
+
+void application_explain_empty_search(
+    struct application *application, struct connection *connection, const struct key_filter *filter)
+{
+	const char *cause = key_explain_absence(connection, filter, NULL);
+	char message[ERROR_TEXT_MAX];
+
+	if (cause[0] == '\0' || !is_new_warning(application, cause))
+		return;
+	sentence_print(message, sizeof(message), KEY_NOT_FOUND "%s", cause);
+	warn_run(application, message);
+}

@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+"""The errors of the PKCS #11 library, as localhsm run summarizes them and localhsm report counts them."""
+
+import os
+import re
+import sys
+
+import lab
+import sanitizers
+from lab import PASSWORD, LabTest
+
+PIN = f"alice:{PASSWORD}"
+PRELUDE = f"""
+import contextlib, ctypes, sys
+sys.path[:] = {sys.path!r}
+import cryptoki as ck, pkcs11_case as p
+module = ck.Module({os.environ["LOCALHSM_TEST_PKCS11"]!r})
+module.call("C_Initialize", None)
+session = module.open()
+session.login({PIN!r})
+rejected = contextlib.suppress(ck.Refused)
+def aes(more):
+    return session.generate(p.AES_GEN, {{ck.VALUE_LEN: 32, ck.ENCRYPT: True, **more}})
+"""
+NOT_PRIVATE = "with rejected: aes({ck.PRIVATE: False})\n"
+TEMPORARY = ("--crypto-user", PIN)
+
+
+class RunErrorsTest(LabTest):
+    def setUp(self):
+        self.estate = self.lab.estate("hsm2m")
+
+    def application(self, code, status=3):
+        """The command line of an application. It sets its own variables, so that env -i can precede it."""
+        return ["env", *(f"{name}={value}" for name, value in sanitizers.for_python().items()),
+                sys.executable, "-c", f"{PRELUDE}{code}\nsys.exit({status})"]
+
+    def summary(self, code, *options, status=3, prefix=()):
+        done = self.estate.run("localhsm", "run", "--network", *options, "--", *prefix,
+                               *self.application(code, status))
+        self.assertEqual((status, ""), (done.status, done.stdout), done.stderr)
+        return done.stderr
+
+    def test_each_error_is_shown_once_with_its_count_cause_and_fix(self):
+        said = self.summary(NOT_PRIVATE + """
+for _ in range(3):
+    with rejected: session.run("Decrypt", ck.Mechanism(p.ECB), aes({}), bytes(16))
+key = aes({})
+with rejected: session.get(key, ck.VALUE)
+with rejected: session.get(key, ck.MODULUS)
+session.call("C_EncryptInit", ctypes.byref(gcm := p.gcm(b"1" * 12)), key)
+""" + NOT_PRIVATE + """
+with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctypes.byref(ck.ULONG(64)))
+""", *TEMPORARY)
+        headline, *errors = said.split("\n\n")
+        self.assertIn("returned 6 errors", headline)
+        self.assertEqual(3, len(errors), said)
+        for error, pattern in zip(errors, (
+                r"C_DecryptInit returned CKR_KEY_FUNCTION_NOT_PERMITTED \(PKCS #11, 3 times\).\n"
+                r"  Cause: .*CKA_DECRYPT is false.\n  Fix: .*CKA_DECRYPT true",
+                r"C_GenerateKey returned CKR_ATTRIBUTE_VALUE_INVALID .*2 times.*\n"
+                r"  Cause: .*CKA_PRIVATE.*\n  Fix: .*--private",
+                r"C_Encrypt returned CKR_MECHANISM_PARAM_INVALID .*1 time.*\n  Cause: .*own IV.*\n  Fix: .*zeros")):
+            self.assertRegex(error, pattern)
+
+    def test_nothing_is_shown_without_a_failure_or_without_errors(self):
+        self.assertEqual("", self.summary(NOT_PRIVATE, status=0))
+        self.assertEqual("", self.summary("with rejected: session.get(aes({}), ck.VALUE)"))
+
+    def test_only_this_runs_errors_are_shown_whatever_the_log_level(self):
+        self.estate.run(*self.application(NOT_PRIVATE))
+        self.estate.run("configure-pkcs11", "--cluster-id", self.estate.clusters["source"], "--log-level", "error",
+                        "--log-file", "/dev/null/log", check=True)
+        said = self.summary('aes({ck.LABEL: b"orders"}); session.find({ck.LABEL: b"Orders"})')
+        self.assertRegex(said, r'no errors.*\n\nWarning: No key was found.*"Orders".*"orders"')
+        self.assertNotIn("CKA_PRIVATE", said)
+
+    def test_a_cleared_environment_keeps_the_summary_of_a_temporary_estate(self):
+        self.assertIn("CKA_PRIVATE", self.summary(NOT_PRIVATE, *TEMPORARY, prefix=("env", "-i")))
+
+    def test_the_summary_is_bounded_and_safe(self):
+        said = self.summary("""
+for size in range(100, 400):
+    with rejected: aes({ck.VALUE_LEN: size})
+for number in range(50):
+    aes({ck.LABEL: b"\\x1b[2J\\n\\t%d" % number, ck.ENCRYPT: False})
+for attribute in ck.LOCAL, ck.MODULUS, ck.EC_POINT, ck.EC_PARAMS, ck.VALUE, ck.MODULUS_BITS, ck.PUBLIC_EXPONENT:
+    with rejected: aes({attribute: b"1"})
+for number in range(0xaaa, 0xab0):
+    with rejected: aes({number: b""})
+session.call("C_Logout")
+for pin in "Secret-one", "Secret-one:alice", "alice:Secret-one":
+    for _ in range(2):
+        with rejected: session.login(pin)
+""", *TEMPORARY)
+        self.assertIn("returned 319 errors", said)
+        self.assertIn("C_Login returned CKR_PIN_INCORRECT", said)
+        self.assertEqual((15, 5), (len(re.findall("(?m)^Error ", said)), len(re.findall("(?m)^Warning: ", said))))
+        self.assertEqual(3, said.count("CKA_VALUE_LEN is"))
+        self.assertIn("omits 300 more distinct errors and 45 more warnings", said)
+        self.assertIn(r"\u{1b}[2J\n", said)
+        self.assertNotRegex(said, "(?i)secret-one|[\x1b\t]")
+
+    def test_report_counts_errors_but_not_attribute_reads(self):
+        self.estate.lab_command("set", "journal", "on")
+        self.estate.run(*self.application(NOT_PRIVATE * 2 + "with rejected: session.get(aes({}), ck.VALUE)"))
+        self.assertEqual(2, self.estate.lab_command("report").data["refused"])
+        self.assertRegex(self.estate.lab_command("report", "--output", "text").stdout,
+                         r"(?s)2 refused.*pkcs11 C_GenerateKey.*CKA_PRIVATE")
+
+
+if __name__ == "__main__":
+    lab.main()
