@@ -5,15 +5,21 @@
 #include "base/bytes.h"
 #include "base/quoted.h"
 #include "base/text.h"
+#include "cli/completion.h"
 #include "cli/resolve.h"
+#include "cli/shell-syntax.h"
 #include "cli/style/style.h"
 #include "cli/table.h"
 #include "cli/tokenise.h"
 
 #include <dirent.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#define NUMBERS_MAX 16
 
 struct completion {
 	const struct program *program;
@@ -21,6 +27,7 @@ struct completion {
 	void *app;
 	struct words before; /* the words in front of the one that is typed */
 	const char *typed;   /* what of that one is to be completed */
+	const struct option_spec *option; /* the option whose value is being completed, or NULL */
 	bool session;
 	struct candidates *candidates;
 	struct resolution resolution;
@@ -61,6 +68,38 @@ static void add_live(void *to, const char *candidate)
 	add_fitting(to, candidate);
 }
 
+const char *completion_path(const void *to)
+{
+	return ((const struct completion *)to)->resolution.path;
+}
+
+const char *completion_option_name(const void *to)
+{
+	const struct option_spec *option = ((const struct completion *)to)->option;
+
+	return option && option->name ? option->name : "";
+}
+
+const char *completion_value(const void *to, const char *name, size_t index)
+{
+	const struct words *before = &((const struct completion *)to)->before;
+	const size_t len = strlen(name);
+	bool is_value = false;
+
+	for (size_t i = 0; i < before->count; i++) {
+		const char *word = before->at[i];
+
+		if (word_is_option(word)) {
+			is_value = word[1] == '-' && strncmp(word + 2, name, len) == 0 &&
+				   (word[len + 2] == '\0' || word[len + 2] == '=');
+			word = is_value && word[len + 2] == '=' ? word + len + 3 : NULL;
+		}
+		if (is_value && word && index-- == 0)
+			return word;
+	}
+	return NULL;
+}
+
 static bool is_directory(const char *path)
 {
 	struct stat status;
@@ -96,14 +135,46 @@ static void add_files(struct completion *completion)
 	bytes_done(&path);
 }
 
+/* A session doesn't expand "~/" or "$HOME/" when it runs a command, so Tab expands them. */
+static void add_paths(struct completion *completion)
+{
+	const char *typed = completion->typed, *home = getenv("HOME");
+	const char *rest = completion->session && home ? shell_syntax_after_home(typed) : NULL;
+	struct bytes expanded = BYTES_INIT;
+
+	if (rest) {
+		bytes_append_format(&expanded, "%s%s", home, rest);
+		completion->typed = bytes_text(&expanded);
+	}
+	add_files(completion);
+	completion->typed = typed;
+	bytes_done(&expanded);
+}
+
+/* Offers the values of an option that accepts only a few numbers, such as a key size. */
+static void add_numbers(struct completion *completion, const struct option_spec *option)
+{
+	if (option->step == 0 || (option->max - option->min) / option->step >= NUMBERS_MAX)
+		return;
+	for (uint64_t number = option->min; number <= option->max; number += option->step) {
+		char text[sizeof("18446744073709551615")];
+
+		(void)snprintf(text, sizeof(text), "%" PRIu64, number);
+		add_fitting(completion, text);
+	}
+}
+
 static void add_values(struct completion *completion, const struct option_spec *option)
 {
+	completion->option = option;
 	for (size_t i = 0; i < option->n_choices; i++)
 		add_fitting(completion, option->choices[i].value);
 	if (option->complete)
 		option->complete(completion->app, completion->typed, add_live, completion);
 	else if (option->type == OPTION_PATH)
-		add_files(completion);
+		add_paths(completion);
+	else if (option->type == OPTION_U64)
+		add_numbers(completion, option);
 	completion->candidates->is_file = !option->complete && option->type == OPTION_PATH;
 }
 
@@ -126,7 +197,7 @@ static bool is_open(const struct completion *completion, const struct option_spe
 {
 	const struct command *command = completion->resolution.command;
 
-	if (!option->name || !option_is_shown(option))
+	if (!option->name || !option_is_shown(option) || (option->flags & OPTION_LATER) != 0)
 		return false;
 	if (is_given(completion, option))
 		return option->type == OPTION_LIST && (option->flags & OPTION_ONE_TOKEN) == 0;
@@ -156,6 +227,15 @@ static void add_options(struct completion *completion)
 	add_fitting(completion, completion->style->help_option);
 }
 
+static bool starts_session(
+    const struct completion *completion, const char *path, const struct table_child *child)
+{
+	const struct command *command =
+	    *path == '\0' ? table_command(completion->program, child->name) : NULL;
+
+	return command && (command->flags & COMMAND_REPL) != 0;
+}
+
 static bool add_children(struct completion *completion, const char *path)
 {
 	struct table_child child;
@@ -163,7 +243,7 @@ static bool add_children(struct completion *completion, const char *path)
 	bool any = false;
 
 	while (table_next_child(completion->program, path, &at, &child)) {
-		if (child.hidden)
+		if (child.hidden || (completion->session && starts_session(completion, path, &child)))
 			continue;
 		add_fitting(completion, child.name);
 		any = true;
@@ -237,6 +317,14 @@ static void sort(struct candidates *candidates)
 	candidates->count = kept;
 }
 
+/* Returns true if the word being typed is a value of the preceding option. */
+static bool takes_value(const struct resolution *resolution, bool looks_like_option)
+{
+	if (!resolution->awaits || !resolution->list_open)
+		return resolution->awaits != NULL;
+	return !looks_like_option && (resolution->awaits->flags & OPTION_ONE_WORD) == 0;
+}
+
 static void collect(struct completion *completion)
 {
 	const struct resolution *resolution = &completion->resolution;
@@ -245,7 +333,7 @@ static void collect(struct completion *completion)
 
 	if (complete_help(completion) || resolution->end < completion->before.count)
 		return;
-	if (resolution->awaits && !(option && resolution->list_open)) {
+	if (takes_value(resolution, option)) {
 		add_values(completion, resolution->awaits);
 		return;
 	}

@@ -14,7 +14,7 @@
 
 #define USE_SPACE "Type a plain space instead"
 #define USE_HYPHEN "Options begin with the ASCII hyphen '-'"
-#define USE_QUOTE "Only ' and \" quote a value"
+#define USE_QUOTE "Use a straight quote, ' or \", instead"
 #define REMOVE "Remove it"
 
 struct confusable {
@@ -37,14 +37,14 @@ static const struct confusable confusables[] = {
     {0x2014, 0x2014, "em dash", USE_HYPHEN},
     {0x2010, 0x2015, "typographic hyphen", USE_HYPHEN},
     {0x2018, 0x201f, "curly quotation mark", USE_QUOTE},
-    {0x2026, 0x2026, "ellipsis", "Write out what it stands for"},
+    {0x2026, 0x2026, "ellipsis", "Replace it with the text that was left out"},
     {0x202f, 0x202f, "narrow no-break space", USE_SPACE},
     {0x2032, 0x2033, "prime", USE_QUOTE},
     {0x205f, 0x205f, "typographic space", USE_SPACE},
     {0x2212, 0x2212, "minus sign", USE_HYPHEN},
     {0x3000, 0x3000, "ideographic space", USE_SPACE},
     {0xfb00, 0xfb06, "ligature", "Type its letters instead"},
-    {0xfeff, 0xfeff, "byte order mark", "Save the file as UTF-8 without one"},
+    {0xfeff, 0xfeff, "byte order mark", "Save the file as UTF-8 without a byte order mark"},
     {0xff01, 0xff5e, "fullwidth form", "Type the ASCII character instead"},
     {0xfffd, 0xfffd, "replacement character", "Copy the text again"},
 };
@@ -107,7 +107,7 @@ static bool report_word(const struct words *words, size_t index)
 	if (index + 1 < words->count || (strcmp(word, " ") != 0 && strcmp(word, "\t") != 0))
 		return confusable_report(place, word);
 	note(place, *word == ' ' ? "only U+0020 (space)" : "only U+0009 (tab)",
-	    "A backslash continues a line only if no blank follows it");
+	    "To continue a line, the backslash must be its last character");
 	return true;
 }
 

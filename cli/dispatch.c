@@ -16,6 +16,7 @@
 #include "cli/progress.h"
 #include "cli/record.h"
 #include "cli/render.h"
+#include "cli/shell-syntax.h"
 #include "cli/style/style.h"
 #include "cli/tokenise.h"
 #include "cli/usage.h"
@@ -274,6 +275,10 @@ static void fit_hint(const struct shell *shell, const struct args *args, struct 
 {
 	struct hint_reader reader = {.program = shell->program->name};
 
+	if (shell->program->advise && (isatty(STDERR_FILENO) || render_wants_detail())) {
+		shell_syntax_advise_path(err);
+		shell->program->advise(&shell->context, args, err);
+	}
 	if (shell->program->describe_reader)
 		shell->program->describe_reader(&shell->context, args, &reader);
 	hint_fit(err, &reader);
@@ -329,7 +334,8 @@ static int run_session(
 	int status;
 
 	if (shell->context.interactive)
-		return refuse_text(shell, words, parsed, "a session is running already");
+		return refuse_text(shell, words, parsed, "an interactive session is already "
+		    "running");
 	shell->context.interactive = true;
 	status = run_command(shell, words, parsed, err);
 	if (status == 0 && isatty(STDIN_FILENO) && isatty(STDERR_FILENO))

@@ -1,16 +1,22 @@
-/* The history file, and what of a line may go there. */
+/* Decides what the history keeps of each line, and reads and writes the history file. */
 #include "cli/history.h"
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
 #include "base/quoted.h"
+#include "base/text.h"
+#include "base/visible.h"
+#include "cli/misplaced.h"
 #include "cli/output.h"
 #include "cli/parse.h"
 #include "cli/render.h"
+#include "cli/resolve.h"
 #include "cli/tokenise.h"
+#include "cli/usage.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -24,8 +30,8 @@ static bool ends_with_help(const struct words *words)
 	return strcmp(last, "-h") == 0 || strcmp(last, "--help") == 0;
 }
 
-/* Those of a command that was not understood may be secrets, if it takes any. */
-static bool may_show_words(const struct words *words, const struct parsed *parsed)
+/* A rejected command that takes a password could have it in any of its words. */
+static bool may_save(const struct words *words, const struct parsed *parsed)
 {
 	const struct command *command = parsed->args.command;
 
@@ -40,36 +46,173 @@ static bool may_show_words(const struct words *words, const struct parsed *parse
 	       (parsed->outcome != PARSE_USAGE && ends_with_help(words));
 }
 
-static void append_words(const struct words *words, const struct parsed *parsed, struct bytes *out)
+/* A line that is being turned into a history entry. */
+struct typed_line {
+	const struct program *program;
+	const struct words *words;
+	const struct parsed *parsed;
+	bool is_trusted;      /* the parser has found all of its secrets */
+	bool may_have_secret; /* an unparsed word could be a password, even without its option */
+};
+
+/* Returns true if an unknown command, such as "logn", was probably meant to take a password. */
+static bool resembles_secret_command(const struct typed_line *line)
 {
-	for (size_t i = 0; i < words->count; i++) {
-		if (parsed->uses[i].kind == VALUE_SECRET)
+	char buffer[TABLE_PATH_MAX];
+	bool is_mistake;
+	const char *meant = usage_nearest(
+	    line->program, line->words, line->parsed, &is_mistake, buffer, sizeof(buffer));
+
+	for (size_t i = 0; meant && i < line->program->n_commands; i++) {
+		const struct command *command = line->program->commands[i];
+
+		if (table_takes_secret(command) &&
+		    (starts_with(meant, command->path) || strstr(command->path, meant)))
+			return true;
+	}
+	return false;
+}
+
+static bool may_have_secret(const struct typed_line *line)
+{
+	const struct command *command = line->parsed->args.command;
+
+	/* The tools that have a line style take passwords as positional arguments. */
+	if (line->program->line_style)
+		return true;
+	return command ? table_takes_secret(command) : resembles_secret_command(line);
+}
+
+/* Returns true if the word is a secret option, or a misspelling of one, and a value follows it. */
+static bool is_secret_option(const struct typed_line *line, size_t index)
+{
+	const struct words *words = line->words;
+
+	return word_is_option(words->at[index]) && index + 1 < words->count &&
+	       misplaced_secret(line->program, words, line->parsed, index + 1) ==
+		   words->at[index + 1];
+}
+
+static bool is_misspelled_command(const struct typed_line *line)
+{
+	char buffer[TABLE_PATH_MAX];
+	bool is_mistake;
+
+	return usage_nearest(
+		   line->program, line->words, line->parsed, &is_mistake, buffer, sizeof(buffer)) &&
+	       !is_mistake;
+}
+
+static bool is_stray_password(const struct typed_line *line, size_t index)
+{
+	const char *word = line->words->at[index];
+	const struct parsed *parsed = line->parsed;
+
+	if (!line->may_have_secret || parsed->uses[index].kind != VALUE_UNKNOWN || index == 0 ||
+	    strlen(word) < SHORTEST_PASSWORD || word_is_option(word))
+		return false;
+	if (parsed->usage.fault == USAGE_UNKNOWN_COMMAND && parsed->usage.at == index &&
+	    (!parsed->args.command || is_misspelled_command(line)))
+		return false;
+	return !starts_with(line->words->at[index - 1], "--");
+}
+
+static bool is_secret(const struct typed_line *line, size_t index, bool follows_secret)
+{
+	const enum value_kind kind = line->parsed->uses[index].kind;
+
+	if (kind == VALUE_SECRET)
+		return true;
+	if (line->is_trusted || kind == VALUE_CHECKED)
+		return false;
+	/* A password that contains spaces continues up to the next option. */
+	if (follows_secret && !starts_with(line->words->at[index], "--"))
+		return true;
+	return is_secret_option(line, index) || is_stray_password(line, index) ||
+	       *misplaced_secret(line->program, line->words, line->parsed, index) != '\0';
+}
+
+/* Appends the words that aren't secret. Returns true if that is all of them. */
+static bool append_words(const struct typed_line *line,
+    void (*append)(const char *word, struct bytes *out), struct bytes *out)
+{
+	bool is_complete = true, follows_secret = false;
+
+	for (size_t i = 0; i < line->words->count; i++) {
+		follows_secret = is_secret(line, i, follows_secret);
+		is_complete = is_complete && !follows_secret;
+		if (follows_secret)
 			continue;
 		if (out->len > 0)
 			bytes_append_char(out, ' ');
-		word_quote(words->at[i], out);
+		append(line->words->at[i], out);
+	}
+	return is_complete;
+}
+
+/* Keeps the user's own spacing and quoting, unless something has to be removed or escaped. */
+static void append_entry(const struct typed_line *line, const char *text,
+    void (*append)(const char *word, struct bytes *out), struct bytes *out)
+{
+	bool is_verbatim = append_words(line, append, out) && quoted_is_printable(text);
+
+	for (size_t i = 0; i < line->words->count; i++)
+		is_verbatim = is_verbatim && quoted_is_printable(line->words->at[i]);
+	if (is_verbatim) {
+		bytes_clear(out);
+		bytes_append_text(out, text);
 	}
 }
 
-bool history_entry(
-    const char *line, const struct words *words, const struct parsed *parsed, struct bytes *out)
+bool history_entry(const struct program *program, const char *line, const struct words *words,
+    const struct parsed *parsed, struct bytes *out)
 {
-	bool secret = false, printable = quoted_is_printable(line);
+	struct typed_line typed = {program, words, parsed, false, false};
 
-	if (*line == ' ' || *line == '\t' || words->count == 0)
+	if (words->count == 0 || !parsed->uses)
 		return false;
-	if (!may_show_words(words, parsed))
+	typed.is_trusted = parsed->outcome == PARSE_RUN;
+	typed.may_have_secret = !typed.is_trusted && may_have_secret(&typed);
+	append_entry(&typed, line, word_quote, out);
+	return *line != ' ' && *line != '\t' && may_save(words, parsed);
+}
+
+static void append_as_typed(const char *word, struct bytes *out)
+{
+	visible_append_line(out, word);
+}
+
+/* Splits text at white space, ignoring quotes. Returns false if memory runs out. */
+static bool split_at_spaces(const char *text, struct words *words)
+{
+	char *rest = NULL;
+
+	words->owned = calloc(strlen(text) / 2 + 2, sizeof(*words->owned));
+	words->at = words->owned;
+	if (!words->owned || secret_append(&words->storage, text, strlen(text) + 1) != 0)
 		return false;
-	for (size_t i = 0; i < words->count; i++) {
-		secret = secret || parsed->uses[i].kind == VALUE_SECRET;
-		printable = printable && quoted_is_printable(words->at[i]);
-	}
-	if (!secret && printable) {
-		bytes_append_text(out, line);
-		return true;
-	}
-	append_words(words, parsed, out);
+	for (char *word = strtok_r((char *)words->storage.data, " \t", &rest); word;
+	     word = strtok_r(NULL, " \t", &rest))
+		words->at[words->count++] = word;
 	return true;
+}
+
+void history_entry_of_text(const struct program *program, const char *line, struct bytes *out)
+{
+	struct words words = WORDS_INIT;
+	struct error error = ERROR_INIT;
+	struct parsed parsed;
+
+	if (split_at_spaces(line, &words) && words.count > 0) {
+		struct typed_line typed = {program, &words, &parsed, false, false};
+
+		if (parse(program, &words, &parsed, &error) != ERR_MEMORY) {
+			typed.may_have_secret = may_have_secret(&typed);
+			append_entry(&typed, line, append_as_typed, out);
+		}
+		parsed_done(&parsed);
+	}
+	words_done(&words);
 }
 
 static size_t count_lines(const struct bytes *text)

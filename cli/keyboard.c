@@ -1,21 +1,24 @@
-/* Decodes the input of a terminal, and tells pasted text from editing keys. */
+/* Splits terminal input into keystrokes, and distinguishes pasted text from editing keys. */
 #include "cli/keyboard.h"
 
 #include "base/secret.h"
 #include "base/utf8.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <string.h>
 #include <termios.h>
 #include <unistd.h>
 
 #define RAW_BYTE 0xdc00U
-/* How long the rest of a character or of an escape sequence may take. */
+/* How long to wait for the rest of a multibyte character or an escape sequence. */
 #define SEQUENCE_MS 500
-/* Keys that people also type ahead: Backspace, Delete, and Ctrl with C, D, R, U, V, W or Z. */
+/* How long to wait after ESC before concluding that the user pressed the Escape key. */
+#define ESCAPE_MS 100
+/* These act as keys even in a burst: Backspace, Delete, and Ctrl with C, D, R, U, V, W or Z. */
 #define TYPED_AHEAD "\b\177\003\004\022\025\026\027\032"
-/* The last bytes of what cursor and function keys send. */
-#define KEY_FINALS "ABCDFHZ~"
+/* The final bytes of the color and erase sequences in copied terminal output. No key sends them. */
+#define OUTPUT_FINALS "mJK"
 
 static bool await_input(int fd, int milliseconds)
 {
@@ -38,13 +41,21 @@ void keyboard_discard(int fd)
 	tcflush(fd, TCIFLUSH);
 }
 
-/* The byte at index, which is at most one past those already read; NUL if none comes in time. */
+/* Returns the byte at index, or NUL if it doesn't arrive in time. index must not exceed n_ahead. */
 static char peek(struct keyboard *keyboard, size_t index, int milliseconds)
 {
+	bool is_ready;
+
 	if (index < keyboard->n_ahead)
 		return keyboard->ahead[index];
-	if (index == sizeof(keyboard->ahead) || !await_input(keyboard->fd, milliseconds) ||
-	    read(keyboard->fd, keyboard->ahead + index, 1) != 1)
+	if (index == sizeof(keyboard->ahead))
+		return '\0';
+	/* A signal, such as SIGWINCH, must not split an escape sequence. */
+	do {
+		errno = 0;
+		is_ready = await_input(keyboard->fd, milliseconds);
+	} while (!is_ready && errno == EINTR);
+	if (!is_ready || read(keyboard->fd, keyboard->ahead + index, 1) != 1)
 		return '\0';
 	keyboard->n_ahead++;
 	return keyboard->ahead[index];
@@ -61,7 +72,7 @@ bool keyboard_resume(struct keyboard *keyboard)
 {
 	char next = peek(keyboard, 0, 0);
 
-	/* A terminal keeps a Ctrl-D that was typed while a command ran as NUL. */
+	/* If Ctrl-D was typed while a command was running, the terminal stored it as NUL. */
 	if (keyboard->n_ahead > 0 && next == '\0')
 		keyboard->ahead[0] = '\004';
 	if (next == '\n' || next == '\r')
@@ -69,27 +80,34 @@ bool keyboard_resume(struct keyboard *keyboard)
 	keyboard->is_in_burst = keyboard->n_ahead > 0 || keyboard_has_input(keyboard->fd);
 	/* A password prompt may have read the closing bracket. */
 	keyboard->is_bracketed = keyboard->is_bracketed && keyboard->is_in_burst;
+	keyboard->follows_edit = false;
 	return keyboard->is_in_burst;
 }
 
-/* The last byte of the control sequence (ECMA-48) that comes next; NUL if there is none. */
-static char sequence_final(struct keyboard *keyboard)
+/*
+ * Returns the length of the ESC [ or ESC O sequence at the start of the input, or 0 if there is
+ * none. If the sequence is cut off, the length covers the part that arrived.
+ */
+static size_t sequence_length(struct keyboard *keyboard, int milliseconds)
 {
 	size_t at = 2;
 	char c;
 
-	if (keyboard->ahead[0] != '\033' || peek(keyboard, 1, SEQUENCE_MS) != '[')
-		return '\0';
+	if (keyboard->ahead[0] != ESCAPE)
+		return 0;
+	c = peek(keyboard, 1, milliseconds);
+	if (c != '[' && c != 'O')
+		return 0;
+	if (c == '[' && peek(keyboard, at, SEQUENCE_MS) == '[')
+		at++;
 	while ((c = peek(keyboard, at, SEQUENCE_MS)) >= '0' && c <= '?')
 		at++;
-	return c;
+	return c >= '!' && c <= '~' ? at + 1 : at;
 }
 
-static bool take_bracket(struct keyboard *keyboard)
+static bool take_bracket(struct keyboard *keyboard, size_t len)
 {
-	size_t len = strlen(PASTE_BEGIN);
-
-	if (sequence_final(keyboard) != '~')
+	if (len != strlen(PASTE_BEGIN))
 		return false;
 	if (memcmp(keyboard->ahead, PASTE_BEGIN, len) == 0)
 		keyboard->is_bracketed = true;
@@ -110,10 +128,15 @@ static bool text_follows_tabs(struct keyboard *keyboard)
 	return at < keyboard->n_ahead || at == sizeof(keyboard->ahead);
 }
 
-/* Whether the control character that comes next is text. */
+static bool is_text_byte(char c)
+{
+	return ((unsigned char)c >= ' ' && c != '\177') || c == '\n' || c == '\r' || c == '\t';
+}
+
+/* Returns true if the next character, which is a control character, is part of pasted text. */
 static bool is_literal(struct keyboard *keyboard)
 {
-	char c = keyboard->ahead[0], final = sequence_final(keyboard);
+	const char c = keyboard->ahead[0];
 
 	if (c == '\n' || c == '\r' || c == '\003')
 		return false;
@@ -121,14 +144,15 @@ static bool is_literal(struct keyboard *keyboard)
 		return true;
 	if (c == '\t')
 		return text_follows_tabs(keyboard);
-	if (final != '\0')
-		return !strchr(KEY_FINALS, final);
-	if (strchr(TYPED_AHEAD, c) || (c == '\033' && peek(keyboard, 1, 0) == 'O'))
+	if (c == ESCAPE || (c != '\0' && strchr(TYPED_AHEAD, c)))
 		return false;
-	return keyboard->is_in_burst && peek(keyboard, 1, 0) != '\0';
+	/* Editing keys also arrive in bursts over a slow link, but rarely with text on both sides.
+	 */
+	return keyboard->is_in_burst && !keyboard->follows_edit &&
+	       is_text_byte(peek(keyboard, 1, 0));
 }
 
-/* The length of the character that comes next; 0 for a byte that begins none. */
+/* Returns the length of the next character, or 0 if it isn't valid UTF-8. */
 static size_t character_length(struct keyboard *keyboard)
 {
 	size_t len = 1;
@@ -153,23 +177,86 @@ static int await_byte(struct keyboard *keyboard)
 	return (int)n;
 }
 
-int keyboard_read(struct keyboard *keyboard, struct keystroke *key)
+static void take_character(struct keyboard *keyboard, struct keystroke *key)
 {
 	const char *next = keyboard->ahead;
+	const size_t len = *next == '\0' ? 0 : character_length(keyboard);
+
+	key->kind = KEYSTROKE_CHARACTER;
+	key->character =
+	    (wchar_t)(len > 0 ? utf8_code(next, len) : RAW_BYTE | (unsigned char)*next);
+	if (*next == '\0' && !is_literal(keyboard))
+		key->kind = KEYSTROKE_UNKNOWN; /* Ctrl-Space */
+	else if (len > 0 && utf8_is_control(next, len) && (len > 1 || is_literal(keyboard)))
+		key->kind = KEYSTROKE_LITERAL;
+	consume(keyboard, len > 0 ? len : 1);
+}
+
+static void take_sequence(struct keyboard *keyboard, size_t len, struct keystroke *key)
+{
+	const char *sequence = keyboard->ahead;
+
+	if (sequence[1] == '[' && strchr(OUTPUT_FINALS, sequence[len - 1])) {
+		*key = (struct keystroke){.kind = KEYSTROKE_LITERAL, .character = ESCAPE};
+		len = 1;
+	} else if (len == 3 && sequence[1] == 'O' && sequence[2] == 'M') {
+		/* The keypad's Enter key, in application mode. */
+		*key = (struct keystroke){.kind = KEYSTROKE_CHARACTER, .character = L'\r'};
+	} else if (len > 2 && len < sizeof(keyboard->ahead) &&
+		   key_sequence_decode(sequence, len, &key->press)) {
+		key->kind = KEYSTROKE_SPECIAL;
+	} else {
+		key->kind = KEYSTROKE_UNKNOWN;
+	}
+	consume(keyboard, len);
+}
+
+/* Applies an Escape prefix to the keystroke that follows it. Enter and Ctrl-C are unaffected. */
+static void add_alt(struct keystroke *key)
+{
+	if (key->kind == KEYSTROKE_SPECIAL)
+		key->press.modifiers |= MODIFIER_ALT;
+	else if (key->kind == KEYSTROKE_CHARACTER && !wcschr(L"\r\n\003", key->character))
+		key->kind = KEYSTROKE_ALT;
+}
+
+static bool is_editing_key(const struct keystroke *key)
+{
+	if (key->kind == KEYSTROKE_CHARACTER)
+		return key->character < L' ' || key->character == L'\177';
+	return key->kind != KEYSTROKE_LITERAL;
+}
+
+int keyboard_read(struct keyboard *keyboard, struct keystroke *key)
+{
+	const int escape_ms = keyboard->escape_is_key ? ESCAPE_MS : -1;
+	bool has_alt = false;
 	size_t len;
 
-	do {
-		int result = await_byte(keyboard);
+	for (;;) {
+		const int result = await_byte(keyboard);
 
 		if (result != 1)
 			return result;
-	} while (take_bracket(keyboard));
-	len = *next == '\0' ? 0 : character_length(keyboard);
-	key->character =
-	    (wchar_t)(len > 0 ? utf8_code(next, len) : RAW_BYTE | (unsigned char)*next);
-	key->is_literal =
-	    len > 0 && utf8_is_control(next, len) && (len > 1 || is_literal(keyboard));
-	consume(keyboard, len > 0 ? len : 1);
+		len = sequence_length(keyboard, keyboard->is_bracketed ? SEQUENCE_MS : escape_ms);
+		if (take_bracket(keyboard, len)) {
+			has_alt = false;
+			continue;
+		}
+		if (len > 0 || keyboard->ahead[0] != ESCAPE || keyboard->is_bracketed ||
+		    (keyboard->escape_is_key && keyboard->n_ahead == 1))
+			break;
+		has_alt = true;
+		consume(keyboard, 1);
+	}
+	*key = (struct keystroke){.kind = KEYSTROKE_UNKNOWN};
+	if (len > 0 && !keyboard->is_bracketed)
+		take_sequence(keyboard, len, key);
+	else
+		take_character(keyboard, key);
+	if (has_alt)
+		add_alt(key);
+	keyboard->follows_edit = is_editing_key(key);
 	keyboard->is_in_burst = keyboard->n_ahead > 0 || keyboard_has_input(keyboard->fd);
 	return 1;
 }

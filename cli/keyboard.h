@@ -1,12 +1,16 @@
 /*
- * The characters that a terminal sends, for the line editor. Pasted text must not act as editing
- * keys, and no byte may get lost. Text counts as pasted if more input waits after it, or if the
- * terminal brackets it. Nothing is read beyond the end of a line: that is for the next reader.
+ * Reads keystrokes from a terminal for the line editor.
+ *
+ * A keystroke is one character or one complete escape sequence, so part of a sequence never reaches
+ * the editor as text. Pasted text must not act as editing keys, and none of its bytes may be lost.
+ * Text counts as pasted if more input is waiting after it, or if the terminal brackets it. Nothing
+ * is read past the end of a line, because the next line may be meant for a password prompt.
  */
 #ifndef LOCALHSM_CLI_KEYBOARD_H
 #define LOCALHSM_CLI_KEYBOARD_H
 
 #include "base/attributes.h"
+#include "cli/key-sequence.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,7 +18,7 @@
 
 struct secret;
 
-/* Linux cuts a line at this length, unless a line editor is reading it. */
+/* Linux truncates a line at this length, unless a line editor is reading it. */
 #define TERMINAL_LINE_MAX 4095
 
 #define PASTE_BEGIN "\033[200~"
@@ -22,29 +26,44 @@ struct secret;
 
 struct keyboard {
 	int fd;
-	char ahead[32]; /* read, and not yet returned */
+	char ahead[32]; /* bytes that were read but not yet returned */
 	size_t n_ahead;
 	bool is_bracketed;
-	bool is_in_burst; /* input was waiting after the previous key */
+	bool is_in_burst;  /* input was waiting after the previous keystroke */
+	bool follows_edit; /* the previous keystroke was an editing key */
+	/*
+	 * Set by the caller while Escape is a key in its own right, as in vi mode. Otherwise Escape
+	 * is a prefix that adds Alt to the next key, however much later that key is pressed.
+	 */
+	bool escape_is_key;
+};
+
+enum keystroke_kind {
+	KEYSTROKE_CHARACTER,
+	KEYSTROKE_LITERAL, /* a control character in pasted text */
+	KEYSTROKE_ALT,     /* a character typed with Alt, or after Escape */
+	KEYSTROKE_SPECIAL, /* a cursor or function key */
+	KEYSTROKE_UNKNOWN, /* a key that the editor must ignore */
 };
 
 struct keystroke {
-	wchar_t character; /* for NUL and for bytes that are not UTF-8, a lone surrogate */
-	bool is_literal;   /* a control character that is text, not a command to the editor */
+	enum keystroke_kind kind;
+	wchar_t character;      /* NUL and invalid UTF-8 bytes are encoded as lone surrogates */
+	struct key_press press; /* only for KEYSTROKE_SPECIAL */
 };
 
-/* Whether input is waiting. */
+/* Returns true if input is waiting. */
 bool keyboard_has_input(int fd);
-/* If fd is a terminal, throws its input away until no more comes. */
+/* If fd is a terminal, discards its input until no more arrives. */
 void keyboard_discard(int fd);
 /*
- * Before each line: whether it was typed ahead. Skips a waiting line break, because a pasted CR LF
- * arrives as two.
+ * Call before reading each line. Returns true if the line was typed ahead. Skips one waiting line
+ * break, because a pasted CR LF arrives as two.
  */
 bool keyboard_resume(struct keyboard *keyboard);
-/* 1; 0 at the end of input; -1 with errno. */
+/* Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. */
 int keyboard_read(struct keyboard *keyboard, struct keystroke *key);
-/* Appends the bytes that the characters were made of. ERR_MEMORY. */
+/* Converts characters back to the original bytes, and appends them. Can return ERR_MEMORY. */
 MUST_CHECK int keyboard_encode(const wchar_t *characters, size_t count, struct secret *text);
 
 #endif

@@ -13,6 +13,7 @@
 #include "cli/parse.h"
 #include "cli/piped.h"
 #include "cli/record.h"
+#include "cli/shell-syntax.h"
 #include "cli/style/style.h"
 #include "cli/tokenise.h"
 
@@ -173,36 +174,55 @@ static int join_lines(const struct secret *command, struct secret *line)
 	return secret_resize(line, (size_t)(to - (char *)line->data));
 }
 
-/* What is no entry as it stands may hold a password, of which nothing is to stay. */
+/*
+ * Adds a command to the session's history. parsed is NULL if the line isn't run as a command. On
+ * return, entry contains the text for the history file, or is empty. Returns false if no more lines
+ * can be read.
+ */
 static bool remember(struct shell *shell, const struct secret *command, const struct words *words,
     const struct parsed *parsed, struct bytes *entry)
 {
 	struct secret line = SECRET_INIT;
-	bool is_kept = join_lines(command, &line) == 0 &&
-		       history_entry(secret_text(&line), words, parsed, entry) &&
-		       !bytes_failed(entry);
-	bool is_whole = is_kept && strcmp(bytes_text(entry), secret_text(&line)) == 0;
+	bool may_save = false, is_whole;
 
-	if (is_kept)
-		shell->input->remember(shell->input, bytes_text(entry));
+	if (join_lines(command, &line) != 0)
+		return forget(shell);
+	if (parsed)
+		may_save = history_entry(shell->program, secret_text(&line), words, parsed, entry);
 	else
-		bytes_clear(entry);
+		history_entry_of_text(shell->program, secret_text(&line), entry);
+	if (entry->len > 0 && !bytes_failed(entry))
+		shell->input->remember(shell->input, bytes_text(entry));
+	is_whole = strcmp(bytes_text(entry), secret_text(&line)) == 0;
+	if (!may_save || bytes_failed(entry))
+		bytes_wipe(entry);
 	secret_done(&line);
+	/* If words were left out, they may be a password, so wipe the editor's copies too. */
 	return is_whole || forget(shell);
 }
 
-static void refuse_line(const struct error *error)
+static bool remember_text(struct shell *shell, const struct secret *command)
 {
+	struct bytes entry = BYTES_INIT;
+
+	return remember(shell, command, NULL, NULL, &entry);
+}
+
+static void refuse_line(const struct error *error, const struct secret *command)
+{
+	const char *tip = shell_syntax_tip_for_text(secret_text(command));
 	struct bytes message = BYTES_INIT;
 
 	bytes_append_text(&message, "error: ");
 	visible_append_line(&message, error->text);
 	bytes_append_char(&message, '\n');
+	if (tip)
+		bytes_append_format(&message, "\n  tip: %s\n", tip);
 	output_message(bytes_text(&message), message.len);
 	bytes_done(&message);
 }
 
-/* False when no more lines can be read. */
+/* Returns false if no more lines can be read. */
 static bool run_words(struct shell *shell, const struct piped *piped, const struct secret *command,
     const struct words *words)
 {
@@ -210,7 +230,8 @@ static bool run_words(struct shell *shell, const struct piped *piped, const stru
 	struct bytes entry = BYTES_INIT;
 	struct parsed parsed;
 	int rc = parse(shell->program, words, &parsed, &error);
-	bool goes_on = rc == 0 ? remember(shell, command, words, &parsed, &entry) : forget(shell);
+	bool goes_on = rc == 0 ? remember(shell, command, words, &parsed, &entry)
+			       : remember_text(shell, command);
 
 	piped_record(piped);
 	shell_run(shell, words, &parsed, rc, &error);
@@ -219,6 +240,16 @@ static bool run_words(struct shell *shell, const struct piped *piped, const stru
 	bytes_wipe(&entry);
 	parsed_done(&parsed);
 	return goes_on;
+}
+
+/* Handles "help quit" and "quit now". Returns false if no more lines can be read. */
+static bool explain_end(struct shell *shell, const struct secret *command, const struct words *words)
+{
+	if (asks_about_end(words))
+		tell_about_end(shell);
+	else
+		refuse_end(words->at[0], command);
+	return remember_text(shell, command);
 }
 
 static bool end_session(struct shell *shell, const char *word)
@@ -237,19 +268,17 @@ static bool run_line(struct shell *shell, const struct piped *piped, const struc
 	if (tokenise(secret_text(command), command->len, &words, &error) != 0 ||
 	    (words.has_dollar_quotes && leniency_check(LENIENCY_DOLLAR_QUOTES, &error) != 0)) {
 		words_done(&words);
-		refuse_line(&error);
+		refuse_line(&error, command);
 		confusable_report("the line", secret_text(command));
-		return forget(shell);
+		return remember_text(shell, command);
 	}
 	skip_program_name(shell->program, &words);
 	if (!style_of_program(shell->program)->has_builtin_quit && words.count > 0)
 		goes_on = run_words(shell, piped, command, &words) && !shell->has_ended;
 	else if (ends_session(&words))
 		goes_on = end_session(shell, words.at[0]);
-	else if (asks_about_end(&words))
-		tell_about_end(shell);
-	else if (misuses_end(&words))
-		refuse_end(words.at[0], command);
+	else if (asks_about_end(&words) || misuses_end(&words))
+		goes_on = explain_end(shell, command, &words);
 	else if (words.count > 0)
 		goes_on = run_words(shell, piped, command, &words);
 	words_done(&words);

@@ -151,7 +151,7 @@ static int fill_words(
 	struct lexer count = {.line = line, .len = len};
 
 	if (memchr(line, '\0', len))
-		return error_raise(err, ERR_USAGE, "the line holds a NUL byte");
+		return error_raise(err, ERR_USAGE, "the line contains a NUL byte");
 	scan(&count);
 	words->owned = calloc(count.n_words + 2, sizeof(*words->owned));
 	/* No word is longer than what it was typed as, and each but the last had a blank behind it.

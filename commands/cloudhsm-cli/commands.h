@@ -13,7 +13,7 @@
 extern const struct mistake mistakes[MISTAKES];
 
 /* Sections of the manual page that no table can tell. */
-#define MANUAL_SECTIONS 9
+#define MANUAL_SECTIONS 10
 extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 
 #endif

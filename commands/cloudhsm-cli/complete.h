@@ -1,17 +1,19 @@
-/* Live completions: what the configuration and the cluster of the session hold right now. */
+/* Completion functions for the options of cloudhsm-cli. They offer only values that are accepted.
+ */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMPLETE_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMPLETE_H
 
 #include "cli/command.h"
 
-/* Clusters of the configuration. */
+/* The IDs of the configured clusters. */
 option_complete_fn complete_cluster_id;
-/* Users of the session's cluster. */
+/* The users of the session's cluster. */
 option_complete_fn complete_username;
-/* Words of a key filter, with the labels of the keys that the logged-in user can see. */
+/* Filter conditions and their values, including the labels and references of visible keys. */
 option_complete_fn complete_filter;
-/* "name=" for each key attribute, and the bare name. */
+/* "name=value" for each attribute that the new key can be created with. */
 option_complete_fn complete_attribute;
-option_complete_fn complete_attribute_name;
+/* The --name and --value options of key set-attribute. */
+option_complete_fn complete_attribute_name, complete_attribute_value;
 
 #endif

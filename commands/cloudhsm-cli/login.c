@@ -36,9 +36,9 @@ static void fill(struct command_context *context, struct reply *reply)
 	user_reply_fill(
 	    reply, connection_username(app->connection), connection_role(app->connection));
 	if (!context->interactive)
-		context_hint(context, "This login has ended with the command. Log in within an "
-				      "interactive session, or set CLOUDHSM_ROLE and CLOUDHSM_PIN "
-				      "for single commands.");
+		context_hint(context, "This login ended when the command exited. To stay logged "
+		    "in, use an interactive session. For single commands, set CLOUDHSM_ROLE and "
+		    "CLOUDHSM_PIN.");
 }
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,

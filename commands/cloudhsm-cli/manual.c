@@ -41,6 +41,7 @@ static const char environment[] =
     "LOCALHSM_CLIENT\tDirectory of the client host. The default is the user's own (the client "
     "directory in the estate), if a cluster is configured there; otherwise the installation "
     "prefix, such as /opt/cloudhsm, if a cluster is configured there.\n"
+    "EDITRC\tA file with line editor settings to use instead of ~/.editrc.\n"
     "LOCALHSM_ERROR_DETAIL\tIf it is 1, an answer whose error_code is 1 has a third field, "
     "error, with the number, the name and the hint of the error. After any other error, such as "
     "one that prevents a connection, they follow on standard error.";
@@ -53,7 +54,32 @@ static const char files[] =
     "certificate this CA has not signed.\n"
     "run/cloudhsm-cli.log\tThe log, if the configuration names no other file. The date is added "
     "to the name. A user who may not write there gets a log in their own client host.\n"
-    "run/cloudhsm-cli.history\tThe lines of interactive sessions, without passwords.";
+    "run/cloudhsm-cli.history\tThe command history, without passwords or mistyped lines.";
+
+static const char line_editing[] =
+    "On a terminal, an interactive session supports these keys. Other cursor and function "
+    "keys are ignored.\n\n"
+    "Tab\tComplete a command, option, value, key label, key reference, or path. If there are "
+    "several possibilities, list them. A long list must be confirmed first.\n"
+    "Up, Down\tRecall the previous or next line, including a mistyped one. Passwords are removed "
+    "from recalled lines.\n"
+    "Ctrl-R\tSearch the history backward. Enter runs the match, an arrow key starts editing it, "
+    "and Ctrl-G cancels the search.\n"
+    "Home, End, Ctrl-A, Ctrl-E\tMove to the start or end of the line.\n"
+    "Ctrl-Left, Ctrl-Right, Alt-B, Alt-F\tMove backward or forward by one word. A word consists "
+    "of letters and digits. Alt-Left and Alt-Right do the same.\n"
+    "Ctrl-U, Ctrl-K\tCut from the cursor to the start or end of the line.\n"
+    "Ctrl-W\tCut back to the previous space.\n"
+    "Alt-Backspace, Alt-D\tCut the previous or next word.\n"
+    "Ctrl-Y\tPaste the text that was cut last.\n"
+    "Ctrl-L\tClear the screen.\n"
+    "Ctrl-C\tDiscard the line.\n"
+    "Ctrl-D\tDelete the character under the cursor. On an empty line, end the session.\n\n"
+    "To change the bindings, use ~/.editrc, which editrc(5) describes. For example, bind -v "
+    "selects vi mode. Bind cursor and function keys by their xterm sequences, whichever terminal "
+    "you use. In addition to libedit's commands, you can bind shell-complete, and these commands "
+    "from bash: backward-word, forward-word, backward-kill-word, kill-word, kill-line, "
+    "unix-line-discard, unix-word-rubout, delete-char, and yank. The editor can't be turned off.";
 
 static const char key_filters[] =
     "Options that select keys take one or more words, which must all match. A word has one "
@@ -186,6 +212,7 @@ const struct manual_section manual_sections[MANUAL_SECTIONS] = {
     {"DESCRIPTION", description},
     {"ENVIRONMENT", environment},
     {"FILES", files},
+    {"LINE EDITING", line_editing},
     {"KEY FILTERS", key_filters},
     {"KEY ATTRIBUTES", key_attributes},
     {"CLIENT SDK 3", client_sdk_3},

@@ -5,7 +5,7 @@
 #include "commands/cloudhsm-cli/commands.h"
 
 static const char login_form[] = "login --username X --role admin";
-static const char token_keys[] = "--session; it makes a session key, and without it a key is a token key";
+static const char token_keys[] = "--session; keys are token keys unless you specify this option";
 static const char by_environment[] =
     "interactive; single commands log in with CLOUDHSM_ROLE and CLOUDHSM_PIN";
 static const char both_filters[] = "--payload-filter <FILTER> --wrapping-filter <FILTER>";
@@ -13,12 +13,15 @@ static const char wrap_rsa[] = "key wrap rsa-aes, key wrap rsa-oaep";
 static const char wrap_aes[] = "key wrap aes-zero-pad, key wrap aes-gcm";
 static const char unwrap_rsa[] = "key unwrap rsa-aes, key unwrap rsa-oaep";
 static const char unwrap_aes[] = "key unwrap aes-zero-pad, key unwrap aes-gcm";
-static const char des3_keys[] = "key unwrap aes-gcm --key-type-class des3; 3DES keys come in wrapped";
-static const char wrapped_keys[] = "key unwrap; private and secret keys come in wrapped";
+static const char des3_keys[] = "key unwrap aes-gcm --key-type-class des3; 3DES keys can only "
+    "be imported by unwrapping them";
+static const char wrapped_keys[] = "key unwrap; private and secret keys must be wrapped for "
+    "import";
 static const char no_encryption[] =
-    "crypto sign, crypto verify; encrypting is for the libraries of CloudHSM";
+    "crypto sign, crypto verify; encryption requires a client library, such as PKCS #11 or JCE";
 static const char no_timeouts[] =
-    "quorum token-sign list; tokens live 600 seconds, which the tool cannot change any more";
+    "quorum token-sign list; tokens expire after 600 seconds, and the timeout can no longer be "
+    "changed";
 static const char windows_only[] =
     "--encoding reference-pem; ksp-key-reference is for Windows only";
 
@@ -71,11 +74,13 @@ const struct mistake mistakes[MISTAKES] = {
     {"quorum token-sign get-quorum-values", "quorum token-sign list-quorum-values"},
     {"quorum token-sign list-timeouts", no_timeouts},
     {"quorum token-sign set-timeout", no_timeouts},
-    {"quorum token-sign approve", "localhsm approve; it signs the file for --approval"},
+    {"quorum token-sign approve", "localhsm approve; that command signs the token file for "
+    "--approval"},
     {"user change-quorum token-sign activate", "user change-quorum token-sign register"},
     {"user change-mfa token-sign --disable", "--deregister"},
     {"user change-mfa token-sign --password", "--change-password"},
-    {"export", "login; export works in the shell only, with no spaces: export CLOUDHSM_ROLE=admin"},
+    {"export", "login; export is a shell command, so run it outside cloudhsm-cli: export "
+    "CLOUDHSM_ROLE=admin"},
 
     /* Options */
     {"key generate-asymmetric-pair rsa --key-size", "--modulus-size-bits 2048"},
@@ -169,14 +174,15 @@ const struct mistake mistakes[MISTAKES] = {
     {"changePswd", "user change-password"},
     {"getHSMInfo", "cluster hsm-info"},
     {"info", "cluster hsm-info"},
-    {"server", "--cluster-id; every command acts on all HSMs of its cluster"},
+    {"server", "--cluster-id; every command applies to all HSMs in the cluster"},
     {"syncKey", "key replicate"},
-    {"syncUser", "user replicate; user create repairs a user that some HSMs do not have"},
+    {"syncUser", "user replicate; to add a user that is missing from some HSMs, run user create "
+    "again"},
     {"registerQuorumPubKey", "user change-quorum token-sign register"},
     {"setMValue", "quorum token-sign set-quorum-value"},
     {"getMValue", "quorum token-sign list-quorum-values"},
     {"getToken", "quorum token-sign generate"},
-    {"approveToken", "--approval; it is an option of the command that the token is for"},
+    {"approveToken", "--approval; pass this option to the command that needs the approval"},
     {"listTokens", "quorum token-sign list"},
     {"delToken", "quorum token-sign delete"},
     {"genSymKey", "key generate-symmetric aes"},

@@ -1,6 +1,7 @@
 /* cloudhsm-cli: its commands, in the order of its help. */
 #include "commands/programs.h"
 
+#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/commands.h"
 
@@ -44,6 +45,7 @@ const struct program cloudhsm_cli = {
     .n_mistakes = MISTAKES,
     .repl_prompt = APP_PROMPT,
     .prepare = app_prepare,
+    .advise = advise,
     .describe_reader = app_describe_reader,
     .finish = app_finish,
     .record = app_record,

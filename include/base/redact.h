@@ -17,6 +17,9 @@ struct bytes;
 #define REDACTED "..."
 #define REDACTED_MESSAGE "The message is not kept: it may quote a secret"
 
+/* No tool accepts a password with fewer characters than this. */
+#define SHORTEST_PASSWORD 7
+
 /* What a parser made of a word of a command, or of a value of a request. */
 enum value_kind {
 	VALUE_UNKNOWN,

@@ -255,6 +255,12 @@ struct program {
 	/* Satisfies command->needs and checks ->roles. Called after the arguments are right. */
 	int (*prepare)(struct command_context *context, const struct command *command,
 	    const struct args *args, struct error *err);
+	/*
+	 * Adds details to the hint of a failed command, such as the key or file concerned. Called
+	 * only if the hint will be shown. May be NULL.
+	 */
+	void (*advise)(
+	    const struct command_context *context, const struct args *args, struct error *err);
 	/* Says who reads the hint of a command that has failed: see base/hints.h. May be NULL. */
 	void (*describe_reader)(const struct command_context *context, const struct args *args,
 	    struct hint_reader *reader);

@@ -95,8 +95,8 @@ static void warn_of_foreign_config(struct error *err, const char *file)
 	const struct error before = *err;
 
 	error_advise(err,
-	    "No configure tool edits %s. Change that file by hand, or use the default file and "
-	    "follow this advice.%s",
+	    "No configure tool edits %s. Edit that file manually, or switch to the default file "
+	    "before you run the suggested command.%s",
 	    file, before.hint[0] != '\0' ? " " : "");
 	error_add_hint_of(err, &before);
 }
@@ -104,8 +104,9 @@ static void warn_of_foreign_config(struct error *err, const char *file)
 static void warn_of_several_clusters(struct error *err)
 {
 	error_add_hint(err, err->hint[0] != '\0' ? " " : "");
-	error_add_hint(err, "The configure tool refuses this while the file has several clusters: "
-			    "remove the others first, or edit the file by hand.");
+	error_add_hint(err, "The configure tool can't change this setting while several "
+	    "clusters are configured. Remove the other clusters first, or edit the file "
+	    "manually.");
 }
 
 void hint_fit(struct error *err, const struct hint_reader *reader)

@@ -11,7 +11,6 @@
 
 #define WITHHELD_MAX 16384
 #define EXAMINED_MAX 256
-#define SHORTEST_PASSWORD 7
 #define IDENTIFIER_MAX 512
 /* A match of this length counts inside a longer word, and for the start of a longer value. */
 #define DISTINCT_LENGTH 7

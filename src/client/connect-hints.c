@@ -90,7 +90,9 @@ static void advise_anew(
 		error_advise(err, "%s. Run '{configure} --cluster-id %s --region %s'.", why,
 		    cluster_id, known.region);
 	else
-		error_advise(err, "%s. Run '" REPLACE_CLUSTER "', with the options that it had.",
+		error_advise(err,
+		    "%s. Run '" REPLACE_CLUSTER "', repeating any other options "
+		    "that you used to add the cluster.",
 		    why, cluster_id, cluster_id, known.region);
 }
 
@@ -134,20 +136,23 @@ static void advise_absent(const struct connection *connection, struct error *err
 	list_usable(client, &ids, &first);
 	if (needs_remove_cluster(client))
 		error_advise(err,
-		    "The cluster is not in the estate. Run '{configure-clusters} remove-cluster "
+		    "The cluster is not in the estate. To remove it from the configuration "
+		    "file, run '{configure-clusters} remove-cluster "
 		    "--cluster-id %s'.",
 		    bytes_text(&word));
 	else if (ids.len > 0 && needs_join(client, cluster_id))
 		error_advise(err,
-		    "The cluster was deleted, and the shared estate has %s. Run 'localhsm down "
+		    "The cluster was deleted. To switch to the remaining clusters in the shared "
+		    "estate (%s), run 'localhsm down "
 		    "--cluster-id %s --yes', then 'localhsm join'.",
 		    bytes_text(&ids), cluster_id);
 	else if (ids.len > 0)
 		error_advise(err,
-		    "%s in the configuration file is not in the estate, which has %s. Run "
+		    "%s is in the configuration file but not in the estate. The available "
+		    "clusters are: %s. To use the first one, run "
 		    "'{configure} --cluster-id %s --region %s'.",
-		    *cluster_id ? cluster_id : "The address", bytes_text(&ids), first.cluster_id,
-		    look_up(client, first.cluster_id).region);
+		    *cluster_id ? cluster_id : "The HSM address", bytes_text(&ids),
+		    first.cluster_id, look_up(client, first.cluster_id).region);
 	else if (strcmp(configure_tool(client), "configure-cli") != 0)
 		error_advise(err,
 		    "There is no cluster with an HSM in the estate. Run '{up}', then '{configure} "
@@ -207,30 +212,35 @@ static void advise_disconnected(struct connection *connection, struct error *err
 		advise_absent(connection, err);
 	else if (!cluster.certificate)
 		error_advise(err,
-		    "Cluster %s is not initialised. Sign its CSR, and run 'localhsm cloudhsmv2 "
+		    "Cluster %s is not initialized. Sign its CSR, and then run 'localhsm "
+		    "cloudhsmv2 "
 		    "initialize-cluster --cluster-id %s --region %s --signed-cert "
 		    "file://<CERTIFICATE> --trust-anchor file://<CA CERTIFICATE>'.",
 		    cluster.cluster_id, cluster.cluster_id,
 		    look_up(connection->client, cluster.cluster_id).region);
 	else if (!cluster.n_hsms)
 		error_advise(err,
-		    "Cluster %s has no HSM that is ACTIVE. Run 'localhsm status', and 'localhsm "
+		    "Cluster %s has no HSM that is ACTIVE. Run 'localhsm status' to see whether "
+		    "one is being created, or add one with 'localhsm "
 		    "cloudhsmv2 create-hsm --cluster-id %s --availability-zone <ZONE> --region "
 		    "%s'.",
 		    cluster.cluster_id, cluster.cluster_id,
 		    look_up(connection->client, cluster.cluster_id).region);
 	else if (!any_reachable(&cluster))
 		error_advise(err,
-		    "No HSM of cluster %s can be reached. 'localhsm fault list' says why, and "
-		    "'localhsm fault clear' ends it.",
+		    "All HSMs in cluster %s are unreachable. Run 'localhsm fault list' to see "
+		    "the injected faults, and 'localhsm fault clear' to remove them.",
 		    cluster.cluster_id);
 	else if (!connection_address_answers(connection, &cluster))
 		advise_anew(connection, cluster.cluster_id,
-		    "No HSM that can be reached has an address of the configuration file", err);
+		    "None of the IP addresses in the configuration file belongs to a reachable "
+		    "HSM",
+		    err);
 	else if (connection->client_certificate)
 		advise_client_certificate(connection,
-		    "The HSMs refuse the client certificate: it or its trust anchor is out of "
-		    "date, or that anchor is not registered. The log says which. ",
+		    "The HSMs rejected the client certificate. Either the certificate or its "
+		    "trust anchor is outside its validity period, or the trust anchor is not "
+		    "registered. See the client log for details. ",
 		    err);
 	else
 		advise_client_certificate(
@@ -271,7 +281,7 @@ static void advise_ca(struct connection *connection, struct error *err)
 		topology_cluster_done(&cluster);
 	}
 	quoted_append_inner(&id, cluster_id);
-	bytes_append_text(&start, "The certificate of the CA that signed the cluster's ");
+	bytes_append_text(&start, "The CA certificate for this cluster ");
 	if (file) {
 		bytes_append_format(&start, "is in %s. Run", file);
 		quoted_append_inner(&path, file);
@@ -299,12 +309,12 @@ static void advise_sdk3(const struct config *config, struct error *err)
 {
 	if (err->code == ERR_HSM_DISCONNECTED)
 		error_advise(err,
-		    "Compare the addresses in %s with 'localhsm status'. "
-		    "'/opt/cloudhsm/bin/configure -a <HSM IP>' sets another one.",
+		    "Compare the addresses in %s with the output of 'localhsm status'. To "
+		    "change the address, run '/opt/cloudhsm/bin/configure -a <HSM IP>'.",
 		    config_path(config));
 	else if (err->code == ERR_CERTIFICATE || err->code == ERR_CONFIG_FILE)
 		error_advise(err,
-		    "owner_cert_path in %s must name the certificate of the cluster's CA.",
+		    "In %s, set owner_cert_path to the path of the cluster's CA certificate.",
 		    config_path(config));
 }
 
@@ -359,7 +369,7 @@ static struct account find_account(
 	return account;
 }
 
-#define LOCKED "The user %s is locked on %s, after too many wrong passwords. "
+#define LOCKED "The user %s is locked on %s after too many failed logins. "
 
 /* The mildest cure first: a new password, then a new HSM, then an older backup. */
 static void advise_unlock(const struct connection *connection, const char *name,
@@ -384,27 +394,35 @@ static void advise_unlock(const struct connection *connection, const char *name,
 	}
 	if (fewest == 0)
 		error_advise(err,
-		    LOCKED "Ask %s admin, such as %s, to unlock it with '{cli}user change-password "
-			   "--username %s --role %s{cluster}'.",
+		    LOCKED
+		    "Ask %s admin, such as %s, to unlock the user with '{cli}user change-password "
+		    "--username %s --role %s{cluster}'.",
 		    name, where.list, ADMIN_FOR(role), freed, name, user_role_name(role));
 	else if ((size_t)__builtin_popcount(fewest) < connection->n_hsms)
 		error_advise(err,
-		    LOCKED "No admin can log in to unlock it. The user %s can log in once you "
-			   "replace %s, which destroys whatever no other HSM has. 'localhsm check "
-			   "--cluster-id %s' names that, and the mildest repair.",
+		    LOCKED
+		    "No admin can log in to unlock the user. The user %s can log in once "
+		    "you replace %s, which destroys any users and keys that exist only there. "
+		    "Run 'localhsm check --cluster-id %s' to see what would be lost and the "
+		    "safest repair.",
 		    name, where.list, freed, connection_name_hsms(connection, fewest).list,
 		    connection->cluster_id);
 	else
 		error_advise(err,
-		    LOCKED "So is every admin. One who is still logged in can set a new password. "
-			   "Otherwise make a cluster from a backup that is older than the lock.",
+		    LOCKED
+		    "All admins are locked out. An admin who is still logged in can set "
+		    "a new password. Otherwise, create a cluster from a backup that was taken "
+		    "before the lockout.",
 		    name, where.list);
 	if (fewest == 0 && connection->links[first].partition.row.quorum[QUORUM_USER] >= QUORUM_MIN)
-		error_add_hint(
-		    err, " That needs a quorum: an interactive session, and --approval.");
+		error_add_hint(err,
+		    " That command requires quorum approval, so run it in an interactive "
+		    "session with --approval.");
 	if (strcmp(name, KMS_USER) == 0)
-		error_add_hint(err, " Disconnect a key store first. Give it the new password with "
-				    "update-custom-key-store, and connect it again.");
+		error_add_hint(err,
+		    " If a KMS custom key store uses this cluster, disconnect "
+		    "it first. Afterward, set the new password with update-custom-key-store, "
+		    "and reconnect the key store.");
 	free(users);
 }
 
@@ -423,21 +441,26 @@ void client_advise_login(
 		error_advise(err, "The user %s has the role %s, not %s.", name,
 		    user_role_name(account.role), user_role_name(role));
 	else if (account.holders == 0) /* Libraries log the hint, and the name may be a password. */
-		error_advise(err, "There is no user of this name: see '{cli}user list{cluster}'.");
+		error_advise(err, "There is no user with this name. Run '{cli}user "
+				  "list{cluster}' to see the users.");
 	else if ((size_t)__builtin_popcount(account.holders) < connection->n_links)
 		error_advise(err,
-		    "The user %s is missing on %s. Try again: another HSM may answer. Unless the "
+		    "The user %s is missing on %s. If you try again, the login might reach an "
+		    "HSM that has the user. Unless the "
 		    "user is being deleted, ask %s admin to run '{cli}user create{cluster}' with "
 		    "the same password.",
 		    name, connection_name_hsms(connection, ~account.holders).list, ADMIN_FOR(role));
 	else if (account.differs != 0)
 		error_advise(err,
-		    "The password of %s on %s may differ from that on %s. Ask %s admin to run "
-		    "'{cli}user change-password{cluster}'. More tries can lock the user.",
+		    "The password of %s on %s may differ from the password on %s. Ask %s admin to "
+		    "run "
+		    "'{cli}user change-password{cluster}'. More failed logins can lock the user "
+		    "out.",
 		    name, connection_name_hsms(connection, account.differs).list,
 		    connection_name_hsms(connection, ~account.differs).list, ADMIN_FOR(role));
 	else
-		error_advise(err, "The user %s exists in this role. Check the password.", name);
+		error_advise(
+		    err, "The username %s and the role are correct. Check the password.", name);
 	store_end_read(connection->client->store);
 }
 
@@ -445,7 +468,7 @@ void client_advise_refusal(const struct error *refusal, const char *hsm_id, stru
 {
 	const bool has_advice = error_advice(refusal).text[0] != '\0';
 
-	error_advise(err, "%s answered: %s%s", hsm_id, refusal->text,
+	error_advise(err, "%s responded: %s%s", hsm_id, refusal->text,
 	    has_advice ? error_joint(refusal) : " ");
 	error_add_hint_of(err, refusal);
 }
@@ -468,17 +491,18 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 	if (reading)
 		store_end_read(client->store);
 	if (!cluster_id) {
-		const char *ids =
-		    there.len ? bytes_text(&there) : "those that 'localhsm status' shows";
+		const char *ids = there.len ? bytes_text(&there)
+					    : "the cluster IDs that 'localhsm status' "
+					      "shows";
 
 		error_raise(err, ERR_MANY_CLUSTERS);
 		if (gone.len == 0 || !needs_remove_cluster(client))
 			error_advise(err, "Add --cluster-id with one of %s.", ids);
 		else
 			error_advise(err,
-			    "Add --cluster-id with one of %s. Not in the estate, and of no use "
-			    "until '{configure-clusters} remove-cluster --cluster-id <CLUSTER ID>' "
-			    "takes them out: %s.",
+			    "Add --cluster-id with one of %s. The configuration file also lists "
+			    "clusters that are not in the estate: %s. Remove each one with "
+			    "'{configure-clusters} remove-cluster --cluster-id <CLUSTER ID>'.",
 			    ids, bytes_text(&gone));
 	} else if (known.found) {
 		error_raise(err, ERR_CLUSTER_UNKNOWN, cluster_id,
@@ -490,7 +514,8 @@ void client_refuse_choice(struct client *client, const char *cluster_id, struct 
 		error_raise(err, ERR_CLUSTER_NOWHERE, cluster_id, bytes_text(&there));
 		if (!starts_with(cluster_id, "cluster-"))
 			error_advise(err,
-			    "Give the id of the cluster, as on AWS. Only localhsm takes its name.");
+			    "Specify the cluster ID, as you would on AWS. Only the localhsm "
+			    "command accepts cluster names.");
 	}
 	bytes_done(&there);
 	bytes_done(&gone);

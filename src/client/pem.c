@@ -143,7 +143,7 @@ int pem_read_key(const char *path, enum key_class class, enum key_type *type, st
 
 	if (rc == 0 && key.reference != 0) {
 		rc = error_raise(err, ERR_PEM_INVALID, path, "it holds only the handle of a key");
-		error_advise(err, "exportPrivateKey writes the key itself.");
+		error_advise(err, "To export the actual private key, use exportPrivateKey.");
 	} else if (rc == 0 && !key.is_supported) {
 		rc = error_raise(err, ERR_KEY_SIZE,
 		    "HSMs take RSA keys of 2048 to 4096 bits, DSA keys of 2048 bits, and EC keys "

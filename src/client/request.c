@@ -91,9 +91,10 @@ static int raise_fault(const struct fan_out *fan_out, const char *hsms, struct e
 	(void)snprintf(asked, sizeof(asked), "%zu", fan_out->asked);
 	error_raise(err, fan_out->failed_on_some ? fan_out->failed_on_some : ERR_HSM_REFUSED,
 	    faulted, asked);
-	error_advise(err, "%s %s the fault refuses: see 'localhsm fault list'.%s", hsms,
+	error_advise(err, "%s %s an injected fault that rejects changes. Run 'localhsm fault "
+	    "list' to see it.%s", hsms,
 	    fan_out->faulted == 1 ? "has" : "have",
-	    fan_out->failed_on_some ? "" : " HSMs without that fault keep the change.");
+	    fan_out->failed_on_some ? "" : " The other HSMs applied the change.");
 	return (int)err->code;
 }
 
@@ -224,7 +225,7 @@ static int raise_too_few(
 	(void)snprintf(minimum, sizeof(minimum), "%" PRIu64, connection->minimum_hsms);
 	(void)snprintf(accepted, sizeof(accepted), "%zu", fan_out->accepted);
 	error_raise(err, ERR_TOO_FEW_HSMS, minimum, accepted);
-	error_advise(err, "%s refused the key, so it was removed from the other HSMs.",
+	error_advise(err, "%s rejected the key, so it was removed from the other HSMs.",
 	    connection_name_hsms(connection, refused).list);
 	return ERR_TOO_FEW_HSMS;
 }

@@ -159,7 +159,7 @@ static int refuse_absent(const struct config *config, const char *cluster_id, st
 	error_raise(err, ERR_CONFIG_NO_CLUSTER, cluster_id);
 	config_list_ids(config, &ids);
 	if (!config_is_template(config))
-		error_advise(err, "The file has %s.", bytes_text(&ids));
+		error_advise(err, "The configuration file lists these clusters: %s.", bytes_text(&ids));
 	bytes_done(&ids);
 	return ERR_CONFIG_NO_CLUSTER;
 }

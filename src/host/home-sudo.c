@@ -129,7 +129,8 @@ void home_explain(const struct home *home, struct error *err)
 	    home_variable(HOME_VARIABLE))
 		return;
 	error_advise(err,
-	    "Under sudo LOCALHSM_HOME is not set. If it is set outside of sudo, run the command "
-	    "with 'sudo -E', or with 'sudo LOCALHSM_HOME=<DIRECTORY>'. This estate would be %s.",
+	    "LOCALHSM_HOME is not set under sudo. If you set it outside of sudo, run the "
+	    "command with 'sudo -E' or 'sudo LOCALHSM_HOME=<DIRECTORY>'. Without that variable, "
+	    "the estate is %s.",
 	    home->estate);
 }

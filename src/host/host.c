@@ -304,8 +304,8 @@ static int refuse_template(const struct host *host, struct error *err)
 	if (strcmp(file.component, CONFIG_CLI) != 0)
 		error_advise(err, "Run '{configure} --cluster-id <CLUSTER ID>'.");
 	else if (can_join(host))
-		error_advise(err, "Run 'localhsm join' for the clusters of the estate, or "
-				  "'{configure} -a <HSM IP>' for one of them.");
+		error_advise(err, "Run 'localhsm join' to configure all clusters in the estate, "
+		    "or '{configure} -a <HSM IP>' to configure one of them.");
 	return rc;
 }
 

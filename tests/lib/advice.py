@@ -11,7 +11,7 @@ import tables
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 STRING = r'"((?:[^"\\\n]|\\.)*)"'
-QUOTED = re.compile(r"(?<![\w}])'([^']+)'(?!\w)(?: of (\w+_util|lunash))?")
+QUOTED = re.compile(r"(?<![\w}])'([^']+)'(?!\w)(?: (?:in|of) (\w+_util|lunash))?")
 # The commands of these groups are derived from the API models at run time, and are in no table.
 DERIVED = ("cloudhsm", "kms")
 # Where a command that names no program may belong.
@@ -64,7 +64,7 @@ def texts():
 
 def situational_hints():
     """(file, text) of each call of error_advise or error_add_hint. The text has all strings of the call."""
-    return [(file, " | ".join(re.findall(STRING, call))) for file, source in sources()
+    return [(file, " | ".join(re.findall(STRING, call))) for file, source in sources() if file.endswith(".c")
             for call in re.findall(r'error_(?:advise|add_hint)\((?:"(?:[^"\\\n]|\\.)*"|[^;"])*;', source)]
 
 

@@ -273,7 +273,7 @@ SCRIPTS = {
         "grep 'alice has the role crypto-user, not admin' refusal.out", quotes=False),
     "USER_LOCKED of one admin of two": Script(
         "quorum", "lock_admin", "admin key list",
-        """grep "admin is locked on $oldest,.*another admin, such as officer1," refusal.out
+        """grep "admin is locked on $oldest .*another admin, such as officer1," refusal.out
         CLOUDHSM_ROLE=admin CLOUDHSM_PIN=officer1:$P \\
             cloudhsm-cli user change-password --username admin --role admin --password $P; admin key list"""),
     "USER_LOCKED of the only admin on one HSM": Script(
@@ -283,7 +283,7 @@ SCRIPTS = {
         eval "$(jq -r '.data.findings[0].command' check.json)"; admin key list"""),
     "USER_LOCKED of the only admin everywhere": Script(
         "hsm2m", 'for _ in {1..12}; do session "${ADMIN/$P/wrong-one}" || :; done', "admin key list",
-        "grep 'So is every admin.*still logged in.*backup' refusal.out", quotes=False),
+        "grep 'All admins are locked out.*still logged in.*backup' refusal.out", quotes=False),
     "USER_UNKNOWN as a sharee": Script(
         "hsm2m", "", AES + " --share-crypto-users bob bbo", "grep 'no user bbo' refusal.out; cloudhsm-cli user list"),
     "USER_UNKNOWN in another role": Script(
@@ -294,11 +294,11 @@ SCRIPTS = {
         "grep 'its owner, alice' refusal.out", quotes=False),
     "USER_OWNS_KEYS for an admin": Script(
         "hsm2m", AES, "admin user delete --username alice --role crypto-user",
-        "grep 'keeps the keys.*have alice delete' refusal.out", quotes=False),
+        "grep 'have alice delete.*keep the keys' refusal.out", quotes=False),
     "USER_OWNS_KEYS on one HSM": Script(
         "hsm2m", f"configure-cli --disable-key-availability-check; oldest=$(hsm 0); lose-hsm $source; {AES}\n"
         "lose-hsm --mend", "admin user delete --username alice --role crypto-user",
-        'grep "hint.: .$oldest answered: User owns keys" refusal.out', quotes=False),
+        'grep "hint.: .$oldest responded: User owns keys" refusal.out', quotes=False),
     "CONFIG_HOSTNAME in the file of a library": Script(
         "hsm2m", "configure-pkcs11 remove-cluster --cluster-id $source\n"
         "export CLOUDHSM_CONFIG_FILENAME=$LOCALHSM_CLIENT/etc/cloudhsm-pkcs11.cfg", "cloudhsm-cli user list",
@@ -348,7 +348,7 @@ SCRIPTS = {
         "sdk3", """make_key genSymKey -t 31 -s 16 -l wrapping; wrapping=$key
         make_key genECCKeyPair -i 2 -l pair; kmu getCaviumPrivKey -k $key -out key.pem""",
         "kmu importPrivateKey -f key.pem -w $wrapping -l copy",
-        """grep '^Hint: exportPrivateKey ' refusal.err
+        """grep '^Hint: .* use exportPrivateKey' refusal.err
         rm key.pem; kmu exportPrivateKey -k $key -w $wrapping -out key.pem
         kmu importPrivateKey -f key.pem -w $wrapping -l copy""", quotes=False),
     "CLASSIC_TOOL for a member of the group": Script(
@@ -382,6 +382,14 @@ for tool in "cli", "jce":
 # Each call of error_advise that quotes a command: its file, words of the hint, and the case that follows it. The case
 # is a key of SCRIPTS, or another file under tests/ with a text that marks the place.
 ADVISED = [
+    ("advice.c", "is not a clone of", ("terminal/hints.py", "def test_replicate")),
+    ("advice.c", "copy the user with", ("terminal/hints.py", "def test_replicate")),
+    ("advice.c", "is already taken", ("terminal/hints.py", "Alice is already taken")),
+    ("key.c", "to see your keys", ("terminal/hints.py", "'key list'")),
+    ("key.c", "To change that", ("terminal/hints.py", "has wrap=false")),
+    ("key.c", "is a session key", ("terminal/hints.py", "is a session key")),
+    ("key.c", "is shared with", ("terminal/hints.py", "is shared with")),
+    ("key.c", "is not trusted", ("terminal/hints.py", "is not trusted")),
     ("app.c", "For a client of your own", ("runbooks/opt.sh", "For a client of your own")),
     ("application.c", "--cluster-id <CLUSTER ID>", ("applications/openssl-commands.sh", "name MANY_CLUSTERS")),
     ("approval.c", "delete --scope user", ("terminal/hints.py", "A used token is unknown")),
@@ -389,33 +397,33 @@ ADVISED = [
     ("client.c", "shows the clients", "LUNA_MISSING of a client"),
     ("connect-hints.c", "%s. Run '", ("terminal/next_steps.py", "test_addresses_that_are_no_longer_those")),
     ("connect-hints.c", "The cluster is not in the estate", ("terminal/next_steps.py", "test_several_clusters")),
-    ("connect-hints.c", "is not in the estate, which has",
+    ("connect-hints.c", "but not in the estate",
      "HSM_DISCONNECTED from a cluster that is gone, for a tool that knows one"),
     ("connect-hints.c", "in the estate. Run 'localhsm up', then", "HSM_DISCONNECTED of a library in an empty estate"),
     ("connect-hints.c", "then 'localhsm up'.", ("terminal/next_steps.py", "test_the_estate_has_no_cluster")),
     ("connect-hints.c", "in the estate. Run 'localhsm up'.", "HSM_DISCONNECTED by address in an empty estate"),
     ("connect-hints.c", "--client-cert-hsm-tls-file <CERTIFICATE>",
      "HSM_DISCONNECTED without a client certificate, of several clusters for cli"),
-    ("connect-hints.c", "is not initialised", "HSM_DISCONNECTED before the initialisation"),
+    ("connect-hints.c", "is not initialized", "HSM_DISCONNECTED before the initialisation"),
     ("connect-hints.c", "has no HSM that is ACTIVE", ("terminal/next_steps.py", "has no HSM that is ACTIVE")),
-    ("connect-hints.c", "says why", ("terminal/next_steps.py", "test_hsms_that_cannot_be_reached")),
+    ("connect-hints.c", "are unreachable", ("terminal/next_steps.py", "test_hsms_that_cannot_be_reached")),
     ("connect-hints.c", "Compare the addresses", "HSM_DISCONNECTED of Client SDK 3"),
-    ("connect-hints.c", "to unlock it with", "USER_LOCKED of one admin of two"),
+    ("connect-hints.c", "to unlock the user with", "USER_LOCKED of one admin of two"),
     ("connect-hints.c", "No admin can log in", "USER_LOCKED of the only admin on one HSM"),
-    ("connect-hints.c", "no user of this name", "CREDENTIALS of nobody"),
+    ("connect-hints.c", "no user with this name", "CREDENTIALS of nobody"),
     ("connect-hints.c", "is missing on", "CREDENTIALS of a user that an HSM lacks"),
-    ("connect-hints.c", "may differ from that on", "CREDENTIALS of a user with two passwords"),
-    ("connect-hints.c", "of no use until", "MANY_CLUSTERS of which one is gone"),
+    ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
+    ("connect-hints.c", "also lists clusters", "MANY_CLUSTERS of which one is gone"),
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
     ("error.c", "has a publication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
     ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
-    ("host.c", "for the clusters of the estate", "CONFIG_HOSTNAME without a cluster"),
+    ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
     ("hsm.c", "Set it with", ("applications/openssl-commands.sh", "Set it with")),
     ("leniency.c", "allows it", "QUORUM_OFF in strict mode"),
     ("public.c", "the handle of a public key", "KEY_NOT_SINGLE in exportPubKey"),
     ("quota.c", "never made ready", "LAB at a quota"),
-    ("replicate.c", "shows what differs", "USER_REPLICATE_FAILED for another user"),
-    ("request.c", "the fault refuses", ("features/cluster/repairs.py", "has the fault refuses")),
+    ("replicate.c", "to see the differences", "USER_REPLICATE_FAILED for another user"),
+    ("request.c", "an injected fault", ("features/cluster/repairs.py", "has an injected fault")),
     ("user.c", "There is no user", "USER_UNKNOWN as a sharee"),
     ("select.c", "Add an HSM with", "KEY_AVAILABILITY in another region"),
     ("select.c", "To work with one HSM", "KEY_AVAILABILITY with an HSM away"),

@@ -54,6 +54,22 @@ class Terminal:
     def line(self, text):
         self.send(text + "\r")
 
+    def await_read(self, seconds=TIMEOUT):
+        """Waits until the program has read everything that was sent, and is waiting for more."""
+        end = time.monotonic() + seconds
+        # The kernel passes input to the terminal asynchronously. Polling the terminal completes that.
+        slave = os.open(os.readlink(f"/proc/{self.process}/fd/0"), os.O_RDONLY | os.O_NOCTTY)
+        try:
+            while select.select([slave], [], [], 0)[0] or not self.is_sleeping():
+                if time.monotonic() > end or not self.read_some(0.002):
+                    raise Timeout(f"input was not read: {self.everything!r}")
+        finally:
+            os.close(slave)
+
+    def is_sleeping(self):
+        with open(f"/proc/{self.process}/stat", encoding="utf-8") as stat:
+            return stat.read().rpartition(") ")[2].startswith("S")
+
     def read_some(self, seconds):
         """Takes what has come, waiting for it up to seconds; False at the end of the program."""
         ready, _, _ = select.select([self.master], [], [], seconds)

@@ -16,7 +16,7 @@ from lab import ALICE, Estate, Lab
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 LOST = "was lost, and with it any login and session keys. Try again. Nothing was changed"
-DOUBT = "The change may have been made all the same"
+DOUBT = "The change may have been made anyway"
 NUMBERS = itertools.count(1)
 
 

@@ -82,7 +82,7 @@ class AddressTest(RefusalTest):
         self.refuses_address(CONNECT.format("absent.* does not exist"), self.url_of(postgres.USER, "absent"))
 
     def test_too_many_connections(self):
-        full = "has too many connections. Each running program needs one"
+        full = "has too many connections. Each running program uses one"
         self.server.sql(f"CREATE ROLE limited LOGIN CONNECTION LIMIT 0 IN ROLE {postgres.USER}")
         self.refuses_address(full, self.url_of("limited"))
         with postgres.Server({"max_connections": 2, "superuser_reserved_connections": 0}) as small:
@@ -96,7 +96,7 @@ class AddressTest(RefusalTest):
     def test_a_role_without_rights(self):
         self.server.sql("CREATE ROLE guest LOGIN")
         url, local = self.url_of("guest"), self.team.host(self.snapshot)
-        self.refuses("refused a request: permission denied for database.* Check the rights of the role",
+        self.refuses("refused a request: permission denied for database.* Check the role.s privileges",
                      local.run("localhsm", "share", "--database", url, "--invitation", "team.json"))
         self.assertTrue(os.path.exists(local.database()))
         self.refuses(NO_ESTATE.format(self.team.name),

@@ -95,7 +95,7 @@ class BrokenWritesTest(LabTest):
         doubts = 0
         for name, done in self.every_write("dead", ADMIN, self.create_user):
             with self.subTest(write=name):
-                doubtful = "The change may have been made all the same: check whether it was made" in done.stderr
+                doubtful = "The change may have been made anyway. Check whether it was made" in done.stderr
                 doubts += doubtful
                 if name in self.users():
                     self.assertTrue(done.returncode == 0 or doubtful, done)

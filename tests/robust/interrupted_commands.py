@@ -21,7 +21,7 @@ from lab import ADMIN, ALICE, PASSWORD, LabTest
 BREAKER = ""
 SAMPLE = 7  # writes of each command and each way to break it
 PROMISE = "Nothing was changed"
-DOUBT = "may have been made all the same"
+DOUBT = "may have been made anyway"
 SNAPSHOT = "lab.snapshot"
 
 USERS = ("alice", "bob")

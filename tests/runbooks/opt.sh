@@ -172,7 +172,7 @@ ann env LOCALHSM_HOME="$lab/ann/second one" sudo /opt/cloudhsm/bin/localhsm stat
 same 'exit status' 1 "$status"
 # The text of the refusal, in its parts.
 for part in 'sudo has dropped' \
-	'so that another estate or client host would be used. Run the command with sudo -E, or with sudo'; do
+	'so a different estate or client host would be used. Run the command with sudo -E, or with sudo'; do
 	grep -qF "$part" err.txt || fail "$(cat err.txt)"
 done
 advice=$(sed -n "s/.* or with \(sudo .*\)\"$/\1/p" err.txt)
@@ -192,7 +192,7 @@ if [ "$own_home" != /root ]; then
 	mv "$lab/bob/.local/state/localhsm" "$lab/bob/moved"
 	configure=(LOCALHSM_ERROR_DETAIL=1 /opt/cloudhsm/bin/configure-cli --cluster-id "$(jq -r '.data."cluster-id"' up.json)")
 	bob sudo "${configure[@]}" 2>err.txt && fail 'an estate was found'
-	grep -qF "with 'sudo -E', or with 'sudo LOCALHSM_HOME=<DIRECTORY>'" err.txt || fail "$(cat err.txt)"
+	grep -qF "with 'sudo -E' or 'sudo LOCALHSM_HOME=<DIRECTORY>'" err.txt || fail "$(cat err.txt)"
 	bob env LOCALHSM_HOME="$lab/bob/moved" sudo -E "${configure[@]}"
 	bob sudo LOCALHSM_HOME="$lab/bob/moved" "${configure[@]}"
 fi

@@ -291,7 +291,7 @@ class HintTest(LabTest):
             create = CREATE.replace("carol", "dave")
             for second, words in ((late, "late has not registered"),
                                   (("nobody", "admin", "bob"), "nobody does not exist"),
-                                  (("bob", "admin", "bob"), "bob has another role"),
+                                  (("bob", "admin", "bob"), "bob has a different role"),
                                   (("bob", "crypto-user", "bob"), "bob is not an admin"),
                                   (("officer1", "admin", "bob"), "officer1 has not signed this token with the"),
                                   (first, "admin has signed twice")):
@@ -300,7 +300,7 @@ class HintTest(LabTest):
             lower = "quorum token-sign set-quorum-value --service quorum --value 2"
             self.assertIn("another service. This request needs one for quorum", self.hint_for(session, lower, first))
             hint = session.ask(lower)["error"]["hint"]
-            self.assertIn("only 3 can sign. Not registered: late.", hint)
+            self.assertIn("only 3 can sign. These users have not registered a signing key: late.", hint)
             (_, register), = self.steps_of(hint, CLI, {})
             self.must(None, ["cloudhsm-cli quorum token-sign generate --service registration --token t",
                              "sign-token t bob", f"cloudhsm-cli {register} --public-key bob.pub --signed-token t"],
@@ -317,7 +317,7 @@ class HintTest(LabTest):
                          "quorum token-sign generate --service key-management --filter attr.label=k --token token"):
                 session.must(line)
             self.assertIn("bob does not own the key", self.hint_for(session, change, owner, bob))
-            self.assertIn("Not registered: carol.", self.hint_for(session, change, owner))
+            self.assertIn("not registered a signing key: carol.", self.hint_for(session, change, owner))
 
     def test_each_hint_with_a_command_has_a_case(self):
         needed = {key for key, (program, hint) in advice.hints().items() if any(advice.commands_in(hint, program))}
@@ -419,6 +419,129 @@ class HintTest(LabTest):
         self.assertEqual(plain.stderr, 'Error: "HSM is disconnected"\n')
         self.assertEqual((detailed.status, detailed.stdout), (1, ""))
         self.assertTrue(detailed.stderr.startswith(plain.stderr + "Detail: code 300, name HSM_DISCONNECTED\nHint: "))
+
+
+class ProcedureTest(LabTest):
+    """A newcomer's mistakes in the main procedures. Each hint names the key or file, and its fix works."""
+
+    def start(self, recipe, login=LOGIN_ALICE):
+        self.estate = self.lab.estate(recipe)
+        self.session = lab.LiveSession(self.estate, env=DETAIL).__enter__()
+        self.addCleanup(self.session.__exit__, None, None, None)
+        self.session.must(login)
+
+    def hint(self, line, *parts):
+        hint = self.session.ask(line)["error"]["hint"]
+        for part in parts:
+            self.assertIn(part, hint, line)
+        return hint
+
+    def follow(self, line, *parts):
+        """Runs the command that the hint quotes, and then the line, which must now succeed."""
+        self.session.must(re.search(r"'(key [^']*)'", self.hint(line, *parts))[1])
+        self.session.must(line)
+
+    def test_users(self):
+        self.start("hsm2m", LOGIN_ADMIN)
+        self.hint(CREATE.replace("carol", "Alice"), "Alice is already taken", "'user change-password'")
+        self.session.must(CREATE.replace("create", "change-password").replace("carol", "alice"))
+        self.hint(CREATE.replace(PASSWORD, "short"), "8 to 32")
+        self.hint(CREATE.replace(PASSWORD, "with:a-colon"), "without a colon")
+        self.hint(CREATE.replace("carol", "carol.b"), "underscores")
+
+    def test_import_wrap_and_unwrap(self):
+        self.start("hsm2m")
+        self.session.must(AES)
+        self.session.must("key generate-asymmetric-pair rsa --public-label pair --private-label pair "
+                          "--modulus-size-bits 2048 --public-exponent 65537")
+        self.session.must("key generate-file --encoding pem --path w.pem --filter attr.label=pair")
+        imports = "key import pem --label transport --key-type-class rsa-public --path "
+        for path, part in (("~/w.pem", "not expanded"), ("$HOME/w.pem", "not expanded"),
+                           ("fileb://w.pem", "just the path: w.pem"), ("x.pem", "/x.pem doesn't exist")):
+            self.hint(imports + path, part)
+        self.hint(imports.replace("rsa-", "ec-") + "w.pem", "w.pem", "--key-type-class rsa-public")
+        self.hint(imports + "w.pem --attributes unwrap=true", "Remove unwrap=true", "public key")
+        self.session.must(imports + "w.pem")
+
+        oaep = " --hash-function sha256 --mgf mgf1-sha256 "
+        wrap = f"key wrap rsa-aes{oaep}--path k.bin --payload-filter attr.label=k --wrapping-filter attr.label="
+        self.hint(wrap + "tranport", "--wrapping-filter", 'label "transport"', "'key list'")
+        self.hint(wrap + "pair", "2 keys match --wrapping-filter", "an RSA private key", "attr.class=")
+        self.hint(wrap + "k", '"k" is an AES key', "aes-zero-pad")
+        self.hint(wrap + "pair attr.class=private-key", "other key of the pair")
+        self.hint(wrap.replace("mgf1-sha256", "mgf1-sha1") + "transport", "--mgf mgf1-sha256")
+        self.follow(wrap + "transport", '"transport" has wrap=false')
+        self.hint(wrap.replace("k.bin", "no/k.bin") + "transport", "/no/ doesn't exist")
+        self.session.must(AES.replace("label k", "label sealed") + " --attributes extractable=false")
+        self.hint(wrap.replace("label=k", "label=sealed") + "transport", '"sealed" has extractable=false')
+
+        unwrap = (f"key unwrap rsa-aes{oaep}--filter attr.label=pair attr.class=private-key --label copy "
+                  "--key-type-class aes --data-path ")
+        self.follow(unwrap + "k.bin", '"pair" has unwrap=false')
+        self.estate.shell("base64 k.bin >k.b64; basenc --base16 k.bin >k.hex; : >k.empty")
+        self.estate.shell(re.search("'(base64 .*?)'", self.hint(unwrap + "k.b64", "k.b64 contains base64"))[1])
+        self.session.must(unwrap + "decoded.bin")
+        self.hint(unwrap + "k.hex", "k.hex contains hexadecimal")
+        self.hint(unwrap + "k.empty", "k.empty is empty")
+        self.hint(unwrap.replace("data-path", "data") + "k.bin", "--data-path k.bin")
+        self.hint(unwrap.replace("rsa-aes", "rsa-oaep") + "k.bin", "exactly 256 bytes", "try the rsa-aes")
+        self.hint(unwrap.replace("256", "384") + "k.bin", "k.bin", '"pair"', "--hash-function")
+
+    def test_sign_and_verify(self):
+        self.start("hsm2m")
+        self.session.must("key generate-asymmetric-pair ec --curve secp256r1 --public-label p --private-label s")
+        self.estate.shell("echo hello >message; openssl ecparam -name secp521r1 -genkey -noout -out ec.key\n"
+                          "openssl pkey -in ec.key -pubout -out ec.pem; head -c 132 ec.key | gzip >short\n"
+                          "openssl dgst -sha256 -sign ec.key -out der message; base64 der >der.b64")
+        sign = "crypto sign ecdsa --hash-function sha256 --data-path message --key-filter attr.label="
+        self.follow(sign + "s", '"s" has sign=false')
+        self.session.must(sign + "s " + self.hint(sign + "p", '"p" is an EC public key').split()[-1].rstrip("."))
+        self.hint(sign.replace("ecdsa", "rsa-pkcs") + "s", "use the ecdsa mechanism")
+        self.hint(sign + "s --data-type digest", "content of message", "--data-type raw")
+        self.hint(sign.replace("-path message", " hello") + "s", "--data must be base64")
+
+        self.session.must("key import pem --path ec.pem --label e --key-type-class ec-public --attributes verify=true")
+        verify = "crypto verify ecdsa --key-filter attr.label=e --hash-function sha256 --data-path message "
+        for file in "der", "der.b64":
+            converted = self.hint(verify + "--signature-path " + file, f"file {file} ", "DER").split(": ")[-1]
+            self.session.must(verify + converted)
+        self.hint(verify.replace("sha256", "sha512") + converted, '"e"', "of message", "--hash-function")
+        self.hint(verify + "--signature-path short", "file short", '"e" is 132 bytes')
+
+    def test_key_attributes_and_sharing(self):
+        self.start("hsm2m")
+        change = "key set-attribute --filter attr.label=k --name "
+        share = "key share --filter attr.label=k --username bob --role crypto-user"
+        self.hint(AES + " --attributes local=true", "Remove local=true from --attributes")
+        self.session.must(AES + " --session --attributes destroyable=false wrap-with-trusted=true wrap=true")
+        self.follow(share, '"k" is a session key')
+        self.session.must(re.search("'(.*)'", self.hint(share, 'who key "k" is shared with'))[1])
+        self.hint(change + "wrap-with-trusted --value false", '"k"', "from false to true")
+        wrap = "key wrap aes-zero-pad --payload-filter attr.label=k --wrapping-filter attr.label=k"
+        trust = re.search("'(key .*)'", self.hint(wrap, '"k" is not trusted'))[1]
+        self.estate.ask(*trust.split(), as_user=ADMIN)
+        self.session.must(wrap)
+        self.follow("key delete --filter attr.label=k", '"k" has destroyable=false')
+
+    def test_replicate(self):
+        self.estate = self.lab.estate("empty_strangers")
+        script = hint_scripts.FUNCTIONS + r"""set -e
+            quoted() { jq -r .error.hint | grep -oP " '\K(localhsm|cloudhsm-cli) [^']*"; }
+            alice key generate-symmetric aes --label data --key-length-bytes 16 --cluster-id $source
+            (replicate_key || :) | quoted >steps
+            localhsm clock advance --by 24h
+            backup=$(eval "$(head -1 steps)" | jq -r '.Backups | max_by(.CreateTimestamp).BackupId')
+            destination=$(eval "$(sed -n "2s/<BACKUP ID>/$backup/p" steps)" | jq -r '.data."cluster-id"')
+            replicate_key
+
+            admin user create --username frank --role crypto-user --password $P --cluster-id $source
+            alice key generate-symmetric aes --label shared --key-length-bytes 16 --share-crypto-users frank \
+                --cluster-id $source
+            shared() { replicate crypto-user alice key replicate --filter attr.label=shared; }
+            export DESTINATION_CLOUDHSM_ROLE=admin DESTINATION_CLOUDHSM_PIN=admin:$P
+            admin $(shared | quoted | sed 's/^cloudhsm-cli//; s/<USERNAME>/frank/') >&2
+            shared"""
+        self.estate.shell(script, env={**DETAIL, **self.estate.clusters})
 
 
 if __name__ == "__main__":

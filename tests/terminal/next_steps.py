@@ -135,7 +135,7 @@ class NextStepTest(LabTest):
         self.follow("configure-cli", "--cluster-id", cluster, text=f"Cluster {cluster} has no HSM",
                     values={"<ZONE>": self.estate.zone()})
         result = self.on_terminal(*LIST)
-        self.assertIn(f"Cluster {cluster} is not initialised", result.stderr)
+        self.assertIn(f"Cluster {cluster} is not initialized", result.stderr)
 
     def test_addresses_that_are_no_longer_those(self):
         cluster = self.begin("hsm2m")
@@ -145,7 +145,7 @@ class NextStepTest(LabTest):
             text = re.sub(r"10\.0\.\d\.\d+", "10.0.1.99", file.read())
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
-        self.follow(*LIST, text="No HSM that can be reached has an address of the configuration file")
+        self.follow(*LIST, text="None of the IP addresses in the configuration file belongs to")
 
     def test_hsms_that_cannot_be_reached(self):
         self.begin("hsm2m")
@@ -161,15 +161,15 @@ class NextStepTest(LabTest):
         self.assertIn(f"Hint: Add --cluster-id with one of {ids[0]}, {ids[1]}.\n", result.stderr)
         for cluster in ids:
             self.assertEqual(self.on_terminal(*LIST, "--cluster-id", cluster).status, 0)
-        self.assertIn("Hint: Give the id of the cluster", self.on_terminal(*LIST, "--cluster-id", "source").stderr)
+        self.assertIn("Hint: Specify the cluster ID", self.on_terminal(*LIST, "--cluster-id", "source").stderr)
         # One that is gone is named apart.
         with open(self.estate.config_path(), encoding="utf-8") as file:
             text = file.read().replace(ids[1], NO_CLUSTER)
         with open(self.estate.config_path(), "w", encoding="utf-8") as file:
             file.write(text)
         result = self.on_terminal(*LIST)
-        self.assertIn(f"with one of {ids[0]}. Not in the estate", result.stderr)
-        self.assertIn(f": {NO_CLUSTER}.\n", result.stderr)
+        self.assertIn(f"with one of {ids[0]}. The configuration file also lists", result.stderr)
+        self.assertIn(f": {NO_CLUSTER}. Remove", result.stderr)
         self.follow(*LIST, "--cluster-id", ids[1], text="is not in the configuration file")
         result = self.on_terminal(*LIST, "--cluster-id", NO_CLUSTER)
         self.assertIn("HSM is disconnected", result.stderr)
@@ -247,7 +247,7 @@ class NextStepTest(LabTest):
     def test_removing_what_is_not_there(self):
         cluster = self.begin("hsm2m")
         result = self.on_terminal("configure-cli", "remove-cluster", "--cluster-id", NO_CLUSTER)
-        self.assertIn(f"Hint: The file has {cluster}.\n", result.stderr)
+        self.assertIn(f"Hint: The configuration file lists these clusters: {cluster}.\n", result.stderr)
 
 
 if __name__ == "__main__":

@@ -416,5 +416,163 @@ class EditTest(TerminalLab):
             self.assertIn(f"not configured for {self.estate.clusters['source']}.", terminal.everything)
 
 
+class KeyTest(TerminalLab):
+    """Each line is one quoted word, so the usage error shows exactly what the editor produced."""
+
+    recipe = "keys"
+
+    def press(self, terminal, *keys):
+        """Sends each key after the previous one has been read, so that they don't look like pasted text."""
+        for key in keys:
+            terminal.send(key)
+            terminal.await_read()
+
+    def assertEdits(self, terminal, keys, expected):
+        self.press(terminal, *keys, "\r")
+        self.assertEqual(terminal.expect(r"unrecognized subcommand '([^\r]*)'\r")[1], expected, keys)
+        terminal.expect(PROMPT)
+
+    def test_word_motion_on_each_terminal(self):
+        pairs = (("\x1b[1;5D", "\x1b[1;5C"), ("\x1b[1;3D", "\x1b[1;3C"), ("\x1bOd", "\x1bOc"),
+                 ("\x1b\x1b[D", "\x1b\x1b[C"), ("\x1b[5D", "\x1b[5C"), ("\x1bb", "\x1bf"))
+        with self.repl() as terminal:
+            for left, right in pairs:
+                self.assertEdits(terminal, ["'a attr.label=x-y'", left, left, left, "1", right, "2"],
+                                 "a attr.1label2=x-y")
+
+    def test_home_end_and_delete_on_each_terminal(self):
+        with self.repl() as terminal:
+            for home, end in ("\x1b[H", "\x1b[F"), ("\x1bOH", "\x1bOF"), ("\x1b[1~", "\x1b[4~"), ("\x1b[7~", "\x1b[8^"):
+                self.assertEdits(terminal, ["xab", home, "\x1b[3~", end, "\x1b[3~", "c"], "abc")
+
+    def test_no_key_becomes_text(self):
+        keys = ("[5~ [6~ [2~ [5;5~ [6^ [2$ [5@ [1;2A [1;8B [a Ob [Z [E [G OP [1;2Q [15~ [24;5~ [34~ [11^ [[A [[E "
+                "[27;5;9~ [97;5u [I [O x z \u00e9").split()
+        with self.repl() as terminal:
+            self.assertEdits(terminal, ["a", *("\x1b" + key for key in keys), "\x00", "b"], "ab")
+            self.assertEdits(terminal, ["a" + "".join("\x1b" + key for key in keys) + "b"], "ab")
+            self.assertEdits(terminal, ["ac", "\x1b", "[", "D", "b", "\x18", "\x1b[C", "d"], "abcd")
+
+    def test_cutting_and_pasting_work_as_in_bash(self):
+        with self.repl() as terminal:
+            self.assertEdits(terminal, ["one.two", "\x1bb", "\x15", "\x05", "-", "\x19"], "two-one.")
+            self.assertEdits(terminal, ["a b.c=d", "\x17", "\x7f"], "a")
+            self.assertEdits(terminal, ["a.b.c", "\x1b\x7f", "\x1b\x7f", "\x19", "\x19"], "a.b.cb.c")
+            self.assertEdits(terminal, ["a.b.c", "\x01", "\x1bd", "\x1b[3;5~", "\x0b", "x", "\x19"], "xa.b.c")
+
+    def test_a_key_ends_a_search_and_acts(self):
+        with self.repl() as terminal:
+            self.assertEdits(terminal, ["first"], "first")
+            self.assertEdits(terminal, ["\x12", "fir", "\x1b[C", "\x1b[F", "1"], "first1")
+            self.assertEdits(terminal, ["\x12", "st1", "\x1b[1~", "2"], "2first1")
+            self.assertEdits(terminal, ["\x12", "2fi", "\x1bf", "3"], "2first13")
+
+    def test_up_recalls_a_mistyped_line_without_its_password(self):
+        typo = "key generate-symetric aes --label orders --key-length-bytes 32"
+        with self.repl() as terminal:
+            for line, recalled in ((typo, typo), ("user create --username carol",) * 2, ("quit now",) * 2,
+                                   ("key list --filter 'attr.label=a",) * 2,
+                                   (f"logn --password {SECRET} --username alice", "logn --username alice"),
+                                   (f"login --username 'alice --pasword={SECRET}", "login --username 'alice"),
+                                   (f"loginHSM CU alice {SECRET}", "loginHSM CU alice")):
+                terminal.line(line)
+                terminal.expect("error:.*" + PROMPT)
+                terminal.send(UP)
+                terminal.expect_line(PROMPT + recalled)
+                terminal.send(CTRL_C)
+                terminal.expect(PROMPT)
+        self.assertEqual(self.history(), "")
+
+    def test_editrc(self):
+        self.estate.write(".editrc", 'nonsense\nbind -v\nbind ^I rl_complete\nother:bind -e\n'
+                                     'bind "\\e[5~" ed-move-to-beg\n')
+        with self.terminal("cloudhsm-cli", "interactive", env={"HOME": self.estate.work}) as terminal:
+            terminal.expect(r"Ignoring line 1 of.*" + PROMPT)
+            # A password makes the session replace its editor.
+            terminal.line(LOGIN_ALICE)
+            terminal.expect('"error_code": 0.*' + PROMPT)
+            self.assertEdits(terminal, ["xbd", "\x1b[D", "c", "\x1b0", "x", "A", "e", "\x1b[5~", "a"], "abcde")
+            self.assertEdits(terminal, ["logo", TAB, "\x7f", "x"], "logoutx")
+            self.assertEqual(terminal.everything.count("Ignoring"), 1)
+
+
+class CompletionTest(TerminalLab):
+    recipe = "keys"
+    AES = "key generate-symmetric aes --label a --key-length-bytes 32 --attributes "
+
+    def offered(self, line):
+        return self.estate.cli("__complete", *line.split(" ")).stdout.split()
+
+    def test_a_new_key_accepts_each_offered_attribute(self):
+        self.estate.lab_command("set", "strict", "on")
+        pair = "key generate-asymmetric-pair ec --curve secp256r1 --public-label a --private-label b "
+        for line in self.AES, pair + "--public-attributes ", pair + "--private-attributes ":
+            names = self.offered(line)
+            self.assertIn("extractable=", names)
+            values = [(self.offered(line + name) or [name + "0x01"])[-1] for name in names]
+            self.estate.ask(*line.split(), *values, as_user=ALICE)
+
+    def test_values(self):
+        for line, expected in ((self.AES + "extractable=f", "extractable=false"),
+                               (self.AES + "wrap=true wr", "wrap-with-trusted="),
+                               ("key list --filter attr.class=priv", "attr.class=private-key"),
+                               ("key list --filter attr.key-type=r", "attr.key-type=rsa"),
+                               ("key list --filter attr.local=", "attr.local=false attr.local=true"),
+                               ("key generate-symmetric aes --key-length-bytes ", "16 24 32"),
+                               ("key set-attribute --name l", "label"),
+                               ("key set-attribute --name extractable --value ", "false"),
+                               ("key set-attribute --name sign --value ", "false true")):
+            self.assertEqual(self.offered(line), expected.split(), line)
+
+    def test_keys_and_paths_in_a_session(self):
+        self.estate.write("notes.txt", "")
+        key = self.estate.ask("key", "list", "--filter", "attr.label=unwrapping", as_user=ALICE)["matched_keys"][0]
+        with self.terminal("cloudhsm-cli", "interactive", env={"HOME": self.estate.work}) as terminal:
+            terminal.line(LOGIN_ALICE)
+            terminal.expect('"error_code": 0.*' + PROMPT)
+            terminal.send("key list --filter key-reference=0x" + TAB)
+            terminal.await_read()
+            terminal.send(TAB)
+            terminal.expect(key["key-reference"])
+            terminal.send(CTRL_C)
+            terminal.expect(r"\^C.*" + PROMPT)
+            terminal.send("key wrap aes-gcm --wrapping-filter attr.label=" + TAB)
+            self.assertNotIn("unwrapping", terminal.expect("label=data.*" + PROMPT)[0])
+            terminal.send(CTRL_C)
+            terminal.expect(r"\^C.*" + PROMPT)
+            terminal.send("key import pem --path ~/not" + TAB)
+            terminal.await_read()
+            terminal.line("--label n --key-type-class ec-public")
+            terminal.expect(f"Invalid PEM file {self.estate.work}/notes.txt")
+
+    def test_lists_fit_the_terminal_and_long_ones_ask_first(self):
+        for number in range(120):
+            self.estate.write(f"file-{number:03}", "")
+        with Terminal(["cloudhsm-cli", "interactive"], self.estate.environment(), self.estate.work, columns=50,
+                      is_sized=True) as terminal:
+            terminal.expect(PROMPT)
+            terminal.send("key import pem --path file-" + TAB)
+            terminal.expect(r"Display all 120 possibilities\? \(y or n\)")
+            terminal.send("n")
+            self.assertNotIn("file-000", terminal.expect(".*?" + PROMPT)[0])
+            terminal.send(TAB)
+            terminal.expect(r"\(y or n\)")
+            terminal.send("y")
+            rows = terminal.expect(r"\r\n(.*?)\r\n" + PROMPT)[1].split("\r\n")
+            self.assertEqual((len(rows), max(map(len, rows))), (24, 48))
+
+
+class ShellSyntaxTest(TerminalLab):
+    def test_tips(self):
+        for line, tip in (("aws-cloudhsm > user list", "pasted prompt"), ("$ cloudhsm-cli user list", "pasted prompt"),
+                          ("[ec2-user@host ~]$ cloudhsm-cli user list", "pasted prompt"),
+                          ("# list the users", "comment"), ("user list # don't", "comment"),
+                          ("key list --filter attr.label=a # mine", "comment"), ("user list | jq .", "pipes"),
+                          ("key list --filter attr.label=a | jq .", "pipes"), ("user list >out", "redirection"),
+                          ("user list; logout", "one command per line")):
+            self.assertRegex(self.estate.session(line).stderr, "tip: .*" + tip, line)
+        self.assertNotIn("comment", self.estate.session("key generate-symmetric aes --label '#1'").stderr)
+
+
 if __name__ == "__main__":
     lab.main()

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/visible.h"
+#include "cli/shell-syntax.h"
 #include "cli/style/clap/clap.h"
 #include "cli/text.h"
 
@@ -100,7 +101,7 @@ static void append_value_missing(const struct option_spec *option, struct bytes 
 	bytes_append_text(out, " but none was supplied");
 	append_choices(option, out);
 	if (option->type == OPTION_SECRET) {
-		bytes_append_text(out, "\n\n  tip: to give a value that begins with '-', write '");
+		bytes_append_text(out, "\n\n  tip: to pass a value that starts with '-', use '");
 		option_append_flag(option, out);
 		bytes_append_text(out, "=<VALUE>'");
 	}
@@ -138,7 +139,8 @@ static void append_unexpected(const struct parsed *parsed, struct bytes *out)
 	if (usage->fault == USAGE_WORD_AFTER_SECRET) {
 		bytes_append_text(out, "unexpected argument found after the value of '");
 		option_append_flag(usage->option, out);
-		bytes_append_text(out, "'\n\n  tip: put a value that holds blanks in quotes");
+		bytes_append_text(out, "'\n\n  tip: if the value contains spaces, enclose it in "
+		    "quotes");
 	} else {
 		bytes_append_text(out, "unexpected argument ");
 		usage_append_word(usage, out);
@@ -147,15 +149,18 @@ static void append_unexpected(const struct parsed *parsed, struct bytes *out)
 }
 
 static void append_tip(const struct program *program, const struct words *words,
-    const struct parsed *parsed, struct bytes *out)
+    const struct parsed *parsed, bool interactive, struct bytes *out)
 {
+	const char *syntax = interactive ? shell_syntax_tip(program, words, parsed) : NULL;
 	char buffer[TABLE_PATH_MAX];
 	bool is_mistake;
 	const char *nearest =
 	    usage_nearest(program, words, parsed, &is_mistake, buffer, sizeof(buffer));
 	const struct command *later = usage_later_command(program, words, parsed);
 
-	if (later) {
+	if (syntax) {
+		bytes_append_format(out, "\n  tip: %s\n", syntax);
+	} else if (later) {
 		bytes_append_text(out, "\n  tip: put ");
 		usage_append_word(&parsed->usage, out);
 		bytes_append_format(out, " after '%s'\n", later->path);
@@ -193,7 +198,7 @@ int clap_usage(const struct program *program, const struct words *words,
 
 	usage_append_fault(&wording, program, parsed, out);
 	bytes_append_char(out, '\n');
-	append_tip(program, words, parsed, out);
+	append_tip(program, words, parsed, interactive, out);
 	if (shows_usage_line(parsed->usage.fault)) {
 		bytes_append_char(out, '\n');
 		help_usage_line(program, parsed->path, interactive, out);

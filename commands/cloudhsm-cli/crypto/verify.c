@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "cli/args.h"
+#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/crypto/mechanism.h"
 #include "commands/cloudhsm-cli/crypto/options.h"
@@ -80,6 +81,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		    signature.data, signature.len, err);
 	if (rc == 0)
 		message_reply_fill(reply, "Signature verified successfully");
+	else
+		advise_signature(app->connection, args, &signature, err);
 	bytes_done(&signature);
 	bytes_done(&data);
 	key_filter_done(&filter);
@@ -143,7 +146,7 @@ const struct command command_crypto_verify_ecdsa = {
 	"P-224, 64 on P-256 and secp256k1, 96 on P-384, 132 on P-521. The DER form that openssl "
 	"writes is not accepted. To convert it, print the two numbers with openssl asn1parse "
 	"-inform DER, drop any leading 00, and pad each on the left with zeros to its full "
-	"width.\n\n" CRYPTO_VERIFY_TEXT,
+	    "width. On a terminal, the hint for a DER signature shows the converted value.\n\n" CRYPTO_VERIFY_TEXT,
     VERIFY_COMMAND(SIGN_ECDSA, ecdsa_options, ecdsa_examples),
 };
 

@@ -50,9 +50,16 @@ const struct command command_key_replicate = {
     .path = "key replicate",
     .summary = "Replicate a key from a source to a destination cluster",
     .description =
-	"Copies a token key to a clone of its cluster, with its reference, its attributes, its "
-	"owner and its sharees. Clusters are clones when one was made from a backup of the "
-	"other, or both from backups of a third. Both must be in the configuration file.\n\n"
+	"Copies a token key to a clone of its cluster, keeping the key's reference, attributes, "
+	    "owner, and shared users. Two clusters are clones if one was created from a backup "
+	    "of the other, or if both were created from backups of the same cluster. Both must "
+	    "be in the configuration file.\n\n"
+	"To get a clone, find a backup of the source cluster, and create a cluster from it:\n\n"
+	"  localhsm cloudhsmv2 describe-backups --filters clusterIds=<CLUSTER_ID>\n"
+	"  localhsm up --source-backup-id <BACKUP_ID>\n\n"
+	"The second command also adds the clone to the configuration file. A backup is taken "
+	"every day, and whenever an HSM is added or deleted. On AWS, use aws cloudhsmv2 "
+	"create-cluster --source-backup-id, and then configure-cli add-cluster.\n\n"
 	"A crypto user who owns the key, or an admin, has to be logged in to both clusters. In "
 	"an interactive session, log in to each with --cluster-id. As a single command, set "
 	"CLOUDHSM_ROLE and CLOUDHSM_PIN for the source, DESTINATION_CLOUDHSM_ROLE and "

@@ -33,6 +33,7 @@ static const struct option_spec options[] = {
 	    .metavar = "KEY_ATTRIBUTE_VALUE",
 	    .help = "New value. Quote it if it contains spaces",
 	    .flags = OPTION_REQUIRED | OPTION_ONE_TOKEN | OPTION_ONE_WORD,
+	    .complete = complete_attribute_value,
 	},
     [OPT_APPROVAL] = APPROVAL_OPTION,
 };

@@ -3,6 +3,7 @@
 
 #include "base/error.h"
 #include "cli/args.h"
+#include "commands/cloudhsm-cli/advice/advice.h"
 #include "commands/cloudhsm-cli/app.h"
 #include "commands/cloudhsm-cli/key/mechanism.h"
 #include "commands/cloudhsm-cli/key/reply.h"
@@ -101,8 +102,9 @@ enum unwrap_one_of { ONE_OF_WRAPPED = 1 };
 	"The crypto user who unwraps the key becomes its owner. The unwrapping key needs "         \
 	"unwrap=true, and must be your own or shared with you. The wrapped data must match "       \
 	"--key-type-class: the raw bytes of a secret key, or the PKCS #8 DER form of a private "   \
-	"key. ec-private includes Ed25519 keys. If the data is invalid, no key is created, and "   \
-	"the error does not say what was wrong.\n\n"                                               \
+	"key. ec-private includes Ed25519 keys. If the data is invalid, no key is created. The " \
+	    "error doesn't give the cause, but on a terminal a hint identifies common mistakes, " \
+	    "such as a file in base64.\n\n"                                               \
 	"Attributes are not carried over from the key that was wrapped: the new key gets the "     \
 	"values in --attributes, and defaults for the rest. Its local, always-sensitive and "      \
 	"never-extractable attributes are false.\n\n"                                              \
@@ -185,6 +187,8 @@ static int unwrap(const struct app *app, const struct args *args, const struct w
 		rc = key_unwrap(app->connection, parameters, &filter, kinds[choice].type,
 		    kinds[choice].class, &template, wrapped->data.data, wrapped->data.len, approval,
 		    key, err);
+	if (rc != 0)
+		advise_wrapped_data(app->connection, args, &wrapped->data, err);
 	attribute_list_done(&attributes);
 	key_filter_done(&filter);
 	return rc;

@@ -173,8 +173,8 @@ static int place(struct output *output, struct error *err)
 	output->draft = NULL;
 	if (rc != 0)
 		error_advise(err,
-		    "The HSM had wrapped the key by then: approvals are used up, and the audit log "
-		    "has it. Name a regular file, or leave --path out.");
+		    "The HSM had already wrapped the key, so any approvals are used up and the "
+		    "audit log records the export. Specify a regular file, or omit --path.");
 	return rc;
 }
 

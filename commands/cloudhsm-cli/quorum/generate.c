@@ -97,8 +97,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	reply_end(reply);
 	if (!context->interactive && service != QUORUM_REGISTRATION)
 		context_hint(context,
-		    "This token has ended with the command, since a token lives no "
-		    "longer than its login. Use an interactive session.");
+		    "This token is no longer valid, because the login that created it ended "
+		    "when the command exited. Generate and use the token in one interactive "
+		    "session.");
 	return 0;
 }
 

@@ -40,10 +40,11 @@ static int refuse_too_few(const struct connection *connection, struct error *err
 	if (connection->n_absent == 0)
 		advise_new_hsm(connection, err);
 	else if (connection->absent[0].miss == MISS_JOINING)
-		error_advise(err, "%s is still joining the cluster: wait until it is ACTIVE.",
+		error_advise(err, "%s is still joining the cluster. Wait until its state is "
+		    "ACTIVE.",
 		    connection->absent[0].hsm_id);
 	else
-		error_advise(err, "%s cannot be reached: see 'localhsm fault list'.",
+		error_advise(err, "%s cannot be reached. Run 'localhsm fault list' to see why.",
 		    connection->absent[0].hsm_id);
 	/* The configure tools change no setting of a file with several clusters. */
 	if (err && err->hint[0] != '\0' && connection->client->n_connections == 1)
@@ -193,8 +194,9 @@ int check_usable(struct connection *connection, const struct selected_key *key, 
 		return refuse_too_few(connection, err);
 	rc = error_raise(err, ERR_KEY_AVAILABILITY);
 	error_advise(err,
-	    "The client finds key 0x%016" PRIx64 " only on %s. Another HSM lacks the key, its sharing "
-	    "or the login. The service copies a missing key after some minutes.",
+	    "Key 0x%016" PRIx64 " is available only on %s. On the other HSMs, the key is "
+	    "missing, it isn't shared with you, or you aren't logged in. A missing key is "
+	    "copied automatically within a few minutes.",
 	    key->handle, holder_of(connection, &all)->hsm.hsm_id);
 	return rc;
 }

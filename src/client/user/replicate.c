@@ -57,7 +57,7 @@ static int extract_before(struct connection *source, struct fan_out *fan_out, st
 	else if (!rc && extraction->holders < source->n_hsms)
 		rc = error_raise(err, ERR_USER_INCONSISTENT);
 	if (rc == ERR_USER_INCONSISTENT) {
-		error_advise(err, "The user %s is not seen on %s, or differs there. ", extraction->name,
+		error_advise(err, "The user %s is missing or different on %s. ", extraction->name,
 		    connection_name_hsms(source, odd).list);
 		error_add_hint(err, error_hint(ERR_USER_INCONSISTENT));
 	}

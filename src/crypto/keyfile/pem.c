@@ -185,7 +185,7 @@ int crypto_key_from_pem(const char *path, const struct secret *pem, enum key_cla
 	rc = key ? encode_key(key, class, found, der, err)
 		 : refuse_file(&file, ERR_PEM_INVALID, err);
 	if (rc == ERR_PEM_INVALID && class == KEY_CLASS_PRIVATE)
-		error_advise(err, "It must hold one private key that is not encrypted.");
+		error_advise(err, "The file must contain one unencrypted private key.");
 	crypto_clear_errors();
 	EVP_PKEY_free(key);
 	key_file_done(&file);

@@ -72,7 +72,8 @@ static int find_subnet(struct estate *estate, const struct cluster_row *cluster,
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "Cluster '%s' has no subnet in Availability Zone %s.", cluster->cluster_id,
 		    zone);
-		error_advise(err, "The cluster's SubnetMapping has its zones.");
+		error_advise(err, "Choose one of the Availability Zones in the cluster's "
+		    "SubnetMapping.");
 	}
 	free(rows);
 	return rc;

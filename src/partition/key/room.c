@@ -39,12 +39,12 @@ static int refuse_room(
 	int rc = error_raise(err, ERR_KEY_LIMIT);
 
 	error_advise(err,
-	    "An %s holds %" PRIu64
-	    " %skeys, session keys included, and has no room for more. Delete "
-	    "keys that are not needed.",
+	    "An %s can store at most %" PRIu64
+	    " %skeys, including session keys. Delete keys that you no longer need.",
 	    hsm_type_name(partition->row.type), limit, kind);
 	if (store_logs_only_changes(partition->store))
-		error_add_hint(err, " Room that other logins have reserved counts, too.");
+		error_add_hint(err, " Capacity that other sessions have reserved also counts "
+		    "toward the limit.");
 	return rc;
 }
 

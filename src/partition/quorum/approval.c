@@ -65,11 +65,13 @@ static int check_token(const struct partition *partition, const struct partition
 		    err, guess_holds(GUESS_UNKNOWN_TOKEN) ? ERR_QUORUM_SIGNATURE : ERR_QUORUM_REQUIRED);
 		/* Only an admin is limited to one token for a service, and can delete it. */
 		error_advise(err,
-		    "An HSM does not know this token: it was used, it ended with its login, or it "
-		    "was made while that HSM was joining or out of reach. Get a new one");
+		    "An HSM doesn't recognize this token. The token was already used, the login "
+		    "that created it has ended, or the HSM was joining or unreachable when the "
+		    "token was created. Generate a new token");
 		if (!key)
 			error_add_hint(
-			    err, ", after '{cli}quorum token-sign delete --scope user{cluster}'");
+			    err, " after you run '{cli}quorum token-sign delete --scope "
+			    "user{cluster}'");
 		error_add_hint(err, ", and have it signed.");
 		return rc;
 	}
@@ -128,7 +130,8 @@ static int find_signer(const struct partition *partition,
 	if (!found)
 		return refuse_signer(signature->username, "does not exist.", err);
 	if (signature->role != ROLE_NONE && signature->role != user->role)
-		return refuse_signer(user->name, "has another role than the file says.", err);
+		return refuse_signer(user->name, "has a different role from the one in the "
+		    "token file.", err);
 	if (!is_registered(user))
 		return refuse_signer(user->name, "has not registered a key." REGISTER, err);
 	rc = crypto_verify_sha256(user->public_key, user->public_key_len, digest,
@@ -173,7 +176,7 @@ int partition_check_signatures(const struct partition *partition, const struct k
 	for (size_t i = 0; rc == 0 && i < approval->n_signatures; i++) {
 		if (signed_before(approval, i))
 			rc = refuse_signer(approval->signatures[i].username,
-			    "has signed twice. Each user counts once.", err);
+			    "has signed twice. Remove the duplicate signature.", err);
 		else
 			rc = check_signature(partition, key, digest, &approval->signatures[i], err);
 		if (rc != 0)
@@ -203,13 +206,15 @@ static int advise_approvers(const struct partition *partition, const struct key_
 			bytes_append_format(list, "%s%s", list->len ? ", " : "", users[i].name);
 	}
 	if (registered < required) {
-		error_advise(err, "It takes %u approvers, and only %zu can sign. %s%s.", required,
-		    registered, unregistered.len ? "Not registered: " : "Nobody else may approve",
+		error_advise(err, "This operation requires %u approvers, but only %zu can sign. "
+		    "%s%s.", required,
+		    registered, unregistered.len ? "These users have not registered a signing "
+		    "key: " : "No other users are allowed to approve it",
 		    bytes_text(&unregistered));
 		error_add_hint(err, unregistered.len ? REGISTER : "");
 	} else if (approval) {
-		error_advise(err, "These users can add their signatures to the same file, with "
-		    "'localhsm approve <FILE>': %s.",
+		error_advise(err, "These users can add their signatures to the same file by "
+		    "running 'localhsm approve <FILE>': %s.",
 		    bytes_text(&ready));
 	}
 	bytes_done(&ready);

@@ -70,7 +70,7 @@ static int refuse(const struct attribute_value *value, struct error *err)
 	rc = error_raise(err, is_template(value) ? ERR_ATTRIBUTE_TEMPLATE : ERR_ATTRIBUTE_VALUE,
 	    key_attribute_name(value->attribute), bytes_text(&shown));
 	if (value->binary.len > KEY_ID_MAX)
-		error_advise(err, "An id has at most %d bytes.", KEY_ID_MAX);
+		error_advise(err, "A key ID can be at most %d bytes long.", KEY_ID_MAX);
 	bytes_done(&shown);
 	return rc;
 }

@@ -98,7 +98,8 @@ int partition_permit_key(const struct partition *partition, const struct partiti
 	    key_view_flag(&key->view, ATTR_TOKEN), err);
 
 	if (rc == ERR_KEY_NOT_OWNER && partition_sees(session, key))
-		error_advise(err, "Ask its owner, %s.", key->view.owner);
+		error_advise(err, "This operation on key \"%s\" can be performed only by its owner, %s.",
+		    key->view.label, key->view.owner);
 	return rc;
 }
 

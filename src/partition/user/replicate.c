@@ -117,8 +117,8 @@ static int refuse_other(
 		return 0;
 	rc = error_raise(err, ERR_USER_EXISTS);
 	error_advise(err,
-	    "The user has another role, password or public key there. 'localhsm compare' "
-	    "shows what differs.");
+	    "The destination has this user with a different role, password, or public key. Run "
+	    "'localhsm compare' to see the differences.");
 	return rc;
 }
 

@@ -33,7 +33,8 @@ int partition_user_find(const struct partition *partition, const char *name, enu
 		error_advise(err, "The user %s has the role %s, not %s.", name,
 		    user_role_name(user->role), user_role_name(role));
 	else
-		error_advise(err, "There is no user %s: see '{cli}user list{cluster}'.", name);
+		error_advise(err, "There is no user %s. Run '{cli}user list{cluster}' to see "
+		    "the users.", name);
 	return rc;
 }
 
@@ -80,7 +81,7 @@ int partition_check_user_room(const struct partition *partition, int64_t more, s
 		return rc;
 	rc = error_raise(err, ERR_USER_LIMIT);
 	error_advise(err,
-	    "An %s holds %zu users, and has no room for more. Delete users who are not needed.",
+	    "An %s can have at most %zu users. Delete users that you no longer need.",
 	    hsm_type_name(partition->row.type), limit);
 	return rc;
 }
@@ -157,8 +158,8 @@ static int check_deletable(struct partition *partition, const char *name, struct
 		rc = store_key_owned_by(partition->store, partition->row.id, name, &owned, err);
 	if (rc == 0 && owned) {
 		rc = error_raise(err, ERR_USER_OWNS_KEYS);
-		error_advise(err, "A new password shuts the user out and keeps the keys. To delete "
-		    "the user, have %s delete them first: an admin cannot.", name);
+		error_advise(err, "Admins can't delete keys, so have %s delete them first. To "
+		    "block the user but keep the keys, change the user's password instead.", name);
 	}
 	return rc;
 }

@@ -156,7 +156,7 @@ static int check_writable(struct pg_db *db)
 	if (pg_head_check(db) != 0 || !db->is_read_only)
 		return (int)db->failure.code;
 	error_raise(&db->failure, ERR_ESTATE_WRITE, db->server.text, "the server is read-only");
-	error_advise(&db->failure, "Set target_session_attrs=read-write in the address.");
+	error_advise(&db->failure, "Add target_session_attrs=read-write to the database URL.");
 	return ERR_ESTATE_WRITE;
 }
 

@@ -119,7 +119,7 @@ class RepairTest(ClonesTest):
             result = self.estate.cli(noun, "replicate", *words, *self.route,
                                      as_user={**BOTH, "LOCALHSM_ERROR_DETAIL": "1"})
             self.assertEqual(result.data, f"{noun.title()} replicate failed on 1 of 2 connections")
-            self.assertIn("has the fault refuses", result.answer["error"]["hint"])
+            self.assertIn("has an injected fault", result.answer["error"]["hint"])
             self.replicate(noun, *words)
         self.assertEqual(self.differences(), [])
 

@@ -42,7 +42,7 @@ BROKEN = {
     "no_key": ("hsm2m", 'rm "$LOCALHSM_HOME/estate.key"', "estate", "is missing", LOGIN),
     "open_key": ("hsm2m", 'chmod 644 "$LOCALHSM_HOME/estate.key"', "estate", "read by other users", KEY),
     "damaged": ("hsm2m", 'seq 9999 >"$LOCALHSM_HOME/estate.db"', "estate", "cannot be read", LOGIN),
-    "no_home": ("hsm2m", 'mv "$LOCALHSM_HOME" estate; unset LOCALHSM_HOME', "estate", "Cannot tell where", KEY),
+    "no_home": ("hsm2m", 'mv "$LOCALHSM_HOME" estate; unset LOCALHSM_HOME', "estate", "Cannot locate", KEY),
     "no_config": ("hsm2m", 'rm "$CFG"', "cli", "does not exist", KEY),
     "template": ("hsm2m", 'configure-cli remove-cluster --cluster-id "$ID"', "cli", "is the template", KEY),
     "invalid_config": ("hsm2m", 'echo { >"$CFG"', "cli", "is not valid", KEY),

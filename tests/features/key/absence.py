@@ -35,7 +35,7 @@ class AbsenceTest(LabTest):
 
     def test_no_cause_is_made_up(self):
         for words in "attr.label=nowhere", "attr.label=hidden attr.key-length-bytes=32":
-            self.assertEqual(self.hint(f"key delete --filter {words}"), "")
+            self.assertNotIn("belongs to", self.hint(f"key delete --filter {words}"))
         self.assertNotIn("No key was found", self.estate.log())
 
     def test_a_list_logs_the_cause_once(self):
@@ -73,7 +73,7 @@ class AbsenceTest(LabTest):
         self.estate.lab_command("fault", "clear")
         self.estate.lab_command("fault", "set", "--hsm-id", first, "--kind", "unreachable")
         self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
-        self.assertIn(f"(alone) is on too few HSMs: {first} has it, but the client does not reach that HSM",
+        self.assertIn(f"(alone) is on too few HSMs. It exists on {first}, but the client cannot reach that HSM",
                       self.hint("key delete --filter attr.label=alone"))
 
     def test_a_key_that_one_hsm_has_missed(self):

@@ -17,7 +17,7 @@
 static const struct {
 	const char *line, *candidates;
 } lines[] = {
-    {"", "cloud echo enter exit fruit help pick quit session"},
+    {"", "cloud echo enter exit fruit help pick quit"},
     {"e", "echo enter exit"},
     {"fr", "fruit"},
     {"fruit ", "eat help list pack"},
@@ -137,23 +137,27 @@ START_TEST(common_beginning)
 }
 END_TEST
 
-/* NULL: not kept. */
 static const struct {
 	const char *line, *kept;
+	bool is_only_for_session;
 } entries[] = {
     {"echo --text 'a\xe2\x80\xae\xe2\x80\xac'", "echo --text $'a\\xe2\\x80\\xae\\xe2\\x80\\xac'"},
     {"fruit list", "fruit list"},
     {"echo  --text 'a b'", "echo  --text 'a b'"},
-    {" fruit list", NULL},
+    {" fruit list", " fruit list", true},
     {"enter --name a --password geheim", "enter --name a"},
     {"enter --password=geheim --name 'a b'", "enter --name a\\ b"},
     {"echo --secret 'a b' -v", "echo -v"},
     {"enter --password=geheim --name $'a\\nb'", "enter --name $'a\\nb'"},
     {"enter --password $'ge\\x68eim' --name a", "enter --name a"},
     {"echo --text $'a\\nb'", "echo --text $'a\\nb'"},
-    {"enter --nme a --password geheim", NULL},
-    {"enter --name a geheim", NULL},
-    {"loginHSM CU a geheim", NULL},
+    {"enter --nme a --password geheim", "enter --nme a", true},
+    {"enter --name a --pasword geheim", "enter --name a", true},
+    {"entr --password=geheim --name a", "entr --name a", true},
+    {"entr --password ganz geheim --name a", "entr --name a", true},
+    {"entr alice Geheim-42", "entr alice", true},
+    {"enter --name a Geheim-42", "enter --name a", true},
+    {"fruit ate --name  strawberry", "fruit ate --name  strawberry", true},
     {"pick --lef a", "pick --lef a"},
     {"help enter", "help enter"},
 };
@@ -168,8 +172,8 @@ START_TEST(keeps_no_secret)
 
 	ck_assert_int_eq(tokenise(line, strlen(line), &words, &error), 0);
 	ck_assert_int_eq(parse(&toy, &words, &parsed, &error), 0);
-	ck_assert_int_eq(history_entry(line, &words, &parsed, &kept), entries[_i].kept != NULL);
-	ck_assert_str_eq(bytes_text(&kept), entries[_i].kept ? entries[_i].kept : "");
+	ck_assert_int_eq(history_entry(&toy, line, &words, &parsed, &kept), !entries[_i].is_only_for_session);
+	ck_assert_str_eq(bytes_text(&kept), entries[_i].kept);
 	parsed_done(&parsed);
 	bytes_done(&kept);
 	words_done(&words);

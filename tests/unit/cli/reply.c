@@ -292,8 +292,8 @@ START_TEST(shows_detail_when_asked)
 					      "    \"name\": \"NOT_LOGGED_IN\",\n"
 					      "    \"hint\": \"Run 'login --username <USERNAME> "
 					      "--role <ROLE>' first, in the same "
-					      "interactive session: a login by a single "
-					      "command ends with it.\"\n"
+					      "interactive session. Outside a session, a login "
+					      "ends when the command exits.\"\n"
 					      "  }\n"
 					      "}");
 	bytes_done(&message);

@@ -71,7 +71,7 @@ static const struct {
     {"a 'b", 4, "a quote (') is not closed"},
     {"a \"b\\\"", 6, "a quote (\") is not closed"},
     {"'", 1, "a quote (') is not closed"},
-    {"a\0b", 3, "the line holds a NUL byte"},
+    {"a\0b", 3, "the line contains a NUL byte"},
     {"$'a\\'", 5, "a quote ($') is not closed"},
     {"$'a\\", 4, "a quote ($') is not closed"},
     {"$'\\q'", 5, "\\q" NO_CHARACTER},

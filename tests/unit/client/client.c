@@ -251,7 +251,7 @@ START_TEST(a_refused_login_hints_at_hsms_that_lack_the_user)
 	refuse_hinting(client_login(connection, "admin", ROLE_ADMIN, &wrong, &err), ERR_CREDENTIALS,
 	    "", "Check the password");
 	refuse_hinting(client_login(connection, "nobody", ROLE_ADMIN, &wrong, &err),
-	    ERR_CREDENTIALS, "", "There is no user of this name");
+	    ERR_CREDENTIALS, "", "There is no user with this name");
 	secret_done(&wrong);
 }
 END_TEST

@@ -136,7 +136,7 @@ START_TEST(an_hsm_that_was_away_has_no_token)
 	find_second();
 	ck_assert_int_eq(only_token().cluster_coverage, COVERAGE_INCONSISTENT);
 	refuse_hinting(create("erin", ROLE_CRYPTO_USER, "token"), ERR_QUORUM_SIGNATURE, "",
-	    "joining or out of reach");
+	    "joining or unreachable");
 	ck_assert_int_eq(view_of("erin").role, ROLE_NONE);
 	succeed(quorum_delete_tokens(connection, false, &err));
 	generate_approved("token");

@@ -1,0 +1,160 @@
+/* Tips and hints for shell syntax that an interactive session doesn't support. */
+#include "cli/shell-syntax.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/text.h"
+#include "cli/parse.h"
+#include "cli/resolve.h"
+#include "cli/tokenise.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const char prompt_tip[] =
+    "the line starts with a pasted prompt; remove the prompt and enter only the command";
+static const char comment_tip[] =
+    "'#' doesn't start a comment in an interactive session; remove the comment";
+static const char pipe_tip[] = "an interactive session doesn't support pipes ('|'); to pipe the "
+			       "output, run this as a single command in your shell";
+static const char output_tip[] = "an interactive session doesn't support redirection ('>'); to "
+				 "save the output, run this as a single command in your shell";
+static const char input_tip[] =
+    "an interactive session doesn't support redirection ('<'); if this is a placeholder from an "
+    "example, replace it with your own value";
+static const char list_tip[] =
+    "an interactive session doesn't support ';' or '&&'; enter one command per line";
+
+static bool ends_with_one_of(const char *word, const char *characters)
+{
+	return *word != '\0' && strchr(characters, word[strlen(word) - 1]);
+}
+
+/* Recognizes our own prompts, such as "aws-cloudhsm >", and those of shells, such as "$". */
+static bool starts_with_prompt(const struct program *program, const struct words *words)
+{
+	const char *first = words->at[0], *second = words->count > 1 ? words->at[1] : "";
+	const char *prompt = program->repl_prompt ? program->repl_prompt : "";
+	const size_t name_len = strcspn(prompt, " >");
+
+	if (name_len > 0 && strncmp(first, prompt, name_len) == 0)
+		return true;
+	if (*first == '#')
+		return first[1] == '\0' && strstr(second, program->name);
+	if (ends_with_one_of(first, "$%>#"))
+		return true;
+	/* "alice@cluster-abc > user list", or "[ec2-user@host ~]$ cloudhsm-cli user list" */
+	return strchr(first, '@') && ends_with_one_of(second, "$%>#");
+}
+
+static const char *tip_for_word(const char *word)
+{
+	if (*word == '#')
+		return comment_tip;
+	if (strcmp(word, "&&") == 0 || ends_with_one_of(word, ";"))
+		return list_tip;
+	if (*word == '<')
+		return input_tip;
+	if (strchr(word, '|'))
+		return pipe_tip;
+	return strchr(word, '>') ? output_tip : NULL;
+}
+
+/* Returns true if the word was accepted as a value, in which case '#' or '|' is probably intended.
+ */
+static bool is_intended(const struct words *words, const struct parsed *parsed, size_t index)
+{
+	const char *word = words->at[index];
+
+	if (parsed->uses && parsed->uses[index].kind == VALUE_SECRET)
+		return true;
+	if (index == parsed->usage.at)
+		return false;
+	return strchr(word, '=') || (index > 0 && word_is_option(words->at[index - 1]));
+}
+
+const char *shell_syntax_tip(
+    const struct program *program, const struct words *words, const struct parsed *parsed)
+{
+	const char *tip = NULL;
+
+	if (words->count > 0 && parsed->path[0] == '\0' && starts_with_prompt(program, words))
+		return prompt_tip;
+	/* Later words don't explain the error, because the parser stopped before it reached them.
+	 */
+	for (size_t i = 0; !tip && i < words->count && i <= parsed->usage.at; i++)
+		tip = is_intended(words, parsed, i) ? NULL : tip_for_word(words->at[i]);
+	return tip;
+}
+
+const char *shell_syntax_tip_for_text(const char *line)
+{
+	const char *comment = *line == '#' ? line : strstr(line, " #");
+
+	/* An apostrophe in a comment is read as an unclosed quote. */
+	return comment && comment < line + strcspn(line, "'\"") ? comment_tip : NULL;
+}
+
+const char *shell_syntax_after_home(const char *path)
+{
+	static const char *const homes[] = {"~/", "$HOME/", "${HOME}/"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(homes); i++) {
+		if (starts_with(path, homes[i]))
+			return path + strlen(homes[i]) - 1;
+	}
+	return NULL;
+}
+
+static void advise_missing_file(const char *path, struct error *err)
+{
+	char *absolute = path_absolute(path);
+
+	if (!absolute)
+		return;
+	if (err->code == ERR_FILE_READ && !file_exists(absolute))
+		error_advise(err, "The file %s doesn't exist. Check the path.", absolute);
+	absolute[file_directory_length(absolute)] = '\0';
+	if (err->code == ERR_FILE_WRITE && !file_exists(absolute))
+		error_advise(err,
+		    "The directory %s doesn't exist. Create it, or specify another path.",
+		    absolute);
+	free(absolute);
+}
+
+static void advise_path(const char *path, struct error *err)
+{
+	const char *home = getenv("HOME"), *after_home = shell_syntax_after_home(path);
+
+	if (after_home && home)
+		error_advise(err,
+		    "%.*s is not expanded here, because only a shell does that. Use the full path "
+		    "instead: %s%s",
+		    (int)(after_home - path), path, home, after_home);
+	else if (*path == '~' || *path == '$')
+		error_advise(err, "~ and environment variables are not expanded here, because only "
+				  "a shell does that. Use the full path instead.");
+	else if (starts_with(path, "file://") || starts_with(path, "fileb://"))
+		error_advise(err,
+		    "Only the AWS CLI uses the %.*s prefix. Remove it, and specify just the path: "
+		    "%s",
+		    (int)(strstr(path, "//") + 2 - path), path, strstr(path, "//") + 2);
+	else
+		advise_missing_file(path, err);
+}
+
+void shell_syntax_advise_path(struct error *err)
+{
+	const struct places *values = &err->text_places;
+	struct bytes path = BYTES_INIT;
+
+	if ((err->code != ERR_FILE_READ && err->code != ERR_FILE_WRITE) || err->hint[0] != '\0' ||
+	    values->count != 2)
+		return;
+	/* The two values in these errors are the path and the reason. */
+	bytes_append(&path, err->text + values->at[0].start, values->at[0].len);
+	if (!strstr(bytes_text(&path), SENTENCE_ELLIPSIS))
+		advise_path(bytes_text(&path), err);
+	bytes_done(&path);
+}

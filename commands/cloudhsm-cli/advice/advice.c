@@ -1,0 +1,165 @@
+/* Chooses the hint for a failed command, and contains the hints that need only its arguments. */
+#include "commands/cloudhsm-cli/advice/advice.h"
+
+#include "base/error.h"
+#include "base/text.h"
+#include "cli/args.h"
+#include "cli/command.h"
+#include "commands/cloudhsm-cli/app.h"
+#include "localhsm/hsm-rules.h"
+
+static const char *value_of(const struct args *args, const char *option)
+{
+	const char *value = args_text_by_name(args, option);
+
+	return value ? value : "";
+}
+
+static void advise_unrelated(const struct args *args, struct error *err)
+{
+	const char *source = value_of(args, "source-cluster-id");
+
+	error_advise(err,
+	    "Cluster %s is not a clone of %s. To create a clone, find a backup with 'localhsm "
+	    "cloudhsmv2 describe-backups --filters clusterIds=%s', and then run 'localhsm up "
+	    "--source-backup-id <BACKUP ID>'. To copy a key to an unrelated cluster, wrap it and "
+	    "unwrap it instead.",
+	    value_of(args, "destination-cluster-id"), source, source);
+}
+
+static void advise_missing_user(const struct args *args, struct error *err)
+{
+	error_advise(err,
+	    "Log in to both clusters as an admin, and copy the user with '{cli}user replicate "
+	    "--username <USERNAME> --role crypto-user --source-cluster-id %s "
+	    "--destination-cluster-id %s'.",
+	    value_of(args, "source-cluster-id"), value_of(args, "destination-cluster-id"));
+}
+
+static void advise_imported_type(const struct args *args, struct error *err)
+{
+	const bool is_rsa = !starts_with(value_of(args, "key-type-class"), "rsa");
+
+	error_advise(err, "The file %s contains an %s public key. Specify --key-type-class %s.",
+	    value_of(args, "path"), is_rsa ? "RSA" : "EC", is_rsa ? "rsa-public" : "ec-public");
+}
+
+static void advise_data_length(const struct args *args, struct error *err)
+{
+	const char *path = args_text_by_name(args, "data-path");
+	const char *type = args_text_by_name(args, "data-type");
+
+	if (!type || strcmp(type, "raw") == 0)
+		error_advise(err, "%s%s is too long for this mechanism. Use ed25519ph instead.",
+		    path ? "The file " : "The value of --data", path ? path : "");
+	else
+		error_advise(err,
+		    "With --data-type %s, %s%s must be %s. To pass the message itself, use "
+		    "--data-type raw.",
+		    type, path ? "the content of " : "the decoded value of --data",
+		    path ? path : "",
+		    err->code == ERR_DIGEST_INFO
+			? "the DigestInfo prefix (RFC 8017, section 9.2) followed by the binary "
+			  "hash"
+			: "the binary hash of the message, not the message or a hexadecimal hash");
+}
+
+/* Returns why a new key can't be created with the attribute, or NULL if it can. */
+static const char *creation_fault(const struct attribute_value *value, enum key_class class)
+{
+	if (value->attribute == ATTR_LABEL)
+		return "the label is set with its own option";
+	if (value->attribute == ATTR_TRUSTED)
+		return "only an admin can mark a key as trusted, after the key is created";
+	if (!key_attribute_is_given(value->attribute))
+		return "the HSM determines this attribute";
+	return key_class_refusal(class, value);
+}
+
+static bool advise_attribute_list(
+    const struct args *args, const char *option, enum key_class class, struct error *err)
+{
+	struct attribute_list list = ATTRIBUTE_LIST_INIT;
+	struct error ignored = ERROR_INIT;
+	size_t count;
+	const char *const *words = args_list(args, args_option(args, option), &count);
+	const char *fault = NULL;
+
+	if (attribute_list_parse(words, count, &list, &ignored) != 0)
+		return false;
+	for (size_t i = 0; !fault && i < list.count; i++) {
+		fault = creation_fault(&list.values[i], class);
+		if (fault)
+			error_advise(
+			    err, "Remove %s from --%s, because %s.", words[i], option, fault);
+	}
+	attribute_list_done(&list);
+	return fault != NULL;
+}
+
+static void advise_new_attributes(const struct args *args, struct error *err)
+{
+	const char *type = value_of(args, "key-type-class");
+	enum key_class class = KEY_CLASS_SECRET;
+
+	if (strchr(type, '-') && !starts_with(type, "generic"))
+		class = strstr(type, "-public") ? KEY_CLASS_PUBLIC : KEY_CLASS_PRIVATE;
+	if (!advise_attribute_list(args, "attributes", class, err) &&
+	    !advise_attribute_list(args, "public-attributes", KEY_CLASS_PUBLIC, err))
+		(void)advise_attribute_list(args, "private-attributes", KEY_CLASS_PRIVATE, err);
+}
+
+/* Returns false if the error might be about one of the selected keys instead. */
+static bool advise_about_arguments(const struct args *args, struct error *err)
+{
+	const bool imports = strcmp(args_path(args), "key import pem") == 0;
+
+	if (err->code == ERR_USER_EXISTS)
+		error_advise(err,
+		    "The username %s is already taken. Usernames are case-insensitive, and must be "
+		    "unique across roles. Choose another name, or reset this user's password with "
+		    "'{cli}user change-password{cluster}'.",
+		    value_of(args, "username"));
+	else if (err->code == ERR_CLUSTERS_UNRELATED)
+		advise_unrelated(args, err);
+	else if (err->code == ERR_OWNER_MISSING || err->code == ERR_SHAREE_MISSING)
+		advise_missing_user(args, err);
+	else if (err->code == ERR_WRAP_HASH)
+		error_advise(err, "Specify --mgf mgf1-%s to match --hash-function.",
+		    value_of(args, "hash-function"));
+	else if (err->code == ERR_DATA_BASE64)
+		advise_base64(args, err);
+	else if (err->code == ERR_DATA_LENGTH || err->code == ERR_DIGEST_INFO)
+		advise_data_length(args, err);
+	else if (err->code == ERR_ATTRIBUTE_VALUE && !args_has_by_name(args, "name"))
+		advise_new_attributes(args, err);
+	else if (imports && err->code == ERR_KEY_TYPE_MISMATCH)
+		advise_imported_type(args, err);
+	else if (imports && err->code == ERR_KEY_SIZE)
+		error_advise(err,
+		    "The HSM doesn't support the size of the key in %s. Use a 2048-bit, 3072-bit, "
+		    "or "
+		    "4096-bit RSA key.",
+		    value_of(args, "path"));
+	else if (imports && err->code == ERR_PEM_INVALID)
+		error_advise(err,
+		    "The file %s must contain one public key in PEM format (-----BEGIN PUBLIC "
+		    "KEY-----). To import a private or secret key, wrap it, and then use key "
+		    "unwrap.",
+		    value_of(args, "path"));
+	else
+		return false;
+	return true;
+}
+
+void advise(const struct command_context *context, const struct args *args, struct error *err)
+{
+	const struct app *app = context->app;
+	struct connection *connection = app->connection ? app->connection : app->source;
+
+	/* A hint from the engine is more specific than ours, but doesn't name the filter. */
+	if (err->hint[0] != '\0' && err->code != ERR_KEY_NOT_SINGLE)
+		return;
+	if (!advise_about_arguments(args, err) && connection)
+		advise_about_keys(connection, args, err);
+}

@@ -1,0 +1,283 @@
+/*
+ * Hints about wrapped keys and signatures that are in the wrong format.
+ *
+ * These look only at the user's input and at the key's public attributes. They never reveal which
+ * step of the decryption failed.
+ */
+#include "commands/cloudhsm-cli/advice/advice.h"
+
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/files.h"
+#include "base/quoted.h"
+#include "base/text.h"
+#include "cli/args.h"
+
+#include <ctype.h>
+
+/* Random binary data of this length is very unlikely to consist only of text characters. */
+#define TEXT_LENGTH_MIN 16
+#define DER_INTEGER 0x02
+#define DER_SEQUENCE 0x30
+#define DER_ONE_LENGTH_BYTE 0x81
+
+/* Binary input that is passed in base64 with one option, or as a file with another. */
+struct input {
+	const char *option; /* "data" or "signature"; the file option adds "-path" */
+	const char *path;   /* NULL if the input was passed in base64 */
+	const char *noun;   /* "wrapped key" or "signature" */
+	const struct bytes *data;
+};
+
+/* Returns a phrase that can start a sentence, such as "The file key.bin". */
+static struct error_words subject_of(const struct input *input)
+{
+	struct error_words subject = {""};
+
+	if (input->path)
+		sentence_print(subject.text, sizeof(subject.text), "The file %s", input->path);
+	else
+		sentence_print(
+		    subject.text, sizeof(subject.text), "The decoded value of --%s", input->option);
+	return subject;
+}
+
+static bool is_text(const struct bytes *data)
+{
+	for (size_t i = 0; i < data->len; i++) {
+		if (data->data[i] > '~' || (data->data[i] < ' ' && !isspace(data->data[i])))
+			return false;
+	}
+	return data->len >= TEXT_LENGTH_MIN;
+}
+
+static bool is_hex(const char *text)
+{
+	text += starts_with(text, "0x") ? 2 : 0;
+	return text[strspn(text, "0123456789abcdefABCDEF \r\n")] == '\0';
+}
+
+static bool is_base64(const char *text)
+{
+	struct bytes decoded = BYTES_INIT;
+	const bool is_valid = bytes_from_base64(&decoded, text, strlen(text));
+
+	bytes_done(&decoded);
+	return is_valid;
+}
+
+static void advise_base64_file(const struct input *input, struct error *err)
+{
+	struct bytes path = BYTES_INIT;
+
+	quoted_append_inner(&path, input->path);
+	error_advise(err,
+	    "The file %s contains base64 text, but --%s-path expects binary data. Decode it in "
+	    "your "
+	    "shell with 'base64 -d %s > decoded.bin', or pass the text with --%s.",
+	    input->path, input->option, bytes_text(&path), input->option);
+	bytes_done(&path);
+}
+
+/* Returns true if the input is empty or is text, which explains the rejection. */
+static bool advise_format(const struct input *input, struct error *err)
+{
+	const struct error_words subject = subject_of(input);
+	const char *text = bytes_text(input->data);
+
+	if (input->data->len == 0)
+		error_advise(err, "%s is empty. Check the command that produced it.", subject.text);
+	else if (!is_text(input->data))
+		return false;
+	else if (text[strspn(text, " \t\r\n")] == '{')
+		error_advise(err,
+		    "%s contains JSON instead of binary data. Copy only the %s from it, and "
+		    "pass that base64 text with --%s.",
+		    subject.text, input->noun, input->option);
+	else if (strstr(text, "-----BEGIN "))
+		error_advise(err, "%s is in PEM format, but this command expects the binary %s.",
+		    subject.text, input->noun);
+	else if (is_hex(text))
+		error_advise(err,
+		    "%s contains hexadecimal text instead of binary data. Convert it to binary, "
+		    "for "
+		    "example with xxd -r -p.",
+		    subject.text);
+	else if (!is_base64(text))
+		error_advise(err,
+		    "%s contains text instead of binary data. If the text is base64, remove any "
+		    "quotes around it, and then decode it.",
+		    subject.text);
+	else if (input->path)
+		advise_base64_file(input, err);
+	else
+		error_advise(err, "The value of --%s is encoded in base64 twice. Decode it once.",
+		    input->option);
+	return true;
+}
+
+void advise_base64(const struct args *args, struct error *err)
+{
+	const char *data = args_text_by_name(args, "data");
+	const char *option = data && !is_base64(data) ? "data" : "signature";
+	const char *value = args_text_by_name(args, option);
+
+	if (!value)
+		return;
+	if (file_exists(value) || starts_with(value, "file://") || starts_with(value, "fileb://"))
+		error_advise(err,
+		    "--%s takes base64 text, not a file. To read a file, use --%s-path %s instead.",
+		    option, option, strstr(value, "://") ? strstr(value, "://") + 3 : value);
+	else
+		error_advise(err,
+		    "The value of --%s must be base64, including any = padding at the end. Encode "
+		    "the value, or save it in a file and use --%s-path.",
+		    option, option);
+}
+
+static void advise_unwrapping(const struct args *args, const struct input *input,
+    const struct named_key *key, struct error *err)
+{
+	const char *mechanism = strrchr(args_path(args), ' ') + 1, *parameters = "";
+	const size_t block = key->view.modulus.len, len = input->data->len;
+	const bool is_rsa_aes = strcmp(mechanism, "rsa-aes") == 0;
+
+	if (args_has_by_name(args, "hash-function"))
+		parameters = " and the same --hash-function";
+	else if (args_has_by_name(args, "tag-length-bits"))
+		parameters = args_has_by_name(args, "iv")
+				 ? " and the same --iv, --aad, and --tag-length-bits"
+				 : " and the same --aad and --tag-length-bits";
+	if (block > 0 && (is_rsa_aes ? len <= block : len != block))
+		error_advise(err,
+		    "%s is %zu bytes long, but %s with key %s needs %s %zu bytes. Check that the "
+		    "key "
+		    "was wrapped for this key pair, and try the %s mechanism.",
+		    subject_of(input).text, len, mechanism, key->name,
+		    is_rsa_aes ? "more than" : "exactly", block,
+		    is_rsa_aes ? "rsa-oaep" : "rsa-aes");
+	else
+		error_advise(err,
+		    "%s could not be unwrapped with key %s. Check that it was wrapped with %s, "
+		    "using "
+		    "%s%s, and that the wrapped key's type is %s.",
+		    subject_of(input).text, key->name,
+		    block > 0 ? "the matching public key" : "the same key", mechanism, parameters,
+		    args_text_by_name(args, "key-type-class"));
+}
+
+void advise_wrapped_data(struct connection *connection, const struct args *args,
+    const struct bytes *data, struct error *err)
+{
+	const struct input input = {
+	    "data", args_text_by_name(args, "data-path"), "wrapped key", data};
+	struct named_key key;
+
+	if (err->code != ERR_UNWRAP_FAILED || advise_format(&input, err) ||
+	    !named_key_find(connection, args, "filter", &key))
+		return;
+	advise_unwrapping(args, &input, &key, err);
+	key_view_done(&key.view);
+}
+
+/* Appends the DER INTEGER at *at, padded with zeros to width bytes, and advances *at past it. */
+static bool append_der_integer(const struct bytes *der, size_t *at, size_t width, struct bytes *out)
+{
+	size_t start = *at + 2;
+
+	if (start > der->len || der->data[*at] != DER_INTEGER ||
+	    der->data[*at + 1] > der->len - start)
+		return false;
+	*at = start + der->data[*at + 1];
+	while (start < *at && der->data[start] == 0)
+		start++;
+	if (*at - start > width)
+		return false;
+	for (size_t i = *at - start; i < width; i++)
+		bytes_append_u8(out, 0);
+	bytes_append(out, der->data + start, *at - start);
+	return true;
+}
+
+/* Converts an ECDSA signature from DER (RFC 3279, section 2.2.3) to r followed by s. */
+static bool convert_der(const struct bytes *der, size_t width, struct bytes *out)
+{
+	size_t at;
+
+	if (der->len < 3 || der->data[0] != DER_SEQUENCE)
+		return false;
+	at = der->data[1] == DER_ONE_LENGTH_BYTE ? 3 : 2;
+	if (der->data[at - 1] != der->len - at)
+		return false;
+	for (int i = 0; i < 2; i++) {
+		if (!append_der_integer(der, &at, width, out))
+			return false;
+	}
+	return at == der->len;
+}
+
+/* Returns true if the signature is in DER, whether or not it is also encoded in base64. */
+static bool advise_der(const struct input *input, const struct key_view *key, struct error *err)
+{
+	struct bytes decoded = BYTES_INIT, raw = BYTES_INIT, text = BYTES_INIT;
+	const bool is_encoded =
+	    is_text(input->data) &&
+	    bytes_from_base64(&decoded, bytes_text(input->data), input->data->len);
+	const bool is_der = key->type == KEY_EC && convert_der(is_encoded ? &decoded : input->data,
+						       key_curve_rows[key->curve].bytes, &raw);
+
+	if (is_der) {
+		bytes_append_base64(&text, raw.data, raw.len);
+		error_advise(err,
+		    "%s contains an ECDSA signature in %sDER (ASN.1) format, as OpenSSL and AWS "
+		    "KMS "
+		    "produce it, but CloudHSM expects the raw values r and s. Pass the converted "
+		    "signature instead: --signature %s",
+		    subject_of(input).text, is_encoded ? "base64-encoded " : "", bytes_text(&text));
+	}
+	bytes_done(&text);
+	bytes_done(&raw);
+	bytes_done(&decoded);
+	return is_der;
+}
+
+static void advise_verification(const struct args *args, const struct input *input,
+    const struct named_key *key, struct error *err)
+{
+	const size_t expected = key->view.type == KEY_EC
+				    ? 2 * (size_t)key_curve_rows[key->view.curve].bytes
+				    : key->view.modulus.len;
+	const char *data_path = args_text_by_name(args, "data-path"), *options = "";
+
+	if (args_has_by_name(args, "salt-length"))
+		options = ", --hash-function, --salt-length, and --data-type";
+	else if (args_has_by_name(args, "hash-function"))
+		options = ", --hash-function, and --data-type";
+	if (expected > 0 && input->data->len != expected)
+		error_advise(err,
+		    "%s is %zu bytes long, but a signature for key %s is %zu bytes long. Check "
+		    "that "
+		    "the signature is complete, and that you selected the signer's public key.",
+		    subject_of(input).text, input->data->len, key->name, expected);
+	else
+		error_advise(err,
+		    "%s is not a valid signature of %s for key %s. Check that this is the signer's "
+		    "public key, that the data is unchanged (including any final newline), and "
+		    "that "
+		    "you use the signer's mechanism%s.",
+		    subject_of(input).text, data_path ? data_path : "the data", key->name, options);
+}
+
+void advise_signature(struct connection *connection, const struct args *args,
+    const struct bytes *signature, struct error *err)
+{
+	const struct input input = {
+	    "signature", args_text_by_name(args, "signature-path"), "signature", signature};
+	struct named_key key;
+
+	if (err->code != ERR_SIGNATURE || !named_key_find(connection, args, "key-filter", &key))
+		return;
+	if (!advise_der(&input, &key.view, err) && !advise_format(&input, err))
+		advise_verification(args, &input, &key, err);
+	key_view_done(&key.view);
+}
