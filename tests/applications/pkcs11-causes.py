@@ -331,7 +331,7 @@ class AdviceTest(p.Pkcs11Case):
         self.estate.run("configure-pkcs11", "add-cluster", "--cluster-id", second, check=True)
         for call in self.sign_with_sha1, self.derive_without_kdf:
             self.assertRaises(ck.Refused, call)
-            self.assertRegex(self.log()[-2], "configure-pkcs11 --enable.* has several clusters: remove the others")
+            self.assertRegex(self.log()[-2], "configure-pkcs11 --enable.* several clusters are configured. Remove")
         self.estate.lab_command("down", "--cluster-id", second, "--yes")
         for call in self.sign_with_sha1, self.derive_without_kdf:
             self.assertRaises(ck.Refused, call)

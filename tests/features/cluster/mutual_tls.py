@@ -279,7 +279,7 @@ class ClientTest(MutualTlsLab):
             with self.subTest(certificate=name):
                 self.assertGone(self.host(name, name))
         late = {**self.host("late", "expired-root.pem"), "LOCALHSM_ERROR_DETAIL": "1"}
-        self.assertIn("it or its trust anchor is out of date", self.cli(late, *LIST, as_user=None).stderr)
+        self.assertIn("is outside its validity period", self.cli(late, *LIST, as_user=None).stderr)
         self.ask(self.good, "key", "list", as_user=ALICE)
         # The chain says who signed it, and the client file is in order without it, too.
         self.ask(self.host("bare", "client.crt"), "key", "list", as_user=ALICE)

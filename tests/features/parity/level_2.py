@@ -129,9 +129,9 @@ class LevelTwoTest(LabTest):
              "INFO {connection: 1} is up")])
         self.assertEqual({name: guess.get("line") for name, guess in guesses(report, "refuted").items()}, {
             "USERNAME_CHARACTER": r'''ERROR(414, USERNAME_CHARACTER, CLASS_ANSWER, "The \"name\" cannot have '{}' in '''
-                                  'it", "Only letters, digits and _ are allowed.")',
+                                  'it", "A username can contain only ASCII letters, digits, and underscores (_).")',
             "KEY_NOT_EXTRACTABLE": 'ERROR(506, KEY_NOT_EXTRACTABLE, CLASS_ANSWER, "The key stays inside", '
-                                   '"Its attribute extractable must be true.")',
+                                   '"A key can be exported only if its extractable attribute is true.")',
             "KEY_NOT_PERMITTED": None, "CLI_EXIT_STATUS": None, "SESSION_PROMPTS": None})
         self.assertIn("WRAP_WITH_TRUSTED_STAYS", guesses(report, "open"))
         self.assertRegex(report["summary"], r"^Comparison failed: 1 of \d+ steps")
