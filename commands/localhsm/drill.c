@@ -1,4 +1,4 @@
-/* drill: which faults and which guesses break a command. */
+/* The 'drill' command, which tests a script by injecting faults into its requests. */
 #include "lab/drill.h"
 
 #include "commands/localhsm/commands.h"
@@ -48,11 +48,11 @@ enum option {
 
 /* From DRILL_RECOVERED to DRILL_VERDICTS. */
 static const struct option_choice verdicts[] = {
-    {"recovered", "Also if a run failed, and the second run repaired it"},
-    {"stuck", "Also if the command failed twice without harm"},
-    {"silent", "If the status was 0 and the end differs, or after harm or a run without end"},
-    {"lost", "Only if key material is lost"},
-    {"never", "Only report"},
+    {"recovered", "Fail if the command needs a rerun in any trial, or has a worse result"},
+    {"stuck", "Fail if the command still fails when it is rerun, or has a worse result"},
+    {"silent", "Fail if the command produces a wrong result, causes damage, or hangs"},
+    {"lost", "Fail only if key material is lost"},
+    {"never", "Report the results, but don't fail because of them"},
 };
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
@@ -61,61 +61,64 @@ static const struct option_spec options[] = {
     [OPT_COMMAND] = {.type = OPTION_LIST,
 	.metavar = "COMMAND",
 	.flags = OPTION_POSITIONAL | OPTION_REST | OPTION_REQUIRED,
-	.help = "The program to drill, and its arguments"},
+	.help = "The program to test, followed by its arguments"},
     [OPT_SNAPSHOT] = {.name = "snapshot",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Begin with the estate of this snapshot, and not with a copy of yours"},
+	.help = "Start each run from this snapshot instead of from a copy of your estate"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Begin with what this JSON file declares, in an empty estate or after --snapshot"},
+	.help = "Start each run with the resources that this JSON file declares. They are created "
+		"in an empty estate, or added to the snapshot if you also specify --snapshot"},
     [OPT_JOBS] = {.name = "jobs",
 	.type = OPTION_U64,
 	.metavar = "N",
 	.min = 1,
 	.max = JOBS_MAX,
 	.default_text = "the number of processors",
-	.help = "How many trials run at the same time"},
+	.help = "The number of trials to run in parallel"},
     [OPT_ALL] = {.name = "all",
 	.type = OPTION_FLAG,
-	.help =
-	    "Try each change and read, and not only the first, a middle and the last of each kind"},
+	.help = "Test every request. By default, only the first, middle, and last request of each "
+		"type are tested"},
     [OPT_ONLY] = {.name = "only",
 	.type = OPTION_STRING,
 	.metavar = "TRIAL",
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Run only the trial of this name, and show the command's output. Separate several "
-		"names by commas"},
+	.help = "Run only the named trial, and show the command's output. To run several trials, "
+		"separate their names with commas"},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
 	.default_text = "silent",
-	.help = "The mildest verdict that makes the exit status 1"},
+	.help = "The least severe trial result that causes the drill to fail with exit status 1"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
-	.help = "Stop at the first trial that makes the exit status 1"},
+	.help = "Stop as soon as one trial fails"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
 	.default_text =
-	    "10m for a clean run; for a trial, 10s more than ten times the clean run's, "
-	    "plus its longest sleep of up to a minute",
-	.help = "End a run after this time, like 90s or 10m. A bare number counts seconds"},
+	    "10m for a baseline run, and 10s plus ten times the baseline's duration for a trial",
+	.help = "Stop a run that takes longer than this, such as 90s or 10m. A number without a "
+		"unit means seconds. "
+		"With the default limit, a run's longest sleep (up to a minute) is not counted"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
 	.min = 1,
 	.max = 1000000,
 	.default_text = "100",
-	.help = "Refuse a current directory that is larger. Each trial gets a copy of it"},
+	.help = "The maximum size of the working directory, in megabytes. The limit exists because "
+		"the directory is copied for every trial"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Drill one call on a copy of your estate, and fail only if key material is lost",
+    {"Test a single API call, and fail only if key material is lost",
 	"drill --fail-on lost -- localhsm kms create-key"},
-    {"Repeat one trial, and show the command's output",
+    {"Reproduce one trial, and show the command's output",
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
 };
 
@@ -269,7 +272,8 @@ static int run_trials(struct command_context *context, const struct args *args,
 
 	request.words = args_list(args, OPT_COMMAND, &request.n_words);
 	if (!request.program)
-		rc = error_raisef(err, ERR_RUN, "Cannot find localhsm: %s", strerror(errno));
+		rc = error_raisef(
+		    err, ERR_RUN, "Cannot locate the localhsm executable: %s", strerror(errno));
 	else if (!variables)
 		rc = error_raise(err, ERR_MEMORY);
 	else
@@ -373,65 +377,115 @@ static int run(struct command_context *context, const struct args *args, struct 
 	return rc;
 }
 
-static void write_limits(struct bytes *text)
+static void write_details(struct bytes *text)
 {
-	bytes_append_text(text, "Signatures in an HSM, Luna appliances and commands such as "
-				"'localhsm up' get no faults.\n\n"
-				"The drill does not compare files, output, session keys, logs, "
-				"tags, grants, the policies "
-				"of KMS keys and backups, automatic backups, or CloudHSM Classic. "
-				"It compares new keys by "
-				"label, owner and attributes, but not by material or id.\n\n"
-				"The command meets each fault itself. On AWS, an SDK that retries "
-				"after a lost answer can "
-				"also make a key or an HSM twice.");
+	static const char *const paragraphs[] = {
+	    "The two baseline runs must both succeed and produce the same result, although labels "
+	    "and names can contain a timestamp or a random part. If standard input is not a "
+	    "terminal, every run receives the same input.",
+
+	    "A trial's name consists of the request type, the request's number, and the fault. For "
+	    "example, 'user-create:2:refuses' makes one HSM reject the second 'user create' "
+	    "request. "
+	    "A request that changes an HSM is tested with six faults: one HSM can't be reached "
+	    "('unreachable'), one HSM rejects the change ('refuses'), one HSM doesn't store the "
+	    "change ('lost-write'), the response is lost ('lost-answer'), the request is throttled "
+	    "('throttled'), or the command is killed after the change ('killed'). An AWS API call "
+	    "that changes something is tested with the last three. Read requests, such as logins, "
+	    "searches, and key wrapping, are tested with 'unreachable' and 'throttled'.",
+
+	    "Where AWS's behavior is unconfirmed, localhsm makes an assumption, which is called a "
+	    "guess. If the baseline run relied on a guess, a trial named 'guess:NAME' simulates "
+	    "that guess being wrong. The report lists problems from these trials separately.",
+
+	    "Trials that pass are repeated with variations, which add a suffix to the trial's "
+	    "name. "
+	    "The suffix '+NAME' combines the fault with a wrong guess. The suffix '+at-once' "
+	    "reruns "
+	    "the command immediately, before AWS has finished its background work. The suffix "
+	    "'+rerun' makes a read request fail after the command has already succeeded once.",
+
+	    "Before the drill reruns a failed command, it advances the simulated clock by six "
+	    "hours "
+	    "so that background work can finish. It reads the final state after twelve simulated "
+	    "hours. If a run appears to be waiting for key synchronization, the drill advances the "
+	    "clock by six minutes. New HSMs and clusters are ready immediately unless you run "
+	    "'localhsm set lag realistic' before the drill.",
+
+	    "The drill reports a lost key if the key exists before and after the baseline run, but "
+	    "is no longer in any cluster or in KMS after the trial. It also reports a lost key if "
+	    "the command deletes keys after saving fewer wrapped copies than it did in the "
+	    "baseline "
+	    "run. If both baseline runs write a nonempty file in the working directory, a trial "
+	    "that "
+	    "exits with status 0 must also leave that file nonempty.",
+
+	    "The drill considers a password saved if it appears in the trial's private files, or "
+	    "in "
+	    "the command's arguments, environment, or final lines of output. If the baseline run "
+	    "stores an admin's password somewhere else, the report says so. The drill then treats "
+	    "the admin as locked out only if the command's last login attempt is rejected.",
+
+	    "Each trial has a private copy of your estate, client configuration, working "
+	    "directory, "
+	    "home directory, and script directory. Other locations, such as /etc and /var, are "
+	    "shared by all trials, and changes to them are not undone. With mount namespaces, the "
+	    "private copies appear at their usual paths.",
+
+	    "Some systems, including Docker containers and Ubuntu 24.04, don't allow mount "
+	    "namespaces by default. On those systems, the command runs in a copy of the working "
+	    "directory, and the drill rewrites paths in its arguments and environment to point to "
+	    "the copies. Only small files near the top of the home and script directories are "
+	    "copied, and the other files are read-only. The drill uses Landlock, a Linux security "
+	    "feature, to block writes to your original files and connections to your own 'localhsm "
+	    "serve'. If Landlock is not available, the drill checks your files after each run, and "
+	    "stops if one has changed.",
+
+	    "The drill doesn't inject faults into signing operations on an HSM, Luna appliances, "
+	    "or "
+	    "localhsm's own commands, such as 'localhsm up'. It doesn't compare the command's "
+	    "output, file contents, session keys, logs, tags, grants, resource policies, automatic "
+	    "backups, or CloudHSM Classic. New keys are compared by label, owner, and attributes, "
+	    "but not by key material or ID. The drill doesn't check whether the command saves an "
+	    "admin's MFA key.",
+
+	    "The drill sets AWS_MAX_ATTEMPTS to 1, so that the AWS SDKs don't hide faults by "
+	    "retrying. On AWS, an SDK's automatic retry after a lost response can also create a "
+	    "duplicate key or HSM.",
+	};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(paragraphs); i++)
+		bytes_append_format(text, "%s%s", i > 0 ? "\n\n" : "", paragraphs[i]);
 }
 
 const struct command command_drill = {
     .path = "drill",
-    .summary = "Find the faults and guesses that break a script",
+    .summary = "Test a script by injecting HSM and network faults",
     .description =
-	"Runs the command many times from one estate, and compares the ends. Write -- before the "
-	"command. Each run is in strict mode, on a copy of that estate. It has no way to "
-	"AWS, and its own copies of your client host and of the current directory. Files elsewhere "
-	"are shared by all runs, and are not restored: see localhsm-environment(7). Standard "
-	"input, unless it is a terminal, is read when a run asks for it, and given to every "
-	"run.\n\n"
-	"Two clean runs come first. They must succeed and end alike, but labels and names may "
-	"hold a time or a random part. Then each trial gives one change one fault: an HSM is "
-	"away (unreachable), refuses (refuses) or loses the write (lost-write); the answer is "
-	"lost (lost-answer); the request is throttled beyond the client's retries (throttled); "
-	"or the command is killed just after the change (killed). Calls of the control plane "
-	"and of KMS get the last three, and AWS_MAX_ATTEMPTS is 1. A read is throttled, or the "
-	"whole cluster or the endpoint is unreachable for it. Reads are logins, lists, "
-	"searches, wraps, and the calls that change nothing. Further trials give the other "
-	"answer to each guess on which the clean run relied.\n\n"
-	"A command that fails is run once more, without the fault. Before that the clock "
-	"advances by six hours, so that the service catches up, and all ends are read after "
-	"twelve. It also advances by six minutes during a run that makes no change for three "
-	"times as long as the clean run took, for scripts that wait for the copy of a key.\n\n"
-	"Trials that pass are then repeated, with a suffix to their name. +GUESS gives the "
-	"other answer to a guess on which the fault made the command rely; without --all, a "
-	"kind with three requests or more has most of these only once. +at-once starts the "
-	"second run before the service has caught up, if it had anything to do; after another "
-	"failure a third run waits. HSMs and clusters take time only after 'localhsm set lag "
-	"realistic'. +rerun gives a read its fault in a run that follows a clean one, if the "
-	"command went on after that failure, and if a second clean run changes nothing.\n\n"
-	"The verdict is same for status 0 and the clean end; recovered if a later run reached "
-	"it; stuck if the last run failed, or one did not end; silent for status 0 and another "
-	"end; and lost if key material of the start and of the clean end is in no cluster and "
-	"not in KMS, or if the command deletes its keys after fewer wraps than in a clean run, "
-	"or with fewer wrapped keys in its files. "
-	"A stuck trial is harmed if something is doubled, if something of the start and of the "
-	"clean end is gone or locked, or if a password is not kept. A password is kept if it "
-	"is in the command's directory, TMPDIR, words, variables or last output. If a clean "
-	"run keeps it elsewhere, an admin counts as locked out when the last login of the last "
-	"run was refused, and the answer names the user under limits. The drill does not look for "
-	"an admin's MFA key.\n\n"
-	"The exit status is 1 for silent, lost, harm, and a run without end. It is also 1 if "
-	"the command cannot be drilled, if no trial met its fault, or none of those of one "
-	"change or kind of read.",
-    .section = {"LIMITS", write_limits},
+	"Tests whether a command leaves your users, keys, and clusters in the correct state when "
+	"something goes wrong. Put -- before the command.\n\n"
+	"The drill first runs the command twice without faults to establish a baseline. It then "
+	"runs a series of test cases, called trials. Each trial injects one fault into one "
+	"request, "
+	"reruns the command if it fails, and compares the final state with the baseline.\n\n"
+	"Every run starts from a private copy of your estate (your simulated AWS account), and "
+	"has no access to your AWS credentials. Strict mode is on, so localhsm rejects requests "
+	"that "
+	"AWS would reject. The working directory, home directory, and script directory are also "
+	"private, but changes to files in other locations are not undone.\n\n"
+	"Each trial has one of five results. 'same' means that the command succeeded and the final "
+	"state matches the baseline. 'recovered' means that the command failed, but a rerun "
+	"produced "
+	"the correct state. 'stuck' means that the rerun failed too, or that a run timed out. "
+	"'silent' means that the command reported success, but the final state is wrong or an "
+	"output "
+	"file is missing or empty. 'lost' means that the command destroyed the last copy of a "
+	"key.\n\n"
+	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. A 'stuck' "
+	"trial fails the drill only if it timed out or caused damage, such as a duplicate key, a "
+	"deleted user, or a lost password. The drill also exits with status 1 if a baseline run "
+	"fails, or if it was unable to inject faults into the command's requests.",
+    .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -1,7 +1,8 @@
 /*
- * The drill: runs a command many times from one estate, with a fault at one of its changes or
- * reads, or with a guess answered the other way, and compares each end with that of a run without
- * either.
+ * A drill is a fault-injection test for a script. It runs the script without faults to get a
+ * baseline, and then runs many trials from the same initial estate. Each trial injects a fault into
+ * one request, or simulates the alternative to one guess about AWS, and compares the final state
+ * with the baseline. The code calls a baseline run "clean", and a final state an "end".
  */
 #ifndef LOCALHSM_LAB_DRILL_H
 #define LOCALHSM_LAB_DRILL_H
@@ -45,7 +46,15 @@ enum drill_difference_kind {
 };
 const char *drill_difference_name(enum drill_difference_kind kind); /* "left-over" */
 
-enum drill_thing { THING_OTHER, THING_KEY, THING_USER, THING_POLICY, THING_CLUSTER, THING_KMS };
+enum drill_thing {
+	THING_OTHER,
+	THING_KEY,
+	THING_USER,
+	THING_POLICY,
+	THING_CLUSTER,
+	THING_KMS,
+	THING_FILE
+};
 
 /* What cannot be just a step on the way from the start to the clean end. */
 enum drill_harm { HARM_NONE, HARM_DOUBLED, HARM_GONE };
@@ -150,7 +159,10 @@ struct drill {
 	unsigned limit_seconds; /* after which a run was ended */
 	unsigned clean_milliseconds; /* of a clean run */
 	bool has_mounts; /* each run had a mount namespace, with its copies over the user's files */
-	bool has_input;  /* the runs read the drill's standard input */
+	bool has_landlock; /* Landlock protected the user's files instead */
+	const char
+	    *obstacle;  /* explains an error that the isolation caused in a baseline run, or NULL */
+	bool has_input; /* the runs read the drill's standard input */
 };
 void drill_done(struct drill *drill);
 

@@ -115,18 +115,25 @@ const char *home_sandbox_estate(const char *usual)
 	return is_replaced ? sandbox_value(HOME_VARIABLE) : NULL;
 }
 
-/* A trial has no place but its own directory and its copy of the current one. */
+/* A trial can use only its own directory, and the private directories that are mounted for it. */
 static bool is_allowed(const char *name, const char *path)
 {
+	const struct bytes *places = sandbox_description();
 	const char *trial = sandbox_variable(TRIAL_DIRECTORY);
-	const char *mounted = sandbox_value(SANDBOX_MOUNTED);
 	char resolved[PATH_MAX];
 
 	if (is_hidden(name, path))
 		return false;
-	return !trial ||
-	       (sandbox_resolve(path, resolved) &&
-		   (path_within(trial, resolved) || (mounted && path_within(mounted, resolved))));
+	if (!trial)
+		return true;
+	if (!sandbox_resolve(path, resolved))
+		return false;
+	for (const char *at = NULL;
+	     (at = sandbox_next_place(places, SANDBOX_MOUNTED, at)) != NULL;) {
+		if (path_within(at, resolved))
+			return true;
+	}
+	return path_within(trial, resolved) != NULL;
 }
 
 static bool replace(char **path, const char *other)

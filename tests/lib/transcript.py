@@ -74,7 +74,7 @@ KINDS = {
     "stamp": r"[0-9]{2}/[0-9]{2}/[0-9]{2} [0-9:]{8}\.[0-9]{6}, usecs:[0-9]{16}",
     "handle": r"0x[0-9a-f]+",
     "uuid": r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}",
-    "protection": r"mount-namespace|redirection|(?:a|no) mount namespace[a-z ,]+",
+    "protection": r"mount-namespace|redirection|[A-Z][A-Za-z ]+ your original files[a-z ,']*\.",
     "pem": r"-----BEGIN [A-Z ]+-----[^\"]*-----END [A-Z ]+-----(?:\\n)?",
 }
 

@@ -110,10 +110,11 @@ static int offer_all(const struct setup *setup, const struct drill_request *requ
 	if (pool->failed || !request->only || drill->n_trials > n_before)
 		return pool_check(pool, err);
 	if (first)
-		example = pool_format(pool, ", such as %s:%u:%s", first->kind, first->ordinal,
+		example = pool_format(pool, " (for example, %s:%u:%s)", first->kind, first->ordinal,
 		    trial_fault_name(first->is_read ? TRIAL_THROTTLED : TRIAL_KILLED));
 	return error_raisef(err, ERR_RUN,
-	    "This command has no trial '%s'. Run the drill without --only to see the names%s",
+	    "There is no trial named '%s' for this command. To list the trial names%s, run the "
+	    "drill without --only",
 	    request->only, example);
 }
 

@@ -1,10 +1,15 @@
-/* The runs without a fault: their end, their requests, and the names that vary between them. */
+/* Performs the baseline runs, which have no faults, and records what trials are compared with. */
 #include "lab/drill/private.h"
 
 #include "base/plural.h"
 #include "base/ports.h"
+#include "base/scratch.h"
+#include "base/text.h"
 #include "base/time.h"
+#include "lab/child.h"
 #include "localhsm/estate.h"
+
+#include <string.h>
 
 #define CLEAN_LIMIT_MS 600000U
 #define DIFFERENCES_SHOWN 10
@@ -20,34 +25,125 @@ static int64_t wall_time(const struct setup *setup)
 static int run_next(struct setup *setup, struct drill_trial *run, struct error *err)
 {
 	*run = (struct drill_trial){.guess = -1};
-	return run_workers(setup, run, 1, setup->n_clean_runs++, "Clean runs", DRILL_VERDICTS, err);
+	return run_workers(
+	    setup, run, 1, setup->n_clean_runs++, "Baseline runs", DRILL_VERDICTS, err);
 }
 
-static int refuse_failure(const struct setup *setup, const struct drill_run *run,
-    struct bytes *explanation, struct error *err)
+/* Returns the last line of output, ignoring JSON brackets and the warnings of 'localhsm run'. */
+static const char *find_last_message(const char *output)
 {
-	bytes_append_text(explanation, run->output);
+	const char *last = NULL;
+
+	while (*output != '\0') {
+		const size_t len = strcspn(output, "\n"), indent = strspn(output, " \t\r{}[],");
+
+		if (indent < len && !starts_with(output, "Warning: "))
+			last = output + indent;
+		output += len + (output[len] != '\0');
+	}
+	return last;
+}
+
+/* Repeats the failed run with strict mode off. */
+static int works_leniently(struct setup *setup, bool *works, struct error *err)
+{
+	struct drill_trial lenient;
+	int rc;
+
+	setup->is_lenient = true;
+	rc = run_next(setup, &lenient, err);
+	setup->is_lenient = false;
+	*works = rc == 0 && lenient.runs[0].status == 0;
+	return rc;
+}
+
+static int explain_status(struct setup *setup, const struct drill_run *run, struct error *err)
+{
+	const char *message = find_last_message(run->output);
+	const bool has_started =
+	    run->status != STATUS_NOT_FOUND && run->status != STATUS_NOT_EXECUTABLE;
+	bool is_strict_only = false;
+	const int rc = has_started ? works_leniently(setup, &is_strict_only, err) : 0;
+
+	if (rc != 0)
+		return rc;
+	error_raisef(err, ERR_RUN,
+	    "The command failed with exit status %d before any fault was injected, so the drill "
+	    "has no "
+	    "baseline to compare trials with.",
+	    run->status);
+	if (message)
+		error_append(
+		    err, " Its last message was \"%s\".", obstacles_quote(setup->pool, message));
+	if (is_strict_only)
+		error_append(err, " The command succeeds when strict mode is off, so it relies on "
+				  "behavior that AWS "
+				  "rejects or might reject. To reproduce the failure, run the "
+				  "command after 'localhsm "
+				  "set strict on'");
+	else if (!has_started)
+		error_append(err,
+		    " This status usually means that a program was not found or is not executable");
+	else
+		error_append(err, " Make sure that the command succeeds under 'localhsm run', and "
+				  "then run the drill again");
+	return ERR_RUN;
+}
+
+static int explain_failure(struct setup *setup, const struct drill_run *run, struct error *err)
+{
+	const char *obstacle = obstacles_find(setup, setup->n_clean_runs - 1).explanation;
+
+	if (obstacle && run->status != STATUS_NOT_EXECUTABLE)
+		return error_raisef(
+		    err, ERR_RUN, "The command failed before any fault was injected. %s", obstacle);
 	if (run->timed_out)
 		return error_raisef(err, ERR_RUN,
-		    "Without any fault, the command was still running after %u s, or printed more "
-		    "than 64 MB. If it needs more time, raise --timeout. If it waits for input, "
-		    "give the drill that input, or </dev/null",
+		    "Before any fault was injected, the command ran for more than %u seconds or "
+		    "printed "
+		    "more than 64 MB. If it needs more time, increase --timeout. If it is waiting "
+		    "for "
+		    "input, pipe the input to the drill, or redirect standard input from /dev/null",
 		    setup->limit_ms / 1000);
-	return error_raisef(err, ERR_RUN,
-	    "Without any fault, the command ends with status %d, so there is no clean end to "
-	    "compare with. The drill runs it in strict mode. To repeat that, use 'localhsm run "
-	    "--strict' with the drill's --apply or --snapshot, or with a snapshot of your estate",
-	    run->status);
+	if (setup->n_clean_runs > 1)
+		return error_raisef(err, ERR_RUN,
+		    "The command succeeded in the first baseline run, but failed with exit status "
+		    "%d in the "
+		    "second, although neither had a fault. It may depend on a file that all runs "
+		    "share, "
+		    "such as one in /var. Keep the command's state in the working directory",
+		    run->status);
+	return explain_status(setup, run, err);
+}
+
+/* Starts over if the first run failed to create a file in /tmp, which many programs need to do. */
+static int retry_with_public_directories(
+    struct setup *setup, struct drill_trial *run, struct error *err)
+{
+	const struct obstacles obstacles = obstacles_find(setup, 0);
+	char path[PATH_MAX];
+	int rc;
+
+	if (obstacles.explanation || !obstacles.needs_public_directory)
+		return 0;
+	(void)trial_path(setup, 0, "", path);
+	(void)scratch_remove(&(struct scratch){.path = path});
+	setup->n_clean_runs = 0;
+	rc = landlock_allow_public(setup, err);
+	return rc == 0 ? run_next(setup, run, err) : rc;
 }
 
 static int run_to_success(
     struct setup *setup, struct drill_trial *run, struct bytes *explanation, struct error *err)
 {
-	const int rc = run_next(setup, run, err);
+	int rc = run_next(setup, run, err);
 
-	return rc == 0 && run->runs[0].status != 0
-		   ? refuse_failure(setup, run->runs, explanation, err)
-		   : rc;
+	if (rc == 0 && setup->n_clean_runs == 1)
+		rc = retry_with_public_directories(setup, run, err);
+	if (rc != 0 || run->runs[0].status == 0)
+		return rc;
+	bytes_append_text(explanation, run->runs[0].output);
+	return explain_failure(setup, run->runs, err);
 }
 
 /* Replaces *end. With a drill, it also reads the run's requests and guesses. */
@@ -109,13 +205,19 @@ static int check_ends_alike(
 	if (rc != 0 || differences.count == 0)
 		return rc;
 	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
-		bytes_append_format(explanation, "In the second run, %s %s\n",
+		bytes_append_format(explanation, "After the second baseline run, %s %s.\n",
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
-	    "Two runs without any fault end differently, in %zu %s, so no trial can be judged. "
-	    "Labels "
-	    "and names may vary, but the command must make the same things in each run",
-	    COUNTED(differences.count, "place"));
+	    "Two runs without faults produced different results (%zu %s), so the drill has no "
+	    "baseline to "
+	    "compare trials with. Labels and names can vary, but every run must create the same "
+	    "resources",
+	    COUNTED(differences.count, "difference"));
+}
+
+static bool has_numbered_name(const struct setup *setup)
+{
+	return drill_end_has_numbered_name(setup->clean) || outputs_have_numbered_name(setup);
 }
 
 /* A name with the time must differ in the second run. */
@@ -123,8 +225,7 @@ static int await_next_second(const struct setup *setup, struct error *err)
 {
 	const unsigned left = 1000 - (unsigned)(wall_time(setup) % USEC_PER_SEC / 1000);
 
-	return !drill_end_has_numbered_name(setup->clean) ||
-		       ports_sleep(setup->request->ports, left + TICK_MS)
+	return !has_numbered_name(setup) || ports_sleep(setup->request->ports, left + TICK_MS)
 		   ? 0
 		   : error_raise(err, ERR_INTERRUPTED);
 }
@@ -145,9 +246,15 @@ int clean_run(
 	if (rc == 0)
 		rc = exports_learn(setup, drill, err);
 	if (rc == 0)
+		rc = outputs_learn(setup, err);
+	if (rc == 0)
 		rc = await_next_second(setup, err);
 	if (rc == 0)
 		rc = run_to_success(setup, &second, explanation, err);
+	if (rc == 0) {
+		(void)outputs_narrow(setup, 1);
+		drill->obstacle = obstacles_find(setup, 1).explanation;
+	}
 	/* Generous, because a busy machine must not change a verdict. */
 	if (request->limit_seconds == 0)
 		setup->limit_ms = 10 * drill->clean_milliseconds + 10000;
@@ -165,15 +272,18 @@ int clean_run_later(struct setup *setup, struct drill *drill, bool *has_learnt, 
 	int rc;
 
 	*has_learnt = false;
-	if (setup->n_clean_runs == CLEAN_RUNS_MAX || !drill_end_has_numbered_name(setup->clean))
+	if (setup->n_clean_runs == CLEAN_RUNS_MAX || !has_numbered_name(setup))
 		return 0;
 	rc = run_next(setup, &run, err);
-	if (rc == 0 && run.runs[0].status == 0)
-		rc = compare_latest(setup, &differences, err);
-	else
-		setup->n_clean_runs = CLEAN_RUNS_MAX; /* its end must teach nothing */
-	*has_learnt = rc == 0 && differences.count > 0;
-	if (*has_learnt)
-		rc = learn_names(setup, drill, err);
-	return *has_learnt && rc == 0 ? passwords_learn(setup, err) : rc;
+	if (rc != 0 || run.runs[0].status != 0) {
+		setup->n_clean_runs = CLEAN_RUNS_MAX; /* a failed run must not become a baseline */
+		return rc;
+	}
+	*has_learnt = outputs_narrow(setup, setup->n_clean_runs - 1);
+	rc = compare_latest(setup, &differences, err);
+	if (rc != 0 || differences.count == 0)
+		return rc;
+	*has_learnt = true;
+	rc = learn_names(setup, drill, err);
+	return rc == 0 ? passwords_learn(setup, err) : rc;
 }

@@ -27,7 +27,7 @@ static const char *move_string(
 	end += *end == '"';
 	string = json_parse(text, (size_t)(end - text), reason, sizeof(reason));
 	path = string ? json_string(string) : NULL;
-	if (path && path[0] == '/' && isolation_map(setup, number, path, &moved))
+	if (path && redirect_path(setup, number, path, &moved))
 		json_print_string(bytes_text(&moved), out);
 	else
 		bytes_append(out, text, (size_t)(end - text));
@@ -44,7 +44,7 @@ static const char *move_value(
 	const size_t len = strcspn(text, ";\n");
 	char *path = strndup(text, len);
 
-	if (!path || !isolation_map(setup, number, path, out))
+	if (!path || !redirect_path(setup, number, path, out))
 		bytes_append(out, text, len);
 	out->failed = out->failed || !path;
 	free(path);
@@ -59,8 +59,8 @@ static int rewrite(const char *path, const struct bytes *text, struct error *err
 	    file >= 0 && write(file, text->data, text->len) == (ssize_t)text->len;
 
 	if ((file >= 0 && close(file) != 0) || !is_written)
-		return error_raisef(
-		    err, ERR_RUN, "Cannot write %s for a trial: %s", path, strerror(errno));
+		return error_raisef(err, ERR_RUN,
+		    "Cannot write the trial's configuration file %s: %s", path, strerror(errno));
 	return 0;
 }
 

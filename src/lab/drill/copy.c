@@ -1,4 +1,4 @@
-/* Gives each trial its own copy of the estate and of the current directory. */
+/* Gives each trial its own copy of the estate and of the private files. */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -24,6 +24,7 @@ struct copy {
 	const struct covers *covers; /* more that is left out, or NULL */
 	/* A linked file is copied, because it may be rewritten. An unreadable one is left out. */
 	bool is_client;
+	bool keeps_links;          /* links are copied unchanged */
 	uint64_t megabytes, bytes; /* megabytes: the limit, or 0 for none */
 	struct error *err;
 };
@@ -35,12 +36,27 @@ const char *trial_path(
 	return path;
 }
 
-static int refuse(const char *path, struct error *err)
+const char *trial_file(
+    const struct setup *setup, size_t number, const char *path, char buffer[PATH_MAX])
 {
-	return error_raisef(err, ERR_RUN, "Cannot copy %s for a trial: %s", path, strerror(errno));
+	(void)snprintf(
+	    buffer, PATH_MAX, "%s/%zu/" TRIAL_FILES "%s", setup->request->workspace, number, path);
+	return buffer;
 }
 
-static bool copy_file(const char *from, const char *to, const struct stat *status)
+const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX])
+{
+	(void)snprintf(buffer, PATH_MAX, "%s/" TRIAL_FILES "%s", setup->request->workspace, path);
+	return buffer;
+}
+
+static int refuse(const char *path, struct error *err)
+{
+	return error_raisef(
+	    err, ERR_RUN, "Cannot create a private copy of %s: %s", path, strerror(errno));
+}
+
+bool copy_file(const char *from, const char *to, const struct stat *status)
 {
 	const struct timespec times[] = {status->st_atim, status->st_mtim};
 	const int in = open(from, O_RDONLY | O_CLOEXEC);
@@ -64,14 +80,14 @@ static bool copy_file(const char *from, const char *to, const struct stat *statu
 /* A link into the tree leads into the copy. One that leaves the tree keeps its target. */
 static bool copy_link(const struct copy *copy, const char *from, const char *to)
 {
-	char target[PATH_MAX], *real = realpath(from, NULL);
+	char target[PATH_MAX], *real = copy->keeps_links ? NULL : realpath(from, NULL);
 	const ssize_t len = readlink(from, target, sizeof(target) - 1);
 	struct bytes text = BYTES_INIT;
 	const char *inside;
 	bool is_made;
 
 	target[len > 0 ? len : 0] = '\0';
-	inside = path_within(copy->root, real ? real : target);
+	inside = copy->keeps_links ? NULL : path_within(copy->root, real ? real : target);
 	if (inside && target[0] != '/' && !strstr(target, "..")) {
 		bytes_append_text(&text, target);
 	} else if (inside) {
@@ -138,8 +154,9 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 	copy->bytes += status.st_size > BLOCK ? (uint64_t)status.st_size : BLOCK;
 	if (copy->megabytes > 0 && copy->bytes > copy->megabytes * 1000000)
 		return error_raisef(copy->err, ERR_RUN,
-		    "Each trial gets a copy of the current directory, and %s holds more than "
-		    "%" PRIu64 " MB. Run the drill in a smaller directory, or raise --max-copy",
+		    "The working directory %s is larger than %" PRIu64
+		    " MB, and every trial needs its own copy. "
+		    "Run the drill in a smaller directory, or increase --max-copy",
 		    copy->root, copy->megabytes);
 	if (S_ISDIR(status.st_mode))
 		return copy_directory(copy, from, to, status.st_mode);
@@ -152,7 +169,25 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 		   : 0;
 }
 
-int copy_current_directory(const struct setup *setup, struct error *err)
+/* Creates the ancestors of a path in the workspace's tree, with their original modes. */
+static int make_ancestors(const struct setup *setup, const char *path, struct error *err)
+{
+	for (const char *slash = path; slash; slash = strchr(slash + 1, '/')) {
+		const char *ancestor = pool_copy(setup->pool, path, (size_t)(slash - path));
+		struct stat status = {.st_mode = 0};
+		char to[PATH_MAX];
+
+		(void)stat(ancestor, &status);
+		if (mkdir(template_file(setup, ancestor, to), (status.st_mode & 0777) | S_IRWXU) !=
+			0 &&
+		    errno != EEXIST)
+			return refuse(path, err);
+	}
+	return pool_check(setup->pool, err);
+}
+
+int copy_make_template(
+    const struct setup *setup, const struct private_directories *others, struct error *err)
 {
 	const struct drill_request *request = setup->request;
 	struct copy copy = {.ports = request->ports,
@@ -162,9 +197,12 @@ int copy_current_directory(const struct setup *setup, struct error *err)
 	    .megabytes = request->copy_megabytes,
 	    .err = err};
 	char to[PATH_MAX];
+	int rc = strcmp(copy.root, "/") == 0 ? 0 : make_ancestors(setup, copy.root, err);
 
-	(void)snprintf(to, sizeof(to), "%s/" TRIAL_WORK, request->workspace);
-	return copy_entry(&copy, copy.root, to);
+	for (size_t i = 0; rc == 0 && i < others->count; i++)
+		rc = make_ancestors(
+		    setup, pool_format(setup->pool, "%s/", others->items[i].path), err);
+	return rc == 0 ? copy_entry(&copy, copy.root, template_file(setup, copy.root, to)) : rc;
 }
 
 int drill_copy_client(const char *client, bool is_own, const char *workspace,
@@ -189,8 +227,7 @@ int drill_copy_client(const char *client, bool is_own, const char *workspace,
 	return rc == 0 ? directory_make(to, NULL, err) : rc;
 }
 
-/* Where the current directory has the user's estate or client, its copy has links to the trial's.
- */
+/* The user's estate and client host are never copied. Links to the trial's own replace them. */
 static int link_covers(const struct setup *setup, size_t number, struct error *err)
 {
 	const struct isolation *isolation = setup->isolation;
@@ -198,16 +235,16 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 
 	for (size_t i = 0; rc == 0 && i < isolation->covers.count; i++) {
 		const struct cover *cover = &isolation->covers.items[i];
-		const char *rest = path_within(isolation->directory, cover->real);
+		const struct private_directory *outer =
+		    directories_containing(isolation, cover->real);
 		char target[PATH_MAX], link[PATH_MAX];
 
-		if (!rest)
+		if (outer && outer->has_overlay && !path_within(isolation->directory, cover->real))
 			continue;
 		rc =
 		    directory_make(trial_path(setup, number, cover->substitute, target), NULL, err);
-		(void)trial_path(
-		    setup, number, pool_format(setup->pool, TRIAL_WORK "%s", rest), link);
-		/* One cover can be inside another. */
+		(void)trial_file(setup, number, cover->real, link);
+		/* The parent directory may be absent from the tree, or may itself be a link. */
 		if (rc == 0 && symlink(target, link) != 0 && errno != ENOENT && errno != EEXIST)
 			rc = refuse(cover->real, err);
 	}
@@ -217,11 +254,12 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 int copy_for_trial(const struct setup *setup, size_t number, struct error *err)
 {
 	static const char *const directories[] = {"", "tmp"};
-	static const char *const trees[] = {TRIAL_ESTATE, TRIAL_WORK};
+	static const char *const trees[] = {TRIAL_ESTATE, TRIAL_FILES};
 	static const char *const files[] = {
 	    TRIAL_CHANGES, TRIAL_COUNTER, TRIAL_MADE, TRIAL_PASSWORDS, TRIAL_WRAPS};
 	char from[PATH_MAX], to[PATH_MAX];
-	struct copy copy = {.ports = setup->request->ports, .root = from, .err = err};
+	struct copy copy = {
+	    .ports = setup->request->ports, .root = from, .keeps_links = true, .err = err};
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(directories); i++) {

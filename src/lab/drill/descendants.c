@@ -1,5 +1,4 @@
-/* The processes of a run, as /proc shows them: whether one of them sleeps, and how all are ended.
- */
+/* Finds the processes of a run in /proc, to measure their sleeps and to kill them. */
 #include "lab/drill/isolation.h"
 
 #include "base/process.h"
@@ -70,38 +69,91 @@ void descendants_end(void)
 	}
 }
 
-/* Of sleep(1) the length is known, and one that is too long is not waited for. */
-static bool is_pausing(const struct process *process)
+/* sleep(1) shows its duration in its argument. A longer sleep than our maximum counts as a hang. */
+static bool is_short_sleep_command(pid_t pid)
 {
 	char text[TEXT_MAX], *unit;
 	double seconds;
 
-	if (strcmp(process->status.name, "sleep") != 0)
-		return strstr(read_file(process->pid, "wchan", text), "nanosleep") != NULL;
-	(void)read_file(process->pid, "cmdline", text);
+	(void)read_file(pid, "cmdline", text);
 	seconds = strtod(text + strlen(text) + 1, &unit);
 	if (*unit == 'm')
 		seconds *= 60;
 	return *unit != 'h' && *unit != 'd' && seconds * 1000 <= PAUSE_MAX_MS;
 }
 
-uint64_t descendants_find_pause(pid_t session)
+/*
+ * Runtimes sleep in nanosleep, select, epoll, or a futex, so any blocked thread counts unless it is
+ * clearly waiting for another process. A mistake only delays the detection of a hang.
+ */
+static bool is_sleeping(pid_t thread)
 {
+	static const char *const other_waits[] = {
+	    "do_wait", "pipe_", "sigsuspend", "sigtimedwait", "wait_for_partner", "fifo_open"};
+	struct process_status status;
+	char channel[TEXT_MAX];
+
+	if (!process_read_status(thread, &status) || status.state != 'S')
+		return false;
+	if (strcmp(status.name, "sleep") == 0)
+		return is_short_sleep_command(thread);
+	(void)read_file(thread, "wchan", channel);
+	for (size_t i = 0; i < ARRAY_LENGTH(other_waits); i++) {
+		if (strstr(channel, other_waits[i]) && !strstr(channel, "futex"))
+			return false;
+	}
+	return true;
+}
+
+static void add_sleeper(const struct pauses *before, pid_t thread, struct pauses *after)
+{
+	struct sleeper sleeper = {.thread = thread, .since = before->seen};
+	char text[TEXT_MAX];
+	const char *switches = strstr(read_file(thread, "status", text), SWITCHES);
+
+	if (switches)
+		sleeper.switches = strtoul(switches + strlen(SWITCHES), NULL, 10);
+	for (size_t i = 0; i < before->count; i++) {
+		if (before->sleepers[i].thread == thread &&
+		    before->sleepers[i].switches == sleeper.switches)
+			sleeper.since = before->sleepers[i].since;
+	}
+	after->sleepers[after->count++] = sleeper;
+	if (after->seen - sleeper.since > after->longest)
+		after->longest = after->seen - sleeper.since;
+}
+
+static void add_sleepers(const struct pauses *before, pid_t pid, struct pauses *after)
+{
+	char path[64];
+	DIR *threads;
+
+	(void)snprintf(path, sizeof(path), "/proc/%ld/task", (long)pid);
+	threads = opendir(path);
+	if (!threads)
+		return;
+	for (const struct dirent *entry; (entry = readdir(threads)) != NULL;) {
+		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if (thread > 0 && after->count < SLEEPERS_MAX && is_sleeping(thread))
+			add_sleeper(before, thread, after);
+	}
+	(void)closedir(threads);
+}
+
+void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses)
+{
+	struct pauses after = {.seen = now, .longest = pauses->longest};
 	DIR *processes = opendir("/proc");
-	uint64_t pause = 0;
 
-	for (struct process process; pause == 0 && next_process(processes, &process);) {
-		char text[TEXT_MAX];
-		const char *switches;
-
-		if (process.status.session != session || !is_pausing(&process))
-			continue;
-		switches = strstr(read_file(process.pid, "status", text), SWITCHES);
-		pause = (uint64_t)process.pid << 32;
-		if (switches)
-			pause += strtoul(switches + strlen(SWITCHES), NULL, 10);
+	for (struct process process; next_process(processes, &process);) {
+		/* The session leader is 'localhsm run', whose endpoint threads are always idle. */
+		if (process.status.session == session && process.pid != session)
+			add_sleepers(pauses, process.pid, &after);
 	}
 	if (processes)
 		(void)closedir(processes);
-	return pause;
+	if (after.longest > PAUSE_MAX_MS)
+		after.longest = PAUSE_MAX_MS;
+	*pauses = after;
 }

@@ -71,18 +71,20 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_e
 		return 0;
 	if (trial->n_wraps < setup->n_wraps)
 		detail = pool_format(setup->pool,
-		    "is lost: the trial has wrapped %zu %s, and a clean run %zu",
+		    "is lost, because the trial wrapped only %zu %s and the baseline run wrapped "
+		    "%zu",
 		    COUNTED(trial->n_wraps, "key"), setup->n_wraps);
 	else if (setup->n_saved > 0)
 		rc = count_saved(setup, number, &n_saved, err);
 	if (rc == 0 && !detail && n_saved < setup->n_saved)
 		detail = pool_format(setup->pool,
-		    "is lost: the trial's files hold %zu wrapped %s, and those of a clean run %zu",
+		    "is lost, because the trial saved only %zu wrapped %s and the baseline run "
+		    "saved %zu",
 		    COUNTED(n_saved, "key"), setup->n_saved);
 	if (!detail)
 		return rc;
-	*POOL_ADD(setup->pool, found->items, found->count) = (struct drill_difference){
-	    END_LOST, "a key that the command deletes", detail, THING_KEY, HARM_GONE};
+	*POOL_ADD(setup->pool, found->items, found->count) =
+	    (struct drill_difference){END_LOST, "a deleted key", detail, THING_KEY, HARM_GONE};
 	drill_differences_sort(found);
 	return pool_check(setup->pool, err);
 }

@@ -28,7 +28,8 @@ struct input {
 
 static int refuse(struct error *err)
 {
-	return error_raisef(err, ERR_RUN, "Cannot pass on standard input: %s", strerror(errno));
+	return error_raisef(
+	    err, ERR_RUN, "Cannot pass standard input to the command: %s", strerror(errno));
 }
 
 int input_open(struct input **input, struct error *err)
@@ -106,9 +107,9 @@ static int fetch(struct input *input, struct error *err)
 		return 0;
 	if (input->size > (off_t)INPUT_MEGABYTES * 1000000)
 		return error_raisef(err, ERR_RUN,
-		    "The command reads more than %d MB of input, which each run must get again. "
-		    "Let "
-		    "it read a file",
+		    "The command read more than %d MB from standard input, which is more than the "
+		    "drill can replay for each run. "
+		    "Make the command read from a file instead",
 		    INPUT_MEGABYTES);
 	if (pwrite(input->copy, piece, (size_t)len, input->size) != len)
 		return refuse(err);

@@ -1,173 +1,76 @@
-/* Gives a run the trial's files in place of the user's: by mounts, or else by rewriting paths. */
+/* Chooses the strongest isolation that the system allows, and applies it to each run. */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
 #include "base/sandbox.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Mounts */
+#define OVERLAY_TEMPORARY ".localhsm-tmp"
 
-/* sandbox has the copy and the estate. The workspace may be in the directory that is covered. */
-static bool mount_all(const struct setup *setup, const char *sandbox)
+/* A run */
+
+/* The process is about to call exec, so the new strings are never freed. */
+static bool redirect_all(const struct setup *setup, size_t number, const char **words)
 {
-	const struct isolation *isolation = setup->isolation;
-	const char *workspace = setup->request->workspace;
-	struct error ignored = ERROR_INIT;
-	char work[PATH_MAX];
-
-	(void)snprintf(work, sizeof(work), "%s/" TRIAL_WORK, sandbox);
-	if (!covers_unshare() || chdir(workspace) != 0 ||
-	    mount(work, isolation->directory, "", MS_BIND, NULL) != 0)
-		return false;
-	if (path_within(isolation->directory, workspace) &&
-	    (directory_make(workspace, NULL, &ignored) != 0 ||
-		mount(".", workspace, "", MS_BIND, NULL) != 0))
-		return false;
-	return covers_mount(&isolation->covers, sandbox) && chdir(isolation->directory) == 0;
-}
-
-/* A mount over the root directory has no effect. */
-static bool can_mount(const struct setup *setup)
-{
-	const pid_t child = strcmp(setup->isolation->directory, "/") == 0 ? -1 : fork();
-	int status = 1;
-
-	if (child == 0)
-		_exit(mount_all(setup, setup->request->workspace) ? 0 : 1);
-	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-		continue;
-	return status == 0;
-}
-
-/* Paths */
-
-static bool map_below(const struct setup *setup, size_t number, const char *path,
-    struct cover cover, struct bytes *out)
-{
-	const char *rest = path_within(cover.real, path);
-	char substitute[PATH_MAX];
-
-	if (rest)
-		bytes_append_format(
-		    out, "%s%s", trial_path(setup, number, cover.substitute, substitute), rest);
-	return rest != NULL;
-}
-
-bool isolation_map(const struct setup *setup, size_t number, const char *path, struct bytes *out)
-{
-	const struct isolation *isolation = setup->isolation;
-	char real[PATH_MAX], start[PATH_MAX];
-	bool is_mapped;
-
-	if (!sandbox_resolve(path, real))
-		return false;
-	(void)snprintf(start, sizeof(start), "%s/" TRIAL_ESTATE, setup->request->workspace);
-	is_mapped = map_below(setup, number, real, (struct cover){start, TRIAL_ESTATE}, out);
-	for (size_t i = 0; !is_mapped && i < isolation->covers.count; i++)
-		is_mapped = map_below(setup, number, real, isolation->covers.items[i], out);
-	if (!is_mapped && !isolation->has_mounts)
-		is_mapped = map_below(
-		    setup, number, real, (struct cover){isolation->directory, TRIAL_WORK}, out);
-	if (is_mapped && path[strlen(path) - 1] == '/')
-		bytes_append_char(out, '/');
-	return is_mapped;
-}
-
-static bool is_path(const char *text)
-{
-	return text[0] == '/' || strcmp(text, "..") == 0 || strncmp(text, "../", 3) == 0;
-}
-
-/* A path out of the current directory must lead to where it led. */
-static void fit_path(const struct setup *setup, size_t number, const char *text, struct bytes *out)
-{
-	char real[PATH_MAX];
-
-	if (!is_path(text) || !isolation_map(setup, number, text, out))
-		bytes_append_text(
-		    out, is_path(text) && text[0] != '/' && realpath(text, real) ? real : text);
-}
-
-/* A path, or a list of them such as PATH. */
-static void fit_value(const struct setup *setup, size_t number, const char *text, struct bytes *out)
-{
-	while (strchr(text, ':') && !file_exists(text)) {
-		char *item = strndup(text, strcspn(text, ":"));
-
-		if (!item)
-			break;
-		fit_path(setup, number, item, out);
-		bytes_append_char(out, ':');
-		text += strlen(item) + 1;
-		free(item);
-	}
-	fit_path(setup, number, text, out);
-}
-
-/* A value, or NAME=VALUE. The process is about to be replaced, so the result is never freed. */
-static char *fit_word(const struct setup *setup, size_t number, const char *word)
-{
-	const char *equals = is_path(word) ? NULL : strchr(word, '=');
-	const char *value = equals ? equals + 1 : word;
-	struct bytes fitted = BYTES_INIT;
-	char *text;
-
-	bytes_append(&fitted, word, (size_t)(value - word));
-	fit_value(setup, number, value, &fitted);
-	text = bytes_failed(&fitted) ? NULL : strdup(bytes_text(&fitted));
-	bytes_done(&fitted);
-	return text;
-}
-
-static bool fit_all(const struct setup *setup, size_t number, const char **words)
-{
-	char work[PATH_MAX];
-
 	for (size_t i = 0; i < setup->request->n_words; i++) {
-		words[i] = fit_word(setup, number, words[i]);
+		words[i] = redirect_word(setup, number, words[i]);
 		if (!words[i])
 			return false;
 	}
 	for (char **entry = environ; entry && *entry; entry++) {
-		char *fitted = fit_word(setup, number, *entry);
+		char *redirected = redirect_word(setup, number, *entry);
 
-		if (!fitted)
+		if (!redirected)
 			return false;
-		*entry = fitted;
+		*entry = redirected;
 	}
-	return chdir(trial_path(setup, number, TRIAL_WORK, work)) == 0 &&
-	       setenv("PWD", work, 1) == 0;
+	return true;
 }
 
-/* A run */
+static bool has_mirror(const struct isolation *isolation)
+{
+	for (size_t i = 0; i < isolation->others.count; i++) {
+		if (!isolation->others.items[i].has_overlay)
+			return true;
+	}
+	return !isolation->has_mounts;
+}
 
 bool isolation_enter(const struct setup *setup, size_t number, const char **words)
 {
-	char sandbox[PATH_MAX];
+	const struct isolation *isolation = setup->isolation;
+	const char *temporary = isolation->temporary;
+	char path[PATH_MAX];
 
-	return setup->isolation->has_mounts
-		   ? mount_all(setup, trial_path(setup, number, "", sandbox))
-		   : fit_all(setup, number, words);
+	if (has_mirror(isolation) && !redirect_all(setup, number, words))
+		return false;
+	if (setenv("TMPDIR", temporary ? temporary : trial_path(setup, number, "tmp", path), 1) !=
+	    0)
+		return false;
+	if (isolation->has_mounts)
+		return mounts_enter(setup, trial_path(setup, number, "", path));
+	return chdir(trial_file(setup, number, isolation->directory, path)) == 0 &&
+	       setenv("PWD", path, 1) == 0 && landlock_enter(&isolation->landlock);
 }
 
 bool isolation_describe(const struct setup *setup, size_t number)
 {
+	const struct isolation *isolation = setup->isolation;
 	const struct bytes *hidden = setup->request->places;
 	struct bytes places = BYTES_INIT;
 	char sandbox[PATH_MAX];
 	bool is_described;
 
 	bytes_append(&places, hidden->data, hidden->len);
-	if (setup->isolation->has_mounts)
-		sandbox_add_place(&places, SANDBOX_MOUNTED, setup->isolation->directory);
+	if (isolation->has_mounts)
+		sandbox_add_place(&places, SANDBOX_MOUNTED, isolation->directory);
+	if (isolation->temporary)
+		sandbox_add_place(&places, SANDBOX_MOUNTED, isolation->temporary);
 	is_described = sandbox_describe(trial_path(setup, number, "", sandbox), &places);
 	bytes_done(&places);
 	return is_described;
@@ -175,35 +78,124 @@ bool isolation_describe(const struct setup *setup, size_t number)
 
 /* The drill */
 
+/* Tries the mounts that have been chosen so far, in a child process. */
+static bool can_mount(const struct setup *setup)
+{
+	/* A mount over the root directory has no effect. */
+	const pid_t child = strcmp(setup->isolation->directory, "/") == 0 ? -1 : fork();
+	int status = 1;
+
+	if (child == 0)
+		_exit(mounts_enter(setup, setup->request->workspace) ? 0 : 1);
+	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
+		continue;
+	return status == 0;
+}
+
+static void choose_overlays(const struct setup *setup, const struct private_directories *wanted)
+{
+	struct isolation *isolation = setup->isolation;
+	struct private_directories *chosen = &isolation->others;
+
+	for (size_t i = 0; i < wanted->count; i++) {
+		const struct private_directory *outer =
+		    directories_containing(isolation, wanted->items[i].path);
+		struct private_directory *added;
+		const bool is_nested = outer != NULL;
+
+		if (outer && outer->has_overlay)
+			continue;
+		added = POOL_ADD(setup->pool, chosen->items, chosen->count);
+		*added = wanted->items[i];
+		/* The upper layer of an overlay can't also be part of a mirror. */
+		added->has_overlay = !is_nested && !mounts_exist_below(added->path);
+		if (added->has_overlay && !can_mount(setup))
+			added->has_overlay = false;
+		if (!added->has_overlay && added->is_optional && !setup->pool->failed)
+			chosen->count--;
+	}
+}
+
+/*
+ * rename(2) fails between mounts, even on one file system. Scripts often rename a temporary file
+ * into the working directory, so TMPDIR goes into the same overlay if there is one.
+ */
+static int choose_temporary(const struct setup *setup, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	const struct private_directory *outer =
+	    directories_containing(isolation, isolation->directory);
+	char path[PATH_MAX];
+
+	if (!outer || !outer->has_overlay)
+		return 0;
+	isolation->temporary = pool_format(setup->pool, "%s/" OVERLAY_TEMPORARY, outer->path);
+	return directory_make(template_file(setup, isolation->temporary, path), NULL, err);
+}
+
+static int choose_protection(
+    const struct setup *setup, const struct private_directories *wanted, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+
+	if (can_mount(setup)) {
+		isolation->has_mounts = true;
+		choose_overlays(setup, wanted);
+		if (!has_mirror(isolation) || can_mount(setup))
+			return choose_temporary(setup, err);
+	}
+	isolation->has_mounts = false;
+	isolation->others = (struct private_directories){.count = 0};
+	for (size_t i = 0; i < wanted->count; i++) {
+		/* Protecting all of /tmp would break too many programs. */
+		if (!wanted->items[i].is_optional || !directory_is_public(wanted->items[i].path))
+			*POOL_ADD(setup->pool, isolation->others.items, isolation->others.count) =
+			    wanted->items[i];
+	}
+	endpoints_find(setup->pool, &isolation->endpoints);
+	return landlock_prepare(setup, err);
+}
+
 int isolation_begin(struct setup *setup, struct error *err)
 {
 	const struct drill_request *request = setup->request;
 	const char *const needed[] = {request->workspace, request->program};
 	struct isolation *isolation = pool_array(setup->pool, 1, sizeof(*isolation));
+	struct private_directories wanted = {.count = 0};
 	char directory[PATH_MAX];
 	int rc;
 
 	setup->isolation = isolation;
 	if (!isolation)
 		return error_raise(err, ERR_MEMORY);
+	isolation->landlock.ruleset = -1;
 	if (!getcwd(directory, sizeof(directory)))
 		return error_raisef(
-		    err, ERR_RUN, "Cannot find the current directory: %s", strerror(errno));
+		    err, ERR_RUN, "Cannot determine the working directory: %s", strerror(errno));
 	isolation->directory = pool_text(setup->pool, directory);
 	covers_find(setup->pool, request->places, needed, ARRAY_LENGTH(needed), &isolation->covers);
+	directories_find(setup, &wanted);
 	rc = pool_check(setup->pool, err);
 	if (rc == 0)
-		rc = copy_current_directory(setup, err);
-	isolation->has_mounts = rc == 0 && can_mount(setup);
+		rc = copy_make_template(setup, &wanted, err);
+	if (rc == 0)
+		rc = choose_protection(setup, &wanted, err);
+	if (rc == 0)
+		rc = mirror_build(setup, err);
 	return rc == 0 ? input_open(&isolation->input, err) : rc;
 }
 
 void isolation_end(struct setup *setup, struct drill *drill)
 {
-	if (!setup->isolation)
+	struct isolation *isolation = setup->isolation;
+
+	if (!isolation)
 		return;
-	drill->has_mounts = setup->isolation->has_mounts;
-	drill->has_input = input_was_read(setup->isolation->input);
-	input_close(setup->isolation->input);
+	drill->has_mounts = isolation->has_mounts;
+	drill->has_landlock = isolation->landlock.protects_files;
+	drill->has_input = input_was_read(isolation->input);
+	input_close(isolation->input);
+	if (isolation->landlock.ruleset >= 0)
+		(void)close(isolation->landlock.ruleset);
 	setup->isolation = NULL;
 }

@@ -1,4 +1,19 @@
-/* What keeps the runs of a drill away from the user's files, and what they get in their place. */
+/*
+ * Isolation keeps the runs of a drill from changing the user's files.
+ *
+ * Each trial has a tree named TRIAL_FILES, in which every private file has its original absolute
+ * path. The tree always contains a full copy of the working directory. The home directory, the
+ * script's directory, and the parent of the working directory are private too, but they can be
+ * large, so each of them uses one of two methods:
+ *
+ * - An overlay mount, whose upper layer is in the tree. This requires a mount namespace.
+ * - A mirror, which contains copies of small files and links to everything else. Absolute paths in
+ *   the command's arguments and environment are redirected to the mirror. The original directory
+ *   is protected by a read-only mount, by Landlock, or, failing both, by checking it after each
+ * run.
+ *
+ * The drill builds the tree once in its workspace, and copies it for each trial.
+ */
 #ifndef LOCALHSM_LAB_DRILL_ISOLATION_H
 #define LOCALHSM_LAB_DRILL_ISOLATION_H
 
@@ -7,57 +22,153 @@
 
 #include <sys/types.h>
 
-#define TRIAL_WORK "work" /* the copy of the current directory */
+#define TRIAL_FILES "files"
+
+/* A directory outside the working directory of which each trial gets a private view. */
+struct private_directory {
+	const char *path; /* contains no symbolic links */
+	bool is_optional; /* with a mount namespace, it stays shared if an overlay isn't possible */
+	bool has_overlay; /* false if it is mirrored */
+	bool only_links;  /* its mirror has no copies, because no variable would lead to them */
+};
+struct private_directories {
+	struct private_directory *items; /* a directory comes before its subdirectories */
+	size_t count;
+};
+
+struct tcp_ports {
+	unsigned *items;
+	size_t count;
+};
+
+struct landlock {
+	int ruleset;          /* a file descriptor, or -1 if Landlock is not in use */
+	uint64_t rights;      /* the file operations that the ruleset restricts */
+	bool protects_files;  /* every way to change a file's contents is blocked */
+	bool protects_ports;  /* connections to the user's endpoints are blocked */
+	const char **guarded; /* the directories that runs must not write to */
+	size_t n_guarded;
+};
 
 struct isolation {
-	const char *directory; /* the current one, without links */
+	const char *directory; /* the working directory, without symbolic links */
+	struct private_directories others;
 	struct covers covers;
 	bool has_mounts;
-	struct input *input; /* NULL: the drill has none to pass on */
+	const char *temporary; /* the value of TMPDIR if it is inside an overlay, or NULL */
+	struct landlock landlock;
+	struct tcp_ports endpoints; /* the ports of the user's own 'localhsm serve' processes */
+	struct input *input;        /* NULL if there is no standard input to pass on */
 };
 
 /* isolation.c */
 
 /*
- * Appends the path that leads into the trial where this one leads into the user's files, and
- * returns true. False if it leads elsewhere.
- */
-bool isolation_map(const struct setup *setup, size_t number, const char *path, struct bytes *out);
-/*
- * In the child that becomes the command: gives it the trial's files in place of the user's, and
- * changes its directory. words, a copy of the command, may be rewritten. False with errno set.
+ * Call these two functions in the child process that becomes the command. The first switches to
+ * the trial's files, and may rewrite words, which is a copy of the command. The second records the
+ * final environment for descendants that lose it. Both return false with errno set.
  */
 MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **words);
-/* After the child has its variables: writes them down for its descendants. */
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
+
+/* directories.c */
+
+/* Lists the directories that should be private, apart from the working directory. */
+void directories_find(const struct setup *setup, struct private_directories *found);
+/* Returns the outermost private directory that contains the path, or NULL. */
+const struct private_directory *directories_containing(
+    const struct isolation *isolation, const char *path);
+/* Returns true for a directory such as /tmp, in which every user can create files. */
+bool directory_is_public(const char *path);
+
+/* mounts.c */
+
+/* Returns true if a file system is mounted below the directory. An overlay would hide it. */
+bool mounts_exist_below(const char *directory);
+/*
+ * Enters a new mount namespace, and mounts the files of sandbox (a trial's directory, or the
+ * workspace) over the user's. Returns false with errno set.
+ */
+MUST_CHECK bool mounts_enter(const struct setup *setup, const char *sandbox);
+
+/* redirect.c */
+
+/* If the absolute path is redirected, appends its location in the trial and returns true. */
+bool redirect_path(const struct setup *setup, size_t number, const char *path, struct bytes *out);
+/*
+ * Returns a copy of an argument or of a NAME=VALUE string in which paths are redirected. The
+ * caller frees it. Returns NULL if memory runs out.
+ */
+char *redirect_word(const struct setup *setup, size_t number, const char *word);
 
 /* copy.c */
 
-/* Copies the current directory into the workspace. ERR_RUN. */
-MUST_CHECK int copy_current_directory(const struct setup *setup, struct error *err);
+/* Writes the location of one of the user's paths in a trial's tree to buffer, and returns it. */
+const char *trial_file(
+    const struct setup *setup, size_t number, const char *path, char buffer[PATH_MAX]);
+/* Does the same for the workspace's tree, from which every trial starts. */
+const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX]);
+struct stat;
+/* Copies a regular file with its mode and times. Returns false with errno set. */
+MUST_CHECK bool copy_file(const char *from, const char *to, const struct stat *status);
+/* Creates the workspace's tree, with the working directory and an empty entry for each other. */
+MUST_CHECK int copy_make_template(
+    const struct setup *setup, const struct private_directories *others, struct error *err);
 
-/* client.c: makes the paths in the trial's configurations lead into the trial. ERR_RUN. */
+/* mirror.c */
+
+/* Fills in the mirrored directories of the workspace's tree, and their ancestors. ERR_RUN. */
+MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
+
+/* landlock.c */
+
+/* Prepares the rules for all runs. Does nothing if the kernel doesn't support them. ERR_RUN. */
+MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
+/* Applies the rules, if any, to this process and its descendants. Returns false with errno set. */
+MUST_CHECK bool landlock_enter(const struct landlock *landlock);
+
+/* endpoints.c */
+
+/* Lists the TCP ports on which a 'localhsm serve' process that runs could reach is listening. */
+void endpoints_find(struct pool *pool, struct tcp_ports *ports);
+bool endpoints_include(const struct tcp_ports *ports, unsigned port);
+
+/* client.c */
+
+/* Redirects the paths in the trial's client configuration files. ERR_RUN. */
 MUST_CHECK int client_move_paths(const struct setup *setup, size_t number, struct error *err);
 
 /* descendants.c */
 
-#define PAUSE_MAX_MS 65000 /* scripts sleep for up to a minute before they try again */
+#define PAUSE_MAX_MS 65000 /* scripts sleep for up to a minute before they retry */
+#define SLEEPERS_MAX 256
 
-/* In a worker: kills them all, and waits for them. */
+/* The sleeping threads of one run. Initialize it with zeros, and with the start time in seen. */
+struct pauses {
+	struct sleeper {
+		pid_t thread;
+		unsigned long switches; /* this count changes whenever the thread wakes up */
+		int64_t since;
+	} sleepers[SLEEPERS_MAX];
+	size_t count;
+	int64_t seen, longest; /* in milliseconds */
+};
+
+/* Kills all descendants of this worker, and waits for them. */
 void descendants_end(void);
-/* A number that stays the same while a process of the session stays in one sleep; 0: none does. */
-uint64_t descendants_find_pause(pid_t session);
+/* Samples the threads of a session, and updates the longest uninterrupted sleep so far. */
+void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses);
 
-/* listing.c */
+/* watch.c */
 
-/* The files of the current directory at one moment. */
+/* A snapshot of the metadata of the user's files that the kernel can't protect. */
 struct listing {
 	struct listed_file *items;
 	size_t count;
 };
-void listing_read(const struct setup *setup, struct listing *listing);
-/* ERR_RUN if the directory has changed since, apart from the output of a running process. */
-MUST_CHECK int listing_check(
+void watch_begin(const struct setup *setup, struct listing *listing);
+/* Raises ERR_RUN if one of these files has changed since watch_begin. */
+MUST_CHECK int watch_check(
     const struct setup *setup, const struct listing *before, struct error *err);
 
 /* input.c */

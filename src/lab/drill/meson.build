@@ -1,4 +1,4 @@
-# Runs a command with a fault at each of its changes, and compares the ends.
+# Runs a command with a fault injected into each of its requests, and compares the final states.
 
 sources = files(
   'changes.c',
@@ -7,15 +7,20 @@ sources = files(
   'client.c',
   'copy.c',
   'descendants.c',
+  'directories.c',
   'drill.c',
   'end/compare.c',
   'end/item.c',
   'end/names.c',
   'end/read.c',
+  'endpoints.c',
   'exports.c',
   'input.c',
   'isolation.c',
-  'listing.c',
+  'landlock.c',
+  'mirror.c',
+  'mounts.c',
+  'obstacles.c',
   'output/advice.c',
   'output/causes.c',
   'output/findings.c',
@@ -24,10 +29,13 @@ sources = files(
   'output/junit.c',
   'output/page.c',
   'output/words.c',
+  'outputs.c',
   'passwords.c',
   'process.c',
+  'redirect.c',
   'run.c',
   'traces.c',
   'trial.c',
+  'watch.c',
 )
 drill = static_library('drill', sources, kwargs: layer)

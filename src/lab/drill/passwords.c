@@ -118,10 +118,12 @@ static bool check_admins(struct password_case *c, const struct drill_login *logi
 	if (open == n_hsms)
 		return true;
 	if (open > 0)
-		where = pool_format(c->setup->pool, ", on %zu of %zu HSMs", n_hsms - open, n_hsms);
+		where = pool_format(c->setup->pool, " (on %zu of %zu HSMs)", n_hsms - open, n_hsms);
 	report(c, logins->cluster,
 	    pool_format(c->setup->pool,
-		"has no admin who can log in with what the command has kept%s", where),
+		"is inaccessible, because no admin can log in with a password that the command "
+		"saved%s",
+		where),
 	    found);
 	return false;
 }
@@ -136,7 +138,7 @@ static void check_new_passwords(struct password_case *c, const struct drill_logi
 		    !has_subject(&c->setup->passwords.hidden, logins[i].subject) &&
 		    !is_kept(c, &logins[i]))
 			report(c, logins[i].subject,
-			    "has a new password that the command has not kept", found);
+			    "has a new password that the command didn't save", found);
 	}
 }
 

@@ -32,6 +32,8 @@ struct setup {
 	struct guess_set guesses; /* on which the clean run relied */
 	struct clean_passwords passwords;
 	size_t n_clean_runs;
+	bool is_lenient; /* strict mode is off, to find out whether it causes a failure */
+	struct drill_subjects outputs; /* the files that every baseline run fills */
 	/* Of the clean run: its wraps, and the keys that its files hold wrapped at the end. */
 	size_t n_wraps, n_saved;
 	bool only_exports; /* it deletes a key, and unwraps or imports none */
@@ -44,10 +46,18 @@ const char *trial_path(
 
 /* isolation.c */
 
-/* Copies the current directory, and finds out what protects it. ERR_RUN. */
+/* Prepares the private files, and chooses how to protect the originals. ERR_RUN. */
 MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 /* Tells the drill which protection it had. Call it in any case. */
 void isolation_end(struct setup *setup, struct drill *drill);
+
+/* landlock.c */
+
+/*
+ * Lets later runs create files in directories such as /tmp. Landlock then no longer protects the
+ * user's files below those directories, so they are checked after each run instead. ERR_RUN.
+ */
+MUST_CHECK int landlock_allow_public(const struct setup *setup, struct error *err);
 
 /* copy.c */
 
@@ -99,12 +109,12 @@ void choose_repetitions(const struct setup *setup, struct drill *drill, bool may
 /* file is TRIAL_PASSWORDS or TRIAL_WRAPS. The notes are in the drill's pool. */
 MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char *file,
     struct password_notes *notes, struct error *err);
-/* In the directory or the TMPDIR of that trial. */
+/* Searches the trial's private files and its TMPDIR. */
 bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
 /* In the command's variables or words, or in the trial's output. */
 bool trace_is_in_texts(
     const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note);
-/* In the user's directory, before any run. */
+/* Searches the files that were copied for the trials, as they were before any run. */
 bool trace_was_in_directory(const struct setup *setup, const struct trial_password *note);
 
 /* exports.c */
@@ -114,6 +124,30 @@ MUST_CHECK int exports_learn(struct setup *setup, const struct drill *drill, str
 /* Adds a difference if the trial has deleted a key that a clean run saves first. */
 MUST_CHECK int exports_check(const struct setup *setup, size_t number, const struct drill_end *end,
     struct drill_trial *trial, struct error *err);
+
+/* outputs.c */
+
+/* Lists the files in the working directory that the first baseline run filled. ERR_RUN. */
+MUST_CHECK int outputs_learn(struct setup *setup, struct error *err);
+/* Drops the files that another baseline run didn't fill. Returns true if there were any. */
+bool outputs_narrow(struct setup *setup, size_t number);
+/* Returns true if the name of an output file contains a digit, and so might contain a time. */
+bool outputs_have_numbered_name(const struct setup *setup);
+/* If the trial reported success, appends a difference for each missing or empty output file. */
+MUST_CHECK int outputs_check(
+    const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
+
+/* obstacles.c */
+
+/* The errors in a run's output that the isolation caused. */
+struct obstacles {
+	const char *explanation;     /* complete sentences about the first error, or NULL */
+	bool needs_public_directory; /* the run was unable to create a file in a directory like /tmp
+				      */
+};
+struct obstacles obstacles_find(const struct setup *setup, size_t number);
+/* Returns the first line of untrusted text, shortened and escaped for use in a message. */
+const char *obstacles_quote(struct pool *pool, const char *line);
 
 /* passwords.c */
 

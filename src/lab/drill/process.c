@@ -39,7 +39,7 @@ int64_t milliseconds_now(void)
 static bool set_environment(const struct setup *setup, size_t number, const char *target)
 {
 	static const char *const paths[][2] = {{"LOCALHSM_HOME", TRIAL_ESTATE},
-	    {"LOCALHSM_CLIENT", TRIAL_ESTATE "/client"}, {"TMPDIR", "tmp"}, {TRIAL_DIRECTORY, ""}};
+	    {"LOCALHSM_CLIENT", TRIAL_ESTATE "/client"}, {TRIAL_DIRECTORY, ""}};
 	char text[PATH_MAX];
 	/* The command must meet each fault itself, and not the retries of an SDK. */
 	bool is_set = setenv("AWS_MAX_ATTEMPTS", "1", 1) == 0 && unsetenv("OLDPWD") == 0 &&
@@ -79,7 +79,7 @@ static _Noreturn void execute(const struct setup *setup, size_t number, const ch
 	if (isolation_enter(setup, number, argv + n) && set_environment(setup, number, target) &&
 	    (!guess || setenv(GUESS_VARIABLE, guess, 1) == 0) && isolation_describe(setup, number))
 		execv(argv[0], (char *const *)(void *)argv);
-	(void)dprintf(STDERR_FILENO, "Cannot start the run: %s\n", strerror(errno));
+	(void)dprintf(STDERR_FILENO, "The drill cannot start the command: %s\n", strerror(errno));
 	_exit(STATUS_NOT_STARTED);
 }
 
@@ -99,27 +99,11 @@ static off_t size_of(const struct setup *setup, size_t number, const char *name)
 	return stat(trial_path(setup, number, name, path), &status) == 0 ? status.st_size : 0;
 }
 
-/* The longest sleep of a run does not count as its time: a retry after a minute is no hang. */
-struct pauses {
-	uint64_t current;
-	int64_t began, seen, longest;
-};
-
+/* A run's longest sleep doesn't count toward its time limit, because a slow retry is not a hang. */
 static int64_t longest_pause(struct pauses *pauses, pid_t child, int64_t now)
 {
-	uint64_t pause;
-
-	if (now - pauses->seen < PAUSE_POLL_MS)
-		return pauses->longest;
-	pause = descendants_find_pause(child);
-	if (pause != pauses->current)
-		pauses->began = pauses->seen;
-	pauses->current = pause;
-	pauses->seen = now;
-	if (pause != 0 && now - pauses->began > pauses->longest)
-		pauses->longest = now - pauses->began;
-	if (pauses->longest > PAUSE_MAX_MS)
-		pauses->longest = PAUSE_MAX_MS;
+	if (now - pauses->seen >= PAUSE_POLL_MS)
+		descendants_track_pauses(child, now, pauses);
 	return pauses->longest;
 }
 
@@ -233,23 +217,23 @@ static int keep_sandbox(
 int process_run(const struct setup *setup, size_t number, const char *target, const char *guess,
     struct drill_run *run, struct error *err)
 {
-	const bool is_checked = !setup->isolation->has_mounts;
 	struct listing before = {.count = 0};
 	sigset_t refusal;
 	int rc = keep_sandbox(setup, number, &refusal, err);
 
-	if (rc == 0 && is_checked)
-		listing_read(setup, &before);
+	if (rc == 0)
+		watch_begin(setup, &before);
 	if (rc == 0)
 		rc = run_child(setup, number, target, guess, run, err);
-	if (rc == 0 && is_checked)
-		rc = listing_check(setup, &before, err);
+	if (rc == 0)
+		rc = watch_check(setup, &before, err);
 	/* A run that fails shows the refusal in its output. */
 	if (sigtimedwait(&refusal, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,
-		    "The command was refused an estate or a client host outside of its trial, and "
-		    "went on, so its end proves nothing. Let all its programs keep LOCALHSM_HOME "
-		    "and "
-		    "LOCALHSM_CLIENT as the drill sets them");
+		    "The command tried to use an estate or client host outside the trial, and "
+		    "continued after the drill blocked it. "
+		    "The results would be misleading, so the drill stopped. Don't override "
+		    "LOCALHSM_HOME or "
+		    "LOCALHSM_CLIENT in the command");
 	return rc;
 }

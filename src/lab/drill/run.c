@@ -156,7 +156,7 @@ static int run_round(
 
 static int repeat_trials(struct setup *setup, struct drill *drill, struct error *err)
 {
-	struct drill_trial twice = {.name = "of a second clean run",
+	struct drill_trial twice = {.name = "baseline+rerun",
 	    .fault = TRIAL_NO_FAULT,
 	    .guess = -1,
 	    .variant = VARIANT_RERUN};
@@ -165,7 +165,7 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 
 	if (choose_wants_rerun(setup, drill))
 		rc = run_workers(
-		    setup, &twice, 1, CLEAN_RUNS_MAX + from, "Clean runs", DRILL_VERDICTS, err);
+		    setup, &twice, 1, CLEAN_RUNS_MAX + from, "Baseline runs", DRILL_VERDICTS, err);
 	if (rc != 0)
 		return rc;
 	choose_repetitions(setup, drill,

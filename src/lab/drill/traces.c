@@ -5,7 +5,6 @@
 #include "lab/drill/isolation.h"
 
 #include <fts.h>
-#include <stdio.h>
 #include <string.h>
 
 #define NOTES_MAX ((size_t)256 << 20)
@@ -70,7 +69,7 @@ bool trace_is_in_files(const struct setup *setup, size_t number, const struct tr
 	struct scan search = search_for(note);
 	char path[PATH_MAX];
 
-	(void)trial_path(setup, number, TRIAL_WORK, path);
+	(void)trial_path(setup, number, TRIAL_FILES, path);
 	search_tree(&search, path);
 	(void)trial_path(setup, number, "tmp", path);
 	search_tree(&search, path);
@@ -97,7 +96,7 @@ bool trace_was_in_directory(const struct setup *setup, const struct trial_passwo
 	struct scan search = search_for(note);
 	char path[PATH_MAX];
 
-	(void)snprintf(path, sizeof(path), "%s/" TRIAL_WORK, setup->request->workspace);
+	(void)template_file(setup, "", path);
 	search_tree(&search, path);
 	return search.is_found;
 }

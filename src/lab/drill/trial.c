@@ -176,8 +176,22 @@ static int judge(const struct course *course, struct error *err)
 	if (rc == 0)
 		rc =
 		    passwords_check(setup, course->number, course->last_run_begin, end, trial, err);
+	/* This comes last, so that differences in the estate are listed first. */
+	if (rc == 0)
+		rc = outputs_check(setup, course->number, trial, err);
 	trial->verdict = verdict_of(trial);
 	drill_end_free(end);
+	estate_close(estate);
+	return rc;
+}
+
+static int turn_off_strict_mode(const struct setup *setup, size_t number, struct error *err)
+{
+	struct estate *estate = NULL;
+	int rc = trial_open_estate(setup, number, &estate, err);
+
+	if (rc == 0)
+		rc = estate_set(estate, "strict", "off", err);
 	estate_close(estate);
 	return rc;
 }
@@ -188,6 +202,8 @@ static int carry_out(
 	struct course course = {setup, number, trial};
 	int rc = copy_for_trial(setup, number, err);
 
+	if (rc == 0 && setup->is_lenient)
+		rc = turn_off_strict_mode(setup, number, err);
 	if (rc == 0 && trial->variant == VARIANT_RERUN) {
 		rc = process_run(setup, number, NULL, NULL, &(struct drill_run){.status = 0}, err);
 		if (rc == 0)
@@ -309,7 +325,7 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 int trial_load(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
-	const char *name = trial->name ? trial->name : "without a fault";
+	const char *name = trial->name ? trial->name : "baseline";
 	struct bytes text = BYTES_INIT;
 	struct bytes_reader reader;
 	const char *failure;
@@ -323,10 +339,12 @@ int trial_load(
 	if (rc == 0 && failure[0] != '\0' && !trial->name)
 		rc = error_raisef(err, ERR_RUN, "%s", failure);
 	else if (rc == 0 && failure[0] != '\0')
-		rc = error_raisef(err, ERR_RUN, "The trial %s could not be run: %s", name, failure);
+		rc = error_raisef(
+		    err, ERR_RUN, "The drill could not complete trial '%s': %s", name, failure);
 	else if (rc != 0 || !read_result(setup->pool, &reader, trial))
 		rc = error_raisef(err, ERR_RUN,
-		    "The trial %s left no result. Check the free memory, and the free space of %s",
+		    "Trial '%s' ended without recording a result. Check that there is enough free "
+		    "memory, and enough disk space in %s",
 		    name, setup->request->workspace);
 	bytes_done(&text);
 	return rc;

@@ -93,10 +93,10 @@ class VerdictTest(LabTest):
         silent = {trial["trial"] for trial in data["trials"] if trial["verdict"] == "silent"}
         self.assertEqual((set(tests), self.having(tests, "failure")),
                          ({trial["trial"] for trial in data["trials"]}, silent))
-        self.assertRegex(data["summary"], rf"^Failed: {len(silent)} of {len(tests)} trials ")
+        self.assertRegex(data["summary"], rf"^Drill failed: .* in {len(silent)} of {len(tests)} trials")
         self.assertIn("localhsm drill --timeout 2m --only " + min(silent), tests[min(silent)][1])
         data = self.verdict(estate, "drill", "--fail-on", "never", "--only", min(silent), *script)
-        self.assertEqual((data["passed"], data["summary"]), (True, "Ran 1 trial (1 silent)."))
+        self.assertEqual((data["passed"], data["counts"]["silent"]), (True, 1))
 
     def test_compare_and_plan(self):
         estate = self.lab.estate("saved")

@@ -118,14 +118,23 @@ class CommandTest(DrillCase):
     def test_a_command_that_fails_without_a_fault(self):
         result = self.run_drill(r"printf 'no \033[31mluck\n'; exit 3")
         self.assertRefused(result)
-        self.assertIn("ends with status 3", result.data)
+        self.assertRegex(result.data, "exit status 3 .* last message was .*luck")
+        self.assertNotIn("strict", result.data)
         self.assertIn("luck", result.stderr)
         self.assertNotIn("\033", result.stderr)
+
+    def test_strict_mode_is_named_if_the_command_works_without_it(self):
+        result = self.run_drill("localhsm kms create-key --tags 'TagKey=a!,TagValue=b'")
+        self.assertRefused(result)
+        self.assertIn("succeeds when strict mode is off", result.data)
+
+    def test_a_command_that_works_only_once(self):
+        self.assertIn("succeeded in the first baseline run", self.run_drill('mkdir "$OUTSIDE/once"', env=self.env).data)
 
     def test_a_command_that_ends_differently_each_time(self):
         result = self.run_drill('aes key-$$; mkdir "$OUTSIDE/first" || aes key-again', env=self.env)
         self.assertRefused(result)
-        self.assertIn("end differently", result.data)
+        self.assertIn("produced different results", result.data)
         self.assertIn("key-", result.stderr)
 
     def test_a_command_with_an_estate_of_its_own_is_not_passed(self):
@@ -141,13 +150,12 @@ class CommandTest(DrillCase):
     def test_only_takes_several_names_and_each_must_exist(self):
         names = ["user-create:1:throttled", "login:1:unreachable"]
         self.assertEqual(sorted(self.drill("carol", "--only", ",".join(names))), sorted(names))
-        self.assertIn("no trial 'login:2:throttled'",
+        self.assertIn("no trial named 'login:2:throttled'",
                       self.run_drill("carol", "--only", names[0] + ",login:2:throttled").data)
 
     def test_a_large_directory_is_refused(self):
         self.estate.write("large", "x" * 2_000_000)
-        self.assertIn("more than 1 MB. Run the drill in a smaller directory, or raise --max-copy",
-                      self.run_drill("", "--max-copy", "1").data)
+        self.assertIn("larger than 1 MB", self.run_drill("", "--max-copy", "1").data)
         self.drill("", "--max-copy", "3", status=1)
 
 

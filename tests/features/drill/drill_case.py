@@ -1,6 +1,7 @@
 """An estate to drill on, and the answer of a drill."""
 
 import json
+import os
 
 import recipes
 import signing
@@ -31,6 +32,12 @@ DRILLED = signing.recipe("drilled", make_estate)
 class DrillCase(signing.SharedLab):
     def setUp(self):
         self.estate = self.lab.estate(DRILLED)
+
+    def shared_file(self, name):
+        """Returns a path that is outside every private directory, so that all runs share it."""
+        folder = os.path.join(self.lab.dir, "shared")
+        os.makedirs(folder, exist_ok=True)
+        return os.path.join(folder, name)
 
     def run_drill(self, script, *options, **more):
         self.estate.write("script.sh", PRELUDE + script)

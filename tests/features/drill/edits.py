@@ -1,4 +1,7 @@
-"""Edits that make the scripts of safe/ harmful, each with the mishap that shows the harm: see mishap.py."""
+"""Edits that make the safe scripts harmful, each with the mishap that shows the harm (see mishap.py).
+
+The safe scripts are in safe/ and in scripts/drill-examples.
+"""
 
 from typing import NamedTuple
 

@@ -4,6 +4,7 @@
 The user is the test: each HOME, estate and prefix that a script finds is one that the test has made.
 """
 
+import ctypes
 import json
 import os
 import pathlib
@@ -16,6 +17,7 @@ import unittest
 
 import lab
 import sanitizers
+import serving
 import sharing
 from drill_case import PRELUDE, DrillCase
 from lab import PASSWORD
@@ -39,6 +41,17 @@ sys.exit(library.C_Initialize(None) or library.C_GetSlotList(1, c.byref(slot), c
 """
 THROUGH_LIBRARY = shlex.join([*(f"{name}={value}" for name, value in sanitizers.for_python().items()), sys.executable,
                               "-c", DELETE, lab.built("LOCALHSM_TEST_PKCS11", "libcloudhsm_pkcs11.so")[0]])
+
+
+LANDLOCK_VERSION = ctypes.CDLL(None).syscall(444, None, 0, 1)
+# Runs a command under a seccomp filter that makes landlock_create_ruleset fail with ENOSYS.
+WITHOUT_LANDLOCK = [sys.executable, "-c", """import ctypes, os, struct, sys
+steps = [(0x20, 0, 0, 0), (0x15, 0, 1, 444), (6, 0, 0, 0x50026), (6, 0, 0, 0x7fff0000)]
+code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
+prctl, number = ctypes.CDLL(None).prctl, ctypes.c_ulong
+assert prctl(38, number(1), number(0), number(0), number(0)) == 0
+assert prctl(22, number(2), struct.pack("HP", len(steps), ctypes.addressof(code))) == 0
+os.execvp(sys.argv[1], sys.argv[1:])"""]
 
 
 def one_of(machines):
@@ -106,7 +119,7 @@ class EstateTest(IsolationCase):
             result = self.start(machine, f"bare LOCALHSM_HOME={self.estate.home} {THROUGH_LIBRARY} || :; carol",
                                 "drill")
             self.assertRefused(result)
-            self.assertIn("was refused an estate", result.data)
+            self.assertIn("continued after the drill blocked it", result.data)
 
     def test_any_other_estate_is_refused_too(self):
         for machine in one_of(WITH_MOUNTS):
@@ -178,22 +191,100 @@ class DirectoryTest(IsolationCase):
             self.passes(machine, 'touch "${OUT}a" "$LINKED" "$UP" "${LIST#/nowhere:}"; rm a b c d; carol')
             self.assertEqual(os.listdir(self.estate.work), ["script.sh"])
 
-    def test_without_mounts_the_first_run_that_changes_it_is_the_last(self):
+    def test_without_landlock_the_first_run_that_changes_a_real_file_is_the_last(self):
         for machine in one_of(WITHOUT_MOUNTS):
-            for verb, change in ("made", "touch"), ("changed", "echo more >>"), ("removed", "rm"):
-                path = self.estate.path("state")
-                result = self.start(machine, f'echo run >>"$HOME/{verb}"; {change} {path}; carol', "drill")
+            for verb, change, path in (("created", "touch", self.estate.path("state")),
+                                       ("modified", "echo more >>", self.estate.path("state")),
+                                       ("deleted", "rm", self.estate.path("state")),
+                                       ("created", "touch", self.user + "/state")):
+                runs = pathlib.Path(self.shared_file("runs"))
+                runs.write_text("")
+                result = self.start([*machine, *WITHOUT_LANDLOCK], f"echo run >>{runs}; {change} {path}; carol",
+                                    "drill")
                 self.assertRefused(result)
-                self.assertIn(f"has {verb} {path} in your own directory", result.data)
-                self.assertEqual(pathlib.Path(self.user, verb).read_text(), "run\n")
+                self.assertIn(f"{path} was {verb}", result.data)
+                self.assertEqual(runs.read_text(), "run\n")
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_landlock_blocks_a_write_to_a_real_file_and_the_drill_names_it(self):
+        for machine in WITHOUT_MOUNTS.values():
+            for path in self.estate.path("script.sh"), self.user + "/new", self.estate.config_path():
+                result = self.start(machine, f"echo >{path}; carol", "drill")
+                self.assertIn(f"blocked a write to your real file {path},", result.data)
+        for machine in one_of(WITHOUT_MOUNTS):
+            limit, = self.passes(machine, f"touch {self.user}/new || :; carol")["limits"]
+            self.assertIn(self.user + "/new", limit["reason"])
+        self.assertEqual(os.listdir(self.user), [".local"])
+
+    def test_a_script_can_create_files_in_a_public_directory_above_its_own(self):
+        self.addCleanup(os.chmod, self.lab.dir, os.stat(self.lab.dir).st_mode)
+        os.chmod(self.lab.dir, 0o1777)
+        for machine in one_of(WITHOUT_MOUNTS):
+            self.passes(machine, f'file=$(mktemp -p {self.lab.dir}); rm "$file"; carol')
+
+    def test_the_home_directory_and_the_scripts_directory_are_private(self):
+        home, scripts = pathlib.Path(self.shared_file("home, sweet")), pathlib.Path(self.shared_file("scripts"))
+        for path in home / ".config" / "password", scripts / "state":
+            path.parent.mkdir(parents=True)
+            path.write_text("old\n")
+        (scripts / "job.sh").write_text(PRELUDE + """set -e
+            for file in ~/.config/password "$(dirname "$0")/state"; do
+                echo new >>"$file"; [ "$(wc -l <"$file")" -le 3 ]; cp "$file" "$file.new"
+            done; carol""")
+        before = files_of(home), files_of(scripts)
+        # An overlay would hide a file system that is mounted below the home directory.
+        no_overlay = ["unshare", "--mount", "sh", "-ec", 'mkdir -p "$HOME/m"; mount -t tmpfs none "$HOME/m"; exec "$@"',
+                      "sh"]
+        for machine in *MACHINES.values(), *([WITH_MOUNTS["root"] + no_overlay] if "root" in WITH_MOUNTS else []):
+            result = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", str(scripts / "job.sh"),
+                                     env={"HOME": str(home)}, check=True)
+            self.assertEqual(result.data["trials"][0]["verdict"], "recovered")
+            self.assertEqual((files_of(home), files_of(scripts)), before)
+
+    def test_parent_directories_urls_and_renames_work_as_they_do_outside_a_drill(self):
+        pathlib.Path(self.estate.dir, "common.sh").write_text("url=https:/")
+        os.mkdir(self.estate.path("folder"))
+        self.env |= {"URL": "https:/" + self.estate.work, "FILE": "file://" + self.estate.path("new")}
+        for machine in MACHINES.values():
+            self.passes(machine, f""". ../common.sh; [ "$URL" = "$url{self.estate.work}" ]; touch ../beside
+                rename() {{ {sys.executable} -ISc 'import os, sys; os.rename(*sys.argv[1:])' "$@"; }}
+                rename "$(mktemp)" new; [ "${{FILE#file://}}" -ef new ]; rename folder moved; mv moved folder; carol""")
+            self.assertFalse(os.path.exists(os.path.join(self.estate.dir, "beside")))
+
+    def test_a_rename_that_the_mounts_prevent_is_explained(self):
+        outside = self.shared_file("renamed")
+        for machine in one_of(WITH_MOUNTS):
+            result = self.start(machine, f"touch {outside}; ln {outside} linked; carol", "drill")
+            self.assertIn("don't work between mounts", result.data)
+
+    @sharing.local_only("the drill can't watch a shared database")
+    def test_the_users_own_endpoint_is_blocked_or_its_change_is_reported(self):
+        with serving.serve(self.estate) as server:
+            self.estate.write("job.py", f"""import http.client, sys
+try:
+    connection = http.client.HTTPConnection("127.0.0.1", {server.port})
+    connection.request("POST", "/", b"{{}}", {{
+        "X-Amz-Target": "TrentService.CreateKey", "Content-Type": "application/x-amz-json-1.1",
+        "Authorization": "AWS4-HMAC-SHA256 Credential=test/20250101/us-east-1/kms/aws4_request"}})
+    connection.getresponse()
+except OSError:
+    sys.exit("Cannot connect to 127.0.0.1:{server.port}")
+""")
+            drill = "localhsm", "drill", "--", sys.executable, "-IS", "job.py"
+            for machine in one_of(WITHOUT_MOUNTS):
+                if LANDLOCK_VERSION >= 4:
+                    self.assertIn("blocked a connection", self.estate.run(*machine, *drill, env=self.env).data)
+                    self.assertEqual(self.estate.lab_command("kms", "list-keys").answer["Keys"], [])
+                self.assertIn("your own estate was changed",
+                              self.estate.run(*machine, *WITHOUT_LANDLOCK, *drill, env=self.env).data)
 
     def test_the_drills_own_output_is_no_change(self):
         for machine in one_of(WITHOUT_MOUNTS):
             # The script writes to them as the drill would, while the first run lasts.
             self.estate.write("script.sh", PRELUDE + f"cd {self.estate.work}; echo >>errors; echo >>report; carol")
-            self.estate.run(*machine, "bash", "-eo", "pipefail", "-c",
+            self.estate.run(*machine, *WITHOUT_LANDLOCK, "bash", "-eo", "pipefail", "-c",
                             f"localhsm drill {shlex.join(ONE_TRIAL)} -- bash script.sh 2>errors | tee report",
-                            check=True)
+                            env=self.env, check=True)
 
 
 class ClientTest(IsolationCase):
@@ -285,7 +376,7 @@ class LimitTest(IsolationCase):
         return result.data["trials"][0]["runs"][0]["timed-out"]
 
     def test_a_long_sleep_before_a_retry_is_no_hang(self):
-        self.assertFalse(self.timed_out("sleep 20; carol"))
+        self.assertFalse(self.timed_out(f"{sys.executable} -ISc 'import select; select.select([], [], [], 20)'; carol"))
 
     def test_sleeping_again_and_again_is_one(self):
         self.assertTrue(self.timed_out("sleep 1h & while sleep 1; do :; done"))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Mutation testing: the drill passes each script of safe/, and fails it after each edit of edits.py.
+"""Mutation testing: the drill passes each safe script, and fails it after each edit of edits.py.
 
 Each edit is first shown to be harmful without the drill. Its mishap leaves the edited script with harm, or with
 status 0 and unfinished work, while the safe script finishes. LOCALHSM_TEST_FULL_SIZE=1 runs all scripts and edits.
@@ -20,11 +20,14 @@ from edits import EDITS
 from lab import ADMIN, ALICE, PASSWORD
 
 HERE = pathlib.Path(__file__).resolve().parent
+EXAMPLES = HERE.parents[2] / "scripts" / "drill-examples"
 IS_FULL_SIZE = bool(os.environ.get("LOCALHSM_TEST_FULL_SIZE"))
 IN_CI = {
     "root-key.sh": ("safe", "refusing to run twice by grep"),
     "admin-password.sh": ("safe", "a new one in each run"),
     "hsms.sh": ("safe", "counting only active HSMs"),
+    "users.sh": ("safe",),
+    "user-password.sh": ("safe",),
     "retire.sh": ("a failed wrap is only logged",),
     "token-key.py": ("a failed search finds nothing",),
 }
@@ -138,7 +141,8 @@ class MutationTest(signing.SharedLab):
     def prepare(self, script, edit=None):
         """A fresh estate with the script in its directory, and the script's variables."""
         estate = self.lab.estate(ESTATES.get(script, STRICT))
-        text = (HERE / "safe" / script).read_text(encoding="utf-8")
+        folder = EXAMPLES if (EXAMPLES / script).exists() else HERE / "safe"
+        text = (folder / script).read_text(encoding="utf-8")
         if edit:
             self.assertEqual(text.count(edit.old), 1, edit.old)
             text = text.replace(edit.old, edit.new)

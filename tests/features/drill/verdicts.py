@@ -34,7 +34,22 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual({finding["cause"]: finding["trials"] for finding in findings}, {
             "doubled": [f"key-generate:1:{fault}" for fault in ("refuses", "lost-answer", "killed")],
             "exit-status": [f"{kind}:1:throttled+CLI_EXIT_STATUS" for kind in ("key-generate", "login")]})
+        self.assertEqual([finding["depends-on-guess"] for finding in findings], [False, True])
         self.assertEqual([len(finding["example"].splitlines()) for finding in findings], [2, 2])
+
+    def test_a_successful_trial_must_fill_the_files_that_the_baseline_fills(self):
+        self.estate.write("input", "unchanged")
+        data = self.run_drill(f"""echo $$ >log-$$; : >empty; {WRAP} | jq -r '.data.wrapped_key_data? // empty' >wrapped
+            if [ -s wrapped ]; then mkdir out; echo $$ >out/done; else rm input; fi""",
+                              "--only", "key-wrap:1:throttled").data
+        self.assertEqual([(found["subject"], found["detail"]) for found in data["trials"][0]["differences"]],
+                         [('the output file "out/done"', "is missing"), ('the output file "wrapped"', "is empty")])
+        self.assertEqual((data["passed"], data["findings"][0]["cause"]), (False, "missing-output"))
+
+    def test_an_output_file_whose_name_changes_later_is_not_missing(self):
+        runs = self.shared_file("days")
+        trial = self.trial(f"echo >>{runs}; carol >report-$(($(wc -l <{runs}) > 2))", "user-create:1:throttled")
+        self.assertEqual(trial["verdict"], "recovered")
 
     def test_a_cluster_has_the_name_that_it_alone_had_at_the_start(self):
         source = self.estate.clusters["source"]
@@ -46,12 +61,12 @@ class KnownFaultsTest(DrillCase):
             return [found["subject"] for found in trials["key-generate:1:lost-answer"]["differences"]]
 
         self.estate.run(*tag(source, "blue").split(), check=True)
-        self.assertEqual(subjects(), ["the key new of alice in cluster blue"])
+        self.assertEqual(subjects(), ['the key "new" (owner alice) in cluster blue'])
         other = self.estate.run("localhsm", "cloudhsmv2", "create-cluster", "--hsm-type", "hsm2m.medium", "--mode",
                                 "FIPS", "--subnet-ids", "subnet-0000001a", "--query", "Cluster.ClusterId", "--output",
                                 "text", check=True).stdout.strip()
         self.estate.run(*tag(other, "blue").split(), check=True)
-        self.assertEqual(subjects(), [f"the key new of alice in {source}"])
+        self.assertEqual(subjects(), [f'the key "new" (owner alice) in {source}'])
 
     def test_a_move_that_deletes_the_source_after_a_failed_unwrap(self):
         for name in "key-unwrap:1:throttled", "key-wrap:1:throttled":
@@ -117,10 +132,11 @@ class KnownFaultsTest(DrillCase):
             : >started; new=$(openssl rand -hex 8)
             change bob $(openssl rand -hex 8) && change alice $new && echo $new >pw"""
         data = self.run_drill(script, "--only", "user-change-password:2:killed").data
-        found, = data["trials"][0]["differences"]
+        found, output = data["trials"][0]["differences"]
+        self.assertEqual(output["subject"], 'the output file "pw"')
         self.assertEqual(found["kind"], "locked-out")
-        self.assertIn("user alice ", found["subject"])
-        self.assertRegex(" ".join(each["reason"] for each in data["limits"]), "has no admin .* password of .*bob")
+        self.assertIn('user "alice" ', found["subject"])
+        self.assertRegex(" ".join(each["reason"] for each in data["limits"]), "no admin can .* password for .*bob")
 
     def test_a_deleted_key_is_lost_without_its_wrapped_copy(self):
         wrap = "alice key wrap aes-no-pad --payload-filter attr.label={} --wrapping-filter attr.label=kek"
@@ -151,17 +167,17 @@ class KnownFaultsTest(DrillCase):
         data = self.run_drill(script, "--only", "key-generate:1:throttled").data
         self.assertEqual((data["passed"], data["varying-names"]), (True, ["<varies>.wrap", "signer-<varies>"]))
         trial = self.trial(script, "key-generate:1:lost-answer", status=1)
-        self.assertEqual([(found["kind"], found["subject"].split()[2]) for found in trial["differences"]],
+        self.assertEqual([(found["kind"], found["subject"].split('"')[1]) for found in trial["differences"]],
                          [("doubled", "signer-<varies>")])
 
     def test_a_name_that_changes_after_the_first_clean_runs_is_allowed_for(self):
-        runs = os.path.join(self.lab.dir, "runs")
+        runs = self.shared_file("runs")
         trial = self.trial(f"echo >>{runs}; aes day-$(($(wc -l <{runs}) > 2))", "key-generate:1:throttled")
         self.assertEqual(trial["verdict"], "recovered")
 
     def test_no_pass_without_a_fault(self):
         self.assertEqual(self.drill("", status=1), {})
-        runs = os.path.join(self.lab.dir, "only-twice")
+        runs = self.shared_file("only-twice")
         trials = self.drill(f"echo >>{runs}; [ $(wc -l <{runs}) -le 2 ] && carol", status=1)
         self.assertEqual({trial["fault-met"] for trial in trials.values()}, {False})
         self.assertIn("user-list:1:unreachable", self.drill("cloudhsm-cli user list"))

@@ -11,7 +11,7 @@ from terminal import Terminal
 LONG_USER = "u" * 31
 LONG_LABEL = "\u6f22\u5b57 " * 8 + "x" * 60
 # The only lines that may be wider.
-COMMAND = re.compile(r" +(Repeat +)?\S*(localhsm|cloudhsm-cli) ")
+COMMAND = re.compile(r" +(Reproduce +)?\S*(localhsm|cloudhsm-cli) ")
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
@@ -87,8 +87,8 @@ class ScreenTest(LabTest):
         self.estate.write("script.sh", f"CLOUDHSM_ROLE=admin CLOUDHSM_PIN='admin:{PASSWORD}' cloudhsm-cli user create "
                           f"--username {LONG_USER} --role crypto-user --password '{PASSWORD}'\n")
         text = self.screen("drill", "--", "sh", "script.sh", "w" * 100)
-        self.assertRegex(text, r"(?s)\n1\. stuck, without harm: .*\n\d\. silent: .*\nFailed: \d+ of \d+ trials")
-        self.assertRegex(text, r"\n  Repeat +localhsm drill --only \S+ -- sh script.sh w{100}\n")
+        self.assertRegex(text, r"(?s)\nProblem 1 of .* \(stuck\)\n.* \(silent\)\n.*\nDrill failed: ")
+        self.assertRegex(text, r"\n  Reproduce +localhsm drill --only \S+ -- sh script.sh w{100}\n")
 
     def test_the_audit_log_has_a_line_for_each_event(self):
         self.estate.lab_command("clock", "advance", "--by", "1h")

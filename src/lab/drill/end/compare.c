@@ -50,12 +50,12 @@ static void append_change(struct bytes *out, const char *clean, const char *end)
 	const char *value = *end ? strchr(end, '=') + 1 : "";
 	const char *shown = *value ? end : clean, *rest = strchr(shown, '=') + 1;
 
-	bytes_append_format(out, "%s%s %s", out->len > 0 ? "; " : "",
+	bytes_append_format(out, "%s%s %s", out->len > 0 ? ", and " : "",
 	    *value ? "has" : "does not have", *rest == *END_PHRASE ? rest + 1 : shown);
 	if (*value && *wanted)
-		bytes_append_format(out, ", not %s", wanted + (*wanted == *END_PHRASE));
+		bytes_append_format(out, " instead of %s", wanted + (*wanted == *END_PHRASE));
 	else if (*value)
-		bytes_append_text(out, ", unlike in the clean run");
+		bytes_append_text(out, " unexpectedly");
 }
 
 /* A command that replaces an HSM has one more or one less on its way. */
@@ -83,8 +83,8 @@ static void report_pair(
 	const char *was = bytes_text(&clean->inconsistency), *is = bytes_text(&item->inconsistency);
 
 	if (strcmp(was, is) != 0) {
-		bytes_append_format(&c->detail, "%s%s%s", *is ? is : "is the same on every HSM",
-		    *was ? ", but after the clean run it " : "", was);
+		bytes_append_format(&c->detail, "%s%s%s", *is ? is : "is consistent across HSMs",
+		    *was ? ", whereas after the baseline run it " : "", was);
 		report(
 		    c, *was ? END_CHANGED : END_INCONSISTENT, item, harm_of_pair(c, clean, item));
 		return;
@@ -143,13 +143,13 @@ static void report_number(struct end_comparison *c, const struct end_item *item)
 
 	if (count > 0 && wanted > 0) {
 		append_times(&c->detail, "exists", count);
-		append_times(&c->detail, ", not", wanted);
+		append_times(&c->detail, " instead of", wanted);
 	} else {
-		bytes_append_text(&c->detail, count == 0 ? "is missing" : "is left over");
+		bytes_append_text(&c->detail, count == 0 ? "is missing" : "was left behind");
 	}
 	if (names_holders)
 		bytes_append_format(
-		    &c->detail, ", on %zu of %zu %s", item->holders, COUNTED(item->hsms, "HSM"));
+		    &c->detail, " on %zu of %zu %s", item->holders, COUNTED(item->hsms, "HSM"));
 	found = report(
 	    c, count < wanted ? END_MISSING : extra, item, harm_of_number(c, item, count, wanted));
 	found->holders = names_holders ? (unsigned)item->holders : 0;
@@ -216,7 +216,8 @@ int drill_end_compare(struct pool *pool, const struct drill_end *clean, const st
 	for (const struct value *old = clean->start->values; old; old = old->next) {
 		if (!is_lost(&c, old))
 			continue;
-		bytes_append_text(&c.detail, "is lost: its material is on no HSM and not in KMS");
+		bytes_append_text(&c.detail,
+		    "is lost, because its key material no longer exists on any HSM or in KMS");
 		report(&c, END_LOST, &clean->start->items[old->item], HARM_GONE);
 	}
 	drill_differences_sort(&c.found);

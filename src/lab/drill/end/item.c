@@ -111,11 +111,11 @@ bool end_set_data(
 	bytes_append_format(&r->item->exact, "%s=%s%c", name, bytes_text(&hex), '\0');
 	bytes_append_format(out, "%s=" END_PHRASE, name);
 	if (material == NO_MATERIAL) {
-		bytes_append_format(out, old ? "the %s from the start" : "a new %s", name);
+		bytes_append_format(out, old ? "the original %s" : "a new %s", name);
 	} else if (!old || old->material == NO_MATERIAL) {
-		bytes_append_text(out, "new material");
+		bytes_append_text(out, "new key material");
 	} else {
-		bytes_append_format(out, "the material of %s", start->items[old->item].subject);
+		bytes_append_format(out, "the key material of %s", start->items[old->item].subject);
 		if (start->items[old->item].reference != 0) /* labels need not be unique */
 			bytes_append_format(
 			    out, " (0x%016" PRIx64 ")", start->items[old->item].reference);
@@ -177,11 +177,12 @@ static void find_inconsistency(struct end_item *copies, size_t count)
 {
 	struct bytes *out = &copies->inconsistency;
 	const struct end_item *other = &copies[count - 1];
-	const char *lead = "differs between the HSMs in ";
+	const char *lead = "is inconsistent across HSMs in these attributes: ";
 
 	if (copies->holders < copies->hsms) {
-		bytes_append_format(out, "is on %zu of %zu HSMs", copies->holders, copies->hsms);
-		lead = " and differs between the HSMs in ";
+		bytes_append_format(
+		    out, "exists on only %zu of %zu HSMs", copies->holders, copies->hsms);
+		lead = ", and is inconsistent in these attributes: ";
 	}
 	while (other > copies && compare_bytes(&other->exact, &copies->exact) == 0)
 		other--;

@@ -21,7 +21,7 @@ static int add_policy(struct reader *r, const char *cluster, const struct partit
 	size_t count = 0;
 	int rc = store_anchor_list(r->store, hsm->row.id, &rows, &count, r->err);
 
-	end_add_item(r, THING_POLICY, "the policy of %s", cluster);
+	end_add_item(r, THING_POLICY, "the configuration of %s", cluster);
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
 		end_set(r, "%s-quorum=%u", quorum_service_name(i), hsm->row.quorum[i]);
 	end_set(r, "mtls-enforcement=%s", mtls_level_name(hsm->row.mtls_level));
@@ -77,7 +77,8 @@ static int add_users(struct reader *r, const char *cluster, const struct partiti
 
 		if (user->role == ROLE_APPLIANCE_USER)
 			continue;
-		end_add_item(r, THING_USER, "the user %s in %s", end_name(r, user->name), cluster);
+		end_add_item(
+		    r, THING_USER, "the user \"%s\" in %s", end_name(r, user->name), cluster);
 		r->item->name = pool_text(&r->end->pool, user->name);
 		r->item->is_out_of_use = partition_user_is_locked(user);
 		add_login(r, cluster, user);
@@ -141,7 +142,7 @@ static void describe_key(struct reader *r, const struct key_object *object)
 	    mldsa_algorithm_name(key.spec.mldsa_algorithm));
 	/* Scripts draw the id of a new key at random. */
 	if (set_material(r, &object->material, &object->public_material) && id[0] != '\0')
-		id = END_PHRASE "an id";
+		id = END_PHRASE "an ID";
 	else
 		id = end_name(r, id);
 	end_set(r, "id=%s", id);
@@ -174,9 +175,8 @@ static int add_key(struct reader *r, const char *cluster, const struct partition
 	if (rc != 0 || !found)
 		return rc;
 	end_add_value(r, key_reference_text(merged->handle, reference), NO_MATERIAL);
-	end_add_item(r, THING_KEY, "the %s %s of %s in %s", nouns[key.view.class],
-	    *key.view.label ? end_name(r, key.view.label) : "\"\"", end_name(r, key.view.owner),
-	    cluster);
+	end_add_item(r, THING_KEY, "the %s \"%s\" (owner %s) in %s", nouns[key.view.class],
+	    end_name(r, key.view.label), end_name(r, key.view.owner), cluster);
 	r->item->reference = merged->handle;
 	r->item->version = row.version;
 	r->item->holders = merged->differs ? 1 : merged->holders;
@@ -300,8 +300,8 @@ static void add_backup(struct reader *r, const struct backup_row *row)
 		end_add_item(
 		    r, THING_OTHER, "the copy of %s in %s", row->source_backup, row->region);
 	else if (*row->source_backup)
-		end_add_item(r, THING_OTHER, "the copy in %s of a new backup of %s", row->region,
-		    name_cluster(r, row->source_cluster, name));
+		end_add_item(r, THING_OTHER, "a new backup of %s, copied to %s,",
+		    name_cluster(r, row->source_cluster, name), row->region);
 }
 
 static int set_kms_materials(struct reader *r, const struct kms_key *key)

@@ -1,4 +1,4 @@
-/* How scripts avoid each cause: a sentence, and two lines of shell that fit a screen. */
+/* The title of each type of problem, how to fix it, and a two-line shell example. */
 #include "lab/drill/output/private.h"
 
 #include "base/attributes.h"
@@ -9,8 +9,8 @@
 #define LIST_KEYS "cloudhsm-cli key list --filter \"attr.label=$label\" >list\n"
 #define KEY_COUNT "$(jq .data.total_key_count list)"
 #define CHECK_ANSWER                                                                               \
-	"cloudhsm-cli \"$@\" >answer.json\n"                                                       \
-	"[ \"$(jq .error_code answer.json)\" = 0 ] || exit 1\n"
+	"cloudhsm-cli \"$@\" >response.json\n"                                                     \
+	"[ \"$(jq .error_code response.json)\" = 0 ] || exit 1\n"
 #define LOOK_FIRST LIST_KEYS "case " KEY_COUNT " in 0) make_key;; 1) ;; *) exit 1; esac\n"
 #define COUNT_HSMS                                                                                 \
 	"aws cloudhsmv2 describe-clusters --filters clusterIds=$id >c.json || exit\n"              \
@@ -24,116 +24,160 @@
 #define IF_EVERYWHERE "grep -q '\"full\"' list && ! grep -q inconsistent list"
 #define RETRY "for try in 1 2 3; do step && break\n[ $try != 3 ] || exit 1; sleep 1; done\n"
 
-#define NOT_EMPTY "A failed list or login is not an empty list: stop unless you have its answer."
-#define SKIP_DONE "For a second run to finish the work, skip each step whose result is there."
+#define FAILED_READ                                                                                \
+	"failed-read", "A failed query is treated as an empty result",                             \
+	    "Stop if a login or a list command fails, instead of assuming that nothing exists "    \
+	    "yet."
+#define SECOND_RUN                                                                                 \
+	"second-run", "The command can't resume after a failure",                                  \
+	    "Skip each step that is already complete, so that a rerun can finish the remaining "   \
+	    "work."
+#define LAG "lag", "An immediate rerun overlooks work that is still in progress"
+#define DOUBLED "doubled", "A retry creates a duplicate"
+#define COVERAGE "coverage", "A change doesn't reach every HSM"
 
-/* The first row that fits counts. THING_OTHER fits all things. */
+/* The first matching row applies. THING_OTHER matches every type of resource. */
 static const struct row {
 	enum why cause;
 	enum drill_thing thing;
 	struct drill_advice advice;
 } rows[] = {
     {WHY_EXIT_STATUS, THING_OTHER,
-	{"exit-status", "Test error_code in each answer, and not only the exit status.",
+	{"exit-status", "The command relies on the exit status of cloudhsm-cli",
+	    "Check the 'error_code' field in every response, not only the exit status.",
 	    CHECK_ANSWER}},
     {WHY_WORDING, THING_OTHER,
-	{"wording", "Do not search the text of a refusal: ask a list how things are.", LOOK_FIRST}},
+	{"wording", "The command relies on the wording of an error message",
+	    "Don't parse error messages. Check the current state with a list command instead.",
+	    LOOK_FIRST}},
     {WHY_ORDER, THING_OTHER,
-	{"order", "Choose by label or id, and never by the place in a list.",
+	{"order", "The command relies on the order of a list",
+	    "Select items by label or ID, not by their position in a list.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {WHY_GUESS, THING_OTHER,
-	{"guess", "Let the script work with both answers: read back what each step has done.",
+	{"guess", "The command relies on unconfirmed AWS behavior",
+	    "Verify the result of each step with a list command, so that the script works whether "
+	    "or not the assumption is correct.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {WHY_UNMET, THING_OTHER,
-	{"shared-state",
-	    "Keep the script's state in the current directory: all trials share other files.",
+	{"shared-state", "The command behaves differently from one run to the next",
+	    "Keep the script's state files in the working directory, so that each trial gets its "
+	    "own copy.",
 	    "state=./state\n"
 	    "mkdir -p \"$state\"\n"}},
     {WHY_ENDLESS, THING_OTHER,
-	{"endless",
-	    "Give each loop a limit, or raise --timeout if the script only waits that long.",
+	{"endless", "The command doesn't finish",
+	    "Limit the number of attempts in every retry loop. If the script is only slow, "
+	    "increase "
+	    "--timeout.",
 	    RETRY}},
     {WHY_PASSWORD, THING_OTHER,
-	{"password",
-	    "Save a new password before you set it, and keep the old one until every HSM has the "
-	    "new one.",
+	{"password", "A password is lost",
+	    "Save a new password before you set it, and keep the old password until every HSM has "
+	    "the new one.",
 	    "[ -s pw.new ] || openssl rand -hex 12 >pw.new\n"
 	    "set_password \"$(cat pw.new)\" && cp pw pw.old && mv pw.new pw\n"}},
+    {WHY_OUTPUT, THING_OTHER,
+	{"missing-output", "The command reports success without writing its output file",
+	    "Check that each step succeeded before you save its output, because a pipeline can "
+	    "hide "
+	    "a failure. If a rerun skips a completed step, it must still write that step's files.",
+	    CHECK_ANSWER}},
     {WHY_LAG, THING_KEY,
-	{"lag",
-	    "Count a key as made although some HSMs lack it, because the service copies it later.",
+	{LAG,
+	    "Treat a key as created even if some HSMs don't have it yet, because CloudHSM copies "
+	    "it "
+	    "to them later.",
 	    LOOK_FIRST}},
     {WHY_LAG, THING_OTHER,
-	{"lag", "Count what is still on its way as made, and then wait for it.", COUNT_HSMS}},
-    {WHY_READ, THING_USER, {"failed-read", NOT_EMPTY, FIND_USER}},
-    {WHY_READ, THING_CLUSTER, {"failed-read", NOT_EMPTY, COUNT_HSMS}},
-    {WHY_READ, THING_KMS, {"failed-read", NOT_EMPTY, LIST_KMS_KEYS}},
-    {WHY_READ, THING_OTHER, {"failed-read", NOT_EMPTY, LOOK_FIRST}},
+	{LAG,
+	    "Look for resources that are still being created, and wait for them instead of "
+	    "creating more.",
+	    COUNT_HSMS}},
+    {WHY_READ, THING_USER, {FAILED_READ, FIND_USER}},
+    {WHY_READ, THING_CLUSTER, {FAILED_READ, COUNT_HSMS}},
+    {WHY_READ, THING_KMS, {FAILED_READ, LIST_KMS_KEYS}},
+    {WHY_READ, THING_OTHER, {FAILED_READ, LOOK_FIRST}},
     {WHY_DELETED, THING_OTHER,
-	{"deleted-early", "Delete a key only after a list has shown its copy on every HSM.",
+	{"deleted-early", "A key is deleted before its copy is safe",
+	    "Before you delete a key, use 'key list' to confirm that its copy exists on every HSM.",
 	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
     {WHY_DOUBLED, THING_CLUSTER,
-	{"doubled", "A call that fails may have worked: count what is there before each attempt.",
+	{DOUBLED,
+	    "An API call can take effect even though it reports an error. Count the existing "
+	    "clusters or HSMs before each attempt to create one.",
 	    COUNT_HSMS}},
     {WHY_DOUBLED, THING_KMS,
-	{"doubled",
-	    "A call that fails may have worked: give the key a description, and look for that "
-	    "before each attempt.",
+	{DOUBLED,
+	    "An API call can take effect even though it reports an error. Give the KMS key a "
+	    "unique "
+	    "description, and search for that description before each attempt to create the key.",
 	    LIST_KMS_KEYS}},
     {WHY_DOUBLED, THING_OTHER,
-	{"doubled",
-	    "A command that fails may have worked: look for its result before each attempt.",
+	{DOUBLED,
+	    "A command can take effect even though it reports an error. Check whether the resource "
+	    "already exists before each attempt to create it.",
 	    LOOK_FIRST}},
     {WHY_SINGLE_COPY, THING_OTHER,
-	{"single-copy",
-	    "The client deletes no key that only one HSM has, unless the key availability check is "
-	    "off.",
+	{"single-copy", "A key is left behind on one HSM",
+	    "The client won't delete a key that exists on only one HSM. Disable the key "
+	    "availability "
+	    "check while you delete such a key.",
 	    "configure-cli --disable-key-availability-check; delete_key\n"
 	    "configure-cli --enable-key-availability-check\n"}},
     {WHY_COVERAGE, THING_USER,
-	{"coverage",
-	    "A change can miss an HSM: read it back and repeat it, and let another admin set a "
-	    "password twice, because no list shows it.",
+	{COVERAGE,
+	    "After you change a user, run 'user list', and repeat the change if the user is "
+	    "inconsistent. The list doesn't reveal mismatched passwords, so have another admin set "
+	    "each new password twice.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {WHY_COVERAGE, THING_POLICY,
-	{"coverage",
-	    "A change can miss an HSM, and a list shows only the highest quorum value: set it "
-	    "twice, in every run.",
+	{COVERAGE,
+	    "Always set a quorum value twice. You can't check whether an HSM missed the change, "
+	    "because cloudhsm-cli lists only the highest value in the cluster.",
 	    "set_value || exit 1\n"
 	    "set_value || exit 1\n"}},
     {WHY_COVERAGE, THING_OTHER,
-	{"coverage", "A change can miss an HSM: read it back, and repeat it.",
+	{COVERAGE,
+	    "After each change, check the 'cluster-coverage' field, and repeat the change if an "
+	    "HSM "
+	    "missed it.",
 	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
     {WHY_IGNORED, THING_OTHER,
-	{"ignored-failure",
-	    "Stop at a step that fails, also in a session or a pipe, whose status hides that.",
+	{"ignored-failure", "The command ignores a failed step",
+	    "Stop as soon as a step fails. Check each response, because a pipeline or an "
+	    "interactive "
+	    "session can exit with status 0 after an error.",
 	    CHECK_ANSWER}},
     {WHY_LEFT_OVER, THING_OTHER,
-	{"left-over",
-	    "Give what is temporary a fixed name, and begin by removing what an earlier run has "
-	    "left.",
+	{"left-over", "A temporary resource is left behind",
+	    "Give temporary resources fixed names, and start the script by deleting any that an "
+	    "earlier run left behind.",
 	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},
     {WHY_SKIPPED, THING_OTHER,
-	{"skipped-step",
-	    "Give each step its own test: that the first is done says nothing of the others.",
+	{"skipped-step", "A rerun skips unfinished steps",
+	    "Check each step separately, because an earlier run may have stopped between two "
+	    "steps.",
 	    "has_key || make_key\n"
 	    "is_shared || share_key\n"}},
     {WHY_GAP, THING_OTHER,
-	{"gap",
-	    "Make the new thing before you remove the old one, and let a second run continue from "
-	    "there.",
+	{"gap", "A resource is removed before its replacement exists",
+	    "Create the replacement before you delete the original, and make sure that a rerun can "
+	    "resume between the two steps.",
 	    "has_new || make_new\n"
 	    "if has_new && has_old; then remove_old; fi\n"}},
-    {WHY_SECOND_RUN, THING_USER, {"second-run", SKIP_DONE, FIND_USER}},
-    {WHY_SECOND_RUN, THING_CLUSTER, {"second-run", SKIP_DONE, COUNT_HSMS}},
-    {WHY_SECOND_RUN, THING_KMS, {"second-run", SKIP_DONE, LIST_KMS_KEYS}},
-    {WHY_SECOND_RUN, THING_OTHER, {"second-run", SKIP_DONE, LOOK_FIRST}},
+    {WHY_SECOND_RUN, THING_USER, {SECOND_RUN, FIND_USER}},
+    {WHY_SECOND_RUN, THING_CLUSTER, {SECOND_RUN, COUNT_HSMS}},
+    {WHY_SECOND_RUN, THING_KMS, {SECOND_RUN, LIST_KMS_KEYS}},
+    {WHY_SECOND_RUN, THING_OTHER, {SECOND_RUN, LOOK_FIRST}},
     {WHY_NO_RETRY, THING_OTHER,
-	{"no-retry", "To need no second run, repeat a step that looks for its result first.",
+	{"no-retry", "The command has to be rerun after a temporary failure",
+	    "Retry the failed step in the script. Before each attempt, check whether the step has "
+	    "already taken effect.",
 	    RETRY}},
 };
 
-/* What the example is about: the thing that differs, or else that of the request. */
+/* Chooses the type of resource for the example: the one that differs, or the one in the request. */
 static enum drill_thing topic_of(const struct drill_trial *trial)
 {
 	const char *kind = trial->change ? trial->change->kind : "";

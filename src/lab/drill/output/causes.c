@@ -1,5 +1,4 @@
-/* Why a trial ended badly, as far as its fault, its runs and its end tell. One cause is one
- * finding. */
+/* Infers why a trial went wrong from its fault, its runs, and its final state. */
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
@@ -78,6 +77,8 @@ static enum why cause_of(const struct drill_trial *trial)
 		return WHY_PASSWORD;
 	if (trial->variant == VARIANT_AT_ONCE && is_worse)
 		return WHY_LAG;
+	if (worst && worst->thing == THING_FILE)
+		return WHY_OUTPUT;
 	if (!worst)
 		return trial->verdict == DRILL_STUCK ? WHY_SECOND_RUN : WHY_NO_RETRY;
 	if (trial->change->is_read && (trial->has_gone_on || trial->n_runs == 1))
@@ -99,6 +100,14 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 	else if (key.cause == WHY_COVERAGE)
 		key.thing = trial->differences.items->thing;
 	return key;
+}
+
+bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
+{
+	/* With --only, the same fault has not been tried without the guess. */
+	if (view->shows_output && trial->change)
+		return false;
+	return trial->guess >= 0 && drill_weight(trial) > trial->plain_weight;
 }
 
 static bool is_finding(const struct drill_view *view, const struct drill_trial *trial)

@@ -1,64 +1,61 @@
-/* The trials that ended badly: which command met which fault, and what is different at the end. */
+/* Describes each problem: the fault, what the command did, what was wrong, and how to fix it. */
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
 
+#include <ctype.h>
 #include <string.h>
 
-/* What a finding shows. --only and JSON have all differences and more output. */
+/* A finding is shortened to these limits. With --only, and in JSON, more is shown. */
 #define DIFFERENCES_MAX 5
 #define ALIKE_MAX 6
 #define LAST_LINES 8
 #define LAST_BYTES 1000
 
-static const char *qualify(const struct drill_trial *trial)
+static void say_fault(struct page *page, const struct drill_trial *trial)
 {
-	if (trial->verdict != DRILL_STUCK)
-		return "";
-	if (drill_is_harmed(trial))
-		return ", with harm";
-	return drill_is_endless(trial) ? ", without end" : ", without harm";
-}
+	const struct drill_change *change = trial->change;
+	const char *kind = change->kind;
 
-static void say_cause(struct page *page, const struct drill_trial *trial)
-{
-	/* The kind of the change follows. */
-	static const char *const faults[TRIAL_FAULTS] = {
-	    [TRIAL_UNREACHABLE] = "one HSM is unreachable during",
-	    [TRIAL_REFUSES] = "one HSM refuses",
-	    [TRIAL_LOST_WRITE] = "one HSM loses the write of",
-	    [TRIAL_LOST_ANSWER] = "the answer is lost after",
-	    [TRIAL_THROTTLED] = "the service throttles",
-	    [TRIAL_KILLED] = "the command is killed just after",
-	};
-
-	page_say(page, "%s%s: ", drill_verdict_name(trial->verdict), qualify(trial));
-	if (!trial->change) {
-		page_say(page, "the guess %s has its other answer",
-		    guess_name((enum guess_id)trial->guess));
-		return;
-	}
 	if (!trial->is_met)
-		page_say(page, "the command did not come to its fault at");
-	else if (trial->change->is_read && trial->fault == TRIAL_UNREACHABLE)
-		page_say(page, "the %s is unreachable for",
-		    trial->change->is_call ? "endpoint" : "cluster");
+		page_say(page,
+		    "No fault was injected, because the command didn't send the '%s' request.",
+		    kind);
+	else if (trial->fault == TRIAL_UNREACHABLE && change->is_read)
+		page_say(page, "The %s was unreachable during the '%s' request.",
+		    change->is_call ? "AWS endpoint" : "whole cluster", kind);
+	else if (trial->fault == TRIAL_UNREACHABLE)
+		page_say(page, "One HSM was unreachable during the '%s' request.", kind);
+	else if (trial->fault == TRIAL_REFUSES)
+		page_say(page, "One HSM rejected the '%s' request.", kind);
+	else if (trial->fault == TRIAL_LOST_WRITE)
+		page_say(
+		    page, "One HSM accepted the '%s' request, but didn't store the change.", kind);
+	else if (trial->fault == TRIAL_LOST_ANSWER)
+		page_say(page, "The '%s' request took effect, but its response was lost.", kind);
+	else if (trial->fault == TRIAL_THROTTLED)
+		page_say(page, "The '%s' request was throttled.", kind);
 	else
-		page_say(page, "%s", faults[trial->fault]);
-	page_say(page, " %s", trial->change->kind);
-	if (trial->guess >= 0)
-		page_say(page, ", and the guess %s has its other answer",
-		    guess_name((enum guess_id)trial->guess));
-	else if (trial->variant == VARIANT_AT_ONCE)
-		page_say(page, ", and the second run comes at once");
+		page_say(
+		    page, "The command was killed right after the '%s' request took effect.", kind);
+	if (trial->variant == VARIANT_AT_ONCE)
+		page_say(page, " The command was rerun immediately, before AWS had finished its "
+			       "background work.");
 	else if (trial->variant == VARIANT_RERUN)
-		page_say(page, ", in a run after a clean one");
+		page_say(page, " The command had already succeeded once before this run.");
 }
 
-/*
- * The probe has one cluster, without faults or trust anchors. It calls only cloudhsm-cli, and edits
- * no configuration.
- */
+static const char *title_of(const struct drill_trial *trial)
+{
+	if (trial->verdict != DRILL_SAME)
+		return trial->verdict == DRILL_RECOVERED
+			   ? "The command failed, but a rerun produced the correct result"
+			   : drill_advice(trial)->title;
+	return trial->is_met ? "The command produced the correct result"
+			     : "The command didn't send the request, so no fault was injected";
+}
+
+/* The probe script uses only cloudhsm-cli, on one cluster, with no faults or trust anchors. */
 static bool is_probed(enum guess_id guess)
 {
 	static const enum guess_id beyond[] = {GUESS_REPLICATE_FIRST_PASSWORD,
@@ -74,32 +71,39 @@ static bool is_probed(enum guess_id guess)
 	return strcmp(guess_page(guess), "cloudhsm-cli") == 0;
 }
 
+static void put_guess(struct page *page, enum guess_id guess)
+{
+	page_say_visible(page, guess_text(guess));
+	page_fact(page, "Assumption");
+	page_say_visible(page, guess_other_answer(guess));
+	page_say(page, " This trial simulated that behavior.");
+	if (is_probed(guess))
+		page_say(page, " To find out what AWS really does, run localhsm's 'probe' script "
+			       "on a real cluster.");
+	page_fact(page, "Alternative");
+}
+
 static void put_cause(struct page *page, const struct drill_trial *trial)
 {
 	page_quote(page, trial->name);
+	page_say(page, " (%s)", drill_result_name(trial));
 	page_fact(page, "Trial");
-	if (trial->guess >= 0) {
-		const enum guess_id guess = (enum guess_id)trial->guess;
-
-		page_say(page, "localhsm guesses %s. The script ", guess_text(guess));
-		page_quote(page, "probe");
-		page_say(page, " %s.",
-		    is_probed(guess) ? "can settle this on a real cluster"
-				     : "does not reach this guess");
-		page_fact(page, "Guess");
-		page_say(page, "This trial supposed %s.", guess_other_answer(guess));
-		page_fact(page, "Other answer");
-	}
 	if (trial->is_met && trial->command) {
 		page_quote(page, trial->command);
-		page_fact(page, "Fault in");
+		page_fact(page, "Request");
 	}
+	if (trial->change) {
+		say_fault(page, trial);
+		page_fact(page, "Fault");
+	}
+	if (trial->guess >= 0)
+		put_guess(page, (enum guess_id)trial->guess);
 }
 
 static const char *run_name(const struct drill_trial *trial, size_t run)
 {
 	if (trial->n_runs == 1)
-		return "run";
+		return "command";
 	return run == 0 ? "first run" : run == 1 ? "second run" : "third run";
 }
 
@@ -107,40 +111,52 @@ static void put_status(
     struct page *page, const struct drill *drill, const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->n_runs; i++) {
-		page_say(page, "%s", i > 0 ? ", then " : "");
+		const char *name = run_name(trial, i);
+
+		page_say(page, "%s", i > 0 ? " " : "");
 		if (trial->runs[i].timed_out)
-			page_say(page, "ended by the limit of %u s, or of 64 MB of output",
-			    drill->limit_seconds);
+			page_say(page,
+			    "The %s was stopped because it ran for more than %u seconds or printed "
+			    "more than 64 MB.",
+			    name, drill->limit_seconds);
 		else if (i == 0 && trial->is_met && trial->fault == TRIAL_KILLED)
-			page_say(page, "killed");
+			page_say(page, "The %s was killed.", name);
 		else
-			page_say(page, "%d", trial->runs[i].status);
+			page_say(
+			    page, "The %s exited with status %d.", name, trial->runs[i].status);
 		if (trial->runs[i].has_waited)
-			page_say(page, " (it waited, so the clock was advanced)");
+			page_say(page, " The drill advanced the simulated clock, because this run "
+				       "appeared to be waiting for AWS.");
 	}
-	if (trial->n_runs > 1)
-		page_say(page, " in a %s", run_name(trial, trial->n_runs - 1));
-	page_fact(page, "Status");
+	page_fact(page, "Outcome");
+}
+
+static void put_difference(
+    struct page *page, const struct drill_difference *difference, const char *term)
+{
+	struct bytes sentence = BYTES_INIT;
+
+	bytes_append_format(&sentence, "%s %s.", difference->subject, difference->detail);
+	/* A subject that is only an ID, such as "backup-abc", must keep its case. */
+	if (!bytes_failed(&sentence) && strchr(difference->subject, ' '))
+		sentence.data[0] = (unsigned char)toupper(sentence.data[0]);
+	page_say_visible(page, bytes_text(&sentence));
+	page->out->failed = page->out->failed || bytes_failed(&sentence);
+	bytes_done(&sentence);
+	page_fact(page, term);
 }
 
 static void put_differences(struct page *page, const struct drill_differences *all, size_t max)
 {
-	/* Only Markdown could be changed by the names in a sentence. */
-	void (*say)(struct page *, const char *) =
-	    page->form == PAGE_MARKDOWN ? page_quote : page_say_visible;
-
-	for (size_t i = 0; i < all->count && i < max; i++) {
-		say(page, all->items[i].subject);
-		page_say(page, " ");
-		say(page, all->items[i].detail);
-		page_fact(page, i == 0 ? "At the end" : "And");
-	}
+	for (size_t i = 0; i < all->count && i < max; i++)
+		put_difference(page, &all->items[i], i == 0 ? "Final state" : "Also");
 	if (all->count > max) {
-		page_say(page, "%zu more, which --only lists", all->count - max);
-		page_fact(page, "And");
+		page_say(page, "To see %zu more %s, run this trial with --only.",
+		    COUNTED(all->count - max, "difference"));
+		page_fact(page, "Also");
 	} else if (all->count == 0) {
-		page_say(page, "all is as after a clean run");
-		page_fact(page, "At the end");
+		page_say(page, "The final state matches the baseline.");
+		page_fact(page, "Final state");
 	}
 }
 
@@ -149,13 +165,14 @@ static void put_harm(struct page *page, const struct drill_trial *trial)
 	if (trial->verdict != DRILL_STUCK)
 		return;
 	if (drill_is_harmed(trial))
-		page_say(
-		    page, "Something is doubled or gone, and another run does not repair that.");
+		page_say(page, "A resource was duplicated, deleted, or locked, and rerunning the "
+			       "command didn't repair it.");
 	else if (trial->differences.count > 0)
-		page_say(page, "None: nothing is doubled, lost or locked. The work is unfinished.");
+		page_say(page,
+		    "The work is unfinished, but nothing was duplicated, deleted, or locked.");
 	else
-		page_say(page, "None: the work is done, but the script does not see that.");
-	page_fact(page, "Harm");
+		page_say(page, "The work is complete, but the command doesn't report success.");
+	page_fact(page, "Impact");
 }
 
 static void put_facts(
@@ -171,8 +188,8 @@ static void put_advice(struct page *page, const struct drill_trial *trial)
 {
 	const struct drill_advice *advice = drill_advice(trial);
 
-	page_say(page, "%s", advice->sentence);
-	page_fact(page, "To avoid it");
+	page_say(page, "%s For example:", advice->sentence);
+	page_fact(page, "Fix");
 	page_put_lines(page, advice->shell);
 }
 
@@ -185,7 +202,7 @@ static void put_repeat(
 	page_quote_command(page, bytes_text(&line));
 	page->out->failed = page->out->failed || bytes_failed(&line);
 	bytes_done(&line);
-	page_fact(page, "Repeat");
+	page_fact(page, "Reproduce");
 }
 
 static const char *last_lines(const char *text)
@@ -197,7 +214,7 @@ static const char *last_lines(const char *text)
 		if (start < len && text[start - 1] == '\n' && ++lines == LAST_LINES)
 			break;
 	}
-	/* Not within a character. */
+	/* Don't start in the middle of a UTF-8 character. */
 	while (start > 0 && (text[start] & 0xc0) == 0x80)
 		start++;
 	return text + start;
@@ -209,23 +226,25 @@ static void put_output(
 	const char *name = run_name(trial, run);
 	const char *output = trial->runs[run].output, *shown;
 
-	/* As text, it must not look like the heading of the next finding. */
+	/* In text, the indentation distinguishes this line from the next heading. */
 	page_say(page, "%s", page->form == PAGE_TEXT ? "  " : "");
 	if (!output || *output == '\0') {
 		page_put(page, PAGE_PARAGRAPH, "The %s printed nothing.", name);
 		return;
 	}
 	shown = is_whole ? output : last_lines(output);
-	page_put(
-	    page, PAGE_PARAGRAPH, "The %s %s:", name, shown == output ? "printed" : "ended with");
+	if (shown == output)
+		page_put(page, PAGE_PARAGRAPH, "The %s printed:", name);
+	else
+		page_put(
+		    page, PAGE_PARAGRAPH, "The output of the %s ended with these lines:", name);
 	page_put_lines(page, shown);
 }
 
 void drill_put_trial(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial)
 {
-	say_cause(page, trial);
-	page_end_block(page, PAGE_HEADING);
+	page_put(page, PAGE_HEADING, "%s", title_of(trial));
 	put_facts(page, view->drill, trial, SIZE_MAX);
 	if (trial->verdict >= DRILL_STUCK)
 		put_advice(page, trial);
@@ -248,10 +267,10 @@ static void put_alike(
 	}
 	page_say(page, "%s", and_more(count, ALIKE_MAX).text);
 	if (count > 0)
-		page_fact(page, "Also in");
+		page_fact(page, "Other trials");
 }
 
-/* How to repeat and to avoid it, and what the operator would have to go by. */
+/* If the last run failed, its output is all that an operator would see, so it is shown too. */
 static void put_next_steps(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial)
 {
@@ -270,7 +289,7 @@ void drill_append_finding(const struct drill_view *view, const struct drill_tria
 	struct page page;
 
 	page_begin_plain(&page, cause);
-	say_cause(&page, trial);
+	page_say(&page, "%s (%s)", title_of(trial), drill_result_name(trial));
 	page_end_plain(&page);
 	page_begin_plain(&page, facts);
 	put_facts(&page, view->drill, trial, DIFFERENCES_MAX);
@@ -278,25 +297,67 @@ void drill_append_finding(const struct drill_view *view, const struct drill_tria
 	page_end_plain(&page);
 }
 
-void drill_put_findings(struct page *page, const struct drill_view *view)
-{
-	const struct drill *drill = view->drill;
-	size_t number = 0;
+/* Numbers the findings across both sections. */
+struct numbering {
+	size_t last, total;
+};
 
+static size_t count_findings(const struct drill_view *view, bool of_guesses)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < view->drill->n_trials; i++) {
+		const struct drill_trial *trial = &view->drill->trials[i];
+
+		count += drill_leads_finding(view, trial) &&
+			 drill_depends_on_guess(view, trial) == of_guesses;
+	}
+	return count;
+}
+
+static void put_finding(struct page *page, const struct drill_view *view,
+    const struct drill_trial *lead, struct numbering *numbering)
+{
+	size_t n_trials = 0;
+
+	for (size_t i = 0; i < view->drill->n_trials; i++)
+		n_trials += drill_is_alike(view, lead, &view->drill->trials[i]);
+	page_put(page, PAGE_HEADING, "Problem %zu of %zu: %s (%zu %s)", ++numbering->last,
+	    numbering->total, drill_advice(lead)->title, COUNTED(n_trials, "trial"));
+	put_facts(page, view->drill, lead, DIFFERENCES_MAX);
+	put_alike(page, view, lead);
+	put_next_steps(page, view, lead);
+}
+
+/* On a terminal, the worst finding comes last, because earlier lines scroll out of view. */
+static void put_section(
+    struct page *page, const struct drill_view *view, bool of_guesses, struct numbering *numbering)
+{
+	const size_t count = count_findings(view, of_guesses);
+
+	if (count > 0 && of_guesses)
+		page_put(page, PAGE_HEADING,
+		    "Problems that occur only if one of localhsm's guesses about AWS is wrong");
+	else if (count > 0 && count < numbering->total)
+		page_put(page, PAGE_HEADING,
+		    "Problems that occur with localhsm's normal simulation of AWS");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
 		const unsigned weight = page->is_screen ? rank : DRILL_LOST - rank;
 
-		for (size_t i = 0; i < drill->n_trials; i++) {
-			const struct drill_trial *trial = &drill->trials[i];
+		for (size_t i = 0; i < view->drill->n_trials; i++) {
+			const struct drill_trial *trial = &view->drill->trials[i];
 
-			if (drill_weight(trial) != weight || !drill_leads_finding(view, trial))
-				continue;
-			page_say(page, "%zu. ", ++number);
-			say_cause(page, trial);
-			page_end_block(page, PAGE_HEADING);
-			put_facts(page, drill, trial, DIFFERENCES_MAX);
-			put_alike(page, view, trial);
-			put_next_steps(page, view, trial);
+			if (drill_weight(trial) == weight && drill_leads_finding(view, trial) &&
+			    drill_depends_on_guess(view, trial) == of_guesses)
+				put_finding(page, view, trial, numbering);
 		}
 	}
+}
+
+void drill_put_findings(struct page *page, const struct drill_view *view)
+{
+	struct numbering numbering = {0, count_findings(view, false) + count_findings(view, true)};
+
+	put_section(page, view, page->is_screen, &numbering);
+	put_section(page, view, !page->is_screen, &numbering);
 }

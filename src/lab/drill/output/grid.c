@@ -1,13 +1,15 @@
-/* The verdict of each trial: a grid of requests against faults, the guesses, and a legend. */
+/* Shows the result of every trial: a grid of requests and faults, and tables for the other trials.
+ */
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
 #include "base/utf8.h"
 #include "base/visible.h"
 
+#include <stdio.h>
 #include <string.h>
 
-/* As text: the most that leaves room for the cells, and the least of a subject that says much. */
+/* These widths keep the text grid within 80 columns. A shorter subject wouldn't be readable. */
 #define LABEL_WIDTH_MAX 27
 #define SUBJECT_WIDTH_MIN 6
 #define CELL_WIDTH 6
@@ -21,29 +23,39 @@ static const struct mark {
 	enum page_tone tone;
 	const char *meaning;
 } marks[MARKS] = {
-    [DRILL_SAME] = {"same", "same", PAGE_GOOD, "Status 0, and the same end as a clean run"},
+    [DRILL_SAME] = {"same", "same", PAGE_GOOD, "The command produced the correct result."},
     [DRILL_RECOVERED] = {"recovered", "recov.", PAGE_GOOD,
-	"It failed, and a second run reached the clean end"},
+	"The command failed, but a rerun produced the correct result."},
     [DRILL_STUCK] = {"stuck", "STUCK", PAGE_WARNING,
-	"It failed twice, but nothing is doubled, lost or locked"},
-    [DRILL_SILENT] = {"silent", "SILENT", PAGE_BAD, "Status 0, but another end than a clean run"},
-    [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "Key material is in no cluster and not in KMS"},
-    [MARK_HARMED] = {"harmed", "HARMED", PAGE_BAD,
-	"Stuck, and something is doubled, lost or locked"},
-    [MARK_ENDLESS] = {"hangs", "HANGS", PAGE_BAD, "Stuck: a run did not end"},
-    [MARK_UNMET] = {"unmet", "unmet", PAGE_NEUTRAL, "The command did not come to the request"},
+	"The command failed again when rerun, but caused no damage."},
+    [DRILL_SILENT] = {"silent", "SILENT", PAGE_BAD,
+	"The command reported success, but the result was wrong."},
+    [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "The command destroyed the last copy of a key."},
+    [MARK_HARMED] = {"damage", "DAMAGE", PAGE_BAD,
+	"The command failed again when rerun, and left a resource duplicated, deleted, or locked."},
+    [MARK_ENDLESS] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
+    [MARK_UNMET] = {"missed", "missed", PAGE_NEUTRAL,
+	"The command didn't send the request, so no fault was injected."},
     [MARK_NONE] = {"-", "-", PAGE_NEUTRAL,
-	"Not tried: the fault does not apply, or the drill had stopped"},
+	"A dash means that the fault was not tested for that request."},
+};
+
+static const char *const fault_meanings[TRIAL_FAULTS] = {
+    [TRIAL_UNREACHABLE] = "One HSM can't be reached (for a read request, none can).",
+    [TRIAL_REFUSES] = "One HSM rejects the change.",
+    [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
+    [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
+    [TRIAL_THROTTLED] = "The request is throttled until the client gives up.",
+    [TRIAL_KILLED] = "The command is killed right after the change takes effect.",
 };
 
 struct grid {
 	struct page *page;
 	size_t label_width;
-	int gap; /* between columns: 2, if there is room */
-	bool is_used[MARKS];
+	int gap; /* the number of spaces between columns */
 };
 
-static const struct mark *mark_of(struct grid *grid, const struct drill_trial *trial)
+static const struct mark *mark_of(const struct drill_trial *trial)
 {
 	size_t mark = trial ? (size_t)trial->verdict : MARK_NONE;
 
@@ -51,8 +63,12 @@ static const struct mark *mark_of(struct grid *grid, const struct drill_trial *t
 		mark = MARK_UNMET;
 	else if (mark == DRILL_STUCK && drill_weight(trial) > DRILL_STUCK)
 		mark = drill_is_harmed(trial) ? MARK_HARMED : MARK_ENDLESS;
-	grid->is_used[mark] = true;
 	return &marks[mark];
+}
+
+const char *drill_result_name(const struct drill_trial *trial)
+{
+	return mark_of(trial)->word;
 }
 
 static bool is_in_grid(const struct drill *drill, size_t index)
@@ -196,7 +212,7 @@ static void put_table_row(
 }
 
 /* Returns how many trials have a fault. */
-static size_t put_faults(struct grid *grid, const struct drill *drill)
+static size_t put_faults(const struct grid *grid, const struct drill *drill)
 {
 	const bool is_text = grid->page->form == PAGE_TEXT;
 	size_t at = 0;
@@ -214,7 +230,7 @@ static size_t put_faults(struct grid *grid, const struct drill *drill)
 					 drill->trials[at].change == change &&
 					 drill->trials[at].fault == fault;
 
-			cells[fault] = mark_of(grid, was_tried ? &drill->trials[at++] : NULL);
+			cells[fault] = mark_of(was_tried ? &drill->trials[at++] : NULL);
 		}
 		if (is_text)
 			put_text_row(grid, change, cells);
@@ -226,17 +242,20 @@ static size_t put_faults(struct grid *grid, const struct drill *drill)
 	return at;
 }
 
-static void put_guesses(struct grid *grid, const struct drill_trial *trials, size_t count)
+static void put_guesses(const struct grid *grid, const struct drill_trial *trials, size_t count)
 {
-	static const char *const heads[] = {"Guess", "Verdict", "The trial supposed"};
+	static const char *const heads[] = {"Trial", "Result", "Simulated behavior"};
 	struct page *page = grid->page;
 	int widest = 0;
 
+	page_put(page, PAGE_PARAGRAPH,
+	    "Where AWS's behavior is unconfirmed, localhsm has to guess. Each of these trials "
+	    "simulates one guess being wrong:");
 	if (page->form != PAGE_TEXT) {
 		page_table(page, heads, ARRAY_LENGTH(heads));
 		for (size_t i = 0; i < count; i++) {
 			page_put_quoted(page, trials[i].name);
-			say_mark(page, mark_of(grid, &trials[i]));
+			say_mark(page, mark_of(&trials[i]));
 			page_end_block(page, PAGE_CELL);
 			page_put(page, PAGE_CELL, "%s",
 			    guess_other_answer((enum guess_id)trials[i].guess));
@@ -247,9 +266,9 @@ static void put_guesses(struct grid *grid, const struct drill_trial *trials, siz
 	for (size_t i = 0; i < count; i++)
 		widest =
 		    (int)strlen(trials[i].name) > widest ? (int)strlen(trials[i].name) : widest;
-	bytes_append_text(page_raw(page), "  With the other answer to a guess");
+	bytes_append_format(page_raw(page), "  %-*s  %s", widest, heads[0], heads[1]);
 	for (size_t i = 0; i < count; i++) {
-		const struct mark *mark = mark_of(grid, &trials[i]);
+		const struct mark *mark = mark_of(&trials[i]);
 
 		bytes_append_format(page->out, "\n  %-*s  ", widest, trials[i].name);
 		page_append_coloured(page, mark->tone, mark->narrow);
@@ -279,9 +298,31 @@ static const struct drill_trial *find_worst(
 	return worst;
 }
 
-static void put_repetitions(struct grid *grid, const struct drill_trial *trials, size_t count)
+static void explain_variations(struct page *page, const struct drill_trial *trials, size_t count)
 {
-	static const char *const heads[] = {"Repeated", "Trials", "Worst verdict"};
+	bool has_guess = false, has_at_once = false, has_rerun = false;
+
+	for (size_t i = 0; i < count; i++) {
+		has_guess = has_guess || trials[i].guess >= 0;
+		has_at_once = has_at_once || trials[i].variant == VARIANT_AT_ONCE;
+		has_rerun = has_rerun || trials[i].variant == VARIANT_RERUN;
+	}
+	page_say(page, "Some trials were repeated with a variation.");
+	if (has_guess)
+		page_say(page, " An uppercase name identifies one of localhsm's guesses about AWS, "
+			       "and the trial simulates that guess being wrong.");
+	if (has_at_once)
+		page_say(page, " With '+at-once', the command is rerun immediately, before AWS "
+			       "finishes its background work.");
+	if (has_rerun)
+		page_say(page, " With '+rerun', the command has already succeeded once before the "
+			       "fault is injected.");
+	page_end_block(page, PAGE_PARAGRAPH);
+}
+
+static void put_repetitions(const struct grid *grid, const struct drill_trial *trials, size_t count)
+{
+	static const char *const heads[] = {"Variation", "Trials", "Worst result"};
 	struct page *page = grid->page;
 	int widest = (int)strlen(heads[0]);
 
@@ -289,6 +330,7 @@ static void put_repetitions(struct grid *grid, const struct drill_trial *trials,
 		widest = (int)strlen(suffix_of(&trials[i])) > widest
 			     ? (int)strlen(suffix_of(&trials[i]))
 			     : widest;
+	explain_variations(page, trials, count);
 	if (page->form == PAGE_TEXT)
 		bytes_append_format(
 		    page_raw(page), "  %-*s  %s  %s", widest, heads[0], heads[1], heads[2]);
@@ -296,7 +338,7 @@ static void put_repetitions(struct grid *grid, const struct drill_trial *trials,
 		page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0, n_alike; i < count; i++) {
 		const struct drill_trial *worst = find_worst(trials, count, i, &n_alike);
-		const struct mark *mark = worst ? mark_of(grid, worst) : NULL;
+		const struct mark *mark = worst ? mark_of(worst) : NULL;
 
 		if (mark && page->form == PAGE_TEXT) {
 			bytes_append_format(
@@ -313,21 +355,40 @@ static void put_repetitions(struct grid *grid, const struct drill_trial *trials,
 		page_end_table(page);
 }
 
-/* Below a table, a list of facts would look like more rows. */
-static void put_legend(const struct grid *grid)
+static void explain_faults(struct page *page, const struct drill *drill, size_t n_trials)
 {
-	struct page *page = grid->page;
+	page_put(page, PAGE_PARAGRAPH,
+	    "Each row is a request that the command sent, and each column is a fault. %s",
+	    marks[MARK_NONE].meaning);
+	for (enum trial_fault fault = 0; fault < TRIAL_FAULTS; fault++) {
+		size_t i = 0;
 
-	for (size_t i = 0; i < MARKS; i++) {
-		if (!grid->is_used[i])
-			continue;
-		if (page->form == PAGE_HTML) {
-			page_say_toned(page, marks[i].tone, marks[i].word);
-			page_put(page, PAGE_NOTE, " %s", marks[i].meaning);
-		} else {
-			page_say(page, "%s", marks[i].meaning);
-			page_fact(page, page->form == PAGE_TEXT ? marks[i].narrow : marks[i].word);
+		while (i < n_trials && drill->trials[i].fault != fault)
+			i++;
+		if (i < n_trials) {
+			page_say(page, "%s", fault_meanings[fault]);
+			page_fact(page, trial_fault_name(fault));
 		}
+	}
+}
+
+void drill_put_legend(struct page *page, const struct drill *drill)
+{
+	static const size_t worst_first[] = {DRILL_LOST, DRILL_SILENT, MARK_HARMED, MARK_ENDLESS,
+	    DRILL_STUCK, DRILL_RECOVERED, DRILL_SAME, MARK_UNMET};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(worst_first); i++) {
+		const struct mark *mark = &marks[worst_first[i]];
+		size_t count = 0;
+		char term[40];
+
+		for (size_t j = 0; j < drill->n_trials; j++)
+			count += mark_of(&drill->trials[j]) == mark;
+		if (count == 0)
+			continue;
+		(void)snprintf(term, sizeof(term), "%zu %s", count, mark->word);
+		page_say(page, "%s", mark->meaning);
+		page_fact(page, term);
 	}
 }
 
@@ -337,13 +398,14 @@ void drill_put_grid(struct page *page, const struct drill *drill)
 	size_t n_faults = 0, n_first;
 
 	grid.gap = grid.label_width + TRIAL_FAULTS <= LABEL_WIDTH_MAX ? 2 : 1;
-	if (is_in_grid(drill, 0))
+	if (is_in_grid(drill, 0)) {
 		n_faults = put_faults(&grid, drill);
+		explain_faults(page, drill, n_faults);
+	}
 	for (n_first = n_faults; n_first < drill->n_trials && !drill->trials[n_first].change;)
 		n_first++;
 	if (n_faults < n_first)
 		put_guesses(&grid, drill->trials + n_faults, n_first - n_faults);
 	if (n_first < drill->n_trials)
 		put_repetitions(&grid, drill->trials + n_first, drill->n_trials - n_first);
-	put_legend(&grid);
 }

@@ -1,4 +1,4 @@
-/* A drill as JSON. */
+/* Writes the results of a drill as JSON. */
 #include "lab/drill/output/private.h"
 
 #include "base/guess.h"
@@ -46,6 +46,8 @@ JSON_ROW(put_trial, TRIAL_COLUMNS, const struct drill_view *view, const struct d
 	X(TEXT, "verdict", drill_verdict_name(lead->verdict))                                      \
 	X(BOOL, "fails", drill_weight(lead) >= view->fail_on)                                      \
 	IF(lead->guess >= 0, TEXT, "guess", guess_name((enum guess_id)lead->guess))                \
+	X(BOOL, "depends-on-guess", drill_depends_on_guess(view, lead))                            \
+	X(TEXT, "title", drill_advice(lead)->title)                                                \
 	X(TEXT, "advice", drill_advice(lead)->sentence)                                            \
 	X(TEXT, "example", drill_advice(lead)->shell)                                              \
 	X(TEXTS, "trials",                                                                         \
@@ -76,6 +78,7 @@ JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 	X(NUMBER, "reads-without-trial", view->drill->n_skipped_reads)                             \
 	X(TEXTS, "varying-names", EACH(view->drill->n_varying), view->drill->varying[i])           \
 	X(LIST, "limits", EACH(drill_count_limits(view->drill)), put_limit, view->drill, i)        \
+	X(TEXT, "not-compared", DRILL_NOT_COMPARED)                                                \
 	X(NUMBER, "limit-seconds", view->drill->limit_seconds)                                     \
 	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
 	X(TEXT, "protection-text", drill_protection(view->drill))                                  \

@@ -1,4 +1,4 @@
-/* A drill as JUnit XML. */
+/* Writes the results of a drill as JUnit XML, with one test case for each trial. */
 #include "lab/drill/output/private.h"
 
 #include "lab/document/junit.h"

@@ -1,4 +1,4 @@
-/* A drill as a document: the verdict, what limits it, the grid and the findings. */
+/* Writes the results of a drill as a text, Markdown, or HTML report. */
 #include "lab/drill/output/private.h"
 
 #define VARYING_MAX 3
@@ -6,19 +6,17 @@
 
 static void put_sample(struct page *page, const struct drill *drill)
 {
-	page_say(page, "This is a sample of ");
-	if (drill->n_skipped > 0)
-		page_say(page, "%zu of the %zu changes%s", drill->n_changes - drill->n_skipped,
-		    drill->n_changes, drill->n_skipped_reads > 0 ? ", and of " : "");
-	if (drill->n_skipped_reads > 0)
-		page_say(page, "%zu of the %zu reads", drill->n_reads - drill->n_skipped_reads,
-		    drill->n_reads);
-	page_put(page, PAGE_PARAGRAPH, ". --all tries each.");
+	page_put(page, PAGE_PARAGRAPH,
+	    "The drill tested a sample of %zu of the command's %zu requests. To test all of them, "
+	    "add --all.",
+	    drill->n_changes + drill->n_reads - drill->n_skipped - drill->n_skipped_reads,
+	    drill->n_changes + drill->n_reads);
 }
 
 static void put_varying(struct page *page, const struct drill *drill)
 {
-	page_say(page, "These names vary from run to run, which is allowed for: ");
+	page_say(page,
+	    "These names change from run to run, so the drill ignored the part that varies: ");
 	for (size_t i = 0; i < drill->n_varying && i < VARYING_MAX; i++) {
 		page_say(page, "%s", i > 0 ? ", " : "");
 		page_quote(page, drill->varying[i]);
@@ -36,11 +34,12 @@ static void put_untried(struct page *page, const struct drill *drill)
 			continue;
 		bytes_clear(&text);
 		drill_append_limit(drill, i, &text);
-		page_put(page, PAGE_PARAGRAPH, "%s", bytes_text(&text));
+		page_say_visible(page, bytes_text(&text));
+		page_end_block(page, PAGE_PARAGRAPH);
 	}
 	if (count > UNTRIED_MAX + 1)
-		page_put(page, PAGE_PARAGRAPH, "The JSON has %zu more such limits.",
-		    count - UNTRIED_MAX - 1);
+		page_put(page, PAGE_PARAGRAPH, "To see %zu more %s like these, use --output json.",
+		    COUNTED(count - UNTRIED_MAX - 1, "note"));
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
 }
@@ -48,20 +47,18 @@ static void put_untried(struct page *page, const struct drill *drill)
 static void put_limits(struct page *page, const struct drill_view *view, size_t n_unmet)
 {
 	const struct drill *drill = view->drill;
-	size_t n_timed_out = 0;
 
-	for (size_t i = 0; i < drill->n_trials; i++)
-		n_timed_out += drill_is_endless(&drill->trials[i]);
 	if (drill->n_changes == 0 && drill->n_reads == 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The command made no change or read that can get a fault. Check that it comes "
-		    "to "
-		    "its work.");
+		    "The command sent no CloudHSM or KMS requests that the drill can inject a "
+		    "fault into. "
+		    "Check that the command doesn't exit early.");
 	else if (drill->n_changes == 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The command made no change, so only its reads were tried.");
+		    "The command made no changes, so only its read requests were tested.");
 	if (drill->has_stopped)
-		page_put(page, PAGE_PARAGRAPH, "--fail-fast ended the drill at the first failure.");
+		page_put(page, PAGE_PARAGRAPH,
+		    "The drill stopped at the first failure because of --fail-fast.");
 	else if (drill->n_skipped + drill->n_skipped_reads > 0 && !view->shows_output)
 		put_sample(page, drill);
 	if (drill->n_varying > 0)
@@ -69,18 +66,46 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 	put_untried(page, drill);
 	if (n_unmet > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "%zu %s met no fault, because the command did not come to the request.%s",
+		    "In %zu %s, no fault was injected, because the command didn't send the "
+		    "expected request.%s",
 		    COUNTED(n_unmet, "trial"),
-		    drill_count_gaps(drill) > 0
-			? " Check that it keeps no state outside its directory."
-			: "");
-	if (n_timed_out > 0)
+		    drill_count_gaps(drill) > 0 ? " Check whether the command keeps state in a "
+						  "location that all trials share, such as /var."
+						: "");
+}
+
+static void put_guess_count(struct page *page, const struct drill_view *view)
+{
+	size_t n_failed = 0, n_guessed = 0;
+
+	for (size_t i = 0; i < view->drill->n_trials; i++) {
+		const struct drill_trial *trial = &view->drill->trials[i];
+
+		if (drill_weight(trial) >= view->fail_on) {
+			n_failed++;
+			n_guessed += drill_depends_on_guess(view, trial);
+		}
+	}
+	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The limit of %u s, or of 64 MB of output, ended a run in %zu %s.",
-		    drill->limit_seconds, COUNTED(n_timed_out, "trial"));
-	if (drill_passes(view) && view->fail_on != DRILL_VERDICTS &&
-	    drill_count(drill, DRILL_STUCK) > 0)
-		page_put(page, PAGE_PARAGRAPH, "With --fail-on stuck, this drill would fail.");
+		    "The failures that were found occur only if one of localhsm's guesses about "
+		    "AWS is wrong.");
+	else if (n_guessed > 0)
+		page_put(page, PAGE_PARAGRAPH,
+		    "Of these failures, %zu can occur only if one of localhsm's guesses about AWS "
+		    "is wrong.",
+		    n_guessed);
+}
+
+/* A passing result must still state the remaining risk. */
+static void put_remaining_risk(struct page *page, const struct drill_view *view)
+{
+	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
+		page_put(page, PAGE_PARAGRAPH,
+		    "In a stuck trial, the command causes no damage but keeps failing until "
+		    "someone intervenes. "
+		    "To treat stuck trials as failures, add --fail-on stuck.");
+	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 
 static void put_banner(struct page *page, const struct drill_view *view)
@@ -96,19 +121,22 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	}
 	if (!drill_passes(view))
 		tone = PAGE_BAD;
-	else if (n_unmet > 0 || n_findings > 0 || drill->n_trials == 0)
+	else if (n_unmet > 0 || n_findings > 0 || drill->n_trials == 0 || drill->obstacle)
 		tone = PAGE_WARNING;
 	drill_append_summary(view, &text);
 	page_say(page, "%s", bytes_text(&text));
 	page_banner(page, tone);
 	bytes_clear(&text);
 	drill_append_command(drill, &text);
-	page_say(page, "The command: ");
+	page_say(page, "Command: ");
 	page_quote(page, bytes_text(&text));
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
 	page_end_block(page, PAGE_PARAGRAPH);
+	put_guess_count(page, view);
 	put_limits(page, view, n_unmet);
+	if (drill_passes(view) && drill->n_trials > 0)
+		put_remaining_risk(page, view);
 	page_end_banner(page);
 }
 
@@ -120,16 +148,25 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
 	if (!page.is_screen)
 		put_banner(&page, view);
+	if (view->drill->n_trials > 0)
+		page_put(&page, PAGE_PARAGRAPH,
+		    "Each trial injects one fault, reruns the command if it fails, and compares "
+		    "the "
+		    "final users, keys, and clusters with a baseline from a run without faults.");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);
 	} else {
+		drill_put_legend(&page, view->drill);
 		drill_put_grid(&page, view->drill);
 		drill_put_findings(&page, view);
 	}
-	page_put(&page, PAGE_PARAGRAPH, "Protection: %s.", drill_protection(view->drill));
-	page_put(&page, PAGE_PARAGRAPH, DRILL_SHARED "%s",
-	    view->drill->has_input ? " Each got the same input: give it again to repeat one." : "");
+	page_put(&page, PAGE_PARAGRAPH, DRILL_PRIVATE " " DRILL_SHARED);
+	page_put(&page, PAGE_PARAGRAPH, "%s", drill_protection(view->drill));
+	if (view->drill->has_input)
+		page_put(&page, PAGE_PARAGRAPH,
+		    "Every run received the same standard input. To reproduce a trial, provide "
+		    "that input again.");
 	if (page.is_screen)
 		put_banner(&page, view);
 	page_end(&page);

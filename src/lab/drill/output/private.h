@@ -1,4 +1,4 @@
-/* What the files of the drill's output share. */
+/* Declarations shared by the drill's output formats. */
 #ifndef LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 
@@ -7,20 +7,30 @@
 #include "lab/drill.h"
 
 /* words.c */
+
+#define DRILL_PRIVATE                                                                              \
+	"Each trial used a private copy of your estate, client configuration, working directory, " \
+	"home directory, and script directory."
+#define DRILL_SHARED                                                                               \
+	"Other locations, such as /etc and /var, are shared by all trials, and changes to them "   \
+	"are not undone."
+#define DRILL_NOT_COMPARED                                                                         \
+	"The drill didn't compare the command's output, the contents of files, the key material "  \
+	"of new keys, session keys, tags, grants, key policies, or CloudHSM Classic."
+
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
-/* The changes, and the kinds of reads, of which no trial has met its fault. */
+/* Counts the changes, and the types of read request, into which no trial could inject its fault. */
 size_t drill_count_gaps(const struct drill *drill);
-/* "Failed: 2 of 12 trials (2 silent, 10 same)." */
+/* Appends the overall result as one sentence. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
 void drill_append_command(const struct drill *drill, struct bytes *out);
-/* The command line that runs only this trial. */
+/* Appends the command line that runs only this trial. */
 void drill_append_repeat(
     const struct drill_view *view, const struct drill_trial *trial, struct bytes *out);
-/* What protected the files of the user, and what nothing protects. */
-#define DRILL_SHARED "Files outside the current directory are shared by all runs."
-/* What the drill could not try or judge, a sentence for each. */
+/* A limit describes something that the drill was unable to test for this particular command. */
 size_t drill_count_limits(const struct drill *drill);
 void drill_append_limit(const struct drill *drill, size_t index, struct bytes *out);
+/* Returns a sentence that says how the user's original files were protected. */
 const char *drill_protection(const struct drill *drill);
 
 /* causes.c */
@@ -32,6 +42,7 @@ enum why {
 	WHY_UNMET,
 	WHY_ENDLESS,
 	WHY_PASSWORD,
+	WHY_OUTPUT,
 	WHY_LAG,
 	WHY_READ,
 	WHY_DELETED,
@@ -45,15 +56,18 @@ enum why {
 	WHY_SECOND_RUN,
 	WHY_NO_RETRY,
 };
-/* Trials with equal keys are one finding. */
+/* Trials with equal keys are reported as one finding. */
 struct cause_key {
 	enum why cause;
 	enum drill_thing thing;
 	int guess;
 };
-/* Of a trial whose verdict is not DRILL_SAME. */
+/* The trial's verdict must not be DRILL_SAME. */
 struct cause_key drill_cause(const struct drill_trial *trial);
-/* Whether a finding shows this trial: the first of the worst that have its cause. */
+/* Returns true if the trial ends this badly only because it simulates the alternative to a guess.
+ */
+bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
+/* Returns true if the trial represents its finding: it is the first of the worst with its cause. */
 bool drill_leads_finding(const struct drill_view *view, const struct drill_trial *trial);
 /* Whether the trial belongs to the finding of lead. */
 bool drill_is_alike(
@@ -62,19 +76,24 @@ bool drill_is_alike(
 /* advice.c */
 struct drill_advice {
 	const char *cause; /* one word, for JSON */
-	const char *sentence, *shell;
+	const char *title;
+	const char *sentence, *shell; /* how to fix the problem, and an example */
 };
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
 
 /* grid.c */
+/* Returns the verdict's name, or "damage", "hang", or "missed" where that is more precise. */
+const char *drill_result_name(const struct drill_trial *trial);
+/* Lists each result that occurred, with its meaning and its number of trials. */
+void drill_put_legend(struct page *page, const struct drill *drill);
 void drill_put_grid(struct page *page, const struct drill *drill);
 
 /* findings.c */
-/* The trial as findings show it, in plain text. */
+/* Describes a trial in plain text. cause gets one line, and facts gets the details. */
 void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
     struct bytes *cause, struct bytes *facts);
 void drill_put_findings(struct page *page, const struct drill_view *view);
-/* Whatever its verdict is, with all that its runs printed. */
+/* Describes a trial, even one that passed, with the complete output of its runs. */
 void drill_put_trial(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial);
 

@@ -1,4 +1,4 @@
-/* What the JSON and the documents of a drill say alike. */
+/* The overall result of a drill, and the sentences that all output formats share. */
 #include "lab/drill/output/private.h"
 
 #include "base/plural.h"
@@ -15,13 +15,18 @@ size_t drill_count(const struct drill *drill, enum drill_verdict verdict)
 	return count;
 }
 
-static size_t count_failed(const struct drill_view *view)
+static size_t count_at_least(const struct drill *drill, enum drill_verdict weight)
 {
 	size_t count = 0;
 
-	for (size_t i = 0; i < view->drill->n_trials; i++)
-		count += drill_weight(&view->drill->trials[i]) >= view->fail_on;
+	for (size_t i = 0; i < drill->n_trials; i++)
+		count += drill_weight(&drill->trials[i]) >= weight;
 	return count;
+}
+
+static size_t count_failed(const struct drill_view *view)
+{
+	return count_at_least(view->drill, view->fail_on);
 }
 
 /* How often a command polls may vary, so any read of a kind stands for all. */
@@ -69,35 +74,73 @@ bool drill_passes(const struct drill_view *view)
 						      drill_count_gaps(view->drill) == 0);
 }
 
+/* Returns a verb phrase that is true of every trial with at least this weight. */
+static const char *describe_trials(const struct drill *drill, enum drill_verdict weight)
+{
+	const size_t count = count_at_least(drill, weight);
+	size_t n_hung = 0;
+
+	if (weight == DRILL_LOST)
+		return "lost key material";
+	if (count > count_at_least(drill, DRILL_SILENT))
+		return weight == DRILL_RECOVERED ? "didn't succeed on the first attempt"
+						 : "didn't complete its work correctly";
+	for (size_t i = 0; i < drill->n_trials; i++)
+		n_hung += drill_is_endless(&drill->trials[i]);
+	if (n_hung == 0)
+		return "produced a wrong result";
+	return n_hung == count ? "timed out" : "produced a wrong result or timed out";
+}
+
+static void append_failure(const struct drill_view *view, struct bytes *out)
+{
+	const struct drill *drill = view->drill;
+
+	if (count_failed(view) > 0)
+		bytes_append_format(out, "Drill failed: the command %s in %zu of %zu %s.",
+		    describe_trials(drill, view->fail_on), count_failed(view),
+		    COUNTED(drill->n_trials, "trial"));
+	else if (!has_met_fault(view))
+		bytes_append_text(out, "Drill failed: no trial was able to inject a fault, so the "
+				       "command was not tested.");
+	else
+		bytes_append_format(out,
+		    "Drill failed: %zu %s could not be tested, because the command stopped sending "
+		    "%s after the baseline runs.",
+		    COUNTED(drill_count_gaps(drill), "request"),
+		    plural(drill_count_gaps(drill), "it", "them"));
+}
+
+static void append_success(const struct drill_view *view, struct bytes *out)
+{
+	const struct drill *drill = view->drill;
+	const char *result = view->fail_on == DRILL_VERDICTS ? "finished" : "passed";
+	const size_t n_wrong = count_at_least(drill, DRILL_SILENT);
+	const size_t n_stuck = count_at_least(drill, DRILL_STUCK) - n_wrong;
+
+	if (n_wrong > 0)
+		bytes_append_format(out,
+		    "Drill %s, but the command %s in %zu of %zu %s (stuck trials: %zu).", result,
+		    describe_trials(drill, DRILL_SILENT), n_wrong,
+		    COUNTED(drill->n_trials, "trial"), n_stuck);
+	else if (n_stuck > 0)
+		bytes_append_format(out, "Drill %s, but the command was stuck in %zu of %zu %s.",
+		    result, n_stuck, COUNTED(drill->n_trials, "trial"));
+	else
+		bytes_append_format(out,
+		    "Drill %s: %zu %s ran, with no wrong results and no stuck trials.", result,
+		    COUNTED(drill->n_trials, "trial"));
+}
+
 void drill_append_summary(const struct drill_view *view, struct bytes *out)
 {
-	const size_t n_trials = view->drill->n_trials, n_failed = count_failed(view);
-	const char *separator = " (";
-
-	if (n_trials == 0) {
-		bytes_append_format(
-		    out, "%s was nothing to try.", drill_passes(view) ? "There" : "Failed: there");
-		return;
-	}
-	if (drill_passes(view))
-		bytes_append_text(out, view->fail_on == DRILL_VERDICTS ? "Ran " : "Passed: ");
-	else if (n_failed > 0)
-		bytes_append_format(out, "Failed: %zu of ", n_failed);
-	else if (!has_met_fault(view))
-		bytes_append_text(out, "Failed: no fault was met in ");
+	if (view->drill->n_trials == 0)
+		bytes_append_format(out, "Drill %s: there was nothing to test.",
+		    drill_passes(view) ? "finished" : "failed");
+	else if (drill_passes(view))
+		append_success(view, out);
 	else
-		bytes_append_format(out, "Failed: %zu %s met no fault in ",
-		    COUNTED(drill_count_gaps(view->drill), "request"));
-	bytes_append_format(out, "%zu %s", COUNTED(n_trials, "trial"));
-	for (enum drill_verdict verdict = DRILL_VERDICTS; verdict-- > 0;) {
-		size_t count = drill_count(view->drill, verdict);
-
-		if (count == 0)
-			continue;
-		bytes_append_format(out, "%s%zu %s", separator, count, drill_verdict_name(verdict));
-		separator = ", ";
-	}
-	bytes_append_text(out, ").");
+		append_failure(view, out);
 }
 
 void drill_append_command(const struct drill *drill, struct bytes *out)
@@ -116,8 +159,11 @@ void drill_append_repeat(
 
 const char *drill_protection(const struct drill *drill)
 {
-	return drill->has_mounts ? "a mount namespace over your estate, client and directory"
-				 : "no mount namespace, but refusals and redirected paths";
+	if (drill->has_mounts)
+		return "A mount namespace protected your original files.";
+	return drill->has_landlock ? "Landlock blocked writes to your original files."
+				   : "The drill checked your original files after each run, but "
+				     "couldn't protect them.";
 }
 
 static bool lacks_lag(const struct drill *drill)
@@ -139,7 +185,8 @@ static bool lacks_lag(const struct drill *drill)
 
 size_t drill_count_limits(const struct drill *drill)
 {
-	return drill->closed.count + drill->hidden.count + lacks_lag(drill);
+	return drill->closed.count + drill->hidden.count + (drill->obstacle != NULL) +
+	       lacks_lag(drill);
 }
 
 void drill_append_limit(const struct drill *drill, size_t index, struct bytes *out)
@@ -148,16 +195,22 @@ void drill_append_limit(const struct drill *drill, size_t index, struct bytes *o
 
 	if (index < drill->closed.count)
 		bytes_append_format(out,
-		    "Even after a clean run, %s has no admin who can log in, so the drill did not "
-		    "look for a lock-out there.",
+		    "The drill didn't check for admin lockouts in %s, because no admin can log in "
+		    "there even after a run without faults.",
 		    drill->closed.items[index]);
 	else if (user < drill->hidden.count)
 		bytes_append_format(out,
-		    "After a clean run, no file or output has the password of %s. The drill "
-		    "presumes that the command keeps it elsewhere.",
+		    "The drill didn't find the password for %s in the command's files or output. "
+		    "It assumes that the command stores this password somewhere else.",
 		    drill->hidden.items[user]);
+	else if (user == drill->hidden.count && drill->obstacle)
+		bytes_append_format(out,
+		    "The drill's isolation caused an error that the command ignored, so the "
+		    "results may be incomplete. %s",
+		    drill->obstacle);
 	else
-		bytes_append_text(out,
-		    "New HSMs and clusters were ready at once, so no second run met an unfinished "
-		    "one. To try that, run 'localhsm set lag realistic' first.");
+		bytes_append_text(
+		    out, "New HSMs and clusters became ready immediately, so the drill didn't test "
+			 "a rerun while they were still being created. To test that case, run "
+			 "'localhsm set lag realistic' first.");
 }

@@ -257,12 +257,15 @@ START_TEST(only_generated_ids_are_masked)
 	add_key("key/0b2e9c1a-7d64-4f0e-9a55-3c1d8e7f6a20");
 	add_cluster(id);
 	add_key(id);
-	expect("left-over: new cluster 1 is left over\n"
-	       "left-over: the key <new> of alice in CLUSTER is left over, on 2 of 2 HSMs\n"
-	       "left-over: the key backup-certificate of alice in CLUSTER is left over, on 2 of 2 "
-	       "HSMs\n"
-	       "left-over: the key key/<new> of alice in CLUSTER is left over, on 2 of 2 HSMs\n"
-	       "left-over: the key old-KMS-ID of alice in CLUSTER is left over, on 2 of 2 HSMs\n");
+	expect(
+	    "left-over: new cluster 1 was left behind\n"
+	    "left-over: the key \"<new>\" (owner alice) in CLUSTER was left behind on 2 of 2 HSMs\n"
+	    "left-over: the key \"backup-certificate\" (owner alice) in CLUSTER was left behind on "
+	    "2 of 2 HSMs\n"
+	    "left-over: the key \"key/<new>\" (owner alice) in CLUSTER was left behind on 2 of 2 "
+	    "HSMs\n"
+	    "left-over: the key \"old-KMS-ID\" (owner alice) in CLUSTER was left behind on 2 of 2 "
+	    "HSMs\n");
 }
 END_TEST
 
@@ -276,9 +279,10 @@ START_TEST(keys_are_missing_doubled_or_left_over)
 	add_key("temporary");
 	lose_writes(&second);
 	delete_key("attr.label=temporary");
-	expect("missing: the key wanted of alice in CLUSTER is missing\n"
-	       "doubled: the key once of alice in CLUSTER exists twice, not once\n"
-	       "left-over: the key temporary of alice in CLUSTER is left over, on 1 of 2 HSMs\n");
+	expect("missing: the key \"wanted\" (owner alice) in CLUSTER is missing\n"
+	       "doubled: the key \"once\" (owner alice) in CLUSTER exists twice instead of once\n"
+	       "left-over: the key \"temporary\" (owner alice) in CLUSTER was left behind on 1 of "
+	       "2 HSMs\n");
 }
 END_TEST
 
@@ -296,8 +300,8 @@ START_TEST(a_change_names_the_properties)
 	add_user(first.eni_ip, "bob");
 	add_user(second.eni_ip, "bob");
 	set_attribute("attr.label=data", "id=0x02");
-	expect("changed: the key data of alice in CLUSTER has id=0x02, not 0x01; has "
-	       "extractable=true, not false; does not have shared-users=bob\n");
+	expect("changed: the key \"data\" (owner alice) in CLUSTER has id=0x02 instead of 0x01, "
+	       "and has extractable=true instead of false, and does not have shared-users=bob\n");
 }
 END_TEST
 
@@ -317,11 +321,12 @@ START_TEST(hsms_that_disagree_are_inconsistent)
 		succeed(user_change_password(
 		    connection, "alice", ROLE_CRYPTO_USER, &password, NULL, &err));
 	}
-	expect("inconsistent: a stored certificate in CLUSTER is on 1 of 2 HSMs\n"
-	       "inconsistent: the key renamed of alice in CLUSTER differs between the HSMs in "
-	       "label, derive, sign\n"
-	       "inconsistent: the user alice in CLUSTER differs between the HSMs in password\n"
-	       "inconsistent: the user bob in CLUSTER is on 1 of 2 HSMs\n");
+	expect("inconsistent: a stored certificate in CLUSTER exists on only 1 of 2 HSMs\n"
+	       "inconsistent: the key \"renamed\" (owner alice) in CLUSTER is inconsistent across "
+	       "HSMs in these attributes: label, derive, sign\n"
+	       "inconsistent: the user \"alice\" in CLUSTER is inconsistent across HSMs in these "
+	       "attributes: password\n"
+	       "inconsistent: the user \"bob\" in CLUSTER exists on only 1 of 2 HSMs\n");
 }
 END_TEST
 
@@ -352,13 +357,13 @@ START_TEST(material_that_is_nowhere_is_lost)
 	delete_key("attr.label=data");
 	add_key("data");
 	delete_key("attr.class=private-key");
-	expect("lost: the key data of alice in CLUSTER is lost: its material is on no HSM and not "
-	       "in KMS\n"
-	       "lost: the private key pair of alice in CLUSTER is lost: its material is on no HSM "
-	       "and not in KMS\n"
-	       "missing: the private key pair of alice in CLUSTER is missing\n"
-	       "changed: the key data of alice in CLUSTER has new material, not the material of "
-	       "the key data of alice in CLUSTER\n");
+	expect("lost: the key \"data\" (owner alice) in CLUSTER is lost, because its key material "
+	       "no longer exists on any HSM or in KMS\n"
+	       "lost: the private key \"pair\" (owner alice) in CLUSTER is lost, because its key "
+	       "material no longer exists on any HSM or in KMS\n"
+	       "missing: the private key \"pair\" (owner alice) in CLUSTER is missing\n"
+	       "changed: the key \"data\" (owner alice) in CLUSTER has new key material instead of "
+	       "the key material of the key \"data\" (owner alice) in CLUSTER\n");
 }
 END_TEST
 
@@ -368,7 +373,7 @@ START_TEST(a_public_key_is_no_loss_beside_its_private_key)
 	run_again();
 	delete_key("attr.label=data");
 	delete_key("attr.class=public-key");
-	expect("missing: the public key pair of alice in CLUSTER is missing\n");
+	expect("missing: the public key \"pair\" (owner alice) in CLUSTER is missing\n");
 }
 END_TEST
 
@@ -387,9 +392,10 @@ START_TEST(material_on_one_hsm_or_in_kms_is_not_lost)
 	succeed(kms_schedule_deletion(store, &key, 7, &err));
 	succeed(kms_key_put(store, &key, &err));
 	commit();
-	expect("inconsistent: the key data of alice in CLUSTER is on 1 of 2 HSMs\n"
-	       "changed: the KMS key KMS-ID in us-east-1 has key-state=PendingDeletion, not "
-	       "Enabled\n");
+	expect(
+	    "inconsistent: the key \"data\" (owner alice) in CLUSTER exists on only 1 of 2 HSMs\n"
+	    "changed: the KMS key KMS-ID in us-east-1 has key-state=PendingDeletion instead of "
+	    "Enabled\n");
 	store = begin();
 	succeed(kms_material_get(store, key.region, key.material, &material, &found, &err));
 	ck_assert(found);
@@ -397,11 +403,12 @@ START_TEST(material_on_one_hsm_or_in_kms_is_not_lost)
 	succeed(kms_key_put(store, &key, &err));
 	commit();
 	kms_material_done(&material);
-	expect("lost: the KMS key KMS-ID in us-east-1 is lost: its material is on no HSM and not "
-	       "in KMS\n"
-	       "inconsistent: the key data of alice in CLUSTER is on 1 of 2 HSMs\n"
-	       "changed: the KMS key KMS-ID in us-east-1 has key-state=PendingDeletion, not "
-	       "Enabled; does not have the material of the KMS key KMS-ID in us-east-1\n");
+	expect(
+	    "lost: the KMS key KMS-ID in us-east-1 is lost, because its key material no longer "
+	    "exists on any HSM or in KMS\n"
+	    "inconsistent: the key \"data\" (owner alice) in CLUSTER exists on only 1 of 2 HSMs\n"
+	    "changed: the KMS key KMS-ID in us-east-1 has key-state=PendingDeletion instead of "
+	    "Enabled, and does not have the key material of the KMS key KMS-ID in us-east-1\n");
 }
 END_TEST
 
@@ -409,19 +416,19 @@ START_TEST(a_cluster_without_hsms_has_lost_its_keys)
 {
 	run_again();
 	succeed(delete_hsm(first.cluster_id, first.hsm_id));
-	expect("changed: CLUSTER has hsms=1, not 2\n");
+	expect("changed: CLUSTER has hsms=1 instead of 2\n");
 	succeed(delete_hsm(first.cluster_id, second.hsm_id));
-	expect("lost: the key data of alice in CLUSTER is lost: its material is on no HSM and not "
-	       "in KMS\n"
-	       "lost: the private key pair of alice in CLUSTER is lost: its material is on no HSM "
-	       "and not in KMS\n"
-	       "missing: the key data of alice in CLUSTER is missing\n"
-	       "missing: the policy of CLUSTER is missing\n"
-	       "missing: the private key pair of alice in CLUSTER is missing\n"
-	       "missing: the public key pair of alice in CLUSTER is missing\n"
-	       "missing: the user admin in CLUSTER is missing\n"
-	       "missing: the user alice in CLUSTER is missing\n"
-	       "changed: CLUSTER has hsms=0, not 2\n");
+	expect("lost: the key \"data\" (owner alice) in CLUSTER is lost, because its key material "
+	       "no longer exists on any HSM or in KMS\n"
+	       "lost: the private key \"pair\" (owner alice) in CLUSTER is lost, because its key "
+	       "material no longer exists on any HSM or in KMS\n"
+	       "missing: the configuration of CLUSTER is missing\n"
+	       "missing: the key \"data\" (owner alice) in CLUSTER is missing\n"
+	       "missing: the private key \"pair\" (owner alice) in CLUSTER is missing\n"
+	       "missing: the public key \"pair\" (owner alice) in CLUSTER is missing\n"
+	       "missing: the user \"admin\" in CLUSTER is missing\n"
+	       "missing: the user \"alice\" in CLUSTER is missing\n"
+	       "changed: CLUSTER has hsms=0 instead of 2\n");
 }
 END_TEST
 
@@ -436,11 +443,11 @@ START_TEST(kms_keys_are_known_by_description_and_material)
 	add_alias("alias/app", &old_kms_key);
 	add_kms_key("once", NULL);
 	add_kms_key("once", NULL);
-	expect("doubled: the new KMS key \"once\" in us-east-1 exists twice, not once\n"
+	expect("doubled: the new KMS key \"once\" in us-east-1 exists twice instead of once\n"
 	       "changed: the alias alias/app in us-east-1 has target=the KMS key KMS-ID in "
-	       "us-east-1, not the new KMS key \"app\" in us-east-1\n"
-	       "changed: the new KMS key \"app\" in us-east-1 has new material, not the material "
-	       "of the KMS key KMS-ID in us-east-1\n");
+	       "us-east-1 instead of the new KMS key \"app\" in us-east-1\n"
+	       "changed: the new KMS key \"app\" in us-east-1 has new key material instead of the "
+	       "key material of the KMS key KMS-ID in us-east-1\n");
 }
 END_TEST
 
@@ -456,8 +463,8 @@ START_TEST(backups_count_if_a_user_has_copied_or_deleted_them)
 	succeed(estate_delete_backup(estate, backup, &view, &err));
 	backup_view_done(&view);
 	(void)snprintf(wanted, sizeof(wanted),
-	    "missing: %s is missing\nleft-over: the copy of %s in eu-west-1 is left over\n", backup,
-	    backup);
+	    "missing: %s is missing\nleft-over: the copy of %s in eu-west-1 was left behind\n",
+	    backup, backup);
 	expect(wanted);
 }
 END_TEST
@@ -503,8 +510,8 @@ START_TEST(quorum_values_and_trust_anchors_count)
 	succeed(store_partition_update(store, &row, &err));
 	succeed(store_anchor_add(store, row.id, &(struct anchor_row){1, (char[]){"PEM"}}, &err));
 	commit();
-	expect("inconsistent: the policy of CLUSTER differs between the HSMs in user-quorum, trust "
-	       "anchor\n");
+	expect("inconsistent: the configuration of CLUSTER is inconsistent across HSMs in these "
+	       "attributes: user-quorum, trust anchor\n");
 }
 END_TEST
 

@@ -121,7 +121,7 @@ START_TEST(the_grid_fits_80_columns_and_needs_no_colour)
 	    "  AnOperationWithAVeryLongName:1\n"
 	    "                              -           -       -      -      -         same\n"
 	    "\n"
-	    "  same          Status 0");
+	    "Each row is a request");
 	ck_assert_ptr_null(strchr(page(PAGE_TEXT), '\033'));
 	ck_assert_ptr_null(strchr(page(PAGE_MARKDOWN), '\033'));
 	drill_write_page(&view, (struct page_medium){PAGE_TEXT, SCREEN_COLUMNS}, &out);
@@ -134,22 +134,21 @@ START_TEST(findings_come_worst_first_and_once_for_each_cause)
 	const char *text;
 
 	add_each_verdict();
+	text = find(page(PAGE_TEXT), "Drill failed: the command produced a wrong result in 3 of 7");
 	text = find(
-	    page(PAGE_TEXT), "Failed: 3 of 7 trials (1 lost, 2 silent, 1 stuck, 1 recovered, 2");
-	text = find(text, "1. lost: the answer is lost after CreateHsm\n");
-	text = find(text, "2. silent: one HSM loses the write of user-create\n\n"
-			  "  Trial         user-create:1:lost-write\n"
-			  "  Fault in      cloudhsm-cli user create --username alice\n"
-			  "  Status        0\n"
-			  "  At the end    the user <alice> is on 2 of 3 HSMs\n"
-			  "  Also in       user-create:2:lost-write\n"
-			  "  Repeat        localhsm drill --only user-create:1:lost-write -- sh "
+	    find(text, "Each trial injects one fault"), "  2 silent      The command reported");
+	text = find(find(text, "Problem 1 of 3: "), "CreateHsm:1:lost-answer (lost)\n");
+	text = find(text, "Problem 2 of 3: A change doesn't reach every HSM (2 trials)\n\n"
+			  "  Trial         user-create:1:lost-write (silent)\n"
+			  "  Request       cloudhsm-cli user create --username alice\n");
+	text = find(text, "  Outcome       The command exited with status 0.\n"
+			  "  Final state   The user <alice> is on 2 of 3 HSMs.\n"
+			  "  Other trials  user-create:2:lost-write\n"
+			  "  Reproduce     localhsm drill --only user-create:1:lost-write -- sh "
 			  "'my script.sh'\n"
-			  "  To avoid it   A change can miss an HSM");
-	text = find(text, "3. stuck, without harm: one HSM is unreachable during user-create\n");
-	find(text, "1, then 1 in a second run\n");
+			  "  Fix           ");
+	text = find(find(text, "Problem 3 of 3: "), "user-create:1:unreachable (stuck)\n");
 	find(text, "The second run printed:\n\n  | second");
-	ck_assert_ptr_null(strstr(text, "4. "));
 }
 END_TEST
 
@@ -159,16 +158,17 @@ START_TEST(faults_that_double_one_thing_are_one_finding)
 	add("CreateHsm:1:lost-answer", 2, TRIAL_LOST_ANSWER, DRILL_STUCK)->differences.items =
 	    &second_key;
 	add("CreateHsm:1:killed", 2, TRIAL_KILLED, DRILL_RECOVERED);
-	find(page(PAGE_TEXT), "Also in       CreateHsm:1:lost-answer\n");
-	find(page(PAGE_TEXT), "look for its result before");
-	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "2. "));
+	find(page(PAGE_TEXT), "Other trials  CreateHsm:1:lost-answer\n");
+	find(page(PAGE_TEXT), "Problem 1 of 1: A retry creates a duplicate");
 	view.fail_on = DRILL_RECOVERED;
-	find(page(PAGE_TEXT), "2. recovered: the command is killed");
+	find(find(page(PAGE_TEXT), "Problem 2 of 2: "), "CreateHsm:1:killed (recovered)");
 }
 END_TEST
 
 START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 {
+	const char *text;
+
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK);
 	add("user-create:1:killed+REFUSAL_TEXTS", 0, TRIAL_KILLED, DRILL_STUCK)->guess =
 	    GUESS_REFUSAL_TEXTS;
@@ -179,11 +179,11 @@ START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 	trials[1].plain_weight = trials[2].plain_weight = DRILL_STUCK;
 	find(page(PAGE_TEXT),
 	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
-	find(page(PAGE_MARKDOWN),
-	    "1. lost: the command is killed just after CreateHsm, and the guess");
-	find(find(page(PAGE_TEXT), "Also in       user-create:1:killed+CLI_EXIT_STATUS\n"),
-	    "Also in       user-create:1:killed+REFUSAL_TEXTS\n");
-	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "3. "));
+	text = find(page(PAGE_TEXT), "The failures that were found occur only if");
+	text = find(text, "Other trials  user-create:1:killed+REFUSAL_TEXTS\n");
+	text = find(find(text, "\nProblems that occur only if"), "Problem 2 of 2: ");
+	text = find(text, "CreateHsm:1:killed+CLI_EXIT_STATUS (lost)\n");
+	find(text, "Other trials  user-create:1:killed+CLI_EXIT_STATUS\n");
 }
 END_TEST
 
@@ -193,14 +193,16 @@ START_TEST(stuck_fails_with_harm_or_without_end)
 
 	trial->differences.count = 0;
 	ck_assert(drill_passes(&view));
-	find(page(PAGE_TEXT), "Harm          None: the work is done");
+	find(page(PAGE_TEXT), "Impact        The work is complete");
+	find(find(page(PAGE_TEXT), "Drill passed, but the command was stuck in 1 of 1 trial."),
+	    "The drill didn't compare");
 	trial->runs[0].timed_out = true;
 	ck_assert(!drill_passes(&view));
-	find(find(page(PAGE_TEXT), " HANGS\n"), "1. stuck, without end");
+	find(find(page(PAGE_TEXT), " HANG\n"), "user-create:1:killed (hang)");
 	trial->runs[0].timed_out = false;
 	trial->differences = (struct drill_differences){&second_key, 1};
 	ck_assert(!drill_passes(&view));
-	find(find(page(PAGE_TEXT), " HARMED\n"), "1. stuck, with harm");
+	find(find(page(PAGE_TEXT), " DAMAGE\n"), "user-create:1:killed (damage)");
 }
 END_TEST
 
@@ -208,10 +210,10 @@ START_TEST(a_pass_needs_a_fault_at_each_change)
 {
 	ck_assert(!drill_passes(&view));
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME)->is_met = false;
-	find(page(PAGE_TEXT), "Failed: no fault was met in 1 trial");
+	find(page(PAGE_TEXT), "Drill failed: no trial was able to inject a fault");
 	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_SAME)->is_met = false;
 	add("user-create:2:killed", 1, TRIAL_KILLED, DRILL_SAME);
-	find(page(PAGE_TEXT), "Failed: 1 request met no fault in 3 trials");
+	find(page(PAGE_TEXT), "Drill failed: 1 request could not be tested");
 	trials[0].is_met = true;
 	ck_assert(drill_passes(&view));
 	drill.n_trials = 0;
@@ -228,8 +230,8 @@ START_TEST(a_finding_is_cut_and_a_single_trial_is_whole)
 
 	trial->differences.count = ARRAY_LENGTH(differences);
 	trial->runs[1].output = "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n";
-	find(page(PAGE_TEXT), "3 more, which --only lists");
-	find(page(PAGE_TEXT), "The second run ended with:\n\n  | 3\n");
+	find(page(PAGE_TEXT), "To see 3 more differences");
+	find(page(PAGE_TEXT), "second run ended with these lines:\n\n  | 3\n");
 	view.shows_output = true;
 	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "3 more"));
 	find(page(PAGE_TEXT),
@@ -242,11 +244,11 @@ START_TEST(a_finding_names_its_guess_and_the_probe)
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME);
 	add_guess(DRILL_STUCK);
 	find(page(PAGE_TEXT), "guess:TRUSTED_RSA  STUCK\n");
-	find(page(PAGE_MARKDOWN), guess_text(GUESS_TRUSTED_RSA));
-	find(page(PAGE_MARKDOWN), "This trial supposed that an RSA key cannot be trusted.");
-	find(page(PAGE_MARKDOWN), "`probe` can settle");
+	find(page(PAGE_HTML), guess_other_answer(GUESS_TRUSTED_RSA));
+	find(page(PAGE_HTML), guess_text(GUESS_TRUSTED_RSA));
+	find(page(PAGE_MARKDOWN), "'probe' script");
 	ck_assert(drill_passes(&view));
-	find(page(PAGE_TEXT), "With --fail-on stuck");
+	find(page(PAGE_MARKDOWN), "add --fail-on stuck");
 	view.fail_on = DRILL_STUCK;
 	ck_assert(!drill_passes(&view));
 }
@@ -257,14 +259,13 @@ START_TEST(it_says_what_it_did_not_try)
 	add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_SAME)->is_met = false;
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK)->runs[1].timed_out = true;
 	drill.n_skipped = 3;
-	find(page(PAGE_TEXT), "a sample of 1 of the 4 changes. --all tries each.");
-	find(page(PAGE_TEXT), "1 trial met no fault");
-	find(page(PAGE_TEXT), " unmet ");
-	find(page(PAGE_TEXT), "The limit of 20 s, or of 64 MB of output, ended a run in 1 trial.");
-	find(page(PAGE_TEXT), "killed, then ended by the limit");
+	find(page(PAGE_TEXT), "a sample of 1 of the command's 4 requests.");
+	find(page(PAGE_TEXT), "In 1 trial, no fault was injected");
+	find(page(PAGE_TEXT), " missed ");
+	find(page(PAGE_MARKDOWN),
+	    "was killed. The second run was stopped because it ran for more than 20 seconds");
 	drill.n_changes = drill.n_trials = drill.n_skipped = 0;
-	find(page(PAGE_TEXT), "The command made no change");
-	ck_assert_ptr_null(strstr(page(PAGE_TEXT), "Passed"));
+	find(page(PAGE_TEXT), "Drill failed: there was nothing to test.");
 }
 END_TEST
 
@@ -276,7 +277,7 @@ START_TEST(text_of_users_stays_text)
 	ck_assert_ptr_null(strstr(page(PAGE_HTML), "<alice>"));
 	find(page(PAGE_HTML), "<td><mark class=\"bad\">silent</mark></td>");
 	find(page(PAGE_MARKDOWN), "| user-create:2 `` <b>\\|`\\u{1b}[2J");
-	find(page(PAGE_MARKDOWN), "`the user <alice>`");
+	find(page(PAGE_MARKDOWN), "The user `<alice>`");
 	find(page(PAGE_MARKDOWN), "``````text\n```\n</pre><b>\\u{1b}[2J\n``````");
 	find(page(PAGE_TEXT), "  | ```\n  | </pre><b>\\u{1b}[2J");
 }
@@ -308,7 +309,8 @@ START_TEST(json_has_each_trial_with_its_cause)
 	    "\"repeat\":\"localhsm drill --only user-create:1:lost-write -- sh 'my script.sh'\"}");
 	ck_assert_str_eq(json_text(json_at(list, 1), "guess"), "TRUSTED_RSA");
 	ck_assert_ptr_null(json_member(json_at(list, 1), "fault"));
-	ck_assert_str_eq(json_text(data, "summary"), "Failed: 1 of 2 trials (1 silent, 1 same).");
+	ck_assert_str_eq(json_text(data, "summary"),
+	    "Drill failed: the command produced a wrong result in 1 of 2 trials.");
 	ck_assert_int_eq((int)json_number(json_member(json_member(data, "counts"), "silent")), 1);
 	json_free(data);
 }

@@ -1,0 +1,137 @@
+/*
+ * Finds the TCP ports of running 'localhsm serve' processes. Without a network namespace, a script
+ * that has such an address in its code would change the user's real estate.
+ */
+#include "lab/drill/isolation.h"
+
+#include "base/process.h"
+#include "base/text.h"
+
+#include <dirent.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define STATE_LISTEN "0A"
+
+struct listener {
+	unsigned port;
+	unsigned long inode;
+};
+struct listeners {
+	struct listener *items;
+	size_t count;
+};
+
+/* Reads the listening sockets in the network namespace of a process. */
+static void read_listeners(struct pool *pool, const char *process, struct listeners *listeners)
+{
+	static const char *const tables[] = {"tcp", "tcp6"};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(tables); i++) {
+		FILE *table = fopen(pool_format(pool, "/proc/%s/net/%s", process, tables[i]), "re");
+		char line[512], port[8], state[4], inode[24];
+
+		while (table && fgets(line, sizeof(line), table)) {
+			if (sscanf(line, "%*s %*[0-9A-F]:%7s %*s %3s %*s %*s %*s %*s %*s %23s",
+				port, state, inode) == 3 &&
+			    strcmp(state, STATE_LISTEN) == 0)
+				*POOL_ADD(pool, listeners->items, listeners->count) =
+				    (struct listener){(unsigned)strtoul(port, NULL, 16),
+					strtoul(inode, NULL, 10)};
+		}
+		if (table)
+			(void)fclose(table);
+	}
+}
+
+static bool is_server(struct pool *pool, const char *process)
+{
+	const pid_t pid = (pid_t)strtol(process, NULL, 10);
+	struct process_status status;
+	char *argument = NULL;
+	size_t size = 0;
+	bool serves = false;
+	FILE *arguments;
+
+	if (pid <= 0 || !process_read_status(pid, &status) || !starts_with(status.name, "localhsm"))
+		return false;
+	arguments = fopen(pool_format(pool, "/proc/%s/cmdline", process), "re");
+	while (arguments && !serves && getdelim(&argument, &size, '\0', arguments) > 0 &&
+	       strcmp(argument, "--") != 0)
+		serves = strcmp(argument, "serve") == 0;
+	free(argument);
+	if (arguments)
+		(void)fclose(arguments);
+	return serves;
+}
+
+/* If the descriptors of the process are hidden from us, any socket could belong to it. */
+static bool may_own(struct pool *pool, const char *process, const struct listener *listener)
+{
+	const char *wanted = pool_format(pool, "socket:[%lu]", listener->inode);
+	bool is_visible = false, owns = false;
+	glob_t links = {.gl_pathc = 0};
+
+	(void)glob(pool_format(pool, "/proc/%s/fd/*", process), GLOB_NOSORT, NULL, &links);
+	for (size_t i = 0; !owns && i < links.gl_pathc; i++) {
+		char target[64] = "";
+
+		if (readlink(links.gl_pathv[i], target, sizeof(target) - 1) > 0)
+			is_visible = true;
+		owns = strcmp(target, wanted) == 0;
+	}
+	globfree(&links);
+	return owns || !is_visible;
+}
+
+static bool has_socket(const struct listeners *listeners, unsigned long inode)
+{
+	for (size_t i = 0; i < listeners->count; i++) {
+		if (listeners->items[i].inode == inode)
+			return true;
+	}
+	return false;
+}
+
+static void add_ports(struct pool *pool, const char *process, const struct listeners *reachable,
+    struct tcp_ports *ports)
+{
+	struct listeners theirs = {.count = 0};
+
+	read_listeners(pool, process, &theirs);
+	for (size_t i = 0; i < theirs.count; i++) {
+		const struct listener *listener = &theirs.items[i];
+
+		if (has_socket(reachable, listener->inode) &&
+		    !endpoints_include(ports, listener->port) && may_own(pool, process, listener))
+			*POOL_ADD(pool, ports->items, ports->count) = listener->port;
+	}
+}
+
+void endpoints_find(struct pool *pool, struct tcp_ports *ports)
+{
+	struct listeners reachable = {.count = 0};
+	DIR *processes;
+
+	read_listeners(pool, "self", &reachable);
+	processes = reachable.count > 0 ? opendir("/proc") : NULL;
+	if (!processes)
+		return;
+	for (const struct dirent *entry; (entry = readdir(processes)) != NULL;) {
+		if (is_server(pool, entry->d_name))
+			add_ports(pool, entry->d_name, &reachable, ports);
+	}
+	(void)closedir(processes);
+}
+
+bool endpoints_include(const struct tcp_ports *ports, unsigned port)
+{
+	for (size_t i = 0; i < ports->count; i++) {
+		if (ports->items[i] == port)
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,179 @@
+/*
+ * Uses Landlock, which needs no privileges, to keep runs from writing to the user's directories
+ * and from connecting to the user's endpoints.
+ *
+ * Landlock rules can only allow access. To protect a directory, we walk down to it from the root
+ * and allow every entry that is not on the way. As a side effect, runs can't create files directly
+ * in the directory's ancestors.
+ */
+#include "lab/drill/isolation.h"
+
+#include "base/files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/* The kernel's interface is repeated here, because the build host's headers may be older. */
+#ifndef SYS_landlock_create_ruleset
+#define SYS_landlock_create_ruleset 444
+#define SYS_landlock_add_rule 445
+#define SYS_landlock_restrict_self 446
+#endif
+#define QUERY_VERSION 1U
+#define RULE_PATH 1
+#define RULE_PORT 2
+#define RIGHT_WRITE_FILE (UINT64_C(1) << 1)
+#define RIGHTS_CHANGE_DIRECTORY UINT64_C(0x3ff0) /* remove, create, link, and rename entries */
+#define RIGHT_TRUNCATE (UINT64_C(1) << 14)
+#define RIGHT_CONNECT_TCP (UINT64_C(1) << 1)
+
+/* Version 1 rejects every rename between directories, which would break ordinary scripts. */
+#define VERSION_RENAME 2
+#define VERSION_TRUNCATE 3
+#define VERSION_NETWORK 4
+
+struct ruleset_rights {
+	uint64_t files, network;
+};
+struct path_rule {
+	uint64_t rights;
+	int32_t descriptor;
+} __attribute__((packed));
+struct port_rule {
+	uint64_t rights, port;
+};
+
+/* A path that has disappeared, or that the kernel has no rules for, needs no rule. */
+static bool allow_path(int ruleset, uint64_t rights, const char *path)
+{
+	struct path_rule rule = {rights, open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC)};
+	struct stat status;
+	int failure = 0;
+
+	if (rule.descriptor < 0)
+		return errno != ENOMEM && errno != EMFILE;
+	if (fstat(rule.descriptor, &status) == 0 && !S_ISLNK(status.st_mode)) {
+		if (!S_ISDIR(status.st_mode))
+			rule.rights &= ~RIGHTS_CHANGE_DIRECTORY;
+		if (syscall(SYS_landlock_add_rule, ruleset, RULE_PATH, &rule, 0) != 0)
+			failure = errno;
+	}
+	(void)close(rule.descriptor);
+	errno = failure;
+	return failure == 0 || failure == EBADFD;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the depth of the guarded paths limits the recursion */
+static bool allow_unguarded(const struct setup *setup, uint64_t rights, const char *path)
+{
+	const struct landlock *landlock = &setup->isolation->landlock;
+	bool is_ancestor = false, is_done = true;
+	DIR *directory;
+
+	for (size_t i = 0; i < landlock->n_guarded; i++) {
+		if (path_within(landlock->guarded[i], path))
+			return true;
+		is_ancestor = is_ancestor || path_within(path, landlock->guarded[i]);
+	}
+	if (!is_ancestor)
+		return allow_path(landlock->ruleset, rights, path);
+	directory = opendir(path);
+	for (const struct dirent *entry; is_done && directory && (entry = readdir(directory));) {
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			is_done = allow_unguarded(setup, rights,
+			    pool_format(
+				setup->pool, "%s/%s", path[1] != '\0' ? path : "", entry->d_name));
+	}
+	if (directory)
+		(void)closedir(directory);
+	return is_done;
+}
+
+static bool allow_other_ports(int ruleset, const struct tcp_ports *blocked)
+{
+	for (unsigned port = 1; port <= UINT16_MAX; port++) {
+		const struct port_rule rule = {RIGHT_CONNECT_TCP, port};
+
+		if (!endpoints_include(blocked, port) &&
+		    syscall(SYS_landlock_add_rule, ruleset, RULE_PORT, &rule, 0) != 0)
+			return false;
+	}
+	return true;
+}
+
+static void list_guarded(struct pool *pool, struct isolation *isolation)
+{
+	struct landlock *landlock = &isolation->landlock;
+
+	for (size_t i = 0; i < isolation->covers.count; i++)
+		*POOL_ADD(pool, landlock->guarded, landlock->n_guarded) =
+		    isolation->covers.items[i].real;
+	*POOL_ADD(pool, landlock->guarded, landlock->n_guarded) = isolation->directory;
+	for (size_t i = 0; i < isolation->others.count; i++)
+		*POOL_ADD(pool, landlock->guarded, landlock->n_guarded) =
+		    isolation->others.items[i].path;
+}
+
+static int raise_failure(struct error *err)
+{
+	return error_raisef(
+	    err, ERR_RUN, "Cannot protect your files with Landlock: %s", strerror(errno));
+}
+
+int landlock_prepare(const struct setup *setup, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	struct landlock *landlock = &isolation->landlock;
+	const long version = syscall(SYS_landlock_create_ruleset, NULL, 0, QUERY_VERSION);
+	struct ruleset_rights handled = {RIGHT_WRITE_FILE | RIGHTS_CHANGE_DIRECTORY, 0};
+
+	list_guarded(setup->pool, isolation);
+	if (version < VERSION_RENAME || setup->pool->failed)
+		return pool_check(setup->pool, err);
+	landlock->protects_files = version >= VERSION_TRUNCATE;
+	landlock->protects_ports = version >= VERSION_NETWORK && isolation->endpoints.count > 0;
+	handled.files |= landlock->protects_files ? RIGHT_TRUNCATE : 0;
+	landlock->rights = handled.files;
+	handled.network = landlock->protects_ports ? RIGHT_CONNECT_TCP : 0;
+	landlock->ruleset = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof(handled), 0);
+	if (landlock->ruleset >= 0 && allow_unguarded(setup, handled.files, "/") &&
+	    allow_path(landlock->ruleset, handled.files, setup->request->workspace) &&
+	    (!landlock->protects_ports ||
+		allow_other_ports(landlock->ruleset, &isolation->endpoints)))
+		return pool_check(setup->pool, err);
+	return raise_failure(err);
+}
+
+int landlock_allow_public(const struct setup *setup, struct error *err)
+{
+	struct landlock *landlock = &setup->isolation->landlock;
+
+	for (size_t i = 0; i < landlock->n_guarded; i++) {
+		const char *path = landlock->guarded[i];
+
+		for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
+			const char *ancestor = pool_copy(setup->pool, path, (size_t)(slash - path));
+
+			if (directory_is_public(ancestor) &&
+			    !allow_path(landlock->ruleset, landlock->rights, ancestor))
+				return raise_failure(err);
+		}
+	}
+	landlock->protects_files = false;
+	return pool_check(setup->pool, err);
+}
+
+/* no_new_privs disables sudo, so it is set only if the kernel requires it. */
+bool landlock_enter(const struct landlock *landlock)
+{
+	return landlock->ruleset < 0 ||
+	       syscall(SYS_landlock_restrict_self, landlock->ruleset, 0) == 0 ||
+	       (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+		   syscall(SYS_landlock_restrict_self, landlock->ruleset, 0) == 0);
+}

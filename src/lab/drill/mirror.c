@@ -1,0 +1,194 @@
+/*
+ * Builds an inexpensive stand-in for a directory that can't have an overlay.
+ *
+ * A mirror has the same entries as the original. Small files near the top are copies, which a
+ * script can change freely. Everything else is a symbolic link to the original. The ancestors of a
+ * mirror contain only links, so that paths with ".." still find their files.
+ */
+#include "lab/drill/isolation.h"
+
+#include "base/files.h"
+#include "base/ports.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Every trial copies every mirror, so these limits keep trials fast. */
+#define FILE_BYTES_MAX ((off_t)256 << 10)
+#define MIRROR_BYTES_MAX ((off_t)4 << 20)
+#define MIRROR_ENTRIES_MAX 500
+#define DIRECTORY_ENTRIES_MAX 100
+
+struct mirror {
+	const struct setup *setup;
+	const char **queue; /* the directories to fill, breadth first */
+	size_t n_queued;
+	off_t bytes_left;
+	size_t entries_left;
+};
+
+static int is_child(const struct dirent *entry)
+{
+	return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+}
+
+/* Returns SIZE_MAX if the directory is unreadable, or has too many entries to be copied. */
+static size_t count_entries(const char *path)
+{
+	DIR *directory = opendir(path);
+	size_t count = 0;
+
+	if (!directory)
+		return SIZE_MAX;
+	for (const struct dirent *entry;
+	     count <= DIRECTORY_ENTRIES_MAX && (entry = readdir(directory)) != NULL;)
+		count += is_child(entry) != 0;
+	(void)closedir(directory);
+	return count <= DIRECTORY_ENTRIES_MAX ? count : SIZE_MAX;
+}
+
+/* copy_for_trial links these paths to the trial's own estate and client host. */
+static bool is_covered(const struct isolation *isolation, const char *path)
+{
+	for (size_t i = 0; i < isolation->covers.count; i++) {
+		if (strcmp(path, isolation->covers.items[i].real) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A link into a private directory becomes relative, so that it stays inside each trial's tree. */
+static const char *link_target(const struct setup *setup, const char *path)
+{
+	struct bytes text = BYTES_INIT;
+	char target[PATH_MAX];
+	const ssize_t len = readlink(path, target, sizeof(target) - 1);
+
+	if (len <= 0)
+		return path;
+	target[len] = '\0';
+	if (target[0] == '/' && (path_within(setup->isolation->directory, target) ||
+				    directories_containing(setup->isolation, target))) {
+		for (const char *at = path + 1; (at = strchr(at, '/')) != NULL; at++)
+			bytes_append_text(&text, "../");
+		bytes_append_char(&text, '.');
+	}
+	bytes_append_text(&text, target);
+	return pool_take(setup->pool, &text);
+}
+
+static bool try_file(
+    struct mirror *mirror, const char *from, const char *to, const struct stat *status)
+{
+	if (mirror->entries_left == 0 || status->st_size > FILE_BYTES_MAX ||
+	    status->st_size > mirror->bytes_left)
+		return false;
+	if (!copy_file(from, to, status)) {
+		(void)unlink(to);
+		return false;
+	}
+	mirror->bytes_left -= status->st_size;
+	return true;
+}
+
+static bool try_directory(struct mirror *mirror, const char *from, const char *to, mode_t mode)
+{
+	const struct setup *setup = mirror->setup;
+	const size_t count = mirror->entries_left > 0 ? count_entries(from) : SIZE_MAX;
+
+	if (count >= mirror->entries_left || strcmp(from, setup->request->workspace) == 0 ||
+	    mkdir(to, (mode & 0777) | S_IRWXU) != 0)
+		return false;
+	mirror->entries_left -= count;
+	*POOL_ADD(setup->pool, mirror->queue, mirror->n_queued) = from;
+	return true;
+}
+
+static int add_entry(struct mirror *mirror, const char *from, struct error *err)
+{
+	const struct setup *setup = mirror->setup;
+	struct stat status, existing;
+	char to[PATH_MAX];
+
+	if (lstat(from, &status) != 0 || is_covered(setup->isolation, from))
+		return 0;
+	if (lstat(template_file(setup, from, to), &existing) == 0) {
+		/* This is an ancestor of another private directory, or an earlier mirror. */
+		if (S_ISDIR(existing.st_mode) && mirror->entries_left > 0 &&
+		    strcmp(from, setup->isolation->directory) != 0)
+			*POOL_ADD(setup->pool, mirror->queue, mirror->n_queued) = from;
+		return 0;
+	}
+	if ((S_ISREG(status.st_mode) && try_file(mirror, from, to, &status)) ||
+	    (S_ISDIR(status.st_mode) && try_directory(mirror, from, to, status.st_mode)) ||
+	    symlink(link_target(setup, from), to) == 0)
+		return 0;
+	return error_raisef(
+	    err, ERR_RUN, "Cannot create a private copy of %s: %s", from, strerror(errno));
+}
+
+/* An unreadable directory stays empty. Sorting makes the choice of copies repeatable. */
+static int fill_directory(struct mirror *mirror, const char *path, struct error *err)
+{
+	struct dirent **entries = NULL;
+	const int count = scandir(path[0] != '\0' ? path : "/", &entries, is_child, alphasort);
+	int rc = count < 0 && errno == ENOMEM
+		     ? error_raise(err, ERR_MEMORY)
+		     : ports_check_interrupt(mirror->setup->request->ports, err);
+
+	for (int i = 0; i < count; i++) {
+		if (rc == 0)
+			rc = add_entry(mirror,
+			    pool_format(mirror->setup->pool, "%s/%s", path, entries[i]->d_name),
+			    err);
+		free(entries[i]);
+	}
+	free((void *)entries);
+	return rc;
+}
+
+static int fill_mirror(
+    const struct setup *setup, const struct private_directory *directory, struct error *err)
+{
+	struct mirror mirror = {.setup = setup,
+	    .bytes_left = MIRROR_BYTES_MAX,
+	    .entries_left = directory->only_links ? 0 : MIRROR_ENTRIES_MAX};
+	int rc = fill_directory(&mirror, directory->path, err);
+
+	for (size_t i = 0; rc == 0 && i < mirror.n_queued; i++)
+		rc = fill_directory(&mirror, mirror.queue[i], err);
+	return rc;
+}
+
+static int fill_ancestors(const struct setup *setup, const char *path, struct error *err)
+{
+	struct mirror only_links = {.setup = setup};
+	int rc = 0;
+
+	for (const char *slash = path; rc == 0 && slash; slash = strchr(slash + 1, '/'))
+		rc = fill_directory(
+		    &only_links, pool_copy(setup->pool, path, (size_t)(slash - path)), err);
+	return rc;
+}
+
+int mirror_build(const struct setup *setup, struct error *err)
+{
+	const struct isolation *isolation = setup->isolation;
+	const struct private_directories *others = &isolation->others;
+	int rc = 0;
+
+	/* Inner directories come first, so that each gets its own share of copies. */
+	for (size_t i = others->count; rc == 0 && i-- > 0;)
+		rc = others->items[i].has_overlay ? 0 : fill_mirror(setup, &others->items[i], err);
+	for (size_t i = 0; rc == 0 && i < others->count; i++) {
+		if (!others->items[i].has_overlay)
+			rc = fill_ancestors(setup, others->items[i].path, err);
+	}
+	if (rc == 0 && !isolation->has_mounts)
+		rc = fill_ancestors(setup, isolation->directory, err);
+	return rc == 0 ? pool_check(setup->pool, err) : rc;
+}

@@ -1,0 +1,126 @@
+/* Mounts a trial's private files over the user's files, in a new mount namespace. */
+#include "lab/drill/isolation.h"
+
+#include "base/files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+bool mounts_exist_below(const char *directory)
+{
+	FILE *table = setmntent("/proc/self/mounts", "re");
+	bool exists = false;
+
+	if (!table)
+		return true;
+	for (const struct mntent *entry; !exists && (entry = getmntent(table)) != NULL;) {
+		const char *rest = path_within(directory, entry->mnt_dir);
+
+		exists = rest && rest[0] != '\0';
+	}
+	(void)endmntent(table);
+	return exists;
+}
+
+/* Layers are named by descriptor, because the option string can't contain every path. */
+static bool mount_layers(const char *directory, const char *upper, const char *work)
+{
+	const char *const paths[] = {directory, upper, work};
+	int layers[ARRAY_LENGTH(paths)], failure;
+	char options[160];
+
+	for (size_t i = 0; i < ARRAY_LENGTH(paths); i++)
+		layers[i] = open(paths[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
+	(void)snprintf(options, sizeof(options),
+	    "userxattr,lowerdir=/proc/self/fd/%d,upperdir=/proc/self/fd/%d,workdir=/proc/self/fd/"
+	    "%d",
+	    layers[0], layers[1], layers[2]);
+	failure = mount("overlay", directory, "overlay", 0, options) == 0 ? 0 : errno;
+	for (size_t i = 0; i < ARRAY_LENGTH(paths); i++) {
+		if (layers[i] >= 0)
+			(void)close(layers[i]);
+	}
+	errno = failure;
+	return failure == 0;
+}
+
+static bool mount_overlay(const struct setup *setup, const char *sandbox, size_t index)
+{
+	const struct isolation *isolation = setup->isolation;
+	const char *directory = isolation->others.items[index].path;
+	const char *upper = pool_format(setup->pool, "%s/" TRIAL_FILES "%s", sandbox, directory);
+	const char *work = pool_format(setup->pool, "%s/overlay-%zu", sandbox, index);
+	const char *copy =
+	    pool_format(setup->pool, "%s/" TRIAL_FILES "%s", sandbox, isolation->directory);
+
+	/*
+	 * The upper layer has a full copy of the working directory, which must hide the original.
+	 * This also verifies that the file system has the extended attributes that overlays need.
+	 */
+	if (setxattr(copy, "user.overlay.opaque", "y", 1, 0) != 0)
+		return false;
+	return (mkdir(work, 0700) == 0 || errno == EEXIST) && mount_layers(directory, upper, work);
+}
+
+/* In a user namespace, a remount must repeat the restrictions that the mount already has. */
+static bool mount_read_only(const char *directory)
+{
+	unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY;
+	struct statvfs status;
+
+	if (statvfs(directory, &status) != 0 ||
+	    mount(directory, directory, "", MS_BIND | MS_REC, NULL) != 0)
+		return false;
+	flags |= status.f_flag & ST_NOSUID ? MS_NOSUID : 0;
+	flags |= status.f_flag & ST_NODEV ? MS_NODEV : 0;
+	flags |= status.f_flag & ST_NOEXEC ? MS_NOEXEC : 0;
+	return mount("none", directory, "", flags, NULL) == 0;
+}
+
+/* Makes the workspace, which is the current directory, visible again if a new mount hides it. */
+static bool restore_workspace(const struct setup *setup, const char *mounted)
+{
+	const char *workspace = setup->request->workspace;
+	struct error ignored = ERROR_INIT;
+
+	return !path_within(mounted, workspace) ||
+	       (directory_make(workspace, NULL, &ignored) == 0 &&
+		   mount(".", workspace, "", MS_BIND, NULL) == 0);
+}
+
+static bool mount_working_directory(const struct setup *setup, const char *sandbox)
+{
+	const char *directory = setup->isolation->directory;
+	const struct private_directory *outer = directories_containing(setup->isolation, directory);
+	const char *copy = pool_format(setup->pool, "%s/" TRIAL_FILES "%s", sandbox, directory);
+
+	if (outer && outer->has_overlay)
+		return true;
+	return mount(copy, directory, "", MS_BIND, NULL) == 0 &&
+	       restore_workspace(setup, directory);
+}
+
+bool mounts_enter(const struct setup *setup, const char *sandbox)
+{
+	const struct isolation *isolation = setup->isolation;
+
+	if (!covers_unshare() || chdir(setup->request->workspace) != 0)
+		return false;
+	for (size_t i = 0; i < isolation->others.count; i++) {
+		const struct private_directory *other = &isolation->others.items[i];
+		const bool is_mounted = other->has_overlay ? mount_overlay(setup, sandbox, i)
+							   : mount_read_only(other->path);
+
+		if (!is_mounted || !restore_workspace(setup, other->path))
+			return false;
+	}
+	return mount_working_directory(setup, sandbox) &&
+	       covers_mount(&isolation->covers, sandbox) && chdir(isolation->directory) == 0;
+}

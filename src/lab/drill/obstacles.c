@@ -1,0 +1,236 @@
+/*
+ * Recognizes, in the output of a baseline run, errors that the drill's own isolation causes. The
+ * kernel doesn't tell us about denied operations, so the command's messages are our only evidence.
+ */
+#include "lab/drill/isolation.h"
+
+#include "base/files.h"
+#include "base/sandbox.h"
+#include "base/text.h"
+#include "base/visible.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define DELIMITERS "'\"`:"
+#define SEPARATORS DELIMITERS " \t,()[]"
+#define LINE_SHOWN 200
+#define OUTPUT_SEARCHED ((size_t)1 << 20)
+
+/* Stands in for an explanation if the blocked file is directly in a directory such as /tmp. */
+static const char in_public_directory[] = "public";
+
+static bool reports(const char *line, const char *message, const char *code)
+{
+	return strcasestr(line, message) || strstr(line, code);
+}
+
+const char *obstacles_quote(struct pool *pool, const char *line)
+{
+	struct bytes text = BYTES_INIT;
+	size_t len = strcspn(line, "\n");
+	const bool is_cut = len > LINE_SHOWN;
+
+	for (len = is_cut ? LINE_SHOWN : len; is_cut && len > 0 && (line[len] & 0xc0) == 0x80;)
+		len--;
+	visible_append(&text, VISIBLE_LINE, line, len);
+	bytes_append_text(&text, is_cut ? "..." : "");
+	return pool_take(pool, &text);
+}
+
+/* Returns an explanation if the isolation forbids writing to the path, and otherwise NULL. */
+static const char *explain_path(const struct setup *setup, const char *path)
+{
+	const struct isolation *isolation = setup->isolation;
+	const struct private_directory *outer = directories_containing(isolation, path);
+	const char *shown = obstacles_quote(setup->pool, path);
+	const char *parent = pool_copy(setup->pool, path, file_directory_length(path));
+
+	/* The isolation is not the cause if the drill itself couldn't write there either. */
+	if (path_within(setup->request->workspace, path) ||
+	    access(file_exists(path) ? path : parent, W_OK) != 0)
+		return NULL;
+	if (outer && !outer->has_overlay && isolation->has_mounts)
+		return pool_format(setup->pool,
+		    "The command couldn't write to %s. The drill mounts %s read-only, because it "
+		    "can't create a copy-on-write view of that directory. Keep the file in the "
+		    "working directory instead.",
+		    shown, obstacles_quote(setup->pool, outer->path));
+	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
+		if (path_within(isolation->landlock.guarded[i], path))
+			return pool_format(setup->pool,
+			    "The drill blocked a write to your real file %s, because this system "
+			    "doesn't allow the mount namespace that would make the file private. "
+			    "Keep "
+			    "the file in the working directory, and use a relative path.",
+			    shown);
+	}
+	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
+		if (path_within(path, isolation->landlock.guarded[i]) && directory_is_public(path))
+			return in_public_directory;
+		if (path_within(parent, isolation->landlock.guarded[i]))
+			return directory_is_public(parent)
+				   ? in_public_directory
+				   : pool_format(setup->pool,
+					 "The drill blocked a write to %s. Without a mount "
+					 "namespace, it can "
+					 "protect %s only by also blocking new files in the "
+					 "directories above it. "
+					 "Create the file in $TMPDIR or in the working directory "
+					 "instead.",
+					 shown,
+					 obstacles_quote(
+					     setup->pool, isolation->landlock.guarded[i]));
+	}
+	return NULL;
+}
+
+/* An absolute path that follows a quotation mark or a colon can contain spaces. */
+static bool is_delimited(const char *line, const char *word)
+{
+	const char *before = word;
+
+	while (before > line && before[-1] == ' ')
+		before--;
+	return word[0] == '/' && before > line && strchr(DELIMITERS, before[-1]);
+}
+
+static const char *explain_denial(const struct setup *setup, size_t number, const char *line)
+{
+	const struct isolation *isolation = setup->isolation;
+	char buffer[PATH_MAX], real[PATH_MAX];
+	const char *directory = isolation->has_mounts
+				    ? isolation->directory
+				    : trial_file(setup, number, isolation->directory, buffer);
+	const char *explanation = NULL;
+
+	/* Earlier paths in a message usually name the program, so the last match counts. */
+	for (const char *at = line; *(at += strspn(at, SEPARATORS)) != '\0';) {
+		const size_t len = strcspn(at, is_delimited(line, at) ? DELIMITERS : SEPARATORS);
+		const char *word = pool_copy(setup->pool, at, len);
+		const char *path =
+		    word[0] == '/' ? word : pool_format(setup->pool, "%s/%s", directory, word);
+		const char *found = strchr(word, '/') && sandbox_resolve(path, real)
+					? explain_path(setup, real)
+					: NULL;
+
+		explanation = found ? found : explanation;
+		at += len;
+	}
+	return explanation;
+}
+
+static const char *explain_connection(const struct setup *setup, const char *line)
+{
+	const struct tcp_ports *ports = &setup->isolation->endpoints;
+
+	if (!strcasestr(line, "connect"))
+		return NULL;
+	for (size_t i = 0; i < ports->count; i++) {
+		const char *port = pool_format(setup->pool, "%u", ports->items[i]);
+		const char *at = strstr(line, port);
+
+		if (at && at > line && strchr(": =", at[-1]) &&
+		    !isdigit((unsigned char)at[strlen(port)]))
+			return pool_format(setup->pool,
+			    "The drill blocked a connection to port %s, because 'localhsm serve' "
+			    "may "
+			    "be serving your real estate there. Make the command use the address "
+			    "in "
+			    "AWS_ENDPOINT_URL instead.",
+			    port);
+	}
+	return NULL;
+}
+
+static const char *explain_mount_error(const struct setup *setup, size_t number, const char *line)
+{
+	if (reports(line, "cross-device", "EXDEV"))
+		return pool_format(setup->pool,
+		    "A rename or hard link failed with the message \"%s\". The drill mounts "
+		    "private "
+		    "copies of %s and your home directory, and these calls don't work between "
+		    "mounts "
+		    "or on directories that an overlay mount has not copied. Use 'mv', or create "
+		    "the "
+		    "file in its destination directory.",
+		    obstacles_quote(setup->pool, line),
+		    obstacles_quote(setup->pool, setup->isolation->directory));
+	if (reports(line, "too large for defined data type", "EOVERFLOW"))
+		return pool_format(setup->pool,
+		    "A write failed with the message \"%s\". The drill's overlay mounts can't copy "
+		    "a "
+		    "file or directory that belongs to another user or group. Keep the file in the "
+		    "working directory instead.",
+		    obstacles_quote(setup->pool, line));
+	return reports(line, "read-only file system", "EROFS") ? explain_denial(setup, number, line)
+							       : NULL;
+}
+
+static const char *explain_landlock_error(
+    const struct setup *setup, size_t number, const char *line)
+{
+	const char *explanation = NULL;
+
+	if (strstr(line, "no new privileges"))
+		return "The command can't use sudo, because the drill protects your files with "
+		       "Landlock, which prevents processes from gaining privileges. Run the whole "
+		       "drill as the user that the command needs.";
+	if (setup->isolation->landlock.protects_ports)
+		explanation = explain_connection(setup, line);
+	if (!explanation &&
+	    (reports(line, "permission denied", "EACCES") || strstr(line, "AccessDeniedException")))
+		explanation = explain_denial(setup, number, line);
+	return explanation;
+}
+
+/* GNU tools use typographic quotation marks in UTF-8 locales. */
+static void simplify_quotes(char *line)
+{
+	char *out = line;
+
+	while (*line != '\0') {
+		if (starts_with(line, "\xe2\x80\x98") || starts_with(line, "\xe2\x80\x99")) {
+			*out++ = '\'';
+			line += 3;
+		} else {
+			*out++ = *line++;
+		}
+	}
+	*out = '\0';
+}
+
+struct obstacles obstacles_find(const struct setup *setup, size_t number)
+{
+	const struct isolation *isolation = setup->isolation;
+	struct obstacles found = {.explanation = NULL};
+	char path[PATH_MAX], *line = NULL;
+	FILE *output = fopen(trial_path(setup, number, "output", path), "re");
+	size_t size = 0, searched = 0;
+	ssize_t len;
+
+	if (!output)
+		return found;
+	while (!found.explanation && searched < OUTPUT_SEARCHED &&
+	       (len = getline(&line, &size, output)) > 0) {
+		const char *explanation = NULL;
+
+		searched += (size_t)len;
+		line[strcspn(line, "\n")] = '\0';
+		simplify_quotes(line);
+		if (isolation->has_mounts)
+			explanation = explain_mount_error(setup, number, line);
+		else if (isolation->landlock.ruleset >= 0)
+			explanation = explain_landlock_error(setup, number, line);
+		if (explanation == in_public_directory)
+			found.needs_public_directory = true;
+		else
+			found.explanation = explanation;
+	}
+	free(line);
+	(void)fclose(output);
+	return found;
+}

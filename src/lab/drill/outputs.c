@@ -1,0 +1,102 @@
+/*
+ * Checks that a successful trial leaves the same output files as the baseline runs. Contents are
+ * not compared, because signatures and new keys differ from run to run.
+ */
+#include "lab/drill/isolation.h"
+
+#include "base/array.h"
+
+#include <errno.h>
+#include <fts.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* Returns the path of a file in a trial's working directory. */
+static const char *locate(
+    const struct setup *setup, size_t number, const char *name, char path[PATH_MAX])
+{
+	return trial_file(setup, number,
+	    pool_format(setup->pool, "%s/%s", setup->isolation->directory, name), path);
+}
+
+/* Returns true if the baseline run wrote the file, and left it with some content. */
+static bool is_filled(const struct setup *setup, size_t number, const char *name)
+{
+	const char *original = pool_format(setup->pool, "%s/%s", setup->isolation->directory, name);
+	struct stat before, after;
+	char path[PATH_MAX];
+
+	if (lstat(trial_file(setup, number, original, path), &after) != 0 ||
+	    !S_ISREG(after.st_mode) || after.st_size == 0)
+		return false;
+	return lstat(template_file(setup, original, path), &before) != 0 ||
+	       before.st_size != after.st_size || before.st_mtim.tv_sec != after.st_mtim.tv_sec ||
+	       before.st_mtim.tv_nsec != after.st_mtim.tv_nsec;
+}
+
+int outputs_learn(struct setup *setup, struct error *err)
+{
+	struct drill_subjects *outputs = &setup->outputs;
+	char root[PATH_MAX];
+	const size_t len = strlen(trial_file(setup, 0, setup->isolation->directory, root));
+	FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+
+	if (!tree)
+		return error_raisef(
+		    err, ERR_RUN, "Cannot list the files of the baseline run: %s", strerror(errno));
+	for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+		const char *name = entry->fts_info == FTS_F ? entry->fts_path + len + 1 : NULL;
+
+		if (name && is_filled(setup, 0, name))
+			*POOL_ADD(setup->pool, outputs->items, outputs->count) =
+			    pool_text(setup->pool, name);
+	}
+	(void)fts_close(tree);
+	array_sort((void *)outputs->items, outputs->count, sizeof(*outputs->items), compare_texts);
+	return pool_check(setup->pool, err);
+}
+
+bool outputs_narrow(struct setup *setup, size_t number)
+{
+	struct drill_subjects *outputs = &setup->outputs;
+	const size_t n_before = outputs->count;
+
+	outputs->count = 0;
+	for (size_t i = 0; i < n_before; i++) {
+		if (is_filled(setup, number, outputs->items[i]))
+			outputs->items[outputs->count++] = outputs->items[i];
+	}
+	return outputs->count < n_before;
+}
+
+bool outputs_have_numbered_name(const struct setup *setup)
+{
+	for (size_t i = 0; i < setup->outputs.count; i++) {
+		if (strpbrk(setup->outputs.items[i], "0123456789"))
+			return true;
+	}
+	return false;
+}
+
+int outputs_check(
+    const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
+{
+	struct drill_differences *found = &trial->differences;
+
+	/* After an earlier successful run, the command may have nothing to write. */
+	if (trial->runs[trial->n_runs - 1].status != 0 || trial->variant == VARIANT_RERUN)
+		return 0;
+	for (size_t i = 0; i < setup->outputs.count; i++) {
+		const char *name = setup->outputs.items[i];
+		char path[PATH_MAX];
+		struct stat status;
+		const bool exists = lstat(locate(setup, number, name, path), &status) == 0;
+
+		if (!exists || status.st_size == 0)
+			*POOL_ADD(setup->pool, found->items, found->count) =
+			    (struct drill_difference){END_MISSING,
+				pool_format(setup->pool, "the output file \"%s\"", name),
+				exists ? "is empty" : "is missing", THING_FILE};
+	}
+	return pool_check(setup->pool, err);
+}
