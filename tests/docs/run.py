@@ -118,19 +118,34 @@ class Names:
         return all(self.here.setdefault(ours, theirs) == theirs and self.there.setdefault(theirs, ours) == ours
                    for ours, theirs in zip(NAMES.findall(shown), NAMES.findall(printed)))
 
+    def matches_at(self, passage, printed, at):
+        """Returns whether the passage was printed at this position. Names are remembered only if it was."""
+        before = dict(self.here), dict(self.there)
+        lines = printed[at:at + len(passage)]
+        if len(lines) == len(passage) and all(map(self.same, passage, lines)):
+            return True
+        self.here, self.there = before
+        return False
+
     def differ(self, shown, printed):
-        """The first line shown that was not printed, or None."""
-        at, anywhere = 0, False
+        """Returns the first passage that is shown but wasn't printed, or None. Lines of "..." separate passages."""
+        passages = [[]]
         for line in shown:
             if line == "...":
-                anywhere = True
-                continue
-            while anywhere and at < len(printed) and not self.same(line, printed[at]):
-                at += 1
-            if at == len(printed) or not self.same(line, printed[at]):
-                return line
-            at, anywhere = at + 1, False
-        return None if anywhere or at == len(printed) else "(the end)"
+                passages.append([])
+            else:
+                passages[-1].append(line)
+        at = 0
+        for number, passage in enumerate(passages):
+            last_start = len(printed) - len(passage)
+            starts = range(at, last_start + 1) if number else [0]
+            if number == len(passages) - 1:
+                starts = [start for start in starts if start == last_start]
+            start = next((start for start in starts if self.matches_at(passage, printed, start)), None)
+            if start is None:
+                return "\n".join(passage) or "(no output)"
+            at = start + len(passage)
+        return None
 
 
 def faults_of(blocks, found, rest):
@@ -150,7 +165,7 @@ def faults_of(blocks, found, rest):
             status, printed = found[name]
             line = names[block.page].differ(shown, printed.split("\n") if printed else [])
             if line is not None:
-                yield f"{block.place}: $ {command}\nshown and not printed: {line}\nprinted:\n{printed}\n"
+                yield f"{block.place}: $ {command}\nshown and not printed:\n{line}\nprinted:\n{printed}\n"
             elif status != 0 and not shown:
                 yield f"{block.place}: $ {command}\nstatus {status}, and the page does not show why\n"
 
