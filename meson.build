@@ -128,6 +128,7 @@ install_data('share/estate.schema.json', 'share/estate.example.json', 'share/kms
 install_data('scripts/collect', 'scripts/probe', 'scripts/sign-token',
   install_dir: get_option('datadir') / 'localhsm', install_mode: 'rwxr-xr-x')
 install_subdir('scripts/runbooks', install_dir: get_option('datadir') / 'localhsm')
+install_subdir('scripts/drill-examples', install_dir: get_option('datadir') / 'localhsm')
 if get_option('tests') != 'false'
   subdir('tests')
 else
