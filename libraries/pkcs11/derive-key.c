@@ -41,7 +41,7 @@ static struct result read_kdf(
 		return refuse(CKR_MECHANISM_PARAM_INVALID,
 		    "ECDH with CKD_NULL is disabled by default" FIX
 		    "Set kdf to CKD_CLOUDHSM_X963_SHA256_KDF, or run {configure-setting} "
-		    "--enable-ecdh-without-kdf");
+		    "--enable-ecdh-without-kdf.");
 	return RESULT_OK;
 }
 

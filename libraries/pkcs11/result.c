@@ -4,7 +4,6 @@
 #include "localhsm/config.h"
 #include "base/hints.h"
 #include "base/ports.h"
-#include "base/sentence.h"
 #include "libraries/pkcs11/handle.h"
 #include "libraries/pkcs11/names.h"
 #include "localhsm/application-report.h"
@@ -54,7 +53,7 @@ static const struct translation {
     {ERR_KEY_AVAILABILITY, CKR_FUNCTION_FAILED},
     {ERR_MECHANISM, CKR_FUNCTION_FAILED,
 	"The hash function is weaker than the key. Use a stronger hash function, or run "
-	"{configure-setting} --enable-ecdsa-with-weak-hash-function"},
+	"{configure-setting} --enable-ecdsa-with-weak-hash-function."},
     {ERR_KEY_NOT_SINGLE, CKR_KEY_HANDLE_INVALID},
     {ERR_KEY_NOT_PERMITTED, CKR_KEY_FUNCTION_NOT_PERMITTED},
     {ERR_KEY_NOT_OWNER, CKR_FUNCTION_FAILED,
@@ -148,28 +147,20 @@ static void record_cause(const struct error *cause, bool is_harmless)
 	write_line(cause->text, cause->hint[0] != '\0' ? error_joint(cause) : "", cause->hint);
 }
 
-/* Moves the text after FIX to the front of the hint. */
-static void separate_fix(struct error *cause)
-{
-	char *marker = strstr(cause->text, FIX), hint[ERROR_HINT_MAX];
-
-	if (!marker)
-		return;
-	sentence_print(hint, sizeof(hint), "%s%s%s", marker + strlen(FIX),
-	    cause->hint[0] != '\0' ? ". " : "", cause->hint);
-	memcpy(cause->hint, hint, sizeof(hint));
-	*marker = '\0';
-}
-
 static PRINTF_LIKE(2, 0) void format_cause(bool is_harmless, const char *format, va_list args)
 {
+	char message[ERROR_TEXT_MAX + ERROR_HINT_MAX], *fix;
 	struct error cause;
 
-	error_vraisef(&cause, ERR_LAB, format, args);
+	(void)vsnprintf(message, sizeof(message), format, args);
+	fix = strrchr(message, FIX[0]);
+	if (fix)
+		*fix++ = '\0';
+	error_raise(&cause, ERR_LAB, message);
+	error_set_hint(&cause, fix ? fix : "");
 	/* The configure tool may be unable to change the file that is in use. */
 	if (hint_names_tool(&cause))
 		application_fit_hint(&module.application, &cause);
-	separate_fix(&cause);
 	record_cause(&cause, is_harmless);
 }
 

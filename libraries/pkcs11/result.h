@@ -33,8 +33,9 @@ struct NAMED_MEMBERS_ONLY result {
 
 /*
  * Logs the cause of a failure, and remembers it for log_return. The format states what is wrong,
- * followed by FIX and what the user can do about it. Neither part ends with a period. Never include
- * a PIN, the application's data, or key material. The caller holds the mutex.
+ * followed by FIX and what the user can do about it. The fix is a hint template: it may contain
+ * placeholders, but no text from the application. Never include a PIN, the application's data, or
+ * key material. The caller holds the mutex.
  */
 #define refuse(code, ...) (log_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
 #define FIX "\n"

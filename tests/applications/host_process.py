@@ -23,7 +23,7 @@ import lab
 from sharing import local_only
 
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
-AES_KEY_GEN = 0x1080
+AES_KEY_GEN, CMAC = 0x1080, 0x108a
 ROUNDS = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))
 
 
@@ -290,17 +290,18 @@ class HostProcessTest(lab.LabTest):
 
     @application
     def test_others_go_on_while_a_thread_waits_for_enough_hsms(self):
-        session, found = log_in(), []
+        session, signatures = log_in(), []
         make_key(session)
+        [key] = session.find({ck.LABEL: "made"})
         hsm = self.estate.lab_command("status").data["clusters"][0]["hsms"][1]["hsm-id"]
         self.estate.lab_command("set", "lag", "realistic")
         self.estate.lab_command("fault", "set", "--kind", "unreachable", "--hsm-id", hsm)
         # Started first, because a fork waits for the thread, and ThreadSanitizer turns vfork into fork.
         with subprocess.Popen(["sh", "-c", "read -r line; localhsm fault clear"], env=self.estate.environment({}),
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL):
-            thread = self.go_on_beside(lambda: found.extend(session.find({ck.LABEL: "made"})))
+            thread = self.go_on_beside(lambda: signatures.append(session.run("Sign", ck.Mechanism(CMAC), key, b"a")))
         thread.join()
-        self.assertEqual(len(found), 1)
+        self.assertEqual(len(signatures), 1)
 
     @local_only("it is about SQLite's files")
     @application
