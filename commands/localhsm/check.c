@@ -3,6 +3,7 @@
 
 #include "commands/localhsm/commands.h"
 
+#include "base/error.h"
 #include "cli/args.h"
 #include "cli/reply.h"
 #include "commands/common/complete.h"
@@ -16,10 +17,11 @@
 enum option { OPT_LISTS, OPT_CLUSTER_ID, OPT_FAIL_ON, OPT_IGNORE, OPT_OUTPUT };
 
 static const struct option_choice thresholds[] = {
-    [SEVERITY_ADVICE] = {"advice", "Any finding"},
-    [SEVERITY_WARNING] = {"warning", "Also a risk that needs attention"},
-    [SEVERITY_CRITICAL] = {"critical", "Something is unusable now, or locked out"},
-    [SEVERITIES] = {"never", "Only report"},
+    [SEVERITY_ADVICE] = {"advice", "Fail for any finding"},
+    [SEVERITY_WARNING] = {"warning", "Fail for warnings and critical findings"},
+    [SEVERITY_CRITICAL] = {"critical",
+	"Fail only if something is already unusable or users are locked out"},
+    [SEVERITIES] = {"never", "Report the findings, but never fail"},
 };
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_JUNIT};
@@ -28,37 +30,39 @@ static const struct option_spec options[] = {
     [OPT_LISTS] = {.name = "lists",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
-	.help = "Check the lists that collect saved in this directory, and not the estate"},
+	.help = "Check the inventory of real clusters in this directory instead of the simulated "
+		"clusters"},
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "all clusters of all regions",
-	.help = "The cluster to check, by id or name",
+	.default_text = "all clusters in all Regions",
+	.help = "The ID or name of the cluster to check",
 	.complete = complete_cluster_names},
     [OPT_FAIL_ON] = {.name = "fail-on",
 	CHOICES(thresholds),
 	.metavar = "SEVERITY",
 	.default_text = "critical",
-	.help = "The mildest finding that makes the exit status 1"},
+	.help = "The lowest severity that causes exit status 1"},
     [OPT_IGNORE] = {.name = "ignore",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Findings that you accept, one a line: RULE[:SEVERITY] SUBJECT REASON"},
+	.help = "A file of findings to ignore, with one RULE[:SEVERITY] RESOURCE REASON entry per "
+		"line"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Check all clusters of the estate", "check"},
-    {"Write a page for a review", "check --fail-on never --output html"},
-    {"Show each rule as a test in a CI system", "check --output junit"},
+    {"Check all simulated clusters", "check"},
+    {"Create an HTML report for a security review", "check --fail-on never --output html"},
+    {"Report each rule as a test case in a CI system", "check --output junit"},
 };
 
 static int examine(
     struct host *host, const struct args *args, struct check_report *report, struct error *err)
 {
 	struct check_request request = {.cluster_id = args_text(args, OPT_CLUSTER_ID)};
-	struct error ignored = ERROR_INIT;
+	struct error failure = ERROR_INIT;
 	struct cluster_choice choice;
 	int rc;
 
@@ -70,8 +74,13 @@ static int examine(
 		rc = estate_resolve_name(host->estate, &choice, &request.cluster_id, err);
 	if (rc != 0)
 		return rc;
-	if (config_load(host->home.client, &host->config, &ignored) != 0)
+	rc = config_load(host->home.client, &host->config, &failure);
+	if (rc == ERR_MEMORY)
+		return error_raise(err, ERR_MEMORY);
+	if (rc != 0)
 		host->config = NULL;
+	if (rc != 0 && config_exists_for(CONFIG_CLI, host->home.client))
+		check_note_unreadable_config(report, &failure);
 	request.config = host->config;
 	return check_estate(host->estate, &request, report, err);
 }
@@ -116,42 +125,47 @@ static void write_rules(struct bytes *text)
 
 		if (i == 0 || strcmp(rule->area, check_rules[i - 1].area) != 0)
 			bytes_append_format(text, "%s%s:\n", i > 0 ? "\n\n" : "", rule->area);
-		bytes_append_format(text, "\n%s (%s)\t%s Source: %s.", rule->name,
+		bytes_append_format(text, "\n%s (%s)\t%s %s.", rule->name,
 		    severity_name(rule->severity), rule->description, rule->source);
 	}
 }
 
 const struct command command_check = {
     .path = "check",
-    .summary = "Find what is wrong with a cluster, before it locks you out",
+    .summary = "Check clusters for lockout risks and other problems",
     .description =
-	"Applies the rules of localhsm-check(1) to each HSM of the estate's clusters, or to the "
-	"lists "
-	"that collect saved of real ones. It needs no login and changes nothing. The exit status "
-	"is "
-	"1 for a critical finding, and if there is no cluster. On a terminal the worst findings "
-	"come "
-	"last, above the verdict. Text shows the first few subjects of a rule; the other formats "
-	"have all.\n\n"
-	"A finding has a command only if that is safe alone, and in any order with the others. "
-	"Otherwise its advice says what comes first, or that no repair is safe; check again after "
-	"each round of repairs. A step that cannot be undone waits for the other findings of its "
-	"subject, and names the users and keys that it destroys. A command is a line for a shell "
-	"on this host, or on the one that made the lists. run-as names the user whose "
-	"CLOUDHSM_ROLE and CLOUDHSM_PIN it needs: export them. If it needs 'cloudhsm-cli "
-	"interactive', session-command is the line to type there, and approval names the service "
-	"whose token it needs.\n\n"
-	"A list that is damaged or empty is a warning, and one that was not collected is advice. "
-	"The rules that lack it are under not-checked. What lists never show is under limits, and "
-	"fails no check.\n\n"
-	"Each line of the ignore file has a rule, a subject and a reason, or begins with #. "
-	"RULE:SEVERITY accepts no finding above that severity. The "
-	"subject is that of a finding, a key's reference or label, or * for all; it is no pattern. "
-	"Put it in quotes "
-	"if it has blanks. CLUSTER-ID/SUBJECT limits it to one cluster. Ignored findings stay in "
-	"the "
-	"answer, with their reasons. Entries that match nothing "
-	"are reported and do not fail the check; they are stale if their rule was checked in full.",
+	"Checks clusters for problems that can lock you out, lose keys, or break applications. By "
+	"default, it checks every cluster in the estate (your simulated AWS account). With "
+	"--lists, it checks an inventory of real clusters that you saved with the collect script. "
+	"The command doesn't log in or change anything. The rules are listed in "
+	"localhsm-check(1).\n\nEach finding has a severity: critical, warning, or advice. The exit "
+	"status is 1 if there is a critical finding, or if there are no clusters to check. Use "
+	"--fail-on to fail for less severe findings too. On a terminal, the most severe findings "
+	"are printed last, just above the summary. Text output shows only the first few affected "
+	"resources for each rule, and the other formats show all of them.\n\nA finding includes a "
+	"repair command only if the command is safe to run by itself or in any order with the "
+	"other repair commands. Otherwise, the finding explains what to fix first or why there is "
+	"no safe command. Run the check again after each round of repairs. An irreversible repair "
+	"is offered only after you have fixed the other problems with the same resource.\n\nRun "
+	"repair commands in a shell on this host, or on the host where you collected the "
+	"inventory. In JSON output, the 'run-as' field names the user to run the command as. "
+	"Export that user's credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN first. If a repair "
+	"requires 'cloudhsm-cli interactive', the 'session-command' field contains the line to "
+	"enter in the session. The 'approval' field names the quorum service that must approve the "
+	"repair.\n\nA damaged inventory is reported as a warning, and so is an inventory that is "
+	"more than 30 days old. Data that wasn't collected is reported as advice. In JSON output, "
+	"the 'not-checked' field lists the rules that were skipped because data is missing. The "
+	"'limits' field lists what an inventory can never show, such as passwords. These limits "
+	"don't cause the check to fail.\n\nEach line of an ignore file contains a rule name, a "
+	"resource, and your reason for accepting the finding. Lines that begin with # are "
+	"comments. To ignore findings only up to a certain severity, write the rule as "
+	"RULE:SEVERITY. The resource is the name shown in the finding, a key's reference or label, "
+	"or * to match all resources. Other wildcards aren't supported. Put the resource in quotes "
+	"if it contains spaces. To limit an entry to one cluster, write the resource as "
+	"CLUSTER-ID/RESOURCE. Ignored findings are still shown in the output, together with your "
+	"reasons. Entries that don't match any finding are reported, but they don't cause the "
+	"check to fail. Such an entry is marked as stale if its rule was checked completely, which "
+	"means that you can remove the entry.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

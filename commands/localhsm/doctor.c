@@ -11,6 +11,7 @@
 #include "commands/localhsm/commands.h"
 #include "commands/localhsm/output.h"
 #include "lab/verdict.h"
+#include "localhsm/server.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,8 +26,8 @@ static const struct option_choice formats[] = {FORMATS_BASIC, FORMAT_JUNIT};
 static const struct option_spec options[] = {[OPT_OUTPUT] = OUTPUT_OPTION(formats)};
 
 static const struct example examples[] = {
-    {"Check this host", "doctor"},
-    {"Print a line for each check into the log of a CI job", "doctor --output text"},
+    {"Check this host's setup", "doctor"},
+    {"Print one line per check, for example in a CI log", "doctor --output text"},
 };
 
 static const struct reply_node check_fields[] = {
@@ -112,6 +113,7 @@ static int examine(struct host *host, struct diagnosis *diagnosis, struct error 
 		take_login(&patient.logins[i], &credentials[i]);
 	if (aws_settings_read(NULL, &settings, &patient.profile_error) == 0)
 		aws_settings_done(&settings);
+	(void)server_check_library(&patient.server_error);
 	rc = doctor_examine(&patient, diagnosis, err);
 	for (size_t i = 0; i < ARRAY_LENGTH(credentials); i++)
 		credentials_done(&credentials[i]);
@@ -193,6 +195,21 @@ static void show_screen(const struct diagnosis *diagnosis, const char *verdict, 
 	bytes_append_format(text, "\n%s%s" SCREEN_PLAIN, screen_colour(tone), verdict);
 }
 
+static void summarize(const size_t counts[DOCTOR_RESULTS], char *text, size_t size)
+{
+	const size_t broken = counts[DOCTOR_BROKEN], warnings = counts[DOCTOR_WARNING];
+
+	if (broken > 0 && warnings > 0)
+		(void)snprintf(text, size, "Failed with %zu %s and %zu %s.",
+		    COUNTED(broken, "broken check"), COUNTED(warnings, "warning"));
+	else if (broken > 0)
+		(void)snprintf(text, size, "Failed with %zu %s.", COUNTED(broken, "broken check"));
+	else if (warnings > 0)
+		(void)snprintf(text, size, "Passed with %zu %s.", COUNTED(warnings, "warning"));
+	else
+		(void)snprintf(text, size, "Passed with no warnings.");
+}
+
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
@@ -208,9 +225,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		diagnosis_done(&diagnosis);
 		return rc;
 	}
-	(void)snprintf(verdict, sizeof(verdict), "This host is %s: %zu broken, %zu %s.",
-	    is_healthy ? "healthy" : "not healthy", counts[DOCTOR_BROKEN],
-	    COUNTED(counts[DOCTOR_WARNING], "warning"));
+	summarize(counts, verdict, sizeof(verdict));
 	output = output_begin(args, reply);
 	if (output.format == OUTPUT_JSON)
 		show_json(&diagnosis, is_healthy, verdict, reply);
@@ -228,25 +243,29 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_doctor = {
     .path = "doctor",
-    .summary = "Check this host as a client would, and say what repairs it",
+    .summary = "Diagnose problems with this host's client setup",
     .description =
-	"Checks the estate or its database, this user's rights, the configuration, CA and log of "
-	"each component, the connection to each configured cluster, whether the variables for "
-	"credentials fit a user, and OpenSSL's configuration. For each such cluster, a critical "
-	"finding of 'localhsm check' is broken, and a warning is a warning. It also warns of AWS's "
-	"Client SDK and of AWS credentials on this host. Run it as the user who has the problem, "
-	"and with the same environment. It does not load the OpenSSL modules or the jar. More than "
-	"three findings of one rule become one line. It ends with a verdict. On a terminal the "
-	"checks are "
-	"sorted, with the broken ones last, and long paths of those that are ok are shortened.\n\n"
-	"Each check is ok, skipped, a warning or broken. A warning and a broken check have a "
-	"command for bash or zsh. Read it before you run it, and replace words such as <FILE>. "
-	"Repair the first broken check first, and run doctor again: later ones may have the same "
-	"cause. "
-	"The exit status is 1 if a check is broken, and otherwise 0.\n\n"
-	"doctor makes no estate, writes no log, tries no login and shows no secret. It connects to "
-	"nothing except the database of a shared estate. Like every command, it finishes work that "
-	"has become due, and converts a local estate of an older version.",
+	"Checks whether the programs and libraries on this host can use your simulated clusters, "
+	"and shows how to fix any problems. Run it as the user who has the problem, with the same "
+	"environment variables.\n\nThe command first checks that you can read and write the estate "
+	"(your simulated AWS account). For cloudhsm-cli and each library, it checks the "
+	"configuration file, the CA certificate, the log file, and the connection to each "
+	"configured cluster. It also checks the credentials in environment variables and your "
+	"OpenSSL configuration, but it doesn't load the OpenSSL modules or the JCE provider. It "
+	"warns you if libmicrohttpd, which the HTTP server needs, is missing. It also warns you if "
+	"this host has AWS's Client SDK or real AWS credentials, because commands might then reach "
+	"AWS by mistake.\n\nThe result of each check is ok, skipped, warning, or broken. The "
+	"results include the critical findings and warnings that 'localhsm check' reports for each "
+	"configured cluster. Critical findings are shown as broken. If a rule has more than three "
+	"findings, they are combined into one line. On a terminal, broken checks are printed last, "
+	"and long paths in successful checks are shortened. The exit status is 1 if any check is "
+	"broken, and 0 otherwise.\n\nEach warning or broken check includes a repair command for "
+	"bash or zsh. Read the command before you run it, and replace placeholders such as <FILE>. "
+	"Fix the first broken check and then run doctor again, because several checks can fail for "
+	"the same reason.\n\nThe command doesn't create an estate, write logs, log in, or print "
+	"secrets. Its only network connection is to the database of a shared estate. Like other "
+	"commands, it completes any simulated operations that are due, and upgrades a local estate "
+	"that an older version of localhsm created.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -70,8 +70,8 @@ static void put_rest(const struct screen *screen, uint64_t shown, uint64_t total
 {
 	if (shown < total)
 		bytes_append_format(screen->out,
-		    "\n... and %" PRIu64 " more: localhsm status --region %s --all", total - shown,
-		    screen->view->region);
+		    "\n... and %" PRIu64 " more (run 'localhsm status --region %s --all')",
+		    total - shown, screen->view->region);
 }
 
 /* Tables */
@@ -126,7 +126,8 @@ static void put_no_clusters(struct bytes *out, const struct status_view *view)
 
 	bytes_append_text(out, "no clusters");
 	if (status->n_clusters > 0)
-		bytes_append_format(out, " in %s, but %zu elsewhere: localhsm status --region %s",
+		bytes_append_format(out,
+		    " in %s, but %zu in other Regions (try 'localhsm status --region %s')",
 		    view->region, status->n_clusters, status->clusters[0].region);
 }
 
@@ -264,7 +265,8 @@ static void put_trouble(
 		bytes_append_format(out, "\n! %s.", status_health_text(cluster->health));
 	if (cluster->health == HEALTH_UNREACHABLE)
 		bytes_append_format(out,
-		    "\n  To end this:%slocalhsm fault clear --kind unreachable --cluster-id %s",
+		    "\n  To clear the fault:%slocalhsm fault clear --kind unreachable --cluster-id "
+		    "%s",
 		    output_is_terminal() ? "\n    " : " ", cluster->cluster_id);
 	put_findings(out, checks, cluster->cluster_id);
 }
@@ -273,8 +275,11 @@ static void put_cluster(
     struct bytes *out, const struct check_report *checks, const struct status_cluster *cluster)
 {
 	put_headline(out, cluster);
+	if (cluster->is_twin)
+		bytes_append_text(
+		    out, "\n  This is a twin: a local replica of a real cluster, with dummy keys");
 	if (*cluster->source_backup_id)
-		bytes_append_format(out, "\n  Clone of %s, from %s",
+		bytes_append_format(out, "\n  Clone of %s, restored from %s",
 		    *cluster->source_cluster_id ? cluster->source_cluster_id : "an unknown cluster",
 		    cluster->source_backup_id);
 	if (!output_is_terminal())
@@ -299,7 +304,7 @@ static void put_item(struct bytes *out, const struct status_item *item)
 		bytes_append_char(out, '"');
 	}
 	if (item->differs)
-		bytes_append_format(out, " differs among the HSMs of %s%s", cluster->cluster_id,
+		bytes_append_format(out, " differs between the HSMs in %s%s", cluster->cluster_id,
 		    item->missing_on != 0 ? ", and" : "");
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
 		if (((item->missing_on >> i) & 1U) == 0)
@@ -325,12 +330,47 @@ static void put_inconsistent(const struct screen *screen)
 	put_rest(screen, page->count, page->total);
 }
 
+/* Reports the Region's key stores whose cluster has been deleted, and returns their number. */
+static size_t put_orphaned_stores(const struct screen *screen)
+{
+	const struct status *status = &screen->view->status;
+	size_t count = 0;
+
+	for (size_t i = 0; i < status->n_key_stores; i++) {
+		const struct status_key_store *store = &status->key_stores[i];
+
+		if (!store->is_orphaned || !status_shows(screen->view, store->region))
+			continue;
+		bytes_append_format(screen->out, "%s\n%s! Critical%s: %s: %s",
+		    count++ == 0 ? "\n" : "", mark(screen_colour(PAGE_BAD)), mark(SCREEN_PLAIN),
+		    check_rules[RULE_KEY_STORE_ORPHANED].title, store->key_store_id);
+	}
+	return count;
+}
+
+static void put_summary(const struct screen *screen, size_t critical, size_t warnings)
+{
+	struct bytes *out = screen->out;
+
+	if (critical > 0)
+		bytes_append_format(out, "\n\n%s%s has %zu critical %s and %zu %s " POINTER,
+		    screen_colour(PAGE_BAD), screen->view->region, COUNTED(critical, "finding"),
+		    COUNTED(warnings, "warning"));
+	else if (warnings > 0)
+		bytes_append_format(out, "\n\n%s%s has %zu %s " POINTER,
+		    screen_colour(PAGE_WARNING), screen->view->region,
+		    COUNTED(warnings, "warning"));
+	else
+		bytes_append_format(out, "\n\n%s%s has no critical findings or warnings",
+		    screen_colour(PAGE_GOOD), screen->view->region);
+	bytes_append_text(out, "." SCREEN_PLAIN);
+}
+
 /* The end of a terminal's screen. */
 static void put_troubles(const struct screen *screen)
 {
 	const struct status *status = &screen->view->status;
 	size_t counts[SEVERITIES] = {0};
-	enum page_tone tone;
 
 	put_inconsistent(screen);
 	for (size_t i = 0; i < status->n_clusters; i++) {
@@ -345,14 +385,10 @@ static void put_troubles(const struct screen *screen)
 			bytes_append_format(screen->out, "\n\nFindings in %s", cluster->cluster_id);
 		put_trouble(screen->out, &status->checks, cluster);
 	}
-	if (json_count(json_member(screen->answer, "clusters")) == 0)
-		return;
-	tone = counts[SEVERITY_WARNING] > 0 ? PAGE_WARNING : PAGE_GOOD;
-	tone = counts[SEVERITY_CRITICAL] > 0 ? PAGE_BAD : tone;
-	bytes_append_format(screen->out,
-	    "\n\n%sClusters in %s: %zu critical, %zu %s%s." SCREEN_PLAIN, screen_colour(tone),
-	    screen->view->region, counts[SEVERITY_CRITICAL],
-	    COUNTED(counts[SEVERITY_WARNING], "warning"), tone == PAGE_GOOD ? "" : " " POINTER);
+	counts[SEVERITY_CRITICAL] += put_orphaned_stores(screen);
+	if (json_count(json_member(screen->answer, "clusters")) > 0 ||
+	    counts[SEVERITY_CRITICAL] > 0)
+		put_summary(screen, counts[SEVERITY_CRITICAL], counts[SEVERITY_WARNING]);
 }
 
 /* The rest */
@@ -389,7 +425,8 @@ static void put_offset(struct bytes *out, int64_t offset)
 			bytes_append_format(
 			    out, "%" PRId64 "%c", left / units[i].seconds, units[i].letter);
 	}
-	bytes_append_text(out, offset < 0 ? " behind the machine's" : " ahead of the machine's");
+	bytes_append_text(
+	    out, offset < 0 ? " behind this machine's clock" : " ahead of this machine's clock");
 }
 
 static void put_lab(struct bytes *out, const struct status_view *view)
@@ -447,7 +484,9 @@ void status_screen(struct bytes *out, const struct status_view *view,
 	put_list(&screen, "Quorum tokens\n", json_member(answer, "quorum-tokens"), most);
 	put_list(&screen, "", json_member(answer, "backups"), most);
 	put_kms(&screen);
-	put_list(&screen, "Other regions, which --region shows\n",
+	if (!output_is_terminal())
+		(void)put_orphaned_stores(&screen);
+	put_list(&screen, "Other Regions (use --region to show one)\n",
 	    json_member(answer, "other-regions"), SIZE_MAX);
 	put_lab(out, view);
 	if (json_member(answer, "appliances"))

@@ -32,18 +32,18 @@ static const struct option_spec options[] = {
 	.complete = complete_regions,
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "as in AWS CLI",
-	.help = "Region whose clusters and subnets are shown"},
-    [OPT_ALL] = {.name = "all", .type = OPTION_FLAG, .help = "Do not cut long lists"},
+	.default_text = "the Region that the AWS CLI would use",
+	.help = "The Region to show"},
+    [OPT_ALL] = {.name = "all", .type = OPTION_FLAG, .help = "Show all entries of long lists"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Show the clusters of the estate", "status"},
-    {"Show the subnets of another region", "status --region eu-west-1"},
+    {"Show the clusters in the default Region", "status"},
+    {"Show the clusters and subnets in another Region", "status --region eu-west-1"},
     {"List every backup, and every inconsistent user and key", "status --all"},
-    {"Print the same for a script", "status --output json"},
-    {"Draw all regions for a browser", "status --output html"},
+    {"Print the status as JSON for a script", "status --output json"},
+    {"Create an HTML page that shows all Regions", "status --output html"},
 };
 
 static int read_status(struct estate *estate, const struct config *config, const struct args *args,
@@ -118,7 +118,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = show(context, estate, &view, args, reply, err);
 	if (rc == 0 && status_sum_up(&view.status, view.region).clusters == 0)
 		context_hint_after(context,
-		    "'localhsm up' makes a cluster, and --region shows those of another region");
+		    "Run 'localhsm up' to create a cluster, or use --region to show the clusters in another Region");
 	status_done(&view.status);
 	free(view.subnets);
 	return rc;
@@ -126,23 +126,34 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_status = {
     .path = "status",
-    .summary = "Show the clusters and HSMs of the estate",
+    .summary = "Show your simulated clusters and HSMs",
     .description =
-	"Shows one region: as one screen on a terminal, otherwise as JSON. It has the clusters and "
-	"their lineage, each HSM with its faults and its numbers of users and keys, the backups, "
-	"work in progress, quorum tokens, KMS and the subnets. Other regions are summed up. It "
-	"also has the Luna appliances, the clock, and the settings that you have changed. A shared "
-	"estate has its name and its database, without the password.\n\n"
-	"The state of a cluster is what AWS would report. Its health says whether clients can use "
-	"it: ok, inconsistent, impaired, locked-out, one-hsm, unreachable, no-hsm or not-ready. "
-	"The screen names the critical findings and warnings of 'localhsm check', and the JSON "
-	"counts them. A terminal gets them last, in colour unless NO_COLOR is set; a pipe gets them with their cluster. A cluster has a name if it has the tag Name, which apply and up --name set.\n\n"
-	"Each user or key on which the HSMs of a cluster disagree comes with advice, and with a "
-	"command if one repairs it. Without --all, the screen shows 3 entries of a list, and the "
-	"JSON has 100 inconsistent users and keys and their total.\n\n"
-	"--output html prints one file for a browser, with a diagram of all regions and the latest "
-	"events. Without --all, it lists 200 users, 200 keys, and 200 inconsistent users and keys. Users are sorted by name, and keys by label. An event stands for a change on all HSMs that had it, and has the label of a key while the cluster has that key. serve "
-	"shows the same page, and keeps it current.",
+	"Shows one Region of the estate (your simulated AWS account). The output is text "
+	"on a terminal, and JSON otherwise. It lists the clusters, and the source of each "
+	"clone. For each HSM, it shows the number of users and keys and any injected "
+	"faults. It also lists backups, operations in progress, quorum tokens, KMS "
+	"resources, subnets, and Luna appliances. Other Regions are shown as a summary. The "
+	"output includes the simulated time and any settings that you have changed. For a "
+	"shared estate, it includes the estate's name and database address, but not the "
+	"database password.\n\n"
+	"A cluster's 'state' is the state that AWS would report. Its 'health' tells you "
+	"whether clients can actually use the cluster, and is one of ok, inconsistent, "
+	"impaired, locked-out, one-hsm, unreachable, no-hsm, or not-ready. Text output lists "
+	"the critical findings and warnings from 'localhsm check', and JSON output contains "
+	"only their counts. On a terminal, the findings are printed last, in color unless "
+	"NO_COLOR is set. If you redirect text output, the findings are printed with the "
+	"cluster that they belong to. A cluster's name is the value of its Name tag, which "
+	"'localhsm apply' and 'localhsm up --name' set.\n\n"
+	"If a user or key is not the same on all HSMs in a cluster, the output explains how "
+	"to repair it, and includes a command if one is safe. Unless you use --all, text "
+	"output shows only the first 3 entries of each list, and JSON output shows only the "
+	"first 100 inconsistent users and keys.\n\n"
+	"With --output html, the command prints a self-contained web page with a diagram of "
+	"all Regions and a list of recent events. Unless you use --all, the page lists at "
+	"most 200 users, 200 keys, and 200 inconsistencies. Users are sorted by name, and "
+	"keys are sorted by label. A change that reached several HSMs is shown as one event. "
+	"An event for a key includes the key's label if the key still exists. To view a "
+	"version of the page that updates automatically, run 'localhsm serve'.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

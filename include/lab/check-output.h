@@ -45,7 +45,7 @@ struct check_result {
 	size_t n_ignores, n_rows[CHECK_LISTS], counts[SEVERITIES];
 	enum severity fail_on;
 	bool has_passed;
-	char verdict[200];
+	const char *verdict; /* The summary of the result, in complete sentences. */
 };
 
 /* ERR_FILE_READ; ERR_LAB with the number of the line. */

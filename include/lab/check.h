@@ -66,6 +66,7 @@ struct checked_cluster {
 	char name[4 * TAG_VALUE_MAX + 1]; /* its tag Name */
 	size_t hsms, users, keys;         /* that were checked */
 	int64_t listed_at; /* microseconds since 1970; 0: not from lists, or unknown */
+	bool adds_hsm;     /* One of its repair commands uses up an HSM of the Region's quota. */
 };
 
 /* It begins as zeros. The caller calls check_report_done, also on failure. */
@@ -74,7 +75,7 @@ struct check_report {
 	bool is_brief; /* set by a caller who needs only the names and labels of keys, and no texts
 			*/
 	bool is_from_lists;
-	int64_t now;
+	int64_t now; /* When the check ran. It is 0 if the caller uses only check_apply(). */
 	struct checked_cluster *clusters;
 	size_t n_clusters;
 	/* The worst first; then by rule, and in the order of the clusters. */
@@ -99,7 +100,7 @@ bool check_next_group(
 
 struct check_request {
 	const char *cluster_id; /* NULL: all clusters, in all regions */
-	/* Of the client that is to use the clusters of the estate. NULL: one with the defaults. */
+	/* The configuration of this host's client, or NULL if it has none. */
 	const struct config *config;
 	enum severity least; /* findings below it are left out */
 };
@@ -110,6 +111,9 @@ MUST_CHECK int check_estate(struct estate *estate, const struct check_request *r
 /* now is in microseconds since 1970. ERR_FILE_READ; ERR_LAB if the lists lack the cluster. */
 MUST_CHECK int check_lists(const char *directory, int64_t now, const struct check_request *request,
     struct check_report *report, struct error *err);
+
+/* Records that this host's client configuration exists but could not be loaded. */
+void check_note_unreadable_config(struct check_report *report, const struct error *cause);
 
 /* The steps of those, for a tool that has read the cluster. */
 

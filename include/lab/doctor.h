@@ -34,6 +34,7 @@ struct doctor_host {
 	char programs[PATH_MAX]; /* the directory of this program; "" if it is not known */
 	struct doctor_login logins[2];
 	struct error profile_error; /* of the selected AWS profile */
+	struct error server_error; /* Why the HTTP server's library can't be loaded, if it can't. */
 
 	const struct ports *ports;
 	char *(*variable)(const char *name);

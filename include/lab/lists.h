@@ -22,6 +22,7 @@
 
 struct cluster_choice;
 struct error;
+struct json;
 struct secret;
 
 struct listed_user {
@@ -65,6 +66,12 @@ struct listed_key_store {
 	char id[64], name[257];
 	char state[32]; /* "CONNECTED"; "": not known */
 	char error[48]; /* why it has FAILED: "USER_LOCKED_OUT" */
+};
+
+/* A KMS custom key store whose cluster is not among the clusters of the inventory. */
+struct unmatched_key_store {
+	char id[64], cluster_id[RESOURCE_ID_MAX + 1];
+	bool is_orphaned; /* The inventory proves that the cluster no longer exists. */
 };
 
 /* What the lists of a cluster may lack. The twin then has a default, which is no fact. */
@@ -176,6 +183,11 @@ struct lists {
 	bool has_backups;   /* a list shows them, or that there are none */
 	const char **idle;  /* ids of clusters that are left out because they do not serve */
 	size_t n_idle;
+	const char **deleted; /* The IDs of clusters in the DELETED state. */
+	size_t n_deleted;
+	struct unmatched_key_store *unmatched_stores;
+	size_t n_unmatched_stores;
+	int64_t modified; /* When the newest file was last modified, or 0 if that is unknown. */
 };
 #define LISTS_INIT                                                                                 \
 	{                                                                                          \
@@ -193,6 +205,12 @@ struct listed_cluster *lists_find_cluster(const struct lists *lists, const char 
 bool listed_cluster_has_contents(const struct listed_cluster *cluster);
 /* The gaps of a cluster, with those that may concern any; all if cluster is NULL. */
 size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster);
+
+/*
+ * Parses JSON from an inventory. Returns NULL if the text is invalid or if memory runs out. In the
+ * second case it also marks the pool as failed, so that valid text is never reported as damaged.
+ */
+struct json *lists_parse_json(struct pool *pool, const void *text, size_t len);
 
 struct lists_file {
 	const char *path; /* within the directory of lists; it may name the cluster and the user */

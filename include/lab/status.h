@@ -60,6 +60,8 @@ struct status_cluster {
 	enum cluster_state state;
 	char state_message[301];
 	enum status_health health;
+	bool has_findings; /* 'localhsm check' reports a warning or a critical finding for it. */
+	bool is_twin;
 	/* Of a clone: the backup that it was made from, and the cluster of that backup. */
 	char source_backup_id[RESOURCE_ID_MAX + 1], source_cluster_id[RESOURCE_ID_MAX + 1];
 	struct status_hsm *hsms;
@@ -147,6 +149,7 @@ struct status_key_store {
 	char name[257], cluster_id[RESOURCE_ID_MAX + 1];
 	const char *state; /* "CONNECTED" */
 	char error[48];    /* "INVALID_CREDENTIALS" */
+	bool is_orphaned;  /* Its cluster has been deleted. */
 };
 
 const char *status_appliance_state(const struct luna_appliance *appliance);

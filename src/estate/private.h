@@ -9,6 +9,7 @@
 #include "localhsm/estate.h"
 #include "localhsm/lack.h"
 #include "localhsm/hsm-rules.h"
+#include "localhsm/quota.h"
 #include "store/rows/estate.h"
 #include "store/store.h"
 
@@ -114,11 +115,6 @@ MUST_CHECK int estate_setting_number(
 /* A setting that is true or false. */
 MUST_CHECK int estate_setting_flag(
     struct estate *estate, const char *name, bool otherwise, bool *value, struct error *err);
-
-/* quota.c: within a transaction. */
-
-MUST_CHECK int estate_count_quotas(
-    struct estate *estate, struct estate_quotas *quotas, struct error *err);
 
 /* lag.c */
 

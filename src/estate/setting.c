@@ -27,7 +27,7 @@ static const struct setting settings[] = {
     {.name = "sdk3-dialect", .words = {"early", "late"}},
     {.name = "strict", .words = {"off", "on"}},
     {.name = "quota-clusters", .min = 1, .max = 1000, .otherwise = 4},
-    {.name = "quota-hsms", .min = 1, .max = 1000, .otherwise = 6},
+    {.name = "quota-hsms", .min = 1, .max = 1000, .otherwise = QUOTA_DEFAULT_HSMS},
     {.name = "quota-hsms-per-cluster",
 	.min = 1,
 	.max = CLUSTER_HSMS_MAX,

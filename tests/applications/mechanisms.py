@@ -11,7 +11,7 @@ import unittest
 
 import cryptoki as ck
 from cryptoki import Mechanism, buffer, structure
-from lab import PASSWORD, Lab
+from lab import ADMIN, PASSWORD, Lab
 
 MODULE = os.environ["LOCALHSM_TEST_PKCS11"]
 PIN = f"alice:{PASSWORD}"
@@ -401,6 +401,18 @@ class MechanismTest(unittest.TestCase):
         self.refuses(ck.TEMPLATE_INCONSISTENT, self.session.unwrap, zero_pad, wrapping, wrapped,
                      {**wanted, ck.EXTRACTABLE: True})
         self.logs("Key attributes contradict the unwrap template of the unwrapping key")
+
+    def test_check_accepts_a_trusted_key_that_has_an_unwrap_template(self):
+        template = ck.template({ck.EXTRACTABLE: False})
+        for label, more in ("with-template", {0x40000212: bytes(template)}), ("without-template", {}):
+            key = self.session.generate(0x1080, {ck.VALUE_LEN: 32, ck.TOKEN: True, ck.LABEL: label, ck.UNWRAP: True,
+                                                 **more})
+            self.addCleanup(self.session.call, "C_DestroyObject", key)
+            self.estate.ask("key", "set-attribute", "--filter", f"attr.label={label}", "--name", "trusted",
+                            "--value", "true", as_user=ADMIN)
+        findings = self.estate.run("localhsm", "check").data["findings"]
+        self.assertEqual([each["label"] for each in findings if each["rule"] == "trusted-unwrap"],
+                         ["without-template"])
 
     def derived(self, mechanism, base, length=32):
         """What a derived key encrypts: it cannot be read."""

@@ -55,24 +55,24 @@ class PageTest(lab.LabTest):
 
     def test_a_fault_and_a_joining_hsm_appear(self):
         self.open()
-        self.assertIn("The cluster is healthy.", self.browser.text("#verdict"))
+        self.assertIn("The cluster is usable, but has warnings.", self.browser.text("#verdict"))
         set_fault(self.estate, self.hsms[0], "unreachable")
         self.browser.wait_for_text(self.tile(self.hsms[0]), "unreachable")
         self.assertIn("needs attention", self.browser.text("#verdict"))
         self.estate.shell(self.browser.text("#faults code"))
         new = begin_joining(self.estate, self.cluster)
-        self.browser.wait_for_text(self.tile(new), "joining")
+        self.browser.wait_for_text(self.tile(new), "being created")
         self.assertEqual(self.browser.text("#faults"), "")
         self.estate.lab_command("clock", "advance", "--by", "1h")
         self.browser.wait_for_text(self.tile(new), "2 users")
-        self.assertNotIn("joining", self.browser.text("#map"))
+        self.assertNotIn("being created", self.browser.text("#map"))
         self.assertUndisturbed()
 
     def test_what_an_hsm_lacks_is_named_with_its_repair(self):
         set_fault(self.estate, self.hsms[1], "lost-write")
         self.estate.make_users("carol")
         self.open()
-        self.assertIn("lacks 1 user", self.browser.text(self.tile(self.hsms[1])))
+        self.assertIn("missing 1 user", self.browser.text(self.tile(self.hsms[1])))
         self.assertRegex(self.browser.text("#inconsistent"),
                          f"(?s)User carol .* is missing on {self.hsms[1]}.*cloudhsm-cli user")
 
@@ -85,7 +85,7 @@ class PageTest(lab.LabTest):
             self.browser.wait_for_text("#tokens", f"adminuser{self.cluster}")
         self.assertIn("partition1", self.browser.text("#luna"))
         set_fault(self.estate, self.browser.text("#luna td"), "tamper")
-        self.assertIn("an appliance needs attention", get(self.server.page).text)
+        self.assertIn("a Luna appliance needs attention", get(self.server.page).text)
 
     def test_odd_labels_stay_text(self):
         self.open()

@@ -113,16 +113,16 @@ WHOLE = {
 
 # These lose something. With each, words of the gap that says so.
 LOSSY = {
-    "cut-off": (lambda text: text[:-900], "cut off"),
-    "scrollback": (lambda text: text[200:], "cut off"),
-    "stderr-within": (lambda text: text.replace('"data",', '"daWARN\nta",'), "broken across lines"),
+    "cut-off": (lambda text: text[:-900], "truncated or damaged"),
+    "scrollback": (lambda text: text[200:], "truncated or damaged"),
+    "stderr-within": (lambda text: text.replace('"data",', '"daWARN\nta",'), "split across lines"),
     "stderr-before": (lambda text: text.replace('"sign": ', 'WARN "sign": ', 1), "damaged"),
     "ssm-truncated": (lambda text: ssm(text[:2500] + "\n---Output truncated---"), "SSM truncated"),
     "jq-keys": (edited(lambda data: data["matched_keys"]), "no list counts all keys"),
-    "jq-select": (edited(lambda data: {**data, "matched_keys": data["matched_keys"][:1]}), "the files have only"),
+    "jq-select": (edited(lambda data: {**data, "matched_keys": data["matched_keys"][:1]}), "inventory has only"),
     "grep-v": (lambda text: re.sub(r'.*"extractable".*\n', "", text), "no value of this attribute"),
     "gzip": (lambda text: gzip.compress(text.encode()), "gzip archive"),
-    "empty": (lambda text: "", "it is empty"),
-    "csv": (lambda text: "reference,label\n0x7,data\n", "no list in a known form"),
-    "refused": (lambda text: '{"error_code": 1, "data": "Login failed"}', "an error instead of a list"),
+    "empty": (lambda text: "", "the file is empty"),
+    "csv": (lambda text: "reference,label\n0x7,data\n", "output that localhsm recognizes"),
+    "refused": (lambda text: '{"error_code": 1, "data": "Login failed"}', "an error message instead"),
 }

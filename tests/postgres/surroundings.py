@@ -74,7 +74,8 @@ class SurroundingsTest(SharedTest):
                     {"PGSERVICE": "app", "PGSERVICEFILE": host.path("services")}):
             with self.subTest(env):
                 host.ask("key", "list", as_user=ALICE, env=env)
-                self.assertIn(f"ok: The address ignores the present value of {min(env)}", self.findings(host, env))
+                self.assertIn(f"ok: The database connection ignores the current value of {min(env)}",
+                              self.findings(host, env))
                 other = self.team.host()
                 joined = other.run("localhsm", "join", self.team.invitation, env=env)
                 self.assertEqual(joined.status, 0, str(joined))
@@ -91,7 +92,7 @@ class SurroundingsTest(SharedTest):
         file.write_text(file.read_text().partition("\0")[0])
         env = {"PGUSER": "bob", "PGDATABASE": "lab"}
         host.ask("user", "list", env=env)
-        self.assertIn("warning: The address follows PGUSER, PGDATABASE", self.findings(host, env))
+        self.assertIn("warning: The database connection depends on PGUSER, PGDATABASE", self.findings(host, env))
 
     def test_a_worker_without_variables(self):
         self.team.share(self.address(), self.snapshot)
@@ -223,7 +224,7 @@ class SurroundingsTest(SharedTest):
                               for table in ("head", "receipt", "fault", "cluster_subnet"))
         self.assertEqual(self.findings(host), "")
         self.sql(as_released)
-        self.assertIn("a publication would refuse", self.findings(host))
+        self.assertIn("no replica identity", self.findings(host))
         host.lab_command("upgrade")
         self.assertEqual(self.findings(host), "")
         self.sql(as_released + "CREATE PUBLICATION everything FOR ALL TABLES")
@@ -253,7 +254,7 @@ class SurroundingsTest(SharedTest):
         self.team.join(self.address("guest")).lab_command("status")
         self.assertEqual(self.sql(f"SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = '{schema}'"), "lab")
         self.sql(f"ALTER TABLE {schema}.key OWNER TO ann")
-        self.assertIn("locks out the other members", self.findings(bob))
+        self.assertIn("other members of that role can't use them", self.findings(bob))
         ann.lab_command("upgrade")
         self.assertEqual(len(keys_of(bob)), 1)
         bob.lab_command("destroy", "--yes", "--name", self.team.name)

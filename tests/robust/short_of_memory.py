@@ -5,12 +5,14 @@ altered or damaged, which would send people to a copy that they do not need.
 usage: short_of_memory.py BREAKER     (the library made from breaker.c)
 """
 
+import json
 import os
 import signal
 import subprocess
 import sys
 
 import lab
+import lists
 from lab import ALICE, LabTest
 
 BREAKER = ""
@@ -49,6 +51,21 @@ class ShortOfMemoryTest(LabTest):
         self.check_command("localhsm", "status")
         self.check_command("cloudhsm-cli", "user", "list")
         self.check_command("cloudhsm-cli", "key", "list", "--verbose")
+
+    def test_an_inventory_is_read_completely_or_not_at_all(self):
+        self.estate = self.lab.estate("none")
+        users = [lists.user("admin", "admin"), lists.user("alice", "crypto-user")]
+        keys = [lists.key(hex(0x40000 + number), f"key{number}") for number in range(3)]
+        lists.write(self.estate.path("lists"), lists.collected(lists.CLUSTER, users, keys))
+        words = "localhsm", "check", "--lists", "lists"
+        whole = json.loads(self.run_short(0, *words).stdout)
+        count = int(self.estate.read("count"))
+        for at in range(1, count, 1 if os.environ.get("LOCALHSM_TEST_FULL_SIZE") else count // (4 * SAMPLE)):
+            done = self.run_short(at, *words)
+            if done.returncode == 0:
+                self.assertEqual(json.loads(done.stdout), whole, at)
+            else:
+                self.assertNotIn("damaged", done.stdout + done.stderr, at)
 
 
 if __name__ == "__main__":

@@ -124,26 +124,28 @@ void found_key(struct checker *checker, const struct key_record *key)
 		checker->has_finding[key - checker->cluster->keys] = true;
 }
 
-void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text)
+const char *hsm_names(struct checker *checker, uint64_t mask)
 {
-	const char *separator = "";
+	struct bytes text = BYTES_INIT;
 
 	for (size_t i = 0; i < checker->cluster->n_hsms; i++) {
-		if (!((mask >> i) & 1U))
-			continue;
-		bytes_append_format(text, "%s%s", separator, checker->cluster->hsms[i].hsm_id);
-		separator = ", ";
+		if ((mask >> i) & 1U)
+			bytes_append_format(&text, "%s%s", text.len > 0 ? ", " : "",
+			    checker->cluster->hsms[i].hsm_id);
 	}
-	bytes_append_text(text, separator[0] == '\0' ? "some HSMs" : "");
+	if (text.len == 0)
+		bytes_append_text(&text, "some HSMs");
+	return pool_take(&checker->scratch, &text);
 }
 
-void name_key(const struct key_record *key, struct bytes *text)
+const char *key_name(struct checker *checker, const struct key_record *key)
 {
 	char reference[KEY_REFERENCE_SIZE];
 
-	bytes_append_text(text, key_reference_text(key->reference, reference));
+	key_reference_text(key->reference, reference);
 	if (key->label && key->label[0] != '\0')
-		bytes_append_format(text, " (%s)", key->label);
+		return pool_format(&checker->scratch, "%s (%s)", reference, key->label);
+	return pool_text(&checker->scratch, reference);
 }
 
 /* What was not checked */
@@ -188,17 +190,17 @@ bool shows(struct checker *checker, unsigned facts)
 		bool is_of_hsms; /* and not of the control plane */
 		const char *list, *reason;
 	} answers[] = {
-	    {SHOWN_USERS, true, "users", "The lists lack the answer of 'user list'."},
+	    {SHOWN_USERS, true, "users", "The inventory is missing the output of 'user list'."},
 	    {SHOWN_QUORUM, true, "quorum-values",
-		"The lists lack the answer of 'quorum token-sign list-quorum-values'."},
+		"The inventory is missing the output of 'quorum token-sign list-quorum-values'."},
 	    {SHOWN_ANCHORS, true, "trust-anchors",
-		"The lists lack the answer of 'cluster mtls list-trust-anchors'."},
+		"The inventory is missing the output of 'cluster mtls list-trust-anchors'."},
 	    {SHOWN_MTLS, true, "mtls-enforcement",
-		"The lists lack the answer of 'cluster mtls get-enforcement'."},
+		"The inventory is missing the output of 'cluster mtls get-enforcement'."},
 	    {SHOWN_KEY_STORES, false, "key-stores",
-		"The lists lack the answer of 'aws kms describe-custom-key-stores'."},
+		"The inventory is missing the output of 'aws kms describe-custom-key-stores'."},
 	    {UINT_MAX, false, "clusters",
-		"The lists lack the answer of 'aws cloudhsmv2 describe-clusters'."},
+		"The inventory is missing the output of 'aws cloudhsmv2 describe-clusters'."},
 	};
 	const struct inventory *cluster = checker->cluster;
 
@@ -231,7 +233,8 @@ void keys_not_checked(struct checker *checker, size_t count)
 {
 	if (count > 0)
 		not_checked(checker, "keys",
-		    pool_format(&checker->scratch, "The lists show too little of %zu %s.",
+		    pool_format(&checker->scratch,
+			"The inventory is missing the owner or some attributes of %zu %s.",
 			COUNTED(count, "key")));
 }
 
@@ -259,15 +262,19 @@ static void note_scope(struct checker *checker)
 	checker->rule = RULE_COUNT;
 	if (!cluster->has_contents || !is_in_service(cluster))
 		not_checked(checker, cluster->cluster_id,
-		    cluster->is_from_lists ? "Its users, keys and policies are not in the lists."
-					   : "Its users, keys and policies cannot be read now.");
+		    cluster->is_from_lists
+			? "The inventory doesn't include this cluster's users, keys, or policies."
+			: "The cluster's users, keys, and policies can't be read in its current "
+			  "state.");
 	else if (inventory_is_partly_listed(cluster))
 		check_omit(checker->report, RULE_COUNT, cluster->cluster_id, false,
-		    "The lists do not show what the HSMs that did not answer hold.");
+		    "Some HSMs didn't respond when the inventory was collected, so their users and "
+		    "keys weren't checked.");
 	if (cluster->is_twin)
-		cannot_check(checker,
-		    "The estate lacks some traits of the real cluster that it was "
-		    "made from. Check that one with --lists.");
+		cannot_check(
+		    checker, "This cluster is a twin (a local replica with dummy keys), so it "
+			     "doesn't have all the properties of the real cluster. To check the "
+			     "real cluster, run 'localhsm check --lists DIR' on its inventory.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)
@@ -312,6 +319,32 @@ int check_apply(const struct inventory *inventory, enum severity least, struct c
 		apply_rules(&checker);
 	checker_done(&checker);
 	return pool_check(&report->pool, err);
+}
+
+void check_add_orphaned_store(
+    struct check_report *report, const char *store_id, const char *cluster_id)
+{
+	struct inventory deleted = {.state = CLUSTER_DELETED};
+	struct checker checker = {.cluster = &deleted,
+	    .report = report,
+	    .pool = &report->pool,
+	    .orphaned_store = store_id};
+
+	SET_TEXT(deleted.cluster_id, cluster_id);
+	apply_rule(&checker, RULE_KEY_STORE_ORPHANED);
+	checker_done(&checker);
+}
+
+void check_note_unreadable_config(struct check_report *report, const struct error *cause)
+{
+	static const enum rule_id rules[] = {
+	    RULE_KEY_AVAILABILITY, RULE_MTLS_CLIENT, RULE_MTLS_CLIENT_EXPIRY};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(rules); i++)
+		check_omit(report, rules[i], "", false,
+		    "This host's client configuration can't be read. Run 'localhsm doctor' for "
+		    "help. The error was: %s",
+		    error_fact(cause).text);
 }
 
 static size_t rank_of(const struct check_finding *finding)

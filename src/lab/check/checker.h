@@ -7,7 +7,9 @@
 #include "lab/check/outlook.h"
 
 #define ATTRIBUTE(name) ATTRIBUTE_BIT(ATTR_##name)
-#define REPLACE_ANCHOR "As an admin, move the clients to a newer anchor, and deregister this one."
+#define REPLACE_ANCHOR                                                                             \
+	"Register a newer trust anchor and issue new client certificates under it. Then "          \
+	"deregister the old trust anchor."
 
 /* What all repairs of one cluster depend on. repair_prepare finds it. */
 struct repair_context {
@@ -33,6 +35,12 @@ struct key_half {
 	const struct key_record *key;
 };
 
+/* The keys that one user can wrap other keys with. Each field is NULL if there is no such key. */
+struct wrapping_keys {
+	const struct key_record *trusted;   /* It can wrap keys that have 'wrap-with-trusted'. */
+	const struct key_record *untrusted; /* It is not certain to be able to. */
+};
+
 struct checker {
 	const struct inventory *cluster;
 	struct check_report *report; /* NULL while only repairs are written */
@@ -43,6 +51,9 @@ struct checker {
 	struct key_half *halves; /* by modulus, once has_halves is set */
 	size_t n_halves;
 	bool has_halves;
+	/* One entry for each user, then one for public keys, which all users can use. */
+	struct wrapping_keys *wrapping_keys;
+	const char *orphaned_store; /* The ID of a key store that refers to this deleted cluster. */
 	struct missing_list *missing;
 	size_t n_missing;
 	enum rule_id rule;
@@ -73,9 +84,13 @@ void found_key(struct checker *checker, const struct key_record *key);
 #define append_words(checker, text, ...)                                                           \
 	((checker)->is_wordless ? (void)0 : bytes_append_format(&(checker)->text, __VA_ARGS__))
 /* "hsm-a, hsm-b", or "some HSMs" if the mask has none of them. */
-void name_hsms(const struct checker *checker, uint64_t mask, struct bytes *text);
-/* "0x0000000000000107 (orders)" */
-void name_key(const struct key_record *key, struct bytes *text);
+const char *hsm_names(struct checker *checker, uint64_t mask);
+/* "0x0000000000000107 (orders)". Both functions return text that lasts until checker_done(). */
+const char *key_name(struct checker *checker, const struct key_record *key);
+
+/* Reports a key store whose cluster no longer exists, and therefore has no inventory. */
+void check_add_orphaned_store(
+    struct check_report *report, const char *store_id, const char *cluster_id);
 
 void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
     bool is_limit, const char *format, ...) PRINTF_LIKE(5, 6);

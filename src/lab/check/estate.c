@@ -24,6 +24,18 @@ static int check_cluster(struct estate *estate, const struct cluster_row *row, b
 	return rc;
 }
 
+static int check_key_stores(struct estate *estate, struct check_report *report, struct error *err)
+{
+	struct unmatched_key_store *orphans = NULL;
+	size_t count = 0;
+	const int rc = inventory_read_orphaned_stores(
+	    &report->pool, estate_store(estate), &orphans, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		check_add_orphaned_store(report, orphans[i].id, orphans[i].cluster_id);
+	return rc;
+}
+
 static int check_in_transaction(struct estate *estate, const struct check_request *request,
     struct check_report *report, struct error *err)
 {
@@ -41,6 +53,8 @@ static int check_in_transaction(struct estate *estate, const struct check_reques
 	cluster_rows_free(rows, count);
 	if (rc == 0 && request->cluster_id && report->n_clusters == 0)
 		return cluster_refuse_unknown(request->cluster_id, err);
+	if (rc == 0 && !request->cluster_id)
+		rc = check_key_stores(estate, report, err);
 	return rc == 0 ? check_sort(report, err) : rc;
 }
 

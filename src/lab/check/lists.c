@@ -20,11 +20,24 @@ static int check_cluster(const struct lists *lists, const struct listed_cluster 
 	return rc;
 }
 
-static void report_left_out(struct check_report *report, const struct lists *lists, const char *id)
+/* Reports the clusters and key stores that don't belong to any checked cluster. */
+static void report_left_out(struct check_report *report, const struct lists *lists)
 {
-	for (size_t i = 0; !id && i < lists->n_idle; i++)
+	for (size_t i = 0; i < lists->n_idle; i++)
 		check_omit(report, RULE_COUNT, lists->idle[i], true,
-		    "The cluster is not in service: it is not activated yet, or is being deleted.");
+		    "The cluster wasn't checked because it hasn't been activated yet or is being "
+		    "deleted.");
+	for (size_t i = 0; i < lists->n_unmatched_stores; i++) {
+		const struct unmatched_key_store *store = &lists->unmatched_stores[i];
+
+		if (store->is_orphaned)
+			check_add_orphaned_store(report, store->id, store->cluster_id);
+		else
+			check_omit(report, RULE_KEY_STORE_ORPHANED, "", false,
+			    "KMS key store %s uses cluster %s, but the inventory doesn't show "
+			    "whether that cluster still exists.",
+			    store->id, store->cluster_id);
+	}
 }
 
 int check_lists(const char *directory, int64_t now, const struct check_request *request,
@@ -45,8 +58,8 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
 		if (!id || strcmp(lists.clusters[i].cluster_id, id) == 0)
 			rc = check_cluster(&lists, &lists.clusters[i], request->least, report, err);
 	}
-	if (rc == 0)
-		report_left_out(report, &lists, id);
+	if (rc == 0 && !id)
+		report_left_out(report, &lists);
 	lists_done(&lists);
 	return rc == 0 ? check_sort(report, err) : rc;
 }

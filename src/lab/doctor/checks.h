@@ -47,6 +47,7 @@ void doctor_check_openssl(struct doctor *doctor);
 /* credentials.c: after the components. */
 void doctor_check_credentials(struct doctor *doctor);
 /* environment.c */
+void doctor_check_server(struct doctor *doctor);
 void doctor_check_aws(struct doctor *doctor);
 
 /* cluster.c: connects as the component does. */

@@ -75,8 +75,8 @@ static void report_absent(struct doctor *doctor, const struct doctor_entry *entr
 	const char *id = config_cluster_id(entry->config, entry->index);
 
 	doctor_report(doctor, entry->component->name, DOCTOR_BROKEN,
-	    "%s names %s%s, which is not in the estate", config_path(entry->config),
-	    id[0] != '\0' ? "" : "the address ",
+	    "%s refers to %s %s, which is not in the estate (your simulated AWS account)",
+	    config_path(entry->config), id[0] != '\0' ? "cluster" : "the HSM address",
 	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
 	repair_with_any(doctor, entry);
 }
@@ -91,10 +91,11 @@ static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
 		return;
 	if (error->code == ERR_CERTIFICATE)
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "The CA certificate in %s does not verify the certificate of %s", path,
+		    "The CA certificate in %s did not issue the certificate of cluster %s", path,
 		    target->view.cluster_id);
 	else
-		doctor_report(doctor, check, DOCTOR_BROKEN, "The CA certificate of %s: %s",
+		doctor_report(doctor, check, DOCTOR_BROKEN,
+		    "The CA certificate for cluster %s can't be loaded: %s",
 		    target->view.cluster_id, error->text);
 	repair_entry(doctor, entry, target, NULL);
 }
@@ -112,13 +113,18 @@ static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
 	    doctor_report_closed(doctor, component->name, key))
 		return;
 	if (error->code != ERR_HSM_DISCONNECTED)
-		doctor_report(
-		    doctor, component->name, DOCTOR_BROKEN, "Mutual TLS: %s", error->text);
+		doctor_report(doctor, component->name, DOCTOR_BROKEN,
+		    "Mutual TLS is not configured correctly: %s", error->text);
+	else if (has_key)
+		doctor_report(doctor, component->name, DOCTOR_BROKEN,
+		    "Cluster %s rejects the client's mutual TLS certificate, because it has "
+		    "expired or wasn't issued under a registered trust anchor",
+		    id);
 	else
-		doctor_report(doctor, component->name, DOCTOR_BROKEN, "Mutual TLS: %s %s", id,
-		    has_key ? "refuses the client's certificate, which has expired or is not under "
-			      "a registered trust anchor"
-			    : "requires a client certificate, and none is configured");
+		doctor_report(doctor, component->name, DOCTOR_BROKEN,
+		    "Cluster %s requires a client certificate for mutual TLS, but none is "
+		    "configured",
+		    id);
 	if (!component->tool) {
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
 		return;
@@ -140,11 +146,14 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 		return;
 	if (!census.answers && census.is_configured_unreachable) {
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "The configured HSMs of %s have the fault unreachable", id);
+		    "The 'unreachable' fault is set on every HSM that the configuration lists for "
+		    "cluster %s",
+		    id);
 		repair_unreachable(doctor, &target->view);
 	} else if (!census.answers) {
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "The addresses in %s are stale: no active HSM of %s has one of them",
+		    "The HSM addresses in %s are stale. None of them belongs to an active HSM in "
+		    "cluster %s",
 		    config_path(entry->config), id);
 		repair_entry(doctor, entry, target, NULL);
 	} else {
@@ -181,8 +190,8 @@ static void use_connection(struct doctor *doctor, const struct doctor_entry *ent
 
 	if (!check_find(&known->report, RULE_KEY_AVAILABILITY, NULL))
 		doctor_report(doctor, entry->component->name, DOCTOR_OK,
-		    "Reaches %zu of %zu HSMs of %s, with %s", census.reachable, target->view.n_hsms,
-		    target->view.cluster_id, config_path(entry->config));
+		    "Connected to %zu of %zu HSMs in %s using %s", census.reachable,
+		    target->view.n_hsms, target->view.cluster_id, config_path(entry->config));
 	if (!known->users && !census.is_slow &&
 	    user_list(connection, &known->users, &known->n_users, &error) != 0)
 		doctor_report_unreadable(doctor, "users", &error);
@@ -211,25 +220,37 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 	const char *ca_file = config_ca_file(entry->config, entry->index);
 	const bool is_strict = estate_is_strict(doctor->estate);
 	const enum doctor_result result = is_strict ? DOCTOR_BROKEN : DOCTOR_WARNING;
-	const char *effect = is_strict ? "Strict mode refuses to connect"
-				       : "This works here, but not in strict mode";
+	const char *effect =
+	    is_strict ? "The client can't connect, because strict mode rejects this configuration"
+		      : "localhsm allows this configuration by default, but not in strict mode, "
+			"and it might not work on AWS";
 
 	if (watch->met[LENIENCY_WRONG_PORT]) {
-		doctor_report(doctor, check, result, "%s names a port other than 2223 for %s. %s",
+		doctor_report(doctor, check, result,
+		    "%s specifies a port other than 2223 for cluster %s. %s",
 		    config_path(entry->config), target->view.cluster_id, effect);
 		repair_entry(doctor, entry, target, ca_file);
 	}
 	if (watch->met[LENIENCY_CERTIFICATE_TIME]) {
 		doctor_report(doctor, check, result,
-		    "The certificate of %s or that in %s has expired or is not valid yet, by the "
-		    "estate's clock. %s",
+		    "According to the simulated clock, the certificate of cluster %s or the CA "
+		    "certificate in %s has expired or is not yet valid. %s",
 		    target->view.cluster_id, ca_file, effect);
 		/* No call gives a cluster a new certificate. */
 		if (is_strict)
 			doctor_localhsm(doctor, "set", "strict", "off");
 	}
+	if (watch->met[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]) {
+		doctor_report(doctor, check, result,
+		    "The CA file %s contains the certificate of cluster %s itself. It must contain "
+		    "the certificate of the CA that signed the cluster certificate, which is the "
+		    "trust anchor that you passed to initialize-cluster. %s",
+		    ca_file, target->view.cluster_id, effect);
+		repair_entry(doctor, entry, target, NULL);
+	}
 	return is_strict &&
-	       (watch->met[LENIENCY_WRONG_PORT] || watch->met[LENIENCY_CERTIFICATE_TIME]);
+	       (watch->met[LENIENCY_WRONG_PORT] || watch->met[LENIENCY_CERTIFICATE_TIME] ||
+		   watch->met[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]);
 }
 
 void doctor_check_entry(

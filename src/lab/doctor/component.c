@@ -45,9 +45,10 @@ static void check_log(struct doctor *doctor, const struct doctor_entry *entry)
 	struct obstacle obstacle = {.number = 0}, second = obstacle;
 
 	if (!file || !obstacle_find(file, W_OK, &obstacle))
-		doctor_report(doctor, "log", DOCTOR_OK, "%s", file ? file : "Standard error");
+		doctor_report(doctor, "log", DOCTOR_OK, "Logs are written to %s",
+		    file ? file : "standard error");
 	else if (other && !obstacle_find(other, W_OK, &second))
-		doctor_report(doctor, "log", DOCTOR_OK, "%s", other);
+		doctor_report(doctor, "log", DOCTOR_OK, "Logs are written to %s", other);
 	else if (!obstacle_report(doctor, "log", DOCTOR_WARNING, &obstacle))
 		repair_log(doctor, entry);
 	free(file);
@@ -60,7 +61,9 @@ static void check_clusters(struct doctor *doctor, struct doctor_entry entry)
 
 	if (!doctor->estate) {
 		doctor_report(doctor, entry.component->name, DOCTOR_SKIPPED,
-		    "%s is valid, but there is no estate to connect to", config_path(entry.config));
+		    "%s is valid, but the connection wasn't tested because there is no usable "
+		    "estate",
+		    config_path(entry.config));
 		return;
 	}
 	if (client_new(estate_store(doctor->estate), entry.config, doctor->host->ports, &client,
@@ -89,13 +92,16 @@ static void report_unconfigured(
 	const bool is_cli = entry->component == &cli;
 
 	if (is_cli && !doctor->estate) {
-		doctor_report(doctor, cli.name, DOCTOR_SKIPPED, "There is no estate to connect to");
+		doctor_report(doctor, cli.name, DOCTOR_SKIPPED,
+		    "The connection wasn't tested because there is no usable estate");
 		return;
 	}
 	doctor_report(doctor, entry->component->name,
 	    is_cli && has_library(doctor) ? DOCTOR_WARNING : DOCTOR_BROKEN,
-	    "No cluster is configured: %s %s", path,
-	    entry->config ? "is the template" : "does not exist");
+	    entry->config
+		? "No cluster is configured, because %s still contains only placeholder values"
+		: "No cluster is configured, because %s does not exist",
+	    path);
 	repair_with_any(doctor, entry);
 }
 
@@ -144,7 +150,7 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 		report_unconfigured(doctor, &entry, config_path(config));
 	} else if (config_cluster_count(config) > 1 && !component->has_several) {
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
-		    "%s has several clusters, and this library uses one", own);
+		    "%s lists several clusters, but this library supports only one", own);
 		repair_with_any(doctor, &entry);
 	} else {
 		check_clusters(doctor, entry);
@@ -163,20 +169,21 @@ static void check_borrower(struct doctor *doctor, const struct component *librar
 
 	if (!cli_works) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
-		    "Has no configuration, and would use that of cloudhsm-cli");
+		    "This library would use the cloudhsm-cli configuration, which didn't pass its "
+		    "check");
 	} else if (rc != 0) {
 		doctor_report(doctor, library->name, DOCTOR_WARNING,
-		    "Has no configuration, and strict mode does not let it use that of "
-		    "cloudhsm-cli");
+		    "This library has no configuration file of its own, and strict mode doesn't "
+		    "let it use the cloudhsm-cli configuration");
 		repair_with_any(doctor, &(struct doctor_entry){library});
 	} else if (config_cluster_count(config) > 1 && !library->has_several) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
-		    "Has no configuration, and that of cloudhsm-cli has several clusters. Choose "
-		    "one with %s before you use it",
+		    "This library supports only one cluster, but the cloudhsm-cli configuration "
+		    "lists several. Before you use the library, select a cluster with %s",
 		    library->tool);
 	} else {
-		doctor_report(
-		    doctor, library->name, DOCTOR_OK, "Uses the configuration of cloudhsm-cli");
+		doctor_report(doctor, library->name, DOCTOR_OK,
+		    "This library uses the cloudhsm-cli configuration");
 	}
 	config_free(config);
 }
@@ -196,16 +203,20 @@ void doctor_check_components(struct doctor *doctor)
 	bool cli_works;
 
 	if (!home->client) {
-		skip_all(doctor, true, "The client host is not known");
+		skip_all(doctor, true, "The client configuration directory can't be determined");
 	} else if (doctor->host->is_aws_client) {
-		skip_all(doctor, true, "The client host belongs to AWS's Client SDK");
+		skip_all(doctor, true,
+		    "The configuration directory belongs to AWS's Client SDK, so it wasn't "
+		    "checked");
 	} else if (file) {
 		const bool cli_reads_it = leniency_allows(LENIENCY_CONFIG_VARIABLE);
 
 		check_file(doctor, &named, file);
 		if (!cli_reads_it)
 			check_file(doctor, &cli, NULL);
-		skip_all(doctor, cli_reads_it, "Uses the file that " CONFIG_VARIABLE " names");
+		skip_all(doctor, cli_reads_it,
+		    "This component uses the configuration file that " CONFIG_VARIABLE
+		    " specifies");
 	} else {
 		cli_works = check_file(doctor, &cli, NULL);
 		for (size_t i = 0; i < ARRAY_LENGTH(libraries); i++) {

@@ -47,10 +47,12 @@ static enum outlook outlook_in(const struct known_cluster *cluster, const char *
 static void check_login(struct doctor *doctor, const struct preset *preset)
 {
 	static const char *const causes[] = {
-	    [UNRELIABLE] = "about whom or whose password the HSMs disagree, so a login may fail",
-	    [IS_LOCKED] = "who is locked",
-	    [HAS_MFA] = "who has MFA. A preset login cannot give the second factor",
-	    [HAS_OTHER_ROLE] = "who has another role than the login asks for"};
+	    [UNRELIABLE] = "A login might fail, because this user's account or password is not the "
+			   "same on all HSMs",
+	    [IS_LOCKED] = "This user is locked and can't log in",
+	    [HAS_MFA] = "This user has MFA enabled, so credentials in environment variables aren't "
+			"enough to log in",
+	    [HAS_OTHER_ROLE] = "The login would fail, because it requests a different role"};
 	const size_t characters = utf8_count(preset->password, strlen(preset->password));
 	enum outlook best = doctor->n_clusters > 0 ? IS_UNKNOWN : NOT_ASKED;
 	const struct user_view *user = NULL, *found = NULL;
@@ -67,19 +69,20 @@ static void check_login(struct doctor *doctor, const struct preset *preset)
 	}
 	if (best == IS_UNKNOWN) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "%s names no user of a configured cluster", preset->variable);
+		    "The username in %s doesn't exist in any configured cluster", preset->variable);
 	} else if (characters < HSM_PASSWORD_MIN || characters > PASSWORD_MAX) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "The password for %s is too short or too long for any HSM", preset->variable);
+		    "The password for the user in %s is too short or too long to be valid",
+		    preset->variable);
 	} else if (user && causes[best]) {
 		doctor_report(doctor, CHECK, best == UNRELIABLE ? DOCTOR_WARNING : DOCTOR_BROKEN,
-		    "%s names the %s %s, %s", preset->variable, user_role_name(user->role),
+		    "%s specifies the %s %s. %s", preset->variable, user_role_name(user->role),
 		    user->username, causes[best]);
 	} else {
 		if (best == NOT_ASKED)
 			doctor_report(doctor, CHECK, DOCTOR_SKIPPED,
-			    "The user of %s was not looked up: a cluster is slow or does not "
-			    "answer",
+			    "The username in %s wasn't verified, because a cluster is slow or "
+			    "unreachable",
 			    preset->variable);
 		return;
 	}
@@ -102,8 +105,8 @@ static void check_pair(struct doctor *doctor, const struct doctor_login *login)
 		return;
 	/* The error quotes the value. */
 	if (rc == ERR_CREDENTIALS_ROLE)
-		doctor_report(
-		    doctor, CHECK, DOCTOR_BROKEN, "%s must be admin or crypto-user", role_variable);
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
+		    "%s must be set to admin or crypto-user", role_variable);
 	else
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s", login->error.text);
 	if (login->has_pin && rc != ERR_CREDENTIALS_FORM)
@@ -140,10 +143,12 @@ void doctor_check_credentials(struct doctor *doctor)
 					ROLE_CRYPTO_USER, user, password});
 	} else if (user || password) {
 		doctor_report(doctor, CHECK, DOCTOR_WARNING,
-		    "Only one of HSM_USER and HSM_PASSWORD is set. The JCE provider needs both");
+		    "Only one of HSM_USER and HSM_PASSWORD is set, but the JCE provider needs "
+		    "both");
 		doctor_step(doctor, "unset", "HSM_USER", "HSM_PASSWORD");
 	}
 	if (doctor->n_findings == before)
 		doctor_report(doctor, CHECK, DOCTOR_OK,
-		    "The variables are unset, or fit a user. No login was tried");
+		    "The credential variables are unset or match a user (passwords weren't "
+		    "tested)");
 }

@@ -6,22 +6,24 @@ static void check_variables(struct doctor *doctor, const struct share_view *view
 {
 	if (view->has_variable_password) {
 		doctor_report(doctor, "database-password", DOCTOR_WARNING,
-		    "The database's password comes from PGPASSWORD, which a service may lack. Put "
-		    "it into ~/.pgpass or into the address");
+		    "The database password comes from PGPASSWORD, which might not be set for other "
+		    "programs on this host. Store the password in ~/.pgpass or in the database URL "
+		    "instead");
 		doctor_localhsm(doctor, "join");
 		doctor_append(doctor, " <INVITATION> --database <URL>");
 	}
 	if (view->followed[0] != '\0') {
 		doctor_report(doctor, "database-address", DOCTOR_WARNING,
-		    "The address follows %s, so an application with other values reaches another "
-		    "database. Join with an address that names the host",
+		    "The database connection depends on %s, so an application with a different "
+		    "environment might connect to a different database. Join the estate again with "
+		    "a URL that includes the host name",
 		    view->followed);
 		doctor_localhsm(doctor, "join");
 		doctor_append(doctor, " <INVITATION> --database <URL>");
 	}
 	if (view->ignored[0] != '\0')
 		doctor_report(doctor, "database-address", DOCTOR_OK,
-		    "The address ignores the present value of %s", view->ignored);
+		    "The database connection ignores the current value of %s", view->ignored);
 }
 
 void doctor_check_database(struct doctor *doctor, const struct share_view *view)
@@ -35,13 +37,15 @@ void doctor_check_database(struct doctor *doctor, const struct share_view *view)
 		doctor_report_unreadable(doctor, "database-tables", &error);
 	if (lacks_identity) {
 		doctor_report(doctor, "database-tables", DOCTOR_WARNING,
-		    "Some tables have no replica identity, so a publication would refuse changes");
+		    "Some tables have no replica identity, so PostgreSQL would reject changes to "
+		    "them if you enabled logical replication");
 		doctor_localhsm(doctor, "upgrade");
 	}
 	if (has_other_owner) {
 		doctor_report(doctor, "database-tables", DOCTOR_WARNING,
-		    "Some tables belong to a member of the role that owns the schema, which locks "
-		    "out the other members. Run the command with that member's role");
+		    "Some tables are owned by an individual database role instead of the role that "
+		    "owns the schema, so other members of that role can't use them. Run the repair "
+		    "command as the role that owns these tables");
 		doctor_localhsm(doctor, "upgrade");
 	}
 }

@@ -1,4 +1,4 @@
-/* What on this host leads to the real service. No secret is reported. */
+/* Checks this host's software, and finds settings that lead to real AWS. It reports no secrets. */
 #include "base/text.h"
 #include "lab/doctor/checks.h"
 
@@ -21,23 +21,26 @@ static void check_sdk(struct doctor *doctor)
 
 	if (doctor->host->is_aws_client) {
 		doctor_report(doctor, "aws-sdk", DOCTOR_WARNING,
-		    "The client host %s belongs to AWS's Client SDK", home->client);
+		    "The configuration directory %s belongs to AWS's Client SDK, so localhsm can't "
+		    "use it",
+		    home->client);
 		doctor_export(doctor, "LOCALHSM_CLIENT", home->own);
 	} else if (doctor_find_program(doctor, "cloudhsm-cli", found) &&
 		   !doctor_is_sibling(doctor, found)) {
 		doctor_report(doctor, "aws-sdk", DOCTOR_WARNING,
-		    "The cloudhsm-cli on the PATH is %s. It is not of this installation, and may "
-		    "be AWS's",
+		    "The first cloudhsm-cli on your PATH is %s. It isn't part of this localhsm "
+		    "installation, so it might connect to a real cluster",
 		    found);
 		repair_path(doctor);
 	} else if (doctor->host->has_aws_sdk) {
 		doctor_report(doctor, "aws-sdk", DOCTOR_WARNING,
-		    "AWS's Client SDK is in " DOCTOR_SDK_DIRECTORY
-		    ". Scripts and applications that name that directory reach real clusters");
+		    "AWS's Client SDK is installed in " DOCTOR_SDK_DIRECTORY
+		    ". Scripts and applications that use this directory will connect to real "
+		    "clusters");
 		repair_path(doctor);
 	} else {
 		doctor_report(doctor, "aws-sdk", DOCTOR_OK,
-		    "AWS's Client SDK is not in " DOCTOR_SDK_DIRECTORY " or on the PATH");
+		    "AWS's Client SDK is not in " DOCTOR_SDK_DIRECTORY " or on your PATH");
 	}
 }
 
@@ -76,22 +79,36 @@ static void check_profiles(struct doctor *doctor)
 		doctor_report(doctor, "aws-profile", DOCTOR_WARNING, "%s", error.text);
 	else if (key && is_credential("aws_access_key_id", key))
 		doctor_report(doctor, "aws-profile", DOCTOR_WARNING,
-		    "AWS_ACCESS_KEY_ID is set. Without an endpoint, AWS's tools call the real "
-		    "service");
+		    "AWS_ACCESS_KEY_ID is set, so the AWS CLI and SDKs will call your real AWS "
+		    "account unless you specify a local endpoint");
 	else if (profiles.name[0] != '\0')
 		doctor_report(doctor, "aws-profile", DOCTOR_WARNING,
-		    "The AWS profile %s has credentials. Without an endpoint, AWS's tools call the "
-		    "real service",
+		    "The AWS profile %s has credentials, so the AWS CLI and SDKs can call your "
+		    "real AWS account unless you specify a local endpoint",
 		    profiles.name);
 	else
 		doctor_report(doctor, "aws-profile", DOCTOR_OK,
-		    "The AWS profiles and variables have no credentials");
+		    "No AWS credentials were found in profiles or environment variables");
 	if (error.code != ERR_OK || profiles.name[0] != '\0' ||
 	    (key && is_credential("aws_access_key_id", key)))
 		doctor_append(doctor,
 		    "unset AWS_PROFILE AWS_DEFAULT_PROFILE AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY "
 		    "AWS_SESSION_TOKEN && export AWS_CONFIG_FILE=/dev/null "
 		    "AWS_SHARED_CREDENTIALS_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true");
+}
+
+void doctor_check_server(struct doctor *doctor)
+{
+	const struct error *error = &doctor->host->server_error;
+
+	if (error->code == ERR_OK) {
+		doctor_report(doctor, "http-server", DOCTOR_OK, "libmicrohttpd is installed");
+		return;
+	}
+	doctor_report(doctor, "http-server", DOCTOR_WARNING,
+	    "'localhsm serve' and 'localhsm run' can't provide the AWS API on this host. %s",
+	    error->text);
+	doctor_install(doctor, "libmicrohttpd12", "libmicrohttpd");
 }
 
 void doctor_check_aws(struct doctor *doctor)

@@ -56,7 +56,7 @@ static bool check_rights(struct doctor *doctor, bool is_shared)
 			doctor_append(doctor, "export LOCALHSM_HOME=\"$PWD/estate\"");
 		return false;
 	}
-	doctor_report(doctor, "rights", DOCTOR_OK, "This user may use %s", home);
+	doctor_report(doctor, "rights", DOCTOR_OK, "You have permission to use %s", home);
 	return true;
 }
 
@@ -103,9 +103,7 @@ static void repair_busy(struct doctor *doctor, const struct error *error)
 static void repair_database(struct doctor *doctor, const struct error *error)
 {
 	if (error->code == ERR_DATABASE_LIBRARY) {
-		doctor_append(doctor, file_exists("/etc/debian_version")
-					  ? "sudo apt-get install libpq5"
-					  : "sudo dnf install libpq");
+		doctor_install(doctor, "libpq5", "libpq");
 	} else if (error->code == ERR_DATABASE_NO_ESTATE) {
 		doctor_localhsm(doctor, "leave", "--yes");
 	} else if (error->cause == CAUSE_SCHEMA_OLDER) {
@@ -126,9 +124,10 @@ static void report_lost(
 	const bool needs_snapshot = is_shared && error->code != ERR_ESTATE_KEY;
 
 	doctor_report(doctor, check, DOCTOR_BROKEN, "%s%s", error_fact(error).text,
-	    is_shared ? ""
-		      : ". Restore a copy or a snapshot if you have one. The command keeps the old "
-			"files, and starts an empty estate");
+	    is_shared
+		? ""
+		: ". If you have a copy or a snapshot of the estate, restore it. Otherwise, run "
+		  "the repair command, which moves the old files aside and creates a new estate");
 	if (needs_snapshot) {
 		doctor_localhsm(doctor, "snapshot", "load", "--replace");
 		doctor_append(doctor, " <FILE>");
@@ -199,8 +198,9 @@ static bool report_removed_files(struct doctor *doctor)
 	if (process == 0)
 		return false;
 	doctor_report(doctor, "estate", DOCTOR_WARNING,
-	    "estate.db-shm or estate.db-wal was removed while process %ld had it open. Restart "
-	    "that process: earlier versions of localhsm damage the estate if they go on",
+	    "estate.db-shm or estate.db-wal was deleted while process %ld had it open. Restart "
+	    "that process, because earlier versions of localhsm can corrupt the estate if they "
+	    "keep running",
 	    process);
 	bytes_append_format(doctor_command(doctor), "kill %ld", process);
 	return true;
@@ -222,11 +222,12 @@ static void open_estate(struct doctor *doctor, const struct share_view *view, st
 		doctor->estate = NULL;
 	} else if (view->is_shared) {
 		doctor_report(doctor, "database", DOCTOR_OK,
-		    "The estate '%s' in %s can be read and written, and has this version's schema",
+		    "The shared estate '%s' in %s is readable and writable, and its schema is up "
+		    "to date",
 		    view->name, view->server);
 	} else if (!report_removed_files(doctor)) {
 		doctor_report(
-		    doctor, "estate", DOCTOR_OK, "%s can be read and written", host->home.estate);
+		    doctor, "estate", DOCTOR_OK, "%s is readable and writable", host->home.estate);
 	}
 }
 
@@ -248,7 +249,8 @@ void doctor_check_estate(struct doctor *doctor)
 	if (check_rights(doctor, view.is_shared))
 		open_estate(doctor, &view, &error);
 	else
-		doctor_report(doctor, "estate", DOCTOR_SKIPPED, "This user lacks the rights");
+		doctor_report(doctor, "estate", DOCTOR_SKIPPED,
+		    "The estate wasn't opened because you don't have permission to use its files");
 	if (view.is_shared)
 		doctor_check_database(doctor, &view);
 }

@@ -118,6 +118,14 @@ void doctor_localhsm_with(
 	append_program(doctor, "localhsm");
 }
 
+void doctor_install(struct doctor *doctor, const char *debian_name, const char *rpm_name)
+{
+	if (file_exists("/etc/debian_version"))
+		doctor_step(doctor, "sudo", "apt-get", "install", debian_name);
+	else
+		doctor_step(doctor, "sudo", "dnf", "install", rpm_name);
+}
+
 void doctor_export(struct doctor *doctor, const char *name, const char *value)
 {
 	assign(doctor, "export", name, value);

@@ -16,9 +16,10 @@ struct error;
 struct fault_view;
 struct user_view;
 
-/* A configured cluster, for the components that have one setting of the key availability check. */
+/* The findings for one cluster. Components with the same client settings share them. */
 struct known_cluster {
 	bool needs_two_hsms, is_reported;
+	const char *certificate; /* The path of the client's mutual TLS certificate, or "". */
 	struct check_report report;
 	struct user_view *users; /* NULL: it was not asked, because it is slow or does not answer */
 	size_t n_users;
@@ -59,6 +60,8 @@ void doctor_paste(struct doctor *doctor, const char *line);
 /* Begins a step that runs localhsm after a word such as env or sudo, with one more variable. */
 void doctor_localhsm_with(
     struct doctor *doctor, const char *runner, const char *name, const char *value);
+/* Adds a step that installs a system package, given its names on Debian and on RPM systems. */
+void doctor_install(struct doctor *doctor, const char *debian_name, const char *rpm_name);
 /* A step that sets a variable. */
 void doctor_export(struct doctor *doctor, const char *name, const char *value);
 /* A step that renames a file or directory, and overwrites nothing. */

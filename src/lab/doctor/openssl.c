@@ -111,8 +111,8 @@ static void check_module(void *context, const struct openssl_module *module)
 
 	if (module->is_ignored && is_ours) {
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_BROKEN,
-		    "%s names the provider cloudhsm in [provider_sect], but no line 'providers = "
-		    "provider_sect' leads there",
+		    "%s lists the cloudhsm provider in [provider_sect], but OpenSSL ignores that "
+		    "section because the line 'providers = provider_sect' is missing",
 		    reading->path);
 		doctor_step(doctor, "printf", "%s\\n", "", "[default]",
 		    "openssl_conf = openssl_init", "[openssl_init]", "providers = provider_sect");
@@ -124,8 +124,8 @@ static void check_module(void *context, const struct openssl_module *module)
 	if (module->is_ignored || has_module(dir, file))
 		return;
 	doctor_report(doctor, CONFIG_CHECK, is_ours ? DOCTOR_BROKEN : DOCTOR_WARNING,
-	    "%s loads the %s %s, but there is no %s%s%s", reading->path, kind->noun, module->name,
-	    file, file[0] == '/' ? "" : " in ", file[0] == '/' ? "" : dir);
+	    "%s loads the %s %s, but the module %s%s%s doesn't exist", reading->path, kind->noun,
+	    module->name, file, file[0] == '/' ? "" : " in ", file[0] == '/' ? "" : dir);
 	is_installed = is_ours && find_installed(doctor, module->kind, installed);
 	if (is_installed && module->kind == OPENSSL_KIND_PROVIDER)
 		repair_provider(doctor, reading->path, module->section, installed);
@@ -147,7 +147,7 @@ static void check_config(struct config_reading *reading)
 
 	if (access(path, R_OK) != 0 || stat(path, &status) != 0) {
 		doctor_report(doctor, CONFIG_CHECK, is_named ? DOCTOR_BROKEN : DOCTOR_SKIPPED,
-		    "Cannot read %s%s: %s", path, is_named ? ", which OPENSSL_CONF names" : "",
+		    "Cannot read %s%s: %s", path, is_named ? " (specified by OPENSSL_CONF)" : "",
 		    strerror(errno));
 		if (is_named)
 			repair_config(doctor, path);
@@ -175,20 +175,20 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 	} else if (doctor_variable(doctor, kind->variable) &&
 		   !(reading->gives_file[id] && file_exists(dir))) {
 		doctor_report(doctor, PATH_CHECK, file_exists(dir) ? DOCTOR_WARNING : DOCTOR_BROKEN,
-		    "%s names %s, which %s", kind->variable, dir,
-		    file_exists(dir) ? "has no cloudhsm.so" : "does not exist");
+		    "%s is set to %s, which %s", kind->variable, dir,
+		    file_exists(dir) ? "doesn't contain cloudhsm.so" : "does not exist");
 		doctor_step(doctor, "unset", kind->variable);
 	} else if (reading->gives_file[id]) {
-		doctor_report(doctor, PATH_CHECK, DOCTOR_OK, "%s gives the path of the %s",
+		doctor_report(doctor, PATH_CHECK, DOCTOR_OK, "%s specifies the path to the %s",
 		    reading->path, kind->noun);
 	} else if (find_installed(doctor, id, installed)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
-		    "To use the %s, write '%s = %s/cloudhsm.so' in its section of OpenSSL's "
-		    "configuration",
+		    "To use the %s, add '%s = %s/cloudhsm.so' to its section of your OpenSSL "
+		    "configuration file",
 		    kind->noun, kind->setting, installed);
 	} else {
-		doctor_report(
-		    doctor, PATH_CHECK, DOCTOR_SKIPPED, "The %s is not installed", kind->noun);
+		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
+		    "The CloudHSM %s for OpenSSL is not installed", kind->noun);
 	}
 }
 
@@ -200,7 +200,8 @@ void doctor_check_openssl(struct doctor *doctor)
 	if (!path)
 		doctor->pool.failed = true;
 	else if (path[0] == '\0')
-		doctor_report(doctor, CONFIG_CHECK, DOCTOR_SKIPPED, "OPENSSL_CONF is empty");
+		doctor_report(doctor, CONFIG_CHECK, DOCTOR_SKIPPED,
+		    "OpenSSL reads no configuration file because OPENSSL_CONF is empty");
 	else
 		check_config(&reading);
 	check_directory(&reading, OPENSSL_KIND_PROVIDER);

@@ -13,17 +13,22 @@ struct known_cluster *doctor_ask_rules(
 {
 	const struct check_request request = {
 	    target->view.cluster_id, entry->config, SEVERITY_WARNING};
+	bool has_certificate = false;
+	const char *certificate =
+	    config_mtls_certificate(entry->config, entry->index, &has_certificate);
 	struct known_cluster fresh = {
-	    .needs_two_hsms = config_key_availability_check(entry->config, entry->index)};
+	    .needs_two_hsms = config_key_availability_check(entry->config, entry->index),
+	    .certificate = pool_text(&doctor->pool, has_certificate ? certificate : "")};
 	struct known_cluster *known;
 	struct error error = ERROR_INIT;
 
-	/* The rules read every key, so components with the same setting share an answer. */
+	/* The rules read every key, so components with the same settings share the result. */
 	for (size_t i = 0; i < doctor->n_clusters; i++) {
 		known = &doctor->clusters[i];
 		if (strcmp(known->report.clusters->cluster_id, request.cluster_id) != 0)
 			continue;
-		if (known->needs_two_hsms == fresh.needs_two_hsms)
+		if (known->needs_two_hsms == fresh.needs_two_hsms &&
+		    strcmp(known->certificate, fresh.certificate) == 0)
 			return known;
 		fresh.is_reported = true;
 	}
@@ -58,7 +63,7 @@ static const char *check_of(const struct check_finding *finding, const struct do
 	if (rule == RULE_NOT_READY && target->view.state == CLUSTER_INITIALIZED)
 		return "users";
 	if (rule == RULE_NOT_READY || rule == RULE_NO_HSM || rule == RULE_UNREACHABLE ||
-	    rule == RULE_KEY_AVAILABILITY)
+	    rule == RULE_KEY_AVAILABILITY || rule == RULE_MTLS_CLIENT_EXPIRY)
 		return entry->component->name;
 	if (rule == RULE_LOCKED_APPROVER && !finding->label)
 		return "users";
@@ -86,9 +91,11 @@ static const char *explain_repair(
     struct doctor *doctor, const struct doctor_entry *entry, const struct check_finding *finding)
 {
 	if (needs_session(entry, finding))
-		return pool_format(&doctor->pool, " After the login, type: %s", finding->command);
+		return pool_format(
+		    &doctor->pool, " After you log in, enter this command: %s", finding->command);
 	return finding->is_final && !has_command(entry, finding)
-		   ? " A snapshot replaces the whole estate, and all that is newer is lost."
+		   ? " Loading a snapshot replaces the whole estate, so you lose all changes made "
+		     "since the snapshot."
 		   : "";
 }
 
@@ -155,12 +162,14 @@ void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry
 		return;
 	known->is_reported = true;
 	if (!report(doctor, entry, target, found, "faults"))
-		doctor_report(doctor, "faults", DOCTOR_OK, "No HSM of %s has a fault", id);
+		doctor_report(
+		    doctor, "faults", DOCTOR_OK, "No faults are set on the HSMs in %s", id);
 	if (!report(doctor, entry, target, found, "users"))
 		doctor_report(doctor, "users",
 		    found->clusters->users > 0 ? DOCTOR_OK : DOCTOR_SKIPPED,
-		    found->clusters->users > 0 ? "%s is activated, and no user is locked"
-					       : "%s cannot be reached",
+		    found->clusters->users > 0
+			? "%s is activated, and no users are locked"
+			: "The users in %s weren't checked because the cluster isn't available",
 		    id);
 	report(doctor, entry, target, found, "keys");
 	report(doctor, entry, target, found, "cluster");

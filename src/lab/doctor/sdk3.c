@@ -67,11 +67,12 @@ static bool check_server(
 	target_find(doctor, entry, &target);
 	if (rc == ERR_CERTIFICATE)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "%s: The CA certificate in %s does not verify the HSM at %s", path, ca_file,
-		    address);
+		    "%s: The CA certificate in %s can't be used to verify the HSM at %s", path,
+		    ca_file, address);
 	else if (rc == ERR_HSM_DISCONNECTED)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s: %s %s", path,
-		    target.estate ? "The HSM does not answer at" : "No HSM has the address",
+		    target.estate ? "There is no response from the HSM at"
+				  : "No HSM has the address",
 		    address);
 	else
 		doctor_report(doctor, CHECK, result_of(doctor, rc), "%s: %s", path, error.text);
@@ -102,7 +103,8 @@ static void check_file(struct doctor *doctor, const char *path, bool is_client)
 	for (size_t i = 0; rc == 0 && works && i < config_cluster_count(config); i++)
 		works = check_server(doctor, client, &(struct doctor_entry){NULL, config, i});
 	if (rc == 0 && works)
-		doctor_report(doctor, CHECK, DOCTOR_OK, "Reaches every HSM in %s", path);
+		doctor_report(
+		    doctor, CHECK, DOCTOR_OK, "Connected to every HSM listed in %s", path);
 	client_free(client);
 	config_free(config);
 }
@@ -116,8 +118,10 @@ void doctor_check_sdk3(struct doctor *doctor)
 
 	if (!doctor->estate || doctor->host->is_aws_client) {
 		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "%s",
-		    doctor->estate ? "The client host belongs to AWS's Client SDK"
-				   : "There is no estate to connect to");
+		    doctor->estate
+			? "The configuration directory belongs to AWS's Client SDK, so it wasn't "
+			  "checked"
+			: "The connection wasn't tested because there is no usable estate");
 		return;
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
@@ -126,5 +130,5 @@ void doctor_check_sdk3(struct doctor *doctor)
 			check_file(doctor, path, i == 0);
 	}
 	if (doctor->n_findings == before)
-		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "Has no configuration");
+		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "Client SDK 3 is not configured");
 }

@@ -10,7 +10,10 @@
 #include "localhsm/api-kms.h"
 #include "localhsm/config.h"
 #include "partition/user/password.h"
+#include "store/rows/estate.h"
+#include "store/rows/summary.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define CERTIFICATE_FILE_MAX ((size_t)1 << 20)
@@ -30,27 +33,44 @@ static void find_known_hsms(struct inventory *cluster, const struct config *conf
 	}
 }
 
-static bool read_chain(const char *path, struct bytes *chain)
+/* Reads the client's certificate file into chain. Only a lack of memory is an error. */
+static int read_chain(
+    struct inventory *cluster, const char *path, struct bytes *chain, struct error *err)
 {
-	struct error ignored = ERROR_INIT;
+	static const char end_line[] = "-----END CERTIFICATE-----";
+	struct inventory_client_certificate *certificate = &cluster->client_certificate;
+	struct error failure = ERROR_INIT;
 	struct bytes file = BYTES_INIT;
-	const bool is_read =
-	    file_read_regular(path, CERTIFICATE_FILE_MAX, &file, &ignored) == 0 &&
-	    crypto_certificates_from_pem(path, file.data, file.len, chain, &ignored) == 0;
+	const char *text, *issuers;
+	int rc = file_read_regular(path, CERTIFICATE_FILE_MAX, &file, &failure);
 
-	/* It may have the private key in it, too. */
+	if (rc == 0)
+		rc = crypto_certificates_from_pem(path, file.data, file.len, chain, &failure);
+	/* The file might also contain the private key. */
 	bytes_wipe(&file);
-	return is_read;
+	if (rc == ERR_MEMORY)
+		return error_raise(err, ERR_MEMORY);
+	text = bytes_text(chain);
+	issuers = strstr(text, end_line);
+	certificate->path = pool_text(cluster->pool, path);
+	certificate->is_unreadable = rc != 0 || !issuers;
+	if (rc != 0 || !issuers)
+		return 0;
+	issuers += strlen(end_line);
+	certificate->expires = inventory_expiry(
+	    cluster->pool, pool_copy(cluster->pool, text, (size_t)(issuers - text)));
+	certificate->ca_expires = inventory_expiry(cluster->pool, issuers);
+	return 0;
 }
 
-/* A file that cannot be read is a fault of the host, which doctor reports. */
+/* Finds the HSMs that would reject this host's client. */
 static int find_refusals(struct inventory *cluster, const struct config *config, struct error *err)
 {
 	struct bytes chain = BYTES_INIT;
 	bool has_certificate = false, is_mutual = false;
 	const char *path = config_mtls_certificate(config, cluster->client.index, &has_certificate);
-	const bool is_known = !has_certificate || read_chain(path, &chain);
-	int rc = 0;
+	int rc = has_certificate ? read_chain(cluster, path, &chain, err) : 0;
+	const bool is_known = !cluster->client_certificate.is_unreadable;
 
 	for (size_t i = 0; rc == 0 && is_known && i < cluster->n_partitions; i++) {
 		struct error refusal = ERROR_INIT;
@@ -133,6 +153,55 @@ static int read_kms_keys(struct inventory *cluster, const char *store_id, struct
 	array_sort(
 	    cluster->kms_keys, cluster->n_kms_keys, sizeof(*cluster->kms_keys), compare_references);
 	return rc;
+}
+
+static int is_cluster_gone(struct store *store, const char *id, bool *is_gone, struct error *err)
+{
+	struct cluster_row row;
+	bool found = false;
+	const int rc = store_cluster_get(store, id, &row, &found, err);
+
+	*is_gone = rc == 0 && (!found || row.state == CLUSTER_DELETED);
+	if (rc == 0 && found)
+		cluster_row_done(&row);
+	return rc;
+}
+
+/* NOLINTBEGIN(readability-non-const-parameter): POOL_ADD changes count */
+static int add_orphans(struct pool *pool, struct store *store, const char *region,
+    struct unmatched_key_store **orphans, size_t *count, struct error *err)
+{
+	struct key_store *rows = NULL;
+	size_t n_rows = 0;
+	int rc = key_store_list(store, region, &rows, &n_rows, err);
+
+	for (size_t i = 0; rc == 0 && i < n_rows; i++) {
+		struct unmatched_key_store orphan = {.is_orphaned = false};
+
+		SET_TEXT(orphan.id, rows[i].id);
+		SET_TEXT(orphan.cluster_id, rows[i].cluster_id);
+		rc = is_cluster_gone(store, orphan.cluster_id, &orphan.is_orphaned, err);
+		if (orphan.is_orphaned)
+			*POOL_ADD(pool, *orphans, *count) = orphan;
+	}
+	key_stores_free(rows, n_rows);
+	return rc;
+}
+/* NOLINTEND(readability-non-const-parameter) */
+
+int inventory_read_orphaned_stores(struct pool *pool, struct store *store,
+    struct unmatched_key_store **orphans, size_t *count, struct error *err)
+{
+	struct kms_region_row *regions = NULL;
+	size_t n_regions = 0;
+	int rc = store_kms_regions(store, &regions, &n_regions, err);
+
+	*orphans = NULL;
+	*count = 0;
+	for (size_t i = 0; rc == 0 && i < n_regions; i++)
+		rc = add_orphans(pool, store, regions[i].region, orphans, count, err);
+	free(regions);
+	return rc == 0 ? pool_check(pool, err) : rc;
 }
 
 int inventory_read_dependents(

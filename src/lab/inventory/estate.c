@@ -5,6 +5,7 @@
 #include "kms/kms.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
+#include "localhsm/quota.h"
 #include "store/rows/estate.h"
 
 #include <limits.h>
@@ -246,8 +247,8 @@ static int read_key_stores(struct inventory *inventory, struct error *err)
 
 static int read_certificates(struct inventory *inventory, struct error *err)
 {
-	inventory->certificate_expires = inventory_expiry(inventory->certificate);
-	inventory->ca_expires = inventory_expiry(inventory->ca_certificate);
+	inventory->certificate_expires = inventory_expiry(inventory->pool, inventory->certificate);
+	inventory->ca_expires = inventory_expiry(inventory->pool, inventory->ca_certificate);
 	return inventory->certificate ? twin_certificate_sha256(inventory->certificate,
 					    inventory->certificate_sha256, err)
 				      : 0;
@@ -263,6 +264,19 @@ static int read_lag(struct inventory *inventory, struct error *err)
 	return rc;
 }
 
+static int read_quotas(struct inventory *inventory, struct estate *estate, struct error *err)
+{
+	struct estate_quotas quotas;
+	int rc = estate_in_region(estate, inventory->region, &estate, err);
+
+	if (rc == 0)
+		rc = estate_count_quotas(estate, &quotas, err);
+	if (rc == 0)
+		inventory->quotas = (struct inventory_quotas){
+		    quotas.hsms_per_cluster, quotas.hsms, quotas.hsms_used};
+	return rc;
+}
+
 int inventory_read_surroundings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err)
 {
@@ -273,6 +287,8 @@ int inventory_read_surroundings(struct inventory *inventory, struct estate *esta
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(parts); i++)
 		rc = parts[i](inventory, err);
+	if (rc == 0)
+		rc = read_quotas(inventory, estate, err);
 	inventory->is_strict = estate_is_strict(estate);
 	inventory->client_has_others = config && !config_is_template(config) &&
 				       config_cluster_count(config) > inventory->client.is_known;

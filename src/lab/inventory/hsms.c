@@ -91,7 +91,7 @@ static int add_user(struct inventory *cluster, const struct merged_user *merged,
 
 static void add_anchor(struct inventory *cluster, size_t hsm, const struct anchor_row *row)
 {
-	const int64_t expires = inventory_expiry(row->certificate);
+	const int64_t expires = inventory_expiry(cluster->pool, row->certificate);
 	struct inventory_anchor *anchor = NULL;
 
 	for (size_t i = 0; !anchor && i < cluster->n_anchors; i++) {

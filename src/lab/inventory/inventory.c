@@ -6,6 +6,7 @@
 #include "crypto/crypto.h"
 #include "localhsm/cluster-name.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,9 +77,14 @@ bool inventory_are_clones(const struct inventory *a, const struct inventory *b)
 	return memcmp(a->lineage, b->lineage, sizeof(a->lineage)) == 0;
 }
 
-int64_t inventory_expiry(const char *pem)
+int64_t inventory_expiry(struct pool *pool, const char *pem)
 {
-	return pem ? crypto_certificate_expiry(pem) * USEC_PER_SEC : 0;
+	int64_t seconds;
+
+	errno = 0;
+	seconds = pem ? crypto_certificate_expiry(pem) : 0;
+	pool->failed |= seconds == 0 && errno == ENOMEM;
+	return seconds * USEC_PER_SEC;
 }
 
 void inventory_take_tags(struct inventory *inventory, const struct tag *tags, size_t count)

@@ -101,6 +101,20 @@ struct inventory_backups {
 	struct listed_backup source;    /* READY, and the cluster was made from it */
 	int64_t source_expires;         /* 0: it does not, or that is not known */
 	bool has_unfinished;
+	bool has_undated; /* A saved inventory has a backup without a valid creation time. */
+};
+
+/* The quotas that limit new HSMs. For a saved inventory, these are AWS's defaults. */
+struct inventory_quotas {
+	uint64_t per_cluster, per_region, used_in_region;
+};
+
+/* The mutual TLS certificate file of this host's client. An expiration time is 0 if unknown. */
+struct inventory_client_certificate {
+	const char *path; /* NULL if the client has no certificate for this cluster. */
+	bool is_unreadable;
+	int64_t expires;
+	int64_t ca_expires; /* The earliest expiration time of the CA certificates in the file. */
 };
 
 /* How the lists of a cluster were made. */
@@ -118,6 +132,7 @@ struct inventory_lists {
 	size_t n_notes;
 	bool is_first;
 	bool are_of_sdk3; /* its tools have listed the users */
+	int64_t modified; /* When the newest file was last modified, or 0 if that is unknown. */
 };
 
 struct inventory {
@@ -171,6 +186,7 @@ struct inventory {
 	char certificate_sha256[TWIN_SHA256_SIZE]; /* of the real cluster; "": not known */
 	int64_t certificate_expires, ca_expires;   /* 0: not known */
 	bool is_strict, has_lag;
+	struct inventory_quotas quotas;
 	struct client_entry client;
 	bool client_has_others; /* clusters, so that configure-cli changes no setting */
 	const char *option_id;  /* for --cluster-id; NULL: commands need none */
@@ -179,6 +195,7 @@ struct inventory {
 	uint64_t client_knows;      /* the HSMs whose addresses it has */
 	uint64_t client_refused_on; /* by mutual TLS */
 	uint64_t kms_refused_on;    /* kmsuser has another password there than the key store */
+	struct inventory_client_certificate client_certificate;
 	struct inventory_kms_key *kms_keys; /* by handle */
 	size_t n_kms_keys;
 
@@ -250,6 +267,12 @@ MUST_CHECK int inventory_read_keys(
 /* dependents.c, after step 2: what the client and KMS would find if they connected. */
 MUST_CHECK int inventory_read_dependents(
     struct inventory *inventory, const struct config *config, struct error *err);
+/*
+ * dependents.c: finds the estate's key stores whose cluster has been deleted. The array is in the
+ * pool. Call it inside a transaction.
+ */
+MUST_CHECK int inventory_read_orphaned_stores(struct pool *pool, struct store *store,
+    struct unmatched_key_store **orphans, size_t *count, struct error *err);
 /* history.c, after step 4: what the audit logs say about each disagreement. */
 MUST_CHECK int inventory_read_history(struct inventory *inventory, struct error *err);
 /* All steps but 3, for a cluster as it is. Commands need no id for the only one of an estate. */

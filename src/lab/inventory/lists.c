@@ -3,6 +3,8 @@
 
 #include "base/array.h"
 #include "lab/lists/evidence.h"
+#include "localhsm/hsm-rules.h"
+#include "localhsm/quota.h"
 
 #include <string.h>
 
@@ -133,7 +135,8 @@ static void take_control_plane(struct inventory *inventory, const struct listed_
 	inventory_take_tags(inventory, cluster->tags, cluster->n_tags);
 	for (size_t i = 0; i < cluster->n_backups; i++) {
 		inventory_take_backup(inventory, &cluster->backups[i]);
-		inventory->shows_backups &= cluster->backups[i].created > 0;
+		inventory->backups.has_undated |= cluster->backups[i].created == 0;
+		inventory->shows_backups &= !inventory->backups.has_undated;
 	}
 	/* The clock of the control plane may be ahead of this host's. */
 	if (inventory->backups.own.created > inventory->now)
@@ -148,6 +151,18 @@ static void take_source_backup(
 			if (strcmp(lists->clusters[i].backups[j].backup_id, backup_id) == 0)
 				inventory->backups.source = lists->clusters[i].backups[j];
 		}
+	}
+}
+
+/* An inventory doesn't show the account's quotas, so this uses AWS's defaults. */
+static void assume_quotas(
+    struct inventory *inventory, const struct lists *lists, const char *region)
+{
+	inventory->quotas = (struct inventory_quotas){CLUSTER_HSMS_MAX, QUOTA_DEFAULT_HSMS, 0};
+	for (size_t i = 0; i < lists->n_clusters; i++) {
+		if (strcmp(lists->clusters[i].region, region) == 0)
+			inventory->quotas.used_in_region +=
+			    lists->clusters[i].evidence->described_hsms;
 	}
 }
 
@@ -167,7 +182,8 @@ static void take_policies(struct inventory *inventory, const struct listed_clust
 	memcpy(inventory->quorum, cluster->quorum, sizeof(inventory->quorum));
 	for (size_t i = 0; i < cluster->n_anchors; i++)
 		*POOL_ADD(inventory->pool, inventory->anchors, inventory->n_anchors) =
-		    (struct inventory_anchor){.expires = inventory_expiry(cluster->anchors[i]),
+		    (struct inventory_anchor){
+			.expires = inventory_expiry(inventory->pool, cluster->anchors[i]),
 			.is_inconsistent =
 			    i < HSMS_MAX && ((cluster->evidence->torn_anchors >> i) & 1U)};
 }
@@ -192,7 +208,8 @@ int inventory_from_lists(struct pool *pool, const struct lists *lists,
 	    .lists = {cluster->listed_at, evidence->serials, evidence->n_serials,
 		evidence->is_described && !evidence->is_active, evidence->relies_on_admin,
 		evidence->only_unlisted, evidence->has_admin_list, lacks_users(cluster),
-		lists->notes, lists->n_notes, .are_of_sdk3 = evidence->sdk3_users > 0},
+		lists->notes, lists->n_notes, .are_of_sdk3 = evidence->sdk3_users > 0,
+		.modified = lists->modified},
 	    .shown = cluster->shown,
 	    .has_contents = listed_cluster_has_contents(cluster),
 	    .serving = LISTED_HSMS,
@@ -207,13 +224,14 @@ int inventory_from_lists(struct pool *pool, const struct lists *lists,
 	    .key_stores = cluster->key_stores,
 	    .n_key_stores = cluster->n_key_stores,
 	    .certificate = evidence->certificate,
-	    .certificate_expires = inventory_expiry(evidence->certificate),
+	    .certificate_expires = inventory_expiry(pool, evidence->certificate),
 	    .option_id = cluster->cluster_id[0] != '\0' && !evidence->is_by_address
 			     ? cluster->cluster_id
 			     : NULL};
 	take_hardware(inventory, cluster);
 	take_control_plane(inventory, cluster);
 	take_source_backup(inventory, lists, cluster->source_backup_id);
+	assume_quotas(inventory, lists, cluster->region);
 	take_policies(inventory, cluster);
 	take_keys(inventory, cluster);
 	if (inventory->has_contents)

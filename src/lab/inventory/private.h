@@ -13,8 +13,11 @@ static inline uint64_t inventory_bit(const struct inventory *inventory, size_t p
 
 /* inventory.c */
 
-/* Of the first certificate of the text that expires; 0 if pem is NULL or cannot be read. */
-int64_t inventory_expiry(const char *pem);
+/*
+ * Returns the earliest expiration time of the certificates in pem, or 0 if pem is NULL or invalid.
+ * If memory runs out, it marks the pool as failed.
+ */
+int64_t inventory_expiry(struct pool *pool, const char *pem);
 /* Borrows them. */
 void inventory_take_tags(struct inventory *inventory, const struct tag *tags, size_t count);
 /* One that is READY. */

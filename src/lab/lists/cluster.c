@@ -15,10 +15,10 @@ static const struct {
 	bool is_gap;
 	const char *consequence;
 } expected_members[] = {
-    {"State", true, "it is cut off or filtered, and may lack more"},
-    {"SubnetMapping", false, "the default subnets of the region are presumed"},
-    {"VpcId", false, "the default VPC is presumed"},
-    {"SecurityGroup", false, "that of a new cluster is presumed"},
+    {"State", true, "the output was truncated or filtered, so other fields might be missing too"},
+    {"SubnetMapping", false, "localhsm assumes the Region's default subnets"},
+    {"VpcId", false, "localhsm assumes the default VPC"},
+    {"SecurityGroup", false, "localhsm assumes a newly created security group"},
 };
 
 struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id)
@@ -79,7 +79,8 @@ int lists_require_cluster(
 	if (!cluster_id || lists_find_cluster(lists, cluster_id))
 		return 0;
 	rc = error_raisef(err, code,
-	    "There is no cluster %s in the lists, only %s. Collect it too, with --cluster-id",
+	    "The inventory doesn't contain cluster %s. It contains only %s. To add the cluster, "
+	    "run the collect script with --cluster-id",
 	    cluster_id, lists_name_clusters(lists, &ids));
 	bytes_done(&ids);
 	return rc;
@@ -98,7 +99,7 @@ static void copy_member(struct lists *lists, const struct listed_cluster *cluste
 {
 	if (!lists_copy(json_text(object, member), to, size))
 		lists_gap(lists, cluster, member,
-		    "its value is longer than %zu bytes, and was left out", size - 1);
+		    "the value was ignored because it is longer than %zu bytes", size - 1);
 }
 
 static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
@@ -126,7 +127,8 @@ static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const 
 	if (hsm->hsm_id[0] == '\0' || hsm->zone[0] == '\0' || hsm->eni_id[0] == '\0' ||
 	    hsm->ip[0] == '\0')
 		lists_gap(lists, cluster, id[0] != '\0' ? id : "an HSM",
-		    "the list lacks its id, zone, interface or address; it gets a new one");
+		    "the HSM's ID, Availability Zone, network interface, or IP address is missing "
+		    "from the inventory");
 }
 
 static void take_subnet(
@@ -140,7 +142,7 @@ static void take_subnet(
 		*POOL_ADD(&lists->pool, cluster->subnets, cluster->n_subnets) = subnet;
 	else
 		lists_gap(lists, cluster, "a subnet",
-		    "its zone or id cannot be read, and it was left out");
+		    "the subnet was ignored because its Availability Zone or ID can't be parsed");
 }
 
 static void take_tag(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
@@ -152,7 +154,7 @@ static void take_tag(struct lists *lists, struct listed_cluster *cluster, const 
 		*POOL_ADD(&lists->pool, cluster->tags, cluster->n_tags) = tag;
 	else
 		lists_gap(lists, cluster, "a tag",
-		    "its key or value cannot be read, and it was left out");
+		    "the tag was ignored because its key or value can't be parsed");
 }
 
 /* White space differs between the formats of AWS CLI. Its text format may cut the rest off. */
@@ -193,7 +195,7 @@ static void note_members(
 		if (!json_member(object, expected_members[i].member))
 			(expected_members[i].is_gap ? lists_gap : lists_note)(lists, cluster,
 			    expected_members[i].member,
-			    "the description of the cluster lacks it; %s",
+			    "this field is missing from the cluster's description; %s",
 			    expected_members[i].consequence);
 	}
 	if (cluster->created == 0)
@@ -241,8 +243,8 @@ static void fill_cluster(
 	evidence->has_type = hsm_type_from_name(json_text(object, "HsmType"), &cluster->type);
 	if (!evidence->has_type && json_member(object, "HsmType"))
 		lists_gap(lists, cluster, json_text(object, "HsmType"),
-		    "this version does not know this type of HSM");
-	cluster->created = lists_time(object, "CreateTimestamp");
+		    "this version of localhsm doesn't recognize this HSM type");
+	cluster->created = lists_time(lists, cluster, object, "CreateTimestamp");
 	copy_member(lists, cluster, object, "SecurityGroup", cluster->security_group,
 	    sizeof(cluster->security_group));
 	copy_member(lists, cluster, object, "VpcId", cluster->vpc_id, sizeof(cluster->vpc_id));
@@ -268,18 +270,21 @@ void lists_take_cluster(struct lists *lists, const struct json *object)
 	struct listed_cluster *cluster = lists_find_cluster(lists, id);
 
 	if (!is_id(id)) {
-		lists_gap(
-		    lists, NULL, id, "this is not the id of a cluster; the cluster was left out");
+		lists_gap(lists, NULL, id,
+		    "the cluster was ignored because this is not a valid cluster ID");
 	} else if (cluster) {
 		if (strcmp(json_text(object, "HsmType"), hsm_type_name(cluster->type)) != 0 ||
 		    json_count(json_member(object, "Hsms")) != cluster->evidence->described_hsms)
 			lists_gap(lists, cluster, "HSMs",
-			    "the lists disagree about their type or number; the first was taken");
+			    "the inventory files disagree about the type or number of HSMs, so "
+			    "localhsm used the first description");
 	} else if (!is_serving(state)) {
 		lists_note(
 		    lists, NULL, id, "it is %s: the twin has only clusters that serve", state);
 		if (strcmp(state, cluster_state_name(CLUSTER_DELETED)) != 0)
 			lists_add_text(lists, &lists->idle, &lists->n_idle, id);
+		else
+			lists_add_text(lists, &lists->deleted, &lists->n_deleted, id);
 	} else {
 		cluster = lists_add_cluster(lists, id);
 		if (cluster)
@@ -287,9 +292,11 @@ void lists_take_cluster(struct lists *lists, const struct json *object)
 	}
 }
 
-static struct listed_backup read_backup(const struct json *object)
+static struct listed_backup read_backup(
+    struct lists *lists, const struct listed_cluster *cluster, const struct json *object)
 {
-	struct listed_backup backup = {.created = lists_time(object, "CreateTimestamp"),
+	struct listed_backup backup = {
+	    .created = lists_time(lists, cluster, object, "CreateTimestamp"),
 	    .never_expires = lists_truth(object, "NeverExpires"),
 	    .is_copy = json_text(object, "SourceRegion")[0] != '\0'};
 	struct arn arn;
@@ -300,18 +307,23 @@ static struct listed_backup read_backup(const struct json *object)
 	return backup;
 }
 
-/* The twin has no backup that is being made or deleted. */
-static void note_backup(struct lists_evidence *evidence, const struct json *object)
+/* Records the backups that a twin doesn't get: those that are being created or deleted. */
+static void note_backup(
+    struct lists *lists, const struct listed_cluster *cluster, const struct json *object)
 {
+	struct lists_evidence *evidence = cluster->evidence;
 	const char *state = json_text(object, "BackupState");
-	const struct listed_backup backup = read_backup(object);
+	const bool is_unfinished = strcmp(state, backup_state_name(BACKUP_CREATE_IN_PROGRESS)) == 0;
+	struct listed_backup backup;
 
+	if (!is_unfinished && strcmp(state, backup_state_name(BACKUP_PENDING_DELETION)) != 0)
+		return;
+	backup = read_backup(lists, cluster, object);
 	if (backup.is_copy)
 		return;
-	if (strcmp(state, backup_state_name(BACKUP_CREATE_IN_PROGRESS)) == 0)
+	if (is_unfinished)
 		evidence->has_unfinished_backup = true;
-	if (strcmp(state, backup_state_name(BACKUP_PENDING_DELETION)) == 0 &&
-	    backup.created >= evidence->deleted_backup.created)
+	else if (backup.created >= evidence->deleted_backup.created)
 		evidence->deleted_backup = backup;
 }
 
@@ -326,7 +338,7 @@ static void add_backup(
 			return;
 	}
 	backup = POOL_ADD(&lists->pool, cluster->backups, cluster->n_backups);
-	*backup = read_backup(object);
+	*backup = read_backup(lists, cluster, object);
 	if (backup->created == 0)
 		lists_note(lists, cluster, id,
 		    "the list does not show when it was made; the present time is presumed");
@@ -343,7 +355,7 @@ void lists_take_backup(struct lists *lists, const struct json *object)
 
 	if (!is_id(id) || state[0] == '\0')
 		lists_gap(lists, cluster, id[0] != '\0' ? id : "a backup",
-		    "the id or the state of this backup cannot be read; it was left out");
+		    "the backup was ignored because its ID or state can't be parsed");
 	else if (strcmp(state, backup_state_name(BACKUP_READY)) != 0)
 		lists_note(lists, cluster, id, "it is %s: the twin has only backups that are READY",
 		    state);
@@ -353,7 +365,7 @@ void lists_take_backup(struct lists *lists, const struct json *object)
 	else
 		add_backup(lists, cluster, id, object);
 	if (cluster && is_id(id))
-		note_backup(cluster->evidence, object);
+		note_backup(lists, cluster, object);
 }
 
 /* It stands in for what the control plane does not show. */
@@ -377,7 +389,8 @@ void lists_take_hsm_info(
 	if (!evidence->has_mode)
 		cluster->mode = mode;
 	else if (cluster->mode != mode)
-		lists_gap(lists, cluster, "mode", "the lists disagree about it; %s was taken",
+		lists_gap(lists, cluster, "mode",
+		    "the inventory files disagree about the cluster's mode, so localhsm used %s",
 		    cluster_mode_name(cluster->mode));
 	evidence->has_mode = true;
 }

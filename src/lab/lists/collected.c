@@ -6,8 +6,8 @@
 
 void lists_take_origin(struct lists_source *source, const struct json *origin)
 {
-	const int64_t date = lists_time(origin, "Date");
 	struct listed_cluster *cluster;
+	int64_t date;
 
 	if (source->reader->clusters_only) {
 		lists_name_folder(source, json_text(origin, "ClusterId"));
@@ -18,7 +18,8 @@ void lists_take_origin(struct lists_source *source, const struct json *origin)
 		return;
 	cluster->evidence->is_collected = true;
 	cluster->evidence->is_by_address = lists_truth(origin, "ConfiguredByAddress");
-	/* Lists are as old as the oldest of them. */
+	date = lists_time(source->lists, cluster, origin, "Date");
+	/* An inventory is as old as its oldest part. */
 	if (date > 0 && (cluster->listed_at == 0 || date < cluster->listed_at))
 		cluster->listed_at = date;
 }
@@ -71,7 +72,7 @@ static void add_key_store(
 	if (!lists_copy(json_text(object, "CustomKeyStoreId"), store.id, sizeof(store.id)) ||
 	    !lists_copy(json_text(object, "CustomKeyStoreName"), store.name, sizeof(store.name)))
 		lists_gap(lists, cluster, "a key store",
-		    "its id or name is too long: the limits are %zu and %zu bytes",
+		    "the key store's ID or name is too long: the limits are %zu and %zu bytes",
 		    sizeof(store.id) - 1, sizeof(store.name) - 1);
 	lists_copy(json_text(object, "ConnectionState"), store.state, sizeof(store.state));
 	lists_copy(json_text(object, "ConnectionErrorCode"), store.error, sizeof(store.error));
@@ -80,6 +81,58 @@ static void add_key_store(
 			return;
 	}
 	*POOL_ADD(&lists->pool, cluster->key_stores, cluster->n_key_stores) = store;
+}
+
+static void add_unmatched_store(
+    struct lists *lists, const char *cluster_id, const struct json *object)
+{
+	struct unmatched_key_store store = {.is_orphaned = false};
+
+	/* A cluster that isn't in service still exists. */
+	if (!lists_is_cluster_id(cluster_id, strlen(cluster_id)) ||
+	    text_is_among(cluster_id, lists->idle, lists->n_idle))
+		return;
+	lists_copy(cluster_id, store.cluster_id, sizeof(store.cluster_id));
+	lists_copy(json_text(object, "CustomKeyStoreId"), store.id, sizeof(store.id));
+	for (size_t i = 0; i < lists->n_unmatched_stores; i++) {
+		if (strcmp(lists->unmatched_stores[i].id, store.id) == 0)
+			return;
+	}
+	*POOL_ADD(&lists->pool, lists->unmatched_stores, lists->n_unmatched_stores) = store;
+}
+
+/*
+ * Returns true if the inventory has every cluster of its Regions. The collect script never filters
+ * 'describe-clusters', but output that was saved by hand might be filtered.
+ */
+static bool has_all_clusters(const struct lists_reader *reader)
+{
+	const struct lists *lists = reader->lists;
+	bool is_collected = false;
+
+	for (size_t i = 0; i < lists->n_notes; i++) {
+		const struct lists_note *note = &lists->notes[i];
+
+		if (note->is_gap && note->cause == GAP_DAMAGED && note->cluster_id[0] == '\0')
+			return false;
+	}
+	for (size_t i = 0; i < lists->n_clusters; i++)
+		is_collected |= lists->clusters[i].evidence->is_collected;
+	return is_collected && reader->clusters.has_last && !reader->clusters.continued;
+}
+
+void lists_find_orphaned_stores(const struct lists_reader *reader)
+{
+	const struct lists *lists = reader->lists;
+	const bool is_complete = lists->n_unmatched_stores > 0 && has_all_clusters(reader);
+
+	for (size_t i = 0; i < lists->n_unmatched_stores; i++) {
+		struct unmatched_key_store *store = &lists->unmatched_stores[i];
+
+		store->is_orphaned = !lists_find_cluster(lists, store->cluster_id) &&
+				     (is_complete || text_is_among(store->cluster_id,
+							 lists->deleted, lists->n_deleted));
+	}
 }
 
 /* An answer does not name its region, so it is taken for the clusters that are described beside it.
@@ -107,6 +160,8 @@ void lists_take_key_stores(struct lists_source *source, const struct json *answe
 		if (cluster) {
 			add_key_store(lists, cluster, at);
 			cluster->has_key_stores = true;
+		} else {
+			add_unmatched_store(lists, id, at);
 		}
 	}
 	for (size_t i = 0; is_whole && i < lists->n_clusters; i++) {

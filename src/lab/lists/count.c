@@ -131,8 +131,8 @@ static bool check_total(
 	if (page->total > known && page->total != tally->reported) {
 		tally->reported = page->total;
 		lists_gap(census->lists, census->cluster, page->path,
-		    "the files have only %zu of %" PRIu64
-		    " keys that this list counts. List them again with --max-items %" PRIu64
+		    "the inventory has only %zu of the %" PRIu64
+		    " keys that this file reports. Run 'key list' again with --max-items %" PRIu64
 		    ", or save every page",
 		    known, page->total, page->total);
 	}
@@ -277,8 +277,8 @@ static void check_listers(const struct census *census, const struct lists_page *
 		    (tally->on_page >= tally->visible && !lacks_public_key))
 			continue;
 		lists_gap(census->lists, cluster, page->path,
-		    "another file has keys that %s did not list here, so the lists are of "
-		    "different times. Remove the old ones",
+		    "another file has keys that are missing from this output for user %s, so the "
+		    "files were saved at different times. Remove the outdated files",
 		    user->name);
 		return;
 	}

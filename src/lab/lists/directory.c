@@ -53,6 +53,16 @@ static int load_file(struct loader *loader, const char *path, const char *name,
 	return rc;
 }
 
+/* A broken link is part of the inventory. Other errors of stat() are failures of this host. */
+static int report_unreadable(
+    struct lists *lists, const char *path, const char *name, struct error *err)
+{
+	if (errno != ENOENT && errno != ELOOP && errno != ENOTDIR && errno != ENAMETOOLONG)
+		return error_raise(err, ERR_FILE_READ, path, strerror(errno));
+	lists_gap(lists, NULL, name, "the file can't be read: %s", strerror(errno));
+	return 0;
+}
+
 static int is_entry(const struct dirent *entry)
 {
 	return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
@@ -74,16 +84,17 @@ static int load_entry(
 		rc = error_raise(err, ERR_MEMORY);
 	else if (++loader->entries > ENTRIES_MAX || loader->bytes > TOTAL_BYTES_MAX)
 		rc = error_raise(err, ERR_FILE_READ, loader->root,
-		    "It holds more than 200000 files or 2 GiB. Give a directory that has only the "
-		    "lists");
+		    "The directory contains more than 200000 files or 2 GiB of data. Specify a "
+		    "directory that contains only the inventory");
 	else if (entry[0] == '.')
 		lists_note(loader->lists, NULL, name, "it is hidden, and was not read");
 	else if (stat(path, &folder.status) != 0)
-		lists_gap(loader->lists, NULL, name, "it cannot be read: %s", strerror(errno));
+		rc = report_unreadable(loader->lists, path, name, err);
 	else if (S_ISREG(folder.status.st_mode))
 		rc = load_file(loader, path, name, &folder.status, err);
 	else if (!S_ISDIR(folder.status.st_mode))
-		lists_gap(loader->lists, NULL, name, "it is not a regular file, and was not read");
+		lists_gap(loader->lists, NULL, name,
+		    "this entry was skipped because it is not a regular file");
 	else if (!is_loop(&folder))
 		rc = load_folder(loader, path, &folder, err);
 	free(path);
@@ -120,8 +131,8 @@ static int refuse_no_cluster(const char *directory, const struct lists *lists, s
 		bytes_append_format(
 		    &causes, ". %s: %s", lists->notes[i].what, lists->notes[i].reason);
 	rc = error_raisef(err, ERR_LAB,
-	    "%s has no list of clusters, such as the answer of 'aws cloudhsmv2 "
-	    "describe-clusters'%s",
+	    "%s doesn't describe any clusters. An inventory should include the output of 'aws "
+	    "cloudhsmv2 describe-clusters'%s",
 	    directory, bytes_text(&causes));
 	bytes_done(&causes);
 	return rc;

@@ -13,21 +13,23 @@ static const struct {
 	bool is_gap;
 	const char *reason;
 } messages[FINDING_NO_MEMORY] = {
-    [FINDING_DAMAGED] = {true,
-	"an answer is cut off or damaged, so entries may be missing. Save it again"},
+    [FINDING_DAMAGED] = {true, "the saved output is truncated or damaged, so entries might be "
+			       "missing. Save the output again"},
     [FINDING_TRUNCATED] = {true,
-	"SSM truncated the output. Take it from S3, or list smaller pages"},
-    [FINDING_TABLE] = {true, "tables of AWS CLI are not read. Save the answer with --output json"},
-    [FINDING_AWS_ERROR] = {true, "AWS CLI reported an error instead of a list"},
-    [FINDING_NO_CLUSTER] = {true,
-	"its lists belong to no cluster that 'describe-clusters' shows, or to one of several. Put "
-	"it in a directory that is named after the id of its cluster, and save that answer of its "
-	"region"},
+	"SSM truncated the output. Download the complete output from S3, or request smaller pages"},
+    [FINDING_TABLE] = {true,
+	"localhsm can't read the AWS CLI's table format. Save the output with --output json"},
+    [FINDING_AWS_ERROR] = {true,
+	"the file contains an AWS CLI error message instead of the expected output"},
+    [FINDING_NO_CLUSTER] = {true, "localhsm can't tell which cluster this file belongs to. Move "
+				  "the file to a directory named after the cluster ID, and save "
+				  "the 'describe-clusters' output for the cluster's Region"},
     [FINDING_SHORT_LIST] = {true,
-	"a list has fewer entries than its heading counts. Save it again"},
+	"a list has fewer entries than its header says. Save the output again"},
     [FINDING_UNKNOWN_JSON] = {false, "JSON that is no known list was skipped"},
-    [FINDING_UNEVEN_WRAP] = {true, "strings are broken across lines of different widths. They were "
-				   "joined, but may have lost spaces or gained other text"},
+    [FINDING_UNEVEN_WRAP] = {true,
+	"some strings were split across lines of different widths. localhsm joined the lines, but "
+	"the strings might have lost spaces or gained extra text"},
     [FINDING_WRAPPED_VALUE] = {false, "a value has several lines; a terminal is presumed to have "
 				      "wrapped it, and they were joined"},
     [FINDING_MASKED] = {false, "a label has ***, [MASKED] or U+FFFD, so a log may have replaced a "
@@ -102,8 +104,8 @@ static void read_text(
 	struct lists_lines lines;
 
 	source->sdk3 = &sdk3;
-	if (lists_split_lines(text, &lines)) {
-		lists_strip_prefixes(&lines, &source->reader->prefixes);
+	if (lists_split_lines(text, &lines) &&
+	    lists_strip_prefixes(&lines, &source->reader->prefixes)) {
 		lists_scan_json(&lines, sink);
 		sdk3_end_answer(source);
 		lists_scan_yaml(&lines, sink);
@@ -129,7 +131,8 @@ static bool may_describe_clusters(const struct bytes *data)
 
 static void read_layers(struct lists_source *source, struct bytes *data)
 {
-	const struct lists_sink sink = {on_value, on_line, on_finding, source};
+	const struct lists_sink sink = {
+	    on_value, on_line, on_finding, source, &source->lists->pool};
 	struct bytes text = BYTES_INIT;
 
 	if (!source->reader->clusters_only || may_describe_clusters(data))
@@ -198,14 +201,16 @@ void lists_read_file(struct lists_reader *reader, struct lists_file *file)
 		return;
 	if (archive)
 		lists_gap(source.lists, NULL, file->path,
-		    "it is a %s archive. Unpack it, and remove it", archive);
+		    "the file is a %s archive. Extract the archive, and then remove it", archive);
 	else if (is_empty)
-		lists_gap(source.lists, NULL, file->path, "it is empty. Save the list again");
+		lists_gap(source.lists, NULL, file->path,
+		    "the file is empty. Save the command's output again");
 	else if (source.has_error)
-		lists_gap(source.lists, NULL, file->path, "it has an error instead of a list");
+		lists_gap(source.lists, NULL, file->path,
+		    "the file contains an error message instead of the expected output");
 	/* In that file collect repeats the keys that only an admin saw. Each has its own gap. */
 	else if (fnmatch("*/incomplete.txt", file->path, 0) != 0)
 		lists_gap(source.lists, NULL, file->path,
-		    "it has no list in a known form. Save the answer as the command prints it, or "
-		    "remove the file");
+		    "the file doesn't contain any command output that localhsm recognizes. Save "
+		    "the output exactly as the command prints it, or remove the file");
 }

@@ -10,7 +10,18 @@
 #include <strings.h>
 #include <time.h>
 
-#define MINUTES_AN_HOUR 60
+/* A larger number would be a date after the year 5000 in seconds, so it must be milliseconds. */
+#define MILLISECONDS_MIN 1e11
+#define QUOTED_DATE_MAX 60
+
+struct json *lists_parse_json(struct pool *pool, const void *text, size_t len)
+{
+	char reason[32] = "";
+	struct json *json = json_parse(text, len, reason, sizeof(reason));
+
+	pool->failed |= !json && strcmp(reason, "out of memory") == 0;
+	return json;
+}
 
 const struct json *lists_first(const struct json *object, const char *member)
 {
@@ -61,35 +72,84 @@ static int64_t from_seconds(double seconds)
 		   : 0;
 }
 
-/* RFC 3339 as AWS CLI prints it, with a fraction or without, and with an offset, "Z" or neither. */
-static int64_t read_time(const char *text)
+/* Converts seconds or milliseconds since 1970. */
+static int64_t from_epoch(double number)
 {
-	struct tm offset = {0};
-	int64_t time = 0;
-	const char *rest = time_parse(text, "%Y-%m-%dT%H:%M:%S", &time);
-	char *end;
-	double fraction = 0;
-	int minutes = 0;
-
-	if (!rest)
-		return text[strspn(text, LISTS_DIGITS ".")] == '\0'
-			   ? from_seconds(strtod(text, NULL))
-			   : 0;
-	if (*rest == '.') {
-		fraction = strtod(rest, &end);
-		rest = end;
-	}
-	if ((*rest == '+' || *rest == '-') && strptime(rest + 1, "%H:%M", &offset))
-		minutes =
-		    (*rest == '-' ? 1 : -1) * (offset.tm_hour * MINUTES_AN_HOUR + offset.tm_min);
-	return time + minutes * USEC_PER_MINUTE + from_seconds(fraction);
+	return from_seconds(number < MILLISECONDS_MIN ? number : number / 1000);
 }
 
-int64_t lists_time(const struct json *object, const char *member)
+/* Reads what follows the time of day: nothing, "Z", "UTC", "GMT", or a numeric offset from UTC. */
+static bool read_zone(const char *text, int64_t *offset)
+{
+	static const char *const utc[] = {"", "Z", "UTC", "GMT"};
+	struct tm zone = {0};
+	const char *rest;
+
+	*offset = 0;
+	text = lists_skip_blanks(text);
+	if (text_is_among_any_case(text, utc, ARRAY_LENGTH(utc)))
+		return true;
+	rest = strptime(text, "%z", &zone);
+	*offset = zone.tm_gmtoff * USEC_PER_SEC;
+	/* Go prints the name of the time zone after the offset. */
+	return rest && (*rest == '\0' || *rest == ' ');
+}
+
+/* Reads the rest of a timestamp, starting after the seconds. */
+static int64_t finish_time(int64_t time, const char *rest)
+{
+	int64_t offset, unit = USEC_PER_SEC;
+
+	if (*rest == '.' || *rest == ',') {
+		for (rest++; *rest >= '0' && *rest <= '9'; rest++) {
+			unit /= 10;
+			time += (*rest - '0') * unit;
+		}
+	}
+	return read_zone(rest, &offset) && time > offset ? time - offset : 0;
+}
+
+/* Returns 0 for an unknown format. Ambiguous formats such as 01/02/2025 are not accepted. */
+static int64_t read_time(const char *text)
+{
+	static const char *const formats[] = {
+	    "%Y-%m-%dT%H:%M:%S",     /* RFC 3339, as the AWS CLI prints it */
+	    "%Y-%m-%dt%H:%M:%S",     /* RFC 3339 in lowercase */
+	    "%Y-%m-%d %H:%M:%S",     /* Python, Go, and Ruby */
+	    "%a, %d %b %Y %H:%M:%S", /* HTTP and email */
+	    "%Y%m%dT%H%M%S",         /* the basic format of ISO 8601 */
+	};
+	static const char powershell[] = "/Date(";
+	int64_t time = 0;
+
+	if (text[strspn(text, LISTS_DIGITS ".")] == '\0')
+		return from_epoch(strtod(text, NULL));
+	if (starts_with(text, powershell))
+		return from_seconds(strtod(text + strlen(powershell), NULL) / 1000);
+	for (size_t i = 0; i < ARRAY_LENGTH(formats); i++) {
+		const char *rest = time_parse(text, formats[i], &time);
+
+		if (rest)
+			return finish_time(time, rest);
+	}
+	return 0;
+}
+
+int64_t lists_time(struct lists *lists, const struct listed_cluster *cluster,
+    const struct json *object, const char *member)
 {
 	const struct json *value = json_member(object, member);
+	const char *text = json_text(object, member);
+	int64_t time;
 
-	if (value && json_type_of(value) == JSON_NUMBER)
-		return from_seconds(json_number(value));
-	return read_time(json_text(object, member));
+	if (!value || json_type_of(value) == JSON_NULL)
+		return 0;
+	time =
+	    json_type_of(value) == JSON_NUMBER ? from_epoch(json_number(value)) : read_time(text);
+	if (time == 0)
+		lists_gap(lists, cluster, member,
+		    "the date '%s' is not in a recognized format. Use a format such as "
+		    "2025-03-01T12:00:00Z",
+		    strlen(text) <= QUOTED_DATE_MAX ? text : "...");
+	return time;
 }

@@ -11,45 +11,48 @@ static const char inconsistent[] = "inconsistent";
 /* What keeps a key out of the twin; NULL: nothing. */
 typedef const char *refusal;
 
-static refusal read_hex(const struct json *attributes, const char *member, struct bytes *bytes)
+static refusal read_hex(
+    struct pool *pool, const struct json *attributes, const char *member, struct bytes *bytes)
 {
 	const char *text = json_text(attributes, member);
+	bool is_valid;
 
 	bytes_clear(bytes);
 	if (strcmp(text, inconsistent) == 0)
 		return NULL;
-	return bytes_from_hex(bytes, text, strlen(text)) ? NULL
-							 : "a value of it is not hexadecimal";
+	is_valid = bytes_from_hex(bytes, text, strlen(text));
+	pool->failed |= bytes_failed(bytes);
+	return is_valid ? NULL : "one of the key's attribute values is not valid hexadecimal";
 }
 
-static refusal read_rsa(const struct json *attributes, struct key_view *view)
+static refusal read_rsa(struct pool *pool, const struct json *attributes, struct key_view *view)
 {
-	refusal reason = read_hex(attributes, "modulus", &view->modulus);
+	refusal reason = read_hex(pool, attributes, "modulus", &view->modulus);
 	uint64_t bits = 0;
 
 	if (!reason)
-		reason = read_hex(attributes, "public-exponent", &view->public_exponent);
+		reason = read_hex(pool, attributes, "public-exponent", &view->public_exponent);
 	if (reason)
 		return reason;
 	if (!lists_number(attributes, "modulus-size-bits", &bits))
 		bits = 8 * view->modulus.len;
 	if (bits > RSA_BITS_MAX)
-		return "HSMs refuse the size of its modulus";
+		return "the key's modulus is larger than HSMs support";
 	view->modulus_size_bits = (uint32_t)bits;
-	return bits ? NULL : "its modulus is not in the list";
+	return bits ? NULL : "the key's modulus is missing from the inventory";
 }
 
-static refusal read_ec(const struct json *attributes, struct listed_key *key)
+static refusal read_ec(struct pool *pool, const struct json *attributes, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	struct bytes *point = &view->ec_point;
-	refusal reason = read_hex(attributes, "ec-point", point);
+	refusal reason = read_hex(pool, attributes, "ec-point", point);
 	struct key_number bare;
 
 	if (reason)
 		return reason;
 	if (!key_curve_from_name(json_text(attributes, "curve"), &view->curve))
-		return "this version does not know its curve";
+		return "this version of localhsm doesn't recognize the key's curve";
 	bare = key_bare_point(view->curve, (struct key_number){point->data, point->len});
 	key->has_der_point = bare.len < point->len;
 	if (key->has_der_point)
@@ -58,7 +61,7 @@ static refusal read_ec(const struct json *attributes, struct listed_key *key)
 	return NULL;
 }
 
-static refusal read_kind(const struct json *attributes, struct listed_key *key)
+static refusal read_kind(struct pool *pool, const struct json *attributes, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	uint64_t length = 0;
@@ -70,49 +73,49 @@ static refusal read_kind(const struct json *attributes, struct listed_key *key)
 	if (lists_number(attributes, "key-length-bytes", &length) && length <= UINT16_MAX)
 		view->key_length_bytes = (uint32_t)length;
 	if (key->absent & ATTRIBUTE_BIT(ATTR_CLASS))
-		return "its class is not in the list";
+		return "the key's class is missing from the inventory";
 	if (key->absent & ATTRIBUTE_BIT(ATTR_KEY_TYPE))
-		return "this version does not know its type";
+		return "this version of localhsm doesn't recognize the key's type";
 	if ((view->class != KEY_CLASS_SECRET) != key_type_rows[view->type].is_pair)
-		return "its class does not fit its type";
+		return "the key's class is not valid for its type";
 	switch (view->type) {
 	case KEY_RSA:
-		return read_rsa(attributes, view);
+		return read_rsa(pool, attributes, view);
 	case KEY_EC:
-		return read_ec(attributes, key);
+		return read_ec(pool, attributes, key);
 	case KEY_DSA:
 		view->modulus_size_bits = DSA_BITS;
-		return read_hex(attributes, "modulus", &view->modulus);
+		return read_hex(pool, attributes, "modulus", &view->modulus);
 	case KEY_ML_DSA:
 		return mldsa_algorithm_from_name(
 			   json_text(attributes, "mldsa-algorithm"), &view->mldsa_algorithm)
 			   ? NULL
-			   : "this version does not know its algorithm";
+			   : "this version of localhsm doesn't recognize the key's algorithm";
 	case KEY_AES:
 	case KEY_DES3:
 	case KEY_GENERIC_SECRET:
 		break;
 	}
-	return view->key_length_bytes > 0 ? NULL : "its length is not in the list";
+	return view->key_length_bytes > 0 ? NULL : "the key's length is missing from the inventory";
 }
 
-static refusal read_words(const struct json *attributes, struct key_view *view)
+static refusal read_words(struct pool *pool, const struct json *attributes, struct key_view *view)
 {
 	struct bytes value = BYTES_INIT;
 	refusal reason = NULL;
 
 	if (!lists_copy(json_text(attributes, "label"), view->label, sizeof(view->label)))
-		return "its label is too long: the limit is " DIGITS_OF(
+		return "the key's label is too long: the limit is " DIGITS_OF(
 		    KEY_LABEL_MAX) " characters";
-	reason = read_hex(attributes, "id", &value);
+	reason = read_hex(pool, attributes, "id", &value);
 	if (!reason && value.len > sizeof(view->id))
-		reason = "its id is too long: the limit is " DIGITS_OF(KEY_ID_MAX) " bytes";
+		reason = "the key's ID is too long: the limit is " DIGITS_OF(KEY_ID_MAX) " bytes";
 	if (!reason && value.len > 0) {
 		memcpy(view->id, value.data, value.len);
 		view->id_len = value.len;
 	}
 	if (!reason)
-		reason = read_hex(attributes, "check-value", &value);
+		reason = read_hex(pool, attributes, "check-value", &value);
 	view->has_check_value = !reason && value.len == sizeof(view->check_value);
 	if (view->has_check_value)
 		memcpy(view->check_value, value.data, value.len);
@@ -171,9 +174,9 @@ static refusal read_people(struct lists *lists, const struct json *info, struct 
 
 	if (json_count(owners) != 1 ||
 	    !lists_copy_username(json_text(json_first(owners), "username"), view->owner))
-		return "its owner is not in the list";
+		return "the key's owner is missing from the inventory";
 	if (json_type_of(sharees) != JSON_ARRAY || json_count(sharees) > HSM_USERS_MAX)
-		return "the list does not show whom it is shared with";
+		return "the inventory doesn't show which users the key is shared with";
 	for (const struct json *at = json_first(sharees); at; at = json_next(at)) {
 		struct key_sharee *all = array_add(view->sharees, &view->n_sharees, sizeof(*all));
 
@@ -181,7 +184,8 @@ static refusal read_people(struct lists *lists, const struct json *info, struct 
 		view->sharees = all ? all : view->sharees;
 		if (!all || !lists_copy_username(
 				json_text(at, "username"), all[view->n_sharees - 1].username))
-			return "the lists lack the name of a user whom it is shared with";
+			return "the inventory is missing the name of a user that the key is shared "
+			       "with";
 	}
 	/* Clients before 5.14 have no such values. */
 	key->has_quorum_values = lists_number(values, "manage-key-quorum-value", &manage);
@@ -198,8 +202,8 @@ static refusal read_key(struct lists *lists, const struct json *object, struct l
 	const struct json *info = json_member(object, "key-info"),
 			  *attributes = json_member(object, "attributes");
 	refusal people = read_people(lists, info, key);
-	refusal kind = read_kind(attributes, key);
-	refusal words = read_words(attributes, &key->view);
+	refusal kind = read_kind(&lists->pool, attributes, key);
+	refusal words = read_words(&lists->pool, attributes, &key->view);
 
 	read_flags(attributes, key);
 	find_absent_values(attributes, key);
@@ -208,7 +212,8 @@ static refusal read_key(struct lists *lists, const struct json *object, struct l
 	if (words && key->view.label[0] == '\0')
 		key->absent |= ATTRIBUTE_BIT(ATTR_LABEL);
 	if (!info || !attributes)
-		return "no list shows all of it. Let its owner list it, with --verbose";
+		return "the inventory has only part of the key's data. Run 'key list --verbose' as "
+		       "the key's owner";
 	if (people)
 		return people;
 	return kind ? kind : words;
@@ -236,7 +241,7 @@ struct listed_key *lists_add_key(
 	struct listed_key *key;
 
 	if (!lists_number(object, "key-reference", &reference)) {
-		lists_gap(lists, cluster, "a key", "its reference '%s' is no number",
+		lists_gap(lists, cluster, "a key", "the key reference '%s' is not a number",
 		    json_text(object, "key-reference"));
 		return NULL;
 	}

@@ -94,8 +94,8 @@ static bool check_key(
 	}
 	if (key->has_conflict)
 		lists_gap(lists, cluster, name,
-		    "the lists disagree about it, and one of them was taken. Remove old lists, and "
-		    "those of other clusters");
+		    "the inventory files disagree about this key, so localhsm used only one of its "
+		    "descriptions. Remove outdated files and files from other clusters");
 	if (key->is_inconsistent)
 		lists_note(lists, cluster, name, "HSMs disagree about it; here they all have it");
 	else if (strcmp(key->view.label, "inconsistent") == 0)

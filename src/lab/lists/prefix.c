@@ -2,6 +2,7 @@
 #include "lab/lists/text.h"
 
 #include <ctype.h>
+#include <errno.h>
 
 #define PREFIX_MAX 200 /* bytes */
 
@@ -119,8 +120,12 @@ static void strip_repeated(struct lists_lines *lines)
 	}
 }
 
-void lists_strip_prefixes(struct lists_lines *lines, const regex_t *known)
+bool lists_strip_prefixes(struct lists_lines *lines, const regex_t *known)
 {
+	/* When glibc's regexec() runs out of memory, it returns REG_NOMATCH and only errno differs.
+	 */
+	errno = 0;
 	strip_known(lines, known);
 	strip_repeated(lines);
+	return errno != ENOMEM;
 }

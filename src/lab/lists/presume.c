@@ -60,8 +60,8 @@ static void presume_hardware(struct lists *lists, struct listed_cluster *cluster
 	if (cluster->n_hsms > 0) {
 		if (evidence->n_serials > cluster->n_hsms)
 			lists_gap(lists, cluster, "HSMs",
-			    "'cluster hsm-info' shows %zu, and 'describe-clusters' only %zu. "
-			    "Remove old lists, and those of other clusters",
+			    "'cluster hsm-info' shows %zu HSMs, but 'describe-clusters' shows only "
+			    "%zu. Remove outdated files and files from other clusters",
 			    evidence->n_serials, cluster->n_hsms);
 		return;
 	}

@@ -139,8 +139,12 @@ bool lists_is(const struct json *value, bool truth);
 MUST_CHECK bool lists_number(const struct json *object, const char *member, uint64_t *number);
 /* Copies text that fits; false if it is too long, and *to stays. */
 bool lists_copy(const char *text, char *to, size_t size);
-/* A time of RFC 3339, or seconds since 1970, to microseconds; 0 if it is neither. */
-int64_t lists_time(const struct json *object, const char *member);
+/*
+ * Returns a timestamp field as microseconds since 1970, or 0 if the field is missing. If the field
+ * has an unknown format, the function also records a gap for the cluster, which may be NULL.
+ */
+int64_t lists_time(struct lists *lists, const struct listed_cluster *cluster,
+    const struct json *object, const char *member);
 
 /* key.c, user.c, cluster.c: each takes one object of a list */
 
@@ -190,6 +194,8 @@ void lists_presume(struct lists *lists, struct listed_cluster *cluster);
 void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster);
 /* merge.c: removes the keys that cannot be made, and names what is presumed of the others. */
 void lists_sift_keys(struct lists *lists, struct listed_cluster *cluster);
+/* collected.c: determines which key stores refer to a cluster that no longer exists. */
+void lists_find_orphaned_stores(const struct lists_reader *reader);
 /* clones.c */
 void lists_find_clones(struct lists *lists);
 

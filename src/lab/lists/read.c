@@ -12,8 +12,8 @@ static void check_paging(
 {
 	if (paging->continued && !paging->has_last)
 		lists_gap(lists, NULL, paging->continued,
-		    "it has a NextToken, and no file has the last page. Run '%s' without "
-		    "--max-items and --no-paginate",
+		    "the output ends with a NextToken, and the last page is missing. Run '%s' "
+		    "again without --max-items or --no-paginate",
 		    command);
 	else if (paging->continued)
 		lists_note(lists, NULL, paging->continued,
@@ -44,6 +44,7 @@ static void finish(const struct lists_reader *reader)
 	if (lists->n_clusters > 0 && backups == 0 && !reader->backups.has_last)
 		lists_note_backups(
 		    lists, NULL, "no file has the answer of 'describe-backups'; none are presumed");
+	lists_find_orphaned_stores(reader);
 	lists_find_clones(lists);
 }
 
@@ -54,8 +55,11 @@ int lists_read_files(struct lists_file *files, size_t count, struct lists *lists
 
 	if (!lists_compile_prefixes(&reader.prefixes))
 		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
+		if (files[i].modified > lists->modified)
+			lists->modified = files[i].modified;
 		lists_read_file(&reader, &files[i]);
+	}
 	lists_presume_folders(&reader);
 	reader.clusters_only = false;
 	for (size_t i = 0; i < count; i++)

@@ -6,6 +6,7 @@
 
 #include "base/utf8.h"
 #include "json/json.h"
+#include "lab/lists.h"
 
 #include <ctype.h>
 
@@ -154,8 +155,7 @@ static bool feed(struct scanner *scanner, const char **cursor)
 
 static void deliver(const struct scanner *scanner, const void *text, size_t len)
 {
-	char reason[2];
-	struct json *json = json_parse(text, len, reason, sizeof(reason));
+	struct json *json = lists_parse_json(scanner->sink->pool, text, len);
 	bool is_used = json && scanner->sink->value(scanner->sink->context, json);
 
 	/* Without a member it is other text, such as "[1]". */
@@ -182,6 +182,8 @@ static void deliver_part(struct scanner *scanner)
 	if (!text->failed)
 		deliver(scanner, part.data, part.len);
 	bytes_done(&part);
+	if (text->failed)
+		report(scanner, FINDING_NO_MEMORY, 0);
 	/* A number takes the place of those keys, because a comma may follow. */
 	text->data[start] = '0';
 	state->whole_len = start + 1;

@@ -99,8 +99,9 @@ static void resolve_file(
 			continue;
 		reported = at->path;
 		lists_gap(lists, cluster, at->path,
-		    "it does not show which key getKeyInfo or getAttribute was asked about. Save "
-		    "the commands with their answers, or name a file after each handle");
+		    "the file doesn't show which key the getKeyInfo or getAttribute output belongs "
+		    "to. Save each command together with its output, or name each file after the "
+		    "key handle");
 	}
 }
 
@@ -269,18 +270,18 @@ static struct listed_key *add_key(
 {
 	struct bytes text = BYTES_INIT;
 	struct listed_key *key = NULL;
-	char reason[2], name[LISTS_NAME_SIZE];
+	char name[LISTS_NAME_SIZE];
 	struct json *object;
 
 	put_key(&text, cluster, facts);
-	object = json_parse(text.data, text.len, reason, sizeof(reason));
+	object = lists_parse_json(&lists->pool, bytes_text(&text), text.len);
 	if (bytes_failed(&text))
 		lists->pool.failed = true;
 	else if (object)
 		key = lists_add_key(lists, cluster, object);
 	else
 		lists_gap(lists, cluster, lists_key_name(facts->handle, name),
-		    "its attributes cannot be read");
+		    "the key's attributes can't be parsed");
 	json_free(object);
 	bytes_done(&text);
 	return key;
@@ -303,13 +304,14 @@ static void make_key(
 		mark_listed(lists, cluster, facts.owner);
 	key->has_conflict = facts.has_conflict;
 	if (!facts.values[ATTR_KEY_TYPE])
-		key->refusal =
-		    "no file has its attributes. Save the answer of getAttribute with 512";
+		key->refusal = "the inventory is missing the key's attributes. Save the output of "
+			       "getAttribute for attribute 512 (all attributes)";
 	else if (facts.owner == 0)
-		key->refusal = "no file has its owner. Save the answer of getKeyInfo";
-	else if (key->view.owner[0] == '\0')
 		key->refusal =
-		    "no crypto user has the id of its owner. Save the answer of listUsers";
+		    "the inventory is missing the key's owner. Save the output of getKeyInfo";
+	else if (key->view.owner[0] == '\0')
+		key->refusal = "the ID of the key's owner doesn't match any known crypto user. "
+			       "Save the output of listUsers";
 }
 
 void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)

@@ -18,6 +18,7 @@
 #define LISTS_DIGITS "0123456789"
 
 struct json;
+struct pool;
 
 /* What a reader skipped or presumed in a file. file.c has the messages. */
 enum lists_finding {
@@ -51,6 +52,7 @@ struct lists_sink {
 	void (*line)(void *context, const char *text, size_t line);
 	void (*finding)(void *context, enum lists_finding finding, size_t line);
 	void *context;
+	struct pool *pool; /* It is marked as failed if the JSON parser runs out of memory. */
 };
 
 struct lists_lines {
@@ -81,9 +83,12 @@ void lists_decode(const void *data, size_t len, struct bytes *text, const struct
 MUST_CHECK bool lists_split_lines(const struct bytes *text, struct lists_lines *lines);
 void lists_lines_done(struct lists_lines *lines);
 
-/* prefix.c: removes what logs put before each line. The caller frees known with regfree. */
+/*
+ * prefix.c: removes the prefixes that logs put before each line. The caller frees known with
+ * regfree(). Both functions return false if memory runs out.
+ */
 MUST_CHECK bool lists_compile_prefixes(regex_t *known);
-void lists_strip_prefixes(struct lists_lines *lines, const regex_t *known);
+MUST_CHECK bool lists_strip_prefixes(struct lists_lines *lines, const regex_t *known);
 
 /* scan.c: JSON among other lines. Of a damaged text, the whole elements of arrays are kept. */
 void lists_scan_json(const struct lists_lines *lines, const struct lists_sink *sink);

@@ -83,15 +83,18 @@ void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const c
 
 		if (merge_user(known, user))
 			return;
-		lists_gap(lists, cluster, what, "the lists disagree about it; the first was taken");
+		lists_gap(lists, cluster, what,
+		    "the inventory files disagree about this user, so localhsm used the first "
+		    "description");
 		if (is_other_server)
 			take_other_server(lists, cluster, known, user);
 		else
 			known->is_presumed = true;
 	} else if (!lists_copy_username(name, named.name)) {
-		lists_gap(lists, cluster, what, "HSMs refuse this name");
+		lists_gap(lists, cluster, what, "this is not a valid HSM username");
 	} else if (cluster->n_users == HSM_USERS_MAX) {
-		lists_gap(lists, cluster, what, "HSMs have no room for more users than %d",
+		lists_gap(lists, cluster, what,
+		    "the user was ignored because an HSM can't have more than %d users",
 		    HSM_USERS_MAX);
 	} else {
 		*POOL_ADD(&lists->pool, cluster->users, cluster->n_users) = named;
@@ -148,7 +151,8 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 	if (strcmp(role, user_role_name(ROLE_APPLIANCE_USER)) == 0) {
 		cluster->evidence->has_users |= !cluster->evidence->users_are_cut;
 	} else if (user.role == ROLE_NONE && strcmp(role, inconsistent) != 0) {
-		lists_gap(lists, cluster, what, "this version does not know the role %s", role);
+		lists_gap(lists, cluster, what,
+		    "this version of localhsm doesn't recognize the role %s", role);
 	} else if (user.role == ROLE_NONE) {
 		lists_gap_presumed(
 		    lists, cluster, what, "the twin has no users of the role %s", role);
@@ -186,13 +190,14 @@ void lists_take_enforcement(
 		level++;
 	if (strcmp(name, mtls_level_name(level)) != 0) {
 		lists_gap(lists, cluster, "mutual TLS",
-		    "this version does not know the level '%s' of its enforcement", name);
+		    "this version of localhsm doesn't recognize the enforcement level '%s'", name);
 	} else if (!cluster->has_mtls_level) {
 		cluster->mtls_level = level;
 		cluster->has_mtls_level = true;
 	} else if (cluster->mtls_level != level) {
 		lists_gap(lists, cluster, "mutual TLS",
-		    "the lists disagree about its enforcement; the first was taken");
+		    "the inventory files disagree about the enforcement level, so localhsm used "
+		    "the first value");
 	}
 }
 
@@ -203,12 +208,13 @@ void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
 
 	if (value < QUORUM_OFF || value > QUORUM_MAX)
 		lists_gap(lists, cluster, quorum_service_name(service),
-		    "HSMs refuse the value of this quorum; it is off");
+		    "the quorum value was ignored because it is outside the valid range");
 	else if (!(cluster->evidence->quorum_services & bit))
 		cluster->quorum[service] = (unsigned)value;
 	else if (cluster->quorum[service] != value)
 		lists_gap(lists, cluster, quorum_service_name(service),
-		    "the lists disagree about this quorum; the first was taken");
+		    "the inventory files disagree about this quorum value, so localhsm used the "
+		    "first value");
 	cluster->evidence->quorum_services |= bit;
 }
 

@@ -31,10 +31,10 @@ static const char *digest_files(
 static void read_kms_list(struct verification *verification, const struct lists_file *file)
 {
 	struct json *tree = NULL;
-	char reason[2];
 
 	if (strcmp(file->path + file_directory_length(file->path), KMS_LIST) == 0)
-		tree = json_parse(bytes_text(&file->data), file->data.len, reason, sizeof(reason));
+		tree = lists_parse_json(
+		    &verification->listed.pool, bytes_text(&file->data), file->data.len);
 	if (tree)
 		verify_take_kms_keys(verification, json_member(tree, "kms-keys"));
 	json_free(tree);

@@ -85,10 +85,21 @@ class CommandTest(lab.LabTest):
         self.assertLess(text.index("(one-admin, 1 finding)"), text.index(f"({RULE}, 10 findings)"))
         self.assertIn("and 7 more", text)
         self.assertNotIn("tenant-", text)
-        self.assertEqual([line for line in text.splitlines() if len(line) > 80 and not re.match(
+        self.assertEqual([line for line in text.splitlines()[:-1] if len(line) > 80 and not re.match(
             r" +(\w+=\S+ )*(cloudhsm-cli|aws|localhsm) ", line)], [])
         self.assertEqual(text.splitlines()[-2:], ["", verdict])
-        self.assertRegex(verdict, r"^Passed: 0 critical, .*; parts not checked\.$")
+        self.assertRegex(verdict, r"^Passed with 1 warning and \d+ advisory findings\. Some rules could not be")
+
+    def test_a_pass_with_a_warning_is_not_green(self):
+        self.assertIn("\x1b[33mPassed with 1 warning", self.on_terminal())
+        self.assertRegex(self.check("--output", "html").stdout, r'"verdict warning">\s*<p><strong>Passed with 1 warn')
+
+    def test_html_sets_the_parts_of_a_finding_apart(self):
+        finding, = (each for each in self.check().data["findings"] if each["rule"] == "one-admin")
+        problem, fix, command = re.search(
+            r"(?s)one-admin.*?<dt>Problem</dt><dd>(.*?)</dd>\s*<dt>Fix</dt><dd>(.*?)</dd>\s*"
+            r"<dt>Command</dt><dd><code>(.*?)</code>", self.check("--output", "html").stdout).groups()
+        self.assertEqual((f"{problem} {fix}", command), (finding["message"], finding["command"]))
 
     def test_only_a_terminal_gets_colour(self):
         self.assertIn("\x1b[33mwarning\x1b[m", self.on_terminal())
@@ -166,8 +177,8 @@ class CommandTest(lab.LabTest):
     def test_a_bad_entry_is_refused_with_its_line(self):
         for entry, words in ((b"one-admn * why", "Did you mean 'one-admin'"), (b"xyzzy * why", "man localhsm-check"),
                              (b"one-admin:bad * why", "no severity 'bad'"),
-                             (b"one-admin", "subject is missing"), (b"one-admin * ", "reason is missing"),
-                             (b"one-admin 'a b why", "closing quote"), (b"one-admin \xe4 why", "not UTF-8")):
+                             (b"one-admin", "resource is missing"), (b"one-admin * ", "reason is missing"),
+                             (b"one-admin 'a b why", "closing quote"), (b"one-admin \xe4 why", "not valid UTF-8")):
             with self.subTest(entry=entry):
                 self.assertRefused(self.check(ignore=b"# first\r\n\r\n" + entry), re.compile(", line 3: .*" + words))
         self.assertRefused(self.check(ignore=b"one-admin * a\0b"), re.compile("NUL byte"))
@@ -178,7 +189,7 @@ class CommandTest(lab.LabTest):
         self.estate.lab_command("set", "password-cost", "fast")
         result = self.estate.run("localhsm", "check")
         self.assertEqual((result.status, result.data["passed"], result.data["verdict"]),
-                         (1, False, "Nothing was checked: there is no cluster."))
+                         (1, False, "Nothing was checked, because there are no clusters."))
         result = self.estate.run("localhsm", "check", "--fail-on", "never")
         self.assertEqual((result.status, result.data["passed"]), (0, False))
 

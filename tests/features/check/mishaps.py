@@ -205,8 +205,18 @@ class World:
     def careless_key(self):
         label = f"kek{self.chance.randrange(1000)}"
         line = self.pick((f"{AES} {label} --attributes wrap=true decrypt=true", f"{AES} {label}"))
-        if self.act([self.pick(CRYPTO_USERS)], line, lambda session: session.ask(line)) and self.pick((0, 1)):
+        owner = self.pick(CRYPTO_USERS)
+        if not self.act([owner], line, lambda session: session.ask(line)):
+            return
+        if self.pick((0, 1)):
             self.admin(f"key set-attribute --filter attr.label={label} --name trusted --value true")
+        self.new_export(owner, label)
+
+    def new_export(self, owner, wrapping):
+        """Creates a key that its owner exports with this wrapping key. The oracle finds out whether that works."""
+        line = f"{AES} for-{wrapping}"
+        if self.act([owner], line, lambda session: session.ask(line)):
+            self.known.exports.append((owner, f"for-{wrapping}", wrapping))
 
     # Mutual TLS
 
@@ -350,6 +360,9 @@ def make_sound(name, estate):
         world.register(person, FIRST_KEY)
     world.new_key("alice", [])
     world.new_key("bob", ["alice", "carol"])
+    world.act(["alice"], "create a wrapping key", lambda session: session.ask(
+        f"{AES} escrow --attributes wrap=true decrypt=true"))
+    world.new_export("alice", "escrow")
     if extra == "store":
         add_key_store(world)
     if extra == "mtls":

@@ -81,6 +81,13 @@ def try_keys(session, truth, name):
             truth.can.add(("change", reference))
 
 
+def try_exports(session, truth, name):
+    for owner, payload, wrapping in session.known.exports:
+        if owner == name and session.ask(f"key wrap aes-no-pad --payload-filter attr.label={payload} "
+                                         f"--wrapping-filter attr.label={wrapping}"):
+            truth.can.add(("export", owner, payload))
+
+
 def try_admin(session, truth, probe):
     """Whether one command with one approval brings a new user to all HSMs. If so, tries the other services."""
     session.as_admin(f"user create --username {probe}_TEAM --role crypto-user --password {PASSWORD}", "user")
@@ -103,6 +110,7 @@ def try_people(session, truth):
         if any(name in key.users for key in known.keys.values()) and session.login(name):
             look_at_keys(session, truth)
             try_keys(session, truth, name)
+            try_exports(session, truth, name)
     for name, person in known.people.items():
         if len(person.passwords) > 1 and name != "kmsuser" and session.login_with(name, person.passwords[0]):
             truth.can.add(("newest password", name))

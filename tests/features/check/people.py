@@ -67,6 +67,7 @@ class Knowledge:
     people: dict
     keys: dict = dataclasses.field(default_factory=dict)  # by reference
     quorum: dict = dataclasses.field(default_factory=dict)
+    exports: list = dataclasses.field(default_factory=list)  # (owner, label of the payload, label of the wrapping key)
     store: str = None
     kms_key: str = None
     has_deleted_hsms: bool = False

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import time
 import unittest
 
 import advice
@@ -28,6 +29,16 @@ store=$(localhsm kms create-custom-key-store --custom-key-store-name store --clo
 localhsm kms connect-custom-key-store --custom-key-store-id $store >&2
 localhsm kms create-key --origin AWS_CLOUDHSM --custom-key-store-id $store >&2
 printf %s $store"""
+
+# An intermediate CA under root.crt that expires in five days.
+SHORT_LIVED_CA = """set -e
+request() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -keyout "$1.key"; }
+[ -e root.crt ] || request root | openssl x509 -req -key root.key -days 3650 -out root.crt \\
+    -extfile <(echo basicConstraints=CA:TRUE)
+request middle | openssl x509 -req -CA root.crt -CAkey root.key -days 5 -out middle.crt \\
+    -extfile <(echo basicConstraints=CA:TRUE)
+"""
+KEK = "--attributes wrap=true decrypt=false extractable=false"
 
 
 def trust(label):
@@ -99,8 +110,8 @@ class Case(lab.LabTest):
     def repair(self, finding, *approval):
         """Runs its command as the user whom it names: in bash on a terminal, or in a session if it says so."""
         name = finding.get("run-as")
-        self.assertEqual(bool(re.search(f"Run this as (an admin|{name})\\.", finding["message"])), bool(name), finding)
-        self.assertEqual("interactive session, and add --approval" in finding["message"], bool(approval), finding)
+        self.assertEqual(bool(re.search(f"command as (an admin|{name})\\.", finding["message"])), bool(name), finding)
+        self.assertEqual("interactive session and add --approval" in finding["message"], bool(approval), finding)
         self.assertEqual(finding.get("approval"), approval[0] if approval else None)
         if approval:
             password = f" --password {PASSWORD}" if "password" in finding["command"] else ""
@@ -225,6 +236,15 @@ class Rules(Case):
         self.on("single").run("configure-cli", "--disable-key-availability-check", check=True)
         self.quiet("key-availability")
 
+    def test_key_availability_of_a_cluster_that_this_host_does_not_use(self):
+        self.on("single")
+        os.remove(self.estate.config_path())
+        report = check(self.estate)
+        self.assertEqual((report["counts"]["critical"], report["not-checked"]), (0, []))
+        self.assertIn("key-availability", [each.get("rule") for each in report["limits"]])
+        self.estate.write(self.estate.config_path(), "{")
+        self.assertIn("key-availability", unchecked(check(self.estate)))
+
     # Lock-out
 
     def test_admins_locked(self):
@@ -265,12 +285,12 @@ class Rules(Case):
             self.do("alice", f"{AES} payroll")
             for name in "admin", *recipes.OFFICERS:
                 lock(self.estate, name)
-        self.waits("admins-locked", "critical", says="(payroll). So no command is safe")
+        self.waits("admins-locked", "critical", says="(payroll). No command is offered")
         collect(self.estate, "alice")
         listed, = self.of("admins-locked", report=check(self.estate, "--lists", "lists"))
-        self.assertRegex(listed["message"], "First follow AWS's page.*No command is safe")
+        self.assertRegex(listed["message"], "First try the procedure in AWS's guide.*No command is offered")
         self.repair(self.finds("inconsistent-key", "warning", "payroll"))
-        self.repair(self.finds("admins-locked", "critical", says=f"delete {first}, and only then"))
+        self.repair(self.finds("admins-locked", "critical", says=f"Delete {first}, and create replacements"))
         self.do("alice", "key set-attribute --filter attr.label=payroll --name encrypt --value true")
 
     def test_admins_locked_on_different_hsms(self):
@@ -279,7 +299,7 @@ class Rules(Case):
         for name, away in ("admin", first), ("officer1", second):
             with Away(self.estate, away):
                 lock(self.estate, name)
-        self.repair(self.finds("admins-locked", "critical", says="admin can unlock officer1"))
+        self.repair(self.finds("admins-locked", "critical", says="admin can unlock user officer1"))
         self.repair(self.finds("admin-password", "warning"))
         self.repair(self.finds("locked-user", "warning", "admin"))
         self.assertEqual(hsms(self.estate), before)
@@ -288,7 +308,7 @@ class Rules(Case):
         self.do_away("three", new_password("admin"))
         self.quiet("admin-password")
         self.do_away("hsm2m", new_password("admin"), create("carol"))
-        self.waits("inconsistent-user", "warning", "carol", says="No admin is sure")
+        self.waits("inconsistent-user", "warning", "carol", says="at least one admin can log in")
         self.repair(self.finds("admin-password", "warning"))
         self.repair(self.finds("inconsistent-user", "warning", "carol"))
 
@@ -297,14 +317,14 @@ class Rules(Case):
         self.listed("one-admin")
         self.repair(self.finds("one-admin", "warning", "admin"))
         lock(self.estate, "admin2")
-        self.repair(self.finds("one-admin", "warning", "admin", says="unlocks admin2"))
+        self.repair(self.finds("one-admin", "warning", "admin", says="unlock user admin2"))
 
     def test_quorum_unmet(self):
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 3))
         self.quiet("quorum-unmet")
         self.approved("admin", "user delete --username officer2 --role admin", "user", "admin officer1 officer2")
-        self.finds("quorum-unmet", "critical", "user", says="Lower the value")
+        self.finds("quorum-unmet", "critical", "user", says="Lower the quorum value")
         self.listed("quorum-unmet")
         self.do("admin", SET_QUORUM.format("user", 2))
         self.quiet("quorum-unmet")
@@ -318,7 +338,7 @@ class Rules(Case):
                 self.approved("admin", SET_QUORUM.format(service, 2), "quorum", "admin officer1 officer2")
             self.approved("admin", delete.format(2), "user", "admin officer1")
         self.waits("inconsistent-policy", "warning", "user", says="again to 2")
-        self.repair(self.finds("quorum-unmet", "critical", "user", says="finishes the deletion of the user officer2"))
+        self.repair(self.finds("quorum-unmet", "critical", "user", says="earlier deletion of user officer2"))
         self.approved("admin", delete.format(1), "user", "admin officer1")
         self.waits("quorum-unmet", "critical", "user", says="backup")
 
@@ -355,7 +375,7 @@ class Rules(Case):
         guessed = self.estate.run("localhsm", "check", env={"LOCALHSM_GUESS": "LOCKED_APPROVER"}).data
         self.assertEqual([len(self.of(rule, report=guessed)) for rule in ("quorum-unmet", "key-quorum-unmet")], [1, 1])
         for subject in "user", "pair":
-            self.repair(self.finds("locked-approver", "warning", subject, says="a guess (LOCKED_APPROVER)"),
+            self.repair(self.finds("locked-approver", "warning", subject, says="but AWS might not"),
                         "user", "admin officer1 officer2")
 
     def test_no_repair_removes_a_registration_that_a_quorum_needs(self):
@@ -364,9 +384,9 @@ class Rules(Case):
             users.mfa("officer2", "admin")
         self.do("admin", SET_QUORUM.format("cluster", 3))
         self.estate.session(*[login("officer2", "Wrong-Passw0rd")] * 18, env={"LOCALHSM_GUESS": "MFA_BEFORE_PASSWORD"})
-        self.waits("locked-user", "warning", "officer2", says="the service cluster needs the registration of officer2")
+        self.waits("locked-user", "warning", "officer2", says="officer2, and the quorum for the 'cluster' service")
         self.do("admin", SET_QUORUM.format("cluster", 2))
-        self.repair(self.finds("locked-user", "warning", "officer2", says="must register for the quorum again"))
+        self.repair(self.finds("locked-user", "warning", "officer2", says="must register a quorum signing key again"))
 
     def test_quorum_no_spare(self):
         self.on("three")
@@ -401,7 +421,7 @@ class Rules(Case):
     def test_key_quorum_no_spare(self):
         self.make_quorum_keys()
         self.quiet("key-quorum-no-spare", "trio")
-        self.finds("key-quorum-no-spare", "warning", "pair", says="Have alice share it")
+        self.finds("key-quorum-no-spare", "warning", "pair", says="Have alice share the key")
         self.listed("key-quorum-no-spare", "alice")
         selector = "--filter attr.label=pair"
         self.approved("alice", f"key share {selector} --username carol --role crypto-user", "key-management",
@@ -440,7 +460,7 @@ class Rules(Case):
         self.localhsm("clock advance --by 3651d")
         self.finds("mtls-anchor", "critical", says=f"No client can connect to {away}. The other HSMs still work")
         self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {away}")
-        self.finds("mtls-anchor", "warning", says="deregister this one")
+        self.finds("mtls-anchor", "warning", says="deregister the old trust anchor")
 
     def test_mtls_client(self):
         self.on("mtls")
@@ -449,7 +469,28 @@ class Rules(Case):
         self.localhsm("clock advance --by 1826d")
         self.assertEqual(self.estate.cli("user", "list").status, 1)
         self.waits("mtls-client", "critical", says="its certificate has expired")
-        self.waits("one-admin", "warning", says="First repair mutual TLS")
+        self.waits("one-admin", "warning", says="First fix the mutual TLS")
+
+    def test_mtls_client_expiry(self):
+        self.on("mtls")
+        self.do("admin", ENFORCE)
+        self.quiet("mtls-client-expiry")
+        self.localhsm("clock advance --by 1820d")
+        self.waits("mtls-client-expiry", "warning", says="The client certificate in")
+        os.remove(self.estate.path("ssl-client.pem"))
+        self.assertLessEqual({"mtls-client", "mtls-client-expiry"}, unchecked(check(self.estate)))
+
+    def test_mtls_client_expiry_of_an_intermediate_ca(self):
+        self.on("mtls").shell(SHORT_LIVED_CA + """
+            request app | openssl x509 -req -CA middle.crt -CAkey middle.key -days 900 -out app.crt \\
+                -extfile <(echo basicConstraints=CA:FALSE)
+            cat middle.crt >>app.crt
+            configure-cli --client-cert-hsm-tls-file app.crt --client-key-hsm-tls-file app.key""")
+        self.do("admin", ENFORCE)
+        self.waits("mtls-client-expiry", "warning", says="An intermediate or root CA certificate in")
+        self.localhsm("clock advance --by 6d")
+        self.quiet("mtls-client-expiry")
+        self.finds("mtls-client", "critical")
 
     def test_mtls_client_hides_a_lock(self):
         other, hsm = hsms(self.on("mtls"))
@@ -459,7 +500,7 @@ class Rules(Case):
         self.estate.shell("""cd "$LOCALHSM_CLIENT/etc"
             jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' cloudhsm-cli.cfg >new
             mv new cloudhsm-cli.cfg""")
-        self.finds("mtls-client", "critical", says=f"Then alice cannot log in, because of a lock on {hsm}.")
+        self.finds("mtls-client", "critical", says=f"alice won't be able to log in, because the user is locked on {hsm}")
 
     # Consistency
 
@@ -517,7 +558,7 @@ class Rules(Case):
         for away, name in zip(hsms(self.estate), ("encrypt", "derive")):
             with Away(self.estate, away):
                 self.do("alice", f"key set-attribute --filter attr.label=key --name {name} --value true")
-        self.waits("inconsistent-key", "warning", says="do not show which HSM is right")
+        self.waits("inconsistent-key", "warning", says="don't show which HSM has the correct version")
 
     def test_key_unusable(self):
         self.on("hsm2m")
@@ -565,7 +606,27 @@ class Rules(Case):
     def test_two_hsms(self):
         self.on("hsm2m")
         self.listed("two-hsms")
-        self.repair(self.finds("two-hsms", "advice"))
+        self.repair(self.finds("two-hsms", "advice", says="If one fails, no key can be used"))
+
+    def test_no_hsm_is_offered_beyond_a_quota(self):
+        for quota in "quota-hsms", "quota-hsms-per-cluster":
+            self.on("hsm2m")
+            self.localhsm(f"set {quota} --number 2")
+            self.waits("two-hsms", "advice", says=f"localhsm set {quota} --number 3")
+            self.localhsm(f"set {quota} --number 3")
+            self.repair(self.finds("two-hsms", "advice"))
+
+    def test_clusters_share_the_quota_of_their_region(self):
+        self.on("hsm2m").up("other")
+        self.localhsm("set quota-hsms --number 5")
+        self.assertEqual(["command" in each for each in self.of("two-hsms")], [True, False])
+        self.estate.up("third", "--hsms", "1")
+        self.localhsm("set quota-hsms --number 6")
+        self.estate.up("fourth", "--hsms", "1")
+        self.estate.shell("mkdir lists; localhsm cloudhsmv2 describe-clusters >lists/clusters.json")
+        for finding in self.of("two-hsms", report=check(self.estate, "--lists", "lists")):
+            self.assertNotIn("command", finding)
+            self.assertIn("default quota is 6", finding["message"])
 
     def test_one_zone(self):
         zone = describe(self.on("single"))["Hsms"][0]["AvailabilityZone"]
@@ -582,7 +643,7 @@ class Rules(Case):
         self.localhsm("set lag realistic")
         create_hsm, wait = self.finds("one-hsm", "warning")["command"].split(" && ")
         self.type(create_hsm, {})
-        self.waits("one-admin", "warning", says="Wait until the new HSM is ACTIVE")
+        self.waits("one-admin", "warning", says="wait until the new HSM is ACTIVE")
         self.assertEqual(self.finds("one-hsm", "warning", says="being created")["command"], wait)
         self.repair(self.finds("one-hsm", "warning"))
 
@@ -658,8 +719,8 @@ class Rules(Case):
         self.on("none")
         public = {"key-type": "ec", "class": "public-key", "curve": "secp256r1"}
         for hsm_type, kind, count, says in (
-                ("hsm1.medium", {}, 2969, []), ("hsm1.medium", {}, 2970, ["2970 keys, and room for 3300"]),
-                ("hsm2m.medium", public, 3000, ["3000 asymmetric keys, and room for 3333"])):
+                ("hsm1.medium", {}, 2969, []), ("hsm1.medium", {}, 2970, ["2970 keys, and the limit is 3300"]),
+                ("hsm2m.medium", public, 3000, ["3000 asymmetric keys, and the limit is 3333"])):
             report = self.saved(lists.collected(lists.CLUSTER, PEOPLE, many_keys(count, **kind), HsmType=hsm_type))
             self.assertEqual([re.search(r"has (.*?)\.", each["message"])[1]
                               for each in self.of("key-capacity", report=report)], says)
@@ -669,7 +730,7 @@ class Rules(Case):
         self.do("admin", *(create(f"user{number}") for number in range(220)))
         self.quiet("user-capacity")
         self.do("admin", create("last"))
-        self.finds("user-capacity", "warning", says="225 users, and room for 250")
+        self.finds("user-capacity", "warning", says="225 users, and the limit is 250")
         self.listed("user-capacity")
 
     # Protection
@@ -685,6 +746,15 @@ class Rules(Case):
         self.do("admin", SET_QUORUM.format("user", 2))
         self.repair(self.finds("no-quorum", "advice", says="lowering"))
 
+    def test_no_mtls_quorum(self):
+        self.on("three")
+        self.quiet("no-mtls-quorum")
+        self.do("admin", SET_QUORUM.format("user", 2))
+        self.finds("no-mtls-quorum", "advice", says="'cluster' service")
+        self.listed("no-mtls-quorum")
+        self.do("admin", SET_QUORUM.format("cluster", 2))
+        self.quiet("no-mtls-quorum")
+
     def test_admin_mfa(self):
         self.on("three")
         self.finds("admin-mfa", "advice", "officer1")
@@ -692,6 +762,13 @@ class Rules(Case):
             users.mfa("officer1", "admin")
         self.quiet("admin-mfa", "officer1")
         self.listed("admin-mfa")
+
+    def make_trusted_key(self):
+        self.do("alice", f"{AES} trusted {KEK}")
+        self.do("admin", trust("trusted"))
+
+    def turn_off(self, label, attribute):
+        self.do("alice", f"key set-attribute --filter attr.label={label} --name {attribute} --value false")
 
     def test_extractable_key(self):
         for recipe in "hsm2m", "hsm1":
@@ -701,14 +778,30 @@ class Rules(Case):
                     "key generate-asymmetric-pair ec --curve secp256r1 --public-label pub --private-label priv")
             self.assertEqual({each["label"] for each in self.of("extractable-key")}, {"open", "priv"})
             self.listed("extractable-key", "alice")
+            self.waits("extractable-key", "advice", "open", says="no trusted AES key")
+            self.make_trusted_key()
             for label in "open", "priv":
                 self.repair(self.finds("extractable-key", "advice", label))
         self.make_quorum_keys()
-        self.waits("extractable-key", "advice", "pair", says="First repair the other findings")
+        self.make_trusted_key()
+        self.waits("extractable-key", "advice", "pair", says="First fix the other problems")
         self.repair(self.finds("extractable-key", "advice", "trio"),
                     "key-management", "alice bob", "--filter attr.label=trio")
         self.do("alice", f"{AES} fixed --attributes modifiable=false")
         self.assertNotIn("command", self.finds("extractable-key", "advice", "fixed"))
+
+    def test_no_command_breaks_an_export(self):
+        self.on("hsm2m")
+        self.make_trusted_key()
+        self.do("alice", f"{AES} data")
+        self.do("bob", f"{AES} kek {KEK}")
+        self.assertIn("command", self.finds("extractable-key", "advice", "data"))
+        self.do("bob", "key share --filter attr.label=kek --username alice --role crypto-user")
+        self.waits("extractable-key", "advice", "data", says="(kek)")
+        self.do("bob", "key delete --filter attr.label=kek",
+                "key generate-asymmetric-pair rsa --modulus-size-bits 2048 --public-exponent 65537 "
+                "--public-label partner --private-label unused --public-attributes wrap=true")
+        self.waits("extractable-key", "advice", "data", says="(partner)")
 
     def test_wrap_and_decrypt(self):
         for recipe in "hsm2m", "hsm1":
@@ -716,10 +809,11 @@ class Rules(Case):
             self.do("alice", f"{AES} wraps --attributes wrap=true decrypt=false",
                     *(f"{AES} {label} --attributes wrap=true decrypt=true" for label in ("both", "trusted")))
             self.do("admin", trust("trusted"))
-            self.quiet("wrap-and-decrypt", "wraps")
             self.listed("wrap-and-decrypt", "alice")
-            self.repair(self.finds("wrap-and-decrypt", "advice", "both"))
-            self.repair(self.finds("wrap-and-decrypt", "warning", "trusted"))
+            for label, severity, attribute in ("both", "advice", "wrap"), ("trusted", "warning", "decrypt"):
+                self.waits("wrap-and-decrypt", severity, label, says="key set-attribute")
+                self.turn_off(label, attribute)
+            self.quiet("wrap-and-decrypt")
 
     def test_wrap_and_decrypt_by_the_halves_of_a_pair(self):
         self.on("keys")
@@ -728,10 +822,13 @@ class Rules(Case):
         self.finds("wrap-and-decrypt", "advice", "wrapping", says="(unwrapping)")
         self.do("admin", trust("wrapping"))
         self.listed("wrap-and-decrypt", "alice")
-        for label in "wrapping", "unwrapping":
-            self.waits("trusted-key", "advice", label, says="other findings of the key pair")
-        self.repair(self.finds("wrap-and-decrypt", "warning", says="(wrapping) can wrap"))
-        # The half with the lower reference comes first.
+        self.waits("trusted-key", "advice", "wrapping", says="reported for this key pair")
+        self.waits("wrap-and-decrypt", "warning", says="(wrapping) can wrap")
+        self.waits("trusted-unwrap", "advice", "unwrapping", says="belongs to a trusted public key")
+        for attribute in "decrypt", "unwrap":
+            self.turn_off("unwrapping", attribute)
+        self.do("alice", "key set-attribute --filter attr.label=unwrapping --name extractable --value false")
+        # The key with the lower reference is repaired first.
         for label in sorted(("unwrapping", "wrapping"), key=lambda each: "command" not in self.finds(
                 "trusted-key", "advice", each)):
             self.repair(self.finds("trusted-key", "advice", label))
@@ -741,7 +838,7 @@ class Rules(Case):
         self.do("alice", f"{AES} kek --attributes wrap=true decrypt=true")
         with Away(self.estate, away):
             self.do("alice", "key set-attribute --filter attr.label=kek --name decrypt --value false")
-        self.waits("wrap-and-decrypt", "advice", "kek", says="First make the HSMs agree")
+        self.waits("wrap-and-decrypt", "advice", "kek", says="First make the key consistent")
         self.listed("wrap-and-decrypt", "alice")
 
     def test_trusted_key(self):
@@ -753,8 +850,23 @@ class Rules(Case):
             self.listed("trusted-key", "alice")
             self.repair(self.finds("trusted-key", "advice", "kept"))
             if recipe == "hsm2m":
+                self.waits("trusted-key", "advice", "open", says="permanently prevents exporting")
+                self.turn_off("open", "extractable")
                 self.repair(self.finds("trusted-key", "advice", "open"))
-        self.assertNotIn("command", self.finds("trusted-key", "advice", "open", says="stays extractable"))
+        self.waits("trusted-key", "advice", "open", says="can't make an existing key non-extractable")
+
+    def test_trusted_unwrap(self):
+        self.on("hsm2m")
+        self.do("alice", f"{AES} kek {KEK} unwrap=true")
+        self.quiet("trusted-unwrap")
+        self.do("admin", trust("kek"))
+        self.waits("trusted-unwrap", "advice", "kek", says="no unwrap template")
+        collect(self.estate, "alice")
+        report = check(self.estate, "--lists", "lists")
+        self.assertEqual(self.of("trusted-unwrap", report=report), [])
+        self.assertIn("(kek)", str([each for each in report["limits"] if each.get("rule") == "trusted-unwrap"]))
+        self.turn_off("kek", "unwrap")
+        self.quiet("trusted-unwrap")
 
     def test_transport_key(self):
         self.on("hsm2m")
@@ -777,8 +889,8 @@ class Rules(Case):
         self.on("bare")
         report = self.saved(lists.collected(lists.CLUSTER, PEOPLE, many_keys(1), State="MODIFY_IN_PROGRESS",
                                             HsmType="hsm1.medium"))
-        for rule in "old-hsm-type", "two-hsms", "one-admin", "extractable-key":
-            self.assertRegex(self.of(rule, report=report)[0]["message"], "migration.* end")
+        for rule in "old-hsm-type", "two-hsms", "one-admin":
+            self.assertRegex(self.of(rule, report=report)[0]["message"], "migration.* finish")
 
     def test_retired_algorithm(self):
         self.on("nonfips")
@@ -809,6 +921,19 @@ class Rules(Case):
         self.assertEqual([each["severity"] for each in self.of("certificate-expiry")], ["critical"] * 2)
         self.assertEqual(self.estate.cli("user", "list").status, 1)
 
+    def test_certificate_expiry_of_an_intermediate_ca(self):
+        self.on("bare")
+        self.localhsm(f"cloudhsmv2 create-hsm --cluster-id {self.cluster} --availability-zone us-east-1a")
+        self.estate.shell(SHORT_LIVED_CA + f"""
+            localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Certificates.ClusterCsr' --output text |
+                openssl x509 -req -CA middle.crt -CAkey middle.key -days 900 -out cluster.crt
+            cat middle.crt root.crt >chain.crt
+            localhsm cloudhsmv2 initialize-cluster --cluster-id {self.cluster} --signed-cert file://cluster.crt \\
+                --trust-anchor file://chain.crt
+            localhsm join
+            cloudhsm-cli cluster activate --password {PASSWORD}""")
+        self.finds("certificate-expiry", "warning", says="intermediate")
+
     # Applications
 
     def test_duplicate_label(self):
@@ -818,7 +943,8 @@ class Rules(Case):
         self.do("bob", f"{AES} same")
         self.quiet("duplicate-label")
         self.do("bob", "key share --filter attr.label=same attr.class=secret-key --username alice --role crypto-user")
-        self.assertEqual([each["message"][:18] for each in self.of("duplicate-label")], ["alice sees 2 keys "] * 2)
+        self.assertEqual([each["message"].partition(" keys")[0] for each in self.of("duplicate-label")],
+                         ["User alice has access to 2 secret"] * 2)
         self.listed("duplicate-label", "alice", "bob")
 
     def test_duplicate_label_on_one_hsm(self):
@@ -858,7 +984,7 @@ class Rules(Case):
         store = self.make_key_store()
         self.quiet("key-store-broken")
         self.do("admin", new_password("kmsuser"))
-        finding = self.finds("key-store-broken", "critical", store, says="another password")
+        finding = self.finds("key-store-broken", "critical", store, says="doesn't match")
         for user in pin("alice", "crypto-user"), {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": "admin:Wrong-passw0rd"}:
             self.assertNotEqual(self.estate.run("bash", "-c", finding["command"], env=user).status, 0)
             self.assertEqual(self.finds("key-store-broken", "critical", store), finding)
@@ -869,7 +995,37 @@ class Rules(Case):
         for step in "disconnect", "connect":
             self.localhsm(f"kms {step}-custom-key-store --custom-key-store-id {store}")
         self.listed("key-store-broken")
-        self.repair(self.finds("key-store-broken", "critical", says="FAILED with USER_LOCKED_OUT"))
+        self.repair(self.finds("key-store-broken", "critical", says="error code is USER_LOCKED_OUT"))
+        self.assertTrue(self.kms_works())
+
+    def test_key_store_orphaned(self):
+        self.on("hsm2m")
+        store = self.make_key_store()
+        self.quiet("key-store-orphaned")
+        self.localhsm("clock advance --by 1d")
+        clone = self.estate.up("clone", "--source-backup-id", self.backups()[0])["cluster-id"]
+        for hsm in hsms(self.estate):
+            self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsm}")
+        self.localhsm(f"cloudhsmv2 delete-cluster --cluster-id {self.cluster}")
+        self.estate.run("configure-cli", "remove-cluster", "--cluster-id", self.cluster, check=True)
+        self.assertFalse(self.kms_works())
+        self.waits("key-store-orphaned", "critical", store, says=self.cluster)
+        self.listed("key-store-orphaned")
+        self.assertRegex(self.estate.run("localhsm", "check", "--output", "junit").stdout,
+                         r'name="key-store-orphaned" time="0">\s*<failure')
+        for form in "table", "html":
+            self.assertRegex(self.localhsm(f"status --output {form}").stdout, f"Critical: .*{store}")
+        self.assertEqual(check(self.estate, "--cluster-id", clone)["counts"]["critical"], 0)
+
+        # Output that was saved by hand might be filtered, so it doesn't prove that the cluster is gone.
+        self.estate.shell(f"""mkdir part; localhsm kms describe-custom-key-stores >part/stores.json
+            localhsm cloudhsmv2 describe-clusters --filters clusterIds={clone} >part/clusters.json""")
+        report = check(self.estate, "--lists", "part")
+        self.assertEqual((report["counts"]["critical"], "key-store-orphaned" in unchecked(report)), (0, True))
+
+        for step in "disconnect-{}", f"update-{{}} --cloud-hsm-cluster-id {clone}", "connect-{}":
+            self.localhsm("kms " + step.format(f"custom-key-store --custom-key-store-id {store}"))
+        self.quiet("key-store-orphaned")
         self.assertTrue(self.kms_works())
 
     def test_kms_key(self):
@@ -881,9 +1037,9 @@ class Rules(Case):
         self.localhsm(f"fault set --hsm-id {hsms(self.estate)[1]} --kind lost-write")
         self.do("kmsuser", "key delete --filter attr.class=secret-key")
         self.finds("kms-key", "warning", says="was deleted")
-        self.waits("inconsistent-key", "warning", says="depends on it")
+        self.waits("inconsistent-key", "warning", says="depends on this key")
         self.localhsm(f"cloudhsmv2 delete-hsm --cluster-id {self.cluster} --hsm-id {hsms(self.estate)[1]}")
-        self.waits("kms-key", "critical", says="is gone")
+        self.waits("kms-key", "critical", says="no longer exists")
 
     # Lists
 
@@ -916,6 +1072,37 @@ class Rules(Case):
             path.write_text(text)
         self.estate.write("lists/cluster/users.json", '{"error_code": 0, "data": {"users": []}}')
         self.assertEqual((self.check_lists().status, self.check_lists("--ignore", "accepted").status), (1, 0))
+
+    def test_old_list(self):
+        self.on("none")
+        for days, count in (29, 0), (31, 1):
+            saved = time.time() - days * 86400
+            files = lists.collected(lists.CLUSTER, PEOPLE, [], time.strftime("%FT%TZ", time.gmtime(saved)))
+            self.assertEqual([each["severity"] for each in self.of("old-list", report=self.saved(files))],
+                             ["warning"] * count)
+            # Without a collection date, the age of the files counts.
+            os.remove(self.estate.path("saved", lists.CLUSTER, "origin.json"))
+            for path in pathlib.Path(self.estate.path("saved")).rglob("*.json"):
+                os.utime(path, (saved, saved))
+            self.assertEqual(len(self.of("old-list", report=check(self.estate, "--lists", "saved"))), count)
+
+    def test_dates_in_common_formats(self):
+        self.on("none")
+        for date in ("2025-03-01 12:00:00+00:00", "2025-03-01t12:00:00z", "2025-03-01T14:00:00.000+0200",
+                     "2025-03-01 07:00:00 -0500 EST", "2025-03-01 12:00:00 UTC", "Sat, 01 Mar 2025 12:00:00 GMT",
+                     "20250301T120000Z", "/Date(1740830400000)/", 1740830400, 1740830400000, "1740830400.0"):
+            report = self.saved(lists.collected(lists.CLUSTER, PEOPLE, [], date))
+            self.assertEqual(report["clusters"][0].get("listed-at"), "2025-03-01T12:00:00Z", date)
+
+    def test_a_date_that_cannot_be_parsed_is_reported(self):
+        self.on("none")
+        for date in "03/01/2025 12:00:00", "2025-03-01 12:00:00 PST", "2025-02-30T12:00:00Z":
+            backup = {"BackupId": "backup-abcdefghijk", "ClusterId": lists.CLUSTER, "BackupState": "READY",
+                      "CreateTimestamp": date}
+            report = self.saved({**lists.collected(lists.CLUSTER, PEOPLE, []), "backups.json": {"Backups": [backup]}})
+            damage, = self.of("damaged-list", report=report)
+            self.assertIn(f"CreateTimestamp: the date '{date}'", damage["message"])
+            self.assertIn("CreateTimestamp", self.of("missing-list", "backups", report)[0]["message"])
 
     def test_missing_list(self):
         self.collect_whole()
@@ -1005,7 +1192,7 @@ class Whole(Case):
         with recipes.Registering(self.estate) as users:
             recipes.make_user_keys(self.estate, "admin")
             users.mfa("admin", "admin")
-        finding = self.finds("one-admin", "warning", says="second factor: type it in an interactive session")
+        finding = self.finds("one-admin", "warning", says="MFA, so enter the command in an interactive session")
         line = "user create --username admin2 --role admin"
         self.assertEqual((finding["session-command"], finding["command"]), (line, f"cloudhsm-cli {line}"))
         self.assertIn(f"cloudhsm-cli {line}", self.estate.run("localhsm", "check", "--output", "csv").stdout)
@@ -1018,7 +1205,7 @@ class Whole(Case):
         self.estate.lab_command("fault", "set", "--hsm-id", hsms(self.estate)[1], "--kind", "lost-write")
         self.do("alice", "key delete --filter attr.label=old")
         os.remove(self.estate.config_path())
-        self.waits("inconsistent-key", "warning", says="from a client that has only this cluster")
+        self.waits("inconsistent-key", "warning", says="a client that is configured for only this cluster")
 
     def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
         away = hsms(self.on("sdk3"))[1]
@@ -1041,7 +1228,7 @@ class Whole(Case):
         os.mkdir(self.estate.path("lists"))
         self.estate.write("lists/log", self.estate.run("key_mgmt_util", stdin="listUsers\nexit\n").stdout)
         finding, = self.of("locked-user", report=check(self.estate, "--lists", "lists"))
-        self.assertIn("It needs Client SDK 5", finding["message"])
+        self.assertIn("requires a Client SDK 5", finding["message"])
 
     def test_lists_of_client_sdk_3(self):
         self.on("sdk3")

@@ -100,7 +100,7 @@ def harm(known, before, after):
         if ability[0] in ("use", "change", "list"):
             key = known.keys[ability[1]]
             return key.is_wanted and known.people[key.owner].is_wanted and ability[2:] in ((), (key.owner,))
-        return ability[0] != "newest password" or known.people[ability[1]].is_wanted
+        return ability[0] not in ("newest password", "export") or known.people[ability[1]].is_wanted
 
     undone = {(*what, "undone") for what, wanted in wishes(known).items() if what in before.seen and what in after.seen
               and after.seen[what] not in (wanted, MIXED, before.seen[what])}
@@ -263,6 +263,16 @@ class Worlds(lab.LabTest):
             trial = Trial(self.lab, name, [])
             truth, own, _ = trial.judge(State(trial.estate), "estate", False)
             self.assertEqual((owed(trial.known) - truth.can, own["counts"]["critical"]), (set(), 0), name)
+            self.assertIn(("export", "alice", "for-escrow"), truth.can)
+
+    def test_a_repair_that_breaks_an_export_counts_as_harm(self):
+        trial = Trial(self.lab, "pair", [])
+        before = find_truth(State(trial.estate), trial.known, False)
+        finding = {"rule": "extractable-key", "run-as": "alice", "command": "cloudhsm-cli key set-attribute "
+                   "--filter attr.label=for-escrow --name wrap-with-trusted --value true"}
+        trial.paste(finding, "estate")
+        after = find_truth(State(trial.estate), trial.known, False)
+        self.assertEqual(harm(trial.known, before, after), {("export", "alice", "for-escrow")})
 
     def test_fixed_seeds(self):
         counts = try_seeds(self.lab, SEEDS)

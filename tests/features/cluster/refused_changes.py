@@ -167,7 +167,7 @@ class RepairTest(ThreeHsmsTest):
             self.estate.ask(*change, as_user=ADMIN)
         admin, bob = self.items()
         self.assertIn("user change-password --username admin", admin["command"])
-        self.assertIn("No admin is sure to log in to all HSMs. Repair that first", bob["advice"])
+        self.assertIn("First make sure that at least one admin can log in to all HSMs", bob["advice"])
         self.estate.ask(*change, as_user={**ADMIN, "CLOUDHSM_PIN": "admin:Another1!"})
         bob, = self.items()
         self.assertIn("user create", bob["command"])

@@ -258,7 +258,7 @@ class Obstacles(PlanCase):
         self.assertEqual(rows[""]["new-label"], rows[""]["key-reference"])
         self.assertEqual([user_routes(plan)[name] for name in ("admin", "alice", "frank", "kmsuser")],
                          ["exists", "create", "undecided", "stays"])
-        self.assertRegex(said(plan, "first"), "Repair the source.*quorum cannot be met: unapproved.*owner: locked")
+        self.assertRegex(said(plan, "first"), "Repair the source.*quorum can't be met: unapproved.*missing: locked")
         self.assertIn("Owners who log in: alice, carol.", plan["verdict"]["present"])
         self.assertIn("Approvers, for each key with a quorum: carol, dave.", plan["verdict"]["present"])
 

@@ -91,7 +91,7 @@ class ThrowAway(ListsCase):
     def test_errors_name_the_clusters_of_the_lists(self):
         both = {**cluster_files([]), **cluster_files([], OTHER)}
         self.assertUsage(self.run_plan(both, "--to", "kms"), "--source-cluster-id", CLUSTER, OTHER)
-        self.assertIn(f"no cluster {OTHER} in the lists, only {CLUSTER}",
+        self.assertIn(f"cluster {OTHER}. It contains only {CLUSTER}",
                       self.run_plan(cluster_files([]), "--destination-cluster-id", OTHER).data)
         self.assertIn("no users or keys of a source",
                       self.run_plan(cluster_files([]), "--destination-cluster-id", CLUSTER).data)

@@ -74,13 +74,13 @@ class StatusTest(LabTest):
         self.assertEqual((cluster["state"], cluster["health"]), ("ACTIVE", "unreachable"))
         self.assertEqual([hsm["faults"] for hsm in cluster["hsms"]], [["unreachable"]] * 2)
         screen = self.screen()
-        self.assertIn("Clients cannot connect", screen)
+        self.assertIn("Clients can't connect", screen)
         self.assertEqual([line.split()[:5] for line in screen.splitlines() if line.startswith("cluster-")],
                          [[self.cluster, "hsm2m.medium", "FIPS", "ACTIVE", "2"]])
         self.assertEqual(self.status("--region", "eu-west-1")["other-regions"][0]["clusters-not-ok"], 1)
-        self.assertIn("no clusters in eu-west-1, but 1 elsewhere: localhsm status --region us-east-1\n",
+        self.assertIn("no clusters in eu-west-1, but 1 in other Regions (try 'localhsm status --region us-east-1')\n",
                       self.screen("--region", "eu-west-1"))
-        self.estate.shell(screen.split("To end this: ")[1].splitlines()[0])
+        self.estate.shell(screen.split("To clear the fault: ")[1].splitlines()[0])
         self.assert_healthy()
 
     def test_a_user_is_repaired_although_the_fault_is_still_there(self):
@@ -127,17 +127,17 @@ class StatusTest(LabTest):
         self.estate.ask("user", "create", *spare, "--password", PASSWORD, as_user=ADMIN)
         with self.missed_by(self.hsms[1]):
             self.estate.ask("user", "change-password", *spare, "--password", "Other-passw0rd", as_user=ADMIN)
-        self.assertIn("Run this as admin.", self.repair(ADMIN)["advice"])
+        self.assertIn("Run the command as admin.", self.repair(ADMIN)["advice"])
         self.estate.ask("user", "delete", *spare, as_user=ADMIN)
         with self.missed_by(self.hsms[1]):
             self.estate.ask("user", "change-password", "--username", "admin", "--role", "admin", "--password",
                             "Other-passw0rd", as_user=ADMIN)
-        self.assertIn("once with each of them", self.status()["inconsistent"]["items"][0]["advice"])
+        self.assertIn("once with each old password", self.status()["inconsistent"]["items"][0]["advice"])
         self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", self.hsms[1])
         self.assertEqual(self.status()["clusters"][0]["health"], "one-hsm")
         self.assertIn("The cluster cannot be used.", self.page())
         self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
-        self.assertIn("The cluster is healthy.", self.page())
+        self.assertRegex(self.page(), r'"verdict warning">\s*<p><strong>The cluster is usable, but has warnings\.')
 
     def rows(self, section):
         """The texts of the cells of a table of the page."""
@@ -193,11 +193,24 @@ class StatusTest(LabTest):
             self.estate.ask("key", "delete", "--filter", f"attr.label={label}", "--cluster-id", cluster, as_user=ALICE)
         self.assertIn("alpha, bravo, delta, echo", self.estate.lab_command("report", "--output", "text").stdout)
 
+    def test_only_a_cluster_without_warnings_is_green(self):
+        self.assertIn('"verdict warning"', self.page())
+        self.estate.ask("user", "create", "--username", "spare", "--role", "admin", "--password", PASSWORD,
+                        as_user=ADMIN)
+        self.assertRegex(self.page(), r'"verdict good">\s*<p><strong>The cluster is healthy\.')
+
+    def test_a_twin_is_labeled(self):
+        self.assertNotIn('id="twins"', self.page())
+        self.estate = self.lab.estate("listed")
+        self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD)
+        self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.* is a twin')
+        self.assertIn("This is a twin", self.screen("--region", "eu-west-1"))
+
     def test_a_locked_user_is_named(self):
         self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 11)
         self.assertIn("3 users (1 locked: bob)", self.screen())
-        self.assertIn("Warning: User is locked: bob (see 'localhsm check')", self.screen())
-        self.assertIn("Warning: User is locked: <code>bob</code>", self.page())
+        self.assertIn("Warning: A user is locked: bob (see 'localhsm check')", self.screen())
+        self.assertIn("Warning: A user is locked: <code>bob</code>", self.page())
 
     def test_the_command_for_a_tampered_hsm_keeps_the_cluster_whole(self):
         self.fault(self.hsms[0], "tamper")
@@ -234,7 +247,7 @@ class StatusTest(LabTest):
         with self.missed_by(self.hsms[1]):
             for number in range(5):
                 self.create_key(f"key-{number}")
-        self.assertIn("... and 2 more: localhsm status --region us-east-1 --all", self.screen())
+        self.assertIn("... and 2 more (run 'localhsm status --region us-east-1 --all')", self.screen())
         self.assertEqual([self.screen(*words).count("is missing on") for words in ([], ["--all"])], [3, 5])
 
     def test_lineage_work_kms_clock_and_settings(self):
@@ -257,7 +270,8 @@ class StatusTest(LabTest):
                          [("eu-west-1", 1)])
         self.assertEqual(status["settings"], {"password-cost": "fast", "lag": "realistic"})
         self.assertEqual(status["clock"]["seconds-ahead"], 25 * 3600)
-        for text in f"Clone of {self.cluster}, from {backup}", "HSM is being created", "1d1h ahead", "eu-west-1":
+        for text in (f"Clone of {self.cluster}, restored from {backup}", "HSM is being created", "1d1h ahead",
+                     "eu-west-1"):
             self.assertIn(text, screen)
         self.assertRegex(self.page(), rf"CreateHsm</td>\s*<td><code>{hsm}<")
         self.assertLessEqual(max(len(line) for line in screen.splitlines()[1:]), 100)

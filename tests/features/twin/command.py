@@ -194,7 +194,7 @@ class Forms(LabTest):
         differences = {each["what"]: each["reason"] for each in answer["differences"] if each["gap"]}
         self.assertEqual(set(differences), {"key 0x0000000000000005", "key 0x0000000000000006", "user alice",
                                             "user admin", "users"})
-        self.assertIn("Let its owner list it", differences["key 0x0000000000000005"])
+        self.assertIn("as the key's owner", differences["key 0x0000000000000005"])
         self.assertEqual(set(self.keys()), {"0x0000000000000007"})
 
     def test_ids_and_addresses_stay(self):
@@ -218,7 +218,7 @@ class Forms(LabTest):
         self.assertRefused(self.twin("--credentials", "people"), re.compile("people: line 1: "))
         self.assertRefused(self.estate.run("localhsm", "twin", "lists"), re.compile("There is no password for"))
         os.remove(self.estate.path("lists", "clusters.json"))
-        self.assertRefused(self.twin(), re.compile("lists has no list of clusters"))
+        self.assertRefused(self.twin(), re.compile("lists doesn't describe any clusters"))
         if self.estate.schema:
             self.assertEqual(self.estate.lab_command("status").data["clusters"], [])
         else:

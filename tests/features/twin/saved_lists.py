@@ -117,20 +117,20 @@ class Lists(LabTest):
             "collect-wide": log(merged(listed_by=["admin", "alice"], admin_list_is_whole=True)),
             "admin-added": log(merged(listed_by=["admin", "alice"]), self.admin),
         }, {
-            "first-page": (log(page[0]), "only 2 of 5 keys"),
-            "middle-page": (log(page[0], page[0], page[4]), "only 3 of 5 keys"),
+            "first-page": (log(page[0]), "only 2 of the 5 keys"),
+            "middle-page": (log(page[0], page[0], page[4]), "only 3 of the 5 keys"),
             "one-user": (log(self.alice, self.alice), "user bob: no list counts"),
-            "admin-sees-more": (log(self.alice, self.admin), "Let its owner list it"),
+            "admin-sees-more": (log(self.alice, self.admin), "as the key's owner"),
             "admin-lacks-keys": (log(uncounted, narrow), "user bob"),
             "admin-first-page": (log(uncounted, admin_pages[0]), "user bob"),
             "collect-narrow": (log(merged(listed_by=["admin", "alice"], admin_list_is_whole=False)), "user bob"),
             "collect-admin": (log(merged(listed_by=["admin", "alice"])), "user bob"),
-            "not-verbose": (log(listed(), self.bob), "with --verbose"),
+            "not-verbose": (log(listed(), self.bob), "key list --verbose"),
             "filtered": (log(filtered, self.bob), "user alice: no list counts"),
             "filter-shown": (log("$ cloudhsm-cli key list -v \\\n> --filter attr.key-type=aes\n", filtered),
                              "user alice"),
             "no-users": ({"log": self.alice + self.bob}, "'user list'"),
-            "stale": (log(self.alice, self.bob.replace('"lent"', '"old"')), "the lists disagree"),
+            "stale": (log(self.alice, self.bob.replace('"lent"', '"old"')), "the inventory files disagree"),
             "collect-one": (log(merged(listed_by=["alice"])), "user bob"),
             "collect-gap": (log(merged(), json.dumps({"collect-gaps": [gap]})), "The list moved"),
         })
@@ -197,7 +197,7 @@ class Lists(LabTest):
             "insert-mode": {"log": saving.recalled("\r\033[28C\033[2D\033[4h{handle}\033[4l\033[2P")(cmu)},
             "long-label": {"log": re.sub("(Schl.{26})", "\\1\n", cmu)},
         }, {
-            "only-handles": ({"log": officer}, "no file has its attributes"),
+            "only-handles": ({"log": officer}, "missing the key's attributes"),
             "no-commands": ({"log": re.sub("aws-cloudhsm>.*", "", cmu)}, "which key"),
             "lost-user": ({"log": re.sub(".* CU  +bob.*", "", cmu)}, "fewer entries"),
         })
@@ -260,8 +260,8 @@ class Lists(LabTest):
         self.assertEqual([each["mode"] for each in result.data["clusters"]], ["NON_FIPS", "FIPS"])
         self.assertEqual(gaps_of(result.data, "b"), "")
         self.assertIn("FIPS is presumed", gaps_of(result.data, "c"))
-        self.assertIn("clusters: it has a NextToken", result.stderr)
-        self.assertIn("stray/keys: its lists belong to no cluster", result.stderr)
+        self.assertIn("clusters: the output ends with a NextToken", result.stderr)
+        self.assertIn("stray/keys: localhsm can't tell which cluster", result.stderr)
 
     def test_blue_green_of_saved_lists(self):
         blue = self.real.clusters["source"]

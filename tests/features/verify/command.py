@@ -497,7 +497,7 @@ class VerifyTest(LabTest):
     def test_a_destination_that_is_neither_an_id_nor_a_name_is_refused(self):
         self.migrate("new-cluster")
         result = self.run_verify("--destination-cluster-id", "nope")
-        self.assertIn("There is no cluster nope in the lists, only", result.answer["data"])
+        self.assertIn("contain cluster nope. It contains only", result.answer["data"])
 
     def test_the_plan_has_the_quorum_values_from_before(self):
         for target, sides, status in (("in-place", ["source"], 1), ("new-clone", ["source"], 1),
@@ -604,7 +604,7 @@ class VerifyTest(LabTest):
             self.files = {f"lists/old/{name}": copy.deepcopy(data) for name, data in self.destination.lists().items()}
             self.verify(0)
             self.assertEqual(self.destination.keys.pop(index)["attributes"]["label"], label)
-            self.assertFinding(1, "lists", "of different times")
+            self.assertFinding(1, "lists", "at different times")
 
     def test_a_rehearsal_has_other_material_than_the_plan(self):
         self.migrate("new-cluster")

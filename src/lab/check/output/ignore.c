@@ -24,7 +24,7 @@ static int read_severity(const char *name, struct check_ignore *entry, struct er
 	if (!name || strcmp(name, severity_name(SEVERITY_CRITICAL)) == 0)
 		return 0;
 	return error_raisef(
-	    err, ERR_LAB, "There is no severity '%s'. Write advice, warning or critical", name);
+	    err, ERR_LAB, "There is no severity '%s'. Use advice, warning, or critical", name);
 }
 
 static int read_rule(char **at, struct check_ignore *entry, struct error *err)
@@ -41,8 +41,8 @@ static int read_rule(char **at, struct check_ignore *entry, struct error *err)
 	if (nearest)
 		return error_raisef(
 		    err, ERR_LAB, "There is no rule '%s'. Did you mean '%s'?", name, nearest);
-	return error_raisef(
-	    err, ERR_LAB, "There is no rule '%s'. 'man localhsm-check' lists the rules", name);
+	return error_raisef(err, ERR_LAB,
+	    "There is no rule '%s'. Run 'man localhsm-check' for a list of the rules", name);
 }
 
 /* Returns what follows "CLUSTER-ID/". */
@@ -69,15 +69,16 @@ static int read_subject(char *at, struct check_ignore *entry, struct error *err)
 
 	end = is_quoted ? strchr(subject + 1, *subject) : subject + strcspn(subject, BLANKS);
 	if (!end || !strchr(BLANKS, end[is_quoted]))
-		return error_raisef(
-		    err, ERR_LAB, "The subject needs a closing quote, and a blank after it");
+		return error_raisef(err, ERR_LAB,
+		    "The resource name must end with a closing quote that is followed by a space");
 	entry->reason = *end == '\0' ? end : end + 1 + strspn(end + 1, BLANKS "#");
 	*end = '\0';
 	entry->subject = read_cluster(subject + is_quoted, entry);
 	if (*entry->subject == '\0' || *entry->reason == '\0')
 		return error_raisef(err, ERR_LAB,
-		    "The %s is missing. Write RULE SUBJECT REASON, with * for all subjects",
-		    *entry->subject == '\0' ? "subject" : "reason");
+		    "The %s is missing. Use the format RULE RESOURCE REASON, where RESOURCE can be "
+		    "* to match all resources",
+		    *entry->subject == '\0' ? "resource" : "reason");
 	number =
 	    strtoull(entry->subject, &end, strncasecmp(entry->subject, "0x", 2) == 0 ? 16 : 10);
 	if (isdigit((unsigned char)*entry->subject) && *end == '\0')
@@ -101,7 +102,8 @@ static int read_line(char *at, size_t line, struct check_result *result, struct 
 	if (*at == '\0' || *at == '#')
 		return 0;
 	if (!utf8_is_text(at))
-		return error_raisef(err, ERR_LAB, "The line is not UTF-8. Save the file as UTF-8");
+		return error_raisef(
+		    err, ERR_LAB, "The line is not valid UTF-8. Save the file with UTF-8 encoding");
 	entry = POOL_ADD(&result->report.pool, result->ignores, result->n_ignores);
 	entry->line = line;
 	rc = read_rule(&at, entry, err);
@@ -119,7 +121,8 @@ static int read_text(const char *path, struct pool *pool, char **text, struct er
 	if (rc == 0)
 		rc = pool_check(pool, err);
 	if (rc == 0 && *text && strlen(memcpy(*text, decoded.start, decoded.len)) != decoded.len)
-		rc = error_raisef(err, ERR_LAB, "%s has a NUL byte. Save it as UTF-8 text", path);
+		rc = error_raisef(
+		    err, ERR_LAB, "%s contains a NUL byte. Save the file as UTF-8 text", path);
 	decoded_done(&decoded);
 	bytes_done(&file);
 	return rc;

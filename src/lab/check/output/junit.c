@@ -81,7 +81,7 @@ static void add_rule(struct junit *junit, const struct check_result *result, con
 		bytes_append_format(
 		    &junit->message, "%s (%zu %s)", rule->title, COUNTED(found, "finding"));
 	else if (omitted + limits > 0)
-		bytes_append_text(&junit->message, "Not checked in full");
+		bytes_append_text(&junit->message, "This rule could not be checked completely");
 	else if (ignored > 0)
 		bytes_append_format(&junit->message, "%zu %s ignored", COUNTED(ignored, "finding"));
 	if (fails(result, cluster_id, rule->name))
@@ -110,6 +110,19 @@ static void add_general(
 	}
 }
 
+/* Adds a suite for each deleted cluster that a key store still refers to. */
+static void add_deleted_clusters(struct junit *junit, const struct check_result *result)
+{
+	for (size_t i = 0; i < result->report.n_findings; i++) {
+		const struct check_finding *finding = &result->report.findings[i];
+
+		if (finding->rule != RULE_KEY_STORE_ORPHANED)
+			continue;
+		junit_suite(junit, finding->cluster_id);
+		add_rule(junit, result, finding->cluster_id, &check_rules[finding->rule]);
+	}
+}
+
 void check_write_junit(struct bytes *out, const struct check_result *result)
 {
 	struct junit junit;
@@ -122,6 +135,7 @@ void check_write_junit(struct bytes *out, const struct check_result *result)
 		for (size_t rule = 0; rule < RULE_COUNT; rule++)
 			add_rule(&junit, result, cluster_id, &check_rules[rule]);
 	}
+	add_deleted_clusters(&junit, result);
 	junit_suite(&junit, "not-checked");
 	add_general(&junit, result, CHECK_OMITTED, "gap");
 	add_general(&junit, result, CHECK_LIMITS, "limit");

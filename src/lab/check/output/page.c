@@ -5,6 +5,7 @@
 #include "base/time.h"
 #include "lab/document/page.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define SHOWN                                                                                      \
@@ -12,13 +13,6 @@
 	   */
 
 static const enum page_tone tones[SEVERITIES] = {PAGE_NEUTRAL, PAGE_WARNING, PAGE_BAD};
-
-static void put_visible(struct page *page, enum page_block block, const char *text)
-{
-	page_say_visible(page, text ? text : "");
-	if (page->block.len > 0)
-		page_end_block(page, block);
-}
 
 static void put_cluster(struct page *page, const struct checked_cluster *cluster)
 {
@@ -32,37 +26,75 @@ static void put_cluster(struct page *page, const struct checked_cluster *cluster
 	page_say(page, ": %zu %s, %zu %s, %zu %s", COUNTED(cluster->hsms, "HSM"),
 	    COUNTED(cluster->users, "user"), COUNTED(cluster->keys, "key"));
 	if (cluster->listed_at != 0)
-		page_say(page, ", listed %s", time_format(cluster->listed_at, TIME_RFC3339, date));
+		page_say(page, ", inventory collected %s",
+		    time_format(cluster->listed_at, TIME_RFC3339, date));
 	page_end_block(page, PAGE_ITEM);
 }
 
-/* shared has the sentences that stand above the findings of a rule; it is NULL for other rows. */
-static void put_row(struct page *page, const struct check_row *row,
-    const struct check_finding *shared, bool has_one_cluster)
+static bool is_html(const struct page *page)
+{
+	return page->form == PAGE_HTML;
+}
+
+/* Writes one part of a finding, such as its problem, under a label. NULL text writes nothing. */
+static void put_part(struct page *page, enum page_block block, const char *label, const char *text)
+{
+	if (!text || *text == '\0')
+		return;
+	if (!is_html(page))
+		page_say(page, "%s: ", label);
+	page_say_visible(page, text);
+	if (is_html(page))
+		page_fact(page, label);
+	else
+		page_end_block(page, block);
+}
+
+static void say_subject(struct page *page, const struct check_row *row, bool has_one_cluster)
 {
 	const char *subject = row->subject ? row->subject : "";
 
-	if (row->line > 0)
-		page_say(page, "line %zu: ", row->line);
-	if (!shared)
-		page_say(
-		    page, "%s%s", row->rule ? row->rule : "all rules", row->subject ? " " : "");
 	page_quote(page, subject);
-	if ((!has_one_cluster || row->line > 0) && row->cluster_id[0] != '\0' &&
+	if (!has_one_cluster && row->cluster_id[0] != '\0' &&
 	    strcmp(subject, row->cluster_id) != 0) {
 		page_say(page, " in ");
 		page_quote(page, row->cluster_id);
 	}
-	if (row->line > 0 && !row->is_stale)
-		page_say(page, " (may still be needed: its rule was not checked in full)");
-	page_say(page, "%s", shared ? "" : ": ");
-	put_visible(page, PAGE_ITEM, row->reason);
-	if (!shared)
+}
+
+/* Writes one finding, leaving out the sentences that were already written for its whole group. */
+static void put_finding(struct page *page, const struct check_row *row,
+    const struct check_finding *shared, bool has_one_cluster)
+{
+	const struct check_finding *finding = row->finding;
+	const bool has_details = !shared->message || !shared->advice || finding->command;
+
+	say_subject(page, row, has_one_cluster && finding->rule != RULE_KEY_STORE_ORPHANED);
+	page_end_block(page, is_html(page) && has_details ? PAGE_SUBHEADING : PAGE_ITEM);
+	put_part(page, PAGE_DETAIL, "Problem", shared->message ? NULL : finding->message);
+	put_part(page, PAGE_DETAIL, "Fix", shared->advice ? NULL : finding->advice);
+	if (!finding->command)
 		return;
-	put_visible(page, PAGE_DETAIL, shared->message ? NULL : row->finding->message);
-	put_visible(page, PAGE_DETAIL, shared->advice ? NULL : row->finding->advice);
-	page_quote_command(page, row->finding->command ? row->finding->command : "");
-	put_visible(page, PAGE_DETAIL, NULL);
+	page_quote_command(page, finding->command);
+	if (is_html(page))
+		page_fact(page, "Command");
+	else
+		page_end_block(page, PAGE_DETAIL);
+}
+
+/* Writes an ignored finding, a rule that wasn't checked, or an unused entry of the ignore file. */
+static void put_remark(struct page *page, const struct check_row *row, bool has_one_cluster)
+{
+	if (row->line > 0)
+		page_say(page, "line %zu: ", row->line);
+	page_say(page, "%s%s", row->rule ? row->rule : "all rules", row->subject ? " " : "");
+	say_subject(page, row, has_one_cluster && row->line == 0);
+	if (row->line > 0 && !row->is_stale)
+		page_say(page, " (you might still need this entry, because its rule wasn't checked "
+			       "completely)");
+	page_say(page, ": ");
+	page_say_visible(page, row->reason ? row->reason : "");
+	page_end_block(page, PAGE_ITEM);
 }
 
 /* Omissions with one reason share a line. Says the earlier rules of it, if this row is its last. */
@@ -90,16 +122,35 @@ static void put_rows(struct page *page, const struct check_row *rows, size_t cou
 		if (i == shown)
 			page_say(page, "and %zu more", count - i);
 		if (i == shown && page->form == PAGE_TEXT) {
-			page_put(page, PAGE_ITEM, ", which --output json, csv or html lists");
+			page_put(page, PAGE_ITEM,
+			    " (use --output json, csv, or html to see all of them)");
 			return;
 		}
 		if (i == shown)
 			page_fold(page);
-		if (rows->subject || begin_omission(page, rows, count, i))
-			put_row(page, &rows[i], shared, has_one_cluster);
+		if (shared)
+			put_finding(page, &rows[i], shared, has_one_cluster);
+		else if (rows->subject || begin_omission(page, rows, count, i))
+			put_remark(page, &rows[i], has_one_cluster);
 	}
 	if (count > shown)
 		page_end_fold(page);
+}
+
+static void put_heading(
+    struct page *page, const struct rule *rule, enum severity severity, size_t count)
+{
+	char detail[80];
+
+	(void)snprintf(
+	    detail, sizeof(detail), "(%s, %zu %s)", rule->name, COUNTED(count, "finding"));
+	page_say(page, "%s ", rule->title);
+	/* In plain text, quoting keeps the detail from being split across lines. */
+	if (page->form == PAGE_TEXT)
+		page_quote(page, detail);
+	else
+		page_say(page, "%s", detail);
+	page_toned_heading(page, tones[severity], severity_name(severity));
 }
 
 /* Puts the first of the rows, and those that have its rule and severity. Returns their number. */
@@ -122,13 +173,11 @@ static size_t put_rule(
 	}
 	if (count == 1)
 		shared.message = shared.advice = NULL;
-	page_say(page, "%s (%s, %zu %s)", rule->title, rule->name, COUNTED(count, "finding"));
-	page_toned_heading(page, tones[shared.severity], severity_name(shared.severity));
-	page_say_visible(page, shared.message ? shared.message : "");
-	page_say(page, "%s", shared.message && shared.advice ? " " : "");
-	put_visible(page, PAGE_PARAGRAPH, shared.advice);
+	put_heading(page, rule, shared.severity, count);
+	put_part(page, PAGE_PARAGRAPH, "Problem", shared.message);
+	put_part(page, PAGE_PARAGRAPH, "Fix", shared.advice);
 	put_rows(page, rows, count, &shared, has_one_cluster);
-	page_put(page, PAGE_NOTE, "Source: %s.", rule->source);
+	page_put(page, PAGE_NOTE, "Why it matters: %s.", rule->source);
 	return count;
 }
 
@@ -151,8 +200,10 @@ static void put_findings(struct page *page, const struct check_result *result)
 void check_write_page(
     struct bytes *out, const struct check_result *result, struct page_medium medium)
 {
-	static const char *const headings[] = {NULL, "Ignored", "Not checked",
-	    "Limits of the input", "Entries of the ignore file that match nothing"};
+	static const char *const headings[] = {NULL, "Ignored findings",
+	    "Not checked because data is missing",
+	    "Not checked because this type of input doesn't show it",
+	    "Ignore file entries that don't match any finding"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];
 	enum page_tone tone = found ? tones[found->finding->severity] : PAGE_NEUTRAL;
@@ -163,8 +214,10 @@ void check_write_page(
 		tone = PAGE_BAD;
 	if (tone == PAGE_NEUTRAL && result->n_rows[CHECK_OMITTED] == 0)
 		tone = PAGE_GOOD;
-	page_begin(
-	    &page, medium, report->is_from_lists ? "Check of lists" : "Check of the estate", out);
+	page_begin(&page, medium,
+	    report->is_from_lists ? "Cluster check (saved inventory)"
+				  : "Cluster check (simulated account)",
+	    out);
 	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
 	/* A document is read from its top, and a terminal shows the end. */
 	if (page.form != PAGE_TEXT) {

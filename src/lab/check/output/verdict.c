@@ -3,7 +3,6 @@
 
 #include "base/array.h"
 #include "base/plural.h"
-#include "base/sentence.h"
 #include "base/text.h"
 
 /* Entries are looked up in a sorted index, because a file may have one for each key. */
@@ -87,28 +86,54 @@ static bool was_checked(const struct check_report *report, const struct check_ig
 	return report->n_clusters > 0;
 }
 
+/* Appends a phrase such as "1 critical finding, 2 warnings, and 5 advisory findings". */
+static void append_counts(struct bytes *out, const size_t counts[SEVERITIES])
+{
+	static const char *const nouns[SEVERITIES] = {[SEVERITY_ADVICE] = "advisory finding",
+	    [SEVERITY_WARNING] = "warning",
+	    [SEVERITY_CRITICAL] = "critical finding"};
+	size_t total = 0, written = 0;
+
+	for (size_t i = 0; i < SEVERITIES; i++)
+		total += counts[i] > 0;
+	if (total == 0)
+		bytes_append_text(out, "no findings");
+	for (size_t i = SEVERITIES; i-- > 0;) {
+		if (counts[i] == 0)
+			continue;
+		if (written++ > 0)
+			bytes_append_format(
+			    out, "%s %s", total > 2 ? "," : "", written == total ? "and " : "");
+		bytes_append_format(
+		    out, "%zu %s%s", counts[i], nouns[i], plural(counts[i], "", "s"));
+	}
+}
+
 static void judge(struct check_result *result, enum severity fail_on)
 {
 	const struct check_row *worst = result->rows[CHECK_FOUND];
-	const size_t *counts = result->counts;
-	const char *word;
-	char ignored[32] = "";
+	const size_t ignored = result->n_rows[CHECK_IGNORED];
+	struct bytes text = BYTES_INIT;
 
 	result->fail_on = fail_on;
 	result->has_passed = (result->report.n_clusters > 0 || fail_on == SEVERITIES) &&
 			     (!worst || worst->finding->severity < fail_on);
-	word = result->has_passed ? "Passed" : "Failed";
-	if (result->n_rows[CHECK_IGNORED] > 0)
-		sentence_print(
-		    ignored, sizeof(ignored), ", %zu ignored", result->n_rows[CHECK_IGNORED]);
-	sentence_print(result->verdict, sizeof(result->verdict),
-	    "%s: %zu critical, %zu %s, %zu advice%s%s.", fail_on == SEVERITIES ? "Found" : word,
-	    counts[SEVERITY_CRITICAL], COUNTED(counts[SEVERITY_WARNING], "warning"),
-	    counts[SEVERITY_ADVICE], ignored,
-	    result->n_rows[CHECK_OMITTED] > 0 ? "; parts not checked" : "");
-	if (result->report.n_clusters == 0)
-		sentence_print(result->verdict, sizeof(result->verdict),
-		    "Nothing was checked: there is no cluster.");
+	if (result->report.n_clusters == 0 && !worst) {
+		result->verdict = "Nothing was checked, because there are no clusters.";
+		return;
+	}
+	if (fail_on == SEVERITIES)
+		bytes_append_text(&text, "Finished with ");
+	else
+		bytes_append_text(&text, result->has_passed ? "Passed with " : "Failed with ");
+	append_counts(&text, result->counts);
+	bytes_append_char(&text, '.');
+	if (ignored > 0)
+		bytes_append_format(
+		    &text, " The ignore file excluded %zu %s.", COUNTED(ignored, "finding"));
+	if (result->n_rows[CHECK_OMITTED] > 0)
+		bytes_append_text(&text, " Some rules could not be checked.");
+	result->verdict = pool_take(&result->report.pool, &text);
 }
 
 int check_conclude(
@@ -119,7 +144,8 @@ int check_conclude(
 	add_findings(result);
 	if (report->n_clusters == 0)
 		add(result, CHECK_OMITTED,
-		    (struct check_row){.cluster_id = "", .reason = "There is no cluster."});
+		    (struct check_row){
+			.cluster_id = "", .reason = "There are no clusters to check."});
 	for (size_t i = 0; i < report->n_omissions; i++) {
 		const struct check_omission *omission = &report->omissions[i];
 

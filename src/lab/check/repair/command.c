@@ -6,8 +6,10 @@
 #include <string.h>
 
 /* A token ends with its login, so a single command cannot use one. */
-#define NEEDS_APPROVAL " It needs a quorum: type it in an interactive session, and add --approval."
-#define NEEDS_FACTOR " The login needs a second factor: type it in an interactive session."
+#define NEEDS_APPROVAL                                                                             \
+	" The operation requires quorum approval, so enter it in an interactive session and add "  \
+	"--approval."
+#define NEEDS_FACTOR " The login requires MFA, so enter the command in an interactive session."
 
 static bool defeats_changes(const struct inventory_hsm *hsm)
 {
@@ -33,21 +35,25 @@ static const char *find_obstacle(const struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	if (cluster_state_is_migrating(cluster->state))
-		return "Wait until the migration has ended.";
+		return AWAIT_MIGRATION;
 	if (inventory_hsms(cluster, HSM_CREATE_IN_PROGRESS) != 0)
-		return "Wait until the new HSM is ACTIVE, or it misses the change.";
+		return "First wait until the new HSM is ACTIVE, so that it doesn't miss the "
+		       "change.";
 	if (inventory_is_partly_listed(cluster))
-		return "First make every HSM answer, or some miss the change.";
+		return "First make sure that all HSMs are reachable, so that none of them misses "
+		       "the change.";
 	if (find_hidden_lock(cluster, ~answering_hsms(cluster)))
-		return "First clear the faults of the HSMs.";
+		return CLEAR_FAULTS_FIRST;
 	if (cluster->client_refused_on != 0)
-		return "First repair mutual TLS: an HSM refuses this host's client.";
+		return "First fix the mutual TLS problem that makes an HSM reject this host's "
+		       "client.";
 	if (must_join(cluster) && cluster->mtls_level != MTLS_NONE)
-		return "First give this host's client the cluster, and a certificate for mutual "
-		       "TLS.";
+		return "First configure this host's client with the cluster and a mutual TLS "
+		       "certificate.";
 	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
 				      has_expired(cluster, cluster->ca_expires)))
-		return "No client can do that in strict mode, because a certificate has expired.";
+		return "First turn off strict mode, which prevents clients from connecting because "
+		       "a certificate has expired.";
 	return NULL;
 }
 
@@ -86,7 +92,7 @@ void repair_prepare(struct checker *checker)
 	repair_find_helper(checker);
 	repair_find_doomed(checker);
 	if (context->is_replacement_safe)
-		context->obstacle = "First replace the HSMs that cause the lock-out.";
+		context->obstacle = "First replace the HSMs that are causing the lockout.";
 }
 
 /* Who runs it */
@@ -118,17 +124,17 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 	if (checker->repairs.obstacle)
 		return must_wait(checker, checker->repairs.obstacle);
 	if (needs_session && checker->repairs.has_faults)
-		return must_wait(checker, "First clear the faults of the HSMs.");
+		return must_wait(checker, CLEAR_FAULTS_FIRST);
 	/* After a join, the repairs of the client's only cluster would need --cluster-id. */
 	if ((needs_session || checker->cluster->client_has_others) && must_join(checker->cluster))
-		return must_wait(
-		    checker, "First add the cluster to this host with 'localhsm join'.");
-	advise(checker, " Run this as %s.%s", who,
+		return must_wait(checker, JOIN_FIRST);
+	advise(checker, " Run the command as %s.%s", who,
 	    approval        ? NEEDS_APPROVAL
 	    : needs_session ? NEEDS_FACTOR
 			    : "");
 	if (checker->cluster->lists.are_of_sdk3)
-		advise(checker, " It needs Client SDK 5, configured for this cluster.");
+		advise(checker, " The command requires a Client SDK 5 installation that is "
+				"configured for this cluster.");
 	checker->terms = (struct repair_terms){user->name, approval, needs_session};
 	clear_the_way(checker);
 	return true;
@@ -149,16 +155,19 @@ bool by_admin(struct checker *checker, enum quorum_service service)
 		approvers = service_approvers(cluster, service, cluster->serving);
 	if (!admin)
 		return must_wait(
-		    checker, "No admin is sure to log in to all HSMs. Repair that first.");
+		    checker, "First make sure that at least one admin can log in to all HSMs.");
 	if (!is_met(&approvers))
-		return must_wait(
-		    checker, "Too few admins can approve that. Repair the quorum first.");
+		return must_wait(checker, "First repair the quorum, because too few admins are "
+					  "able to approve this change.");
 	if (!run_as(checker, admin, checker->repairs.is_any_admin_fit ? "an admin" : admin->name,
 		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
 		return false;
 	for (size_t i = 0; checker->terms.approval && i < cluster->n_users; i++) {
 		if (spoils_approval(cluster, service, &cluster->users[i]))
-			advise(checker, " %s must not approve.", cluster->users[i].name);
+			advise(checker,
+			    " User %s must not approve the change, because some HSMs would reject "
+			    "that signature.",
+			    cluster->users[i].name);
 	}
 	return true;
 }
@@ -173,10 +182,10 @@ static const char *find_key_obstacle(const struct inventory *cluster, const stru
 
 	if (!logs_in_on(owner, ROLE_CRYPTO_USER, spread->held_by) || owner->is_locked ||
 	    (owner->spread.differs && !spread->is_deleted) || repair_drops_mfa(owner))
-		return "First repair its owner.";
+		return "First fix the problems that are reported for the key's owner.";
 	if (count_hsms(holders) == 1 && !cluster->client.takes_one_hsm && !spread->is_deleted)
-		return "A client with the key availability check needs the key on a second HSM "
-		       "first.";
+		return "First make sure that a second HSM has the key, as the client's key "
+		       "availability check requires.";
 	return NULL;
 }
 
@@ -188,17 +197,18 @@ bool by_owner(struct checker *checker, const struct key_record *key, bool is_gua
 	const struct approvers managers = key_managers(cluster, key);
 
 	if (is_held_by_kms(cluster, key->owner)) {
-		advise(checker,
-		    " No command is safe while KMS uses kmsuser. Disconnect the key store, "
-		    "do that as kmsuser with a new password, and give KMS that password "
-		    "with 'kms update-custom-key-store'.");
+		advise(
+		    checker, " No command is offered, because only KMS knows the password for "
+			     "kmsuser. Disconnect the key store, set a new password for kmsuser, "
+			     "and make the change as that user. Then pass the new password to 'kms "
+			     "update-custom-key-store', and connect the key store again.");
 		return false;
 	}
 	if (obstacle)
 		return must_wait(checker, obstacle);
 	if (is_guarded && !is_met(&managers))
-		return must_wait(
-		    checker, "Too few users can approve that. Repair the quorum first.");
+		return must_wait(checker, "First repair the key's quorum, because too few users "
+					  "are able to approve this change.");
 	return by_user(checker, owner,
 	    is_guarded && managers.value >= QUORUM_MIN ? quorum_service_name(QUORUM_KEY_MANAGEMENT)
 						       : NULL);

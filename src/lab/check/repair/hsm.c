@@ -2,6 +2,7 @@
 #include "lab/check/repair/repair.h"
 
 #include "base/plural.h"
+#include "localhsm/api-kms.h"
 
 #include <string.h>
 
@@ -10,7 +11,10 @@
 
 void repair_by_waiting(struct checker *checker)
 {
-	advise(checker, "Wait%s.", checker->cluster->is_from_lists ? "" : ", or advance the clock");
+	advise(checker, checker->cluster->is_from_lists
+			    ? "Wait for the operation to finish."
+			    : "Wait for the operation to finish, or advance the simulated clock to "
+			      "skip the wait.");
 	if (!checker->cluster->is_from_lists)
 		step_localhsm(checker, "clock", "advance", "--by", "30m");
 }
@@ -64,16 +68,77 @@ static const char *find_objection(const struct inventory *cluster)
 				  !backups->has_unfinished;
 
 	if (cluster_state_is_migrating(cluster->state))
-		return "Wait until the migration has ended.";
+		return AWAIT_MIGRATION;
 	if (needs_backup && backups->deleted.created > backups->own.created)
-		return "First restore the newest backup, or the HSM lacks its keys. " NEXT_CHECK;
+		return "First restore the newest backup, or the new HSM will be missing the keys "
+		       "in that backup. " NEXT_CHECK;
 	if (needs_backup && backups->own.backup_id[0] == '\0' &&
 	    backups->source.backup_id[0] == '\0')
-		return "No command does that, because there is no backup to fill it from.";
+		return "That isn't possible now, because there is no backup to load the new HSM "
+		       "from.";
 	if (hsms_disagree(cluster))
-		return "First repair what the HSMs disagree on, or it may copy the wrong "
-		       "one. " NEXT_CHECK;
+		return "First fix the inconsistencies between the HSMs, or the new HSM might be "
+		       "cloned from an outdated one. " NEXT_CHECK;
 	return NULL;
+}
+
+/* Returns how many HSMs the repair commands for other clusters in the same Region would add. */
+static uint64_t count_planned_hsms(const struct checker *checker)
+{
+	const struct check_report *report = checker->report;
+	uint64_t count = 0;
+
+	for (size_t i = 0; report && i + 1 < report->n_clusters; i++)
+		count += report->clusters[i].adds_hsm &&
+			 strcmp(report->clusters[i].region, checker->cluster->region) == 0;
+	return count;
+}
+
+static bool fits_quotas(const struct inventory *cluster, uint64_t added)
+{
+	return cluster->n_hsms + added <= cluster->quotas.per_cluster &&
+	       cluster->quotas.used_in_region + added <= cluster->quotas.per_region;
+}
+
+/* Returns true if the quotas allow one more HSM. Otherwise, it adds the reason to the advice. */
+static bool has_quota(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_quotas *quotas = &cluster->quotas;
+	const uint64_t planned = count_planned_hsms(checker);
+	const bool fits = fits_quotas(cluster, 1);
+
+	if (fits && quotas->used_in_region + planned < quotas->per_region)
+		return true;
+	if (cluster->n_hsms >= quotas->per_cluster)
+		advise(checker,
+		    " No command is offered, because the cluster has reached its quota of %zu %s.",
+		    COUNTED(quotas->per_cluster, "HSM"));
+	else if (fits)
+		advise(checker,
+		    " No command is offered, because the commands for other clusters would use up "
+		    "the quota of %zu %s in this Region.",
+		    COUNTED(quotas->per_region, "HSM"));
+	else if (cluster->is_from_lists)
+		advise(checker,
+		    " No command is offered, because this Region already has %zu HSMs and AWS's "
+		    "default quota is %zu.",
+		    (size_t)quotas->used_in_region, (size_t)quotas->per_region);
+	else
+		advise(checker,
+		    " No command is offered, because this Region has reached its quota of %zu %s.",
+		    COUNTED(quotas->per_region, "HSM"));
+	if (cluster->is_from_lists)
+		advise(checker, " Check your account's quota in the Service Quotas console, and "
+				"request an increase if necessary.");
+	else if (cluster->n_hsms >= quotas->per_cluster)
+		advise(checker,
+		    " To raise the quota, run 'localhsm set quota-hsms-per-cluster --number %zu'.",
+		    cluster->n_hsms + 1);
+	else
+		advise(checker, " To raise the quota, run 'localhsm set quota-hsms --number %zu'.",
+		    (size_t)(quotas->used_in_region + planned + 1));
+	return false;
 }
 
 void repair_by_new_hsm(struct checker *checker)
@@ -83,17 +148,20 @@ void repair_by_new_hsm(struct checker *checker)
 
 	if ((inventory_hsms(cluster, HSM_CREATE_IN_PROGRESS) |
 		inventory_hsms(cluster, HSM_DEGRADED)) != 0) {
-		advise(checker, "An HSM is being %s. ",
+		advise(checker, "An HSM is already being %s. ",
 		    inventory_hsms(cluster, HSM_DEGRADED) != 0 ? "replaced" : "created");
 		repair_by_waiting(checker);
 		return;
 	}
-	advise(checker, "Add an HSM%s.",
-	    cluster->is_from_lists ? ", which AWS bills by the hour" : "");
+	advise(checker, "Add an HSM to the cluster.");
+	if (cluster->is_from_lists)
+		advise(checker, " AWS bills each HSM by the hour.");
 	if (objection)
 		advise(checker, " %s", objection);
-	if (objection || !zone)
+	if (objection || !zone || !has_quota(checker))
 		return;
+	if (checker->report && !checker->pool->failed && checker->severity >= checker->least)
+		checker->report->clusters[checker->report->n_clusters - 1].adds_hsm = true;
 	step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
 	    "--availability-zone", zone);
 	await_new_hsms(checker);
@@ -113,14 +181,18 @@ struct casualties {
 	struct name_list leftovers; /* the other HSMs have deleted these */
 };
 
+/* Adds a phrase such as "user alice". The name is a key's reference and label if key isn't NULL. */
 static void add_name(
     struct name_list *names, const char *what, const char *name, const struct key_record *key)
 {
+	char reference[KEY_REFERENCE_SIZE];
+
 	if (names->count++ >= NAMES_MAX)
 		return;
-	bytes_append_format(&names->text, "%s%s %s", names->count > 1 ? ", " : "", what, name);
-	if (key)
-		name_key(key, &names->text);
+	bytes_append_format(&names->text, "%s%s %s", names->count > 1 ? ", " : "", what,
+	    key ? key_reference_text(key->reference, reference) : name);
+	if (key && key->label && key->label[0] != '\0')
+		bytes_append_format(&names->text, " (%s)", key->label);
 }
 
 /* is_alike: each of the doomed HSMs has it as one of the survivors does. */
@@ -129,11 +201,13 @@ static void weigh(struct casualties *casualties, const struct spread *spread, ui
 {
 	if (!(spread->held_by & survivors))
 		add_name(spread->is_deleted ? &casualties->leftovers : &casualties->losses,
-		    key ? "the key" : "the user", name, key);
+		    key ? "key" : "user", name, key);
 	else if (spread->is_deleted && !(spread->missing_on & survivors))
-		add_name(&casualties->losses, "the deletion of", name, key);
+		add_name(&casualties->losses, key ? "the deletion of key" : "the deletion of user",
+		    name, key);
 	else if (!is_alike && (spread->is_tangled || !(spread->newest_on & survivors)))
-		add_name(&casualties->losses, "a change of", name, key);
+		add_name(
+		    &casualties->losses, key ? "a change to key" : "a change to user", name, key);
 }
 
 static bool survives_alike(const struct inventory_user *user, uint64_t survivors)
@@ -161,7 +235,7 @@ static void weigh_policies(
 			survives |= ((survivors >> i) & 1U) && cluster->hsms[i].quorum[service] ==
 								   cluster->last_quorum[service];
 		if (!survives)
-			add_name(losses, "the quorum value of the service",
+			add_name(losses, "the latest quorum value for service",
 			    quorum_service_name(service), NULL);
 	}
 	for (size_t i = 0; i < cluster->n_anchors; i++) {
@@ -179,12 +253,13 @@ static void weigh_uses(
 	const uint64_t with_kms = kms_admitted_on(cluster);
 
 	if (with_kms != 0 && !(with_kms & survivors))
-		add_name(losses, "the login of", "KMS", NULL);
+		add_name(losses, "the password that KMS uses for", KMS_USER, NULL);
 	for (size_t i = 0; i < cluster->n_kms_keys; i++) {
 		const struct key_record *key = inventory_key(cluster, cluster->kms_keys[i].handle);
 
 		if (key && !(spread_of(cluster, key)->held_by & survivors))
-			add_name(losses, "the KMS key", cluster->kms_keys[i].id, NULL);
+			add_name(
+			    losses, "the key material for KMS key", cluster->kms_keys[i].id, NULL);
 	}
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct key_record *key = &cluster->keys[i];
@@ -195,7 +270,7 @@ static void weigh_uses(
 
 		if (!spread->is_deleted && (spread->held_by & survivors) && is_met(&users) &&
 		    !is_met(&left))
-			add_name(losses, "the quorum of the key", "", key);
+			add_name(losses, "the quorum approvers for key", "", key);
 	}
 }
 
@@ -291,6 +366,13 @@ static void find_survivors(struct checker *checker, size_t *fewest_losses)
 	}
 }
 
+/* With realistic lag, a deleted HSM still counts toward the quotas when its replacement is created.
+ */
+static bool replacement_fits_quotas(const struct inventory *cluster, uint64_t doomed)
+{
+	return fits_quotas(cluster, cluster->has_lag ? count_hsms(doomed) : 0);
+}
+
 void repair_find_doomed(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -305,6 +387,7 @@ void repair_find_doomed(struct checker *checker)
 		find_survivors(checker, &fewest_losses);
 	/* The others must be there to stay, and no HSM may be on its way. */
 	if (context->has_faults || cluster->state != CLUSTER_ACTIVE ||
+	    !replacement_fits_quotas(cluster, context->doomed) ||
 	    count_hsms(cluster->serving) < cluster->n_hsms ||
 	    (closed_hsms(cluster) != 0 &&
 		!can_manage_users(cluster, cluster->serving & ~context->doomed)))
@@ -325,7 +408,7 @@ static void replace_hsms(struct checker *checker, uint64_t doomed)
 	for (uint64_t hsms = doomed; hsms != 0; hsms &= hsms - 1)
 		step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id", cluster->cluster_id,
 		    "--hsm-id", cluster->hsms[__builtin_ctzll(hsms)].hsm_id);
-	/* Only now, or a new HSM could be a copy of a doomed one. */
+	/* Add the replacements after the deletions, so that none is cloned from a bad HSM. */
 	for (uint64_t hsms = doomed; hsms != 0; hsms &= hsms - 1)
 		step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
 		    "--availability-zone", cluster->hsms[__builtin_ctzll(hsms)].zone);
@@ -334,10 +417,10 @@ static void replace_hsms(struct checker *checker, uint64_t doomed)
 		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
 }
 
-static void advise_names(struct checker *checker, const char *verb, const struct name_list *names)
+static void advise_names(struct checker *checker, const char *lead, const struct name_list *names)
 {
 	if (names->count > 0)
-		advise(checker, " That %s %s%s.", verb, bytes_text(&names->text),
+		advise(checker, " %s %s%s.", lead, bytes_text(&names->text),
 		    and_more(names->count, names->count < NAMES_MAX ? names->count : NAMES_MAX)
 			.text);
 }
@@ -345,15 +428,17 @@ static void advise_names(struct checker *checker, const char *verb, const struct
 static void advise_for_lists(struct checker *checker)
 {
 	if (!hsms_disagree(checker->cluster)) {
-		advise(checker, EARLIER_BACKUP ".");
+		advise(checker, EARLIER_BACKUP);
 		return;
 	}
-	advise(checker,
-	    "First follow AWS's page on inconsistent values: log in as an inconsistent admin, "
-	    "and repeat its repair until 'user list' agrees. localhsm guesses that this "
-	    "fails (PARTIAL_LOCK, SELF_REPAIR). Only then replace the HSMs that their audit "
-	    "logs show to be wrong. No command is safe, because each user and key that is "
-	    "inconsistent may be on those HSMs alone.");
+	advise(
+	    checker, "First try the procedure in AWS's guide \"Client SDK 5 user contains "
+		     "inconsistent values\": log in as an inconsistent admin, and repeat the "
+		     "repair until 'user list' shows no inconsistencies. localhsm assumes that "
+		     "this procedure fails for a locked or missing admin (see PARTIAL_LOCK and "
+		     "SELF_REPAIR in localhsm-fidelity(7)). If it does fail, use the audit logs to "
+		     "identify the outdated HSMs, and replace them. No command is offered, because "
+		     "those HSMs might have the only copy of an inconsistent user or key.");
 }
 
 void repair_by_replacement(struct checker *checker)
@@ -368,26 +453,32 @@ void repair_by_replacement(struct checker *checker)
 	}
 	if (doomed == 0) {
 		checker->is_final = true;
-		advise(checker, EARLIER_BACKUP ", or load an earlier snapshot.");
+		advise(
+		    checker, EARLIER_BACKUP " In localhsm, you can also load an earlier snapshot.");
 		return;
 	}
 	casualties = find_casualties(cluster, survivors);
-	advise(checker, "The other HSMs still work, so delete ");
-	name_hsms(checker, doomed, &checker->advice);
-	advise(checker, ", and only then create new ones.");
-	advise_names(checker, "destroys", &casualties.losses);
-	advise_names(checker, "finishes the deletion of", &casualties.leftovers);
+	advise(checker,
+	    "The other HSMs still work. Delete %s, and create replacements only after the "
+	    "deletion.",
+	    hsm_names(checker, doomed));
+	advise_names(checker, "If you do that now, you will lose", &casualties.losses);
+	advise_names(checker, "This also completes the earlier deletion of", &casualties.leftovers);
 	if (casualties.losses.count + casualties.leftovers.count == 0)
-		advise(checker, " No user or key goes with them.");
+		advise(checker, " No users or keys will be lost.");
 	if (count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
-		advise(checker,
-		    " Until a new one is ACTIVE, the key availability check refuses all keys.");
+		advise(checker, " Until a replacement is ACTIVE, clients that use the key "
+				"availability check can't use any key.");
 	if (checker->repairs.is_replacement_safe)
 		replace_hsms(checker, doomed);
+	else if (casualties.losses.count > 0)
+		advise(
+		    checker, " No command is offered until the other HSMs also have these items.");
+	else if (!replacement_fits_quotas(cluster, doomed))
+		advise(checker, " No command is offered, because the replacements would exceed the "
+				"HSM quota. Raise the quota first.");
 	else
 		advise(checker,
-		    casualties.losses.count > 0
-			? " So no command is safe: save or repeat that first."
-			: " No command is safe while anything else is wrong with the HSMs.");
+		    " No command is offered until the other problems with the HSMs are fixed.");
 	casualties_done(checker, &casualties);
 }

@@ -12,8 +12,8 @@
 #define PASSWORD " \"$password\""
 
 #define BY_HAND                                                                                    \
-	"disconnect the key store, give kmsuser a new password on all HSMs, tell KMS with 'kms "   \
-	"update-custom-key-store', and connect the key store again."
+	"Then disconnect the key store, set a new password for kmsuser on all HSMs, pass the "     \
+	"password to 'kms update-custom-key-store', and connect the key store again."
 
 bool is_held_by_kms(const struct inventory *cluster, const char *username)
 {
@@ -64,20 +64,21 @@ static const char *find_objection(const struct checker *checker, const struct in
 	const char *state = cluster->key_stores->state;
 
 	if (cluster->mtls_level != MTLS_NONE)
-		return "KMS has no certificate for mutual TLS, so end its enforcement first. Then ";
+		return "First turn off mutual TLS enforcement, because KMS has no client "
+		       "certificate.";
 	if (user && (user->mfa_on != 0 || user->admin_on != 0))
-		return "KMS needs kmsuser as a crypto user without a second factor. Make it one. "
-		       "Then ";
+		return "First make kmsuser a crypto user without MFA, as KMS requires.";
 	if (user && user->spread.is_deleted)
-		return "Some HSMs missed the deletion of kmsuser. To keep the key store, create it "
-		       "again. Then ";
+		return "kmsuser was deleted, but some HSMs missed the deletion. To keep using the "
+		       "key store, first create the user again.";
 	if (user && user->quorum_on != 0 && user->is_inconsistent)
-		return "Repair the registration of kmsuser while you ";
+		return "First make the quorum signing key of kmsuser the same on all HSMs.";
 	if (strcmp(state, "CONNECTED") != 0 && strcmp(state, "FAILED") != 0 &&
 	    strcmp(state, "DISCONNECTED") != 0)
-		return "Wait until the state of the key store has settled. Then ";
+		return "First wait for the key store to finish connecting or disconnecting.";
 	if (cluster->quorum[QUORUM_USER] >= QUORUM_MIN || (admin && admin->mfa_on != 0))
-		return "An admin needs an interactive session for this, so do it step by step: ";
+		return "First log in as an admin in an interactive session, because this repair "
+		       "requires MFA or quorum approval.";
 	return NULL;
 }
 
@@ -87,14 +88,15 @@ void repair_kms_login(struct checker *checker, bool connects)
 	const char *objection = find_objection(checker, user);
 
 	if (objection) {
-		advise(checker, "%s" BY_HAND, objection);
+		advise(checker, "%s " BY_HAND, objection);
 		return;
 	}
 	advise(checker,
-	    "Give kmsuser a new password, and tell KMS with 'kms update-custom-key-store'. "
-	    "Its keys are unavailable meanwhile.");
+	    "Set a new password for kmsuser, and pass it to 'kms update-custom-key-store'. The "
+	    "keys in the key store are unavailable during the repair.");
 	if (checker->cluster->is_from_lists)
-		advise(checker, " If a step finds the store still disconnecting, check again.");
+		advise(checker, " If a step fails because the key store is still disconnecting, "
+				"collect the inventory and run the check again.");
 	if (by_admin(checker, QUORUM_USER))
 		write_steps(checker, user, connects);
 }

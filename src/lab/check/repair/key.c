@@ -23,14 +23,13 @@ static bool is_off_somewhere(
 
 static void advise_frozen(struct checker *checker, const struct spread *spread)
 {
+	const uint64_t outdated = spread->newest_on != 0 ? spread->held_by & ~spread->newest_on : 0;
+
 	advise(checker,
-	    "There is no safe repair, because the key is not modifiable on some HSMs. Replacing ");
-	name_hsms(checker,
-	    spread->is_deleted       ? spread->held_by
-	    : spread->newest_on != 0 ? spread->held_by & ~spread->newest_on
-				     : 0,
-	    &checker->advice);
-	advise(checker, " ends that, but destroys whatever no other HSM has.");
+	    "There is no safe repair, because the key is not modifiable on some HSMs. Replacing %s "
+	    "would remove the inconsistency, but would also destroy any users and keys that exist "
+	    "only there.",
+	    hsm_names(checker, spread->is_deleted ? spread->held_by : outdated));
 }
 
 /* Missing keys */
@@ -42,7 +41,7 @@ static bool is_used_by_kms(struct checker *checker, const struct key_record *key
 	    cluster->n_kms_keys, sizeof(*cluster->kms_keys), compare_references);
 
 	if (user)
-		advise(checker, " There is no safe repair, because the KMS key %s depends on it.",
+		advise(checker, " There is no safe repair, because KMS key %s depends on this key.",
 		    user->id);
 	return user != NULL;
 }
@@ -62,24 +61,25 @@ static void finish_deletion(
 		advise_frozen(checker, spread);
 		return;
 	}
-	advise(checker, "Some HSMs missed the deletion of the key ");
-	name_key(key, &checker->advice);
-	advise(checker, ".");
+	advise(checker, "Key %s was deleted, but some HSMs missed the deletion.",
+	    key_name(checker, key));
 	if (is_used_by_kms(checker, key))
 		return;
+	advise(checker, " Delete the key again.");
 	/* configure-cli changes only a configuration that has this cluster and no other. */
 	if (is_alone &&
 	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,
-		    " Delete it as %s, from a client that has only this cluster and "
-		    "--disable-key-availability-check.",
+		    " To do that, log in as %s from a client that is configured for only this "
+		    "cluster and has --disable-key-availability-check set.",
 		    key->owner);
 		return;
 	}
 	if (!by_owner(checker, key, is_protected))
 		return;
 	if (owner && owner->spread.missing_on != 0)
-		advise(checker, " Some HSMs lack that user, so repeat it if the login fails.");
+		advise(checker, " The key's owner is missing on some HSMs, so retry the command if "
+				"the login fails.");
 	if (is_alone)
 		steps_add(&checker->command, "configure-cli", "--disable-key-availability-check");
 	if (is_protected)
@@ -110,12 +110,16 @@ static void await_copy(
 	const enum cluster_state state = checker->cluster->state;
 
 	if (user) {
-		advise(checker, "Repair the user %s first. The cluster then copies the key.", user);
+		advise(checker,
+		    "First repair user %s, who is missing on some HSMs. The cluster will then copy "
+		    "the key automatically.",
+		    user);
 	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
-		advise(checker, "The cluster copies the key when it is ACTIVE again.");
+		advise(checker, "The cluster will copy the key to the other HSMs when it returns "
+				"to the ACTIVE state.");
 	} else {
-		advise(
-		    checker, "The cluster copies the key within 5 minutes. This skips the wait.");
+		advise(checker, "The cluster will copy the key to the other HSMs within 5 minutes. "
+				"To skip the wait, advance the simulated clock.");
 		step_localhsm(checker, "clock", "advance", "--by", "5m");
 	}
 }
@@ -138,7 +142,8 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 	}
 	checker->pool->failed |= bytes_failed(&value);
 	if (checker->terms.needs_session && !quoted_is_printable(bytes_text(&value)))
-		advise(checker, " A session cannot take that label. Set another.");
+		advise(checker, " The key's label has characters that you can't type in an "
+				"interactive session, so choose a different label.");
 	else
 		step_key(checker, key, key_attribute_name(attribute), bytes_text(&value));
 	bytes_done(&value);
@@ -171,7 +176,9 @@ static void set_shares(
 		    ((share->shared_on & model) != 0) != are_shared)
 			continue;
 		if (key->manage_quorum >= QUORUM_MIN)
-			advise(checker, " %s must not approve: some HSMs refuse that signature.",
+			advise(checker,
+			    " User %s must not approve the change, because some HSMs would reject "
+			    "that signature.",
 			    share->user);
 		step_cli(checker, "key", are_shared ? "share" : "unshare", "--filter", filter,
 		    "--username", share->user, "--role", user_role_name(ROLE_CRYPTO_USER));
@@ -229,24 +236,25 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
 
 	if (user)
-		advise(checker, "Repair the user %s first. " NEXT_CHECK, user);
+		advise(checker, "First repair user %s, who is missing on some HSMs. " NEXT_CHECK,
+		    user);
 	else if (attributes == 0 && shares == 0)
 		advise(checker,
-		    "There is no safe repair: the HSMs hold different keys under this "
-		    "reference. Delete the key, or replace the HSM that has the wrong one.");
+		    "There is no safe repair, because the HSMs have different keys with this key "
+		    "reference. Either delete the key, or replace the HSM that has the wrong key.");
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
 		 is_off_somewhere(key, spread, ATTR_MODIFIABLE))
 		advise_frozen(checker, spread);
 	else if (choices > 0 && (spread->newest_on == 0 || is_model_behind))
 		advise(checker,
-		    "The audit logs do not show which HSM is right, so no command is safe. "
-		    "Have %s repeat each change that 'key list --verbose' shows as "
-		    "inconsistent.",
+		    "No command is offered, because the audit logs don't show which HSM has the "
+		    "correct version. Have %s run 'key list --verbose' and set each inconsistent "
+		    "value again.",
 		    key->owner);
 	else if (ends_quorum(checker->cluster, key, model))
-		advise(checker,
-		    "Some HSMs missed an unsharing. No command is safe, because the key's "
-		    "quorum needs that user. Add an approver first.");
+		advise(checker, "The key was unshared from a user, but some HSMs missed the "
+				"change. No command is offered, because the key's quorum still "
+				"depends on that user. First share the key with another approver.");
 	else
 		return true;
 	return false;
@@ -270,7 +278,8 @@ static int even_out(struct checker *checker, const struct key_record *key,
 	rc = partition_inspect_key(&cluster->partitions[partition], key->reference, &model, err);
 	if (rc != 0)
 		return rc;
-	advise(checker, "Some HSMs missed a change. Make the key as %s has it.",
+	advise(checker,
+	    "Some HSMs missed a change to the key. Repeat the change so that all HSMs match %s.",
 	    cluster->hsms[hsm].hsm_id);
 	repeat_changes(checker, key, &model.view, UINT64_C(1) << hsm);
 	key_object_done(&model);

@@ -52,16 +52,18 @@ static const char *find_objection(const struct checker *checker, enum quorum_ser
 	const struct approvers then = approvers_for_value(cluster, value);
 
 	if (value == 0)
-		return "The audit logs do not show which value was set last, so no command is "
-		       "safe.";
+		return "No command is offered, because the audit logs don't show which value was "
+		       "set last.";
 	if (value >= QUORUM_MIN && (count_admins_on_all(cluster) < value ||
 				       (then.lasting < value && (is_met(&now) || !is_met(&then)))))
-		return "No command is safe until enough admins are registered on all HSMs.";
+		return "No command is offered until enough admins have registered a signing key on "
+		       "all HSMs.";
 	if (cluster->is_strict && !keeps_order(cluster, service))
-		return "The value of the service user must not exceed that of the service quorum.";
+		return "No command is offered, because the quorum value for the 'user' service "
+		       "can't exceed the value for the 'quorum' service.";
 	if (service == QUORUM_USER && value < QUORUM_MIN && has_user_repairs(checker) &&
 	    can_manage_users(cluster, cluster->serving))
-		return "Repair the users first. " NEXT_CHECK;
+		return "First fix the problems that are reported for users. " NEXT_CHECK;
 	return NULL;
 }
 
@@ -88,13 +90,16 @@ void repair_quorum_value(struct checker *checker, enum quorum_service service)
 
 	(void)snprintf(value, sizeof(value), "%u", last);
 	if (last == 0)
-		advise(checker, "Set it again while all HSMs answer.");
+		advise(checker, "Set the quorum value again while all HSMs are reachable.");
 	else
-		advise(checker, "Set it again to %s, as the last change did.", value);
+		advise(checker,
+		    "Set the quorum value again to %s, which is the value that was set most "
+		    "recently.",
+		    value);
 	if (objection)
 		advise(checker, " %s", objection);
 	else if (choose_service(checker) != service)
-		advise(checker, " Repair the value of the service %s first. " NEXT_CHECK,
+		advise(checker, " First repair the quorum value for the '%s' service. " NEXT_CHECK,
 		    quorum_service_name(choose_service(checker)));
 	else if (by_admin(checker, QUORUM_QUORUM))
 		step_cli(checker, "quorum", "token-sign", "set-quorum-value", "--service",

@@ -8,10 +8,16 @@
 
 #include "lab/check/checker.h"
 
-#define NEXT_CHECK "A new check then shows the next step."
+#define NEXT_CHECK "Then run 'localhsm check' again to see the next step."
 #define ASK_THE_HSMS                                                                               \
-	"Lists do not show which HSM is right. Repeat the last change while all HSMs answer."
-#define EARLIER_BACKUP "AWS has no back door. Make a cluster from a backup of before the lock-out"
+	"An inventory doesn't show which HSM has the correct version. Repeat the most recent "     \
+	"change while all HSMs are reachable."
+#define EARLIER_BACKUP                                                                             \
+	"AWS can't restore your access. To recover, create a new cluster from a backup that was "  \
+	"made before the lockout."
+#define CLEAR_FAULTS_FIRST "First clear the faults that are set on the HSMs."
+#define JOIN_FIRST "First add the cluster to this host's configuration with 'localhsm join'."
+#define AWAIT_MIGRATION "First wait for the migration that is in progress to finish."
 
 /* command.c */
 

@@ -17,13 +17,18 @@ static bool is_indispensable(struct checker *checker, const struct inventory_use
 
 	if (!service && !key)
 		return false;
-	advise(checker, " There is no safe command for that: the quorum of the %s %s",
-	    service ? "service" : "key", service ? service : "");
-	if (key)
-		name_key(key, &checker->advice);
-	advise(checker,
-	    " needs the registration of %s, which it would remove. Add an approver first.",
-	    user->name);
+	if (service)
+		advise(checker,
+		    " No command is offered, because the repair would remove the signing key of "
+		    "user %s, and the quorum for the '%s' service depends on that user. First add "
+		    "another approver.",
+		    user->name, service);
+	else
+		advise(checker,
+		    " No command is offered, because the repair would remove the signing key of "
+		    "user %s, and the quorum for key %s depends on that user. First add another "
+		    "approver.",
+		    user->name, key_name(checker, key));
 	return true;
 }
 
@@ -92,13 +97,15 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 
 	if (helper->is_locked)
 		advise(checker,
-		    "%s can unlock %s while the client does not reach the HSMs that have "
-		    "locked %s.",
+		    "User %s can unlock user %s if you temporarily disconnect the HSMs on which %s "
+		    "is locked.",
 		    helper->name, user->name, helper->name);
 	else
-		advise(checker, "%s can log in where %s is missing, if not at the first try.",
+		advise(checker,
+		    "User %s can create user %s on the remaining HSMs, although the login might "
+		    "take several attempts.",
 		    helper->name, user->name);
-	advise(checker, " Give the password that %s has.", user->name);
+	advise(checker, " When you are prompted, enter the current password for %s.", user->name);
 	if (!by_user(checker, helper, NULL))
 		return;
 	set_faults(checker, "set", helper->locked_on, &checker->command);
@@ -128,18 +135,17 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 {
 	const struct key_record *key = find_own_key(checker->cluster, user);
 
-	advise(checker, "Some HSMs missed the deletion of %s", user->name);
+	advise(checker, "User %s was deleted, but some HSMs missed the deletion.", user->name);
 	if (key) {
-		advise(checker, ", who still owns the key ");
-		name_key(key, &checker->advice);
 		advise(
-		    checker, spread_of(checker->cluster, key)->is_deleted
-				 ? ". Finish its deletion first. " NEXT_CHECK
-				 : " there. There is no safe repair: create the user again if the "
-				   "keys are needed, and otherwise have the user delete them.");
+		    checker, " On those HSMs, the user still owns key %s.", key_name(checker, key));
+		advise(checker, spread_of(checker->cluster, key)->is_deleted
+				    ? " First finish deleting that key. " NEXT_CHECK
+				    : " If you need the user's keys, create the user again. "
+				      "Otherwise, have the user delete the keys.");
 		return;
 	}
-	advise(checker, ".");
+	advise(checker, " Delete the user again.");
 	if (!is_indispensable(checker, user) && by_admin(checker, QUORUM_USER))
 		step_user(checker, "delete", user);
 }
@@ -147,16 +153,16 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 static void repair_missing(struct checker *checker, const struct inventory_user *user)
 {
 	if (checker->cluster->is_from_lists) {
-		advise(checker,
-		    "Lists do not show whether its creation or its deletion missed an HSM. "
-		    "As an admin, finish it with 'user create' or 'user delete'.");
+		advise(checker, "An inventory doesn't show whether an HSM missed the creation or "
+				"the deletion of this user. As an admin, run 'user create' again "
+				"to keep the user, or 'user delete' to remove the user.");
 		return;
 	}
 	if (user->spread.is_deleted) {
 		finish_deletion(checker, user);
 		return;
 	}
-	advise(checker, "Create the user again, with the password that the user has.");
+	advise(checker, "Create the user again, using the user's current password.");
 	if (!by_admin(checker, QUORUM_USER))
 		return;
 	step_user(checker, "create", user);
@@ -183,8 +189,9 @@ static void step_password(struct checker *checker, const struct inventory_user *
 static void repair_own_password(struct checker *checker, const struct inventory_user *user)
 {
 	advise(checker,
-	    "Set one password for %s. If the HSMs have different ones, do so once with each of "
-	    "them, and then once more. A refused login counts towards the lock-out.",
+	    "Set the password for %s again so that it is the same on all HSMs. If the HSMs have "
+	    "different passwords, run the command once with each old password, and then once more "
+	    "with the new password. Each rejected login counts toward locking the account.",
 	    user->name);
 	if (repair_drops_quorum(user) && is_indispensable(checker, user))
 		return;
@@ -197,15 +204,17 @@ static void repair_password(struct checker *checker, const struct inventory_user
 	const bool drops_quorum = repair_drops_quorum(user);
 
 	if (user->is_locked)
-		advise(checker, "A new password unlocks %s.", user->name);
+		advise(checker, "Set a new password to unlock user %s.", user->name);
 	else
-		advise(checker, "Some HSMs missed a new password of %s.", user->name);
+		advise(checker,
+		    "Set the password for user %s again, because some HSMs missed the last change.",
+		    user->name);
 	if (drops_quorum && user->mfa_on != 0 && !repair_drops_mfa(user))
-		advise(checker,
-		    " The user keeps the second factor, and must register for the quorum again.");
+		advise(
+		    checker, " The user keeps MFA, but must register a quorum signing key again.");
 	if (user->mfa_on != 0 && checker->cluster->is_from_lists)
-		advise(checker,
-		    " If AWS refuses that, follow its guide and turn the second factor off first.");
+		advise(checker, " If AWS rejects the change, turn off MFA for the user first, as "
+				"the AWS CloudHSM User Guide describes.");
 	if (!(drops_quorum && is_indispensable(checker, user)) && by_admin(checker, QUORUM_USER))
 		step_password(checker, user);
 }
@@ -229,17 +238,19 @@ static void repair_present(struct checker *checker, const struct inventory_user 
 		repair_own_password(checker, user);
 	else if (misses_mfa(user))
 		advise(checker,
-		    "As an admin, repeat the last 'user change-mfa token-sign' for %s, who signs "
-		    "the tokens of a new second factor.",
+		    "As an admin, run 'user change-mfa token-sign' again for user %s. The user "
+		    "must sign the new MFA tokens.",
 		    user->name);
 	else if (needs_password)
 		repair_password(checker, user);
 	else if (inventory_is_partly_listed(cluster))
 		advise(checker,
-		    "A client that misses an HSM lists every user so. Make all HSMs answer.");
+		    "Every user appears inconsistent to a client that can't reach all HSMs. Make "
+		    "sure that all HSMs are reachable, and then collect the inventory again.");
 	else
 		advise(checker,
-		    "Have %s register again with 'user change-quorum token-sign register'.",
+		    "Have %s register a signing key again with 'user change-quorum token-sign "
+		    "register'.",
 		    user->name);
 }
 
@@ -248,12 +259,12 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 	const struct inventory *cluster = checker->cluster;
 
 	if (user->spread.held_by & ~(user->admin_on | user->crypto_user_on) & ~LISTED_HSMS)
-		advise(checker,
-		    "An HSM missed the activation of the cluster. Delete that HSM before "
-		    "you add another, which could be a copy of it.");
+		advise(
+		    checker, "An HSM missed the activation of the cluster. Delete that HSM before "
+			     "you add another one, because a new HSM might be cloned from it.");
 	else if (user->role == ROLE_INCONSISTENT)
-		advise(checker, "The user has different roles. Delete the user in the role that is "
-				"wrong, and create the user again.");
+		advise(checker, "Delete the account that has the wrong role, and then create the "
+				"user again with the correct role.");
 	else if (user->is_disputed && !cluster->is_from_lists)
 		advise(checker, ASK_THE_HSMS);
 	else if (user == checker->repairs.patient)
@@ -261,8 +272,9 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 	else if (is_held_by_kms(cluster, user->name))
 		repair_kms_login(checker, false);
 	else if (strcmp(user->name, KMS_USER) == 0 && !inventory_shows(cluster, SHOWN_KEY_STORES))
-		advise(checker, "No command is safe, because a key store may need this password. "
-				"Collect the key stores first.");
+		advise(checker, "No command is offered, because a KMS key store might depend on "
+				"this user's password. First add the output of 'aws kms "
+				"describe-custom-key-stores' to the inventory.");
 	else if (user->spread.missing_on != 0)
 		repair_missing(checker, user);
 	else

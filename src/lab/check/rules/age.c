@@ -12,10 +12,11 @@ void rule_old_hsm_type(struct checker *checker)
 	if (!shows(checker, SHOWN_TYPE) || checker->cluster->type != HSM_TYPE_HSM1_MEDIUM)
 		return;
 	found(checker, NULL);
-	say(checker, "The cluster's type is hsm1.medium, which AWS retires.");
-	advise(checker, cluster_state_is_migrating(checker->cluster->state)
-			    ? "A migration or its rollback is under way. Wait for its end."
-			    : "Migrate it to hsm2m.medium. 'localhsm plan' shows how.");
+	say(checker, "The cluster uses the hsm1.medium HSM type, which AWS has deprecated.");
+	advise(checker,
+	    cluster_state_is_migrating(checker->cluster->state)
+		? "A migration or rollback is already in progress. Wait for it to finish."
+		: "Migrate the cluster to hsm2m.medium. Run 'localhsm plan' to see the steps.");
 }
 
 static void judge_algorithm(struct checker *checker, const struct key_record *key)
@@ -32,11 +33,17 @@ static void judge_algorithm(struct checker *checker, const struct key_record *ke
 	if (key->spec.type == KEY_GENERIC_SECRET)
 		checker->severity = SEVERITY_ADVICE;
 	if (is_short)
-		say(checker, "The key has only %u bits.", (unsigned)bits);
+		say(checker,
+		    "The key is only %u bits long, which is too short to protect new data.",
+		    (unsigned)bits);
 	else
-		say(checker, "The key is for %s, which is retired.",
+		say(checker,
+		    "This is a %s key, and that algorithm is no longer approved for protecting new "
+		    "data.",
 		    key->spec.type == KEY_DES3 ? "3DES" : "DSA");
-	advise(checker, "Have %s replace it, and keep it only for data that it has protected.",
+	advise(checker,
+	    "User %s should create a replacement key, and keep the old key only to process "
+	    "existing data.",
 	    key->owner);
 }
 
@@ -51,8 +58,8 @@ bool found_expiry(struct checker *checker, const char *what, int64_t expires)
 
 	if (expires == 0)
 		not_checked(checker, "certificates",
-		    pool_format(
-			&checker->scratch, "%s is not in the lists, or cannot be read.", what));
+		    pool_format(&checker->scratch,
+			"%s is missing from the inventory or can't be parsed.", what));
 	if (expires == 0 || expires > checker->cluster->now + EXPIRY_NOTICE)
 		return false;
 	found(checker, NULL);
@@ -67,11 +74,12 @@ static void judge_certificate(struct checker *checker, const char *what, int64_t
 		return;
 	if (checker->cluster->is_strict && expires <= checker->cluster->now) {
 		checker->severity = SEVERITY_CRITICAL;
-		say(checker, " Strict mode refuses to connect.");
+		say(checker,
+		    " Clients can't connect, because strict mode rejects expired certificates.");
 	}
 	advise(checker,
-	    "A cluster and its clones keep their certificate. Migrate the keys to a new "
-	    "cluster; 'localhsm plan' shows how.");
+	    "You can't replace a cluster's certificate, and clones inherit it. Migrate the keys to "
+	    "a new cluster that is not a clone. Run 'localhsm plan' to see the steps.");
 }
 
 void rule_certificate_expiry(struct checker *checker)
@@ -80,16 +88,17 @@ void rule_certificate_expiry(struct checker *checker)
 
 	if (!is_in_service(cluster))
 		return;
-	judge_certificate(checker, "The cluster's certificate", cluster->certificate_expires);
+	judge_certificate(checker, "The cluster certificate", cluster->certificate_expires);
 	if (cluster->is_from_lists)
-		cannot_check(checker, "Lists do not show the certificate of the cluster's CA.");
+		cannot_check(checker, "An inventory doesn't include the certificates of the CA "
+				      "that signed the cluster certificate.");
 	else
-		judge_certificate(
-		    checker, "The certificate of the cluster's CA", cluster->ca_expires);
+		judge_certificate(checker, "A root or intermediate certificate of the cluster's CA",
+		    cluster->ca_expires);
 	if (!shows(checker, SHOWN_ANCHORS))
 		return;
 	for (size_t i = 0; cluster->mtls_level == MTLS_NONE && i < cluster->n_anchors; i++) {
-		if (found_expiry(checker, "A trust anchor", cluster->anchors[i].expires))
+		if (found_expiry(checker, "A mutual TLS trust anchor", cluster->anchors[i].expires))
 			advise(checker, REPLACE_ANCHOR);
 	}
 }

@@ -92,11 +92,21 @@ void rule_duplicates(struct checker *checker)
 		if (clashes[i].count == 0)
 			continue;
 		found_key(checker, key);
-		say(checker, "%s sees %zu keys of the class %s with this %s.",
-		    clashes[i].user[0] != '\0' ? clashes[i].user : "Every user", clashes[i].count,
-		    key_class_name(key->class), key_attribute_name(attribute));
-		advise(checker, "Have %s change the %s of all but the one that applications need.",
-		    clashes[i].user[0] != '\0' && key->n_sharees == 0 ? key->owner : "the owners",
+		if (clashes[i].user[0] != '\0')
+			say(checker,
+			    "User %s has access to %zu %s keys with the same '%s' attribute, so a "
+			    "search might return the wrong key.",
+			    clashes[i].user, clashes[i].count,
+			    key->class == KEY_CLASS_SECRET ? "secret" : "private",
+			    key_attribute_name(attribute));
+		else
+			say(checker,
+			    "All users have access to %zu public keys with the same '%s' "
+			    "attribute, so a search might return the wrong key.",
+			    clashes[i].count, key_attribute_name(attribute));
+		advise(checker,
+		    "Decide which key your applications need, and have the owners of the other "
+		    "keys change their '%s' attribute.",
 		    key_attribute_name(attribute));
 	}
 	keys_not_checked(checker, unknown);

@@ -4,7 +4,8 @@
 #include <string.h>
 
 #define UNLESS_REPLACED                                                                            \
-	"AWS replaces a DEGRADED HSM. If it does not, add an HSM before you delete that one."
+	"AWS normally replaces a degraded HSM automatically. If it doesn't, add a new HSM first, " \
+	"and then delete the degraded one."
 
 static uint64_t unreachable_hsms(const struct inventory *cluster)
 {
@@ -21,11 +22,12 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	const struct inventory_user *locked =
 	    kind == FAULT_UNREACHABLE ? find_hidden_lock(cluster, ~answering_hsms(cluster)) : NULL;
 
-	advise(checker, "Clear the fault.");
+	advise(checker, "Clear the injected fault.");
 	if (locked) {
-		advise(checker, " No command is safe: %s is locked on ", locked->name);
-		name_hsms(checker, locked->locked_on, &checker->advice);
-		advise(checker, ", and cannot log in after 'localhsm fault clear'. " NEXT_CHECK);
+		advise(checker,
+		    " No command is offered, because user %s is locked on %s and won't be able to "
+		    "log in after you run 'localhsm fault clear'. " NEXT_CHECK,
+		    locked->name, hsm_names(checker, locked->locked_on));
 		return;
 	}
 	for (; hsms != 0; hsms &= hsms - 1)
@@ -45,27 +47,27 @@ void rule_not_ready(struct checker *checker)
 	if (is_in_service(cluster) && cluster->state != CLUSTER_INITIALIZED)
 		return;
 	found(checker, NULL);
-	say(checker, "The cluster is %s", cluster_state_name(cluster->state));
 	if (is_in_service(cluster)) {
 		checker->severity = SEVERITY_WARNING;
-		say(checker, ", although it has been activated.");
+		say(checker, "The cluster has been activated, but its state is still INITIALIZED.");
 		repair_by_waiting(checker);
 	} else if (cluster->state == CLUSTER_INITIALIZED) {
-		say(checker, ", but not activated.");
-		advise(checker, "Set the password of its first admin.");
+		say(checker, "The cluster is initialized, but not activated.");
+		advise(checker, "Activate the cluster by setting the password of its first admin.");
 		if (cluster->client.is_known)
 			step_cli(checker, "cluster", "activate");
 		else
-			advise(
-			    checker, " First add the cluster to this host with 'localhsm join'.");
+			advise(checker, " " JOIN_FIRST);
 	} else if (cluster->state == CLUSTER_UNINITIALIZED) {
-		say(checker, ": it is not initialized with a certificate.");
+		say(checker, "The cluster is not initialized with a signed certificate yet.");
 		if (inventory_hsms(cluster, HSM_ACTIVE) == 0)
 			repair_by_new_hsm(checker);
 		else
-			advise(checker, "Sign its request with a CA, and call initialize-cluster.");
+			advise(checker, "Sign the cluster's certificate signing request (CSR) with "
+					"your CA, and then call initialize-cluster.");
 	} else {
-		say(checker, ".");
+		say(checker, "Clients can't use the cluster while it is in the %s state.",
+		    cluster_state_name(cluster->state));
 		repair_by_waiting(checker);
 	}
 }
@@ -78,7 +80,7 @@ void rule_no_hsm(struct checker *checker)
 	    !shows(checker, SHOWN_HSMS) || inventory_hsms(cluster, HSM_ACTIVE) != 0)
 		return;
 	found(checker, NULL);
-	say(checker, "The cluster has no active HSM, so clients cannot connect.");
+	say(checker, "The cluster has no active HSM, so clients can't connect.");
 	repair_by_new_hsm(checker);
 }
 
@@ -87,12 +89,12 @@ void rule_unreachable(struct checker *checker)
 	const uint64_t active = inventory_hsms(checker->cluster, HSM_ACTIVE);
 
 	if (checker->cluster->is_from_lists && !checker->cluster->has_contents)
-		not_checked(
-		    checker, checker->cluster->cluster_id, "No list shows whether an HSM answers.");
+		not_checked(checker, checker->cluster->cluster_id,
+		    "The inventory doesn't show whether any HSM in the cluster is reachable.");
 	if (active == 0 || unreachable_hsms(checker->cluster) != active)
 		return;
 	found(checker, NULL);
-	say(checker, "Every HSM has the fault unreachable, so clients cannot connect.");
+	say(checker, "The 'unreachable' fault is set on every HSM, so clients can't connect.");
 	repair_unreachable(checker);
 }
 
@@ -104,10 +106,12 @@ static void judge_fault(
 	found(checker, hsm->hsm_id);
 	if (never_ends)
 		checker->severity = SEVERITY_CRITICAL;
-	say(checker, "%s has the fault %s%s.", hsm->hsm_id, fault_kind_name(kind),
-	    never_ends ? ", without end" : "");
+	say(checker, "The '%s' fault is set on HSM %s.", fault_kind_name(kind), hsm->hsm_id);
+	if (never_ends)
+		say(checker, " The HSM will keep failing requests until you clear the fault.");
 	if (kind == FAULT_TAMPER) {
-		advise(checker, "It has wiped itself, and is being replaced. ");
+		advise(checker,
+		    "The HSM has erased its contents and is being replaced automatically. ");
 		repair_by_waiting(checker);
 		return;
 	}
@@ -119,19 +123,21 @@ static void judge_listed_hsms(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const size_t active = count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
 
-	cannot_check(
-	    checker, "Lists do not show whether an HSM is slow, or refuses or loses changes.");
+	cannot_check(checker,
+	    "An inventory doesn't show whether an HSM is slow, rejects changes, or loses changes.");
 	if (inventory_is_partly_listed(cluster)) {
 		found(checker, NULL);
-		say(checker, "The client that made the lists reached only %zu of %zu HSMs.",
+		say(checker,
+		    "The client that collected the inventory reached only %zu of %zu HSMs.",
 		    cluster->lists.n_serials, active);
-		advise(checker, "Check its routes and security group, and run collect again.");
+		advise(checker, "Check the client's network routes and security group, and then "
+				"collect the inventory again.");
 	}
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
 		if (cluster->hsms[i].state != HSM_DEGRADED)
 			continue;
 		found(checker, cluster->hsms[i].hsm_id);
-		say(checker, "%s is DEGRADED.", cluster->hsms[i].hsm_id);
+		say(checker, "HSM %s is DEGRADED.", cluster->hsms[i].hsm_id);
 		advise(checker, UNLESS_REPLACED);
 	}
 }
@@ -176,12 +182,12 @@ void rule_degraded(struct checker *checker)
 
 		if (hsm->state != HSM_DEGRADED)
 			continue;
-		say(checker, " %s is DEGRADED", hsm->hsm_id);
+		say(checker, " HSM %s is DEGRADED", hsm->hsm_id);
 		say_cause(checker,
 		    hsm->faults.has[FAULT_TAMPER] ? "it was tampered with" : hsm->state_message);
 	}
 	if (inventory_hsms(cluster, HSM_DEGRADED) == 0)
-		advise(checker, "If that lasts, ask AWS Support.");
+		advise(checker, "If the cluster stays in this state, contact AWS Support.");
 	else if (cluster->is_from_lists)
 		advise(checker, UNLESS_REPLACED);
 	else
@@ -200,14 +206,21 @@ void rule_key_availability(struct checker *checker)
 	    answering != HSMS_FOR_KEYS - 1 || !shows(checker, SHOWN_HSMS))
 		return;
 	if (cluster->is_from_lists) {
-		cannot_check(checker, "With one HSM, a client can use no key unless it has "
-				      "--disable-key-availability-check. Lists do not show that.");
+		cannot_check(checker,
+		    "With only one HSM, a client can't use any key unless its key availability "
+		    "check is disabled. An inventory doesn't show that client setting.");
+		return;
+	}
+	if (!cluster->client.is_known) {
+		cannot_check(
+		    checker, "With only one HSM, a client can't use any key unless its key "
+			     "availability check is disabled. That setting wasn't checked, because "
+			     "the cluster isn't in this host's client configuration.");
 		return;
 	}
 	found(checker, NULL);
-	say(checker,
-	    "Only one HSM answers. The key availability check needs two, so keys cannot be "
-	    "made or used.");
+	say(checker, "Only one HSM is reachable, but this host's client requires two because its "
+		     "key availability check is enabled. The client can't create or use keys.");
 	if (count_hsms(active) >= HSMS_FOR_KEYS)
 		repair_unreachable(checker);
 	else

@@ -8,7 +8,7 @@
 #define WEEK (7 * USEC_PER_DAY)
 #define RETENTION_DAYS_MIN 30
 
-#define NEXT_BACKUP "AWS makes the next one within a day, or when you add an HSM."
+#define NEXT_BACKUP "AWS creates the next backup within a day, or as soon as you add an HSM."
 
 static bool exists(const struct listed_backup *backup)
 {
@@ -17,10 +17,16 @@ static bool exists(const struct listed_backup *backup)
 
 static bool shows_backups(struct checker *checker)
 {
-	if (!checker->cluster->shows_backups)
+	const struct inventory *cluster = checker->cluster;
+
+	if (cluster->backups.has_undated)
 		not_checked(checker, "backups",
-		    "The lists lack the answer of 'aws cloudhsmv2 describe-backups'.");
-	return checker->cluster->shows_backups && is_in_service(checker->cluster);
+		    "The CreateTimestamp field of a backup in the inventory is missing or can't be "
+		    "parsed.");
+	else if (!cluster->shows_backups)
+		not_checked(checker, "backups",
+		    "The inventory is missing the output of 'aws cloudhsmv2 describe-backups'.");
+	return cluster->shows_backups && is_in_service(cluster);
 }
 
 static bool has_hsms(const struct inventory *cluster)
@@ -37,8 +43,8 @@ static void report_deletion(struct checker *checker)
 {
 	const struct listed_backup *deleted = &checker->cluster->backups.deleted;
 
-	say(checker, " Its newest backup %s is being deleted.", deleted->backup_id);
-	advise(checker, "Restore that backup, before it is gone for good.");
+	say(checker, " Its newest backup, %s, is scheduled for deletion.", deleted->backup_id);
+	advise(checker, "Restore the backup before AWS deletes it permanently.");
 	step_api(checker, "cloudhsmv2", "restore-backup", "--backup-id", deleted->backup_id);
 }
 
@@ -58,20 +64,24 @@ static void judge_without_hsms(struct checker *checker)
 	found(checker, NULL);
 	if (!has_backup)
 		checker->severity = SEVERITY_CRITICAL;
-	say(checker, "The cluster has no HSM%s.",
-	    has_backup ? "" : ", and no backup to fill one from");
+	say(checker, has_backup
+			 ? "The cluster has no HSM, so its users and keys exist only in backups."
+			 : "The cluster has no HSM, and no usable backup to restore its users and "
+			   "keys from.");
 	if (loses_newest) {
 		report_deletion(checker);
 	} else if (loses_source) {
-		say(checker, " The backup that it was made from expires on %s.",
+		say(checker, " The backup that the cluster was created from expires on %s.",
 		    day_of(backups->source_expires, date));
-		advise(checker, "Add an HSM before then.");
+		advise(checker, "Add an HSM before the backup expires.");
 	} else if (exists(&backups->copy)) {
-		advise(checker, "Make a cluster from %s, a copy of %s in another region.",
+		advise(checker,
+		    "Create a new cluster from %s, which is a backup copy in another Region, dated "
+		    "%s.",
 		    backups->copy.backup_id, day_of(backups->copy.created, date));
 	} else {
-		advise(
-		    checker, "There is no repair, unless a clone or another region has its keys.");
+		advise(checker, "The keys can't be recovered unless a clone of the cluster or a "
+				"backup in another Region has them.");
 	}
 }
 
@@ -89,11 +99,12 @@ void rule_no_backup(struct checker *checker)
 	if (exists(&backups->own) || exists(&backups->source))
 		return;
 	found(checker, NULL);
-	say(checker, "The cluster has no backup%s. If its HSMs fail, its keys are lost.",
-	    exists(&backups->copy) ? " in its region" : "");
+	say(checker, "The cluster has no backup%s. If its HSMs fail, you could lose all its keys.",
+	    exists(&backups->copy) ? " in its own Region" : "");
 	advise(checker, NEXT_BACKUP);
 	if (exists(&backups->deleted))
-		advise(checker, " If %s was deleted by mistake, restore-backup brings it back.",
+		advise(checker,
+		    " If backup %s was deleted by mistake, recover it with restore-backup.",
 		    backups->deleted.backup_id);
 }
 
@@ -110,15 +121,19 @@ void rule_backup_age(struct checker *checker)
 		return;
 	if (cluster->is_from_lists && cluster->lists.saved_at == 0) {
 		not_checked(checker, "origin",
-		    "The lists have no date, so their backups may only seem old.");
+		    "The age of the backups can't be determined, because the inventory doesn't "
+		    "record when it was collected.");
 		return;
 	}
 	found(checker, NULL);
 	if (newest > 0)
-		say(checker, "The newest backup is of %s.", day_of(newest, date));
+		say(checker,
+		    "The newest backup was created on %s, so it doesn't include any later changes.",
+		    day_of(newest, date));
 	else
 		say(checker, "The cluster has no backup.");
-	advise(checker, NEXT_BACKUP " restore-backup brings back one that was deleted.");
+	advise(checker, NEXT_BACKUP
+	    " If a newer backup was deleted by mistake, recover it with restore-backup.");
 }
 
 void rule_backup_retention(struct checker *checker)
@@ -129,10 +144,14 @@ void rule_backup_retention(struct checker *checker)
 	    cluster->retention_days >= RETENTION_DAYS_MIN)
 		return;
 	found(checker, NULL);
-	say(checker, "Backups are deleted after %u days.", cluster->retention_days);
-	advise(checker, "Keep them longer.");
+	say(checker,
+	    "Backups are deleted after only %u days, which might be before you notice that you "
+	    "need one.",
+	    cluster->retention_days);
+	advise(checker, "Increase the backup retention period.");
 	if (cluster->state != CLUSTER_ACTIVE)
-		advise(checker, " Wait until the cluster is ACTIVE.");
+		advise(checker,
+		    " You can change it only after the cluster returns to the ACTIVE state.");
 	else
 		step_api(checker, "cloudhsmv2", "modify-cluster", "--cluster-id",
 		    cluster->cluster_id, "--backup-retention-policy", "Type=DAYS,Value=90");
@@ -146,12 +165,15 @@ void rule_backup_copy(struct checker *checker)
 		return;
 	if (cluster->is_from_lists) {
 		not_checked(checker, "backup-copies",
-		    "The lists show no copy of a backup, but another region may have one.");
+		    "The inventory doesn't show any backup copies, but there might be one in a "
+		    "Region that wasn't collected.");
 		return;
 	}
 	found(checker, NULL);
-	say(checker, "No other region has a copy of a backup.");
-	advise(checker, "Copy %s with copy-backup-to-region, to a region where your keys may be.",
+	say(checker, "None of the cluster's backups has been copied to another Region.");
+	advise(checker,
+	    "Use copy-backup-to-region to copy %s to a Region where you are allowed to store your "
+	    "keys.",
 	    exists(&cluster->backups.own) ? cluster->backups.own.backup_id : "a backup");
 }
 
@@ -164,9 +186,11 @@ void rule_backup_copy_age(struct checker *checker)
 	if (!shows_backups(checker) || !exists(copy) || own->created - copy->created <= WEEK)
 		return;
 	found(checker, NULL);
-	say(checker, "The newest copy in another region holds the cluster as it was on %s.",
+	say(checker,
+	    "The newest backup copy in another Region is from %s, so it doesn't include any later "
+	    "changes.",
 	    day_of(copy->created, date));
-	advise(checker, "Copy the newest backup, and do so regularly.");
+	advise(checker, "Copy the newest backup to that Region, and repeat the copy regularly.");
 	if (copy->region[0] != '\0')
 		step_api(checker, "cloudhsmv2", "copy-backup-to-region", "--backup-id",
 		    own->backup_id, "--destination-region", copy->region);

@@ -3,11 +3,8 @@
 
 static void say_missing(struct checker *checker, const struct spread *spread)
 {
-	if (spread->missing_on == 0)
-		return;
-	say(checker, " It is missing on ");
-	name_hsms(checker, spread->missing_on, &checker->message);
-	say(checker, ".");
+	if (spread->missing_on != 0)
+		say(checker, " It is missing on %s.", hsm_names(checker, spread->missing_on));
 }
 
 /* Takes the repair that check_find_repairs has found. */
@@ -16,17 +13,17 @@ static void load_key_repair(struct checker *checker, const struct spread *spread
 	if (spread->advice)
 		repair_load(checker, spread);
 	else
-		advise(checker, "AWS copies a missing key by itself. " ASK_THE_HSMS);
+		advise(checker, "If the key is only missing on some HSMs, AWS copies it "
+				"automatically. " ASK_THE_HSMS);
 }
 
-static void say_lock(struct checker *checker, const struct inventory_user *user)
+static void say_lock(struct checker *checker, const char *role, const struct inventory_user *user)
 {
-	say(checker, "%s is locked", user->name);
-	if (user->lock_differs) {
-		say(checker, " on ");
-		name_hsms(checker, user->locked_on, &checker->message);
-	}
-	say(checker, ".");
+	if (user->lock_differs)
+		say(checker, "%s %s is locked on %s.", role, user->name,
+		    hsm_names(checker, user->locked_on));
+	else
+		say(checker, "%s %s is locked.", role, user->name);
 }
 
 void rule_inconsistent_user(struct checker *checker)
@@ -40,11 +37,13 @@ void rule_inconsistent_user(struct checker *checker)
 		if (!user->is_inconsistent)
 			continue;
 		found(checker, user->name);
-		say(checker, "The HSMs disagree about the %s %s.",
-		    user->role == ROLE_INCONSISTENT ? "role of"
-		    : user->lock_differs            ? "lock of"
-						    : "user",
-		    user->name);
+		if (user->role == ROLE_INCONSISTENT)
+			say(checker, "User %s has different roles on different HSMs.", user->name);
+		else if (user->lock_differs)
+			say(checker, "User %s is locked on only some HSMs.", user->name);
+		else
+			say(checker, "The account of user %s is not the same on all HSMs.",
+			    user->name);
 		say_missing(checker, &user->spread);
 		repair_user(checker, user);
 	}
@@ -55,8 +54,8 @@ void rule_inconsistent_password(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	if (cluster->is_from_lists && cluster->has_contents)
-		cannot_check(
-		    checker, "Lists do not show whether the HSMs have the same passwords.");
+		cannot_check(checker,
+		    "An inventory doesn't show whether passwords are the same on all HSMs.");
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
@@ -64,7 +63,7 @@ void rule_inconsistent_password(struct checker *checker)
 			continue;
 		found(checker, user->name);
 		say(checker,
-		    "The HSMs have different records of the password of %s, so logins may fail.",
+		    "Some HSMs missed a password change for user %s, so logins might fail.",
 		    user->name);
 		repair_user(checker, user);
 	}
@@ -77,10 +76,9 @@ static void judge_quorum_value(struct checker *checker, enum quorum_service serv
 	if (cluster->quorum_lower_on[service] == 0)
 		return;
 	found(checker, quorum_service_name(service));
-	say(checker, "The quorum value of the service %s is %u, but lower on ",
-	    quorum_service_name(service), cluster->quorum[service]);
-	name_hsms(checker, cluster->quorum_lower_on[service], &checker->message);
-	say(checker, ".");
+	say(checker, "The quorum value for the '%s' service is %u on some HSMs, but lower on %s.",
+	    quorum_service_name(service), cluster->quorum[service],
+	    hsm_names(checker, cluster->quorum_lower_on[service]));
 	repair_quorum_value(checker, service);
 }
 
@@ -90,27 +88,25 @@ void rule_inconsistent_policy(struct checker *checker)
 	bool has_torn_anchor = false;
 
 	if (cluster->is_from_lists && cluster->has_contents)
-		cannot_check(
-		    checker, "Lists do not show whether the HSMs have the same quorum values.");
+		cannot_check(checker,
+		    "An inventory doesn't show whether quorum values are the same on all HSMs.");
 	for (unsigned service = 0; service < QUORUM_VALUES; service++)
 		judge_quorum_value(checker, (enum quorum_service)service);
 	for (size_t i = 0; i < cluster->n_anchors; i++)
 		has_torn_anchor |= cluster->anchors[i].is_inconsistent;
 	if (has_torn_anchor) {
 		found(checker, "trust-anchors");
-		say(checker, "The HSMs have different trust anchors.");
-		advise(checker,
-		    "As an admin, register or deregister the anchor again while all HSMs "
-		    "answer. 'cluster mtls list-trust-anchors' shows it.");
+		say(checker, "The HSMs have different mutual TLS trust anchors.");
+		advise(checker, "Run 'cluster mtls list-trust-anchors' to find the inconsistent "
+				"trust anchor. Then, as an admin, register or deregister it again "
+				"while all HSMs are reachable.");
 	}
 	if (cluster->mtls_level == MTLS_INCONSISTENT) {
 		found(checker, "mtls-enforcement");
-		say(checker, "Mutual TLS is enforced only on ");
-		name_hsms(checker, cluster->mtls_enforced_on, &checker->message);
-		say(checker, ".");
-		advise(checker,
-		    "As the user admin, repeat 'cluster mtls set-enforcement' from a client "
-		    "with a certificate.");
+		say(checker, "Mutual TLS is enforced only on %s.",
+		    hsm_names(checker, cluster->mtls_enforced_on));
+		advise(checker, "Log in as the user named 'admin' from a client that has a mutual "
+				"TLS certificate, and run 'cluster mtls set-enforcement' again.");
 	}
 }
 
@@ -121,12 +117,13 @@ void rule_inconsistent_key(struct checker *checker)
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		if (has_doubtful_label(cluster, &cluster->keys[i]) && doubts++ == 0)
-			cannot_check(checker, "Lists do not tell a key with the label "
-					      "'inconsistent' from one whose labels differ.");
+			cannot_check(checker, "A key in the inventory has the label "
+					      "'inconsistent'. That might be its real label, or it "
+					      "might mean that the label differs between HSMs.");
 		if (!cluster->keys[i].is_inconsistent)
 			continue;
 		found_key(checker, &cluster->keys[i]);
-		say(checker, "The HSMs disagree about the key.");
+		say(checker, "The key is not the same on all HSMs.");
 		say_missing(checker, spread_of(cluster, &cluster->keys[i]));
 		if (cluster->is_from_lists && cluster->keys[i].disputed != 0)
 			advise(checker, ASK_THE_HSMS);
@@ -151,7 +148,8 @@ static size_t count_one_login(const struct inventory_user *user, uint64_t hsms)
 static void judge_reach(struct checker *checker, const struct key_record *key, uint64_t reached)
 {
 	const struct inventory *cluster = checker->cluster;
-	const size_t needed = cluster->client.takes_one_hsm ? 1 : HSMS_FOR_KEYS;
+	const size_t needed =
+	    cluster->client.is_known && !cluster->client.takes_one_hsm ? HSMS_FOR_KEYS : 1;
 	const struct spread *spread = spread_of(cluster, key);
 	const struct inventory_user *owner = inventory_user(cluster, key->owner);
 	const uint64_t usable_on = owner ? reached & spread->held_by & owner->crypto_user_on : 0;
@@ -163,15 +161,16 @@ static void judge_reach(struct checker *checker, const struct key_record *key, u
 	if (count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "The key needs two HSMs that take one password of %s, and there may be none.",
+		    "The client uses the key only if its owner can log in to two HSMs that have "
+		    "it. That might be impossible, because the password for user %s might differ "
+		    "between those HSMs.",
 		    key->owner);
 		repair_user(checker, owner);
 		return;
 	}
-	say(checker,
-	    usable_on != 0
-		? "Only one HSM that answers has the key, and the key availability check needs two."
-		: "No HSM that answers has the key.");
+	say(checker, usable_on != 0 ? "Only one reachable HSM has both the key and its owner, but "
+				      "the client's key availability check requires two."
+				    : "No reachable HSM has both the key and its owner.");
 	if (spread->missing_on != 0)
 		load_key_repair(checker, spread);
 	else
@@ -185,7 +184,8 @@ void rule_key_unusable(struct checker *checker)
 	bool is_whole;
 
 	if (cluster->is_from_lists && cluster->has_contents)
-		cannot_check(checker, "Lists do not show how many HSMs have an inconsistent key.");
+		cannot_check(checker,
+		    "An inventory doesn't show how many HSMs have a copy of an inconsistent key.");
 	if (cluster->is_from_lists)
 		return;
 	is_whole = reached == cluster->serving && !hsms_disagree(cluster);
@@ -206,8 +206,7 @@ void rule_locked_user(struct checker *checker)
 		if (!user->is_locked || user->role == ROLE_INCONSISTENT)
 			continue;
 		found(checker, user->name);
-		say(checker, "The %s ", user->role == ROLE_ADMIN ? "admin" : "crypto user");
-		say_lock(checker, user);
+		say_lock(checker, user->role == ROLE_ADMIN ? "Admin" : "Crypto user", user);
 		repair_user(checker, user);
 	}
 }
@@ -232,15 +231,18 @@ static void judge_owner(struct checker *checker, const struct key_record *key)
 	found_key(checker, key);
 	if (!is_usable && !spread_of(cluster, key)->is_deleted)
 		checker->severity = SEVERITY_CRITICAL;
-	say(checker, "Nobody can %s the key: its owner ", is_usable ? "manage" : "use");
+	say(checker, is_usable ? "Nobody can manage the key, because its owner can't log in. "
+			       : "Nobody can use the key, because its owner can't log in. ");
 	if (!owner || owner->crypto_user_on == 0) {
-		say(checker, "%s is no crypto user of the cluster.", key->owner);
-		advise(checker, "A cluster from an earlier backup may have that user and the key.");
+		say(checker, "The cluster has no crypto user named %s.", key->owner);
+		advise(checker, "To recover the key, create a cluster from an earlier backup that "
+				"has both the user and the key.");
 		return;
 	}
-	say_lock(checker, owner);
+	say_lock(checker, "User", owner);
 	if (owner->lock_differs)
-		say(checker, " That the others refuse the login too is a guess (PARTIAL_LOCK).");
+		say(checker, " localhsm assumes that a user who is locked on one HSM can't log in "
+			     "at all (see PARTIAL_LOCK in localhsm-fidelity(7)).");
 	repair_user(checker, owner);
 }
 

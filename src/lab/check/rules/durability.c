@@ -3,7 +3,6 @@
 
 #include "localhsm/hsm-rules.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #define FULL_PERCENT 90
@@ -21,8 +20,8 @@ void rule_one_hsm(struct checker *checker)
 	if (count_active(checker) != 1)
 		return;
 	found(checker, NULL);
-	say(checker,
-	    "The cluster has one HSM. If it fails, all changes since the last backup are lost.");
+	say(checker, "The cluster has only one HSM. If that HSM fails, you lose all changes made "
+		     "since the last backup.");
 	repair_by_new_hsm(checker);
 }
 
@@ -32,7 +31,9 @@ void rule_two_hsms(struct checker *checker)
 		return;
 	found(checker, NULL);
 	say(checker,
-	    "The cluster has two HSMs. While AWS replaces one, new keys have no second copy.");
+	    "The cluster has only two HSMs. If one fails, no key can be used until AWS replaces "
+	    "it, because clients require two HSMs by default. A client that disables this key "
+	    "availability check keeps working, but its new keys exist on only one HSM.");
 	repair_by_new_hsm(checker);
 }
 
@@ -47,8 +48,8 @@ void rule_one_zone(struct checker *checker)
 		if (cluster->hsms[i].state != HSM_ACTIVE)
 			continue;
 		if (cluster->hsms[i].zone[0] == '\0') {
-			not_checked(
-			    checker, "clusters", "The lists do not show the zone of every HSM.");
+			not_checked(checker, "clusters",
+			    "The inventory doesn't show the Availability Zone of every HSM.");
 			return;
 		}
 		if (zone && strcmp(zone, cluster->hsms[i].zone) != 0)
@@ -56,11 +57,14 @@ void rule_one_zone(struct checker *checker)
 		zone = cluster->hsms[i].zone;
 	}
 	found(checker, NULL);
-	say(checker, "All HSMs are in %s.", zone);
+	say(checker,
+	    "All HSMs are in %s, so an outage in that Availability Zone would make the cluster "
+	    "unavailable.",
+	    zone);
 	if (cluster->n_subnets == 1)
 		advise(checker,
-		    "The cluster has a subnet only there, and cannot get another. Make a "
-		    "cluster with more subnets from a backup.");
+		    "The cluster has only one subnet, and you can't add subnets to an existing "
+		    "cluster. Restore a backup to a new cluster that has more subnets.");
 	else
 		repair_by_new_hsm(checker);
 }
@@ -70,9 +74,10 @@ static bool found_full(struct checker *checker, uint64_t count, uint64_t room, c
 	if (count * 100 < room * FULL_PERCENT)
 		return false;
 	found(checker, NULL);
-	say(checker, "The cluster has %" PRIu64 " %s, and room for %" PRIu64 ".", count, what,
-	    room);
-	advise(checker, "Delete those that are no longer needed, or use another cluster.");
+	say(checker, "The cluster has %zu %s, and the limit is %zu.", (size_t)count, what,
+	    (size_t)room);
+	advise(
+	    checker, "Delete the %s that you no longer need, or use an additional cluster.", what);
 	return true;
 }
 

@@ -13,8 +13,8 @@ static const struct listed_key_store *find_store(struct checker *checker, const 
 	if (!shows(checker, SHOWN_KEY_STORES) || !store)
 		return NULL;
 	if (store->state[0] == '\0')
-		not_checked(
-		    checker, "key-stores", "The lists do not show the state of the key store.");
+		not_checked(checker, "key-stores",
+		    "The inventory doesn't show the connection state of the key store.");
 	return strcmp(store->state, state) == 0 ? store : NULL;
 }
 
@@ -41,9 +41,10 @@ static struct refusal find_refusal(const struct inventory *cluster)
 	if (!cluster->has_contents || !inventory_shows(cluster, SHOWN_USERS))
 		return refusal;
 	add_cause(&refusal, cluster->serving & ~(user ? user->crypto_user_on : 0),
-	    "kmsuser is no crypto user");
-	add_cause(&refusal, cluster->kms_refused_on, "kmsuser has another password than KMS");
-	add_cause(&refusal, user ? user->mfa_on : 0, "kmsuser has a second factor");
+	    "there is no crypto user named kmsuser");
+	add_cause(&refusal, cluster->kms_refused_on,
+	    "the password for kmsuser doesn't match the one that KMS has");
+	add_cause(&refusal, user ? user->mfa_on : 0, "kmsuser has MFA enabled");
 	add_cause(&refusal, user ? user->locked_on : 0, "kmsuser is locked");
 	if (user && (user->locked_on & reached))
 		add_cause(&refusal, cluster->serving, "kmsuser is locked");
@@ -60,15 +61,16 @@ static bool has_hsms(const struct inventory *cluster)
 static bool awaits_hsms(struct checker *checker)
 {
 	if (!has_hsms(checker->cluster))
-		advise(checker, "First get the cluster an HSM that answers. " NEXT_CHECK);
+		advise(
+		    checker, "First make sure that the cluster has a reachable HSM. " NEXT_CHECK);
 	return !has_hsms(checker->cluster);
 }
 
 /* A connection changes the password of kmsuser, so it must reach every HSM. */
 static void connect_store(struct checker *checker, const struct listed_key_store *store)
 {
-	const char *obstacle = checker->repairs.has_faults ? "First clear the faults of the HSMs."
-							   : checker->repairs.obstacle;
+	const char *obstacle =
+	    checker->repairs.has_faults ? CLEAR_FAULTS_FIRST : checker->repairs.obstacle;
 
 	if (obstacle) {
 		advise(checker, " %s " NEXT_CHECK, obstacle);
@@ -88,10 +90,12 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 	if (awaits_hsms(checker))
 		return;
 	if (user && (user->is_locked || user->is_inconsistent || user->password_differs)) {
-		advise(checker, "Repair kmsuser first. " NEXT_CHECK);
+		advise(
+		    checker, "First fix the problems that are reported for kmsuser. " NEXT_CHECK);
 		return;
 	}
-	advise(checker, "Connect it, unless somebody is working as kmsuser.");
+	advise(checker, "Connect the key store, unless someone disconnected it on purpose to log "
+			"in as kmsuser.");
 	/* Lists do not show whether KMS still has the password. */
 	if (find_refusal(cluster).cause || cluster->is_from_lists) {
 		advise(checker, " ");
@@ -109,11 +113,11 @@ void rule_key_store(struct checker *checker)
 	    strcmp(store->state, "FAILED") == 0)
 		return;
 	found(checker, store->id);
-	say(checker, "The key store is %s, so KMS cannot use its keys.", store->state);
+	say(checker, "The key store is %s, so KMS can't use its keys.", store->state);
 	if (strcmp(store->state, "DISCONNECTED") == 0)
 		repair_disconnected(checker, store);
 	else
-		advise(checker, "Wait until that has ended.");
+		advise(checker, "Wait for the key store to finish connecting or disconnecting.");
 }
 
 /* By the ConnectionErrorCode. */
@@ -121,17 +125,18 @@ static const struct failure {
 	const char *code, *cause;
 	bool needs_password, needs_network;
 } failures[] = {
-    {"INVALID_CREDENTIALS", "KMS has a wrong password for kmsuser", true},
+    {"INVALID_CREDENTIALS", "KMS has the wrong password for kmsuser", true},
     {"USER_LOCKED_OUT", "kmsuser was locked", true},
-    {"USER_NOT_FOUND", "there was no crypto user kmsuser", true},
-    {"USER_LOGGED_IN", "somebody was logged in as kmsuser"},
-    {"INSUFFICIENT_CLOUDHSM_HSMS", "no HSM answered"},
-    {"INTERNAL_ERROR", "KMS could not finish the connection"},
+    {"USER_NOT_FOUND", "there was no crypto user named kmsuser", true},
+    {"USER_LOGGED_IN", "someone else was logged in as kmsuser"},
+    {"INSUFFICIENT_CLOUDHSM_HSMS", "the cluster had no reachable HSM"},
+    {"INTERNAL_ERROR", "KMS had an internal error"},
     {"CLUSTER_NOT_FOUND", "KMS did not find the cluster", false, true},
     {"NETWORK_ERRORS", "KMS could not reach the cluster", false, true},
-    {"SUBNET_NOT_FOUND", "a subnet of the cluster was deleted", false, true},
-    {"INSUFFICIENT_FREE_ADDRESSES_IN_SUBNET", "a subnet has no free address", false, true},
-    {NULL, "its cause is not known", false, true},
+    {"SUBNET_NOT_FOUND", "one of the cluster's subnets was deleted", false, true},
+    {"INSUFFICIENT_FREE_ADDRESSES_IN_SUBNET",
+	"one of the cluster's subnets has no free IP addresses", false, true},
+    {NULL, "of an unknown error", false, true},
 };
 
 static void report_failure(struct checker *checker, const struct listed_key_store *store)
@@ -143,17 +148,21 @@ static void report_failure(struct checker *checker, const struct listed_key_stor
 	while (failure->code && strcmp(failure->code, store->error) != 0)
 		failure++;
 	found(checker, store->id);
-	say(checker, "The key store is FAILED%s%s: %s. KMS cannot use its keys.",
-	    store->error[0] != '\0' ? " with " : "", store->error, failure->cause);
+	say(checker, "The key store failed to connect because %s, so KMS can't use its keys.",
+	    failure->cause);
+	if (store->error[0] != '\0')
+		say(checker, " The error code is %s.", store->error);
 	if (awaits_hsms(checker))
 		return;
 	if (failure->needs_network) {
-		advise(checker, "Disconnect it, fix the cause, and connect it again.");
+		advise(checker,
+		    "Disconnect the key store, fix the cause, and connect the key store again.");
 	} else if (find_refusal(cluster).cause || (user && user->password_differs) ||
 		   (failure->needs_password && cluster->is_from_lists)) {
 		repair_kms_login(checker, true);
 	} else {
-		advise(checker, "Connect it again, while nobody is logged in as kmsuser.");
+		advise(checker, "Make sure that nobody is logged in as kmsuser, and then connect "
+				"the key store again.");
 		connect_store(checker, store);
 	}
 }
@@ -164,24 +173,29 @@ static void judge_connection(struct checker *checker, const struct listed_key_st
 	const struct refusal refusal = find_refusal(cluster);
 
 	if (cluster->is_from_lists)
-		cannot_check(checker, "Lists do not show whether KMS has the password of kmsuser.");
+		cannot_check(checker,
+		    "An inventory doesn't show whether KMS has the current password for kmsuser.");
 	if (inventory_shows(cluster, SHOWN_HSMS) && !has_hsms(cluster)) {
 		found(checker, store->id);
-		say(checker,
-		    "The key store is CONNECTED, but no HSM answers, so KMS cannot use its keys.");
+		say(checker, "The key store is CONNECTED, but no HSM is reachable, so KMS can't "
+			     "use its keys.");
 		(void)awaits_hsms(checker);
 	}
 	if (!refusal.cause || !has_hsms(cluster))
 		return;
 	found(checker, store->id);
-	say(checker, "The key store is CONNECTED, but %s", refusal.cause);
 	if (answering_hsms(cluster) & ~refusal.hsms) {
 		checker->severity = SEVERITY_WARNING;
-		say(checker, " on ");
-		name_hsms(checker, refusal.hsms, &checker->message);
+		say(checker,
+		    "The key store is CONNECTED, but KMS can't log in to %s because %s. Some KMS "
+		    "requests might fail.",
+		    hsm_names(checker, refusal.hsms), refusal.cause);
+	} else {
+		say(checker,
+		    "The key store is CONNECTED, but KMS can't log in because %s. KMS can't use "
+		    "the keys in this key store.",
+		    refusal.cause);
 	}
-	say(checker, ", so KMS %s use its keys.",
-	    checker->severity == SEVERITY_WARNING ? "may fail to" : "cannot");
 	repair_kms_login(checker, true);
 }
 
@@ -193,6 +207,20 @@ void rule_key_store_broken(struct checker *checker)
 		judge_connection(checker, store);
 	else if (store && strcmp(store->state, "FAILED") == 0)
 		report_failure(checker, store);
+}
+
+void rule_key_store_orphaned(struct checker *checker)
+{
+	if (!checker->orphaned_store)
+		return;
+	found(checker, checker->orphaned_store);
+	say(checker,
+	    "The key store uses cluster %s, which no longer exists, so KMS can't use its keys.",
+	    checker->cluster->cluster_id);
+	advise(checker,
+	    "You need a cluster that was restored from a backup of the deleted cluster. If you "
+	    "don't have one, create it before the backups expire. Then disconnect the key store, "
+	    "point it at that cluster with 'kms update-custom-key-store', and connect it again.");
 }
 
 /* KMS keys */
@@ -212,26 +240,38 @@ static void judge_kms_key(
 	    (spread->held_by & reached))
 		return;
 	found(checker, kms_key->id);
-	say(checker, "The HSM key %s of the KMS key ",
-	    key_reference_text(kms_key->handle, reference));
+	key_reference_text(kms_key->handle, reference);
 	if (!spread) {
-		say(checker, "is gone, so KMS cannot decrypt with it.");
-		advise(checker,
-		    "Make a cluster from a backup that has the key, and give the key store "
-		    "that cluster with 'kms update-custom-key-store'.");
+		say(checker,
+		    "HSM key %s, which backs this KMS key, no longer exists. KMS can't decrypt "
+		    "data that was encrypted with the key.",
+		    reference);
+		advise(
+		    checker, "Create a cluster from a backup that has the HSM key. Then point the "
+			     "key store at the new cluster with 'kms update-custom-key-store'.");
 	} else if (!(spread->held_by & reached)) {
-		say(checker, "is on no HSM that answers KMS and accepts its login.");
-		advise(checker, "Repair that first, and keep the HSMs that have the key.");
+		say(checker,
+		    "HSM key %s, which backs this KMS key, exists only on HSMs that KMS can't "
+		    "reach or log in to.",
+		    reference);
+		advise(checker, "Restore KMS's access to those HSMs. Don't delete them, because "
+				"they have the only copies of the key.");
 	} else if (spread->is_deleted) {
 		checker->severity = SEVERITY_WARNING;
-		say(checker, "was deleted, and only HSMs that missed that still have it.");
+		say(checker,
+		    "HSM key %s, which backs this KMS key, was deleted. It still exists only on "
+		    "the HSMs that missed the deletion.",
+		    reference);
 		advise(checker,
-		    "Keep those HSMs until you have encrypted its data under another key.");
+		    "Keep those HSMs until you have re-encrypted your data with another KMS key.");
 	} else {
 		if (((key->flags | varying) & uses) == uses)
 			checker->severity = SEVERITY_WARNING;
-		say(checker, "may not both encrypt and decrypt.");
-		advise(checker, "Allow both again.");
+		say(checker,
+		    "HSM key %s, which backs this KMS key, has its 'encrypt' or 'decrypt' "
+		    "attribute set to false on at least one HSM.",
+		    reference);
+		advise(checker, "Set both attributes to true again.");
 		(void)by_owner(checker, key, true);
 	}
 }
@@ -244,7 +284,8 @@ void rule_kms_key(struct checker *checker)
 	const uint64_t reached = admitting != 0 ? admitting : answering_hsms(cluster);
 
 	if (cluster->is_from_lists && cluster->n_key_stores > 0)
-		cannot_check(checker, "Lists do not show which HSM keys the keys of KMS need.");
+		cannot_check(
+		    checker, "An inventory doesn't show which HSM key backs each KMS key.");
 	for (size_t i = 0; cluster->has_contents && has_hsms(cluster) && i < cluster->n_kms_keys;
 	     i++)
 		judge_kms_key(checker, &cluster->kms_keys[i], reached);

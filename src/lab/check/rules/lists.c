@@ -1,12 +1,14 @@
 /* Rules about lists that lack what they should show. */
 #include "lab/check/checker.h"
 
+#include "base/time.h"
 #include "localhsm/api-kms.h"
 
 #include <string.h>
 
 /* Of one cluster. A broken file can have a gap for each key. */
 #define GAPS_NAMED_MAX 10
+#define AGE_MAX (30 * USEC_PER_DAY)
 
 static bool is_gap(
     const struct inventory *cluster, const struct lists_note *note, enum gap_cause cause)
@@ -21,9 +23,9 @@ static bool is_gap(
 /* The finding is also a gap of all rules. */
 static void end_damage(struct checker *checker)
 {
-	advise(checker, "Fix the cause, and run collect again.");
+	advise(checker, "Fix the cause, and then collect the inventory again.");
 	check_omit(checker->report, RULE_COUNT, checker->cluster->cluster_id, false,
-	    "The lists have a gap. %s", bytes_text(&checker->message));
+	    "Part of the inventory couldn't be used. %s", bytes_text(&checker->message));
 }
 
 void rule_damaged_list(struct checker *checker)
@@ -44,14 +46,40 @@ void rule_damaged_list(struct checker *checker)
 	}
 	if (count > GAPS_NAMED_MAX) {
 		found(checker, NULL);
-		say(checker, "There are %zu more gaps.", count - GAPS_NAMED_MAX);
+		say(checker, "The inventory has %zu more problems that aren't shown here.",
+		    count - GAPS_NAMED_MAX);
 		end_damage(checker);
 	}
 	if (count == 0 && cluster->lists.lacks_users) {
 		found(checker, "users");
-		say(checker, "The answer of 'user list' is empty or gone.");
+		say(checker, "The output of 'user list' is empty or missing.");
 		end_damage(checker);
 	}
+}
+
+void rule_old_list(struct checker *checker)
+{
+	const struct inventory_lists *lists = &checker->cluster->lists;
+	const int64_t saved = lists->saved_at != 0 ? lists->saved_at : lists->modified;
+	/* The cluster's own time can't be used here, because it follows the newest backup. */
+	const int64_t age = checker->report->now - saved;
+	char date[TIME_TEXT_SIZE];
+
+	if (!checker->cluster->is_from_lists || !checker->cluster->has_contents ||
+	    checker->report->now == 0)
+		return;
+	if (saved == 0 || age <= AGE_MAX) {
+		if (lists->saved_at == 0)
+			cannot_check(checker, "The inventory doesn't record when it was collected, "
+					      "so it might be older than its files suggest.");
+		return;
+	}
+	found(checker, NULL);
+	say(checker,
+	    "The inventory was saved on %s, %d days ago. The cluster might have changed since "
+	    "then.",
+	    time_format(saved, "%Y-%m-%d", date), (int)(age / USEC_PER_DAY));
+	advise(checker, "Collect the inventory again, and then repeat the check.");
 }
 
 static void note_unlisted_users(struct checker *checker)
@@ -66,18 +94,19 @@ static void note_unlisted_users(struct checker *checker)
 			continue;
 		if (strcmp(user->name, KMS_USER) == 0)
 			cannot_check(checker,
-			    "Lists do not show the keys of kmsuser: while a key store is "
-			    "connected, only KMS has its password.");
+			    "An inventory can't include the keys of kmsuser, because only KMS "
+			    "knows that user's password while a key store is connected.");
 		else
 			not_checked(checker, user->name,
 			    pool_format(&checker->scratch,
-				"The lists lack the answer of 'key list --verbose' as %s.",
+				"The inventory is missing the 'key list --verbose' output for user "
+				"%s.",
 				user->name));
 	}
 	if (cluster->lists.relies_on_admin)
 		cannot_check(checker,
-		    "Users without a list are presumed to own no keys, because an "
-		    "admin's list has no others.");
+		    "Some users didn't list their keys. localhsm assumes that they own none, "
+		    "because every key that an admin listed belongs to another user.");
 	checker->rule = RULE_MISSING_LIST;
 }
 
@@ -92,12 +121,17 @@ void rule_missing_list(struct checker *checker)
 		found(checker, subject);
 		say(checker, "%s", checker->missing[i].reason);
 		if (inventory_user(checker->cluster, subject) || strcmp(subject, "keys") == 0)
-			advise(checker, "Give collect the password of each crypto user.");
+			advise(checker, "Run the collect script again, with the password of every "
+					"crypto user in its credentials file.");
 		else if (strcmp(subject, "backup-copies") == 0)
-			advise(checker, "Give collect that region, too.");
+			advise(checker,
+			    "If you copy backups to another Region, run the collect script again "
+			    "with an additional --region option for that Region.");
 		else if (strcmp(subject, checker->cluster->cluster_id) == 0)
-			advise(checker, "Run collect for it, with --cluster-id.");
+			advise(checker, "Run the collect script for this cluster, using the "
+					"--cluster-id option.");
 		else
-			advise(checker, "Run collect, which saves that if it may.");
+			advise(checker, "Run the collect script with credentials that are allowed "
+					"to read the missing data.");
 	}
 }

@@ -10,7 +10,8 @@ bool shows_admins(struct checker *checker, unsigned facts)
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
 			not_checked(checker, "users",
-			    "The lists do not show the lock and the registration of every admin.");
+			    "The inventory doesn't show, for every admin, whether the admin is "
+			    "locked or has registered a signing key.");
 			return false;
 		}
 	}
@@ -65,12 +66,12 @@ void rule_admins_locked(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_any_missing |= cluster->users[i].admin_on != 0 && !cluster->users[i].is_locked;
 	found(checker, NULL);
-	say(checker, "Every admin is locked%s", is_any_missing ? " or missing on an HSM" : "");
-	if (admin && refused_on(cluster, admin) != cluster->serving) {
-		say(checker, ", %s only on ", admin->name);
-		name_hsms(checker, refused_on(cluster, admin), &checker->message);
-	}
-	say(checker, ". Nobody can manage users%s.", is_any_missing ? " on all HSMs" : "");
+	say(checker, is_any_missing ? "Every admin is locked or missing on at least one HSM, so "
+				      "nobody can manage users on all HSMs."
+				    : "Every admin is locked, so nobody can manage users.");
+	if (admin && refused_on(cluster, admin) != cluster->serving)
+		say(checker, " User %s is affected only on %s.", admin->name,
+		    hsm_names(checker, refused_on(cluster, admin)));
 	if (checker->repairs.patient)
 		repair_user(checker, checker->repairs.patient);
 	else
@@ -82,13 +83,13 @@ void rule_admin_password(struct checker *checker)
 	const struct inventory_user *admin = NULL;
 
 	if (checker->cluster->is_from_lists && checker->cluster->has_contents)
-		cannot_check(
-		    checker, "Lists do not show whether the HSMs have the same passwords.");
+		cannot_check(checker,
+		    "An inventory doesn't show whether passwords are the same on all HSMs.");
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	found(checker, NULL);
-	say(checker, "The HSMs got the password of each admin who is left from different commands. "
-		     "Unless it is the same password, nobody can manage users on all HSMs.");
+	say(checker, "For every unlocked admin, some HSMs missed a password change. If the HSMs "
+		     "now have different passwords, nobody can manage users on all HSMs.");
 	repair_user(checker, admin);
 }
 
@@ -100,7 +101,7 @@ static void repair_by_new_admin(struct checker *checker)
 	do
 		(void)snprintf(name, sizeof(name), "admin%u", number++);
 	while (inventory_user(checker->cluster, name));
-	advise(checker, "Create an admin for another person.");
+	advise(checker, "Create a second admin account for another person.");
 	if (by_admin(checker, QUORUM_USER))
 		step_cli(checker, "user", "create", "--username", name, "--role", "admin");
 }
@@ -114,11 +115,12 @@ void rule_one_admin(struct checker *checker)
 		return;
 	found(checker, only->name);
 	say(checker,
-	    "%s is the only admin%s. If that password is lost or locked, nobody can manage users.",
+	    "User %s is the only admin%s. If the password is lost or the account is locked, nobody "
+	    "can manage users.",
 	    only->name,
 	    !other             ? ""
 	    : other->is_locked ? " who is not locked"
-			       : " whom all HSMs have");
+			       : " who exists on all HSMs");
 	if (other)
 		repair_user(checker, other);
 	else

@@ -1,6 +1,10 @@
 /* Rules about mutual TLS, which can shut out every client. */
 #include "lab/check/repair/repair.h"
 
+#define INSTALL_CERTIFICATE                                                                        \
+	"Install the certificate with the --client-cert-hsm-tls-file and "                         \
+	"--client-key-hsm-tls-file options of configure-cli."
+
 static bool is_valid(const struct inventory *cluster, const struct inventory_anchor *anchor)
 {
 	return anchor->expires == 0 || anchor->expires > cluster->now;
@@ -47,16 +51,17 @@ static void report_lock_out(struct checker *checker)
 
 	found(checker, NULL);
 	checker->severity = SEVERITY_CRITICAL;
-	say(checker, "Mutual TLS is enforced, and no valid trust anchor is on all HSMs.");
+	say(checker,
+	    "Mutual TLS is enforced, but no valid trust anchor is registered on all HSMs.");
 	if (closed == cluster->serving) {
-		advise(checker, "No client can connect. " EARLIER_BACKUP ".");
+		advise(checker,
+		    "No client can connect to register a new trust anchor. " EARLIER_BACKUP);
 	} else if (closed != 0 && !cluster->is_from_lists) {
-		say(checker, " No client can connect to ");
-		name_hsms(checker, closed, &checker->message);
-		say(checker, ".");
+		say(checker, " No client can connect to %s.", hsm_names(checker, closed));
 		repair_by_replacement(checker);
 	} else {
-		advise(checker, "As an admin, register an anchor again while all HSMs answer.");
+		advise(checker,
+		    "As an admin, register a valid trust anchor while all HSMs are reachable.");
 	}
 }
 
@@ -75,14 +80,32 @@ void rule_mtls_anchor(struct checker *checker)
 
 		if (anchor->is_inconsistent) {
 			found(checker, NULL);
-			say(checker, "Mutual TLS is enforced, and a trust anchor is missing on ");
-			name_hsms(checker, cluster->serving & ~anchor->held_by, &checker->message);
-			say(checker, ". Clients under it may not connect there.");
-			advise(checker, "As an admin, register it again while all HSMs answer.");
-		} else if (found_expiry(checker, "An enforced trust anchor", anchor->expires)) {
+			say(checker,
+			    "Mutual TLS is enforced, but a trust anchor is missing on %s. Clients "
+			    "that depend on this trust anchor can't connect there.",
+			    hsm_names(checker, cluster->serving & ~anchor->held_by));
+			advise(checker, "As an admin, register the trust anchor again while all "
+					"HSMs are reachable.");
+		} else if (found_expiry(checker, "A trust anchor that clients need for mutual TLS",
+			       anchor->expires)) {
 			advise(checker, REPLACE_ANCHOR);
 		}
 	}
+}
+
+/* Returns true, and reports the rule as not checked, if the client's certificate can't be read. */
+static bool lacks_certificate(struct checker *checker)
+{
+	const struct inventory_client_certificate *certificate =
+	    &checker->cluster->client_certificate;
+
+	if (certificate->is_unreadable)
+		not_checked(checker, "certificates",
+		    pool_format(&checker->scratch,
+			"This host's client certificate file, %s, can't be read. Run 'localhsm "
+			"doctor' for details.",
+			certificate->path));
+	return certificate->is_unreadable;
 }
 
 void rule_mtls_client(struct checker *checker)
@@ -90,21 +113,54 @@ void rule_mtls_client(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *locked = find_hidden_lock(cluster, cluster->client_refused_on);
 
-	/* No certificate would help there, as mtls-anchor says. */
-	if (!(cluster->client_refused_on & ~closed_hsms(cluster)))
+	/* If an HSM has no valid trust anchor, no certificate would help. mtls-anchor reports that.
+	 */
+	if (lacks_certificate(checker) || !(cluster->client_refused_on & ~closed_hsms(cluster)))
 		return;
 	found(checker, NULL);
-	say(checker, "This host's client is refused by ");
-	name_hsms(checker, cluster->client_refused_on, &checker->message);
-	say(checker, cluster->client.has_certificate
-			 ? ": its certificate has expired, or is not under a trust anchor there."
-			 : ": it has no certificate, and mutual TLS is enforced.");
-	advise(checker,
-	    "Give it a valid certificate under an anchor that all HSMs have, with "
-	    "--client-cert-hsm-tls-file and --client-key-hsm-tls-file of configure-cli.");
-	if (locked) {
-		advise(checker, " Then %s cannot log in, because of a lock on ", locked->name);
-		name_hsms(checker, locked->locked_on, &checker->advice);
-		advise(checker, ".");
-	}
+	say(checker,
+	    cluster->client.has_certificate
+		? "This host's client can't connect to %s, because its certificate has expired or "
+		  "wasn't issued under a trust anchor that is registered there."
+		: "This host's client can't connect to %s, because mutual TLS is enforced and the "
+		  "client has no certificate.",
+	    hsm_names(checker, cluster->client_refused_on));
+	advise(checker, "Issue a valid client certificate under a trust anchor that is registered "
+			"on all HSMs. " INSTALL_CERTIFICATE);
+	if (locked)
+		advise(checker,
+		    " After that, user %s won't be able to log in, because the user is locked on "
+		    "%s.",
+		    locked->name, hsm_names(checker, locked->locked_on));
+}
+
+static void judge_client_certificate(
+    struct checker *checker, const char *kind, int64_t expires, const char *advice)
+{
+	/* If an expired certificate matters, the HSMs reject the client and mtls-client reports it.
+	 */
+	if (expires <= checker->cluster->now || !found_expiry(checker,
+						    pool_format(&checker->scratch, "%s in %s", kind,
+							checker->cluster->client_certificate.path),
+						    expires))
+		return;
+	say(checker, " After that date, the HSMs will reject this host's mutual TLS connections.");
+	advise(checker, "%s " INSTALL_CERTIFICATE, advice);
+}
+
+void rule_mtls_client_expiry(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	/* An HSM without a trust anchor doesn't verify client certificates. */
+	if (cluster->n_anchors == 0 || lacks_certificate(checker))
+		return;
+	if (cluster->is_from_lists)
+		cannot_check(checker,
+		    "An inventory doesn't include the mutual TLS certificates of your clients.");
+	judge_client_certificate(checker, "The client certificate",
+	    cluster->client_certificate.expires, "Issue a new client certificate.");
+	judge_client_certificate(checker, "An intermediate or root CA certificate",
+	    cluster->client_certificate.ca_expires,
+	    "Renew the CA certificate, and create a new certificate chain for the client.");
 }

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define FOR_GOOD "That cannot be undone."
+#define FOR_GOOD "This change can't be undone."
 
 void rule_no_quorum(struct checker *checker)
 {
@@ -20,23 +20,27 @@ void rule_no_quorum(struct checker *checker)
 		return;
 	found(checker, NULL);
 	if (quorum[QUORUM_USER] < QUORUM_MIN)
-		say(checker, "One admin alone can create users, and set the password of any user.");
+		say(checker, "Any admin can create users and reset any user's password without "
+			     "another admin's approval.");
 	else
 		say(checker,
-		    "Managing users needs %u approvals, but lowering that value needs only %u.",
+		    "Managing users requires %u approvals, but lowering that quorum value requires "
+		    "only %u.",
 		    value, quorum[QUORUM_QUORUM]);
 	/* With fewer approvers, a quorum is the greater risk. */
 	if (approvers_for_value(checker->cluster, value).lasting <= value) {
 		advise(checker,
-		    "Have at least %u admins register a key. Then set the quorum values of "
-		    "the services user and quorum.",
+		    "Have at least %u admins register a signing key. Then set the quorum values "
+		    "for the 'user' and 'quorum' services.",
 		    value + 1);
 		return;
 	}
-	advise(checker, "Enough admins have registered a key.");
+	advise(checker, "Set the quorum values for the 'user' and 'quorum' services. Enough admins "
+			"have already registered a signing key.");
 	/* The other commands of admins are written for the quorum as it is. */
 	if (has_user_repairs(checker) || hsms_disagree(checker->cluster)) {
-		advise(checker, " Repair the users and the HSMs first. " NEXT_CHECK);
+		advise(checker, " First fix the reported problems with users and inconsistent "
+				"HSMs. " NEXT_CHECK);
 		return;
 	}
 	if (!by_admin(checker, QUORUM_QUORUM))
@@ -48,6 +52,24 @@ void rule_no_quorum(struct checker *checker)
 	}
 }
 
+/* If user management has no quorum, no-quorum reports the larger problem instead. */
+void rule_no_mtls_quorum(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	if (cluster->quorum[QUORUM_USER] < QUORUM_MIN ||
+	    !shows(checker, SHOWN_QUORUM | SHOWN_TYPE) ||
+	    !hsm_type_has_quorum(cluster->type, QUORUM_CLUSTER) ||
+	    cluster->quorum[QUORUM_CLUSTER] >= QUORUM_MIN)
+		return;
+	found(checker, NULL);
+	say(checker, "The 'cluster' service has no quorum, so one admin can change the mutual TLS "
+		     "settings without another admin's approval.");
+	advise(checker, "Set a quorum value for the 'cluster' service with 'quorum token-sign "
+			"set-quorum-value'. Choose a value that is lower than the number of admins "
+			"who have registered a signing key.");
+}
+
 void rule_admin_mfa(struct checker *checker)
 {
 	if (!shows(checker, SHOWN_USERS))
@@ -57,13 +79,13 @@ void rule_admin_mfa(struct checker *checker)
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
 			not_checked(checker, "users",
-			    "The lists do not show whether an admin has a second factor.");
+			    "The inventory doesn't show whether every admin uses MFA.");
 		} else if (user->role == ROLE_ADMIN && !user->mfa) {
 			found(checker, user->name);
-			say(checker, "The admin logs in with a password alone.");
+			say(checker, "This admin can log in with only a password.");
 			advise(checker,
-			    "Register a key with 'user change-mfa token-sign'. Scripts can "
-			    "then no longer log in as this admin with CLOUDHSM_PIN.");
+			    "Enable MFA with 'user change-mfa token-sign'. After that, scripts can "
+			    "no longer log in as this admin with CLOUDHSM_PIN.");
 		}
 	}
 }
@@ -167,12 +189,13 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
 		return false;
 	if (may_lack(checker->cluster, key, ATTR_MODIFIABLE) &&
 	    key_knows(key, ATTRIBUTE(MODIFIABLE))) {
-		advise(checker, "It is not modifiable, so only a new key can replace it.");
+		advise(checker, "The key's attributes can't be changed because it is not "
+				"modifiable. To fix the problem, replace the key.");
 		return false;
 	}
 	bytes_append_text(&checker->advice, advice);
 	if (key->is_inconsistent || has_doubtful_label(checker->cluster, key)) {
-		advise(checker, " First make the HSMs agree about the key. " NEXT_CHECK);
+		advise(checker, " First make the key consistent across all HSMs. " NEXT_CHECK);
 		return false;
 	}
 	return true;
@@ -182,12 +205,82 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
 static bool is_last_repair(struct checker *checker, const struct key_record *key, bool is_guarded)
 {
 	if (has_finding(checker, key) || find_half(checker, key, has_finding)) {
-		advise(checker, " First repair the other findings of the key%s. " NEXT_CHECK,
-		    key->class == KEY_CLASS_SECRET ? "" : " pair");
+		advise(checker,
+		    " First fix the other problems that are reported for this %s. " NEXT_CHECK,
+		    key->class == KEY_CLASS_SECRET ? "key" : "key pair");
 		return false;
 	}
 	checker->has_finding[key - checker->cluster->keys] = by_owner(checker, key, is_guarded);
 	return has_finding(checker, key);
+}
+
+/*
+ * Returns true if the key will certainly be able to wrap keys that have 'wrap-with-trusted'. It is
+ * unconfirmed that AWS allows this for RSA keys, and a transport key is about to be deleted.
+ */
+static bool is_lasting_trusted_key(const struct inventory *cluster, const struct key_record *key)
+{
+	return key->spec.type == KEY_AES &&
+	       key_knows(key, ATTRIBUTE(TRUSTED) | ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) &&
+	       !may_lack(cluster, key, ATTR_TRUSTED) && !key->is_inconsistent &&
+	       !plan_is_transport_key(key);
+}
+
+static void add_wrapping_key(struct checker *checker, const struct key_record *key, size_t index)
+{
+	struct wrapping_keys *keys = &checker->wrapping_keys[index];
+
+	*(is_lasting_trusted_key(checker->cluster, key) ? &keys->trusted : &keys->untrusted) = key;
+}
+
+static void find_wrapping_keys(struct checker *checker)
+{
+	const struct inventory *cluster = checker->cluster;
+
+	checker->wrapping_keys =
+	    pool_array(&checker->scratch, cluster->n_users + 1, sizeof(*checker->wrapping_keys));
+	for (size_t i = 0; checker->wrapping_keys && i < cluster->n_keys; i++) {
+		const struct key_record *key = &cluster->keys[i];
+
+		if (!key_is_described(key) ||
+		    (key_knows(key, ATTRIBUTE(WRAP)) && !may_have(cluster, key, ATTR_WRAP)))
+			continue;
+		if (key->class == KEY_CLASS_PUBLIC)
+			add_wrapping_key(checker, key, cluster->n_users);
+		for (size_t j = 0; key->class == KEY_CLASS_SECRET && j <= key->n_sharees; j++) {
+			const struct inventory_user *user =
+			    inventory_user(cluster, j == 0 ? key->owner : key->sharees[j - 1]);
+
+			if (user)
+				add_wrapping_key(checker, key, (size_t)(user - cluster->users));
+		}
+	}
+}
+
+/*
+ * Returns true if setting 'wrap-with-trusted' leaves the key exportable with every wrapping key
+ * that its owner has. Otherwise, it adds the reason to the advice.
+ */
+static bool keeps_exports_working(struct checker *checker, const struct key_record *key)
+{
+	const struct inventory *cluster = checker->cluster;
+	const struct inventory_user *owner = inventory_user(cluster, key->owner);
+	struct wrapping_keys keys = {NULL, NULL};
+
+	if (owner && checker->wrapping_keys) {
+		keys = checker->wrapping_keys[owner - cluster->users];
+		if (!keys.untrusted)
+			keys.untrusted = checker->wrapping_keys[cluster->n_users].untrusted;
+	}
+	if (keys.untrusted)
+		advise(checker,
+		    " No command is offered, because the change could break exports that use "
+		    "wrapping key %s.",
+		    key_name(checker, keys.untrusted));
+	else if (!keys.trusted || keys.trusted == key)
+		advise(checker, " No command is offered, because the owner would have no trusted "
+				"AES key to export this key with.");
+	return !keys.untrusted && keys.trusted && keys.trusted != key;
 }
 
 static void judge_extractable(struct checker *checker, const struct key_record *key)
@@ -196,40 +289,53 @@ static void judge_extractable(struct checker *checker, const struct key_record *
 	    !may_lack(checker->cluster, key, ATTR_WRAP_WITH_TRUSTED))
 		return;
 	found_key(checker, key);
-	say(checker, "Its owner can wrap it with any key, and so take it out of the HSMs.");
-	if (advise_change(checker, key, "Allow only trusted keys to wrap it. " FOR_GOOD) &&
-	    is_last_repair(checker, key, true))
+	say(checker, "The owner can export this key from the cluster by wrapping it with any key, "
+		     "including a key that isn't trusted.");
+	if (advise_change(checker, key,
+		"Set the key's 'wrap-with-trusted' attribute to true, unless you export it with "
+		"untrusted or temporary wrapping keys. " FOR_GOOD) &&
+	    keeps_exports_working(checker, key) && is_last_repair(checker, key, true))
 		step_key(checker, key, "wrap-with-trusted", "true");
 }
 
 void rule_extractable_key(struct checker *checker)
 {
+	find_wrapping_keys(checker);
 	for_each_key(checker,
 	    ATTRIBUTE(CLASS) | ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(WRAP_WITH_TRUSTED),
 	    judge_extractable);
 }
 
-/* A trusted key is there to wrap, so it is decrypt that goes. */
+/*
+ * There is no command for this finding. Turning off either attribute breaks the applications that
+ * rely on it, and the cluster doesn't show which of the two they use.
+ */
 static void report_usage(struct checker *checker, const struct key_record *key,
     const struct key_record *half, bool trusted)
 {
 	found_key(checker, key);
 	if (trusted)
 		checker->severity = SEVERITY_WARNING;
-	if (half) {
-		say(checker, "Its %s half ", trusted ? "public" : "private");
-		name_key(half, &checker->message);
-		say(checker, trusted ? " can wrap another key, and this one can decrypt the result."
-				     : " can decrypt the keys that this one wraps.");
-	} else {
-		say(checker, "Its users can wrap another key with it, and decrypt the result.");
-	}
+	if (!half)
+		say(checker, "A user can reveal another key's plaintext by wrapping it with this "
+			     "key and then decrypting the result.");
+	else if (trusted)
+		say(checker,
+		    "Public key %s can wrap other keys, and this private key can decrypt the "
+		    "result, which reveals their plaintext.",
+		    key_name(checker, half));
+	else
+		say(checker,
+		    "This public key can wrap other keys, and private key %s can decrypt the "
+		    "result, which reveals their plaintext.",
+		    key_name(checker, half));
 	if (trusted)
-		say(checker, " %s is trusted, so wrap-with-trusted does not prevent that.",
-		    half ? "That half" : "It");
-	if (advise_change(checker, key, "Turn off the use that no application needs.") &&
-	    by_owner(checker, key, true))
-		step_key(checker, key, trusted ? "decrypt" : "wrap", "false");
+		say(checker, " The wrapping key is trusted, so 'wrap-with-trusted' doesn't prevent "
+			     "this attack.");
+	(void)advise_change(checker, key,
+	    "Find out whether your applications need 'wrap' or 'decrypt', and set the other "
+	    "attribute to false with 'key set-attribute'. No command is offered, because turning "
+	    "off the wrong attribute would break key exports or decryption.");
 }
 
 /* The finding is about the half that its repair changes. */
@@ -258,34 +364,52 @@ void rule_wrap_and_decrypt(struct checker *checker)
 	    checker, ATTRIBUTE(WRAP) | ATTRIBUTE(DECRYPT) | ATTRIBUTE(TRUSTED), judge_usage);
 }
 
+/* Returns true for a trusted key, and for the private key that belongs to a trusted public key. */
+static bool guards_trusted_exports(struct checker *checker, const struct key_record *key)
+{
+	return is_trusted(checker, key) ||
+	       (key->class == KEY_CLASS_PRIVATE && find_half(checker, key, is_trusted));
+}
+
+static void say_trusted(struct checker *checker, const struct key_record *key)
+{
+	say(checker, is_trusted(checker, key)
+			 ? "The key is trusted."
+			 : "This private key belongs to a trusted public key.");
+}
+
 static void judge_trusted(struct checker *checker, const struct key_record *key)
 {
 	const struct inventory *cluster = checker->cluster;
 	const bool is_modifiable = may_have(cluster, key, ATTR_MODIFIABLE);
 	const bool can_export = is_exportable(cluster, key);
 
-	if (!(can_export || is_modifiable) ||
-	    !(is_trusted(checker, key) ||
-		(key->class == KEY_CLASS_PRIVATE && find_half(checker, key, is_trusted))))
+	if (!(can_export || is_modifiable) || !guards_trusted_exports(checker, key))
 		return;
 	found_key(checker, key);
-	say(checker, "%s is trusted, but its owner can %s.",
-	    is_trusted(checker, key) ? "The key" : "The key's public half",
-	    !can_export     ? "change what it may do"
-	    : is_modifiable ? "export it, and change what it may do"
-			    : "export it");
-	if (can_export && !key_attribute_can_become(cluster->type, key->spec.type,
-			      &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
-		advise(checker, "On %s it stays extractable, so only a new key can replace it.",
-		    hsm_type_name(cluster->type));
-		return;
-	}
-	if (!advise_change(checker, key, "Fix its attributes. " FOR_GOOD) ||
-	    !is_last_repair(checker, key, true))
-		return;
+	say_trusted(checker, key);
 	if (can_export)
-		step_key(checker, key, "extractable", "false");
-	step_key(checker, key, "modifiable", "false");
+		say(checker, " Its owner can export it, and then unwrap your protected keys "
+			     "outside the cluster.");
+	if (is_modifiable)
+		say(checker, " Its owner can change its attributes without an admin's approval.");
+	if (!can_export) {
+		if (advise_change(
+			checker, key, "Set the key's 'modifiable' attribute to false. " FOR_GOOD) &&
+		    is_last_repair(checker, key, true))
+			step_key(checker, key, "modifiable", "false");
+	} else if (key_attribute_can_become(cluster->type, key->spec.type,
+		       &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
+		(void)advise_change(checker, key,
+		    "If you will never need to export this key, set its 'extractable' attribute to "
+		    "false with 'key set-attribute'. No command is offered, because the change "
+		    "permanently prevents exporting or migrating the key by wrapping it.");
+	} else {
+		advise(checker,
+		    "On %s, you can't make an existing key non-extractable. To fix the problem, "
+		    "replace the key.",
+		    hsm_type_name(cluster->type));
+	}
 }
 
 void rule_trusted_key(struct checker *checker)
@@ -295,19 +419,54 @@ void rule_trusted_key(struct checker *checker)
 	    judge_trusted);
 }
 
+static bool is_trusted_unwrapping_key(struct checker *checker, const struct key_record *key)
+{
+	return key->class != KEY_CLASS_PUBLIC && may_have(checker->cluster, key, ATTR_UNWRAP) &&
+	       guards_trusted_exports(checker, key);
+}
+
+static void judge_unwrap(struct checker *checker, const struct key_record *key)
+{
+	if (!is_trusted_unwrapping_key(checker, key) || key_flag(key, ATTR_UNWRAP_TEMPLATE))
+		return;
+	if (key_is_from_lists(key)) {
+		cannot_check(checker, pool_format(&checker->scratch,
+					  "Trusted key %s can unwrap keys, but an inventory "
+					  "doesn't show whether it has an unwrap template. Check "
+					  "its CKA_UNWRAP_TEMPLATE attribute with PKCS #11.",
+					  key_name(checker, key)));
+		return;
+	}
+	found_key(checker, key);
+	say_trusted(checker, key);
+	say(checker, " It can unwrap keys but has no unwrap template. A user can therefore bypass "
+		     "'wrap-with-trusted' by wrapping a protected key and then unwrapping an "
+		     "unprotected copy.");
+	advise(checker, "Use PKCS #11 to create a replacement key whose CKA_UNWRAP_TEMPLATE sets "
+			"CKA_WRAP_WITH_TRUSTED to true. Alternatively, if you never need to unwrap "
+			"with this key, set its 'unwrap' attribute to false.");
+}
+
+void rule_trusted_unwrap(struct checker *checker)
+{
+	for_each_key(
+	    checker, ATTRIBUTE(CLASS) | ATTRIBUTE(TRUSTED) | ATTRIBUTE(UNWRAP), judge_unwrap);
+}
+
 static void judge_transport(struct checker *checker, const struct key_record *key)
 {
 	if (!key_knows(key, ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) || !plan_is_transport_key(key))
 		return;
 	found_key(checker, key);
-	say(checker, "It has the label and the id of a temporary key of a migration runbook.");
+	say(checker, "The key's label and ID show that a migration script created it as a "
+		     "temporary wrapping key.");
 	if (may_lack(checker->cluster, key, ATTR_DESTROYABLE)) {
-		advise(checker, "It is not destroyable, so no command deletes it.");
+		advise(checker,
+		    "The key can't be deleted while its 'destroyable' attribute is false.");
 		return;
 	}
-	advise(checker, "Delete the key ");
-	name_key(key, &checker->advice);
-	advise(checker, ", unless that runbook is still at work.");
+	advise(checker, "Delete key %s, unless the migration is still in progress.",
+	    key_name(checker, key));
 	if (is_last_repair(checker, key, false))
 		step_key(checker, key, NULL, NULL);
 }

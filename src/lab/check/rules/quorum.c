@@ -1,6 +1,8 @@
 /* Rules about quorums of services and keys that lack approvers. */
 #include "lab/check/repair/repair.h"
 
+#include "base/plural.h"
+
 /* Which of the rules applies to a quorum, or RULE_COUNT. */
 static enum rule_id judge(const struct approvers *approvers, bool is_of_key)
 {
@@ -13,27 +15,35 @@ static enum rule_id judge(const struct approvers *approvers, bool is_of_key)
 	return is_of_key ? RULE_KEY_QUORUM_NO_SPARE : RULE_QUORUM_NO_SPARE;
 }
 
-static void explain(struct checker *checker, const struct approvers *approvers)
+/* Describes the approvers that a quorum has. The operation is the subject of the first sentence. */
+static void explain(
+    struct checker *checker, const char *operation, const struct approvers *approvers)
 {
 	const struct inventory_user *unregistered = approvers->first_unregistered;
 	const struct inventory_user *locked = approvers->first_locked,
 				    *absent = approvers->first_absent;
 	const size_t count = approvers->ready + (is_met(approvers) ? 0 : approvers->locked);
 
-	say(checker, " needs %u approvals, and %s%zu can give one.", approvers->value,
-	    count == 0 ? "" : "only ", count);
+	if (count == 0)
+		say(checker, "%s requires %u approvals, but nobody is able to approve.", operation,
+		    approvers->value);
+	else
+		say(checker, "%s requires %u approvals, and only %zu %s can approve.", operation,
+		    approvers->value, COUNTED(count, "user"));
+	if (checker->rule == RULE_QUORUM_NO_SPARE || checker->rule == RULE_KEY_QUORUM_NO_SPARE)
+		say(checker, " If you lose one approver, the quorum can no longer be met.");
 	if (locked)
-		say(checker, " %s is locked.", locked->name);
+		say(checker, " User %s is locked.", locked->name);
 	if (checker->rule == RULE_LOCKED_APPROVER)
-		say(checker,
-		    " localhsm accepts the signature of a locked user, but that is a guess "
-		    "(LOCKED_APPROVER).");
+		say(checker, " localhsm accepts approvals from locked users, but AWS might not.");
 	if (unregistered)
-		say(checker, " %s%s not registered a key%s.", unregistered->name,
-		    approvers->unregistered > 1 ? " and others have" : " has",
-		    unregistered->quorum_on != 0 ? " on all HSMs" : "");
+		say(checker,
+		    approvers->unregistered > 1
+			? " Several users, including %s, haven't registered a signing key%s."
+			: " User %s hasn't registered a signing key%s.",
+		    unregistered->name, unregistered->quorum_on != 0 ? " on all HSMs" : "");
 	if (absent)
-		say(checker, " Some HSMs refuse the signature of %s.", absent->name);
+		say(checker, " Some HSMs don't accept approvals from user %s.", absent->name);
 }
 
 /* Returns whether it has advised the use of a user who is there already. */
@@ -47,13 +57,16 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 	if (locked && checker->rule == RULE_LOCKED_APPROVER)
 		repair_user(checker, locked);
 	else if (approvers->first_unregistered && can_be_met(approvers))
-		advise(checker, "Have %s register with 'user change-quorum token-sign register'.",
-		    approvers->unregistered > 1 ? "them" : approvers->first_unregistered->name);
+		advise(checker,
+		    "Have %s register a signing key with 'user change-quorum token-sign register'.",
+		    approvers->unregistered > 1 ? "those users"
+						: approvers->first_unregistered->name);
 	else if (locked && can_repair)
 		advise(checker, "Have an admin set a new password for %s%s.", locked->name,
-		    locked->quorum && !locked->mfa ? "" : ", who must then register a key");
+		    locked->quorum && !locked->mfa ? "" : ", who must then register a signing key");
 	else if (absent && !absent->spread.is_deleted && can_repair)
-		advise(checker, "Repair what the HSMs disagree on about %s.", absent->name);
+		advise(checker, "Repair user %s so that the account is the same on all HSMs.",
+		    absent->name);
 	return checker->advice.len > 0;
 }
 
@@ -64,16 +77,18 @@ static void advise_service(struct checker *checker, enum quorum_service service)
 	const struct approvers own = service_approvers(cluster, service, cluster->serving);
 
 	if (can_manage_users(cluster, cluster->serving) || is_met(&own))
-		advise(checker, "Create another admin, and have that admin register a key.");
+		advise(
+		    checker, "Create another admin, and have that admin register a signing key.");
 	else if (checker->repairs.doomed != 0 || (service == QUORUM_USER && !can_be_met(&values)))
 		repair_by_replacement(checker);
 	else if (can_be_met(&values))
 		advise(checker,
-		    "Lower the value of the service %s with 'quorum token-sign "
-		    "set-quorum-value', and add admins before you raise it again.",
+		    "Lower the quorum value for the '%s' service with 'quorum token-sign "
+		    "set-quorum-value'. Add more admins before you raise the value again.",
 		    quorum_service_name(service));
 	else
-		advise(checker, "Repair the management of users first. Then add admins.");
+		advise(checker, "First fix the problems that prevent admins from managing users. "
+				"Then add more admins.");
 }
 
 /* Lists show the highest value. An HSM that missed an approver may have missed the quorum too. */
@@ -85,8 +100,9 @@ static void allow_for_unguarded_hsms(struct checker *checker, enum quorum_servic
 	if (!is_met(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
-	say(checker, " So nobody can use it, unless the HSMs that differ have no quorum.");
-	cannot_check(checker, "Lists do not show which HSMs ask for approvals.");
+	say(checker,
+	    " Nobody can use this service, unless the inconsistent HSMs don't enforce the quorum.");
+	cannot_check(checker, "An inventory doesn't show which HSMs enforce a quorum.");
 }
 
 void rule_service_quorum(struct checker *checker)
@@ -102,8 +118,10 @@ void rule_service_quorum(struct checker *checker)
 		if (judge(&approvers, false) != checker->rule)
 			continue;
 		found(checker, quorum_service_name(service));
-		say(checker, "The service %s", quorum_service_name(service));
-		explain(checker, &approvers);
+		explain(checker,
+		    pool_format(
+			&checker->scratch, "The '%s' quorum service", quorum_service_name(service)),
+		    &approvers);
 		if (checker->rule == RULE_QUORUM_UNMET && cluster->is_from_lists)
 			allow_for_unguarded_hsms(checker, service);
 		if (!advise_existing(checker, &approvers))
@@ -133,16 +151,17 @@ static void judge_key(struct checker *checker, const struct key_record *key)
 	if (worse->is_presumed || judge(worse, true) != checker->rule)
 		return;
 	found_key(checker, key);
-	say(checker, "%s the key", worse == &users ? "Using" : "Managing");
-	explain(checker, worse);
+	explain(checker, worse == &users ? "Using the key" : "Managing the key", worse);
 	if (advise_existing(checker, worse))
 		return;
 	if (can_be_met(&managers))
 		advise(checker,
-		    "Have %s share it with another crypto user who has registered a key.",
+		    "Have %s share the key with another crypto user who has registered a signing "
+		    "key.",
 		    key->owner);
 	else
-		advise(checker, "Sharing it needs that quorum, too. " EARLIER_BACKUP ".");
+		advise(checker, "You can't add approvers, because too few users are available to "
+				"approve sharing the key. " EARLIER_BACKUP);
 }
 
 void rule_key_quorum(struct checker *checker)
@@ -159,7 +178,8 @@ void rule_key_quorum(struct checker *checker)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)
 		not_checked(checker, "keys",
-		    "The lists lack quorum values of keys, or registrations of users.");
+		    "The inventory is missing the quorum values of some keys, or doesn't show "
+		    "which users have registered a signing key.");
 	for_each_key(checker, 0, judge_key);
 }
 

@@ -61,6 +61,8 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_LOCKED_APPROVER:
 	case RULE_MTLS_ANCHOR:
 	case RULE_MTLS_CLIENT:
+	case RULE_MTLS_CLIENT_EXPIRY:
+	case RULE_NO_MTLS_QUORUM:
 	case RULE_LOCKED_USER:
 	case RULE_TRANSPORT_KEY:
 		return OF_CONTENTS;
@@ -77,15 +79,18 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_EXTRACTABLE_KEY:
 	case RULE_WRAP_AND_DECRYPT:
 	case RULE_TRUSTED_KEY:
+	case RULE_TRUSTED_UNWRAP:
 	case RULE_RETIRED_ALGORITHM:
 	case RULE_DUPLICATE_LABEL:
 	case RULE_DUPLICATE_ID:
 		return OF_KEY;
 	case RULE_KEY_STORE:
 	case RULE_KEY_STORE_BROKEN:
+	case RULE_KEY_STORE_ORPHANED:
 	case RULE_KMS_KEY:
 		return OF_KEY_STORE;
 	case RULE_DAMAGED_LIST:
+	case RULE_OLD_LIST:
 	case RULE_MISSING_LIST:
 		return OF_LISTS;
 	case RULE_COUNT:

@@ -131,14 +131,14 @@ static void put_extent(struct page *page, const struct status_list *list,
 
 	status_page_number(list->total, total);
 	if (is_searching(session))
-		page_put(page, PAGE_NOTE, "%s of them %s the search.", total,
+		page_put(page, PAGE_NOTE, "%s of them %s your search.", total,
 		    plural(list->total, "matches", "match"));
 	if (session)
 		put_pager(page, list, session, which);
 	else if (list->count < list->total)
 		page_put(page, PAGE_NOTE,
-		    "This file lists only the first %zu of %s. With --all it has all, and "
-		    "'localhsm serve' has a search.",
+		    "This page shows only the first %zu of %s entries. Use --all to include all of "
+		    "them, or run 'localhsm serve' for a searchable page.",
 		    list->count, total);
 }
 
@@ -156,7 +156,7 @@ static void put_gap(struct page *page, const struct status_item *item)
 {
 	page_say(page, "%s ", item->is_key ? "Key" : "User");
 	page_quote(page, item->is_key && item->label[0] != '\0' ? item->label : item->name);
-	page_say(page, " (%s%s%s) of ", item->kind, item->is_key ? ", " : "",
+	page_say(page, " (%s%s%s) in ", item->kind, item->is_key ? ", " : "",
 	    item->is_key ? item->name : "");
 	status_page_say_cluster(page, item->cluster);
 	if (item->missing_on != 0) {
@@ -203,7 +203,7 @@ static void put_keys(struct page *page, const struct status_list *keys)
 static void put_users(struct page *page, const struct status_list *users)
 {
 	static const char *const heads[] = {
-	    "User", "Role", "Quorum key", "Second factor", "Locked", "Cluster"};
+	    "User", "Role", "Quorum signing key", "MFA", "Locked", "Cluster"};
 
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < users->count; i++) {
@@ -231,7 +231,7 @@ static void put_gap_section(
 	}
 	if (n_users + n_keys == 0) {
 		page_put(page, PAGE_PARAGRAPH,
-		    "The active HSMs of each cluster have the same users and keys.");
+		    "In each cluster, all active HSMs have the same users and keys.");
 		return;
 	}
 	page_section(page, "inconsistent");

@@ -38,7 +38,7 @@ struct box {
 
 /* What there is to say of an HSM besides its counts. */
 struct notes {
-	char lines[NOTES_MAX][STATUS_PAGE_WORDS_SIZE + sizeof("lacks ")];
+	char lines[NOTES_MAX][STATUS_PAGE_WORDS_SIZE + sizeof("missing ")];
 	int count;
 	enum page_tone tone;
 };
@@ -97,7 +97,7 @@ static struct notes notes_of(const struct status_hsm *hsm)
 
 	if (hsm->state == HSM_CREATE_IN_PROGRESS || hsm->state == HSM_DELETE_IN_PROGRESS)
 		add_note(&notes, PAGE_NEUTRAL, "",
-		    hsm->state == HSM_CREATE_IN_PROGRESS ? "joining" : "leaving");
+		    hsm->state == HSM_CREATE_IN_PROGRESS ? "being created" : "being deleted");
 	else if (hsm->state != HSM_ACTIVE)
 		add_note(&notes, PAGE_BAD, "", hsm_state_name(hsm->state));
 	for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
@@ -106,10 +106,10 @@ static struct notes notes_of(const struct status_hsm *hsm)
 			    status_page_fault(hsm, kind, text));
 	}
 	if (hsm->missing_users > 0)
-		add_note(&notes, PAGE_WARNING, "lacks ",
+		add_note(&notes, PAGE_WARNING, "missing ",
 		    status_page_count(hsm->missing_users, "user", text));
 	if (hsm->missing_keys > 0)
-		add_note(&notes, PAGE_WARNING, "lacks ",
+		add_note(&notes, PAGE_WARNING, "missing ",
 		    status_page_count(hsm->missing_keys, "key", text));
 	return notes;
 }
@@ -200,8 +200,8 @@ static int put_cluster_head(struct map *map, const struct status_cluster *cluste
 	put_name(map, has_name ? cluster->name : cluster->cluster_id,
 	    (struct box){
 		left + 20, top - LINE, is_wide ? box.width - 320 : box.width - 40, LINE + 5});
-	put_text(map, "dim", left, top + LINE, "%s%s%s", has_name ? cluster->cluster_id : "",
-	    has_name ? " · " : "", hsm_type_name(cluster->type));
+	put_text(map, "dim", left, top + LINE, "%s%s%s%s", has_name ? cluster->cluster_id : "",
+	    has_name ? " · " : "", hsm_type_name(cluster->type), cluster->is_twin ? " · twin" : "");
 	put_text(map, "state side", x, y, "%s%s%s", cluster_state_name(cluster->state),
 	    is_well ? "" : ", ", is_well ? "" : status_health_name(cluster->health));
 	if (cluster->has_contents)

@@ -30,7 +30,7 @@ int status_page_version(
 
 static enum page_tone tone_of(const struct status_cluster *cluster)
 {
-	if (cluster->health == HEALTH_OK && cluster->locked_users > 0)
+	if (cluster->health == HEALTH_OK && cluster->has_findings)
 		return PAGE_WARNING;
 	return status_page_health_tone(cluster->health);
 }
@@ -45,29 +45,33 @@ static size_t count_other_troubles(const struct status *status)
 	size_t count = 0;
 
 	for (size_t i = 0; i < status->n_key_stores; i++)
-		count += status->key_stores[i].error[0] != '\0';
+		count +=
+		    status->key_stores[i].error[0] != '\0' || status->key_stores[i].is_orphaned;
 	for (size_t i = 0; i < status->n_appliances; i++)
 		count += is_out_of_use(&status->appliances[i].luna);
 	return count;
 }
 
-/* Of the clusters that are worst off. Returns their tone. */
+/* Writes a headline about the clusters that are in the worst condition, and returns its tone. */
 static enum page_tone say_headline(struct page *page, const struct status *status)
 {
 	static const struct {
 		enum page_tone tone;
+		bool is_usable; /* The cluster's health is ok, although it might have warnings. */
 		const char *of_one, *of_many;
-	} ranks[] = {{PAGE_BAD, "cannot be used", "cannot be used"},
-	    {PAGE_WARNING, "needs attention", "need attention"},
-	    {PAGE_NEUTRAL, "is not ready", "are not ready"},
-	    {PAGE_GOOD, "is healthy", "are healthy"}};
+	} ranks[] = {{PAGE_BAD, false, "cannot be used", "cannot be used"},
+	    {PAGE_WARNING, false, "needs attention", "need attention"},
+	    {PAGE_NEUTRAL, false, "is not ready", "are not ready"},
+	    {PAGE_WARNING, true, "is usable, but has warnings", "are usable, but have warnings"},
+	    {PAGE_GOOD, true, "is healthy", "are healthy"}};
 	const size_t all = status->n_clusters;
 
 	for (size_t rank = 0; rank < ARRAY_LENGTH(ranks); rank++) {
 		size_t count = 0;
 
 		for (size_t i = 0; i < all; i++)
-			count += tone_of(&status->clusters[i]) == ranks[rank].tone;
+			count += tone_of(&status->clusters[i]) == ranks[rank].tone &&
+				 (status->clusters[i].health == HEALTH_OK) == ranks[rank].is_usable;
 		if (count == 0)
 			continue;
 		if (all == 1)
@@ -81,7 +85,7 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 		page_say(page, " %s.", plural(count, ranks[rank].of_one, ranks[rank].of_many));
 		return ranks[rank].tone;
 	}
-	page_say(page, "The estate has no cluster.");
+	page_say(page, "There are no clusters yet.");
 	return PAGE_NEUTRAL;
 }
 
@@ -106,7 +110,7 @@ static void put_cluster_troubles(
 		}
 		page_say(page, "%s.", and_more(group.count, 1).text);
 	} while (check_next_group(&status->checks, cluster->cluster_id, &group));
-	page_say(page, " See ");
+	page_say(page, " For details and fixes, run ");
 	page_quote(page, "localhsm check");
 	page_put(page, PAGE_ITEM, ".");
 }
@@ -116,9 +120,14 @@ static void put_other_troubles(struct page *page, const struct status *status)
 	for (size_t i = 0; i < status->n_key_stores; i++) {
 		const struct status_key_store *store = &status->key_stores[i];
 
-		if (store->error[0] != '\0')
-			page_put(page, PAGE_ITEM, "Key store %s is %s: %s.", store->key_store_id,
-			    store->state, store->error);
+		if (store->is_orphaned)
+			page_put(page, PAGE_ITEM,
+			    "Critical: KMS can't use key store %s, because its cluster, %s, no "
+			    "longer exists.",
+			    store->key_store_id, store->cluster_id);
+		else if (store->error[0] != '\0')
+			page_put(page, PAGE_ITEM, "Key store %s is %s, with error code %s.",
+			    store->key_store_id, store->state, store->error);
 	}
 	for (size_t i = 0; i < status->n_appliances; i++) {
 		const struct status_appliance *appliance = &status->appliances[i];
@@ -136,13 +145,14 @@ static void put_verdict(struct page *page, const struct status *status)
 	page_section(page, "verdict");
 	tone = say_headline(page, status);
 	if (count_other_troubles(status) > 0) {
-		page_say(page, " A key store or an appliance needs attention.");
+		page_say(page, " A KMS key store or a Luna appliance needs attention.");
 		tone = tone == PAGE_BAD ? PAGE_BAD : PAGE_WARNING;
 	}
 	page_banner(page, tone);
 	if (status->n_clusters == 0) {
+		page_say(page, "To create a cluster, run ");
 		page_quote(page, "localhsm up");
-		page_put(page, PAGE_PARAGRAPH, " makes one.");
+		page_put(page, PAGE_PARAGRAPH, ".");
 	}
 	for (size_t i = 0; i < status->n_clusters; i++)
 		put_cluster_troubles(page, status, &status->clusters[i]);
@@ -159,12 +169,33 @@ static void put_place_and_time(struct page *page, const struct status *status, c
 
 	page_quote(page, location);
 	page_put(page, PAGE_NOTE, " at %s UTC%s", time_format(status->now, "%Y-%m-%d %H:%M", now),
-	    status->clock_offset != 0 ? " by its own clock, which is not the machine's" : "");
+	    status->clock_offset != 0 ? " (simulated time, which differs from this machine's clock)"
+				      : "");
+}
+
+/* A twin has the ID and name of a real cluster, so a reader could mistake it for that cluster. */
+static void put_twins(struct page *page, const struct status *status)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < status->n_clusters; i++) {
+		if (!status->clusters[i].is_twin)
+			continue;
+		if (count++ == 0)
+			page_section(page, "twins");
+		status_page_say_cluster(page, &status->clusters[i]);
+		page_put(page, PAGE_PARAGRAPH,
+		    " is a twin, which is a local replica of a real cluster with dummy keys. This "
+		    "page doesn't show the state of the real cluster.");
+	}
+	if (count > 0)
+		page_end_section(page);
 }
 
 static void put_parts(
     struct page *page, const struct status *status, const struct status_page_session *session)
 {
+	put_twins(page, status);
 	put_verdict(page, status);
 	page_section(page, "map");
 	status_page_map(page, status);

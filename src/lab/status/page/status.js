@@ -35,7 +35,7 @@ async function ask() {
 async function update() {
   const mine = ++turn;
   const {status, tag, text} = document.hidden ? {status: -1} :
-    await ask().catch(() => ({status: 503, text: 'The server does not answer.'}));
+    await ask().catch(() => ({status: 503, text: 'The server is not responding.'}));
   if (mine != turn) return;
   later(1000);
   if (status == 200) {

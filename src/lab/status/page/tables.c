@@ -55,7 +55,8 @@ static void put_fault(struct page *page, const struct status_hsm *hsm, enum faul
 	page_put(page, PAGE_ITEM, "%s: %s", hsm->hsm_id, status_page_fault(hsm, kind, text));
 	if (kind == FAULT_TAMPER)
 		page_put(page, PAGE_DETAIL,
-		    "It has wiped itself, and is replaced within 15 minutes. This skips the wait.");
+		    "The HSM has erased its contents and will be replaced within 15 minutes. To "
+		    "skip the wait, advance the simulated clock.");
 	page_quote(page, bytes_text(&command));
 	page_end_block(page, PAGE_DETAIL);
 	page->out->failed = page->out->failed || command.failed;
@@ -75,7 +76,7 @@ void status_page_faults(struct page *page, const struct status *status)
 					continue;
 				if (count++ == 0) {
 					page_section(page, "faults");
-					page_put(page, PAGE_HEADING, "Faults");
+					page_put(page, PAGE_HEADING, "Injected faults");
 				}
 				put_fault(page, &cluster->hsms[j], kind);
 			}
@@ -87,7 +88,7 @@ void status_page_faults(struct page *page, const struct status *status)
 
 void status_page_tasks(struct page *page, const struct status *status)
 {
-	static const char *const heads[] = {"What", "Resource", "Region", "Next step"};
+	static const char *const heads[] = {"Action", "Resource", "Region", "Next step due"};
 
 	if (status->n_tasks == 0)
 		return;
@@ -121,9 +122,9 @@ void status_page_tokens(struct page *page, const struct status *status)
 		page_put(page, PAGE_CELL, "%s", token->cluster->cluster_id);
 		if (token->is_sdk3) {
 			page_put(page, PAGE_CELL, "%u", token->approvals);
-			page_put(page, PAGE_CELL, "when the HSM needs its place");
+			page_put(page, PAGE_CELL, "when the HSM runs out of space for tokens");
 		} else {
-			page_put(page, PAGE_CELL, "in the token's file");
+			page_put(page, PAGE_CELL, "stored in the token file");
 			put_time(page, token->expires);
 		}
 	}
@@ -132,7 +133,8 @@ void status_page_tokens(struct page *page, const struct status *status)
 
 void status_page_events(struct page *page, const struct status *status)
 {
-	static const char *const heads[] = {"Time", "Where", "Who", "What", "Subject", "Result"};
+	static const char *const heads[] = {
+	    "Time", "Cluster or Region", "User", "Action", "Resource", "Result"};
 
 	if (status->n_events == 0)
 		return;
@@ -160,7 +162,7 @@ void status_page_events(struct page *page, const struct status *status)
 
 static void put_backups(struct page *page, const struct status *status)
 {
-	static const char *const heads[] = {"Backup", "Of cluster", "Region", "State", "Created"};
+	static const char *const heads[] = {"Backup", "Cluster", "Region", "State", "Created"};
 	char title[STATUS_PAGE_WORDS_SIZE];
 
 	begin_folded(page, "backups", status_page_count(status->n_backups, "backup", title), heads,

@@ -38,7 +38,7 @@ const char *status_page_fault(
 	if (amount > 0 && kind == FAULT_SLOW)
 		(void)snprintf(text, STATUS_PAGE_WORDS_SIZE, "%s by %" PRIu32 " ms", name, amount);
 	else if (amount > 0)
-		(void)snprintf(text, STATUS_PAGE_WORDS_SIZE, "%s, %" PRIu32 " more", name, amount);
+		(void)snprintf(text, STATUS_PAGE_WORDS_SIZE, "%s, %" PRIu32 " left", name, amount);
 	else
 		(void)snprintf(text, STATUS_PAGE_WORDS_SIZE, "%s", name);
 	return text;

@@ -78,6 +78,7 @@ static void sum_up(struct status_cluster *cluster, const struct check_finding *f
 {
 	const enum status_health health = health_of(finding);
 
+	cluster->has_findings = true;
 	if (health != HEALTH_OK && (cluster->health == HEALTH_OK || health < cluster->health))
 		cluster->health = health;
 	cluster->inconsistent_users +=
@@ -96,6 +97,7 @@ static int add_contents(struct collector *collector, struct status_cluster *clus
 	int rc;
 
 	SET_TEXT(cluster->name, inventory->name);
+	cluster->is_twin = inventory->is_twin;
 	cluster->has_contents = inventory->has_contents;
 	cluster->users = inventory->n_users;
 	cluster->keys = inventory->n_keys;

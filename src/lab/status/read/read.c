@@ -8,14 +8,17 @@ static const struct {
 	const char *name, *text;
 } healths[] = {
     [HEALTH_OK] = {"ok", ""},
-    [HEALTH_NOT_READY] = {"not-ready", "Clients cannot use this cluster in its present state"},
-    [HEALTH_NO_HSM] = {"no-hsm", "Clients cannot connect: the cluster has no active HSM"},
+    [HEALTH_NOT_READY] = {"not-ready", "Clients can't use this cluster in its current state"},
+    [HEALTH_NO_HSM] = {"no-hsm", "Clients can't connect, because the cluster has no active HSM"},
     [HEALTH_UNREACHABLE] = {"unreachable",
-	"Clients cannot connect: every HSM is unreachable, which AWS's states do not show"},
-    [HEALTH_IMPAIRED] = {"impaired", "Requests may fail or be slow: an HSM has a fault"},
-    [HEALTH_INCONSISTENT] = {"inconsistent", "The HSMs disagree on users, keys or policies"},
-    [HEALTH_ONE_HSM] = {"one-hsm", "Keys cannot be made or used: the client needs two HSMs"},
-    [HEALTH_LOCKED_OUT] = {"locked-out", "Clients, admins or the users of a key are locked out"},
+	"Clients can't connect, because every HSM is unreachable"},
+    [HEALTH_IMPAIRED] = {"impaired",
+	"Requests might fail or be slow, because a fault is set on an HSM"},
+    [HEALTH_INCONSISTENT] = {"inconsistent",
+	"Some users, keys, or policies are not the same on all HSMs"},
+    [HEALTH_ONE_HSM] = {"one-hsm",
+	"The client can't create or use keys, because it requires two HSMs"},
+    [HEALTH_LOCKED_OUT] = {"locked-out", "A critical problem is locking out some clients or users"},
 };
 
 const char *status_health_name(enum status_health health)

@@ -5,6 +5,7 @@
 #include "store/rows/summary.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static int count_keys(struct store *store, struct status_kms *kms, struct error *err)
 {
@@ -34,6 +35,9 @@ static void add_key_store(struct status *status, const struct key_store *row)
 	SET_TEXT(added->cluster_id, row->cluster_id);
 	SET_TEXT(added->error, row->error);
 	added->state = key_store_state_name(row->state);
+	added->is_orphaned = true;
+	for (size_t i = 0; i < status->n_clusters; i++)
+		added->is_orphaned &= strcmp(status->clusters[i].cluster_id, row->cluster_id) != 0;
 }
 
 static int add_key_stores(struct collector *collector, const char *region, struct error *err)

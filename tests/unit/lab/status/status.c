@@ -123,7 +123,7 @@ START_TEST(a_missing_key_is_awaited_unless_it_was_deleted)
 	lose_writes(NULL);
 	/* The command needs a client of the cluster, and this host has none. */
 	after(inconsistent_item()->advice, "missed the deletion");
-	after(inconsistent_item()->advice, "Delete it as");
+	after(inconsistent_item()->advice, "To do that, log in as");
 }
 END_TEST
 

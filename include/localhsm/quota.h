@@ -1,0 +1,18 @@
+/* The quotas for clusters and HSMs, for callers that already have a transaction open. */
+#ifndef LOCALHSM_QUOTA_H
+#define LOCALHSM_QUOTA_H
+
+#include "base/attributes.h"
+
+struct error;
+struct estate;
+struct estate_quotas;
+
+/* AWS's default quota for the HSMs in one Region of an account. */
+#define QUOTA_DEFAULT_HSMS 6
+
+/* Works like estate_quotas(), but runs inside the caller's transaction. */
+MUST_CHECK int estate_count_quotas(
+    struct estate *estate, struct estate_quotas *quotas, struct error *err);
+
+#endif
