@@ -44,19 +44,19 @@ BROKEN = {
     "damaged": ("hsm2m", 'seq 9999 >"$LOCALHSM_HOME/estate.db"', "estate", "cannot be read", LOGIN),
     "no_home": ("hsm2m", 'mv "$LOCALHSM_HOME" estate; unset LOCALHSM_HOME', "estate", "Cannot locate", KEY),
     "no_config": ("hsm2m", 'rm "$CFG"', "cli", "does not exist", KEY),
-    "template": ("hsm2m", 'configure-cli remove-cluster --cluster-id "$ID"', "cli", "is the template", KEY),
+    "template": ("hsm2m", 'configure-cli remove-cluster --cluster-id "$ID"', "cli", "placeholder values", KEY),
     "invalid_config": ("hsm2m", 'echo { >"$CFG"', "cli", "is not valid", KEY),
     "odd_path": ("hsm2m", "export LOCALHSM_CLIENT=$PWD/$'a b\\'$(touch ran)\\n\\e[2J';"
                  "mkdir -p \"$LOCALHSM_CLIENT/etc\";"
                  'echo { >"$LOCALHSM_CLIENT/etc/cloudhsm-cli.cfg"', "cli", "is not valid", KEY + " && [ ! -e ran ]"),
     "no_ca": ("hsm2m", 'rm "$CA"', "cli", "No such file", KEY),
-    "wrong_ca": ("hsm2m", 'stranger "$CA"', "cli", "does not verify", KEY),
-    "chosen_ca": ("hsm2m", "stranger a.crt; configure-cli --hsm-ca-cert a.crt", "cli", "does not verify", KEY),
-    "only_ca": ("hsm2m", 'stranger a.crt; configure-cli --hsm-ca-cert a.crt; rm "$CA"', "cli", "does not verify", KEY),
+    "wrong_ca": ("hsm2m", 'stranger "$CA"', "cli", "did not issue", KEY),
+    "chosen_ca": ("hsm2m", "stranger a.crt; configure-cli --hsm-ca-cert a.crt", "cli", "did not issue", KEY),
+    "only_ca": ("hsm2m", 'stranger a.crt; configure-cli --hsm-ca-cert a.crt; rm "$CA"', "cli", "did not issue", KEY),
     "stale": ("hsm2m", STALE + ' "$CFG"', "cli", "are stale", KEY),
     "wrong_address": ("hsm2m", "configure-cli -a 10.9.9.9", "cli", "10.9.9.9, which is not in the estate", KEY),
     "other_cluster": ("hsm2m", 'sed -i "s/$ID/cluster-aaaaaaaaaaa/" "$CFG"', "cli", "not in the estate", KEY),
-    "outage": ("hsm2m", 'localhsm fault set --kind unreachable --cluster-id "$ID"', "cli", "fault unreachable", KEY),
+    "outage": ("hsm2m", 'localhsm fault set --kind unreachable --cluster-id "$ID"', "cli", "'unreachable' fault", KEY),
     "one_away": ("hsm2m", 'localhsm fault set --kind unreachable --hsm-id "$HSM1"', "cli", "availability check", KEY),
     "one_hsm": ("hsm2m", 'delete_hsm "$HSM1"', "cli", "availability check", KEY),
     "no_hsm": ("hsm2m", 'configure-cli --disable-key-availability-check; delete_hsm "$HSM1"; delete_hsm "$HSM2"',
@@ -69,7 +69,7 @@ BROKEN = {
     "mtls_enforced": ("mtls", ENFORCE + '; rm "$CFG"; localhsm join; cp ssl-client.key moved.key', "cli",
                       "requires a client certificate", KEY),
     "pkcs11": ("hsm2m", "configure-pkcs11 -a 10.9.9.9", "pkcs11", "not in the estate", LIBRARY.format("pkcs11")),
-    "jce": ("hsm2m", "stranger a.crt; configure-jce --hsm-ca-cert a.crt", "jce", "does not verify",
+    "jce": ("hsm2m", "stranger a.crt; configure-jce --hsm-ca-cert a.crt", "jce", "did not issue",
             LIBRARY.format("jce")),
     "dyn": ("hsm2m", 'echo [] >"${CFG/-cli.cfg/-dyn.cfg}"', "dyn", "is not valid", LIBRARY.format("dyn")),
     "variable": ("hsm2m", "export CLOUDHSM_CONFIG_FILENAME=/none", "config-variable", "/none", KEY),
@@ -78,14 +78,14 @@ BROKEN = {
                 "cloudhsm-cli key list"),
     "no_pin": ("hsm2m", "export CLOUDHSM_ROLE=admin", "credentials", "CLOUDHSM_PIN is not", LIST),
     "swapped": ("hsm2m", f"export CLOUDHSM_ROLE='{PASSWORD}' CLOUDHSM_PIN='admin:{PASSWORD}'", "credentials",
-                "must be admin or", LIST),
+                "must be set to admin or", LIST),
     "other_role": ("hsm2m", f"export CLOUDHSM_ROLE=admin CLOUDHSM_PIN='Alice:{PASSWORD}'", "credentials",
-                   "the crypto-user alice, who has another role", "cloudhsm-cli key list"),
+                   "the crypto-user alice. The login would fail", "cloudhsm-cli key list"),
     "password_first": ("hsm2m", f"export CLOUDHSM_ROLE=admin CLOUDHSM_PIN='{PASSWORD}:admin'", "credentials",
-                       "names no user", LIST),
+                       "doesn't exist in any", LIST),
     "openssl_syntax": ("hsm2m", "echo '[open' >a.cnf; export OPENSSL_CONF=a.cnf", "openssl-config", "line 1",
                        "openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout a.key"),
-    "openssl_missing": ("hsm2m", "export OPENSSL_CONF=/none", "openssl-config", "OPENSSL_CONF names",
+    "openssl_missing": ("hsm2m", "export OPENSSL_CONF=/none", "openssl-config", "by OPENSSL_CONF",
                         "openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout a.key"),
     "openssl_path": ("hsm2m", "export OPENSSL_MODULES=/none", "openssl-paths", "does not exist",
                      "openssl list -provider legacy -providers"),
@@ -153,11 +153,11 @@ class DoctorTest(LabTest):
                 ({"HSM_USER": "alice", "HSM_PASSWORD": "7-chars"}, None),
                 ({"HSM_USER": "alice", "HSM_PASSWORD": "6chars"}, "too short or too long"),
                 ({"HSM_USER": "alice", "HSM_PASSWORD": "x" * 33}, "too short or too long"),
-                ({"HSM_USER": PASSWORD, "HSM_PASSWORD": "alice"}, "names no user"),
-                ({"HSM_USER": "admin", "HSM_PASSWORD": PASSWORD}, "another role"),
-                ({"n3fips_password": PASSWORD}, "names no user"),
+                ({"HSM_USER": PASSWORD, "HSM_PASSWORD": "alice"}, "doesn't exist in any"),
+                ({"HSM_USER": "admin", "HSM_PASSWORD": PASSWORD}, "a different role"),
+                ({"n3fips_password": PASSWORD}, "doesn't exist in any"),
                 ({"DESTINATION_CLOUDHSM_ROLE": "crypto-user", "DESTINATION_CLOUDHSM_PIN": f"bob:{PASSWORD}"},
-                 "bob, who is locked")):
+                 "bob. This user is locked")):
             with self.subTest(variables):
                 self.env = {**usual, **variables}
                 if cause:
@@ -168,7 +168,7 @@ class DoctorTest(LabTest):
         self.start("mfa")
         self.env.update(CLOUDHSM_ROLE="crypto-user", CLOUDHSM_PIN=f"alice:{PASSWORD}")
         self.assertNotEqual(self.type("cloudhsm-cli key list", check=False).status, 0)
-        self.repair("credentials", "who has MFA")
+        self.repair("credentials", "has MFA enabled")
 
     def test_credentials_may_be_for_any_configured_cluster(self):
         self.start()
@@ -207,10 +207,11 @@ class DoctorTest(LabTest):
         self.assertEqual((cluster["health"], cluster["findings"]), ("ok", {"critical": 0, "warning": 5}))
         self.type('delete_hsm "$HSM1"')
         self.assertEqual(self.estate.lab_command("status").data["clusters"][0]["health"], "one-hsm")
-        self.assertRegex(self.type("localhsm doctor --output table || :").stdout, r"\nThis host is not healthy: .*\n$")
+        self.assertRegex(self.type("localhsm doctor --output table || :").stdout,
+                         r"\nFailed with 1 broken check and \d+ warnings\.\n$")
         self.type("configure-cli --disable-key-availability-check")
         self.assertEqual(self.estate.lab_command("status").data["clusters"][0]["health"], "ok")
-        self.assertRegex(self.type("localhsm doctor").data["verdict"], "^This host is healthy")
+        self.assertRegex(self.type("localhsm doctor").data["verdict"], r"^Passed with \d+ warnings\.$")
 
     def test_each_component_has_its_own_key_availability_check(self):
         self.start()
@@ -249,6 +250,33 @@ class DoctorTest(LabTest):
         self.start()
         self.type('rm "$CFG"; configure-cli --cluster-id "$ID"; localhsm set strict on')
         self.repair("pkcs11", "strict mode", "warning")
+
+    def test_the_cluster_certificate_is_not_a_ca(self):
+        for strict, result in ("off", "warning"), ("on", "broken"):
+            self.start()
+            self.type("localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Certificates.ClusterCertificate' "
+                      f"--output text >own.crt; configure-cli --hsm-ca-cert own.crt; localhsm set strict {strict}")
+            self.repair("cli", f"the certificate of cluster {self.env['ID']} itself", result)
+            self.type(f"localhsm set strict on; {KEY}")
+
+    def test_a_library_has_its_own_expiring_certificate(self):
+        self.start("mtls")
+        self.type("openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=app -keyout app.key |"
+                  "openssl x509 -req -CA root.crt -CAkey root.key -days 5 -out app.crt"
+                  " -extfile <(echo basicConstraints=CA:FALSE);"
+                  'configure-pkcs11 --cluster-id "$ID" --client-cert-hsm-tls-file app.crt'
+                  " --client-key-hsm-tls-file app.key")
+        self.assertEqual([each["check"] for each in self.findings("warning") if "expires" in each["message"]],
+                         ["pkcs11"])
+
+    def test_a_missing_http_library_is_a_warning(self):
+        self.start()
+        self.assertIn("http-server", [each["check"] for each in self.findings("ok")])
+        self.estate.write("libmicrohttpd.so.12", "not a library")
+        self.env["LD_LIBRARY_PATH"] = self.estate.work
+        finding, = (each for each in self.findings("warning") if each["check"] == "http-server")
+        self.assertIn("needs libmicrohttpd", finding["message"])
+        self.assertRegex(finding["command"], "install libmicrohttpd")
 
     def test_warnings_leave_the_status_at_0(self):
         self.start()
@@ -327,7 +355,7 @@ class DoctorTest(LabTest):
         self.unprivileged("localhsm doctor")
         os.chown(self.estate.database(), 0, 0)
         finding = json.loads(self.as_nobody("localhsm doctor || :"))["data"]["checks"][0]
-        self.assertIn("belongs to another user", finding["message"])
+        self.assertIn("owned by another user", finding["message"])
         self.assertEqual(finding["command"], f"sudo chown -h {NOBODY} {self.estate.database()}")
         self.type(finding["command"].removeprefix("sudo "))
         self.as_nobody(f"localhsm doctor && {KEY}")

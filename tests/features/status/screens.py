@@ -57,7 +57,7 @@ class ScreenTest(LabTest):
     def test_trouble_fits_and_comes_last(self):
         self.make_trouble()
         status = self.screen("status")
-        self.assertRegex(status, r"(?s)SUBNET-ID.*is missing on.*! Critical: .*\nClusters in us-east-1: [1-9] critical")
+        self.assertRegex(status, r"(?s)SUBNET-ID.*is missing on.*! Critical: .*\nus-east-1 has [1-9] critical")
         self.assertIn("x" * 60, re.sub(r"\n +", "", status))
         self.assertIn("\nHint: Not ready for use yet", status)
         self.assertIn(self.estate.lab_command("status").data["inconsistent"]["items"][0]["command"] + "\n", status)
@@ -66,7 +66,8 @@ class ScreenTest(LabTest):
             text = self.screen(command)
             found = re.findall(rf"(?m)^({'|'.join(order)})\b", text)
             self.assertEqual((found, found[-1]), (sorted(found, key=order.index), order[-1]))
-            self.assertEqual(text.splitlines()[-1], self.estate.run("localhsm", command).data["verdict"])
+            self.assertEqual(text.split("\n\n")[-1].split(),
+                             self.estate.run("localhsm", command).data["verdict"].split())
 
     def test_only_a_terminal_gets_colour_and_the_new_order(self):
         self.make_trouble()
