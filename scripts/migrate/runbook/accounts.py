@@ -6,7 +6,7 @@ rejection, no run tries the password again until its line in the credentials fil
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Callable, Iterator, Sequence, TypeVar
 
@@ -120,7 +120,8 @@ class Account:
         """Fails unless the password is known to work. Doesn't contact the cluster."""
         if not self.can_log_in or not self._login:
             raise PermanentFailure(f"{self.name} can't log in to the {self.cluster.side}. {self.obstacle}")
-        return self._login
+        # The selector changes if a second cluster is added to the client.
+        return replace(self._login, selector=self.cluster.selector)
 
     def check_login(self) -> None:
         """Tries the password unless it has been tried before. No other method uses an untested password."""

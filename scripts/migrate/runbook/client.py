@@ -55,7 +55,7 @@ class Capabilities:
     session_problem: str | None = "the client has not been tested yet"  # Why sessions can't be used, as a clause.
     accepts_piped_input: bool = False  # True even if the client withholds its responses until the input ends.
     supports_quotes: bool = False
-    supports_quoted_spaces: bool | None = None  # Testing this requires a login, so it happens on first use.
+    supports_quoted_spaces: bool | None = None  # Testing this requires a login, so it follows the first one.
 
     @property
     def has_sessions(self) -> bool:
@@ -141,8 +141,6 @@ class Client:
 
     def _prepare(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Callable[[], Json]:
         """Logs in if the command will use a session, and returns a function that sends the command."""
-        if self._is_quoting_untested(logins, words):
-            self._test_quoted_spaces(self._session(selector, logins))
         if not self._uses_session(logins, words):
             return lambda: self._run_process(selector, logins, words)
         session = self._session(selector, logins)
@@ -166,18 +164,9 @@ class Client:
         return capabilities.has_sessions and (
             is_plain(login.password) or capabilities.supports_quotes and is_quotable(login.password))
 
-    def _can_quote(self, logins: Sequence[Login], words: Sequence[str]) -> bool:
-        # It is not known how AWS's client treats quotation marks and backslashes inside quotation marks.
-        return (bool(logins) and all(map(self._can_log_in_to_session, logins)) and self.capabilities.supports_quotes
-                and is_quotable(*words) and not re.search("['\"\\\\]", "".join(words)))
-
-    def _is_quoting_untested(self, logins: Sequence[Login], words: Sequence[str]) -> bool:
-        return (self.capabilities.supports_quoted_spaces is None and not is_plain(*words)
-                and not requires_session(words) and self._can_quote(logins, words))
-
     def _test_quoted_spaces(self, session: Session) -> None:
         try:
-            session.ask(["key", "list", "--filter", "attr.label=localhsm-migrate $no #key"])
+            self._waiter.retry(lambda: session.ask(["key", "list", "--filter", "attr.label=localhsm-migrate $no #key"]))
             self.capabilities.supports_quoted_spaces = True
         except Failure:
             self.capabilities.supports_quoted_spaces = False
@@ -185,9 +174,11 @@ class Client:
     def _uses_session(self, logins: Sequence[Login], words: Sequence[str]) -> bool:
         if requires_session(words) or any(login.mfa_key for login in logins):
             return True
-        if is_plain(*words):
-            return bool(logins) and all(map(self._can_log_in_to_session, logins))
-        return bool(self.capabilities.supports_quoted_spaces) and self._can_quote(logins, words)
+        if not logins or not all(map(self._can_log_in_to_session, logins)):
+            return False
+        # It is not known how AWS's client treats quotation marks and backslashes inside quotation marks.
+        return is_plain(*words) or (bool(self.capabilities.supports_quoted_spaces) and is_quotable(*words)
+                                    and not re.search(r"""['"\\]""", "".join(words)))
 
     # Separate processes
 
@@ -246,7 +237,9 @@ class Client:
                 session.close()
                 raise LoginFailed(login, failure) from None
         self.remarks = "\n".join(session.remarks)
-        return session
+        if logins and self.capabilities.supports_quotes and self.capabilities.supports_quoted_spaces is None:
+            self._test_quoted_spaces(session)
+        return session if session.is_open else self._session(selector, logins)
 
     def _send_login(self, session: Session, login: Login) -> None:
         words = ["login", *login.selector, "--username", login.username, "--role", login.role,

@@ -62,7 +62,9 @@ class Connection:
         return () if self.is_default else ("--cluster-id", self.id)
 
     def configuration(self) -> ConfiguredCluster | None:
-        return read_client_config(self._client.config_path).get("" if self.is_default else self.id)
+        """Returns the client's configuration for this cluster, if it has one."""
+        clusters = read_client_config(self._client.config_path)
+        return clusters.get("" if self.is_default else self.id) if self.id else None
 
     # AWS
 

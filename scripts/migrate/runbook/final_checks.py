@@ -53,6 +53,9 @@ class FinalInventory:
         if outcome.status != 0:
             self._report_gaps(cluster, outcome.stderr.strip().rpartition("\n")[2], needs_key_store_keys)
 
+    def keys_file(self, cluster: Cluster) -> Path:
+        return self.directory / cluster.side / ("cluster" if cluster.is_default else cluster.id) / "keys.json"
+
     def _report_gap(self, cluster: Cluster, reason: str) -> None:
         self._report.fail(f"The final inventory of the {cluster.side} is incomplete, so the migration can't be "
                           "verified. Fix these problems, and run the same command again.", printable(reason))

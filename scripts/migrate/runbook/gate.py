@@ -7,11 +7,13 @@ its result. Logging in and out, and printing a program's version or help, are th
 
 from __future__ import annotations
 
+import contextlib
 import re
-from typing import Callable, Sequence
+import signal
+from typing import Callable, Iterator, Sequence
 
 from .errors import Failure, Fatal, Interrupted
-from .report import STDOUT, Report, write_line
+from .report import STDERR, STDOUT, Report, write_line
 from .text import printable, shell_command
 from .values import Json
 
@@ -90,14 +92,26 @@ class Gate:
             raise
         self._report.log("Result: done")
 
-    def handle_signal(self, _number: int, _frame: object) -> None:
-        """Interrupts the run. If a change is in progress, waits for its response first so that the result is logged."""
+    @contextlib.contextmanager
+    def handling_signals(self) -> Iterator[None]:
+        """Turns the first SIGINT, SIGTERM, or SIGHUP into the exception Interrupted."""
+        for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+            if signal.getsignal(number) != signal.SIG_IGN:  # nohup ignores SIGHUP.
+                signal.signal(number, self._handle_signal)
+        try:
+            yield
+        finally:
+            self.ignore_signals()
+
+    def _handle_signal(self, _number: int, _frame: object) -> None:
+        """If a change is in progress, waits for its response first, so that the result is logged."""
         if self._ignores_signals:
             return
         self.ignore_signals()
         if not self._is_changing:
             raise Interrupted
         self._has_deferred_signal = True
+        write_line(STDERR, "migrate.sh: Stopping as soon as the current change has finished.")
 
     def ignore_signals(self) -> None:
         """Protects the cleanup from further signals."""

@@ -9,7 +9,6 @@ import os
 import platform
 import re
 import shutil
-import signal
 import tempfile
 import traceback
 from pathlib import Path
@@ -42,30 +41,34 @@ ROUTE_MODULES = {"in-place": "in_place", "clone": "to_clone", "new-clone": "to_c
 def main(launcher: str, arguments: Sequence[str]) -> int:
     """Returns the exit status. The launcher is the absolute path of migrate.sh, which is next to plan.json."""
     os.umask(0o077)
-    report = Report()
     try:
         options = read_options(arguments)
-        report.is_dry_run = options.dry_run
-        with contextlib.ExitStack() as resources:
-            status = run(Path(launcher), arguments, options, report, resources)
     except HelpRequested:
         write_line(STDOUT, HELP)
-        status = EXIT_COMPLETE
+        return EXIT_COMPLETE
     except UsageError as error:
-        report.warn(f"{error} For help, pass --help.")
-        status = EXIT_USAGE
-    except (Exception, Interrupted, KeyboardInterrupt) as error:
-        # run reports the errors that occur after the preflight.
+        write_line(STDERR, f"migrate.sh: {error} For help, pass --help.")
+        return EXIT_USAGE
+    report = Report(options.dry_run)
+    gate = Gate(report, options.dry_run)
+    try:
+        with contextlib.ExitStack() as resources, gate.handling_signals():
+            route = prepare(Path(launcher), arguments, options, report, gate, resources)
+            run_preflight(route)
+            status = EXIT_COMPLETE if options.preflight else run_migration(route)
+    except (Exception, Interrupted) as error:
         ending = report_error(error, report)
-        report.warn("This run has not changed any cluster.")
-        status = EXIT_INTERRUPTED if ending is Ending.INTERRUPTED else EXIT_INCOMPLETE
+        if gate.changes == 0:
+            report.warn("This run has not changed any cluster.")
+        status = (EXIT_INTERRUPTED if ending is Ending.INTERRUPTED else
+                  EXIT_USAGE if isinstance(error, UsageError) else EXIT_INCOMPLETE)
     report.log(f"Exited with status {status}")
     return status
 
 
 def report_error(error: BaseException, report: Report) -> Ending:
     report.print_findings(STDERR)
-    if isinstance(error, (Interrupted, KeyboardInterrupt)):
+    if isinstance(error, Interrupted):
         report.warn("The run was interrupted by a signal.")
         return Ending.INTERRUPTED
     if isinstance(error, (Fatal, Failure)):
@@ -78,12 +81,9 @@ def report_error(error: BaseException, report: Report) -> Ending:
     return Ending.STOPPED
 
 
-def run(launcher: Path, arguments: Sequence[str], options: Options, report: Report,
-        resources: contextlib.ExitStack) -> int:
-    gate = Gate(report, options.dry_run)
-    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
-        if signal.getsignal(number) != signal.SIG_IGN:  # nohup ignores SIGHUP.
-            signal.signal(number, gate.handle_signal)
+def prepare(launcher: Path, arguments: Sequence[str], options: Options, report: Report, gate: Gate,
+            resources: contextlib.ExitStack) -> BaseRoute:
+    """Reads the inputs, applies the guards, and takes the lock. Registers what must be released with resources."""
     scratch = Path(tempfile.mkdtemp(prefix=f"{TAG}."))
     resources.callback(shutil.rmtree, scratch, ignore_errors=True)
     host = Host(scratch)
@@ -111,14 +111,8 @@ def run(launcher: Path, arguments: Sequence[str], options: Options, report: Repo
     signer = Signer(host, options.signing_keys, plan.source.cluster_id, options.approval_timeout)
     client = Client(host, programs, gate, waiter, signer)
     resources.callback(client.close_sessions)
-    route = route_class(Setup(options, plan, source_passwords, destination_passwords, caller_arn, report, host,
-                              programs, gate, aws, client, waiter, signer))
-
-    run_preflight(route)
-    if options.preflight:
-        report.say("The preflight found no problems in what it could check. Nothing was changed.")
-        return EXIT_COMPLETE
-    return run_migration(route)
+    return route_class(Setup(options, plan, source_passwords, destination_passwords, caller_arn, report, host,
+                             programs, gate, aws, client, waiter, signer))
 
 
 def load_route(plan: Plan) -> type[BaseRoute]:
@@ -160,7 +154,9 @@ def run_preflight(route: BaseRoute) -> None:
                 route.report.say(sentence)
         raise
     route.judge_preflight()
-    if not route.options.preflight:
+    if route.options.preflight:
+        route.report.say("The preflight found no problems in what it could check. Nothing was changed.")
+    else:
         route.finish_preflight()
         route.client.close_sessions()
 
@@ -168,14 +164,16 @@ def run_preflight(route: BaseRoute) -> None:
 def run_migration(route: BaseRoute) -> int:
     report, options = route.report, route.options
     ending, has_finished = Ending.FINISHED, False
+    activity = ("a dry run of the migration" if options.dry_run else
+                "a rehearsal of the migration" if options.mode == "rehearsal" else "the real migration")
     route.progress.create_directory()
     route.results.write()
     try:
         try:
             route.gate.open()
             route.source_check.is_preflight_over = True
-            report.say(f"Starting {'a rehearsal of the' if options.mode == 'rehearsal' else 'the real'} migration "
-                       f"from {route.source.id} to {route.destination_name()} in {route.plan.destination.region}.")
+            report.say(f"Starting {activity} from {route.source.id} to {route.destination_name()} in "
+                       f"{route.plan.destination.region}.")
             route.migrate()
             has_finished = True
             if not options.dry_run:

@@ -38,10 +38,10 @@ def write_line(descriptor: int, text: str) -> None:
 
 
 class Report:
-    def __init__(self) -> None:
-        self.is_dry_run = False  # If true, messages are printed as shell comments between the commands.
+    def __init__(self, dry_run: bool) -> None:
         self.has_failed = False  # True if something other than a key has made the migration incomplete.
         self.log_path: Path | None = None
+        self._is_dry_run = dry_run  # A dry run prints messages as shell comments between the commands.
         self._log: int | None = None
         self._notes: dict[str, list[str]] = {}
         self._findings: dict[tuple[Level, str], list[str]] = {}
@@ -76,7 +76,7 @@ class Report:
 
     def say(self, text: str) -> None:
         self.log(text)
-        write_line(STDOUT, "# " + text.replace("\n", "\n# ") if self.is_dry_run else text)
+        write_line(STDOUT, "# " + text.replace("\n", "\n# ") if self._is_dry_run else text)
 
     def warn(self, text: str) -> None:
         self.log(text)

@@ -118,6 +118,7 @@ class SourceCheck:
         if reference in self.drift:
             raise Failure(self.drift[reference].message)
         key = self.source.account(self.plan.keys[reference].key.owner).keys.get(reference)
+        key = key or self.source.find_key(reference)  # The plan doesn't know the owner of every key.
         if not key:
             raise Failure(f"The source doesn't have this key. {self.replan_advice()}")
         return key

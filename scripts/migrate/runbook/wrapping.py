@@ -40,9 +40,9 @@ def wrapped_data(response: Json | None, reference: str) -> str:
     return response["wrapped-key-data"].text()
 
 
-def describe_transport_key(key: TemporaryKey, destination: str) -> list[str]:
+def describe_transport_key(key: TemporaryKey, destination: str, role: str = "Wrapping key") -> list[str]:
     """Tells approvers who will be able to unwrap a key that is wrapped with this public key."""
-    return [f"Wrapping key: {key.reference}, the public transport key of {destination}",
+    return [f"{role}: {key.reference}, the public transport key of {destination}",
             f"Fingerprint of the transport key: SHA-256 {key.fingerprint}"]
 
 

@@ -13,6 +13,7 @@ import pty
 import random
 import re
 import select
+import termios
 
 import lab
 import signing
@@ -42,7 +43,8 @@ TO_NEW_CLONE = "--to", "cluster", "--region", "us-west-2"
 HOSTS = {
     "jq-1.5": Host(files={".jq": JQ_1_5}),
     "jq-1.8": Host(files={".jq": JQ_1_8}),
-    "old-aws": Host("old-aws throttled", route=TO_KMS, stop=r"Stop: This aws is too old.*\n +kms create-key: Unknown"),
+    "old-aws": Host("old-aws throttled", route=TO_KMS,
+                    stop=r"Stop: The AWS CLI is too old.*\n +kms create-key: aws reported: Unknown"),
     "new-aws": Host("new-aws throttled", {"aws-config": AWS_CONFIGURATION}, route=TO_KMS),
     "aws-configuration": Host("small-pages strict-locale", {"aws-config": AWS_CONFIGURATION}, route=TO_NEW_CLONE),
     "log-lines": Host("log-lines"),
@@ -159,9 +161,9 @@ class TableTest(Case):
             with self.subTest(host=name, script="migrate.sh"):
                 output = self.run_runbook(status=1 if host.stop else 0, route=host.route)
                 if host.stop:
-                    self.assertRegex(output, host.stop + "(?s:.*)No cluster was changed")
+                    self.assertRegex(output, host.stop + "(?s:.*)has not changed any cluster")
                     continue
-                self.assertNotRegex(output, "logs in by itself|Not checked|must register|gaps")
+                self.assertNotRegex(output, "log in separately|Not checked|must register|incomplete")
                 self.assertNotIn(PHRASE, output + "".join(log.read_text() for log in self.book.glob("*.log")))
                 self.assertMigrated()
                 if host.route == TO_NEW_CLONE:
@@ -173,15 +175,15 @@ class LackTest(Case):
     def test_no_password_goes_to_a_history(self):
         self.become(Host("history"))
         self.assertRegex(self.collect(status=1), r"user1 was not asked for.*\.cloudhsm_history")
-        self.assertRegex(self.run_runbook("--preflight", status=1), r"would keep the passwords .*\.cloudhsm_history")
+        self.assertRegex(self.run_runbook("--preflight", status=1), r"would save the passwords .*\.cloudhsm_history")
         self.assertNotIn(b"login", self.estate.read(".cloudhsm_history"))
 
     def test_a_missing_pass_phrase_costs_no_login(self):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": "wrong"}))
         self.assertIn("user1 was not asked for, because its signing key needs a pass phrase", self.collect(status=1))
         output = self.run_runbook("--preflight", status=1)
-        self.assertRegex(output, r"user1 cannot log in to the source: \S+user1.pem needs its pass phrase")
-        self.assertRegex(output, r"cannot sign for these users.\n.*user0.pem needs its pass phrase")
+        self.assertRegex(output, r"user1 can't log in to the source. \S+user1.pem requires a passphrase")
+        self.assertRegex(output, r"can't sign approvals with these keys.\n.*user0.pem requires a passphrase")
 
     def test_a_pass_phrase_is_typed_once(self):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": ""}))
@@ -200,19 +202,31 @@ class LackTest(Case):
                 shown += os.read(ours, 9999)
             self.assertEqual(shown.count(b"user1.pem: "), 2)
 
+    def test_the_passphrase_prompt_has_a_time_limit(self):
+        self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": ""}))
+        self.make_plan("--destination-cluster-id", self.other)
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        result = self.run_script(f'setsid -w -c bash "{self.book}/migrate.sh" --preflight --credentials people '
+                                 f"--approval-timeout 0 <{os.ttyname(theirs)}")
+        self.assertIn("user1.pem requires a passphrase", result.stdout)
+        self.assertIn(b"user1.pem: ", os.read(ours, 9999))
+        self.assertTrue(termios.tcgetattr(theirs)[3] & termios.ECHO)
+
     def test_what_could_not_be_checked_is_not_wrong(self):
         self.become(Host("no-secp256k1 no-verification"))
         output = self.run_runbook()
-        self.assertRegex(output, r"Not checked: Signatures on these curves.*\n +secp256k1\n")
-        self.assertIn("openssl could not check its signature: Error setting context", output)
+        self.assertRegex(output, r"Not checked: .* doesn't support these curves.*\n +secp256k1\n")
+        self.assertIn("check the signature. openssl reported: Error setting context", output)
         self.assertEqual([self.proofs()[label] for label in ("wallet", "pair")], ["public key"] * 2)
         self.setUp()
         self.become(Host("broken-aws"))
-        self.assertIn("Not checked: Whether this aws takes these calls", self.run_runbook("--preflight", route=TO_KMS))
+        self.assertIn("Not checked: Can't tell whether the AWS CLI", self.run_runbook("--preflight", route=TO_KMS))
 
     def test_a_wrong_signature_fails_only_its_key(self):
         self.become(Host("wrong-signature"))
-        self.assertEqual(self.run_runbook(status=1).count("its signature does not verify"), 1)
+        self.assertEqual(self.run_runbook(status=1).count("test signature doesn't match"), 1)
         self.assertCountEqual([self.proofs()[label] for label in ("wallet", "pair")], ["", "public key and signature"])
 
     def test_the_client_must_know_the_planned_keys(self):
@@ -222,9 +236,9 @@ class LackTest(Case):
         wallet["attributes"]["curve"] = "ed25519"
         (self.book / "plan.json").write_text(json.dumps(self.plan))
         self.variables["CLIENT_VERSION"] = "cloudhsm-cli 5.16.2"
-        self.assertRegex(self.run_runbook("--preflight", status=1), r"need cloudhsm-cli 5.17 or later.*\n.*wallet")
+        self.assertRegex(self.run_runbook("--preflight", status=1), r"require cloudhsm-cli 5.17 or later.*\n.*wallet")
         self.variables["CLIENT_VERSION"] = "unknown"
-        self.assertIn("presumes that it is new enough", self.run_runbook("--preflight"))
+        self.assertIn("Assuming that the client is new enough", self.run_runbook("--preflight"))
 
 
 if __name__ == "__main__":

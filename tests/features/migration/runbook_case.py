@@ -128,6 +128,8 @@ class RunbookTest(LabTest):
         os.mkdir(estate.path("shims"))
         for program in ("aws", "cloudhsm-cli"):
             os.chmod(estate.write(f"shims/{program}", SHIM.read_text()), 0o700)
+        if os.environ.get("LOCALHSM_TEST_PYTHON"):  # Runs the runbook with another version of Python.
+            os.symlink(os.environ["LOCALHSM_TEST_PYTHON"], estate.path("shims/python3"))
         return estate
 
     def add_cluster(self, *options):
@@ -139,6 +141,7 @@ class RunbookTest(LabTest):
         self.book = pathlib.Path(self.estate.path("the user's runbook"))
         self.estate.lab_command("plan", "--source-cluster-id", SOURCE, *options, "--runbook", str(self.book))
         self.plan = json.loads((self.book / "plan.json").read_text())
+        self.planned_files = self.runbook_files()
         self.before = self.keys(SOURCE)
 
     def migrate(self, *options, status=0, credentials=None, env=None, wrapper=""):
@@ -151,17 +154,27 @@ class RunbookTest(LabTest):
             str(self.book / "migrate.sh"), "--rehearsal", "--credentials", "/dev/stdin", *options,
             stdin=credentials or self.credentials, env={"CALLS": calls, **(env or {})}, timeout=3600)
         self.calls = self.estate.read("calls").decode(errors="replace").split("\n")
-        self.assertNotRegex(result.stderr, r"line \d+: [a-z]+_[a-z_]+: command not found")
+        self.assertNotRegex(result.stderr, r"Traceback|\.py:\d+: \w+Warning", str(result))
         if status is not None:
             self.assertEqual(result.status, status, str(result))
         return result
 
     def verify(self, output, status=0):
         """Runs the command that a run has printed."""
-        command = re.search("^To prove the migration: (.*)", output.stdout, re.M)[1]
+        command = re.search("^To verify the migration: (.*)", output.stdout, re.M)[1]
         result = self.estate.shell(command, check=False)
         self.assertEqual(result.status, status, str(result))
         return result.data
+
+    def edit_module(self, name, old, new):
+        """Replaces text in one of the runbook's modules, for example to shorten a time limit."""
+        path = self.book / "runbook" / f"{name}.py"
+        text = path.read_text()
+        self.assertIn(old, text)
+        path.write_text(text.replace(old, new))
+
+    def runbook_files(self):
+        return sorted(str(path.relative_to(self.book)) for path in self.book.rglob("*"))
 
     def count_calls(self, text):
         return sum(text in call for call in self.calls)

@@ -22,7 +22,7 @@ whole = unittest.skipUnless(IS_WHOLE, "it needs --whole")
 RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials", "people"
 # The trials that may be stuck, and the next step that their runs must name.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "rotate the key",
-          "login:": "If the password is right by now, delete"}
+          "login:": "If the password is now correct, delete"}
 
 
 class DrillTest(RunbookTest):
@@ -108,7 +108,7 @@ class DrillTest(RunbookTest):
         self.make_plan("--to", "kms", "--filter", "attr.label=data")
         trial, = self.drill("--only", "guess:TRUSTED_RSA").values()
         self.assertEqual(trial["verdict"], "stuck")
-        self.assertRegex(trial["runs"][-1]["output"], r"arn:aws:kms:\S+ may lack the material")
+        self.assertRegex(trial["runs"][-1]["output"], r"arn:aws:kms:\S+ may have no key material")
 
     def test_an_hsm_that_came_with_an_internal_failure_is_removed(self):
         self.make_source()

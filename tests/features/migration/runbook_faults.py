@@ -61,10 +61,10 @@ class FaultTest(Estate):
 
     def test_a_transport_key_on_one_hsm_is_a_failure(self):
         result = self.migrate_with("key delete", "lost-write", lasts=True, status=1)
-        self.assertIn("may be left on the destination", result.stdout)
+        self.assertIn("may remain on the destination", result.stdout)
         self.verify(result, status=1)
         self.estate.lab_command("fault", "clear")
-        advice = re.search("add for that run only '(.*?)'", result.stdout)[1]
+        advice = re.search("first add '(.*?)'", result.stdout)[1]
         config = pathlib.Path(self.estate.config_path())
         config.write_text(re.sub('"cluster_id": *"[^"]*"', rf"\g<0>, {advice}", config.read_text()))
         self.verify(self.migrate())
@@ -79,8 +79,14 @@ class FaultTest(Estate):
     def test_a_signal_still_removes_the_transport_keys(self):
         signal = 'grep -q "key unwrap" "$CALLS" && mkdir signalled && kill "$RUNBOOK"'
         output = self.migrate(status=130, env={"HOOK_PATTERN": "key list", "HOOK_TIMES": "99", "BEFORE": signal}).stdout
-        self.assertIn("7 not reached", output)
+        self.assertIn("7 not finished", output)
         self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))
+
+    def test_a_signal_waits_for_the_result_of_the_current_change(self):
+        self.migrate(status=130, env={"HOOK_PATTERN": "key unwrap.*key-1", "BEFORE": 'kill "$RUNBOOK"'})
+        log, = self.book.glob("rehearsal-*.log")
+        self.assertRegex(log.read_text(), r"Change (\d+).*--label=key-1.*\n\S+ Result \1: done: 0x")
+        self.assertEqual(self.count_calls("--label=key-2"), 0)
 
     def test_a_stray_error_line_gives_no_key_the_answer_of_another(self):
         self.migrate(env={"HOOK_PATTERN": "key unwrap.*key-1", "AFTER": "echo Error: noise"})
@@ -94,6 +100,49 @@ class FaultTest(Estate):
                                    "BEFORE": '! grep -q "key wrap" "$CALLS" || sh outage.sh'})
         self.assertEqual(output.stderr, "")
         self.assertMigrated()
+
+
+class OutputTest(Estate):
+    def filter_output(self, cluster, script):
+        """Passes the output of every interactive session with a cluster through sed."""
+        self.estate.write("filter.sed", script)
+        self.estate.write("shims/cloudhsm-cli", f"""#!/bin/sh
+            PATH=${{PATH#*:}}
+            case $* in interactive*{cluster}*) ;; *) exec cloudhsm-cli "$@" ;; esac
+            cloudhsm-cli "$@" | sed -u -E -f filter.sed""")
+
+    def test_a_check_value_of_zeros_is_not_used_for_verification(self):
+        self.filter_output("", 's/("check-value": "0x)[0-9a-f]+/\\1000000/')
+        self.migrate()
+        self.assertEqual({row["proof"] for row in self.rows().values()}, {"witness"})
+
+    def test_an_unverified_copy_is_not_locked(self):
+        self.filter_output(self.other, 's/("check-value": "0x)[0-9a-f]+/\\1123456/')
+        self.migrate(status=1)
+        self.assertEqual({row["result"] for row in self.rows().values()}, {"unproved"})
+        root, = (key["attributes"] for key in self.keys(self.other).values() if key["attributes"]["label"] == "root")
+        self.assertEqual((root["trusted"], root["destroyable"], root["modifiable"]), (False, True, True))
+
+    def test_a_response_in_an_unexpected_format_fails_only_its_key(self):
+        self.filter_output(SOURCE, '0,/"wrapped.key.data": / s/("wrapped.key.data": )".*"/\\1[]/')
+        self.assertIn("unexpected format", self.migrate(status=1).stderr)
+        self.assertEqual([row["result"] for row in self.rows().values()], ["failed"] + ["moved"] * 6)
+
+    def test_a_read_that_hangs_is_stopped(self):
+        self.estate.write("shims/aws", """#!/bin/sh
+            PATH=${PATH#*:}
+            [ "$2" != describe-backups ] || exec sleep 3000
+            exec aws "$@" """)
+        self.edit_module("host", "seconds or TIME_LIMIT", "1 if 'describe-backups' in command else TIME_LIMIT")
+        self.assertIn("aws did not finish within", self.migrate("--preflight", status=1).stdout)
+
+    def test_temporary_keys_are_deleted_after_an_internal_error(self):
+        self.edit_module("transfer", "row.proof = CHECK_VALUE", "row.proof = 1 / 0")
+        result = self.estate.run("localhsm", "run", "--", "bash", str(self.book / "migrate.sh"), "--rehearsal",
+                                 "--credentials", "/dev/stdin", stdin=self.credentials)
+        self.assertEqual(result.status, 1, str(result))
+        self.assertIn("Migration stopped", result.stdout)
+        self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))
 
 
 class SessionTest(Estate):
@@ -113,13 +162,13 @@ class SessionTest(Estate):
         self.assertEqual((len(ids), len(set(ids))), (3, 3))
 
     def test_a_client_that_holds_its_answers_back(self):
-        self.assertIn("does not answer on a pipe", self.migrate(env={"PIPE": "holds"}).stdout)
+        self.assertIn("doesn't respond on a pipe", self.migrate(env={"PIPE": "holds"}).stdout)
         self.assertMigrated()
         self.assertEqual(self.single_commands().count("unwrap"), 7)
 
     def test_a_client_without_sessions_is_found_before_any_change(self):
         output = self.migrate("--preflight", status=1, env={"PIPE": "fails"}, wrapper="setsid -w").stdout
-        self.assertIn("user0: cloudhsm-cli must ask for the new password on a terminal", output)
+        self.assertIn("user0: cloudhsm-cli must prompt for the new password", output)
 
     def test_a_client_that_reads_no_quotes_gets_no_quoted_password(self):
         self.estate.make_users("user0", cluster=self.other)

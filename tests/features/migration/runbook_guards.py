@@ -43,22 +43,23 @@ class GuardTest(SmallEstate):
         self.assertIn(text, result.stderr)
         self.assertEqual([call for call in self.estate.read("called").decode().splitlines() if "--version" not in call],
                          [])
-        self.assertEqual(sorted(os.listdir(self.book)), ["collect", "migrate.sh", "plan.json"])
+        self.assertEqual(self.runbook_files(), self.planned_files)
 
     def test_rehearsal_needs_localhsm_run_and_our_client(self):
         self.plan_to_other()
-        self.assertStopped("give --rehearsal or --real", status=2)
+        self.assertStopped("Specify --rehearsal or --real", status=2)
         self.assertStopped("only one of", "--real", "--rehearsal", status=2)
-        self.assertStopped("only under localhsm run", "--rehearsal")
-        self.assertStopped("only under localhsm run", "--rehearsal", LOCALHSM_RUN="1")
+        self.assertStopped("only under 'localhsm run'", "--rehearsal")
+        self.assertStopped("only under 'localhsm run'", "--rehearsal", LOCALHSM_RUN="1")
         self.disguise()
-        self.assertStopped("not localhsm's", "--rehearsal", LOCALHSM_RUN="1", AWS_ENDPOINT_URL="http://127.0.0.1:1")
+        self.assertStopped("not part of localhsm", "--rehearsal", LOCALHSM_RUN="1",
+                           AWS_ENDPOINT_URL="http://127.0.0.1:1")
 
     def test_real_refuses_the_simulation(self):
         self.plan_to_other()
-        self.assertStopped("it is localhsm's", "--real")
+        self.assertStopped("simulated client", "--real")
         self.disguise()
-        self.assertStopped("under localhsm run", "--real", LOCALHSM_RUN="1")
+        self.assertStopped("under 'localhsm run'", "--real", LOCALHSM_RUN="1")
         self.assertStopped("AWS_ENDPOINT_URL_KMS", "--real", AWS_ENDPOINT_URL_KMS="http://localhost:1")
         config = self.estate.write("config",
                                    "[default]\nendpoint_url = http://127.0.0.1:1\n[profile lab]\nservices = s\n"
@@ -66,21 +67,21 @@ class GuardTest(SmallEstate):
         self.assertStopped("endpoint_url", "--real", AWS_CONFIG_FILE=config)
         self.assertStopped("endpoint_url", "--real", AWS_CONFIG_FILE=config, AWS_PROFILE="lab")
         os.remove(self.estate.path("stubs", "aws"))
-        self.assertStopped("it is localhsm", "--real", AWS_CONFIG_FILE=config, AWS_PROFILE="production")
+        self.assertStopped("substitute for the AWS CLI", "--real", AWS_CONFIG_FILE=config, AWS_PROFILE="production")
         self.disguise("111122223333")
-        self.assertIn("the simulation has answered", self.start("--real").stderr)
+        self.assertIn("simulator responded", self.start("--real").stderr)
         self.disguise(user="AIDACKCEVSQ6C2EXAMPLE")
-        self.assertIn("the simulation has answered", self.start("--real").stderr)
+        self.assertIn("simulator responded", self.start("--real").stderr)
         self.assertEqual(self.keys(self.other), {})
 
     def test_real_run_on_disguised_programs(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         self.disguise(hsms=2)
-        self.assertIn("give --subnet-ids", self.start("--real").stderr)
+        self.assertIn("with --subnet-ids", self.start("--real").stderr)
         output = self.start("--preflight", DENIED="cloudhsm:DeleteHsm").stdout
         self.assertRegex(output, r"Stop: IAM denies .*\n +cloudhsm:DeleteHsm")
-        self.assertIn("Stop: eu-west-1 needs a quota of 5 HSMs, and has 2", output)
-        self.assertIn("has changed in: material", output)
+        self.assertIn("Stop: The migration needs a quota of 5 HSMs in eu-west-1, but the quota is 2", output)
+        self.assertIn("has changed (key material)", output)
         self.assertIn("--policy-source-arn arn:aws:iam::444455556666:role/Mover ", self.estate.read("called").decode())
         self.disguise()
         # The twin now stands for the real cluster.
@@ -97,7 +98,7 @@ class GuardTest(SmallEstate):
         self.plan_to_other()
         plan = self.book / "plan.json"
         plan.write_text(plan.read_text().replace('"user0"', '"a[$(touch pwned)]"'))
-        self.assertIn("cannot read", self.migrate(status=1).stderr)
+        self.assertIn("invalid name", self.migrate(status=1).stderr)
         self.assertFalse(os.path.exists(self.estate.path("pwned")))
 
 
@@ -106,7 +107,7 @@ class DryRunTest(SmallEstate):
         return ([self.aws("cloudhsmv2", f"describe-{what}") for what in ("clusters", "backups")],
                 self.aws("kms", "list-keys"),
                 self.keys(SOURCE), self.estate.ask("user", "list", "--cluster-id", self.other), self.estate.config(),
-                sorted(os.listdir(self.book)))
+                self.runbook_files())
 
     def test_it_prints_commands_and_changes_nothing(self):
         for destination, commands in (

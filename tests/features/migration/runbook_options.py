@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""The options of migrate.sh for a new cluster, keys that a clone takes only wrapped, and failures of KMS."""
+"""The options of migrate.sh for a new cluster, recovery from crashes, keys that a clone rejects, and KMS errors."""
 
 import os
 import random
 
 import lab
+import lists
 import recipes
+import sanitizers
 from runbook_case import REGION, SOURCE, Inventory, RunbookTest, SmallEstate, login
 
 # Fails the first calls of aws that have the word $FAIL_CALL.
@@ -57,7 +59,7 @@ class NewClusterTest(SmallEstate):
         self.estate.ask("key", "generate-symmetric", "aes", "--label", "late", "--key-length-bytes", "16",
                         as_user=login("user0"))
         self.make_plan("--to", "cluster", "--region", "us-west-2")
-        self.assertIn("not a ready backup", self.migrate("--backup-id", "backup-aaaaaaaaaaa", status=1).stderr)
+        self.assertIn("has no backup", self.migrate("--backup-id", "backup-aaaaaaaaaaa", status=1).stderr)
         self.migrate("--backup-id", backup)
         self.assertEqual((self.count_calls(f"-hsm --cluster-id {SOURCE}"), self.count_calls("key replicate")), (0, 1))
         self.assertMigrated()
@@ -66,8 +68,8 @@ class NewClusterTest(SmallEstate):
         self.estate.shell("for name in ca other; do openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$name "
                           "-keyout $name.key -out $name.crt 2>&1; done")
         self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
-        self.assertIn("new clone", self.migrate("--backup-id", "backup-aaaaaaaaaaa", status=2).stderr)
-        self.assertIn("not the key of", self.migrate("--ca-cert", "ca.crt", "--ca-key", "other.key", status=1).stderr)
+        self.assertIn("creates a clone", self.migrate("--backup-id", "backup-aaaaaaaaaaa", status=2).stderr)
+        self.assertIn("doesn't match", self.migrate("--ca-cert", "ca.crt", "--ca-key", "other.key", status=1).stderr)
         self.assertEqual(self.count_calls("create-"), 0)
         self.migrate("--ca-cert", "ca.crt", "--ca-key", "ca.key")
         cluster, = self.aws("cloudhsmv2", "describe-clusters", "--query", "Clusters[?Mode=='NON_FIPS']")
@@ -75,6 +77,62 @@ class NewClusterTest(SmallEstate):
         self.estate.run("openssl", "verify", "-CAfile", "ca.crt", "cluster.crt", check=True)
         self.assertEqual(self.results(), {"data": "moved"})
         self.assertFalse((self.book / "ca-rehearsal").exists())
+
+
+class RecoveryTest(SmallEstate):
+    def test_a_failed_status_check_does_not_end_a_wait_and_the_summary_tells_what_aws_is_doing(self):
+        self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
+        self.estate.lab_command("set", "lag", "realistic")
+        output = self.migrate(status=130, env={"HOOK_PATTERN": "create-hsm", "AFTER": 'kill "$RUNBOOK"'}).stdout
+        self.assertIn("Migration interrupted", output)
+        self.assertRegex(output, r"AWS is still working on cluster-\w+ \(hsm-\w+ is CREATE_IN_PROGRESS\)")
+        self.estate.write("shims/aws", """#!/bin/sh
+            PATH=${PATH#*:}
+            if [ "$2" = describe-clusters ] && rm fail 2>/dev/null; then echo 'Could not connect' >&2; exit 255; fi
+            [ "$2 $3" != 'create-hsm --cluster-id' ] || touch fail
+            exec aws "$@" """)
+        self.assertIn("A status check failed, and will be retried", self.migrate().stderr)
+        self.new_cluster()
+
+    def kill_and_truncate(self, pattern, length, *names):
+        """Kills a run after a command, and leaves the files that match the names as a crash of the host might."""
+        self.migrate(status=137, env={"KILL_PATTERN": pattern, "KILL_AFTER": "1"})
+        for name in "state/*/*", "*.csv", "*.txt", *names:
+            for path in self.book.glob(name):
+                os.truncate(path, min(length, path.stat().st_size))
+
+    def test_a_new_cluster_is_finished_after_crashes(self):
+        self.make_plan("--to", "cluster", "--mode", "NON_FIPS", *ONE_KEY)
+        self.migrate(status=137, env={"KILL_PATTERN": "initialize-cluster", "KILL_BEFORE": "1"})
+        for path in self.book.glob("ca-rehearsal/*"):
+            os.truncate(path, 0)
+        self.kill_and_truncate("initialize-cluster", 0, "ca-rehearsal/*.crt")
+        self.kill_and_truncate("key delete", 25)
+        self.verify(self.migrate())
+        self.assertMigrated()
+        self.assertEqual((self.book / "destination-rehearsal.txt").read_text(), f"{self.new_cluster()}\n")
+
+    def test_a_truncated_record_never_selects_an_hsm_for_deletion(self):
+        self.make_plan("--to", "cluster", "--region", "us-west-2", *ONE_KEY)
+        self.estate.lab_command("set", "quota-hsms", "--number", "9")
+        self.migrate(status=137, env={"KILL_PATTERN": "create-hsm", "KILL_AFTER": "1"})
+        record, = self.book.glob("state/*/extra-hsm")
+        record.write_text(lists.hsm(0)["EniIp"])  # A longer address, cut short.
+        self.assertIn("its record is damaged", self.migrate(status=1).stdout)
+        hsms = self.aws("cloudhsmv2", "describe-clusters", "--filters", f"clusterIds={SOURCE}")["Clusters"][0]["Hsms"]
+        self.assertLess({lists.hsm(0)["HsmId"], lists.hsm(1)["HsmId"]}, {hsm["HsmId"] for hsm in hsms})
+
+    def test_the_ca_and_each_record_are_flushed_before_the_call_that_depends_on_them(self):
+        trace = "strace -f -qq -y -o trace -s 40 -e trace=execve,fsync"
+        for options, file, call in ((["--mode", "NON_FIPS"], "ca.key", "initialize-cluster"),
+                                    (["--region", "us-west-2"], "extra-hsm.new", "create-hsm")):
+            self.setUp()
+            self.make_plan("--to", "cluster", *options, *ONE_KEY)
+            self.migrate(status=None, wrapper=trace, env={**sanitizers.for_strace(), "HOOK_PATTERN": call,
+                                                          "BEFORE": "kill -9 $(sed 's/ .*//; q' trace)"})
+            before, found, _ = self.estate.read("trace").decode().partition(f'"{call}", "--cluster-id"')
+            self.assertTrue(found)
+            self.assertRegex(before, rf"fsync\(\d+<.*/{file}>")
 
 
 class CloneTest(RunbookTest):
@@ -106,7 +164,7 @@ class KmsTest(SmallEstate):
         self.make_plan("--to", "kms", *ONE_KEY)
         self.migrate_with_failures("get-parameters-for-import", "NotFoundException", 99, status=1)
         self.assertEqual((self.count_calls("get-parameters-for-import"), self.results()), (6, {"data": "failed"}))
-        self.assertIn("cannot read the KMS key",
+        self.assertIn("Can't read the KMS key",
                       self.migrate_with_failures("describe-key", "AccessDeniedException", 99, status=1).stderr)
         self.migrate_with_failures("import-key-material", "ThrottlingException", 2)
         self.assertEqual((self.count_calls("import-key-material"), self.count_calls("get-parameters-for-import")),

@@ -70,7 +70,7 @@ class OverridesTest(RunbookTest):
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", cluster["ClusterId"], "--hsm-type", "hsm2m.medium",
                  region="us-east-1")
         output = self.migrate()
-        self.assertIn("1 of the moved keys were checked by reference and label only", output.stdout)
+        self.assertIn("Only the reference and label were checked for 1 of the migrated keys", output.stdout)
         self.verify(output)
 
     def test_without_a_password_it_is_complete_only_if_the_user_is_waived(self):
@@ -94,12 +94,12 @@ class OverridesTest(RunbookTest):
         self.estate.ask(*NEW_KEY, "other", as_user=ALICE)
         self.plan_it("--filter", "attr.label=data")
         self.estate.ask("key", "delete", "--filter", "attr.label=other", as_user=ALICE)
-        self.assertOverrides("--allow-warnings", "keys are not as in the plan", 1)
+        self.assertOverrides("--allow-warnings", "keys don't match the plan", 1)
 
     def test_other_routes_refuse_them(self):
         self.make_source()
         self.plan_it("--unrelated")
-        self.assertIn("only a migration in place", self.migrate("--allow-warnings", status=2).stderr)
+        self.assertIn("only to an in-place migration", self.migrate("--allow-warnings", status=2).stderr)
         self.assertIn("Overridden with --skip-iam-check", self.migrate("--preflight", "--skip-iam-check").stdout)
 
 

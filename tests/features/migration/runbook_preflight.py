@@ -25,7 +25,7 @@ class DriftTest(SmallEstate):
 
     def test_all_findings_come_at_once_and_nothing_is_written(self):
         self.plan_to_other("data")
-        self.assertIn("no findings", self.migrate("--preflight").stdout)
+        self.assertIn("found no problems", self.migrate("--preflight").stdout)
         self.on_source("user2", *NEW_KEY, "late\x1b[0m")
         self.on_source("user1", "key", "delete", "--filter", "attr.label=shared")
         self.on_source("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "sign", "--value",
@@ -35,10 +35,11 @@ class DriftTest(SmallEstate):
         self.estate.make_users("user0", cluster=self.other)
         self.on_other("user0", *NEW_KEY, "data")
         output = self.migrate("--preflight", status=1).stdout
-        for text in ('"late%1B%5B0m" of user2', '"unlisted"', '"shared" is gone', '"data" has changed in: sign',
-                     "late is new", "Not checked: The keys of these users", "destination has keys that are not"):
+        for text in (r'"late\u001b[0m" of user2', '"unlisted"', '"shared" no longer exists',
+                     '"data" has changed (sign)', "late is new", "Not checked: These users can't log in",
+                     "destination has keys that are not"):
             self.assertIn(text, output)
-        self.assertEqual(sorted(os.listdir(self.book)), ["collect", "migrate.sh", "plan.json"])
+        self.assertEqual(self.runbook_files(), self.planned_files)
         self.assertUnchanged()
 
     def test_new_keys_stop_a_run_and_changed_keys_fail_alone(self):
@@ -48,7 +49,8 @@ class DriftTest(SmallEstate):
         self.assertUnchanged()
         self.on_source("user1", "key", "unshare", "--filter", "attr.label=shared", "--username", "user2", "--role",
                        "crypto-user")
-        self.assertIn('"%3Dlate" is not in the plan', self.migrate("--allow-new-keys", status=1).stdout)
+        self.assertRegex(self.migrate("--allow-new-keys", status=1).stdout,
+                         '- These keys are not in the plan.*\n.*"=late"')
         self.assertEqual(self.results(), {"data": "moved", "mac": "moved", "shared": "failed", "guarded": "moved",
                                           "'=late": "left"})
 
@@ -57,19 +59,20 @@ class DriftTest(SmallEstate):
         self.on_source("user1", *NEW_KEY, "lent", "--share-crypto-users", "user0")
         self.assertIn('"lent"', self.migrate(status=1, credentials=f"crypto-user user0:{PASSWORD}\n").stderr)
 
-    def test_a_long_list_keeps_the_keys_that_matter(self):
-        """The script drops the public keys of other users from it."""
+    def test_a_list_of_several_pages_shows_the_new_public_keys_of_other_users(self):
         pair = "key generate-asymmetric-pair ec --curve secp256r1 --private-label {0} --public-label {0}"
         for number in range(25):
             self.on_source("user2", *pair.format(f"pair{number}").split())
         self.plan_to_other()
         self.on_source("user1", *pair.format("late").split())
+        self.edit_module("accounts", "PAGE_SIZE = 500", "PAGE_SIZE = 20")
         alone = f"crypto-user user0:{PASSWORD}\n"
         output = self.migrate("--preflight", status=1, credentials=alone).stdout
         self.assertIn('"late"', output)
-        self.assertNotIn("is gone", output)
+        self.assertNotIn("no longer exists", output)
         output = self.migrate("--allow-new-keys").stdout
-        self.assertEqual({output.count(f'"pair{number}": public') for number in range(25)}, {2})
+        self.assertEqual({output.count(f'"pair{number}": verified by public') for number in range(25)}, {2})
+        self.assertRegex(output, r"(?m)^Progress: \d+% of 54 keys, about \d+ \w+ remaining$")
 
     def test_a_key_that_comes_during_the_run_is_not_left_in_silence(self):
         self.plan_to_other("data")
@@ -79,7 +82,7 @@ class DriftTest(SmallEstate):
         result = self.migrate(status=1, env={"HOOK_PATTERN": "key delete",
                                              "BEFORE": f"{make} --cluster-id {SOURCE}; {delete}"})
         self.assertIn('"meanwhile" of user1', result.stderr)
-        self.assertIn("has left the destination", result.stderr)
+        self.assertIn("is no longer on the destination", result.stderr)
         self.verify(self.migrate("--allow-new-keys"))
 
     def test_a_copy_that_is_changed_during_the_run_fails(self):
@@ -87,7 +90,7 @@ class DriftTest(SmallEstate):
         change = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key set-attribute --filter "
                   f"attr.label=data --name derive --value true --cluster-id {self.other}")
         result = self.migrate(status=1, env={"HOOK_PATTERN": "key delete", "BEFORE": change})
-        self.assertIn("has changed on the destination, in: derive", result.stderr)
+        self.assertIn("has changed on the destination (derive)", result.stderr)
         self.verify(result, status=1)
 
     def test_a_new_key_that_the_backup_carries_is_no_fault(self):
@@ -98,7 +101,7 @@ class DriftTest(SmallEstate):
     def test_hsms_that_disagree_stop_it_and_no_password_is_blamed(self):
         self.plan_to_other("data")
         self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "unreachable")
-        self.assertIn("reaches 1 of the 2 HSMs", self.migrate(status=1).stderr)
+        self.assertIn("reach only 1 of the 2 HSMs", self.migrate(status=1).stderr)
         self.estate.make_users("half", cluster=SOURCE)
         self.estate.lab_command("fault", "clear")
         errors = self.migrate(status=1, credentials=f"{self.credentials}crypto-user half:{PASSWORD}\n").stderr
@@ -112,8 +115,8 @@ class DriftTest(SmallEstate):
         self.plan_to_other()
         self.on_other("admin", "user", "create", "--username", "user1", "--role", "admin", "--password", PASSWORD)
         errors = self.migrate(status=1, credentials=f"{self.credentials}admin officer:Typ0-here\n").stderr
-        self.assertIn("officer: the source has refused the password", errors)
-        self.assertIn("user1: the destination has a user of that name with another role", errors)
+        self.assertIn("officer: The source rejected this user's password", errors)
+        self.assertIn("user1: The destination has a user with the same name and another role", errors)
         self.assertEqual(self.count_calls("user create --username officer"), 0)
 
     def test_a_half_made_user_of_somebody_else_stops_it(self):
@@ -139,8 +142,8 @@ class DriftTest(SmallEstate):
                           '[ "$2" != list-tags ] || { echo "An error occurred (AccessDenied)" >&2; exit 254; }\n'
                           'exec aws "$@"\n')
         errors = self.migrate(status=1).stderr
-        self.assertIn("eu-west-1 needs a quota of 5 HSMs, and has 4", errors)
-        self.assertIn("Grant cloudhsm:ListTags", errors)
+        self.assertIn("a quota of 5 HSMs in eu-west-1, but the quota is 4", errors)
+        self.assertIn("the permission cloudhsm:ListTags", errors)
         self.assertUnchanged()
 
 
@@ -206,14 +209,14 @@ class InPlaceTest(RunbookTest):
         self.estate.ask("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2",
                         as_user=login("admin"))
         self.estate.lab_command("fault", "clear")
-        self.assertIn("what quorum token-sign list-quorum-values shows", self.migrate("--preflight", status=1).stdout)
+        self.assertRegex(self.migrate("--preflight", status=1).stdout, "source disagree.*\n +the quorum values")
 
     def test_it_finds_a_password_that_an_hsm_has_missed_or_says_that_it_cannot(self):
         inventory = Inventory(random.Random(7), users=2)
         inventory.add("data")
         self.make_estate(inventory)
         self.make_plan("--to", "cluster")
-        self.assertIn("not compared between the HSMs: admin user1.", self.migrate("--preflight").stdout)
+        self.assertIn("compared between the HSMs: admin, user1.", self.migrate("--preflight").stdout)
         self.estate.lab_command("fault", "set", "--hsm-id", HSM, "--kind", "lost-write")
         self.estate.ask("user", "change-password", "--username", "user1", "--role", "crypto-user", "--password",
                         "0ther-pass", as_user=login("admin"))
@@ -222,7 +225,7 @@ class InPlaceTest(RunbookTest):
         # The client asks one HSM first, by chance.
         for options in [], ["--single-commands"], [], ["--single-commands"]:
             self.assertRegex(self.migrate("--preflight", *options, status=1, credentials=changed).stdout,
-                             "the password of user1|user1 cannot log in")
+                             "the password of user1|user1 can't log in")
 
 
 class NewClusterTest(RunbookTest):
@@ -265,7 +268,7 @@ class FileTest(SmallEstate):
         for name in names + ["result-rehearsal.csv"]:
             (self.book / name).parent.mkdir(parents=True, exist_ok=True)
             (self.book / name).write_text("mine\n")
-        self.assertIn("Move it away", self.migrate(status=1).stderr)
+        self.assertIn("Move or rename that file", self.migrate(status=1).stderr)
         (self.book / "result-rehearsal.csv").unlink()
         self.verify(self.migrate())
         self.assertEqual({(self.book / name).read_text() for name in names}, {"mine\n"})
@@ -284,8 +287,9 @@ class FileTest(SmallEstate):
                                            "people", "lists").stderr,
                            self.estate.run("bash", str(self.book / "migrate.sh"), "--rehearsal", "--credentials",
                                            "people").stderr)
-                self.assertEqual(*([text for text in ("line 1", "line 2", "beyond ASCII", "is not ROLE", "has blanks",
-                                                      "second password") if text in output] for output in outputs))
+                problems = ("line 1", "line 2", "ASCII", "ROLE USERNAME:PASSWORD", "part of the password",
+                            "second password")
+                self.assertEqual(*([text for text in problems if text in output] for output in outputs))
 
 
 if __name__ == "__main__":

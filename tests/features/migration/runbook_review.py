@@ -1,78 +1,96 @@
 #!/usr/bin/env python3
-"""What a reviewer relies on: each route has a script of its own parts, and only one function changes anything."""
+"""What a reviewer of the runbook relies on: the invariants that its package docstring states.
 
-import os
-import pathlib
+The invariants about passwords and about reading changes back are tested in runbook_safety.py and runbook_faults.py.
+"""
+
+import ast
 import random
 import re
+import unittest
 
 import lab
-from runbook_case import SOURCE, Inventory, RunbookTest
+from runbook_case import REGION, ROOT, SOURCE, Inventory, RunbookTest
 
-WHOLE = pathlib.Path(os.environ.get("LOCALHSM_TEST_BUILD", lab.BUILD), "scripts", "migrate", "migrate.sh")
-ROUTES = {"in-place": ["--to", "cluster"], "kms": ["--to", "kms"],
-          "clone": ["--to", "cluster", "--region", "us-west-2"], "cluster": ["--to", "cluster", "--mode", "NON_FIPS"]}
-# The functions that a route's script names but lacks. Add one only if a condition keeps that route from calling it.
-TO_CLUSTERS = {"check_added_destination", "check_destination", "check_destination_again", "check_labels",
-               "check_planned_users", "has_same_copies", "is_in_clone", "migrate_to_cluster"}
-IN_PLACE = {"await_migration", "check_in_place_end", "check_plan_in_place", "choose_levels_in_place", "guard_keys_of",
-            "migrate_in_place"}
-NEVER_CALLED = {
-    "in-place": TO_CLUSTERS | {"ask_parser", "check_approvals", "check_key_types", "check_kms_keys_again",
-                               "check_unsettled", "clear_approval", "drop_other_keys", "flush", "leave_key_store",
-                               "migrate_to_kms", "remove_temporary_keys", "start_batch", "warn_of_undecided"},
-    "kms": TO_CLUSTERS | IN_PLACE | {"check_unseen_on_clone", "take_copy"},
-    "clone": IN_PLACE | {"activate_cluster", "check_ca", "check_first_admin", "check_kms_keys_again",
-                         "initialize_cluster", "make_ca", "migrate_to_kms"},
-    "cluster": IN_PLACE | {"check_kms_keys_again", "check_unseen_on_clone", "clone_keys_of_owner", "find_extra_hsm",
-                           "find_source_certificates", "migrate_to_kms", "provide_backup", "remove_extra_hsm"}}
+PACKAGE = ROOT / "scripts" / "migrate" / "runbook"
+KEY_TABLE = (ROOT / "include" / "localhsm" / "key-table.h").read_text()
+TO_KMS, IN_PLACE = ("--to", "kms"), ("--to", "cluster")
 
 
-def functions(script):
-    return set(re.findall(r"^(\w+)\(\) ", script, re.M))
+def modules_matching(pattern, directory=PACKAGE):
+    return {path.stem for path in directory.glob("*.py") if re.search(pattern, path.read_text())}
 
 
-def words(script):
-    """Those that may be calls: comments, messages and the names of variables are left out."""
-    return set(re.findall(r"(?<![-$\w{])\w+(?![-=\[\w])", re.sub(r"(?m)(^|\s)#.*|'[^'\n]*'|\"[^\"\n]*\"", " ", script)))
+def constant(module, name):
+    """Reads a constant without importing the module, which would write bytecode into the source tree."""
+    statements = ast.parse((PACKAGE / f"{module}.py").read_text()).body
+    value, = (statement.value for statement in statements
+              if isinstance(statement, ast.Assign) and getattr(statement.targets[0], "id", None) == name)
+    return ast.literal_eval(value)
 
 
-class ReviewTest(RunbookTest):
+class SourceTest(unittest.TestCase):
+    def test_only_one_module_starts_processes(self):
+        self.assertEqual(modules_matching(r"subprocess|os\.(system|popen|exec|spawn|posix_spawn|fork)|import pty"),
+                         {"host"})
+
+    def test_only_two_modules_run_aws_and_cloudhsm_cli_commands(self):
+        # guards and main ask for the version, and summary and in_place only print a command.
+        self.assertEqual(modules_matching(r'[\[(,] ?"aws", "?[^"]'), {"aws", "guards", "main", "summary", "in_place"})
+        self.assertEqual(modules_matching(r"programs\.cli\b"), {"client", "guards", "main"})
+
+    def test_only_one_module_deletes_keys_and_one_deletes_hsms(self):
+        self.assertEqual(modules_matching(r'"delete"'), {"temporary"})
+        self.assertEqual(modules_matching(r'"delete-|-deletion"'), {"backup"})
+
+    def test_every_boolean_attribute_of_the_simulator_is_compared(self):
+        """Session keys aren't migrated, so 'token' is always true."""
+        attributes = re.findall(r'X\(ATTR_\w+, +\d+, +"([\w-]+)", +BOOL,', KEY_TABLE)
+        self.assertCountEqual([*constant("keys", "FLAGS"), *constant("keys", "ORIGIN_FLAGS"), "token"], attributes)
+
+    def test_the_defaults_match_the_simulator(self):
+        """The default of 'sensitive' depends on the key's class, so the table doesn't have it."""
+        attributes = re.findall(r'X\(ATTR_\w+, +\d+, +"([\w-]+)", +BOOL,.*TRUE_BY_DEFAULT', KEY_TABLE)
+        self.assertCountEqual(constant("transfer", "TRUE_BY_DEFAULT"), [*attributes, "sensitive"])
+
+    def test_every_curve_of_the_simulator_is_known(self):
+        curves = {alias or name: (int(size), oid.replace("\\x", "")[4:]) for name, alias, size, oid in re.findall(
+            r'X\(CURVE_\w+, +"(\w+)", +(?:NULL|"(\w+)"), +\d+, +(\d+), +\d+, +"(.*)"\)', KEY_TABLE)}
+        self.assertEqual(constant("keys", "POINT_LENGTHS"),
+                         {name: size if name == "ed25519" else 2 * size + 1 for name, (size, _) in curves.items()})
+        self.assertEqual(constant("der", "CURVE_IDENTIFIERS"),
+                         {name: oid for name, (_, oid) in curves.items() if name != "ed25519"})
+
+
+class GateTest(RunbookTest):
     def setUp(self):
         inventory = Inventory(random.Random(1), 1)
         inventory.users[1]["quorum"] = []
         inventory.add("data")
         self.make_estate(inventory)
 
-    def test_a_route_has_the_functions_that_it_calls(self):
-        whole = WHOLE.read_text()
-        for route, options in ROUTES.items():
-            with self.subTest(route=route):
-                self.make_plan(*options)
-                script = (self.book / "migrate.sh").read_text()
-                self.assertEqual(re.findall(r"^routes\+=\((.*)\)", script, re.M), [route])
-                self.assertEqual((functions(whole) - functions(script)) & words(script), NEVER_CALLED[route])
-                if route == "in-place":
-                    self.assertEqual(re.findall(r"^\t+(?:aws|hsm)_change \w+ \w+ (\S+)", script, re.M),
-                                     ["modify-cluster"])
+    def test_the_in_place_package_has_one_change_and_rejects_other_plans(self):
+        self.make_plan(*TO_KMS)
+        other_plan = (self.book / "plan.json").read_text()
+        self.make_plan(*IN_PLACE)
+        package = self.book / "runbook"
+        # The other modules only pass a change on to the gate.
+        self.assertEqual(modules_matching(r"\.change\w*\(", package), {"in_place", "accounts", "aws", "client"})
+        self.assertEqual(re.findall(r'\.change\w*\([^"]*"(\S+)", "(\S+)"', (package / "in_place.py").read_text()),
+                         [("cloudhsmv2", "modify-cluster")])
+        (self.book / "plan.json").write_text(other_plan)
+        self.assertIn("doesn't include the code for a destination of the type 'kms'", self.migrate(status=1).stderr)
 
-    def test_the_script_of_another_route_refuses_and_the_whole_one_works(self):
-        self.make_plan(*ROUTES["in-place"])
-        script = (self.book / "migrate.sh").read_text()
-        self.make_plan(*ROUTES["kms"])
-        (self.book / "migrate.sh").write_text(script)
-        self.assertIn("this script is for: in-place", self.migrate(status=1).stderr)
-        (self.book / "migrate.sh").write_text(WHOLE.read_text())
-        self.assertIn("kms create-key", self.migrate("--dry-run").stdout)
-
-    def test_a_preflight_that_tries_a_change_ends(self):
-        self.make_plan(*ROUTES["kms"])
-        script = (self.book / "migrate.sh").read_text()
-        call, command = f"source cloudhsmv2 delete-cluster --cluster-id {SOURCE}", "source key delete"
-        for line in f"aws_change {call}", f"call_aws {call}", f"hsm_change {command}", f"run_cli {command}":
-            with self.subTest(line=line):
-                (self.book / "migrate.sh").write_text(script.replace("\npreflight() {", f"\npreflight() {{\n{line}"))
-                self.assertRegex(self.migrate(status=1).stderr, "a bug: .* was not run")
+    def test_a_change_during_the_preflight_or_outside_the_gate_stops_the_run(self):
+        self.make_plan(*TO_KMS)
+        aws = f"'{REGION}', 'cloudhsmv2', 'delete-cluster', '--cluster-id', '{SOURCE}'"
+        last_step = "self._check_files()"
+        for call in (f"self.aws.change({aws})", f"self.aws.read({aws})", f"self.aws.read_words({aws})",
+                     "self.source.admin().change('key', 'delete')", "self.source.admin().read('key', 'delete')"):
+            with self.subTest(call=call):
+                self.edit_module("route", last_step, call)
+                last_step = call
+                self.assertRegex(self.migrate("--single-commands", status=1).stderr, "Internal error: .* was not run")
                 self.assertEqual(self.count_calls("delete"), 0)
 
 

@@ -31,7 +31,7 @@ class PasswordTest(SmallEstate):
         self.assertNotRegex(result.stdout + result.stderr, "Passw0rd|Zq7-")
         self.estate.ask("key", "list", "--cluster-id", self.other,
                         as_user={**login("user0"), "CLOUDHSM_PIN": f"user0:{new}"})
-        self.assertNotRegex((self.book / "migrate.sh").read_text(), r"<<")
+        self.assertRegex(self.estate.read("trace").decode(), r"write\(\d+<pipe:.*Zq7-")
 
     def test_a_wrong_password_is_tried_once_and_a_later_run_finishes(self):
         self.plan_to_other()
@@ -50,7 +50,7 @@ class PasswordTest(SmallEstate):
         self.on_other("admin", "user", "change-password", "--username", "admin", "--role", "admin", "--password",
                       "0ther-pass")
         self.plan_to_other("data")
-        self.assertIn("password in --destination-credentials", self.migrate(status=1).stderr)
+        self.assertIn("password with --destination-credentials", self.migrate(status=1).stderr)
         self.assertEqual(self.count_calls(f"login --cluster-id {self.other} --username admin"), 1)
         self.estate.write("new", "admin admin:0ther-pass\n")
         self.migrate("--destination-credentials", "new", credentials=self.credentials.partition("\n")[2])
@@ -63,7 +63,7 @@ class PasswordTest(SmallEstate):
         self.plan_to_other("data")
         result = self.migrate(status=1, credentials=f"{self.credentials}admin officer:{PASSWORD}\n")
         self.assertEqual(self.count_calls(f"login --cluster-id {self.other} --username officer"), 1)
-        self.assertIn("officer on the destination: the login failed", result.stdout)
+        self.assertIn("officer on the destination: The login failed", result.stdout)
         self.assertIn("the login of officer failed", str(self.verify(result, status=1)["findings"]))
 
     def test_a_bad_line_stops_everything_and_is_not_quoted(self):
@@ -75,7 +75,7 @@ class PasswordTest(SmallEstate):
     def test_an_admin_checks_a_clone_for_owners_without_credentials(self):
         self.make_plan("--to", "cluster", "--region", "us-west-2")
         result = self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:{PASSWORD}\n")
-        self.assertIn("The lists of the source have gaps", result.stdout)
+        self.assertIn("The final inventory of the source is incomplete", result.stdout)
         self.assertEqual([row["proof"] for row in self.rows().values()],
                          ["equal lists"] * 2 + ["reference and label only"] * 2)
         self.migrate(status=1, credentials=f"admin admin:{PASSWORD}\ncrypto-user user0:Wr0ng-pass\n")
@@ -110,7 +110,7 @@ class ResumeTest(SmallEstate):
         self.plan_to_other()
         self.migrate(status=137, env={"KILL_PATTERN": "unwrap aes-zero-pad", "KILL_AFTER": "1"})
         self.forget_progress()
-        self.assertRegex(self.migrate(status=1).stdout, 'These labels find more keys.*\n.* "data"\n.* "mac"\n')
+        self.assertRegex(self.migrate(status=1).stdout, 'match more keys on the destination.*\n.* "data"\n.* "mac"\n')
         self.assertMigrated(own)
         self.assertLessEqual(own.items(), self.keys(self.other).items())
 
@@ -129,7 +129,7 @@ class ResumeTest(SmallEstate):
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "sign", "--value",
                       "true")
         self.forget_progress()
-        self.assertIn("differs in: sign", self.migrate(status=1).stderr)
+        self.assertIn("different attributes (sign)", self.migrate(status=1).stderr)
         self.assertEqual(len(self.keys(self.other)), 1)
         self.plan_to_other("data")
         self.assertEqual(self.plan["keys"][0]["route"], "undecided")
@@ -139,7 +139,7 @@ class ResumeTest(SmallEstate):
         change = (f"CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN=user0:{PASSWORD} cloudhsm-cli key set-attribute "
                   f"--cluster-id {self.other} --filter attr.label=data --name sign --value true")
         result = self.migrate(status=1, env={"HOOK_PATTERN": "key unwrap.*--label=shared", "BEFORE": change})
-        self.assertIn("has changed on the destination, in: sign", result.stderr)
+        self.assertIn("has changed on the destination (sign)", result.stderr)
         self.assertEqual(self.results(), {"data": "failed", "mac": "moved", "shared": "moved", "guarded": "moved"})
 
     def test_the_plan_knows_which_copy_the_runbook_reuses(self):
@@ -182,7 +182,7 @@ class ResumeTest(SmallEstate):
         self.migrate(status=137, env={"KILL_PATTERN": "--name trusted", "KILL_AFTER": "1"})
         self.plan_to_other("localhsm-migrate-user0")
         shutil.move(self.book / "state", self.estate.path("state"))
-        self.assertIn("temporary key of another runbook, and may be trusted", self.migrate(status=1).stdout)
+        self.assertIn("belong to another migration, and may be trusted", self.migrate(status=1).stdout)
         self.assertEqual((self.results(), self.keys(self.other)), ({"localhsm-migrate-user0": "left"}, {}))
         # The saved progress shows that an earlier plan in this directory has made the key.
         self.forget_progress()
@@ -214,12 +214,11 @@ class ApprovalTest(SmallEstate):
     def test_it_waits_for_approvers_and_keeps_other_runs_out(self):
         self.plan_to_other("guarded")
         os.mkdir(self.estate.path("none"))
-        script = self.book / "migrate.sh"
-        text = script.read_text()
-        script.write_text(text.replace("TOKEN_LIFETIME=600", "TOKEN_LIFETIME=1"))
+        self.edit_module("approvals", "TOKEN_LIFETIME = 600", "TOKEN_LIFETIME = 0")
         result = self.migrate("--signing-keys", "none", "--approval-timeout", "2", status=1)
-        self.assertIn("did not approve in time", result.stderr)
-        script.write_text(text)
+        self.assertIn("The token has expired", result.stdout)
+        self.assertIn("didn't arrive in time", result.stderr)
+        self.edit_module("approvals", "TOKEN_LIFETIME = 0", "TOKEN_LIFETIME = 600")
         token = self.book / "approval" / "token.bin"
         with concurrent.futures.ThreadPoolExecutor() as pool:
             running = pool.submit(self.migrate, "--signing-keys", "none", "--approval-timeout", "200")
@@ -235,8 +234,8 @@ class ApprovalTest(SmallEstate):
                 signing.openssl("pkeyutl", "-sign", "-inkey", f"{self.estate.home}/user-keys/{SOURCE}/{name}.pem",
                                 "-pkeyopt",
                                 "digest:sha256", "-in", str(token), "-out", str(token.parent / f"{name}.sig"))
-            self.assertIn("user0 must register for quorum", running.result().stdout)
-        self.assertIn("another run", second.stderr)
+            self.assertIn("user0 must register a quorum signing key", running.result().stdout)
+        self.assertIn("Another run", second.stderr)
         fingerprint = hashlib.sha256(signing.openssl("pkey", "-pubin", "-outform", "DER",
                                                      data=self.estate.read("transport.pem"))).hexdigest()
         logs = "".join(path.read_text() for path in self.book.glob("rehearsal-*.log"))
@@ -269,10 +268,10 @@ class ProtectedTest(RunbookTest):
                     member.data("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2")
         self.make_plan("--destination-cluster-id", other)
         self.credentials = self.credentials.replace(f"admin officer:{PASSWORD}\n", "")
-        self.assertIn("second factor",
+        self.assertIn("has MFA enabled",
                       self.migrate("--signing-keys", "lists", "--approval-timeout", "0", status=1).stderr)
         output = self.migrate(status=1).stdout
-        self.assertIn("admin has no second factor on the destination", output)
+        self.assertIn("admin has MFA on the source, but not on the destination", output)
         self.assertIn("officer is missing", output)
         self.assertEqual([key["attributes"]["check-value"] for key in self.keys(other).values()],
                          [key["attributes"]["check-value"] for key in self.before.values()])

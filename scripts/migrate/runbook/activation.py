@@ -1,0 +1,176 @@
+"""Initializes and activates a new cluster that isn't a clone, and creates its certificate authority (CA) if necessary.
+
+Initialization can't be undone, and no client can connect without the CA certificate. The CA is therefore flushed to
+disk first. It is stored outside of DIR/state, which the operator may delete.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import secrets
+from pathlib import Path
+
+from .aws import Aws
+from .cluster import Cluster
+from .connection import ADMIN
+from .errors import Failure, Fatal, UsageError
+from .files import flush, make_directory, read_remains
+from .host import Host
+from .options import Options
+from .report import Level, Report
+from .signing import Signer
+from .users import Users
+from .waiting import Waiter
+
+AWS_COMMANDS = ["cloudhsmv2 initialize-cluster --cluster-id ID --signed-cert PEM --trust-anchor PEM"]
+VALID_DAYS = "3652"
+FIRST_ADMIN = "admin"  # The name of the user that activates every cluster.
+
+
+def is_complete_pem(path: Path) -> bool:
+    return bool(re.search("-----END [A-Z ]+-----", read_remains(path)))
+
+
+def is_initialized(cluster: Cluster) -> bool:
+    return cluster.description.state not in ("", "UNINITIALIZED")
+
+
+class CertificateAuthority:
+    def __init__(self, runbook_directory: Path, state_directory: Path, options: Options, host: Host, signer: Signer,
+                 report: Report) -> None:
+        self._directory = runbook_directory / f"ca-{options.mode}"
+        self.certificate = options.ca_cert or self._directory / "customerCA.crt"
+        self.key = options.ca_key or self._directory / "customerCA.key"
+        self._drafts = state_directory
+        self._options = options
+        self._host = host
+        self._signer = signer
+        self._report = report
+
+    def check_given_files(self) -> None:
+        """Without this check, a wrong file would be noticed only after the cluster and its first HSM were created."""
+        if not self._options.ca_cert:
+            return
+        if not self._options.ca_key:
+            raise UsageError("To sign the new cluster's certificate, --ca-cert requires --ca-key.")
+        option = "--ca-key"
+        try:
+            from_key = self._signer.public_key(self.key)
+            option = "--ca-cert"
+            from_certificate = self._host.output("openssl", "x509", "-in", str(self.certificate), "-noout", "-pubkey")
+        except Failure as failure:
+            self._report.finding(Level.STOP, f"Can't read the {option} file. {failure}")
+            return
+        if from_key != from_certificate:
+            self._report.finding(Level.STOP, "The key in --ca-key doesn't match the certificate in --ca-cert. Specify "
+                                 "the two PEM files of the same CA.")
+
+    def provide(self, cluster: Cluster) -> Path | None:
+        """Creates or repairs the CA. Returns its certificate, or None if an earlier run used another CA."""
+        if self._options.ca_cert:
+            return self.certificate
+        if is_initialized(cluster) and not self.certificate.exists():
+            return None
+        self._report.note(f"The new cluster's CA is in {self._directory}. Every client needs customerCA.crt. Move "
+                          "customerCA.key to secure storage, and don't lose it.")
+        if self._options.dry_run:
+            return self.certificate
+        try:
+            if not is_initialized(cluster):
+                self._provide_key()
+            elif not is_complete_pem(self.key) and not is_complete_pem(self.certificate):
+                self._report_lost_ca(cluster)
+                return None
+            elif self.key.exists() and not is_complete_pem(self.key):
+                self._report.note(f"The CA's private key {self.key} is damaged. The cluster works without that key, "
+                                  "but you can't use it to issue certificates.")
+            # A new certificate with the same key and name also validates an existing cluster certificate.
+            if not is_complete_pem(self.certificate):
+                self._create(self.certificate, "ca.crt", ["req", "-x509", "-new", "-key", str(self.key), "-sha256",
+                                                          "-days", VALID_DAYS, "-subj", "/CN=CloudHSM customer CA"])
+        except (Failure, OSError) as error:
+            raise Fatal(f"Can't create a CA in {self._directory}. {error}") from None
+        return self.certificate
+
+    def _provide_key(self) -> None:
+        if is_complete_pem(self.key):
+            return
+        if not self.key.exists() and is_complete_pem(self.certificate):
+            raise Failure("That directory has a certificate without its private key. Put customerCA.key back, or move "
+                          "the directory away to create a new CA.")
+        for path in self.key, self.certificate:  # A crash left these files, and this cluster doesn't use them yet.
+            if path.exists():
+                path.rename(path.with_name(f"{path.name}.damaged-{secrets.token_hex(4)}"))
+        self._create(self.key, "ca.key", ["genrsa"], str(self._options.rsa_bits))
+
+    def _create(self, path: Path, draft_name: str, command: list[str], *operands: str) -> None:
+        draft = self._drafts / draft_name
+        make_directory(self._directory)
+        self._host.output("openssl", *command, "-out", str(draft), *operands)
+        flush(draft)
+        draft.replace(path)
+        flush(self._directory)
+
+    def _report_lost_ca(self, cluster: Cluster) -> None:
+        problem = f"{cluster.id} was initialized with the CA in {self._directory}, whose files are damaged."
+        configuration = cluster.configuration()
+        if not configuration:
+            raise Fatal(f"{problem} No client can connect without the CA certificate. Restore that directory from a "
+                        f"copy. If you have none, delete {cluster.id}, and the next run will create another cluster.")
+        self._report.note(f"{problem} Keep the client's copy of the CA certificate, {configuration.ca_file}.")
+
+    def sign(self, request: str) -> Path:
+        """Signs a cluster's certificate signing request, and returns the certificate file."""
+        request_file, certificate = self._host.scratch / "cluster.csr", self._host.scratch / "cluster.crt"
+        if self._options.dry_run:
+            self._report.say(f"Sign the cluster's certificate signing request with {self.key}.")
+            return certificate
+        request_file.write_text(request)
+        for path in self.key, self.certificate:  # The operator or an earlier version may have just written them.
+            with contextlib.suppress(OSError):
+                flush(path)
+        self._signer.openssl(self.key, "x509", "-req", "-in", str(request_file), "-CA", str(self.certificate),
+                             "-CAkey", str(self.key), "-sha256", "-days", VALID_DAYS,
+                             "-set_serial", f"0x{secrets.token_hex(16)}", "-out", str(certificate))
+        return certificate
+
+
+def initialize(cluster: Cluster, authority: CertificateAuthority, aws: Aws, waiter: Waiter) -> None:
+    if is_initialized(cluster):
+        return
+    try:
+        certificate = authority.sign(cluster.description.certificate_request)
+        aws.change(cluster.region, "cloudhsmv2", "initialize-cluster", "--cluster-id", cluster.id,
+                   "--signed-cert", f"file://{certificate}", "--trust-anchor", f"file://{authority.certificate}")
+    except Failure as failure:
+        raise Fatal(f"Can't initialize {cluster.id}. {failure}") from None
+    waiter.for_aws(f"{cluster.id} is initialized", 60,
+                   lambda: cluster.is_idle() and cluster.description.state == "INITIALIZED")
+
+
+def choose_first_password(source: Cluster, cluster: Cluster, users: Users, report: Report) -> None:
+    """Uses the password of one of the source's admins if the credentials have none for the first admin."""
+    admin = source.find_admin()
+    if (FIRST_ADMIN, ADMIN) not in cluster.passwords and admin:
+        cluster.passwords[FIRST_ADMIN, ADMIN] = cluster.passwords[admin.name, ADMIN]
+        report.note(f"The user {FIRST_ADMIN} on the new cluster has the same password as {admin.name}.")
+    try:
+        users.check_new_password(FIRST_ADMIN, ADMIN)
+    except Failure as failure:
+        report.finding(Level.STOP, f"The new cluster can't be activated. {failure}")
+
+
+def activate(cluster: Cluster, users: Users, waiter: Waiter) -> None:
+    if cluster.description.state == "ACTIVE":
+        return
+    if cluster.user(FIRST_ADMIN).role != ADMIN:
+        try:
+            users.run_with_new_password(None, ["cluster", "activate"], cluster.passwords[FIRST_ADMIN, ADMIN])
+        except Failure as failure:
+            with contextlib.suppress(Failure):
+                cluster.list_users()  # The command may have worked anyway.
+            if cluster.user(FIRST_ADMIN).role != ADMIN:
+                raise Fatal(f"Can't activate {cluster.id}. {failure}") from None
+        users.client.close_sessions()
+    waiter.for_aws(f"{cluster.id} is active", 60, lambda: cluster.is_idle() and cluster.description.state == "ACTIVE")

@@ -1,0 +1,179 @@
+"""What the routes to a clone and to an unrelated cluster have in common."""
+
+from __future__ import annotations
+
+import abc
+import contextlib
+from typing import Sequence
+
+from .cluster import Cluster
+from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster
+from .configure import ClientSetup
+from .copying import CopyingRoute
+from .destination_checks import DestinationCheck
+from .errors import Failure, Fatal, UsageError
+from .labels import check_labels
+from .new_cluster import NewCluster, Quotas, record_cluster_id
+from .preflight import check_read_permission
+from .report import STDERR, Level
+from .results import MIGRATED, Row
+from .route import Setup
+from .signatures import SignatureTest
+from .state import SavedKeys
+from .transfer import Transfer
+from .transport import Transport
+from .users import Users
+
+TRANSFER_METHODS = ("wrap", "trusted-wrap", "pem")
+
+
+class ClusterRoute(CopyingRoute):
+    users_class = Users
+
+    def __init__(self, setup: Setup) -> None:
+        super().__init__(setup)
+        self.destination = Cluster("destination", self.plan.destination, setup.destination_passwords, self.aws,
+                                   self.login_tools)
+        self.plans_new_cluster = self.plan.kind.startswith("new-")
+        self.creates_cluster = self.plans_new_cluster and not self.options.destination_cluster_id
+        self.destination.id = self.options.destination_cluster_id or self.destination.id
+        self.new_cluster = NewCluster(self.destination, self.source, self.plan, self.options, self.progress.marker,
+                                      self.aws, self.waiter, self.report)
+        self.quotas = Quotas(self.aws, self.host, self.options.mode, self.report)
+        self.client_setup = ClientSetup(self.source, self.destination, self.directory, self.options, self.host,
+                                        self.programs, self.gate, self.report)
+        self.users = self.users_class(self.source, self.destination, self.plan, self.client, self.approvals,
+                                      self.signer, self.progress, self.waiter, self.report, self.host.scratch,
+                                      self.options.dry_run)
+        self.destination_check = DestinationCheck(self.source, self.destination, self.plan, self.users, self.temporary,
+                                                  self.results, self.client, self.report, self.keeps_references)
+        self.signature_test = SignatureTest(self.host, self.progress.marker, self.report)
+
+    def clusters(self) -> list[Cluster]:
+        return [self.source, self.destination]
+
+    def saved_keys(self) -> SavedKeys:
+        return SavedKeys(self.progress, self.destination.id)
+
+    # The preflight
+
+    @abc.abstractmethod
+    def check_new_cluster(self) -> None:
+        """Checks that the cluster can be created or finished. If an earlier run created it, its ID is known."""
+
+    def check_existing_cluster(self) -> None:
+        check_is_ready(self.destination, self.report)
+        check_type_and_mode(self.destination, self.report)
+
+    def check_planned_work(self) -> None:
+        originals = map(self.source.find_key, (key.reference for key in self.pending_keys("wrap", "trusted-wrap")))
+        self.signature_test.check_curves(key for key in originals if key)
+        if self.creates_cluster:
+            self._check_new_destination()
+        else:
+            self._check_existing_destination()
+        super().check_planned_work()
+
+    def _check_new_destination(self) -> None:
+        try:
+            self.new_cluster.find()
+        except Failure as failure:
+            self.report.finding(Level.STOP, f"Can't tell whether an earlier run created a cluster in "
+                                f"{self.destination.region}. {failure}")
+            return
+        if not self.destination.configuration():
+            self.client_setup.check_can_configure()
+        if self.new_cluster.is_finished and not self.client_setup.connection_problem():
+            self.destination_check.check_contents(self.saved_keys())
+        self.check_new_cluster()
+
+    def _check_existing_destination(self) -> None:
+        if self.destination.id == self.source.id:
+            raise UsageError("The destination is the same cluster as the source.")
+        if not describe_cluster(self.destination, self.report):
+            return
+        self.check_existing_cluster()
+        problem = self.client_setup.connection_problem()
+        if not problem:
+            self._check_destination_contents()
+        elif self.destination.configuration():
+            self.report.finding(Level.STOP, f"cloudhsm-cli can't reach the destination. {problem} "
+                                f"{self.client_setup.network_advice()}")
+        else:
+            self.report.finding(Level.NOT_CHECKED, "The destination is not in the client configuration. The migration "
+                                "adds it, and then checks its users and keys before changing anything.")
+            self.client_setup.check_can_configure()
+            self.client_setup.check_ca_has_signed(self.destination)
+
+    def _check_destination_contents(self) -> None:
+        self.destination_check.check_contents(self.saved_keys())
+        self.destination_check.check_users_can_be_added()
+
+    def check_permissions(self) -> None:
+        # Without this permission, a later run wouldn't see the new cluster's tag, and would create a second cluster.
+        if self.creates_cluster and self.source.description.state:
+            check_read_permission(self.aws, self.source.region, ["cloudhsmv2", "list-tags", "--resource-id",
+                                                                 self.source.id],
+                                  "cloudhsm:ListTags", Level.STOP, self.report)
+        super().check_permissions()
+
+    def finish_preflight(self) -> None:
+        if not self.creates_cluster and not self.destination.users:
+            self.client_setup.connect()
+            if not self.options.dry_run:
+                self._check_destination_contents()
+                self.judge_preflight()
+
+    # The migration
+
+    def use_existing_cluster(self) -> None:
+        if self.plans_new_cluster:
+            record_cluster_id(self.destination, self.plan, self.options)
+
+    def add_remaining_hsms(self) -> None:
+        """Runs before any user is created, because an HSM that is still joining the cluster would miss the user."""
+        self.new_cluster.add_hsms(self.new_cluster.hsm_count)
+        self.client_setup.forget_single_address()
+
+    def provide_users(self) -> None:
+        if self.report.print_findings(STDERR, [Level.STOP]):
+            raise Fatal("The destination has the problems that are listed above, so no users or keys were migrated.")
+        self.destination.find_admin()
+        self.users.provide()
+
+    def transfer_keys(self) -> None:
+        """Migrates the keys that are wrapped and unwrapped, or exported and imported as PEM files."""
+        saved, has_trusted_keys = self.saved_keys(), any(key.has("trusted")
+                                                         for key in self.pending_keys(*TRANSFER_METHODS))
+
+        def transfer_keys_of(owner: str, rows: Sequence[Row]) -> None:
+            self.source_check.check_keys_of(self.source.account(owner))
+            transport = Transport(self.source, self.destination, owner, self.temporary, self.wrapper, self.host.scratch,
+                                  self.options.rsa_bits)
+            Transfer(rows, owner, self.destination, self.source_check, transport, self.wrapper, self.temporary,
+                     self.signature_test, saved, self.results, self.waiter, self.options.dry_run).migrate()
+
+        self.for_each_owner(TRANSFER_METHODS, transfer_keys_of)
+        if has_trusted_keys:
+            self.report.note("The copies of trusted keys don't have the originals' wrap and unwrap templates, because "
+                             "cloudhsm-cli doesn't show templates.")
+
+    def clean_up(self, has_finished: bool) -> None:
+        if self.new_cluster.may_exist and not self.destination.id:
+            with contextlib.suppress(Failure):
+                self.new_cluster.find()  # The summary must name a cluster that was created just before the run ended.
+        super().clean_up(has_finished)
+
+    # The final check
+
+    def final_check(self) -> None:
+        for account in self.destination.accounts():
+            account.tries_login()
+        super().final_check()
+
+    def check_final_state(self) -> None:
+        self.destination_check.check_final_state(self.options.allow_new_keys)
+        super().check_final_state()
+        if self.inventory:
+            check_labels(self.plan, self.inventory.keys_file(self.source), self.inventory.keys_file(self.destination),
+                         len(self.results.having(MIGRATED)), self.report)

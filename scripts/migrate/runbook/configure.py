@@ -1,0 +1,174 @@
+"""Adds the destination to the configuration of this host's cloudhsm-cli, and waits until the client reaches it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import stat
+import time
+from pathlib import Path
+
+from .cluster import Cluster
+from .errors import Failure, Fatal
+from .files import flush, read_remains, write_durably
+from .gate import Gate
+from .guards import Programs
+from .host import Host
+from .options import Options
+from .report import Level, Report
+
+
+class ClientSetup:
+    def __init__(self, source: Cluster, destination: Cluster, runbook_directory: Path, options: Options, host: Host,
+                 programs: Programs, gate: Gate, report: Report) -> None:
+        self.ca_cert = options.ca_cert  # The destination's CA certificate. None selects the client's default.
+        self._tls_options: list[str] = []
+        self._source = source
+        self._destination = destination
+        self._runbook_directory = runbook_directory
+        self._options = options
+        self._host = host
+        self._configure_cli = programs.configure
+        self._config = programs.client_config
+        self._gate = gate
+        self._report = report
+
+    def use_certificates_of_source(self) -> None:
+        """A clone has the same CA as its source, and the same trust anchors for mutual TLS."""
+        source = self._source.configuration()
+        if source and source.ca_file and not self.ca_cert:
+            self.ca_cert = Path(source.ca_file)
+        if source and source.tls_certificate and source.tls_key:
+            self._tls_options = ["--client-cert-hsm-tls-file", source.tls_certificate,
+                                 "--client-key-hsm-tls-file", source.tls_key]
+
+    def connection_problem(self) -> str:
+        """Lists the destination's users. Returns why that failed, or an empty string."""
+        if self._source.configuration() and not self._destination.configuration():
+            return "The client configuration doesn't include the destination."
+        try:
+            self._destination.list_users()
+        except Failure as failure:
+            return str(failure)
+        return ""
+
+    def network_advice(self) -> str:
+        group = self._destination.description.security_group
+        instance = f"--region {self._source.region} --instance-id INSTANCE_ID"
+        # --groups replaces the instance's security groups, so the command must also list the current ones.
+        return ("Attach the destination's security group to this host:\n"
+                f"    aws ec2 modify-instance-attribute {instance} --groups {group} $(aws ec2 "
+                f"describe-instance-attribute {instance} --attribute groupSet --query 'Groups[].GroupId' "
+                "--output text)\n"
+                "  If this host is in another VPC, add a route instead, and allow the host's address:\n"
+                f"    aws ec2 authorize-security-group-ingress --region {self._destination.region} --group-id {group} "
+                "--protocol tcp --port 2223-2225 --cidr HOST_ADDRESS/32\n"
+                f"  Also check that hsm_ca_file in {self._config} is the destination's CA certificate.")
+
+    # Preflight checks
+
+    def check_can_configure(self) -> None:
+        if not self._configure_cli:
+            self._report.finding(Level.STOP, "The run must add the destination to the client configuration, but "
+                                 "configure-cli is not on the PATH. Install it.")
+        elif self._config.exists() and not all(os.access(path, os.W_OK) for path in (self._config,
+                                                                                     self._config.parent)):
+            self._report.finding(Level.STOP, f"The run must add the destination to {self._config}. Run the script as a "
+                                 "user who can write to that file and its directory.")
+
+    def check_ca_has_signed(self, cluster: Cluster) -> None:
+        if not cluster.description.certificate or not (self.ca_cert or os.access(self._config, os.R_OK)):
+            return
+        ca = self.ca_cert or self._config.with_name("customerCA.crt")
+        level = Level.WARNING if self.ca_cert else Level.STOP
+        advice = f"Specify the {cluster.side}'s CA certificate with --ca-cert."
+        if not os.access(ca, os.R_OK):
+            self._report.finding(level, f"Can't read {ca}. {advice}")
+            return
+        certificate = self._host.scratch / "cluster.crt"
+        certificate.write_text(cluster.description.certificate)
+        outcome = self._host.run(["openssl", "verify", "-CAfile", str(ca), str(certificate)])
+        if "depth lookup" in outcome.stdout + outcome.stderr:
+            self._report.finding(level, f"The CA in {ca} has expired or didn't sign the {cluster.side}'s cluster "
+                                 f"certificate. {advice}")
+        elif outcome.status != 0:
+            self._report.finding(Level.NOT_CHECKED, f"Can't tell whether the CA in {ca} signed the {cluster.side}'s "
+                                 f"cluster certificate. {outcome.error_message()}")
+
+    # Changes to this host
+
+    def _configure(self, *arguments: str) -> None:
+        command = [self._configure_cli or "configure-cli", *arguments]
+
+        def run() -> None:
+            # Other users of this host must still be able to read the configuration.
+            mode = stat.S_IMODE(self._config.stat().st_mode) if self._config.exists() else None
+            umask = os.umask(0o022)
+            try:
+                self._host.output(*command)
+            finally:
+                os.umask(umask)
+            with contextlib.suppress(OSError):
+                if mode is not None:
+                    self._config.chmod(mode)
+                flush(self._config)
+
+        try:
+            self._gate.change_this_host(command, run)
+        except Failure as failure:
+            raise Fatal(f"Can't add the destination to {self._config}. {failure}") from None
+
+    def _permanent_ca_file(self) -> Path | None:
+        """Copies a CA certificate out of the runbook directory, so that the client doesn't depend on that directory."""
+        ca = self.ca_cert.resolve() if self.ca_cert else None
+        if not ca or self._options.dry_run or self._runbook_directory not in ca.parents:
+            return ca
+        copy = self._config.with_name(f"customerCA-{self._destination.id}.crt").resolve()
+        with contextlib.suppress(OSError):
+            certificate = read_remains(ca)
+            if certificate.startswith(read_remains(copy)):  # The copy is missing, truncated, or the same.
+                write_durably(copy, certificate, mode=0o644)
+                return copy
+        self._report.note(f"The client reads the destination's CA certificate from {ca}. Don't move that file.")
+        return ca
+
+    def forget_single_address(self) -> None:
+        """Removes a configuration that was added while the cluster had one HSM. connect then adds all of its HSMs."""
+        configuration = self._destination.configuration()
+        if self.ca_cert and configuration and len(configuration.addresses) == 1 and not self._options.dry_run:
+            self._configure("remove-cluster", "--cluster-id", self._destination.id)
+
+    def connect(self) -> None:
+        """Makes the destination reachable, and lists its users."""
+        if not self.connection_problem():
+            return
+        ca_file = self._permanent_ca_file()
+        if not self._destination.configuration():
+            if self._source.is_default:  # A cluster without an ID must be the only one in the configuration.
+                self._configure("--cluster-id", self._source.id, "--region", self._source.region)
+                self._source.is_default = self._options.dry_run
+            self._configure("add-cluster", "--cluster-id", self._destination.id, "--region", self._destination.region,
+                            *self._tls_options, *(["--hsm-ca-cert", str(ca_file)] if ca_file else []))
+            notice = (f"{self._destination.id} was added to {self._config}, so cloudhsm-cli commands on this host now "
+                      "need --cluster-id.")
+            if not self._options.dry_run:
+                self._report.say(notice)
+                self._report.note(notice)
+        if self._options.dry_run:
+            self._destination.is_assumed = True
+        else:
+            self._await_network()
+
+    def _await_network(self) -> None:
+        deadline = time.monotonic() + self._options.approval_timeout
+        problem = self.connection_problem()
+        if problem:
+            self._report.say(f"cloudhsm-cli can't reach {self._destination.id}. {problem} {self.network_advice()}\n"
+                             f"Waiting for up to {self._options.approval_timeout} seconds.")
+        while problem:
+            time.sleep(2)
+            problem = self.connection_problem()
+            if problem and time.monotonic() >= deadline:
+                raise Fatal(f"cloudhsm-cli still can't reach {self._destination.id}. {problem} AWS charges for that "
+                            "cluster's HSMs in the meantime. Allow the connection as described above, and run the same "
+                            "command again.")

@@ -1,0 +1,189 @@
+"""Compares the users and keys of a destination cluster with the plan, before the migration and after it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from .accounts import Account
+from .client import Client
+from .cluster import Cluster
+from .cluster_checks import check_admins, check_agreement, report_foreign_temporary_key, report_login_problem
+from .connection import CRYPTO_USER, KMS_USER
+from .errors import Failure
+from .keys import Key, differences_from_plan
+from .plan import REPLAN, Plan
+from .report import Level, Report
+from .results import MIGRATED, PENDING, Results, Row
+from .state import SavedKeys
+from .temporary import TemporaryKeys
+from .text import listing
+from .users import CREATE, Users
+
+TEMPORARY_KEYS = 3  # The transport key pair and the witness key.
+HSM1_CAPACITY, HSM2_CAPACITY = 3300, 16666
+
+
+def identity(key: Key, default_label: str = "") -> tuple[object, ...]:
+    return (key.key_type, key.key_class, key.label or default_label, *key.material.values())
+
+
+def copy_requires_admin(key: Key) -> bool:
+    """Only an admin can mark the copy as trusted, or the witness key that verifies a wrap-with-trusted secret."""
+    return key.has("trusted") or key.key_type == "generic-secret" and key.has("wrap-with-trusted")
+
+
+@dataclass
+class DestinationCheck:
+    source: Cluster
+    destination: Cluster
+    plan: Plan
+    users: Users
+    temporary: TemporaryKeys
+    results: Results
+    client: Client
+    report: Report
+    is_clone: bool  # A clone has the source's key references, MFA settings, and KMS user.
+
+    # Before the migration
+
+    def check_contents(self, saved: SavedKeys) -> None:
+        """The destination's users must have been listed."""
+        check_agreement(self.destination, self.client, self.report, will_repair=self.users.was_started_earlier)
+        self.users.quorum = self.destination.quorum_value("user")
+        for name, planned in self.plan.users.items():
+            if planned.method == "exists" and self.destination.user(name).role != planned.role:
+                self.report.finding(Level.WARNING, f"These users no longer exist on the destination. {REPLAN}", name)
+        for account in self.destination.accounts():
+            if account.name not in ("admin", *self.plan.users, *self.plan.destination_users):
+                self.report.finding(Level.WARNING, "The destination has users that are not in the plan. Find out who "
+                                    "created them.", account.name)
+        existing_copies = sum(self._check_owner(account, saved) for account in self.destination.accounts(CRYPTO_USER))
+        requires_admin = any(map(self.users.is_missing, self.plan.users)) or any(
+            copy_requires_admin(self.plan.keys[row.reference].key) for row in self.results.having(PENDING)
+            if row.method in ("wrap", "trusted-wrap", "pem"))
+        check_admins(self.destination, self.report, requires_admin, will_create=self.users.is_missing)
+        self._check_capacity(self.results.keys_to_migrate - existing_copies)
+
+    def _check_owner(self, account: Account, saved: SavedKeys) -> int:
+        """Returns how many of the user's keys look like copies of the source's keys."""
+        try:
+            account.check_login()
+        except Failure as failure:
+            is_expected = account.password or self.plan.has_keys_to_migrate(account.name)
+            if is_expected and not self.users.is_missing(account.name):
+                report_login_problem(account, failure, self.plan, self.report)
+            return 0
+        if not self._refresh(account):
+            return 0
+        originals = {identity(key, self.plan.keys[reference].new_label if reference in self.plan.keys else "")
+                     for reference, key in self.source.account(account.name).keys.items()}
+        copies = 0
+        for key in account.keys.values():
+            if self.plan.looks_temporary(key):
+                if not self.temporary.is_own(key):
+                    report_foreign_temporary_key(key, "destination", self.report)
+            elif identity(key) in originals or self.is_clone and key.reference in self.plan.keys:
+                copies += 1
+            elif not key.is_consistent:
+                self.report.disagreement("destination", f"key {key} of {account.name}")
+            elif key.reference not in self.plan.destination_keys and key.reference not in saved.original_of:
+                self.report.finding(Level.WARNING, "The destination has keys that are not in the plan. Find out where "
+                                    "they came from, and check that their labels don't conflict with migrated keys.",
+                                    f"{key} of {account.name}")
+        return copies
+
+    def _refresh(self, account: Account) -> bool:
+        try:
+            account.refresh_keys()
+        except Failure as failure:
+            self.report.finding(Level.STOP, f"{failure} Fix the cause, and run the same command again.")
+            return False
+        return True
+
+    def _check_capacity(self, incoming: int) -> None:
+        capacity = HSM1_CAPACITY if self.destination.description.hsm_type == "hsm1.medium" else HSM2_CAPACITY
+        try:
+            present = len(self.destination.admin().list_labels())
+        except Failure:
+            return
+        if incoming > 0 and present + incoming + TEMPORARY_KEYS > capacity:
+            self.report.finding(Level.WARNING, f"The destination has {present} keys and a capacity of {capacity}, but "
+                                f"the migration needs space for {incoming + TEMPORARY_KEYS} more. Delete unused keys.")
+
+    def check_users_can_be_added(self, except_user: str = "") -> None:
+        for name, user in self.plan.users.items():
+            try:
+                if name != except_user and self.users.is_missing(name):
+                    self.users.check_can_add(user)
+            except Failure as failure:
+                self.report.finding(Level.WARNING, "These users can't be added to the destination, so the keys that "
+                                    "they own or share will fail.", f"{name}: {failure}")
+
+    # After the migration
+
+    def check_final_state(self, allow_new_keys: bool) -> None:
+        try:
+            self.destination.list_users()
+        except Failure as failure:
+            self.report.finding(Level.STOP, f"cloudhsm-cli can't reach the destination. {failure} Run the same command "
+                                "again.")
+        check_agreement(self.destination, self.client, self.report)
+        self._check_planned_users()
+        if not allow_new_keys:
+            self._check_new_users()
+        for account in self.destination.accounts(CRYPTO_USER):
+            if account.can_log_in and self.plan.has_keys_to_migrate(account.name) and self._refresh(account):
+                for planned in self.plan.keys_by_owner[account.name]:
+                    row = self.results.rows.get(planned.key.reference)
+                    if row and row.result == MIGRATED:
+                        self._check_copy(row, planned.key, account.keys.get(row.new_reference))
+        self._check_copies_of_unmigrated_keys()
+
+    def _has_user(self, name: str, role: str) -> bool:
+        return self.destination.user(name).is_on_every_hsm and self.destination.user(name).role == role
+
+    def _check_planned_users(self) -> None:
+        text = "These users are not on the destination as planned."
+        copied_methods = ("restore", "replicate", "exists") if self.is_clone else ("restore", "replicate")
+        for name, planned in self.plan.users.items():
+            user = self.destination.user(name)
+            if planned.method in ("stays", "undecided") or name in self.plan.excluded_users:
+                continue
+            if not self._has_user(name, planned.role):
+                self.report.fail(text, f"{name} is missing from one or more HSMs. "
+                                 f"{self.users.problems.get((CREATE, name), REPLAN)}")
+            elif user.is_locked and self.source.user(name).role and not self.source.user(name).is_locked:
+                self.report.fail(text, f"{name} is locked out. An admin can unlock the user with "
+                                 "'user change-password'.")
+            elif (planned.method in copied_methods
+                  and (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered)):
+                self.report.fail(text, f"{name} has other MFA or quorum signing key settings than on the source.")
+
+    def _check_new_users(self) -> None:
+        for account in self.source.accounts():
+            planned, role = self.plan.users.get(account.name), account.user.role
+            if planned and planned.role == role or account.name == KMS_USER and not self.is_clone:
+                continue
+            if not self._has_user(account.name, role):
+                self.report.fail(f"These users were created after the plan, and were not migrated. {REPLAN} To "
+                                 "continue without them, pass --allow-new-keys.", account.name)
+
+    def _check_copy(self, row: Row, planned: Key, copy: Key | None) -> None:
+        """Someone may have changed the copy while the other keys were being migrated."""
+        if not copy:
+            self.results.fail(row, f"The copy {row.new_reference} is no longer on the destination. Run the same "
+                              "command again.")
+        elif differences_from_plan(planned, copy):
+            self.results.fail(row, f"The copy {row.new_reference} has changed on the destination "
+                              f"({listing(differences_from_plan(planned, copy))}). Correct or delete that copy, and "
+                              "run the same command again.")
+
+    def _check_copies_of_unmigrated_keys(self) -> None:
+        """The plan explains why such a key isn't migrated, but not why an existing copy differs from it."""
+        for planned in self.plan.keys.values():
+            copy = self.destination.find_key(planned.earlier_copy) if planned.earlier_copy else None
+            # A key that the destination generated is a replacement with the same label, and not a copy.
+            if copy and copy.origin["local"] is not True and differences_from_plan(planned.key, copy):
+                self.report.fail("These keys can't be migrated, and their existing copies on the destination have "
+                                 "different attributes. Correct or delete the copies.",
+                                 f"{copy} ({listing(differences_from_plan(planned.key, copy))})")

@@ -1,0 +1,142 @@
+"""Replicates the users and keys that a clone doesn't have. A replicated key keeps its reference and all attributes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import Sequence
+
+from .accounts import Account
+from .cluster import Cluster
+from .errors import Failure
+from .plan import PlannedUser
+from .recognition import keep_copy_of_deleted_key
+from .replicas import await_synchronization, key_on_every_hsm, replica_differences
+from .results import EQUAL_LISTS, LABEL_ONLY, Results, Row
+from .source_checks import SourceCheck
+from .temporary import TemporaryKeys
+from .users import Users, user_options
+from .waiting import Waiter
+
+
+def both_clusters(source: Cluster, destination: Cluster) -> list[str]:
+    return ["--source-cluster-id", source.id, "--destination-cluster-id", destination.id]
+
+
+class CloneUsers(Users):
+    """Replicates users, which preserves their passwords and signing keys."""
+
+    def _replicates(self, user: PlannedUser) -> bool:
+        # "user replicate" accepts no approval, so with a quorum the user must be created instead.
+        return user.method != "create" and self.quorum < 2
+
+    def check_credentials_for(self, user: PlannedUser) -> None:
+        if self._replicates(user):
+            self.source.admin()
+        else:
+            super().check_credentials_for(user)
+
+    def add(self, user: PlannedUser) -> None:
+        if not self._replicates(user):
+            super().add(user)
+            return
+        self.source.admin().change("user", "replicate", *user_options(user),
+                                   *both_clusters(self.source, self.destination),
+                                   together_with=self.destination.admin())
+        if self.dry_run:
+            self.destination.users[user.name] = replace(self.destination.user(user.name),
+                                                        has_mfa=self.source.user(user.name).has_mfa)
+
+
+def verify_replica(reference: str, source_check: SourceCheck, owner_on_clone: Account) -> None:
+    different = replica_differences(source_check.require_as_planned(reference),
+                                    key_on_every_hsm(owner_on_clone, reference))
+    if different:
+        raise Failure(f"The key is different on the clone ({different}), and replication doesn't update an existing "
+                      "key. Correct or delete the key on the clone, and run the same command again.")
+
+
+@dataclass
+class Replication:
+    source: Cluster
+    destination: Cluster
+    source_check: SourceCheck
+    temporary: TemporaryKeys
+    results: Results
+    waiter: Waiter
+    dry_run: bool
+
+    def __post_init__(self) -> None:
+        self._errors: dict[str, Failure] = {}  # The replications that failed, but may have taken effect.
+
+    def migrate_keys_of(self, owner: str, rows: Sequence[Row]) -> None:
+        on_source, on_clone = self.source.account(owner), self.destination.account(owner)
+        try:
+            on_source.require_login()
+            on_clone.check_login()
+        except Failure as failure:
+            try:
+                self._migrate_as_admin(rows, failure, was_rejected=on_source.was_rejected or on_clone.was_rejected)
+            except Failure as admin_failure:
+                raise Failure(f"{failure} An admin can't replicate the keys either. {admin_failure}") from None
+        else:
+            self._migrate_as_owner(rows, on_source, on_clone)
+
+    def _replicate(self, row: Row, on_source: Account, on_clone: Account) -> None:
+        try:
+            self._errors.pop(row.reference, None)
+            on_source.change("key", "replicate", "--filter", f"key-reference={row.reference}",
+                             *both_clusters(self.source, self.destination), together_with=on_clone)
+        except Failure as failure:
+            self._errors[row.reference] = failure
+
+    def _migrate_as_owner(self, rows: Sequence[Row], on_source: Account, on_clone: Account) -> None:
+        def replicate(row: Row) -> None:
+            self.source_check.require_as_planned(row.reference)
+            if row.reference not in on_clone.keys or not on_clone.keys[row.reference].is_on_every_hsm:
+                self._replicate(row, on_source, on_clone)
+
+        def verify(row: Row) -> None:
+            if row.reference not in on_clone.keys and row.reference in self._errors:
+                raise Failure(f"Can't replicate the key. {self._errors[row.reference]}")
+            verify_replica(row.reference, self.source_check, on_clone)
+            row.new_reference, row.proof = row.reference, EQUAL_LISTS
+            self.results.succeed(row)
+
+        self.source_check.check_keys_of(on_source)
+        on_clone.refresh_keys()
+        self.results.each(rows, lambda row: keep_copy_of_deleted_key(row, on_clone.keys.get(row.reference),
+                                                                     self.source_check, self.results))
+        self.results.each(rows, replicate, percent=100)
+        if not self.dry_run:
+            await_synchronization(on_clone, self.waiter, ignore=self.temporary.is_own)
+            self.results.each(rows, verify)
+
+    def _migrate_as_admin(self, rows: Sequence[Row], login_problem: Failure, was_rejected: bool) -> None:
+        """An admin can replicate keys, but sees only their references and labels."""
+        on_source, on_clone = self.source.admin(), self.destination.admin()
+        source_labels, clone_labels = on_source.list_labels(), on_clone.list_labels()
+
+        def replicate(row: Row) -> None:
+            if row.reference not in source_labels or row.reference in self.source_check.drift:
+                self.source_check.require_as_planned(row.reference)
+            if row.reference not in clone_labels or row.method == "replicate":
+                self._replicate(row, on_source, on_clone)
+
+        def verify(row: Row) -> None:
+            if row.reference in self._errors:
+                raise Failure(f"Can't replicate the key. {self._errors[row.reference]}")
+            if clone_labels.get(row.reference) != row.label:
+                raise Failure("The clone has no key with this reference and label.")
+            row.new_reference = row.reference
+            if was_rejected:
+                raise login_problem
+            row.proof = LABEL_ONLY
+            self.results.succeed(row, str(login_problem))
+
+        # An admin's list doesn't show whether an HSM missed the command, so the command is sent twice.
+        self.results.each(rows, replicate, percent=50)
+        if not self.dry_run:
+            self.results.each(rows, replicate, percent=50)
+            clone_labels = on_clone.list_labels()
+            self.destination.require_every_hsm()
+            self.results.each(rows, verify)

@@ -1,0 +1,75 @@
+"""Has the copy of a private key sign a message, and verifies the signature with the original's public key."""
+
+from __future__ import annotations
+
+from typing import Iterable
+
+from .accounts import Account
+from .der import ecdsa_signature_der, public_key_der
+from .errors import Failure
+from .host import Host
+from .keys import Key
+from .report import Level, Report
+from .results import Row
+from .signing import decode_base64
+
+
+class SignatureTest:
+    def __init__(self, host: Host, marker: str, report: Report) -> None:
+        self._host = host
+        self._report = report
+        self._message = host.scratch / "message"
+        self._message.write_text(f"Proof of a key migration, {marker}\n")
+        self._unsupported_curves: set[str] = set()
+
+    def check_curves(self, keys: Iterable[Key]) -> None:
+        """Finds the curves that this host's openssl doesn't support. In FIPS mode, it omits some."""
+        key_file, signature = str(self._host.scratch / "curve.pem"), str(self._host.scratch / "signature")
+        for curve in sorted({key.curve for key in keys if key.key_class == "private-key"} - {"", "ed25519"}):
+            try:
+                self._host.output("openssl", "ecparam", "-name", curve, "-genkey", "-noout", "-out", key_file)
+                self._host.output("openssl", "dgst", "-sha512", "-sign", key_file, "-out", signature, key_file)
+                self._host.output("openssl", "dgst", "-sha512", "-prverify", key_file, "-signature", signature,
+                                  key_file)
+            except Failure:
+                self._unsupported_curves.add(curve)
+                self._report.finding(Level.NOT_CHECKED, "This host's openssl doesn't support these curves, so their "
+                                     "keys will be verified by public key only, without a test signature.", curve)
+
+    def passes(self, row: Row, original: Key, copy: Key, owner: Account) -> bool:
+        """Returns false if the test can't be run. Fails only if openssl reports that the signature is wrong."""
+        if (not original.has("sign") or original.settings["use-quorum"] != 0 or not original.has_public_key
+                or original.curve == "ed25519"):
+            return False
+        if original.curve in self._unsupported_curves:
+            return self._skip(row, f"This host's openssl doesn't support the curve {original.curve}.")
+        try:
+            response = owner.change("crypto", "sign", "ecdsa" if original.curve else "rsa-pkcs", "--key-filter",
+                                    copy.filter, "--hash-function", "sha512", "--data-path", str(self._message))
+        except Failure as failure:
+            return self._skip(row, f"The destination didn't sign with the key. {failure}")
+        if response is None:
+            return False
+        signature = decode_base64(response["signature"])
+        try:
+            is_valid = self._verify(original, signature)
+        except Failure as failure:
+            return self._skip(row, f"openssl couldn't check the signature. {failure}")
+        if not is_valid:
+            raise Failure("The copy's test signature doesn't match the public key on the source.")
+        return True
+
+    def _skip(self, row: Row, reason: str) -> bool:
+        row.detail = f"No test signature was checked. {reason}"
+        self._report.note(f"These keys were verified by public key only, without a test signature. {reason}", str(row))
+        return False
+
+    def _verify(self, key: Key, signature: bytes) -> bool:
+        key_file, signature_file = self._host.scratch / "public.der", self._host.scratch / "signature"
+        key_file.write_bytes(public_key_der(key))
+        signature_file.write_bytes(ecdsa_signature_der(signature) if key.curve else signature)
+        outcome = self._host.run(["openssl", "dgst", "-sha512", "-verify", str(key_file), "-keyform", "DER",
+                                  "-signature", str(signature_file), str(self._message)])
+        if outcome.status != 0 and not outcome.stdout.lower().startswith("verification failure"):
+            raise Failure(outcome.error_message())
+        return outcome.status == 0

@@ -1,0 +1,188 @@
+"""The migration to a clone: a cluster that was created from a backup of the source.
+
+If the plan has a new clone, this route does the following:
+- Adds a temporary HSM to the source and deletes it, which triggers a backup, unless --backup-id is specified. It copies
+  the backup if the destination is in another Region (backup.py).
+- Creates the cluster from the backup, and adds its HSMs (new_cluster.py).
+
+On this host:
+- Adds the destination to the client configuration (configure.py).
+
+On the clone:
+- Replicates the planned users and keys that the clone doesn't have (replication.py).
+- Creates the users that can't be replicated, and registers quorum signing keys (users.py).
+
+For keys that the clone doesn't accept as replicas:
+- Creates temporary keys on both clusters, marks them as trusted if necessary, and deletes them (temporary.py).
+- Wraps the keys, and generates quorum tokens for that (wrapping.py, transport.py).
+- Unwraps the keys on the clone, has each private key sign a test message, and sets the attributes 'trusted',
+  'destroyable', and 'modifiable' on the copies (transfer.py).
+
+It doesn't change or delete any existing user, key, or HSM of the source.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from typing import Collection
+
+from .backup import AWS_COMMANDS as BACKUP_COMMANDS
+from .backup import Backups
+from .between_clusters import TRANSFER_METHODS, ClusterRoute
+from .cluster import Cluster
+from .copying import CopyingSourceCheck
+from .errors import Failure
+from .keys import Key, differences
+from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
+from .plan import PlannedKey
+from .protection import check_mtls_of_clone, report_lower_quorum_values, report_missing_mfa
+from .replication import CloneUsers, Replication, verify_replica
+from .report import Level
+from .route import Setup
+
+REPLICATION_METHODS = ("restore", "replicate")
+
+
+class CloneSourceCheck(CopyingSourceCheck):
+    clone: Cluster
+
+    def is_accounted_for(self, reference: str, label: str, owner: str) -> bool:
+        """Accepts a key that was created during the run if the backup has carried it to the clone."""
+        if not (self.is_preflight_over and owner):
+            return False
+        try:
+            replica = self.clone.account(owner).find_keys(f"key-reference={reference}").get(reference)
+        except Failure:
+            return False
+        original = self.source.account(owner).keys[reference]
+        return (replica is not None and replica.label == original.label and not replica.has_other_material(original)
+                and not differences(original.settings, replica.settings))
+
+    def report_replaced_key(self, planned: PlannedKey) -> None:
+        """A backup contains all keys, including those that the plan doesn't select."""
+
+
+class Route(ClusterRoute):
+    key_methods = REPLICATION_METHODS + TRANSFER_METHODS
+    keeps_references = True
+    users_class = CloneUsers
+
+    def __init__(self, setup: Setup) -> None:
+        super().__init__(setup)
+        source_check = CloneSourceCheck(self.source, self.plan, self.results, self.client, self.report,
+                                        self.options.allow_new_keys, self.temporary)
+        source_check.clone = self.destination
+        self.source_check = source_check
+        self.backups = Backups(self.source, self.plan, self.options, self.progress, self.aws, self.waiter, self.report)
+        if self.creates_cluster:
+            self.backup_permission_level = Level.STOP
+        self._final_clone_labels: dict[str, str] | None = None
+        self._final_clone_owners: set[str] = set()
+
+    def destination_name(self) -> str:
+        return self.destination.id or "a new clone"
+
+    def accepted_options(self) -> Collection[str]:
+        return ("--destination-cluster-id", "--subnet-ids", "--backup-id") if self.plans_new_cluster else ()
+
+    def aws_commands(self) -> list[str]:
+        return CREATION_COMMANDS + BACKUP_COMMANDS if self.creates_cluster else []
+
+    # The preflight
+
+    def check_source_cluster(self) -> None:
+        self.backups.check_damaged_record()
+        if self.backups.may_have_extra_hsm:
+            self.waiter.for_aws("the HSMs of the source are ready", 60, self.source.is_idle)
+        super().check_source_cluster()
+
+    def check_hsm_count(self) -> None:
+        if not self.backups.may_have_extra_hsm:
+            super().check_hsm_count()
+
+    def check_planned_work(self) -> None:
+        self.client_setup.use_certificates_of_source()
+        super().check_planned_work()
+
+    def check_existing_cluster(self) -> None:
+        super().check_existing_cluster()
+        if self.destination.description.certificate != self.source.description.certificate:
+            self.report.finding(Level.STOP, f"{self.destination.id} is not a clone of the source, because their "
+                                "cluster certificates differ. Specify another cluster.")
+
+    def check_new_cluster(self) -> None:
+        has_extra_hsm = self.source.region == self.destination.region and self.backups.find_extra_hsm()
+        self.new_cluster.check(self.quotas, hsms_to_be_deleted=1 if has_extra_hsm else 0)
+        if not self.destination.configuration():
+            self.client_setup.check_ca_has_signed(self.source)
+        if self.destination.id:
+            return
+        if self.options.backup_id:
+            self.backups.check_given_backup()
+        elif not self.plan.extra_hsm_zone:
+            self.report.finding(Level.STOP, "The plan can't add a temporary HSM to the source to trigger a backup. "
+                                "Specify an existing backup with --backup-id.")
+        elif not self.backups.has_started and not self.backups.find_extra_hsm():
+            with contextlib.suppress(Failure):
+                hsms = sum(len(cluster.hsms) for cluster in self.aws.list_clusters(self.source.region))
+                self.quotas.check(self.source.region, "HSMs", hsms + 1)
+
+    def require_owner_login(self) -> None:
+        if not self.source.find_admin():  # An admin can replicate the keys of other users.
+            super().require_owner_login()
+
+    # The migration
+
+    def migrate(self) -> None:
+        self.remove_temporary_keys()  # A killed run may have left some.
+        if self.options.destination_cluster_id or self.options.backup_id:
+            self.backups.delete_extra_hsm_of_earlier_run()
+        if self.creates_cluster:
+            self._provide_cluster()
+        else:
+            self.use_existing_cluster()
+        if self.destination.is_assumed:
+            self.report.say("Replicate the planned users and keys that the clone doesn't have.")
+            return
+        if self.options.backup_id and not self.options.dry_run:
+            self.destination_check.check_contents(self.saved_keys())  # An old backup restores deleted users and keys.
+        self.provide_users()
+        report_missing_mfa(self.source, self.destination, self.plan, self.report)
+        report_lower_quorum_values(self.source, self.destination, self.report, must_match=True)
+        if not self.options.dry_run:
+            check_mtls_of_clone(self.source, self.destination, self.report)
+        replication = Replication(self.source, self.destination, self.source_check, self.temporary, self.results,
+                                  self.waiter, self.options.dry_run)
+        self.for_each_owner(REPLICATION_METHODS, replication.migrate_keys_of)
+        self.transfer_keys()
+
+    def _provide_cluster(self) -> None:
+        """Each step does nothing if an earlier run has completed it."""
+        if not self.destination.id:
+            self.new_cluster.create(self.backups.provide())
+            self.backups.finish()
+        self.new_cluster.await_creation()
+        self.add_remaining_hsms()
+        self.client_setup.connect()
+
+    def clean_up(self, has_finished: bool) -> None:
+        self.backups.report_extra_hsm()
+        super().clean_up(has_finished)
+
+    # The final check
+
+    def check_unseen_key(self, key: Key, owner: str) -> None:
+        try:
+            if owner and self.destination.account(owner).can_log_in:
+                if owner not in self._final_clone_owners:
+                    self.destination.account(owner).refresh_keys()
+                    self._final_clone_owners.add(owner)
+                verify_replica(key.reference, self.source_check, self.destination.account(owner))
+                return
+            if self._final_clone_labels is None:
+                self._final_clone_labels = self.destination.admin().list_labels()
+            if self._final_clone_labels.get(key.reference) != key.label:
+                raise Failure("The clone has no key with this reference and label.")
+        except Failure as failure:
+            self.report.fail("The plan's inventory didn't show the attributes of these keys, and the clone doesn't "
+                             "have them. Have an admin run 'key replicate' for each one.", f"{key}: {failure}")

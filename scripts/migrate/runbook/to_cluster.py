@@ -1,0 +1,95 @@
+"""The migration to an unrelated cluster: one that is not a clone of the source.
+
+If the plan has a new cluster, this route does the following:
+- Creates the cluster and its HSMs (new_cluster.py).
+- Creates a CA in DIR/ca-MODE unless --ca-key is specified, and initializes and activates the cluster (activation.py).
+
+On this host:
+- Adds the destination, with its CA certificate, to the client configuration (configure.py).
+
+On the destination:
+- Creates the planned users, and registers their quorum signing keys (users.py).
+- Unwraps or imports the planned keys, has each private key sign a test message, and sets the attributes 'trusted',
+  'destroyable', and 'modifiable' on the copies (transfer.py).
+
+On both clusters:
+- Creates temporary keys, marks them as trusted if a key requires that, and deletes them (temporary.py, transport.py).
+- Wraps planned keys with the temporary keys, exports public keys, and generates quorum tokens (wrapping.py).
+
+It doesn't change or delete any existing user or key on the source.
+"""
+
+from __future__ import annotations
+
+from typing import Collection
+
+from .activation import AWS_COMMANDS as ACTIVATION_COMMANDS
+from .activation import FIRST_ADMIN, CertificateAuthority, activate, choose_first_password, initialize
+from .between_clusters import TRANSFER_METHODS, ClusterRoute
+from .connection import ADMIN
+from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
+from .protection import report_lower_quorum_values, report_missing_mfa, report_trust_anchors
+from .route import Setup
+
+
+class Route(ClusterRoute):
+    key_methods = TRANSFER_METHODS
+
+    def __init__(self, setup: Setup) -> None:
+        super().__init__(setup)
+        self.authority = CertificateAuthority(self.directory, self.progress.directory, self.options, self.host,
+                                              self.signer, self.report)
+
+    def destination_name(self) -> str:
+        return self.destination.id or "a new cluster"
+
+    def accepted_options(self) -> Collection[str]:
+        return ("--destination-cluster-id", "--subnet-ids", "--ca-key") if self.plans_new_cluster else ()
+
+    def aws_commands(self) -> list[str]:
+        return CREATION_COMMANDS + ACTIVATION_COMMANDS if self.creates_cluster else []
+
+    def check_new_cluster(self) -> None:
+        self.new_cluster.check(self.quotas, hsms_to_be_deleted=0)
+        self.authority.check_given_files()
+        self.destination_check.check_users_can_be_added(except_user=FIRST_ADMIN)
+
+    def check_planned_work(self) -> None:
+        if self.creates_cluster:
+            choose_first_password(self.source, self.destination, self.users, self.report)
+        super().check_planned_work()
+
+    def migrate(self) -> None:
+        self.remove_temporary_keys()  # A killed run may have left some.
+        if self.creates_cluster:
+            self._provide_cluster()
+        else:
+            self.use_existing_cluster()
+        if self.destination.is_assumed:
+            self._assume_existing_users()
+        self.provide_users()
+        report_missing_mfa(self.source, self.destination, self.plan, self.report)
+        report_trust_anchors(self.source, self.report)
+        report_lower_quorum_values(self.source, self.destination, self.report, must_match=False)
+        self.transfer_keys()
+
+    def _provide_cluster(self) -> None:
+        """Each step does nothing if an earlier run has completed it."""
+        if not self.destination.id:
+            self.new_cluster.create()
+        self.new_cluster.await_creation()
+        self.new_cluster.add_hsms(1)  # An uninitialized cluster can have only one HSM.
+        self.client_setup.ca_cert = self.authority.provide(self.destination)
+        initialize(self.destination, self.authority, self.aws, self.waiter)
+        self.client_setup.connect()
+        activate(self.destination, self.users, self.waiter)
+        self.add_remaining_hsms()
+        if not self.options.dry_run:
+            self.client_setup.connect()
+
+    def _assume_existing_users(self) -> None:
+        """Lets a dry run continue with a destination that it can't list."""
+        self.destination.assume_user(FIRST_ADMIN, ADMIN)
+        for name, user in self.plan.users.items():
+            if user.method == "exists":
+                self.destination.assume_user(name, user.role)

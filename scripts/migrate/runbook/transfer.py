@@ -1,0 +1,238 @@
+"""Migrates one owner's keys by wrapping them: finds earlier copies, copies the rest, verifies, and locks the copies."""
+
+from __future__ import annotations
+
+import dataclasses
+from typing import Sequence
+
+from .answers import created_key
+from .cluster import Cluster
+from .connection import CRYPTO_USER
+from .errors import Failure, Throttled
+from .keys import FLAGS, INCONSISTENT, Key, setting_differences
+from .recognition import FINAL_ATTRIBUTES, Recognizer, keep_copy_of_deleted_key, list_identifies
+from .replicas import await_synchronization, key_on_every_hsm, refresh_from_every_hsm
+from .results import CHECK_VALUE, EARLIER_WITNESS, PENDING, PUBLIC_KEY, SIGNATURE, WITNESS, Results, Row
+from .signatures import SignatureTest
+from .source_checks import SourceCheck
+from .state import SavedKeys
+from .temporary import TemporaryKeys
+from .text import listing
+from .transport import Transport
+from .waiting import BACKOFF_SECONDS, Waiter
+from .wrapping import Wrapper
+
+TRUE_BY_DEFAULT = ("extractable", "private", "sensitive", "destroyable", "modifiable")
+
+
+def initial_attributes(key: Key) -> list[str]:
+    """Returns the attributes to specify when the copy is created. An omitted attribute silently gets its default."""
+    flags = {name for name in FLAGS if key.settings[name] is (name not in TRUE_BY_DEFAULT)}
+    if key.key_class == "secret-key":
+        flags |= {name for name in ("sign", "verify") if key.settings[name] is not None}  # Their defaults vary.
+    if key.key_class != "private-key":
+        flags.discard("sensitive")
+    flags.discard("trusted")  # Only an admin can set it.
+    if not key.needs_approval:  # With a quorum, setting the final attributes later would need more approvals.
+        flags -= FINAL_ATTRIBUTES.keys()
+    elif key.has("trusted"):
+        flags.discard("modifiable")  # The admin still has to modify the key.
+    attributes = [f"{name}={str(key.settings[name]).lower()}" for name in FLAGS if name in flags]
+    return attributes + ([f"id=0x{key.id}"] if key.id else [])
+
+
+def creation_options(key: Key) -> list[str]:
+    # An unwrap with the wrong --key-type-class can succeed, so the value comes from the source and not from the plan.
+    suffix = {"public-key": "-public", "private-key": "-private"}.get(key.key_class, "")
+    options = ["--key-type-class", f"{key.key_type}{suffix}", f"--label={key.label}"]
+    if key.shared_users:
+        options += ["--share-crypto-users", *key.shared_users]
+    for operation in "manage", "use":
+        if key.settings[f"{operation}-quorum"]:
+            options += [f"--{operation}-key-quorum-value", str(key.settings[f"{operation}-quorum"])]
+    attributes = initial_attributes(key)
+    return options + (["--attributes", *attributes] if attributes else [])
+
+
+@dataclasses.dataclass
+class Transfer:
+    rows: Sequence[Row]
+    owner: str
+    destination: Cluster
+    source_check: SourceCheck
+    transport: Transport
+    wrapper: Wrapper
+    temporary: TemporaryKeys
+    signature_test: SignatureTest
+    saved: SavedKeys
+    results: Results
+    waiter: Waiter
+    dry_run: bool
+
+    def __post_init__(self) -> None:
+        self._account = self.destination.account(self.owner)
+        self._recognizer = Recognizer(self._account, self._original, self.transport, self.saved, self.results)
+        self._import_commands: dict[str, list[str]] = {}  # Kept for a retry, which then needs no new approval.
+        self._errors: dict[str, Failure] = {}  # The changes that failed, but may have taken effect, by reference.
+
+    def migrate(self) -> None:
+        self._account.check_login()
+        self._await_synchronization()
+        self.results.each(self.rows, self._keep_copy_of_deleted_key)
+        self.results.each(self.rows, self._check_before_copying)
+        self._recognizer.recognize(self.rows, self.temporary.is_own)
+        self._copy_keys()
+        if not self.dry_run:
+            self._await_synchronization()
+            self.results.each(self.rows, self._verify, percent=30)
+        for flag, value in FINAL_ATTRIBUTES.items():
+            self._set_final_attribute(flag, value)
+        if not self.dry_run:
+            self.results.each(self.rows, self._compare_settings)
+
+    def _original(self, row: Row) -> Key:
+        """Returns the source's key, with the label that its copy should have."""
+        key = self.source_check.require_as_planned(row.reference)
+        new_label = self.source_check.plan.keys[row.reference].new_label
+        return key if key.label else dataclasses.replace(key, label=new_label)
+
+    def _await_synchronization(self) -> None:
+        await_synchronization(self._account, self.waiter, ignore=self.temporary.is_own)
+
+    def _keep_copy_of_deleted_key(self, row: Row) -> None:
+        saved = self.saved.by_reference.get(row.reference)
+        if saved and saved.proof:
+            keep_copy_of_deleted_key(row, self._account.keys.get(saved.new_reference), self.source_check, self.results)
+
+    def _check_before_copying(self, row: Row) -> None:
+        # A key waits for its shared users. If it has a quorum, they couldn't be added later without approvals.
+        for name in self._original(row).shared_users:
+            user = self.destination.user(name)
+            if user.role != CRYPTO_USER or not user.is_on_every_hsm:
+                raise Failure(f"The key is shared with {name}, who is not on every HSM of the destination. Add a "
+                              "working password for that user to the credentials file, and run the same command again.")
+
+    # Copying
+
+    def _copy_keys(self) -> None:
+        """A command that failed may have created its key. It is repeated only if it was throttled and no key exists."""
+        for attempt, seconds in enumerate(BACKOFF_SECONDS, 1):
+            self._errors = {}
+            self.results.each(self.rows, self._copy, percent=70 if attempt == 1 else 0)
+            if not self._errors:
+                return
+            self.waiter.pause(seconds)
+            may_retry = attempt < len(BACKOFF_SECONDS)
+            try:
+                self._await_synchronization()
+                self._recognizer.recognize(self.rows, self.temporary.is_own)
+            except Failure:
+                may_retry = False  # Without a complete list, a retry could create a duplicate.
+            for row in self.rows:
+                error = self._errors.get(row.reference)
+                if error and not row.new_reference and not (may_retry and isinstance(error, Throttled)):
+                    self.results.give_up(row, f"Can't create the key on the destination. {error}")
+
+    def _copy(self, row: Row) -> None:
+        if row.new_reference:
+            return
+        original = self._original(row)
+        if original.has("trusted"):
+            self.destination.admin()
+        if row.reference not in self._import_commands:
+            self._import_commands[row.reference] = self.transport.export(original) + creation_options(original)
+        try:
+            response = self._account.change(*self._import_commands[row.reference], retry=False)
+            row.new_reference = created_key(response)
+        except Failure as failure:
+            self._errors[row.reference] = failure
+            return
+        del self._import_commands[row.reference]
+        self.saved.save(row.reference, row.new_reference)
+        if self.dry_run:
+            self._assume_copy(row, original)
+
+    def _assume_copy(self, row: Row, original: Key) -> None:
+        """Lets a dry run continue with the key that the printed command would create."""
+        row.new_reference = f"COPY-OF-{row.reference}"
+        settings = dict(original.settings)
+        for flag, value in FINAL_ATTRIBUTES.items():
+            if f"{flag}={str(value).lower()}" not in initial_attributes(original):
+                settings[flag] = not value
+        self._account.keys[row.new_reference] = dataclasses.replace(original, reference=row.new_reference,
+                                                                    settings=settings)
+
+    # Verification
+
+    def _verify(self, row: Row) -> None:
+        original, copy = self._original(row), key_on_every_hsm(self._account, row.new_reference)
+        if not copy.has_same_type(original) or copy.label != original.label or copy.has_other_material(original):
+            raise Failure("The copy has a different type, label, or key material. Don't use it.")
+        if original.key_class == "secret-key":
+            row.proof = CHECK_VALUE if list_identifies(original, copy) else self._verify_by_witness(original, copy)
+        elif not list_identifies(original, copy):
+            raise Failure("cloudhsm-cli shows neither a public key nor a key check value to compare.")
+        elif original.key_class == "private-key" and self.signature_test.passes(row, original, copy, self._account):
+            row.proof = SIGNATURE
+        else:
+            row.proof = PUBLIC_KEY
+        self.saved.save(row.reference, copy.reference, row.proof)
+
+    def _verify_by_witness(self, original: Key, copy: Key) -> str:
+        if original.needs_approval and self.saved.was_verified(original.reference, copy.reference):
+            return EARLIER_WITNESS  # The approvers don't have to sign again.
+        if not self.transport.have_same_material(original, copy):
+            raise Failure("The copy has different key material. Don't use it.")
+        return WITNESS
+
+    # The final attributes
+
+    def _set_final_attribute(self, flag: str, value: bool) -> None:
+        """Repeats the change until every HSM shows it, because nothing can be changed after modifiable=false."""
+        setting = f"{flag}={str(value).lower()}"
+        self._errors = {}
+        unfinished = self._lacking(self.rows, flag, value)
+        has_changed = False
+
+        def check_and_set() -> None:
+            nonlocal unfinished, has_changed
+            if has_changed:
+                refresh_from_every_hsm(self._account)
+                unfinished = self._lacking(unfinished, flag, value)
+            if unfinished:
+                has_changed = True
+                self.results.each(unfinished, lambda row: self._set_flag(row, flag, value))
+                raise Failure(f"Key {unfinished[0].new_reference} doesn't have {setting} on every HSM.")
+
+        try:
+            self.waiter.for_hsms(f"every HSM has set {setting}", check_and_set)
+        except Failure as failure:
+            for row in unfinished:
+                self.results.give_up(row, f"The copy {row.new_reference} is verified, but not every HSM has confirmed "
+                                     f"{setting}. {failure} Run the same command again.")
+
+    def _lacking(self, rows: Sequence[Row], flag: str, value: bool) -> list[Row]:
+        """Returns the pending keys whose copies should have the value and don't."""
+        copies = self._account.keys
+        return [row for row in rows if row.result == PENDING and self._original(row).settings[flag] is value
+                and (row.new_reference not in copies or copies[row.new_reference].settings[flag] is not value)]
+
+    def _set_flag(self, row: Row, flag: str, value: bool) -> None:
+        copy, error = key_on_every_hsm(self._account, row.new_reference), self._errors.pop(row.reference, None)
+        if error and copy.settings[flag] != INCONSISTENT:  # Every HSM rejected the last attempt.
+            raise Failure(f"Can't set '{flag}' on the copy {copy.reference}. {error}")
+        words = ["key", "set-attribute", "--filter", copy.filter, "--name", flag, "--value", str(value).lower()]
+        try:
+            if flag == "trusted":
+                self.destination.admin().change(*words)
+            else:
+                self.wrapper.manage(self.destination, copy, words)
+        except Failure as failure:
+            self._errors[row.reference] = failure
+
+    def _compare_settings(self, row: Row) -> None:
+        different = setting_differences(self._original(row), key_on_every_hsm(self._account, row.new_reference))
+        if different:
+            raise Failure(f"The copy {row.new_reference} has different attributes ({listing(different)}). Correct or "
+                          "delete that copy, and run the same command again.")
+        self.results.succeed(row)

@@ -1,0 +1,193 @@
+"""Creates the planned users on the destination, and registers their quorum signing keys."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+from pathlib import Path
+from typing import Callable, Sequence
+
+from .accounts import Account, run_as
+from .approvals import Approvals
+from .client import Client, Login
+from .cluster import Cluster
+from .connection import ADMIN
+from .errors import Failure
+from .host import has_terminal
+from .plan import Plan, PlannedUser
+from .report import Report
+from .session import is_plain
+from .signing import Signer
+from .state import Progress
+from .text import listing, shell_command
+from .waiting import Waiter
+
+CREATE, REGISTER = "create", "register"
+
+
+def user_options(user: PlannedUser) -> list[str]:
+    return ["--username", user.spelling, "--role", user.role]
+
+
+@dataclasses.dataclass
+class Users:
+    source: Cluster
+    destination: Cluster
+    plan: Plan
+    client: Client
+    approvals: Approvals
+    signer: Signer
+    progress: Progress
+    waiter: Waiter
+    report: Report
+    scratch: Path
+    dry_run: bool
+
+    def __post_init__(self) -> None:
+        self.quorum = 1  # The number of admins who must approve the creation of a user on the destination.
+        self.problems: dict[tuple[str, str], str] = {}  # Why a step hasn't succeeded, by step and username.
+        self._attempted: set[tuple[str, str]] = set()
+
+    # What is missing, and whether it can be created
+
+    def is_missing(self, name: str) -> bool:
+        """Returns true if the plan puts the user on the destination, and not every HSM there has the user yet."""
+        planned, user = self.plan.users.get(name), self.destination.user(name)
+        return (planned is not None and planned.method in ("create", "replicate", "restore")
+                and name not in self.plan.excluded_users and not (user.is_on_every_hsm and user.role == planned.role))
+
+    def was_started_earlier(self, name: str) -> bool:
+        """Returns true if an earlier run tried to change the user. This run then repeats that change."""
+        return self.progress.exists(f"user-{name}")
+
+    def _needs_registration(self, name: str) -> bool:
+        user = self.destination.user(name)
+        return (self.source.user(name).is_registered and user.is_on_every_hsm and not user.is_registered
+                and self.plan.users[name].method not in ("stays", "undecided"))
+
+    def check_can_add(self, user: PlannedUser) -> None:
+        """Fails for the problems that can be detected even before the destination exists."""
+        if not self.source.user(user.name).role:
+            raise Failure("The user no longer exists on the source.")
+        if self.destination.user(user.name).role not in ("", user.role):
+            raise Failure("The destination has a user with the same name and another role.")
+        self.check_credentials_for(user)
+
+    def check_credentials_for(self, user: PlannedUser) -> None:
+        self.check_new_password(user.name, user.role)
+
+    def check_new_password(self, name: str, role: str) -> None:
+        password, capabilities = self.destination.passwords.get((name, role), ""), self.client.capabilities
+        if not password:
+            raise Failure(f"The credentials file has no line '{role} {name}:PASSWORD'.")
+        if not re.fullmatch(r"[^:\x00-\x1f\x7f]{8,32}", password):
+            raise Failure("A new password must have 8 to 32 characters, without colons or tabs. Specify another one "
+                          "with --destination-credentials.")
+        if self.source.account(name).was_rejected and password == self.source.passwords.get((name, role)):
+            raise Failure("The source rejected this user's password, so it may contain a typo.")
+        if not (capabilities.has_sessions or capabilities.accepts_piped_input and is_plain(password) or has_terminal()):
+            raise Failure(f"cloudhsm-cli must prompt for the new password, because {capabilities.session_problem}. "
+                          "Run the script on a terminal.")
+
+    # Changes
+
+    def run_with_new_password(self, admin: Account | None, words: Sequence[str], password: str) -> None:
+        """Runs a command that sets a password on the destination. The password never becomes a process argument."""
+        def send(logins: Sequence[Login]) -> None:
+            capabilities, selector = self.client.capabilities, self.destination.selector
+            if self.dry_run or capabilities.has_sessions:
+                self.client.change(selector, logins, [*words, f"--password={password}"])
+            elif capabilities.accepts_piped_input and is_plain(password, *(login.password for login in logins)):
+                self.client.change_in_one_piece(selector, logins, [*words, f"--password={password}"])
+                self.report.log("The response to this change was not read. The next user list shows the result.")
+            else:
+                self.report.say(f"'cloudhsm-cli {' '.join(words)}' will now prompt for the new password. Type the one "
+                                "from the credentials file.")
+                self.client.change_on_terminal(selector, logins, words)
+
+        run_as([admin] if admin else [], send)
+
+    def add(self, user: PlannedUser) -> None:
+        admin, words = self.destination.admin(), ["user", "create", *user_options(user)]
+        if self.quorum > 1:
+            command = shell_command(["cloudhsm-cli", *words, *self.destination.selector])
+            words += ["--approval", self.approvals.obtain(
+                admin, self.destination.accounts(ADMIN), self.quorum, purpose=f"create the user {user.name}",
+                details=[f"Command: {command}"], token_options=["--service", "user"])]
+        self.run_with_new_password(admin, words, self.destination.passwords[user.name, user.role])
+
+    def _create(self, user: PlannedUser) -> None:
+        self.check_can_add(user)
+        self.destination.admin()
+        self._begin(CREATE, user)
+        if self.dry_run:
+            self.destination.assume_user(user.name, user.role)
+        else:
+            self.destination.account(user.name).forget_rejection()
+        self.add(user)
+
+    def _register(self, user: PlannedUser) -> None:
+        account, key = self.destination.account(user.name), self.signer.usable_key(self.destination.id, user.name)
+        account.check_login()
+        if not self.client.capabilities.has_sessions:
+            raise Failure("Registration requires an interactive cloudhsm-cli session, but "
+                          f"{self.client.capabilities.session_problem}.")
+        self._begin(REGISTER, user)
+        token, public_key = self.scratch / "registration.json", self.scratch / "user.pub"
+        account.change("quorum", "token-sign", "generate", "--service", "registration", "--token", str(token))
+        if self.dry_run:
+            self.destination.users[user.name] = dataclasses.replace(account.user, is_registered=True)
+        else:
+            public_key.write_text(self.signer.public_key(key))
+            self.signer.sign_token_file(token, key)
+        account.change("user", "change-quorum", "token-sign", "register", "--public-key", str(public_key),
+                       "--signed-token", str(token))
+
+    def _begin(self, step: str, user: PlannedUser) -> None:
+        self._attempted.add((step, user.name))
+        self.progress.save(f"user-{user.name}", step)
+
+    def _check_and_change(self, step: str, is_needed: Callable[[str], bool],
+                          change: Callable[[PlannedUser], None]) -> None:
+        """Fails if it changed anything, so that the next call reads the change back."""
+        if not self.dry_run:
+            self.destination.require_every_hsm()
+            self.destination.list_users()
+        changed = []
+        for name, user in self.plan.users.items():
+            # A change is repeated only if it reached some HSMs and missed others.
+            if not is_needed(name) or (step, name) in self.problems and not self.destination.user(name).has_conflicts:
+                continue
+            try:
+                change(user)
+                self.problems[step, name] = "The command reported no error, but the destination doesn't show it."
+            except Failure as failure:
+                self.problems[step, name] = str(failure)
+            if (step, name) in self._attempted:
+                changed.append(name)
+        if changed:
+            raise Failure(f"Not every HSM has confirmed the changes to these users: {listing(changed)}.")
+
+    def provide(self) -> None:
+        """Creates and registers the users. The final check reports those that are still missing."""
+        self.quorum = self.destination.quorum_value("user")
+        for step, is_needed, change in (CREATE, self.is_missing, self._create), (
+                REGISTER, self._needs_registration, self._register):
+            try:
+                self.waiter.for_hsms("every HSM has the users", lambda: self._check_and_change(step, is_needed, change))
+            except Failure as failure:
+                self.report.fail(f"The users on the destination are not ready. {failure}")
+        for name in self.plan.users:
+            if self.dry_run and self.is_missing(name):
+                self.report.fail(f"The user {name} would not be created. {self.problems[CREATE, name]}")
+            elif not self.dry_run and not self.is_missing(name):
+                self._report_outcome(name)
+
+    def _report_outcome(self, name: str) -> None:
+        self.problems.pop((CREATE, name), None)
+        if (CREATE, name) in self._attempted:
+            self.report.say(f"Added the user {name} to the destination.")
+        if self._needs_registration(name):
+            add_note = self.report.fail if (REGISTER, name) in self._attempted else self.report.note
+            add_note(f"{name} must register a quorum signing key on the destination with 'user change-quorum "
+                     f"token-sign register'. {self.problems.get((REGISTER, name), '')}".strip())
