@@ -102,8 +102,8 @@ static const struct option_spec options[] = {
 	.default_text =
 	    "10m for a baseline run, and 10s plus ten times the baseline's duration for a trial",
 	.help = "Stop a run that takes longer than this, such as 90s or 10m. A number without a "
-		"unit means seconds. "
-		"With the default limit, a run's longest sleep (up to a minute) is not counted"},
+		"unit means seconds. With the default limit, a run's longest sleep (up to a "
+		"minute) is not counted"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -386,51 +386,46 @@ static void write_details(struct bytes *text)
 
 	    "A trial's name consists of the request type, the request's number, and the fault. For "
 	    "example, 'user-create:2:refuses' makes one HSM reject the second 'user create' "
-	    "request. "
-	    "A request that changes an HSM is tested with six faults: one HSM can't be reached "
-	    "('unreachable'), one HSM rejects the change ('refuses'), one HSM doesn't store the "
-	    "change ('lost-write'), the response is lost ('lost-answer'), the request is throttled "
-	    "('throttled'), or the command is killed after the change ('killed'). An AWS API call "
-	    "that changes something is tested with the last three. Read requests, such as logins, "
-	    "searches, and key wrapping, are tested with 'unreachable' and 'throttled'.",
+	    "request. A request that changes an HSM is tested with six faults: one HSM can't be "
+	    "reached ('unreachable'), one HSM rejects the change ('refuses'), one HSM doesn't "
+	    "store the change ('lost-write'), the response is lost ('lost-answer'), the request is "
+	    "throttled ('throttled'), or the command is killed after the change ('killed'). An AWS "
+	    "API call that changes a resource is tested only with 'lost-answer', 'throttled', and "
+	    "'killed'. Read requests, such as logins, searches, and key wrapping, are tested with "
+	    "'unreachable' and 'throttled'.",
 
 	    "Where AWS's behavior is unconfirmed, localhsm makes an assumption, which is called a "
 	    "guess. If the baseline run relied on a guess, a trial named 'guess:NAME' simulates "
 	    "that guess being wrong. The report lists problems from these trials separately.",
 
 	    "Trials that pass are repeated with variations, which add a suffix to the trial's "
-	    "name. "
-	    "The suffix '+NAME' combines the fault with a wrong guess. The suffix '+at-once' "
-	    "reruns "
-	    "the command immediately, before AWS has finished its background work. The suffix "
-	    "'+rerun' makes a read request fail after the command has already succeeded once.",
+	    "name. The suffix '+NAME' combines the fault with a wrong guess. The suffix '+at-once' "
+	    "reruns the command immediately, before AWS has finished its background work. The "
+	    "suffix '+rerun' makes a read request fail after the command has already succeeded "
+	    "once.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
-	    "hours "
-	    "so that background work can finish. It reads the final state after twelve simulated "
-	    "hours. If a run appears to be waiting for key synchronization, the drill advances the "
-	    "clock by six minutes. New HSMs and clusters are ready immediately unless you run "
-	    "'localhsm set lag realistic' before the drill.",
+	    "hours so that background work can finish. It reads the final state after twelve "
+	    "simulated hours. If a run appears to be waiting for key synchronization, the drill "
+	    "advances the clock by six minutes. New HSMs and clusters are ready immediately unless "
+	    "you run 'localhsm set lag realistic' before the drill.",
 
 	    "The drill reports a lost key if the key exists before and after the baseline run, but "
 	    "is no longer in any cluster or in KMS after the trial. It also reports a lost key if "
 	    "the command deletes keys after saving fewer wrapped copies than it did in the "
-	    "baseline "
-	    "run. If both baseline runs write a nonempty file in the working directory, a trial "
-	    "that "
-	    "exits with status 0 must also leave that file nonempty.",
+	    "baseline run. If both baseline runs write a nonempty file in the working directory, a "
+	    "trial that exits with status 0 must also leave that file nonempty.",
 
 	    "The drill considers a password saved if it appears in the trial's private files, or "
-	    "in "
-	    "the command's arguments, environment, or final lines of output. If the baseline run "
-	    "stores an admin's password somewhere else, the report says so. The drill then treats "
-	    "the admin as locked out only if the command's last login attempt is rejected.",
+	    "in the command's arguments, environment, or final lines of output. If the baseline "
+	    "run stores an admin's password somewhere else, the report says so. The drill then "
+	    "treats the admin as locked out only if the command's last login attempt is rejected.",
 
 	    "Each trial has a private copy of your estate, client configuration, working "
-	    "directory, "
-	    "home directory, and script directory. Other locations, such as /etc and /var, are "
-	    "shared by all trials, and changes to them are not undone. With mount namespaces, the "
-	    "private copies appear at their usual paths.",
+	    "directory, home directory, and script directory. Other locations, such as /etc and "
+	    "/var, are shared by all trials, and changes to them are not undone. If the system "
+	    "allows mount namespaces, the private copies are mounted over the originals, so "
+	    "absolute paths work unchanged.",
 
 	    "Some systems, including Docker containers and Ubuntu 24.04, don't allow mount "
 	    "namespaces by default. On those systems, the command runs in a copy of the working "
@@ -442,8 +437,7 @@ static void write_details(struct bytes *text)
 	    "stops if one has changed.",
 
 	    "The drill doesn't inject faults into signing operations on an HSM, Luna appliances, "
-	    "or "
-	    "localhsm's own commands, such as 'localhsm up'. It doesn't compare the command's "
+	    "or localhsm's own commands, such as 'localhsm up'. It doesn't compare the command's "
 	    "output, file contents, session keys, logs, tags, grants, resource policies, automatic "
 	    "backups, or CloudHSM Classic. New keys are compared by label, owner, and attributes, "
 	    "but not by key material or ID. The drill doesn't check whether the command saves an "
@@ -463,28 +457,23 @@ const struct command command_drill = {
     .summary = "Test a script by injecting HSM and network faults",
     .description =
 	"Tests whether a command leaves your users, keys, and clusters in the correct state when "
-	"something goes wrong. Put -- before the command.\n\n"
-	"The drill first runs the command twice without faults to establish a baseline. It then "
-	"runs a series of test cases, called trials. Each trial injects one fault into one "
-	"request, "
-	"reruns the command if it fails, and compares the final state with the baseline.\n\n"
-	"Every run starts from a private copy of your estate (your simulated AWS account), and "
-	"has no access to your AWS credentials. Strict mode is on, so localhsm rejects requests "
-	"that "
-	"AWS would reject. The working directory, home directory, and script directory are also "
-	"private, but changes to files in other locations are not undone.\n\n"
-	"Each trial has one of five results. 'same' means that the command succeeded and the final "
-	"state matches the baseline. 'recovered' means that the command failed, but a rerun "
-	"produced "
-	"the correct state. 'stuck' means that the rerun failed too, or that a run timed out. "
-	"'silent' means that the command reported success, but the final state is wrong or an "
-	"output "
-	"file is missing or empty. 'lost' means that the command destroyed the last copy of a "
-	"key.\n\n"
-	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. A 'stuck' "
-	"trial fails the drill only if it timed out or caused damage, such as a duplicate key, a "
-	"deleted user, or a lost password. The drill also exits with status 1 if a baseline run "
-	"fails, or if it was unable to inject faults into the command's requests.",
+	"something goes wrong. Put -- before the command.\n\nThe drill first runs the command "
+	"twice without faults to establish a baseline. It then runs a series of test cases, called "
+	"trials. Each trial injects one fault into one request, reruns the command if it fails, "
+	"and compares the final state with the baseline.\n\nEvery run starts from a private copy "
+	"of your estate (your simulated AWS account), and has no access to your AWS credentials. "
+	"Strict mode is on, so localhsm rejects requests that AWS would reject. The working "
+	"directory, home directory, and script directory are also private, but changes to files in "
+	"other locations are not undone.\n\nEach trial has one of five results. 'same' means that "
+	"the command succeeded and the final state matches the baseline. 'recovered' means that "
+	"the command failed, but a rerun produced the correct state. 'stuck' means that the rerun "
+	"failed too, or that a run timed out. 'silent' means that the command reported success, "
+	"but the final state is wrong or an output file is missing or empty. 'lost' means that the "
+	"command destroyed the last copy of a key.\n\nBy default, the drill exits with status 1 if "
+	"any result is 'silent' or 'lost'. A 'stuck' trial fails the drill only if it timed out or "
+	"caused damage, such as a duplicate key, a deleted user, or a lost password. The drill "
+	"also exits with status 1 if a baseline run fails, or if it was unable to inject faults "
+	"into the command's requests.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -64,8 +64,7 @@ static const char *explain_path(const struct setup *setup, const char *path)
 			return pool_format(setup->pool,
 			    "The drill blocked a write to your real file %s, because this system "
 			    "doesn't allow the mount namespace that would make the file private. "
-			    "Keep "
-			    "the file in the working directory, and use a relative path.",
+			    "Keep the file in the working directory, and use a relative path.",
 			    shown);
 	}
 	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
@@ -76,11 +75,9 @@ static const char *explain_path(const struct setup *setup, const char *path)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
 					 "The drill blocked a write to %s. Without a mount "
-					 "namespace, it can "
-					 "protect %s only by also blocking new files in the "
-					 "directories above it. "
-					 "Create the file in $TMPDIR or in the working directory "
-					 "instead.",
+					 "namespace, it can protect %s only by also blocking new "
+					 "files in the directories above it. Create the file in "
+					 "$TMPDIR or in the working directory instead.",
 					 shown,
 					 obstacles_quote(
 					     setup->pool, isolation->landlock.guarded[i]));
@@ -137,10 +134,8 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 		    !isdigit((unsigned char)at[strlen(port)]))
 			return pool_format(setup->pool,
 			    "The drill blocked a connection to port %s, because 'localhsm serve' "
-			    "may "
-			    "be serving your real estate there. Make the command use the address "
-			    "in "
-			    "AWS_ENDPOINT_URL instead.",
+			    "may be serving your real estate there. Make the command use the "
+			    "address in AWS_ENDPOINT_URL instead.",
 			    port);
 	}
 	return NULL;
@@ -151,20 +146,17 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 	if (reports(line, "cross-device", "EXDEV"))
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
-		    "private "
-		    "copies of %s and your home directory, and these calls don't work between "
-		    "mounts "
-		    "or on directories that an overlay mount has not copied. Use 'mv', or create "
-		    "the "
-		    "file in its destination directory.",
+		    "private copies over %s and your home directory, and renames and hard links "
+		    "don't work between mounts. Renaming an existing directory outside the working "
+		    "directory can fail too. Use 'mv', or create the file in its destination "
+		    "directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))
 		return pool_format(setup->pool,
 		    "A write failed with the message \"%s\". The drill's overlay mounts can't copy "
-		    "a "
-		    "file or directory that belongs to another user or group. Keep the file in the "
-		    "working directory instead.",
+		    "a file or directory that belongs to another user or group. Keep the file in "
+		    "the working directory instead.",
 		    obstacles_quote(setup->pool, line));
 	return reports(line, "read-only file system", "EROFS") ? explain_denial(setup, number, line)
 							       : NULL;

@@ -177,12 +177,12 @@ static void find_inconsistency(struct end_item *copies, size_t count)
 {
 	struct bytes *out = &copies->inconsistency;
 	const struct end_item *other = &copies[count - 1];
-	const char *lead = "is inconsistent across HSMs in these attributes: ";
+	const char *lead = "differs between HSMs in ";
 
 	if (copies->holders < copies->hsms) {
 		bytes_append_format(
 		    out, "exists on only %zu of %zu HSMs", copies->holders, copies->hsms);
-		lead = ", and is inconsistent in these attributes: ";
+		lead = ", and differs in ";
 	}
 	while (other > copies && compare_bytes(&other->exact, &copies->exact) == 0)
 		other--;

@@ -340,7 +340,7 @@ static void put_section(
 		    "Problems that occur only if one of localhsm's guesses about AWS is wrong");
 	else if (count > 0 && count < numbering->total)
 		page_put(page, PAGE_HEADING,
-		    "Problems that occur with localhsm's normal simulation of AWS");
+		    "Problems that occur even if localhsm's guesses about AWS are correct");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
 		const unsigned weight = page->is_screen ? rank : DRILL_LOST - rank;
 

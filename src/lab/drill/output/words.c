@@ -74,41 +74,47 @@ bool drill_passes(const struct drill_view *view)
 						      drill_count_gaps(view->drill) == 0);
 }
 
-/* Returns a verb phrase that is true of every trial with at least this weight. */
-static const char *describe_trials(const struct drill *drill, enum drill_verdict weight)
+/* Appends a clause that is true of every trial with at least this weight. */
+static void describe_trials(const struct drill *drill, enum drill_verdict weight, struct bytes *out)
 {
 	const size_t count = count_at_least(drill, weight);
+	const bool are_all_severe = count == count_at_least(drill, DRILL_SILENT);
+	const char *clause = "the command produced a wrong result";
 	size_t n_hung = 0;
 
-	if (weight == DRILL_LOST)
-		return "lost key material";
-	if (count > count_at_least(drill, DRILL_SILENT))
-		return weight == DRILL_RECOVERED ? "didn't succeed on the first attempt"
-						 : "didn't complete its work correctly";
 	for (size_t i = 0; i < drill->n_trials; i++)
 		n_hung += drill_is_endless(&drill->trials[i]);
-	if (n_hung == 0)
-		return "produced a wrong result";
-	return n_hung == count ? "timed out" : "produced a wrong result or timed out";
+	if (weight == DRILL_LOST)
+		clause = "the command lost key material";
+	else if (!are_all_severe && weight == DRILL_RECOVERED)
+		clause = "the command didn't succeed on the first attempt";
+	else if (!are_all_severe)
+		clause = "the command didn't finish its work correctly";
+	else if (n_hung == count)
+		clause = "the command timed out";
+	else if (n_hung > 0)
+		clause = "the command produced a wrong result or timed out";
+	bytes_append_format(
+	    out, "%s in %zu of %zu %s", clause, count, COUNTED(drill->n_trials, "trial"));
 }
 
 static void append_failure(const struct drill_view *view, struct bytes *out)
 {
 	const struct drill *drill = view->drill;
 
-	if (count_failed(view) > 0)
-		bytes_append_format(out, "Drill failed: the command %s in %zu of %zu %s.",
-		    describe_trials(drill, view->fail_on), count_failed(view),
-		    COUNTED(drill->n_trials, "trial"));
-	else if (!has_met_fault(view))
+	if (count_failed(view) > 0) {
+		bytes_append_text(out, "Drill failed: ");
+		describe_trials(drill, view->fail_on, out);
+		bytes_append_char(out, '.');
+	} else if (!has_met_fault(view)) {
 		bytes_append_text(out, "Drill failed: no trial was able to inject a fault, so the "
 				       "command was not tested.");
-	else
+	} else {
 		bytes_append_format(out,
-		    "Drill failed: %zu %s could not be tested, because the command stopped sending "
-		    "%s after the baseline runs.",
-		    COUNTED(drill_count_gaps(drill), "request"),
-		    plural(drill_count_gaps(drill), "it", "them"));
+		    "Drill failed: %zu %s could not be tested, because the command behaved "
+		    "differently in the trials than in the baseline run.",
+		    COUNTED(drill_count_gaps(drill), "request"));
+	}
 }
 
 static void append_success(const struct drill_view *view, struct bytes *out)
@@ -118,18 +124,18 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 	const size_t n_wrong = count_at_least(drill, DRILL_SILENT);
 	const size_t n_stuck = count_at_least(drill, DRILL_STUCK) - n_wrong;
 
-	if (n_wrong > 0)
-		bytes_append_format(out,
-		    "Drill %s, but the command %s in %zu of %zu %s (stuck trials: %zu).", result,
-		    describe_trials(drill, DRILL_SILENT), n_wrong,
-		    COUNTED(drill->n_trials, "trial"), n_stuck);
-	else if (n_stuck > 0)
+	if (n_wrong > 0) {
+		bytes_append_format(out, "Drill %s, but ", result);
+		describe_trials(drill, DRILL_SILENT, out);
+		bytes_append_format(out, " (stuck trials: %zu).", n_stuck);
+	} else if (n_stuck > 0) {
 		bytes_append_format(out, "Drill %s, but the command was stuck in %zu of %zu %s.",
 		    result, n_stuck, COUNTED(drill->n_trials, "trial"));
-	else
+	} else {
 		bytes_append_format(out,
 		    "Drill %s: %zu %s ran, with no wrong results and no stuck trials.", result,
 		    COUNTED(drill->n_trials, "trial"));
+	}
 }
 
 void drill_append_summary(const struct drill_view *view, struct bytes *out)

@@ -322,10 +322,9 @@ START_TEST(hsms_that_disagree_are_inconsistent)
 		    connection, "alice", ROLE_CRYPTO_USER, &password, NULL, &err));
 	}
 	expect("inconsistent: a stored certificate in CLUSTER exists on only 1 of 2 HSMs\n"
-	       "inconsistent: the key \"renamed\" (owner alice) in CLUSTER is inconsistent across "
-	       "HSMs in these attributes: label, derive, sign\n"
-	       "inconsistent: the user \"alice\" in CLUSTER is inconsistent across HSMs in these "
-	       "attributes: password\n"
+	       "inconsistent: the key \"renamed\" (owner alice) in CLUSTER differs between HSMs in "
+	       "label, derive, sign\n"
+	       "inconsistent: the user \"alice\" in CLUSTER differs between HSMs in password\n"
 	       "inconsistent: the user \"bob\" in CLUSTER exists on only 1 of 2 HSMs\n");
 }
 END_TEST
@@ -510,8 +509,8 @@ START_TEST(quorum_values_and_trust_anchors_count)
 	succeed(store_partition_update(store, &row, &err));
 	succeed(store_anchor_add(store, row.id, &(struct anchor_row){1, (char[]){"PEM"}}, &err));
 	commit();
-	expect("inconsistent: the configuration of CLUSTER is inconsistent across HSMs in these "
-	       "attributes: user-quorum, trust anchor\n");
+	expect("inconsistent: the configuration of CLUSTER differs between HSMs in user-quorum, "
+	       "trust anchor\n");
 }
 END_TEST
 
