@@ -49,6 +49,7 @@ static const struct {
     {"iam:CreateServiceLinkedRole", NEW_CLUSTER},
     {"kms:ListKeys", TO_KMS},
     {"kms:DescribeKey", TO_KMS},
+    {"kms:ListResourceTags", TO_KMS},
     {"kms:CreateKey", TO_KMS},
     {"kms:TagResource", TO_KMS},
     {"kms:GetParametersForImport", TO_KMS},

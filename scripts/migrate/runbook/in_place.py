@@ -1,0 +1,289 @@
+"""Changes the HSM type of a cluster in place, from hsm1.medium to hsm2m.medium.
+
+This method makes one change, in Route._request_change:
+
+    aws cloudhsmv2 modify-cluster --cluster-id CLUSTER --hsm-type hsm2m.medium
+
+AWS then replaces the HSMs one at a time. Every other command only reads or logs in. The script doesn't create, change,
+export, or delete any user or key. It prints the rollback command, but never runs it.
+
+The steps are:
+
+1. Compare the cluster with the plan. No copy of the cluster remains afterward, so every finding stops the run unless an
+   option overrides it (judge_preflight, and in_place_checks.py).
+2. Request the change, and wait for AWS. Stopping the script doesn't stop AWS. The next run resumes the wait, and
+   doesn't repeat the request.
+3. Log in as each user again, and compare each key with the plan and with its state before the change.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import time
+from typing import Collection, Sequence
+
+from .accounts import Account
+from .aws import AwsError, read_description
+from .cluster_checks import check_is_ready
+from .connection import KMS_USER
+from .errors import Failure, Fatal
+from .in_place_checks import InPlaceSourceCheck
+from .keys import Key
+from .options import IN_PLACE_OVERRIDES
+from .replicas import await_synchronization, replica_differences
+from .report import Level
+from .results import EQUAL_LISTS, LABEL_ONLY, Row
+from .route import BaseRoute, Setup
+from .text import shell_command
+
+ROLLBACK_HOURS = 24  # Counted from the start of the migration.
+START_SECONDS = 30  # Allows describe-clusters to catch up with modify-cluster.
+MAX_WAIT_MINUTES = 900  # Half an hour for each of up to 28 HSMs, and an hour to spare.
+
+# A saved record that lets the next run notice a rollback. It never decides whether to request the change.
+CHANGE_RECORD, REQUESTED, ACCEPTED = "hsm-type-change", "requested", "accepted"
+
+
+def utc_time(seconds: float) -> str:
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(seconds))
+
+
+class Route(BaseRoute):
+    key_methods = ("in-place",)
+    keeps_references = True
+    final_blocking_levels = (Level.STOP, Level.WARNING)  # Whatever wasn't checked is reported with the inventory.
+    source_check: InPlaceSourceCheck
+
+    def __init__(self, setup: Setup) -> None:
+        super().__init__(setup)
+        self.source_check = InPlaceSourceCheck(self.source, self.plan, self.results, self.client, self.report,
+                                               self.options)
+        self._old_type, self._new_type = self.plan.source.hsm_type, self.plan.destination.hsm_type
+        self._was_already_migrated = False  # True if this run never saw the cluster before the change.
+        self._keys_before: dict[str, dict[str, Key]] = {}  # By owner and reference, for the owners who could log in.
+
+    def destination_name(self) -> str:
+        return f"the same cluster with {self._new_type} HSMs"
+
+    def accepted_options(self) -> Collection[str]:
+        return IN_PLACE_OVERRIDES
+
+    def aws_commands(self) -> list[str]:
+        return ["cloudhsmv2 modify-cluster --cluster-id ID --hsm-type hsm2m.medium"]
+
+    # Step 1: the preflight
+
+    def check_source_cluster(self) -> None:
+        if self.source_check.is_changing_type:
+            self.report.say(f"AWS is already changing the HSM type of {self.source.id}, which is "
+                            f"{self.source.description.state}.")
+            self._print_rollback()
+            if not self.options.preflight:
+                self._await_change()
+        self._was_already_migrated = self.source_check.is_migrated
+        if self._was_already_migrated:
+            self.report.say(f"{self.source.id} already has {self._new_type} HSMs, so this run only verifies it.")
+            self._print_rollback()
+            check_is_ready(self.source, self.report)
+            self.check_hsm_count()
+        else:
+            self._report_earlier_attempt()
+            super().check_source_cluster()
+
+    def check_planned_work(self) -> None:
+        if not self._was_already_migrated:
+            self.source_check.check_plan_is_ready()
+            self.source_check.warn_about_passwords()
+
+    def report_unchecked_permissions(self, failure: Failure) -> None:
+        """Reports nothing. The only change is a single request, so nothing is left half done if IAM denies it."""
+
+    def judge_preflight(self) -> None:
+        if self._was_already_migrated and not self.options.preflight:
+            # There is no change left to prevent, so the findings are reported by the final check.
+            if self.results.would_overwrite_other_file():
+                self.stop_at_findings([Level.STOP])
+        elif "--allow-warnings" in self.options.overrides and not self._was_already_migrated:
+            self._override_warnings()
+            self.stop_at_findings([Level.STOP])
+        else:
+            has_warning = any(level is Level.WARNING for level, _ in self.report.pending_findings())
+            can_override = has_warning and not self._was_already_migrated
+            self.stop_at_findings(list(Level), "To migrate despite the warnings, pass --allow-warnings."
+                                  if can_override else "")
+        if not self.options.preflight and not self.options.overrides:
+            self.require_owner_login()
+
+    def _override_warnings(self) -> None:
+        for level, text in self.report.pending_findings():
+            if level is not Level.STOP:
+                self.report.override("--allow-warnings", text.partition(". ")[0].rstrip(".") + ".")
+        self.report.allow_repeats(Level.WARNING)  # A warning that still applies at the end fails the final check.
+
+    # Step 2: the change
+
+    def migrate(self) -> None:
+        self._keys_before = {account.name: account.keys for account in self.source.accounts() if account.can_log_in}
+        if self._was_already_migrated:
+            self.progress.save(CHANGE_RECORD, ACCEPTED)
+        else:
+            self._request_change()
+            self._await_change()
+        if not self.options.dry_run:
+            self._log_in_again()
+            self.for_each_owner(self.key_methods, self._verify_keys)
+
+    def _request_change(self) -> None:
+        self.report.say(f"You can roll back for {ROLLBACK_HOURS} hours after the migration starts, which by this "
+                        f"host's clock is until about {utc_time(time.time() + ROLLBACK_HOURS * 3600)}. "
+                        f"To roll back, run:\n    {self._rollback_command()}")
+        self.progress.save(CHANGE_RECORD, REQUESTED)
+        try:
+            response = self.aws.change(self.source.region, "cloudhsmv2", "modify-cluster", "--cluster-id",
+                                       self.source.id, "--hsm-type", self._new_type)
+            if response is None:
+                return  # This is a dry run.
+            self.source.description = read_description(response["Cluster"])
+        except Failure as failure:
+            self._require_change_despite(failure)
+        self.progress.save(CHANGE_RECORD, ACCEPTED)
+        self.waiter.pause(START_SECONDS)
+        with contextlib.suppress(Failure):  # The wait that follows reports the error, and tries again.
+            self.source.describe()
+        if self.source_check.is_changing_type:
+            self._print_rollback()
+
+    def _require_change_despite(self, failure: Failure) -> None:
+        """Returns if AWS has started the change anyway, as it does when only the response was lost."""
+        self.waiter.pause(START_SECONDS)
+        try:
+            self.waiter.retry(self.source.describe, lambda _: True)
+        except Failure:
+            raise Fatal(f"The request to change the HSM type failed. {failure} The cluster's state can't be read "
+                        "either, so AWS may have started the migration anyway. The next run checks that.") from None
+        if not self.source_check.is_changing_type and not self.source_check.is_migrated:
+            if isinstance(failure, AwsError) and failure.code:
+                self.progress.forget(CHANGE_RECORD)
+            raise Fatal(f"The request to change the HSM type failed. {failure} {self._describe_state()}")
+        self.report.warn(f"The request to change the HSM type reported an error, but AWS has accepted it. {failure}")
+
+    def _await_change(self) -> None:
+        was_in_progress = self.source_check.is_changing_type
+        self.waiter.for_aws("AWS has replaced the HSMs, which takes about half an hour for each one", MAX_WAIT_MINUTES,
+                            self.source.is_idle)
+        if self.options.dry_run:
+            return
+        if not self.source_check.is_migrated:
+            outcome = ("The migration was rolled back, either on request or because AWS reverted it."
+                       if was_in_progress else
+                       "AWS accepted the migration, but has either reverted it or not started it yet.")
+            raise Fatal(f"{outcome} {self._describe_state()} Before you migrate again, check that every HSM is "
+                        "healthy, and that all clients that connected in the last 7 days use Client SDK 5.9 or later.")
+        if self.source.description.state != "ACTIVE":
+            raise Fatal(f"AWS has changed the HSM type, but the cluster is not ACTIVE. {self._describe_state()} "
+                        "No keys have been verified yet. Check the state of the HSMs.")
+
+    def _describe_state(self) -> str:
+        cluster = self.source.description
+        reason = f" AWS reports: \"{cluster.state_message}\"." if cluster.state_message else ""
+        return f"{self.source.id} is {cluster.state}, with {cluster.hsm_type} HSMs.{reason}"
+
+    # Rollback
+
+    def _rollback_command(self) -> str:
+        # A twin has the ID of the real cluster, so a command from a rehearsal must not be able to reach AWS.
+        prefix = ["localhsm", "run", "--"] if self.options.mode == "rehearsal" else []
+        return shell_command([*prefix, "aws", "cloudhsmv2", "modify-cluster", "--cluster-id", self.source.id,
+                              "--hsm-type", self._old_type, "--region", self.source.region])
+
+    def _describe_rollback(self) -> str:
+        deadline = self.source.description.rollback_deadline
+        with contextlib.suppress(ValueError):
+            deadline = utc_time(float(deadline))  # AWS CLI 1 prints seconds since the epoch.
+        limit = (f"The rollback deadline is {deadline}." if deadline else
+                 f"A rollback is possible only for {ROLLBACK_HOURS} hours after the migration started. AWS shows no "
+                 "deadline, so that time may have passed.")
+        return (f"{limit} A rollback restores the users and keys from the start of the migration, and discards later "
+                f"changes. To roll back, run:\n    {self._rollback_command()}")
+
+    def _can_roll_back(self) -> bool:
+        state = self.source.description.state
+        return "ROLLBACK" not in state and (self.source_check.is_changing_type or self.source_check.is_migrated)
+
+    def _print_rollback(self) -> None:
+        if self._can_roll_back():
+            self.report.say(self._describe_rollback())
+
+    def _report_earlier_attempt(self) -> None:
+        record = self.progress.read(CHANGE_RECORD)
+        if not record or self.source_check.is_changing_type:
+            return
+        text = ("The cluster was rolled back after an earlier run had started to migrate it." if record == ACCEPTED else
+                "An earlier run requested the migration, but AWS either didn't start it or rolled it back.")
+        self.report.say(f"{text} {self._describe_state()}")
+        if not self.options.is_read_only:
+            self.report.say("If the preflight passes, this run migrates the cluster again.")
+        self.report.note(text)
+
+    def clean_up(self, has_finished: bool) -> None:
+        """Puts the rollback command into the summary, however the run ended."""
+        if not has_finished and self.gate.changes:
+            with contextlib.suppress(Failure):
+                self.source.describe()
+        if self._can_roll_back():
+            self.report.note(self._describe_rollback())
+
+    # Step 3: the verification
+
+    def _log_in_again(self) -> None:
+        """Tests each working password once more, because the new HSMs may have an older one."""
+        try:
+            self.waiter.for_hsms("the client can reach the new HSMs", self.source.list_users)
+        except Failure as failure:
+            raise Fatal("AWS has migrated the cluster, but cloudhsm-cli can't reach it, so no keys have been verified "
+                        f"yet. {failure} Check the client configuration and the network.") from None
+        for account in self.source.accounts():
+            if account.can_log_in and not self._was_already_migrated:
+                account.forget_login()
+                account.tries_login()  # A failure is reported with the user's keys, and by the final check.
+
+    def _verify_keys(self, owner: str, rows: Sequence[Row]) -> None:
+        account = self.source.account(owner)
+        # kmsuser can't log in while its key store is connected, and after the change there is nothing left to guard.
+        may_skip_login = bool(self.options.overrides) or (self._was_already_migrated and owner == KMS_USER)
+        if owner not in self._keys_before and may_skip_login:
+            labels = self._list_as_admin(account)
+            self.results.each(rows, lambda row: self._verify_label(row, labels, account))
+        else:
+            account.require_login()
+            await_synchronization(account, self.waiter)
+            self.source_check.check_keys_of(account)
+            self.results.each(rows, self._verify_key)
+
+    def _verify_key(self, row: Row) -> None:
+        key = self.source_check.require_as_planned(row.reference)
+        before = None if self._was_already_migrated else self._keys_before[key.owner].get(key.reference)
+        changed = replica_differences(before, key) if before else ""
+        if changed:
+            raise Failure(f"The key changed during the migration ({changed}). {self.source_check.replan_advice()}")
+        plan_has_attributes = self.plan.keys[key.reference].key.settings["encrypt"] is not None
+        row.new_reference, row.proof = key.reference, EQUAL_LISTS if before or plan_has_attributes else LABEL_ONLY
+        self.results.succeed(row)
+
+    def _list_as_admin(self, owner: Account) -> dict[str, str]:
+        try:
+            return self.source.admin().list_labels()
+        except Failure as failure:
+            raise Failure(f"{owner.name} can't log in. {owner.obstacle} {failure}") from None
+
+    def _verify_label(self, row: Row, labels: dict[str, str], owner: Account) -> None:
+        """Checks the reference and the label, which are all that an admin can see of another user's key."""
+        if labels.get(row.reference) != row.label:
+            raise Failure("An admin's key list has no key with this reference and label. "
+                          f"{self.source_check.replan_advice()}")
+        row.new_reference, row.proof = row.reference, LABEL_ONLY
+        self.results.succeed(row, f"{owner.name} can't log in. {owner.obstacle}")
+
+    def check_final_state(self) -> None:
+        self.source_check.check_users_after_migration()
+        self.source_check.check_quorum_values()

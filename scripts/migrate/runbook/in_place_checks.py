@@ -1,0 +1,128 @@
+"""Adapts the comparison of the cluster with the plan to an in-place migration. Nothing here changes the cluster.
+
+Before the change, the checks are stricter than for other methods, because no copy of the cluster will remain. After the
+change, the plan is the only record of what the cluster contained, so no message may advise replacing it.
+"""
+
+from __future__ import annotations
+
+from .accounts import Account
+from .client import Client
+from .cluster import Cluster
+from .connection import ADMIN, KMS_USER
+from .errors import Failure
+from .options import Options
+from .plan import REPLAN, Plan
+from .report import Level, Report
+from .results import Results, Row
+from .source_checks import SourceCheck
+from .text import listing
+
+KEEP_INVENTORY = "Don't overwrite the old inventory, which records the cluster before the migration."
+
+
+class InPlaceSourceCheck(SourceCheck):
+    def __init__(self, source: Cluster, plan: Plan, results: Results, client: Client, report: Report,
+                 options: Options) -> None:
+        super().__init__(source, plan, results, client, report, options.allow_new_keys)
+        self._overrides = options.overrides
+
+    @property
+    def is_migrated(self) -> bool:
+        """True if the most recent description of the cluster shows the new HSM type."""
+        return self.source.description.hsm_type == self.plan.destination.hsm_type
+
+    @property
+    def is_changing_type(self) -> bool:
+        """True if the most recent description shows a migration or a rollback in progress."""
+        return self.source.description.state in ("MODIFY_IN_PROGRESS", "PENDING_ROLLBACK", "ROLLBACK_IN_PROGRESS")
+
+    # Differences from SourceCheck
+
+    def replan_advice(self) -> str:
+        if not self.is_migrated and not self.is_changing_type:
+            return REPLAN
+        return ("To restore the earlier state, roll back with the command that this script prints. To accept the "
+                "difference instead, repeat your 'localhsm plan' command with the old inventory, and add --leave-key "
+                f"or --leave-user. {KEEP_INVENTORY}")
+
+    def is_excused(self, username: str) -> bool:
+        return super().is_excused(username) or username not in self.plan.users
+
+    def report_login_problem(self, account: Account, failure: Failure) -> None:
+        if account.was_rejected:
+            super().report_login_problem(account, failure)
+        elif account.name not in self.plan.excluded_users or self.plan.has_keys_to_migrate(account.name):
+            self._report_unlisted_keys(account.name, str(failure))
+
+    def report_new_user(self, name: str) -> None:
+        if self.is_migrated:
+            return  # The migrated cluster is back in normal use.
+        if self.allow_new_keys:
+            self.report.override("--allow-new-keys", f"The user {name} is not in the plan.")
+        else:
+            super().report_new_user(name)
+
+    def report_new_key(self, row: Row) -> None:
+        if self.is_migrated:
+            return
+        if self.allow_new_keys:
+            self.report.override("--allow-new-keys", "The source has keys that are not in the plan.")
+        else:
+            super().report_new_key(row)
+
+    def _report_unlisted_keys(self, username: str, reason: str) -> None:
+        """AWS also migrates the keys that nobody has listed, but their loss would go unnoticed."""
+        option = "--allow-connected-key-store" if username == KMS_USER else "--allow-missing-passwords"
+        if option in self._overrides:
+            self.report.override(option, f"The keys of {username} are not fully checked.")
+        else:
+            self.report.finding(Level.NOT_CHECKED, "The keys of these users weren't listed, so losing one in the "
+                                f"migration could go unnoticed. Fix the cause, or pass {option} to accept that risk.",
+                                reason)
+
+    # Before the change
+
+    def check_plan_is_ready(self) -> None:
+        if self.plan.migrates_all_keys:
+            return
+        for gap in self.plan.gaps or ["-"]:
+            if gap == "-":
+                self.report.finding(Level.WARNING, "The plan is incomplete, or requires a repair first. Follow the "
+                                    f"steps that the plan lists under 'Do first'. {REPLAN}")
+            elif not self.is_excused(gap):
+                self._report_unlisted_keys(gap, f"The plan's inventory is missing the key list of {gap}.")
+
+    def warn_about_passwords(self) -> None:
+        """No list shows a password. Only a key that its owner sees on every HSM shows that all accepted the login."""
+        names = [account.name for account in self.source.accounts() if account.user.role == ADMIN or not account.keys]
+        if names:
+            self.report.say(f"The passwords of these users can't be compared between the HSMs: {listing(names)}. If an "
+                            "HSM missed a password change, the migration may restore the old password. Unless you can "
+                            "rule that out, set these passwords again before you migrate.")
+
+    # After the change
+
+    def check_users_after_migration(self) -> None:
+        admin_listed_unseen_keys = any(planned.is_unseen for planned in self.plan.keys.values())
+        for name, planned in self.plan.users.items():
+            if self.is_excused(name):
+                continue
+            if planned.is_unlisted and not (name == KMS_USER and admin_listed_unseen_keys):
+                self.report.fail("The plan doesn't list the keys of these users, so the script can't tell whether any "
+                                 "were lost. To accept that, repeat your 'localhsm plan' command with the old "
+                                 f"inventory, and add --leave-user. {KEEP_INVENTORY}", name)
+            if planned.was_unlocked and self.source.user(name).is_locked:
+                self.report.fail("These users are locked out. An admin can unlock them with 'user change-password'.",
+                                 name)
+
+    def check_quorum_values(self) -> None:
+        for service, planned in self.plan.source.quorum_values.items():
+            try:
+                actual = self.source.quorum_value(service) if planned > 1 else planned
+            except Failure as failure:
+                self.report.fail(f"{failure} Run the same command again.")
+                return
+            if actual < planned:
+                self.report.fail("These services have lower quorum values than in the plan. Restore them with 'quorum "
+                                 "token-sign set-quorum-value'.", f"{service}: {actual}, but {planned} in the plan")

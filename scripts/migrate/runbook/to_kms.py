@@ -1,0 +1,247 @@
+"""Imports the keys of a cluster into AWS KMS keys. The source keeps all of its users and keys.
+
+This method can make the following changes.
+
+In AWS KMS, for each secret key and each private key:
+
+    create-key                  Creates a KMS key without key material, unless an earlier run did (kms_keys.py).
+    get-parameters-for-import   Obtains an import token and a public wrapping key.
+    import-key-material         Imports the wrapped key. A secret key is imported twice, which verifies it.
+
+On the source, for each import:
+
+    key import pem              Imports KMS's public wrapping key as a temporary key.
+    key set-attribute           Marks that temporary key as trusted, if the key to migrate has wrap-with-trusted=true.
+                                The mark is removed before the temporary key is deleted.
+    quorum token-sign generate  Requests approvals, if the key to migrate requires them.
+    key wrap                    Exports the key, encrypted so that only KMS can decrypt it.
+    key delete                  Deletes the temporary key, and any that an earlier run left (temporary.py).
+
+The script never deletes or disables a KMS key.
+"""
+
+from __future__ import annotations
+
+import base64
+import textwrap
+from typing import Sequence
+
+from .copying import CopyingRoute
+from .der import public_key_der
+from .errors import Failure
+from .keys import Key
+from .kms_keys import KmsKey, KmsKeys, has_code, is_throttled, read_kms_key
+from .preflight import check_read_permission
+from .report import Level
+from .results import EARLIER_RUN, EARLIER_SECOND_IMPORT, MIGRATED, PENDING, PUBLIC_KEY, SECOND_IMPORT, Row
+from .route import Setup
+from .temporary import TemporaryKey
+from .values import Json
+from .wrapping import OAEP, check_wrappable, describe_transport_key
+
+
+def is_temporary(failure: Failure) -> bool:
+    """KMS is eventually consistent, so a new key or its new material may not be visible yet."""
+    return has_code(failure, "NotFoundException", "KMSInvalidStateException", "ThrottlingException")
+
+
+def decode(text: str, what: str) -> bytes:
+    try:
+        return base64.b64decode(text, validate=True)
+    except ValueError:
+        raise Failure(f"{what} is not valid base64.") from None
+
+
+class Route(CopyingRoute):
+    key_methods = ("kms",)
+
+    def __init__(self, setup: Setup) -> None:
+        super().__init__(setup)
+        self._region = self.plan.destination.region
+        self._kms_keys = KmsKeys(self.plan, self.aws, self.progress, self.waiter, self.report)
+
+    def destination_name(self) -> str:
+        return "AWS KMS"
+
+    def collect_options(self) -> list[str]:
+        return ["--kms", self._region]
+
+    def aws_commands(self) -> list[str]:
+        return ["kms create-key --origin EXTERNAL --key-spec RSA_2048 --key-usage SIGN_VERIFY --description TEXT "
+                "--tags TagKey=KEY,TagValue=VALUE",
+                "kms get-parameters-for-import --key-id ID --wrapping-algorithm RSAES_OAEP_SHA_256 "
+                "--wrapping-key-spec RSA_2048",
+                "kms import-key-material --key-id ID --encrypted-key-material DATA --import-token DATA "
+                "--expiration-model KEY_MATERIAL_DOES_NOT_EXPIRE",
+                "kms get-public-key --key-id ID",
+                "kms list-resource-tags --key-id ID"]
+
+    def check_permissions(self) -> None:
+        check_read_permission(self.aws, self._region, ["kms", "list-keys", "--max-items", "1"], "kms:ListKeys",
+                              Level.STOP, self.report)
+        super().check_permissions()
+
+    # The migration
+
+    def migrate(self) -> None:
+        self.remove_temporary_keys()  # A killed run may have left some.
+        self._kms_keys.find_earlier_keys()
+        self.for_each_owner(self.key_methods, self._migrate_keys)
+        self.results.each(self.results.having(PENDING), self._follow_private_key)
+        self.report.note("Keep the source cluster. AWS KMS can't export the imported keys, and can't decrypt data that "
+                         "the cluster encrypted with an AES key.")
+
+    def _migrate_keys(self, owner: str, rows: Sequence[Row]) -> None:
+        self.source_check.check_keys_of(self.source.account(owner))
+        self.results.each(rows, self._migrate_key, percent=100)
+
+    def _migrate_key(self, row: Row) -> None:
+        private_key = self.plan.keys[row.reference].private_key
+        if self._keep_earlier_import(row, private_key or row.reference):
+            return
+        try:
+            key = self.source_check.require_as_planned(row.reference)
+            if not private_key:  # A public key has no KMS key of its own: see _follow_private_key.
+                self._import_and_verify(row, key)
+        except Failure as failure:
+            self.results.fail(row, str(failure))
+
+    def _keep_earlier_import(self, row: Row, imported_reference: str) -> bool:
+        """KMS has only the key material, so a verified import stays valid if the source key is deleted or edited."""
+        drift = self.source_check.drift.get(row.reference)
+        kms_key = self._kms_keys.by_reference.get(imported_reference)
+        if not drift or not (drift.is_deleted or drift.changed) or drift.is_another_key:
+            return False
+        if not kms_key or kms_key.state != "Enabled" or not self._kms_keys.saved.was_verified(imported_reference,
+                                                                                              kms_key.arn):
+            return False
+        row.new_reference, row.proof = kms_key.arn, EARLIER_RUN
+        self.results.succeed(row, drift.message)
+        return True
+
+    def _import_and_verify(self, row: Row, key: Key) -> None:
+        kms_key = self._kms_keys.by_reference.get(key.reference) or self._create_kms_key(key)
+        row.new_reference = kms_key.arn
+        if kms_key.state not in ("Enabled", "PendingImport"):
+            raise Failure(f"Its KMS key {kms_key.arn} is {kms_key.state}. Enable that key, and run the same command "
+                          "again.")
+        if kms_key.state == "PendingImport":
+            try:
+                self._import_material(key, kms_key)
+            except Failure:
+                self.report.note("These KMS keys may have no key material. Run the same command again, or schedule "
+                                 "their deletion.", f"{kms_key.arn}, for key {key}")
+                raise
+        row.proof = self._verify(key, kms_key)
+        self._kms_keys.saved.save(key.reference, kms_key.arn, row.proof)
+        self.results.succeed(row)
+
+    def _create_kms_key(self, key: Key) -> KmsKey:
+        check_wrappable(self.source, key)
+        planned = self.plan.keys[key.reference]
+        words = ["kms", "create-key", "--origin", "EXTERNAL", "--key-spec", planned.kms_spec, "--key-usage",
+                 planned.kms_usage, *self._kms_keys.identifying_options(key)]
+        # A throttled request creates no key. After any other error, the next run looks for the key first.
+        response = self.waiter.retry(lambda: self.aws.change(self._region, *words), is_throttled)
+        arn = read_kms_key(response).arn if response is not None else "NEW-KEY-ARN"
+        kms_key = KmsKey(arn, "PendingImport", planned.kms_spec, planned.kms_usage)
+        self._kms_keys.add(key.reference, kms_key)
+        return kms_key
+
+    def _change_kms(self, *words: str) -> Json | None:
+        return self.waiter.retry(lambda: self.aws.change(self._region, *words), is_temporary)
+
+    def _import_material(self, key: Key, kms_key: KmsKey) -> None:
+        """Uses a new import token and wrapping key each time, as AWS's guide requires."""
+        is_secret = key.key_class == "secret-key"
+        algorithm = "RSAES_OAEP_SHA_256" if is_secret else "RSA_AES_KEY_WRAP_SHA_256"
+        parameters = self._change_kms("kms", "get-parameters-for-import", "--key-id", kms_key.arn,
+                                      "--wrapping-algorithm", algorithm,
+                                      "--wrapping-key-spec", f"RSA_{self.options.rsa_bits}")
+        token, pem, wrapped = (self.host.scratch / name for name in ("import-token", "kms.pem", "wrapped"))
+        if parameters is not None:
+            token.write_bytes(decode(parameters["ImportToken"].text(), "The import token from KMS"))
+            pem.write_text("\n".join(["-----BEGIN PUBLIC KEY-----", *textwrap.wrap(parameters["PublicKey"].text(), 64),
+                                      "-----END PUBLIC KEY-----", ""]))
+        data = self._wrap(key, self.temporary.import_wrapping_key(self.source, key.owner, pem),
+                          "rsa-oaep" if is_secret else "rsa-aes")
+        wrapped.write_bytes(decode(data, "The wrapped key from cloudhsm-cli"))
+        self._change_kms("kms", "import-key-material", "--key-id", kms_key.arn,
+                         "--encrypted-key-material", f"fileb://{wrapped}", "--import-token", f"fileb://{token}",
+                         "--expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE")
+
+    def _wrap(self, key: Key, wrapping_key: TemporaryKey, mechanism: str) -> str:
+        """Wraps the key, and deletes the wrapping key right away. After a signal, clean_up deletes it instead."""
+        try:
+            data = self.wrapper.wrap(key, wrapping_key, [mechanism, *OAEP],
+                                     describe_transport_key(wrapping_key, f"AWS KMS in {self._region}"))
+        except Failure:
+            self.temporary.try_to_remove(self.source, key.owner)
+            raise
+        self.temporary.try_to_remove(self.source, key.owner)
+        return data
+
+    def _verify(self, key: Key, kms_key: KmsKey) -> str:
+        """Checks that the KMS key has the source key's material, and returns how that was verified."""
+        if key.key_class != "secret-key":
+            if not self.options.dry_run and self._read_public_key(kms_key) != public_key_der(key):
+                raise Failure(f"Its KMS key {kms_key.arn} has a different public key. Find out what uses that KMS key. "
+                              "This script creates a new one only after the old one is scheduled for deletion.")
+            return PUBLIC_KEY
+        if (kms_key.state == "Enabled" and key.needs_approval
+                and self._kms_keys.saved.was_verified(key.reference, kms_key.arn)):
+            return EARLIER_SECOND_IMPORT  # This spares the approvers another round.
+        # KMS shows nothing of a secret key, but it rejects a second import of different material.
+        self._import_material(key, kms_key)
+        return SECOND_IMPORT
+
+    def _read_public_key(self, kms_key: KmsKey) -> bytes:
+        response = self.waiter.retry(
+            lambda: self.aws.read(self._region, "kms", "get-public-key", "--key-id", kms_key.arn), is_temporary)
+        return decode(response["PublicKey"].text(), "The public key from KMS")
+
+    def _follow_private_key(self, row: Row) -> None:
+        """Records a public key as migrated if the KMS key of its private key contains it."""
+        private_row = self.results.rows.get(self.plan.keys[row.reference].private_key)
+        if not private_row or private_row.result != MIGRATED:
+            raise Failure("KMS stores a public key only as part of its private key, which was not migrated.")
+        if private_row.proof != EARLIER_RUN:
+            public, private = map(self.source_check.require_as_planned, (row.reference, private_row.reference))
+            if public.material != private.material:
+                raise Failure(f"The plan pairs this public key with the private key {private}, but they don't match. "
+                              f"{self.source_check.replan_advice()}")
+        row.new_reference, row.proof = private_row.new_reference, PUBLIC_KEY
+        self.results.succeed(row)
+
+    # The final check
+
+    def check_final_state(self) -> None:
+        super().check_final_state()
+        assert self.inventory
+        path = self.inventory.directory / self.source.side / "kms-keys.json"
+        if not path.is_file():
+            return  # That has been reported as missing data in the inventory.
+        kms_keys = [read_kms_key(entry) for entry in Json.load(path)["kms-keys"]["keys"].array()]
+        self._check_still_enabled(kms_keys)
+        self._check_earlier_imports(kms_keys)
+
+    def _check_still_enabled(self, kms_keys: Sequence[KmsKey]) -> None:
+        states = {kms_key.arn: kms_key.state for kms_key in kms_keys}
+        for row in self.results.having(MIGRATED):
+            state = states.get(row.new_reference, "missing from the list of KMS keys")
+            if state != "Enabled":
+                self.results.fail(row, f"The key was imported, but its KMS key {row.new_reference} is now {state}.")
+
+    def _check_earlier_imports(self, kms_keys: Sequence[KmsKey]) -> None:
+        """Reports unusable KMS keys that earlier plans created for keys that can no longer be migrated."""
+        imports: dict[str, list[KmsKey]] = {}
+        for kms_key in kms_keys:
+            if not kms_key.is_pending_deletion:
+                imports.setdefault(self._kms_keys.original_of(kms_key), []).append(kms_key)
+        for reference, copies in imports.items():
+            planned = self.plan.keys.get(reference)
+            if (planned and planned.method in ("rotate", "stays") and not planned.is_excluded
+                    and not any(copy.state == "Enabled" for copy in copies)):
+                self.report.fail("These keys can't be migrated, and the KMS keys that an earlier run created for them "
+                                 "aren't usable. Enable those KMS keys, or schedule their deletion.",
+                                 f"{planned.key}: {copies[-1].arn} is {copies[-1].state}")
