@@ -9,7 +9,7 @@ RUN sh scripts/package
 
 FROM debian:trixie-slim
 COPY --from=build /usr/src/localhsm/localhsm_*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/localhsm_*.deb curl jq libpq5 openssl && \
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/localhsm_*.deb curl jq libpq5 openssl python3 && \
     ls /usr/lib/localhsm/java/cloudhsm-jce-*.jar && \
     rm -r /tmp/localhsm_*.deb /var/lib/apt/lists/* && \
     mkdir -m 1777 /data

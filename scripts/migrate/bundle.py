@@ -51,18 +51,8 @@ def make_launcher(modules: Iterable[str]) -> bytes:
     return LAUNCHER.read_bytes().replace(b"@MODULES@", textwrap.fill(" ".join(modules), 100).encode())
 
 
-def bash_script(route: str = "") -> bytes:
-    """The bash runbook, for the routes that have no Python module yet."""
-    import re
-    whole = b"\n".join((HERE / name).read_bytes() for name in (HERE / "parts.txt").read_text().split())
-    return b"".join(part for part in re.split(b"^(?=### )", whole, flags=re.M) for named in
-                    [re.match(rb".*\[(.*)\]", part)] if not route or not named or route.encode() in named[1].split())
-
-
 def route_files(route: str) -> Dict[str, bytes]:
     """Returns the files of one route by their paths. The launcher is last, so it is written last."""
-    if not (PACKAGE / f"{ROUTES[route]}.py").exists():
-        return {"migrate.sh": bash_script(route)}
     modules = find_modules(ROUTES[route])
     files = {f"runbook/{name}": add_checksum((PACKAGE / name).read_bytes()) for name in modules}
     files["migrate.sh"] = add_checksum(make_launcher(modules))
@@ -87,8 +77,6 @@ def make_table() -> bytes:
 
 
 def make_script() -> bytes:
-    if not all((PACKAGE / f"{module}.py").exists() for module in ROUTES.values()):
-        return bash_script()
     # The archive is not compressed, so Python needs no zlib. ZipInfo's fixed date keeps the build reproducible.
     archive = io.BytesIO()
     with zipfile.ZipFile(archive, "w") as files:
@@ -100,7 +88,7 @@ def make_script() -> bytes:
 def main(product: str, output: str, depfile: str) -> None:
     Path(output).write_bytes({"table": make_table, "script": make_script}[product]())
     # The directory is listed too, so that adding or removing a module causes a rebuild.
-    inputs = [HERE, LAUNCHER, *PACKAGE.parent.glob(PACKAGE.name), *sorted(PACKAGE.glob("*.py"))]
+    inputs = [LAUNCHER, PACKAGE, *sorted(PACKAGE.glob("*.py"))]
     target, *paths = (str(path).replace(" ", "\\ ") for path in [output, *inputs])
     Path(depfile).write_text(f"{target}: {' '.join(paths)}\n", encoding="utf-8")
 

@@ -106,8 +106,7 @@ def mypy(build):
 
 
 def shellcheck(_build):
-    parts = {f"{RUNBOOK}/{name}" for name in tree.read(f"{RUNBOOK}/parts.txt").split()}
-    return ["shellcheck", "--external-sources"], sorted(set(shell_scripts()) - parts)
+    return ["shellcheck", "--external-sources"], sorted(shell_scripts())
 
 
 LINTERS = {linter.__name__.replace("_", "-"): linter

@@ -150,6 +150,17 @@ class Archive:
         self.compare_all(self.of_snapshot)
 
 
+class Version040Test(Archive, LabTest):
+    """A key with a 128-byte ID, and two killed runs of the bash runbook: after an unwrap, and after initialize-cluster.
+
+    The answers plan again into those directories. Today's runbook must then finish each migration without a
+    duplicate key, a leftover temporary key, or a second new cluster.
+    """
+
+    ARCHIVE = "version-0.4.0.tar.xz"
+    ANSWERS = 9
+
+
 class Version030Test(Archive, LabTest):
     """Quorum, MFA and a network that apply made; and lists, plans, runbooks and a recording of the probe."""
 

@@ -22,8 +22,8 @@ from .waiting import Waiter
 
 CLUSTER_TAG, REFERENCE_TAG = "cloudhsm-cluster-id", "cloudhsm-key-reference"
 DESCRIPTION = re.compile(r"CloudHSM key (?P<reference>0x[0-9a-f]+) of (?P<cluster>\S+) \((?P<identity>[0-9a-f]+)\)")
-# The names of two records in the saved progress.
-LAST_KEY, UNRELATED_KEYS = "last-kms-key", "other-kms-keys"
+UNRELATED_KEYS = "other-kms-keys"  # A saved record of the KMS keys that this migration didn't create.
+LAST_KEY = "last-kms-key"  # A saved record of the newest KMS key. Only earlier releases write it.
 
 
 @dataclass(frozen=True)
@@ -79,7 +79,6 @@ class KmsKeys:
     def add(self, reference: str, kms_key: KmsKey) -> None:
         """Records a key that this run has just created."""
         self.by_reference[reference] = kms_key
-        self._progress.save(LAST_KEY, kms_key.arn)
         self.saved.save(reference, kms_key.arn)
 
     def original_of(self, kms_key: KmsKey) -> str:
@@ -95,8 +94,8 @@ class KmsKeys:
         except Failure as failure:
             raise Fatal(f"Can't list the KMS keys, so none were created. {failure}") from None
         unrelated = set(self._progress.lines(UNRELATED_KEYS))
-        # The list is eventually consistent, so it can be missing the key that an interrupted run created last.
-        for arn in dict.fromkeys([*listed, *self._progress.lines(LAST_KEY)]):
+        # The list is eventually consistent, so it can be missing keys that an earlier run has just created.
+        for arn in dict.fromkeys([*listed, *self.saved.original_of, *self._progress.lines(LAST_KEY)]):
             if arn.startswith("arn:") and arn not in unrelated:
                 self._examine(arn)
 

@@ -3,15 +3,11 @@
 
 import hashlib
 import json
-import os
-import tarfile
 
 import lab
-from command import PlanCase, Texts, routes, said, script_of
+from command import PlanCase, Texts, routes, said
 from lab import ADMIN, ALICE, PASSWORD
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
-RELEASED = os.path.join(ROOT, "tests/released/version-0.3.0.tar.xz")
 AES = "key generate-symmetric aes --key-length-bytes 32 --label"
 PAIR = "key generate-asymmetric-pair ec --curve secp256r1"
 
@@ -109,35 +105,6 @@ class Description(ChangeCase):
         first = said(self.to("cluster", "--region", "eu-west-1"), "first")
         self.assertIn("quotas of us-east-1 for the source's extra HSM", first)
         self.assertNotIn("quotas of eu-west-1", first)
-
-    def test_a_runbook_takes_no_file_of_the_user(self):
-        self.start()
-        with open(os.path.join(ROOT, "scripts/collect"), "rb") as file:
-            collect = file.read()
-        os.mkdir(self.estate.path("book"))
-        self.estate.write("book/collect", "mine")
-        self.assertIn("book/collect was edited", self.run_plan(self.estate, "--to", "kms", "--runbook", "book").data)
-        self.assertEqual((os.listdir(self.estate.path("book")), self.estate.read("book/collect")),
-                         (["collect"], b"mine"))
-        os.remove(self.estate.path("book/collect"))
-        for _ in range(2):
-            self.to("kms", "--runbook", "book")
-            self.assertEqual(self.estate.read("book/collect"), collect)
-
-    def test_a_released_runbook_is_replaced_unless_it_was_edited(self):
-        self.start()
-        with tarfile.open(RELEASED) as archive:
-            released, collect = (archive.extractfile(f"migration/work/first/{name}").read()
-                                 for name in ("migrate.sh", "collect"))
-        os.mkdir(self.estate.path("book"))
-        self.estate.write("book/collect", collect)
-        self.estate.write("book/plan.json", "{}")
-        self.estate.write("book/migrate.sh", released + b"# mine\n")
-        self.assertIn("Move it away", self.run_plan(self.estate, "--to", "kms", "--runbook", "book").data)
-        self.estate.write("book/migrate.sh", released)
-        plan = self.to("kms", "--runbook", "book")
-        self.assertEqual(self.estate.read("book/migrate.sh"), script_of(plan))
-        self.assertEqual(json.loads(self.estate.read("book/plan.json")), plan)
 
     def test_a_long_plan_is_whole(self):
         self.start()

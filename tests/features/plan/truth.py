@@ -149,10 +149,11 @@ class Runs(ChangeCase):
         self.start("--hsm-type", "hsm1.medium")
         routes = ["cluster"], ["cluster", "--region", "eu-west-1"], ["cluster", "--unrelated"], ["kms"]
         planned = {action for words in routes for action in self.to(*words)["iam-actions"]}
-        lines = [line for path in [*(ROOT / "scripts" / "migrate").glob("*.sh"), ROOT / "scripts" / "collect"]
+        lines = [line for path in [*(ROOT / "scripts/migrate/runbook").glob("*.py"), ROOT / "scripts/collect"]
                  for line in path.read_text().splitlines() if not line.lstrip().startswith("#")]
-        called = actions_in(re.sub(r'call_kms "\$\w+"', "kms", "\n".join(lines)))
-        self.assertLessEqual({"iam:SimulatePrincipalPolicy", "kms:ImportKeyMaterial"}, called)
+        # In Python, the service and the operation are adjacent strings.
+        called = actions_in(re.sub(r'",\s+"', " ", "\n".join(lines)))
+        self.assertLessEqual({"iam:SimulatePrincipalPolicy", "kms:DescribeKey", "cloudhsm:DeleteHsm"}, called)
         self.assertLessEqual(called, planned)
 
     def test_a_label_that_is_not_utf_8(self):

@@ -71,8 +71,7 @@ static bool has_sha256(const struct bytes *text, const char *hex_digest)
 	return matches;
 }
 
-/* Verifies the checksum line that scripts/migrate/bundle.py adds to the launcher and each module.
- */
+/* Verifies the checksum line that scripts/migrate/bundle.py adds to each file. */
 static bool has_valid_checksum_line(const struct bytes *script)
 {
 	static const char prefix[] = "# SHA-256 of this file without this line: ";
