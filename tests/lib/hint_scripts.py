@@ -397,6 +397,7 @@ ADVISED = [
     ("client.c", "shows the clients", "LUNA_MISSING of a client"),
     ("connect-hints.c", "%s. Run '", ("terminal/next_steps.py", "test_addresses_that_are_no_longer_those")),
     ("connect-hints.c", "The cluster is not in the estate", ("terminal/next_steps.py", "test_several_clusters")),
+    ("connect-hints.c", "The cluster was deleted", ("postgres/commands.py", '"localhsm join"]')),
     ("connect-hints.c", "but not in the estate",
      "HSM_DISCONNECTED from a cluster that is gone, for a tool that knows one"),
     ("connect-hints.c", "in the estate. Run 'localhsm up', then", "HSM_DISCONNECTED of a library in an empty estate"),
