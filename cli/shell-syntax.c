@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 static const char prompt_tip[] =
     "the line starts with a pasted prompt; remove the prompt and enter only the command";
@@ -107,12 +108,15 @@ const char *shell_syntax_after_home(const char *path)
 	return NULL;
 }
 
-static void advise_missing_file(const char *path, struct error *err)
+static void advise_wrong_path(const char *path, struct error *err)
 {
 	char *absolute = path_absolute(path);
+	struct stat status;
 
 	if (!absolute)
 		return;
+	if (stat(absolute, &status) == 0 && S_ISDIR(status.st_mode))
+		error_advise(err, "%s is a directory. Specify the path of a file.", path);
 	if (err->code == ERR_FILE_READ && !file_exists(absolute))
 		error_advise(err, "The file %s doesn't exist. Check the path.", absolute);
 	absolute[file_directory_length(absolute)] = '\0';
@@ -141,20 +145,15 @@ static void advise_path(const char *path, struct error *err)
 		    "%s",
 		    (int)(strstr(path, "//") + 2 - path), path, strstr(path, "//") + 2);
 	else
-		advise_missing_file(path, err);
+		advise_wrong_path(path, err);
 }
 
 void shell_syntax_advise_path(struct error *err)
 {
-	const struct places *values = &err->text_places;
 	struct bytes path = BYTES_INIT;
 
-	if ((err->code != ERR_FILE_READ && err->code != ERR_FILE_WRITE) || err->hint[0] != '\0' ||
-	    values->count != 2)
-		return;
-	/* The two values in these errors are the path and the reason. */
-	bytes_append(&path, err->text + values->at[0].start, values->at[0].len);
-	if (!strstr(bytes_text(&path), SENTENCE_ELLIPSIS))
+	if ((err->code == ERR_FILE_READ || err->code == ERR_FILE_WRITE) && err->hint[0] == '\0' &&
+	    error_subject(err, &path))
 		advise_path(bytes_text(&path), err);
 	bytes_done(&path);
 }

@@ -18,6 +18,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct bytes;
+
 /* How an error reaches the user. */
 enum error_class {
 	CLASS_USAGE, /* the words of the command line: text on stderr, exit 2 (AWS commands: 252) */
@@ -148,6 +150,8 @@ bool error_has_placeholder(const struct error *err, enum placeholder kind);
 /* Replaces the words of that placeholder in both. */
 void error_fill(struct error *err, enum placeholder kind, const char *words);
 
+/* Appends the subject of an error of the form "{}: {}", such as a path. False if it has none. */
+bool error_subject(const struct error *err, struct bytes *subject);
 /* What an error of the form "{}: {}" says after the subject; the text if it has another subject. */
 struct error_words error_reason(const struct error *err, const char *subject);
 /* For a caller with advice of its own: ends the text before {advice} or {unchanged}. */

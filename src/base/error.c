@@ -1,6 +1,8 @@
 /* Errors: the list of errors.def as a table, and the texts that are made from it. */
 #include "base/error.h"
 
+#include "base/bytes.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -285,6 +287,17 @@ void error_fill(struct error *err, enum placeholder kind, const char *words)
 		return;
 	fill(err->text, sizeof(err->text), &err->text_places, kind, words);
 	fill(err->hint, sizeof(err->hint), &err->hint_places, kind, words);
+}
+
+bool error_subject(const struct error *err, struct bytes *subject)
+{
+	const struct places *places = &err->text_places;
+
+	/* A very long subject may have been shortened. */
+	if (places->count != 2 || places->at[0].len >= ERROR_TEXT_MAX / 2)
+		return false;
+	bytes_append(subject, err->text + places->at[0].start, places->at[0].len);
+	return !bytes_failed(subject);
 }
 
 struct error_words error_reason(const struct error *err, const char *subject)

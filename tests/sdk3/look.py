@@ -150,7 +150,7 @@ class LookTest(lab.LabTest):
                 terminal.expect("Hint: .*" + hint)
         self.estate.run("configure", "-m", check=True)
         with self.terminal(*CMU) as terminal:
-            terminal.expect("Hint: In .*owner_cert_path")
+            terminal.expect("Hint: In.*owner_cert_path")
 
     def test_no_password_in_history_or_journal(self):
         self.estate.lab_command("set", "journal", "on")

@@ -457,7 +457,8 @@ class ProcedureTest(LabTest):
         self.session.must("key generate-file --encoding pem --path w.pem --filter attr.label=pair")
         imports = "key import pem --label transport --key-type-class rsa-public --path "
         for path, part in (("~/w.pem", "not expanded"), ("$HOME/w.pem", "not expanded"),
-                           ("fileb://w.pem", "just the path: w.pem"), ("x.pem", "/x.pem doesn't exist")):
+                           ("fileb://w.pem", "just the path: w.pem"), ("x.pem", "/x.pem doesn't exist"),
+                           (".", "is a directory")):
             self.hint(imports + path, part)
         self.hint(imports.replace("rsa-", "ec-") + "w.pem", "w.pem", "--key-type-class rsa-public")
         self.hint(imports + "w.pem --attributes unwrap=true", "Remove unwrap=true", "public key")
@@ -471,6 +472,7 @@ class ProcedureTest(LabTest):
         self.hint(wrap + "pair attr.class=private-key", "other key of the pair")
         self.hint(wrap.replace("mgf1-sha256", "mgf1-sha1") + "transport", "--mgf mgf1-sha256")
         self.follow(wrap + "transport", '"transport" has wrap=false')
+        self.hint(wrap.replace("rsa-aes" + oaep, "rsa-pkcs ") + "transport", "rsa-oaep or rsa-aes")
         self.hint(wrap.replace("k.bin", "no/k.bin") + "transport", "/no/ doesn't exist")
         self.session.must(AES.replace("label k", "label sealed") + " --attributes extractable=false")
         self.hint(wrap.replace("label=k", "label=sealed") + "transport", '"sealed" has extractable=false')
@@ -517,6 +519,7 @@ class ProcedureTest(LabTest):
         self.follow(share, '"k" is a session key')
         self.session.must(re.search("'(.*)'", self.hint(share, 'who key "k" is shared with'))[1])
         self.hint(change + "wrap-with-trusted --value false", '"k"', "from false to true")
+        self.hint(change + "trusted --value true", 'Only an admin can mark key "k"')
         wrap = "key wrap aes-zero-pad --payload-filter attr.label=k --wrapping-filter attr.label=k"
         trust = re.search("'(key .*)'", self.hint(wrap, '"k" is not trusted'))[1]
         self.estate.ask(*trust.split(), as_user=ADMIN)

@@ -44,6 +44,19 @@ static void advise_imported_type(const struct args *args, struct error *err)
 	    value_of(args, "path"), is_rsa ? "RSA" : "EC", is_rsa ? "rsa-public" : "ec-public");
 }
 
+static void advise_policy(const struct args *args, struct error *err)
+{
+	const char *path = args_path(args);
+	const bool is_pkcs_wrap =
+	    strcmp(path, "key wrap rsa-pkcs") == 0 || strcmp(path, "key unwrap rsa-pkcs") == 0;
+
+	error_advise(err,
+	    "%s, or use a cluster that allows this. See localhsm-policy(7) for what each HSM type "
+	    "and mode allows.",
+	    is_pkcs_wrap ? "Wrap the key with rsa-oaep or rsa-aes instead"
+			 : "Choose another algorithm or setting");
+}
+
 static void advise_data_length(const struct args *args, struct error *err)
 {
 	const char *path = args_text_by_name(args, "data-path");
@@ -124,6 +137,8 @@ static bool advise_about_arguments(const struct args *args, struct error *err)
 		advise_unrelated(args, err);
 	else if (err->code == ERR_OWNER_MISSING || err->code == ERR_SHAREE_MISSING)
 		advise_missing_user(args, err);
+	else if (err->code == ERR_POLICY)
+		advise_policy(args, err);
 	else if (err->code == ERR_WRAP_HASH)
 		error_advise(err, "Specify --mgf mgf1-%s to match --hash-function.",
 		    value_of(args, "hash-function"));
@@ -143,8 +158,9 @@ static bool advise_about_arguments(const struct args *args, struct error *err)
 		    value_of(args, "path"));
 	else if (imports && err->code == ERR_PEM_INVALID)
 		error_advise(err,
-		    "The file %s must contain one public key in PEM format (-----BEGIN PUBLIC "
-		    "KEY-----). To import a private or secret key, wrap it, and then use key "
+		    "The file %s must contain one EC or RSA public key in PEM format "
+		    "(-----BEGIN PUBLIC KEY-----). An RSA key must be 2048 to 4096 bits long. "
+		    "To import a private or secret key, wrap it, and then use key "
 		    "unwrap.",
 		    value_of(args, "path"));
 	else

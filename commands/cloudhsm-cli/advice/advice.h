@@ -30,6 +30,11 @@ void advise_signature(struct connection *connection, const struct args *args,
 
 /* The rest is shared by the files in this directory. */
 
+/* Part of a hint, returned by value. */
+struct phrase {
+	char text[256];
+};
+
 /* The key that a filter option selects. */
 struct named_key {
 	const char *option;

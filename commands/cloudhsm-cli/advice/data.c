@@ -30,9 +30,9 @@ struct input {
 };
 
 /* Returns a phrase that can start a sentence, such as "The file key.bin". */
-static struct error_words subject_of(const struct input *input)
+static struct phrase subject_of(const struct input *input)
 {
-	struct error_words subject = {""};
+	struct phrase subject = {""};
 
 	if (input->path)
 		sentence_print(subject.text, sizeof(subject.text), "The file %s", input->path);
@@ -82,7 +82,7 @@ static void advise_base64_file(const struct input *input, struct error *err)
 /* Returns true if the input is empty or is text, which explains the rejection. */
 static bool advise_format(const struct input *input, struct error *err)
 {
-	const struct error_words subject = subject_of(input);
+	const struct phrase subject = subject_of(input);
 	const char *text = bytes_text(input->data);
 
 	if (input->data->len == 0)
@@ -95,7 +95,9 @@ static bool advise_format(const struct input *input, struct error *err)
 		    "pass that base64 text with --%s.",
 		    subject.text, input->noun, input->option);
 	else if (strstr(text, "-----BEGIN "))
-		error_advise(err, "%s is in PEM format, but this command expects the binary %s.",
+		error_advise(err,
+		    "%s is in PEM format, but this command expects the binary %s. "
+		    "Run this command with --help to see the required format.",
 		    subject.text, input->noun);
 	else if (is_hex(text))
 		error_advise(err,

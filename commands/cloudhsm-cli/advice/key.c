@@ -50,7 +50,7 @@ bool named_key_find(struct connection *connection, const struct args *args, cons
 }
 
 /* Returns a phrase such as "an RSA public key". */
-static struct error_words describe(const struct key_view *key)
+static struct phrase describe(const struct key_view *key)
 {
 	static const char *const types[KEY_TYPES] = {[KEY_AES] = "an AES",
 	    [KEY_DES3] = "a 3DES",
@@ -62,7 +62,7 @@ static struct error_words describe(const struct key_view *key)
 	static const char *const classes[KEY_CLASSES] = {[KEY_CLASS_SECRET] = "",
 	    [KEY_CLASS_PUBLIC] = " public",
 	    [KEY_CLASS_PRIVATE] = " private"};
-	struct error_words phrase = {""};
+	struct phrase phrase = {""};
 
 	(void)snprintf(phrase.text, sizeof(phrase.text), "%s%s key",
 	    key->curve == CURVE_ED25519 ? "an Ed25519" : types[key->type], classes[key->class]);
@@ -286,12 +286,15 @@ static void advise_change(const struct args *args, const struct named_key *key, 
 
 	if (attribute == ATTR_COUNT)
 		return;
+	if (attribute == ATTR_TRUSTED) {
+		error_advise(err,
+		    "Only an admin can mark key %s as trusted. Ask an admin to do so.", key->name);
+		return;
+	}
 	if (attribute == ATTR_EXTRACTABLE && !key_view_flag(&key->view, attribute))
 		reason = "a key that is not extractable stays that way";
 	else if (attribute == ATTR_WRAP_WITH_TRUSTED || attribute == ATTR_TOKEN)
 		reason = "this attribute can only be changed from false to true";
-	else if (attribute == ATTR_TRUSTED)
-		reason = "only an admin can mark a key as trusted";
 	else if ((key_attribute_rows[attribute].traits & SET_BY_OWNER) == 0)
 		reason = "this attribute is fixed when the key is created";
 	else
