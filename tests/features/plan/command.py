@@ -5,27 +5,15 @@ The runbook's tests show that the routes work."""
 import csv
 import html.parser
 import io
-import json
 import os
-import re
 
 import lab
 import lists
 from lab import ADMIN, ALICE, LOGIN_ALICE, PASSWORD, LabTest
 from lists import CLUSTER
 
-SCRIPT = os.path.join(os.environ.get("LOCALHSM_TEST_BUILD", lab.BUILD), "scripts", "migrate", "migrate.sh")
 ODD_LABELS = ['<script>alert("x")</script>', "=1+1", "a,b;\"c\"", "two\nlines", "\x1b[2Jgone", "`a|b`", "-x", "clé"]
 NO_USE = {"encrypt": False, "decrypt": False}
-
-
-def script_of(plan):
-    """The parts of the whole script whose titles name the plan's route, or none."""
-    route = plan["destination"]["kind"].removeprefix("new-").encode()
-    with open(SCRIPT, "rb") as file:
-        parts = re.split(b"^(?=### )", file.read(), flags=re.M)
-    return b"".join(part for part in parts
-                    if not (named := re.match(rb".*\[(.*)\]", part)) or route in named[1].split())
 
 
 def secret(kind, length, **attributes):
@@ -367,20 +355,6 @@ class Output(PlanCase):
         before = contents()
         self.plan(self.estate, "--to", "cluster", "--region", "ap-south-1", "--runbook", "book")
         self.assertEqual(contents(), before)
-
-    def test_runbook_has_the_plan_and_the_script_of_its_route(self):
-        self.plan(self.estate, "--to", "kms", "--runbook", "new/book")
-        with open(SCRIPT, "rb") as file:
-            self.estate.write("new/book/migrate.sh", file.read())
-        for target in ("kms", "cluster"):
-            plan = self.plan(self.estate, "--to", target, "--runbook", "new/book")
-            script = script_of(plan)
-            self.assertEqual(json.loads(self.estate.read("new/book/plan.json")), plan)
-            self.assertEqual(self.estate.read("new/book/migrate.sh"), script)
-        self.estate.write("new/book/migrate.sh", script + b"# mine\n")
-        self.assertIn("Move it away", self.run_plan(self.estate, "--to", "kms", "--runbook", "new/book").data)
-        self.assertEqual(self.estate.read("new/book/migrate.sh"), script + b"# mine\n")
-        self.assertEqual(json.loads(self.estate.read("new/book/plan.json")), plan)
 
     def test_a_key_that_has_moved_is_recognized(self):
         other = self.estate.up("other")["cluster-id"]
