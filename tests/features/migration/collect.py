@@ -339,6 +339,7 @@ class CollectTest(Case):
         self.wrap("sleep", "exit 0")
         for script, is_remembered in (
                 (f'[ "$1" != key ] || {refuse("Response Code: 187")}', False),
+                (f'[ "$1" != key ] || {refuse("Disable the key availability check.")}', False),
                 (f'[ "$1" != key ] || touch down; [ ! -e down ] || {refuse("An outage")}', False),
                 (f'[ "$1" != key ] || {refuse("An unfamiliar message")}', True)):
             with self.subTest(script=script):
