@@ -108,7 +108,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 	free(region);
 	if (rc != 0)
 		return rc;
-	if (config_load(app->host.home.client, &app->host.config, NULL) != 0)
+	rc = config_load(app->host.home.client, &app->host.config, NULL);
+	if (rc == ERR_MEMORY)
+		return error_raise(err, ERR_MEMORY);
+	if (rc != 0)
 		app->host.config = NULL;
 	if (output_format(args) == OUTPUT_HTML)
 		return draw(&app->host, args, reply, err);

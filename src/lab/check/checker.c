@@ -271,10 +271,10 @@ static void note_scope(struct checker *checker)
 		    "Some HSMs didn't respond when the inventory was collected, so their users and "
 		    "keys weren't checked.");
 	if (cluster->is_twin)
-		cannot_check(
-		    checker, "This cluster is a twin (a local replica with dummy keys), so it "
-			     "doesn't have all the properties of the real cluster. To check the "
-			     "real cluster, run 'localhsm check --lists DIR' on its inventory.");
+		cannot_check(checker,
+		    "This cluster is a twin (a local replica with dummy keys), so it "
+		    "doesn't have all the properties of the real cluster. To check the "
+		    "real cluster, run 'localhsm check --lists DIR' on its inventory.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)

@@ -52,7 +52,7 @@ static void check_login(struct doctor *doctor, const struct preset *preset)
 	    [IS_LOCKED] = "This user is locked and can't log in",
 	    [HAS_MFA] = "This user has MFA enabled, so credentials in environment variables aren't "
 			"enough to log in",
-	    [HAS_OTHER_ROLE] = "The login would fail, because it requests a different role"};
+	    [HAS_OTHER_ROLE] = "The login would fail, because this user has a different role"};
 	const size_t characters = utf8_count(preset->password, strlen(preset->password));
 	enum outlook best = doctor->n_clusters > 0 ? IS_UNKNOWN : NOT_ASKED;
 	const struct user_view *user = NULL, *found = NULL;

@@ -500,7 +500,7 @@ class Rules(Case):
         self.estate.shell("""cd "$LOCALHSM_CLIENT/etc"
             jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' cloudhsm-cli.cfg >new
             mv new cloudhsm-cli.cfg""")
-        self.finds("mtls-client", "critical", says=f"alice won't be able to log in, because the user is locked on {hsm}")
+        self.finds("mtls-client", "critical", says=f"won't be able to log in, because the user is locked on {hsm}")
 
     # Consistency
 

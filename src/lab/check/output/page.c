@@ -202,7 +202,7 @@ void check_write_page(
 {
 	static const char *const headings[] = {NULL, "Ignored findings",
 	    "Not checked because data is missing",
-	    "Not checked because this type of input doesn't show it",
+	    "Not checked because the data isn't available to this check",
 	    "Ignore file entries that don't match any finding"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];

@@ -197,11 +197,11 @@ bool by_owner(struct checker *checker, const struct key_record *key, bool is_gua
 	const struct approvers managers = key_managers(cluster, key);
 
 	if (is_held_by_kms(cluster, key->owner)) {
-		advise(
-		    checker, " No command is offered, because only KMS knows the password for "
-			     "kmsuser. Disconnect the key store, set a new password for kmsuser, "
-			     "and make the change as that user. Then pass the new password to 'kms "
-			     "update-custom-key-store', and connect the key store again.");
+		advise(checker,
+		    " No command is offered, because only KMS knows the password for "
+		    "kmsuser. Disconnect the key store, set a new password for kmsuser, "
+		    "and make the change as that user. Then pass the new password to 'kms "
+		    "update-custom-key-store', and connect the key store again.");
 		return false;
 	}
 	if (obstacle)

@@ -431,14 +431,14 @@ static void advise_for_lists(struct checker *checker)
 		advise(checker, EARLIER_BACKUP);
 		return;
 	}
-	advise(
-	    checker, "First try the procedure in AWS's guide \"Client SDK 5 user contains "
-		     "inconsistent values\": log in as an inconsistent admin, and repeat the "
-		     "repair until 'user list' shows no inconsistencies. localhsm assumes that "
-		     "this procedure fails for a locked or missing admin (see PARTIAL_LOCK and "
-		     "SELF_REPAIR in localhsm-fidelity(7)). If it does fail, use the audit logs to "
-		     "identify the outdated HSMs, and replace them. No command is offered, because "
-		     "those HSMs might have the only copy of an inconsistent user or key.");
+	advise(checker,
+	    "First try the procedure in AWS's guide \"Client SDK 5 user contains "
+	    "inconsistent values\": log in as an inconsistent admin, and repeat the "
+	    "repair until 'user list' shows no inconsistencies. localhsm assumes that "
+	    "this procedure fails for a locked or missing admin (see PARTIAL_LOCK and "
+	    "SELF_REPAIR in localhsm-fidelity(7)). If it does fail, use the audit logs to "
+	    "identify the outdated HSMs, and replace them. No command is offered, because "
+	    "those HSMs might have the only copy of an inconsistent user or key.");
 }
 
 void repair_by_replacement(struct checker *checker)

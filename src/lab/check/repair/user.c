@@ -259,9 +259,9 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 	const struct inventory *cluster = checker->cluster;
 
 	if (user->spread.held_by & ~(user->admin_on | user->crypto_user_on) & ~LISTED_HSMS)
-		advise(
-		    checker, "An HSM missed the activation of the cluster. Delete that HSM before "
-			     "you add another one, because a new HSM might be cloned from it.");
+		advise(checker,
+		    "An HSM missed the activation of the cluster. Delete that HSM before "
+		    "you add another one, because a new HSM might be cloned from it.");
 	else if (user->role == ROLE_INCONSISTENT)
 		advise(checker, "Delete the account that has the wrong role, and then create the "
 				"user again with the correct role.");

@@ -212,10 +212,10 @@ void rule_key_availability(struct checker *checker)
 		return;
 	}
 	if (!cluster->client.is_known) {
-		cannot_check(
-		    checker, "With only one HSM, a client can't use any key unless its key "
-			     "availability check is disabled. That setting wasn't checked, because "
-			     "the cluster isn't in this host's client configuration.");
+		cannot_check(checker,
+		    "With only one HSM, a client can't use any key unless its key "
+		    "availability check is disabled. That setting wasn't checked, because "
+		    "the cluster isn't in this host's client configuration.");
 		return;
 	}
 	found(checker, NULL);

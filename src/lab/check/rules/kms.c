@@ -246,9 +246,9 @@ static void judge_kms_key(
 		    "HSM key %s, which backs this KMS key, no longer exists. KMS can't decrypt "
 		    "data that was encrypted with the key.",
 		    reference);
-		advise(
-		    checker, "Create a cluster from a backup that has the HSM key. Then point the "
-			     "key store at the new cluster with 'kms update-custom-key-store'.");
+		advise(checker,
+		    "Create a cluster from a backup that has the HSM key. Then point the "
+		    "key store at the new cluster with 'kms update-custom-key-store'.");
 	} else if (!(spread->held_by & reached)) {
 		say(checker,
 		    "HSM key %s, which backs this KMS key, exists only on HSMs that KMS can't "

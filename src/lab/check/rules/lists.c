@@ -70,8 +70,9 @@ void rule_old_list(struct checker *checker)
 		return;
 	if (saved == 0 || age <= AGE_MAX) {
 		if (lists->saved_at == 0)
-			cannot_check(checker, "The inventory doesn't record when it was collected, "
-					      "so it might be older than its files suggest.");
+			cannot_check(checker,
+			    "The inventory doesn't record when it was collected, so its "
+			    "age was estimated from the modification times of its files.");
 		return;
 	}
 	found(checker, NULL);
@@ -104,9 +105,9 @@ static void note_unlisted_users(struct checker *checker)
 				user->name));
 	}
 	if (cluster->lists.relies_on_admin)
-		cannot_check(checker,
-		    "Some users didn't list their keys. localhsm assumes that they own none, "
-		    "because every key that an admin listed belongs to another user.");
+		cannot_check(checker, "The inventory has no 'key list' output for some users. "
+				      "localhsm assumes that these users own no keys, because "
+				      "every key that an admin listed belongs to another user.");
 	checker->rule = RULE_MISSING_LIST;
 }
 
