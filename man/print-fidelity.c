@@ -27,14 +27,14 @@ static const struct {
 
 static void print_leniencies(bool doubtful, const char *title, struct bytes *out)
 {
-	bytes_append_format(out, ".Ss %s\nlocalhsm accepts:\n.Bl -bullet\n", title);
+	bytes_append_format(out, ".Ss %s\n.Bl -bullet\n", title);
 	for (size_t i = 0; i < LENIENCY_COUNT; i++) {
 		const struct leniency *leniency = leniency_of((enum leniency_id)i);
 		struct bytes text = BYTES_INIT;
 
 		if (is_doubtful[i] != doubtful)
 			continue;
-		bytes_append_format(&text, "%s. On AWS, %s.", leniency->what, leniency->aws);
+		bytes_append_format(&text, "%s %s", leniency->what, leniency->aws);
 		bytes_append_text(out, ".It\n");
 		man_sentences(bytes_text(&text), out);
 		bytes_done(&text);

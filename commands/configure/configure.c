@@ -59,7 +59,7 @@ static const struct option_choice log_rotations[] = {
     {.value = "never", .help = "Always the same file"},
     {.value = "hourly", .help = "A new file every hour (UTC)"},
     {.value = "daily", .help = "A new file every day (UTC)"},
-    {.value = "weekly", .help = "A new file every Sunday (UTC). Strict mode refuses it"},
+    {.value = "weekly", .help = "A new file every Sunday (UTC). Strict mode rejects this value"},
 };
 static const struct option_choice retry_modes[] = {
     {.value = "off", .help = "Fail at once"},

@@ -40,8 +40,8 @@ int leniency_blame(enum leniency_id id, struct error *err);
 /* The last leniency that this thread was refused without an error that says so; NULL: none. */
 const struct leniency *leniency_take_unexplained(void);
 
-/* The format of a refusal, for what and aws. */
-#define LENIENCY_REFUSAL "Strict mode refuses %s. On AWS, %s"
+/* The format of the rejection message. Its arguments are a leniency's 'what' and 'aws'. */
+#define LENIENCY_REFUSAL "Strict mode rejects this. %s %s"
 
 /* Reads the setting, and writes the log. */
 struct leniency_judge {

@@ -47,7 +47,7 @@ static void log_verdict(struct host *host, struct host *probe, enum leniency_id 
 		return;
 	}
 	ports_log(log, LOG_LEVEL_WARN, "lenient",
-	    "localhsm accepts %s. On AWS, %s. 'localhsm set strict on' refuses it", leniency->what,
+	    "%s %s To get AWS's behavior, run 'localhsm set strict on'.", leniency->what,
 	    leniency->aws);
 	host->logged_leniencies[id] = true;
 }

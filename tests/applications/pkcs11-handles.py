@@ -94,7 +94,7 @@ class HandleTest(unittest.TestCase):
         self.run_again()
         self.assertEqual(code, self.sign(self.key))
         self.assertEqual(b"certificate", self.session.get(self.certificate, ck.LABEL))
-        self.assertIn(f"localhsm accepts {STORED.what}", self.log())
+        self.assertIn(STORED.what, self.log())
         self.assertIn(STORED.what, self.estate.lab_command("report").stdout)
 
     def test_a_reference_or_an_earlier_handle_is_none_even_after_a_search(self):

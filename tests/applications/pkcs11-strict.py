@@ -27,7 +27,7 @@ class StrictCase(p.Pkcs11Case):
         for name, _, call in rows:
             with self.subTest(name, strict=False):
                 call()
-                self.assertIn(f"localhsm accepts {LENIENCIES[name].what}", "".join(self.log()))
+                self.assertIn(LENIENCIES[name].what, "".join(self.log()))
         report = self.estate.lab_command("report").stdout
         self.assertEqual([], [name for name, _, _ in rows if LENIENCIES[name].what not in report])
         self.strict("on")

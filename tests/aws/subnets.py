@@ -93,7 +93,7 @@ class SubnetTest(EndpointTest):
                 self.estate.lab_command("set", "journal", "on")
                 self.assertEqual({"us-east-1a": made}, self.create([made])["SubnetMapping"])
                 used, = self.estate.lab_command("report").data["leniencies"]
-                self.assertIn("emulator of EC2", used["leniency"])
+                self.assertIn("EC2 emulator", used["leniency"])
 
     def test_what_is_no_ec2_changes_nothing(self):
         for variables in ({"AWS_ENDPOINT_URL": self.url}, {"AWS_ENDPOINT_URL": self.ec2.replace("http", "https")},

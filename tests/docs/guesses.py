@@ -89,7 +89,7 @@ def faults(man_page):
         yield f"README.md must say that about {share()} of cloudhsm-cli error messages have guessed wording"
     printed = letters(markdown.read(os.path.abspath(man_page)))
     texts = [text for guess in guess_list.GUESSES.values() for text in (guess.text, guess.other) if text]
-    texts += [f"{each.what}. On AWS, {each.aws}" for each in LENIENCIES.values()]
+    texts += [f"{each.what} {each.aws}" for each in LENIENCIES.values()]
     yield from (f"{man_page} lacks: {text}" for text in texts if letters(text) not in printed)
 
 

@@ -420,7 +420,7 @@ ADVISED = [
     ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
     ("hsm.c", "Set it with", ("applications/openssl-commands.sh", "Set it with")),
-    ("leniency.c", "allows it", "QUORUM_OFF in strict mode"),
+    ("leniency.c", "To turn off strict mode", "QUORUM_OFF in strict mode"),
     ("public.c", "the handle of a public key", "KEY_NOT_SINGLE in exportPubKey"),
     ("quota.c", "never made ready", "LAB at a quota"),
     ("replicate.c", "to see the differences", "USER_REPLICATE_FAILED for another user"),

@@ -57,7 +57,7 @@ static const struct {
 	const char *name, *what, *doubt;
 } leniencies[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) {#name, what, NULL},
-#define DOUBTFUL(name, what, aws) {#name, what, "localhsm assumes that AWS accepts " what "."},
+#define DOUBTFUL(name, what, aws) {#name, what, what " " aws},
 #include "base/leniencies.def"
 };
 

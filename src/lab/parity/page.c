@@ -94,9 +94,8 @@ static void put_step(struct page *page, const struct json *step)
 	else
 		put_messages(page, step);
 	for (const struct json *each = first(step, "leniencies"); each; each = json_next(each)) {
-		page_say(page, "Unless strict mode is on, localhsm deliberately accepts ");
 		page_say_visible(page, parity_describe_leniency(json_string(each)));
-		page_put(page, PAGE_DETAIL, ".");
+		page_put(page, PAGE_DETAIL, " Strict mode rejects this.");
 	}
 }
 

@@ -98,7 +98,7 @@ void parity_compare_step(
 
 void parity_write_guesses(struct json_writer *out, const struct parity_comparison *comparison);
 void parity_write_leniencies(struct json_writer *out, const struct step *step);
-/* What localhsm accepts under the leniency with this name, as a noun phrase. */
+/* Returns a sentence that says what localhsm allows under the leniency with this name. */
 const char *parity_describe_leniency(const char *name);
 
 #endif

@@ -95,7 +95,7 @@ class Strict(CopyTest):
                 report = self.report()
                 self.assertEqual({row["copied-hsm-id"] for row in report["migration"]["lost"]}, {hsm})
                 self.assertEqual((report["migration"]["verdict"], report["leniencies"]), ("keys-deleted", []))
-                self.assertNotIn("Strict mode refuses", self.estate.log())
+                self.assertNotIn("Strict mode rejects", self.estate.log())
                 self.assertIn(f"is a copy of {hsm}, and lacks the user carol, the key 0x", self.estate.log())
 
     def test_a_migration_keeps_the_keys_of_users_who_stay(self):
@@ -181,10 +181,10 @@ class Strict(CopyTest):
                 self.make_carol(1)
                 self.advance("1d")
                 self.estate.lab_command("set", "strict", restored)
-                accepted = self.estate.log().count("localhsm accepts")
+                accepted = self.estate.log().count("set strict on")
                 self.assertEqual(self.coverage("carol", self.clone()), coverage)
                 self.assertIn(warning, self.estate.log())
-                self.assertEqual(self.estate.log().count("localhsm accepts"), accepted)
+                self.assertEqual(self.estate.log().count("set strict on"), accepted)
 
     def test_a_deleted_cluster_leaves_no_record_of_its_outage(self):
         query = "SELECT name FROM setting WHERE name LIKE 'served-since:%'"
@@ -242,7 +242,7 @@ class Lenient(CopyTest):
     def assertNamed(self, commands, merge=MERGE):
         self.assertEqual(self.report()["leniencies"],
                          [{"leniency": merge.what, "on-aws": merge.aws, "commands": commands}])
-        self.assertIn(f"localhsm accepts {merge.what}. On AWS, {merge.aws}.", self.estate.log())
+        self.assertIn(f"{merge.what} {merge.aws}", self.estate.log())
 
     def test_a_migration_merges_and_says_so(self):
         self.begin("off")

@@ -85,7 +85,7 @@ TRIGGERS = {
     "SPELLING": ("keys", "wrap rsa-oaep data wrapping --hash-function sha256 --mgf sha256",
                  "invalid value 'sha256' for '--mgf"),
     "PROGRAM_NAME": ("hsm2m", "lists_users 'cloudhsm-cli user list'", "unrecognized subcommand 'cloudhsm-cli'"),
-    "DOLLAR_QUOTES": ("hsm2m", "lists_users \"user \\$'list'\"", "Strict mode refuses"),
+    "DOLLAR_QUOTES": ("hsm2m", "lists_users \"user \\$'list'\"", "Strict mode rejects"),
     "SESSION_EXIT": ("hsm2m", r"! lists_users $'exit\nuser list'", "unrecognized subcommand 'exit'"),
     "CONFIG_OPTION": ("hsm2m", "lists_users 'user list' --config $CONFIG", "unexpected argument '--config'"),
     "CONFIG_VARIABLE": ("hsm2m", "cp $CONFIG named; configure-cli -a 10.9.9.9; "
@@ -158,10 +158,10 @@ class Leniencies(LabTest):
             with self.subTest(name):
                 estate, row = self.estate(recipe, "off"), LENIENCIES[name]
                 self.assertWorks(estate, commands)
-                self.assertEqual(logs(estate).count(f"localhsm accepts {row.what}. On AWS, {row.aws}."), 1)
+                self.assertEqual(logs(estate).count(f"{row.what} {row.aws}"), 1)
                 report = estate.lab_command("report").data
                 self.assertEqual(report["leniencies"], [{"leniency": row.what, "on-aws": row.aws, "commands": 1}])
-                doubt = f"localhsm assumes that AWS accepts {row.what}."
+                doubt = f"{row.what} {row.aws}"
                 self.assertEqual({"guess": doubt, "commands": 1} in report["guesses"],
                                  row.is_doubtful)
 
@@ -170,7 +170,7 @@ class Leniencies(LabTest):
             with self.subTest(name):
                 estate = self.estate(recipe, "on")
                 self.assertFails(estate, commands, refusal)
-                self.assertIn(f"Strict mode refuses {LENIENCIES[name].what}.", logs(estate))
+                self.assertIn(f"Strict mode rejects this. {LENIENCIES[name].what}", logs(estate))
                 self.assertEqual(estate.lab_command("report").data["leniencies"], [])
 
     def test_strict_takes_what_aws_takes(self):
@@ -211,7 +211,7 @@ class Leniencies(LabTest):
                               ("CERTIFICATE_TIME", "localhsm clock advance --by 3653d"),
                               ("CERTIFICATE_TIME", "localhsm clock set --time 2001-01-01")):
             with self.subTest(mistake):
-                estate, refusal = self.estate("hsm2m", "off"), f"Strict mode refuses {LENIENCIES[name].what}"
+                estate, refusal = self.estate("hsm2m", "off"), f"Strict mode rejects this. {LENIENCIES[name].what}"
                 self.assertWorks(estate, f"{mistake}; p11 --list-objects; localhsm doctor | grep 'not in strict mode'")
                 estate.lab_command("set", "strict", "on")
                 self.assertFails(estate, "p11 --list-objects", "CKR_")
@@ -282,9 +282,9 @@ class Leniencies(LabTest):
             estate.lab_command("set", "strict", "on")
             session.write("cloudhsm-cli user list")
             session.must("user list")
-        self.assertEqual([logs(estate).count(text) for text in ("localhsm accepts", "Strict mode refuses")], [1, 1])
+        self.assertEqual([logs(estate).count(text) for text in ("set strict on", "Strict mode rejects")], [1, 1])
         page = estate.run("localhsm", "report", "--output", "text", check=True).stdout
-        self.assertIn(f"{LENIENCIES['PROGRAM_NAME'].what} (2 commands)", " ".join(page.split()))
+        self.assertIn(f"{LENIENCIES['PROGRAM_NAME'].aws} (2 commands)", " ".join(page.split()))
 
     def test_a_client_that_stays_logged_in_is_not_idle(self):
         estate = self.estate("hsm1", "on")
@@ -296,7 +296,7 @@ class Leniencies(LabTest):
         estate = self.estate("hsm1", "off")
         result = run(estate, "des3 encrypt encrypt on encrypt decrypt off encrypt")
         self.assertEqual(result.stdout.split(), ["works", "works", "refused", "works", "works"], str(result))
-        self.assertEqual(logs(estate).count("localhsm accepts"), 1)
+        self.assertEqual(logs(estate).count("set strict on"), 1)
 
 
 if __name__ == "__main__":

@@ -113,8 +113,8 @@ START_TEST(a_new_row_has_names)
 	ck_assert_str_eq(rehearsal.journal.commands[0].guesses,
 	    "WRAP_PATH\nlenient: DES3_IN_FIPS\nlenient: SESSION_EXIT");
 	ck_assert_str_eq(rehearsal.guesses.at[0].text, guess_text(GUESS_WRAP_PATH));
-	(void)snprintf(doubt, sizeof(doubt), "localhsm assumes that AWS accepts %s.",
-	    leniency_of(LENIENCY_SESSION_EXIT)->what);
+	(void)snprintf(doubt, sizeof(doubt), "%s %s", leniency_of(LENIENCY_SESSION_EXIT)->what,
+	    leniency_of(LENIENCY_SESSION_EXIT)->aws);
 	ck_assert_str_eq(rehearsal.guesses.at[1].text, doubt);
 	ck_assert_ptr_eq(rehearsal.leniencies.at[0].leniency, leniency_of(LENIENCY_DES3_IN_FIPS));
 	ck_assert_str_eq(rehearsal.leniencies.at[0].text, leniency_of(LENIENCY_DES3_IN_FIPS)->what);
