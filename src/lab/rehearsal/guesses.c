@@ -14,7 +14,7 @@
 /* A doubtful leniency is a guess, too. Beside a sentence, earlier releases stored this as well. */
 static const char *const doubts[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) NULL,
-#define DOUBTFUL(name, what, aws) "localhsm assumes that AWS accepts " what ".",
+#define DOUBTFUL(name, what, aws) what " " aws,
 #include "base/leniencies.def"
 };
 

@@ -5,6 +5,7 @@
 #include "lab/rehearsal/private.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define SPAN_MAX 32
 
@@ -19,10 +20,12 @@ static void put_leniencies(struct page *page, const struct met_list *leniencies)
 		const struct met_guess *met = &leniencies->at[i];
 
 		page_say(page, "%s", met->text);
+		/* Earlier releases stored a phrase instead of a sentence. */
+		if (met->leniency)
+			page_say(page, "%s %s", strcmp(met->text, met->leniency->what) == 0 ? "" : ".",
+			    met->leniency->aws);
 		if (met->count > 0)
 			page_say(page, " (%zu %s)", COUNTED(met->count, "command"));
-		if (met->leniency)
-			page_say(page, ". On AWS, %s", met->leniency->aws);
 		page_end_block(page, PAGE_ITEM);
 	}
 }
