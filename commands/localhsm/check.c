@@ -8,13 +8,14 @@
 #include "cli/reply.h"
 #include "commands/common/complete.h"
 #include "commands/localhsm/app.h"
+#include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
 #include "localhsm/cluster-name.h"
 #include "localhsm/config.h"
 
 #include <string.h>
 
-enum option { OPT_LISTS, OPT_CLUSTER_ID, OPT_FAIL_ON, OPT_IGNORE, OPT_OUTPUT };
+enum option { OPT_INVENTORY, OPT_LISTS, OPT_CLUSTER_ID, OPT_FAIL_ON, OPT_IGNORE, OPT_OUTPUT };
 
 static const struct option_choice thresholds[] = {
     [SEVERITY_ADVICE] = {"advice", "Fail for any finding"},
@@ -27,11 +28,8 @@ static const struct option_choice thresholds[] = {
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_JUNIT};
 
 static const struct option_spec options[] = {
-    [OPT_LISTS] = {.name = "lists",
-	.type = OPTION_PATH,
-	.metavar = "DIR",
-	.help = "Check the inventory of real clusters in this directory instead of the simulated "
-		"clusters"},
+    INVENTORY_OPTIONS(OPT_INVENTORY, 0,
+	"Check the inventory of real clusters in this directory instead of the simulated clusters"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
@@ -58,17 +56,23 @@ static const struct example examples[] = {
     {"Report each rule as a test case in a CI system", "check --output junit"},
 };
 
+static int check(const struct args *args, struct error *err)
+{
+	return inventory_option_check(args, OPT_INVENTORY, err);
+}
+
 static int examine(
     struct host *host, const struct args *args, struct check_report *report, struct error *err)
 {
 	struct check_request request = {.cluster_id = args_text(args, OPT_CLUSTER_ID)};
+	const char *inventory = inventory_option_path(args, OPT_INVENTORY);
 	struct error failure = ERROR_INIT;
 	struct cluster_choice choice;
 	int rc;
 
-	if (args_has(args, OPT_LISTS))
-		return check_lists(args_text(args, OPT_LISTS), host->ports.now(host->ports.context),
-		    &request, report, err);
+	if (inventory)
+		return check_lists(
+		    inventory, host->ports.now(host->ports.context), &request, report, err);
 	rc = host_open_estate(host, false, err);
 	if (rc == 0)
 		rc = estate_resolve_name(host->estate, &choice, &request.cluster_id, err);
@@ -136,7 +140,8 @@ const struct command command_check = {
     .description =
 	"Checks clusters for problems that can lock you out, lose keys, or break applications. By "
 	"default, it checks every cluster in the estate (your simulated AWS account). With "
-	"--lists, it checks an inventory of real clusters that you saved with the collect script. "
+	"--inventory, it checks an inventory of real clusters that you saved with the collect "
+	"script. "
 	"The command doesn't log in or change anything. The rules are listed in "
 	"localhsm-check(1).\n\nEach finding has a severity: critical, warning, or advice. The exit "
 	"status is 1 if there is a critical finding, or if there are no clusters to check. Use "
@@ -175,5 +180,6 @@ const struct command command_check = {
     .is_text = output_is_text,
     .progress = "Checking the clusters",
     .section = {"RULES", write_rules},
+    .check = check,
     .run = run,
 };

@@ -274,7 +274,7 @@ static void note_scope(struct checker *checker)
 		cannot_check(checker,
 		    "This cluster is a twin (a local replica with dummy keys), so it "
 		    "doesn't have all the properties of the real cluster. To check the "
-		    "real cluster, run 'localhsm check --lists DIR' on its inventory.");
+		    "real cluster, run 'localhsm check --inventory DIR' on its inventory.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)
