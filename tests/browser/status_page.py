@@ -176,7 +176,7 @@ class PageTest(lab.LabTest):
         self.assertEqual(rows(), before)
         self.assertEqual(self.browser.text("#live"), "Live")
         self.server.terminate()
-        self.browser.wait_for_text("#live", "The server does not answer.")
+        self.browser.wait_for_text("#live", "The server is not responding.")
         self.assertIn(self.cluster, self.browser.text("#map"))
 
     def test_only_the_token_from_its_own_origin_is_served(self):
