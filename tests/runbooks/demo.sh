@@ -23,7 +23,7 @@ grep -q 'output of the compiler' failed.txt || fail "the log is not shown: $(cat
 
 step 'the demo is short, shows the main commands, and leaves nothing behind'
 fake_build 0
-sh "$checkout/scripts/demo" >short.txt 2>&1 || fail "$(cat short.txt)"
+CLOUDHSM_CONFIG_FILENAME=/readers/own.cfg sh "$checkout/scripts/demo" >short.txt 2>&1 || fail "$(cat short.txt)"
 lines=$(wc -l <short.txt)
 ((lines <= 120)) || fail "the demo has $lines lines"
 same 'the main commands, in order' 'user create,user create,key import pem,key wrap rsa-aes,key replicate' \
