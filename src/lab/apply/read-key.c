@@ -156,7 +156,8 @@ static int reject_number(const struct declared_key *key, const char *member, uin
 	if (!key->material_member)
 		return place_refuse_member(&key->place, member, err, "%s", reason);
 	return place_refuse_member(&key->place, key->material_member, err,
-	    "the %s value of the material is %" PRIu64 ", but %s", member, number, reason);
+	    "the material's %s is %" PRIu64 ", but %s",
+	    key->type == KEY_RSA ? member : "length in bytes", number, reason);
 }
 
 static int check_size(

@@ -7,9 +7,23 @@
 #include <string.h>
 
 #define MATERIAL_FILE_MAX ((size_t)64 * 1024)
+#define HEX_DIGITS_MIN 32
 
 enum material_source { FROM_TEXT, FROM_VARIABLE, FROM_FILE, SOURCES };
 static const char *const sources[SOURCES] = {"material", "material-env", "material-file"};
+
+/*
+ * Test vectors are usually published in hexadecimal, which is also valid base64 and would silently
+ * become a different key. Real base64 of this length almost never looks like hexadecimal, except
+ * that zero bytes are encoded as "A".
+ */
+static bool looks_hexadecimal(const char *text)
+{
+	const size_t len = strspn(text, "0123456789abcdefABCDEF");
+
+	return len >= HEX_DIGITS_MIN && strcspn(text, "0123456789") < len &&
+	       text[len + strspn(text + len, " \r\n")] == '\0';
+}
 
 static int decode(const struct place *place, const char *member, const char *text,
     struct secret *material, struct error *err)
@@ -17,7 +31,14 @@ static int decode(const struct place *place, const char *member, const char *tex
 	struct bytes plain = BYTES_INIT;
 	int rc = 0;
 
-	if (!bytes_from_base64(&plain, text, strlen(text)))
+	if (looks_hexadecimal(text))
+		rc = place_refuse_member(place, member, err,
+		    "the material must be base64, but it appears to be hexadecimal. Convert it "
+		    "with 'xxd -r -p | base64'");
+	else if (strstr(text, "-----BEGIN"))
+		rc = place_refuse_member(place, member, err,
+		    "the material must be base64. Save a PEM key in a file, and use material-file");
+	else if (!bytes_from_base64(&plain, text, strlen(text)))
 		rc = place_refuse_member(place, member, err, "the material must be base64");
 	else if (bytes_failed(&plain) || secret_set(material, plain.data, plain.len) != 0)
 		rc = error_raise(err, ERR_MEMORY);

@@ -141,6 +141,8 @@ class KnownKeyTest(ApplyTest):
             openssl pkey -in ec.pem -aes128 -passout pass:secret -out encrypted.pem""")
         for key, message in (
                 (secret_key("aes", {"material": "?"}), "material: the material must be base64"),
+                (secret_key("aes", {"material": bytes(range(16)).hex()}), "appears to be hexadecimal"),
+                (key_pair("ec", {"material": self.estate.read("ec.pem").decode()}), "use material-file"),
                 (secret_key("aes", {"material": ""}), "material: the material is empty"),
                 (secret_key("aes", {"material": encode(AES_KEY + b"\n")}), "is 17, but it must be 16, 24 or 32"),
                 (secret_key("aes", {"material": encode(AES_KEY), "key-length-bytes": 32}), "material has 16 bytes"),
