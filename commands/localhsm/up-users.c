@@ -18,7 +18,7 @@ static int read_user(const struct secret *value, struct lab_user *user, struct e
 
 	if (rc == ERR_CREDENTIALS)
 		return error_raise(
-		    err, ERR_LAB, "Give a username, a colon and a password: NAME:PASSWORD");
+		    err, ERR_LAB, "Specify the username and password in the form NAME:PASSWORD");
 	if (rc == 0)
 		rc = user_name_normalise(name, user->name, err);
 	free(name);
@@ -31,18 +31,20 @@ static int check_name_is_free(const struct up_users *users, size_t index, struct
 	char admin[USERNAME_MAX + 1];
 
 	if (strcmp(name, "admin") == 0 || strcmp(name, "app_user") == 0)
-		return error_raisef(
-		    err, ERR_LAB, "Every cluster has a user %s. Choose another name", name);
+		return error_raisef(err, ERR_LAB,
+		    "The username '%s' is reserved for a built-in user. Choose another name", name);
 	for (unsigned i = 2; i <= users->admins; i++) {
 		lab_admin_name(i, admin);
 		if (strcmp(name, admin) == 0)
-			return error_raisef(
-			    err, ERR_LAB, "--admins makes a user %s. Choose another name", name);
+			return error_raisef(err, ERR_LAB,
+			    "--admins already creates a user named '%s'. Choose another name",
+			    name);
 	}
 	for (size_t i = 0; i < index; i++) {
 		if (strcmp(users->at[i].name, name) == 0)
 			return error_raisef(err, ERR_LAB,
-			    "Number %zu has the same username. Choose another name", i + 1);
+			    "Crypto user number %zu has the same username. Choose another name",
+			    i + 1);
 	}
 	return 0;
 }
