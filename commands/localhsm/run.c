@@ -116,8 +116,7 @@ static int check(const struct args *args, struct error *err)
 	if (!args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_MODE))
 		return error_raise(err, ERR_USAGE,
 		    "'--mode' requires '--crypto-user <NAME:PASSWORD>', because it sets the mode "
-		    "of "
-		    "the cluster that is created for that user");
+		    "of the cluster that is created for that user");
 	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_APPLY))
 		return error_raise(err, ERR_USAGE,
 		    "'--crypto-user' can't be used with '--apply'. Declare the cluster and its "
@@ -137,9 +136,8 @@ static void warn_of_empty_estate(const struct run *run)
 		context_warn(run->context,
 		    "--strict runs the command on an empty estate, not on yours. To create a "
 		    "cluster, add --crypto-user NAME:PASSWORD or --apply FILE. To use a copy of "
-		    "your "
-		    "estate, run 'localhsm snapshot save FILE' and add --snapshot FILE. To silence "
-		    "this warning, add --fresh");
+		    "your estate, run 'localhsm snapshot save FILE' and add --snapshot FILE. To "
+		    "silence this warning, add --fresh");
 }
 
 static bool is_temporary(const struct run *run)
@@ -386,10 +384,9 @@ const struct command command_run = {
 	"If the command fails, run prints each distinct error that the PKCS #11, JCE, and OpenSSL "
 	"libraries returned to it, with the number of occurrences, the cause, and the fix. It also "
 	"prints warnings about keys that permit no operation, and about searches that missed a "
-	"key. "
-	"This summary goes to standard error, and is limited to the 15 most frequent errors and "
-	"the "
-	"first 5 warnings.\n\n"
+	"key. This summary goes to standard error, and is limited to 15 errors and 5 warnings. The "
+	"most frequent errors come first, except for those that an earlier failure often causes, "
+	"such as CKR_USER_ALREADY_LOGGED_IN.\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
 	"loopback interface. In that namespace, sudo works only for root, and a shared estate can "
 	"be reached only through a Unix socket. If the system doesn't allow namespaces, run prints "

@@ -17,9 +17,15 @@
 /* The file stops growing at this size, so that an application's retry loop can't fill the disk. */
 #define DIAGNOSTICS_SIZE_MAX (64L << 20)
 
+enum diagnostic_kind {
+	DIAGNOSTIC_ERROR,
+	DIAGNOSTIC_SECONDARY_ERROR, /* usually the consequence of another failure, or ignored */
+	DIAGNOSTIC_WARNING,
+};
+
 /* No field is NULL, and no field may contain a secret. */
 struct diagnostic {
-	bool is_error;
+	enum diagnostic_kind kind;
 	const char *library; /* "PKCS #11" */
 	const char *failure; /* "C_SignInit returned CKR_FUNCTION_FAILED"; empty for a warning */
 	const char *cause;

@@ -9,18 +9,25 @@
 
 #include "base/attributes.h"
 
+#include <stdbool.h>
+
 struct application;
 struct connection;
 struct error;
 struct key_filter;
 
+struct failed_call {
+	const char *name;   /* of the function or operation, or NULL if it is unknown */
+	const char *result; /* the name of the return code, or NULL if there is none */
+	bool is_secondary;  /* such errors usually follow from another failure, or are ignored */
+};
+
 /*
  * Reports a call that failed. The caller writes the log, because each library has its own format.
- * call is the name of the function or request, and result is the name of its return code, or NULL.
  * The error's text is the cause, and its hint is the fix.
  */
 void application_report_error(
-    struct application *application, const char *call, const char *result, const struct error *err);
+    struct application *application, const struct failed_call *call, const struct error *err);
 
 /*
  * Logs and reports something that may make the application fail, although no call failed. The

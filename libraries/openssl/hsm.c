@@ -358,7 +358,7 @@ static void advise(struct error *err)
 static int report_failure(void *failure, struct error *err UNUSED)
 {
 	application_lock(&application);
-	application_report_error(&application, "request", NULL, failure);
+	application_report_error(&application, &(struct failed_call){.name = NULL}, failure);
 	application_unlock(&application);
 	return 0;
 }

@@ -164,7 +164,7 @@ static struct result refuse_secret(const struct key_view *key, CK_ATTRIBUTE_TYPE
 		    SECRET_ATTRIBUTE ", even if the key's CKA_SENSITIVE is false. " WRAP_INSTEAD
 				     ".",
 		    attribute_name(type).text);
-	return refuse_read(
+	return refuse_harmless(
 	    CKR_ATTRIBUTE_SENSITIVE, SECRET_ATTRIBUTE FIX WRAP_INSTEAD, attribute_name(type).text);
 }
 
@@ -252,10 +252,10 @@ struct result attribute_read(
 	const struct rule *rule = find_rule(type);
 
 	if (!rule)
-		return refuse_read(CKR_ATTRIBUTE_TYPE_INVALID, "CloudHSM keys don't have %s",
+		return refuse_harmless(CKR_ATTRIBUTE_TYPE_INVALID, "CloudHSM keys don't have %s",
 		    attribute_name(type).text);
 	if (!contains(rule->readable, key->type, key->class))
-		return refuse_read(CKR_ATTRIBUTE_TYPE_INVALID, "%ss don't have %s%s",
+		return refuse_harmless(CKR_ATTRIBUTE_TYPE_INVALID, "%ss don't have %s%s",
 		    key_kind_name(key->type, key->class).text, attribute_name(type).text,
 		    other_half(rule->readable, key->type, key->class));
 	return append(key, type, rule->form, value);

@@ -174,7 +174,7 @@ struct result store_read(const struct session *session, CK_OBJECT_HANDLE object,
 	if (!is_ok(result))
 		return result;
 	if (rule == N_ATTRIBUTES)
-		return refuse_read(
+		return refuse_harmless(
 		    CKR_ATTRIBUTE_TYPE_INVALID, UNKNOWN_ATTRIBUTE, attribute_name(type).text);
 	given = find_pair(&certificate->attributes, type, &len);
 	if (given)

@@ -39,7 +39,8 @@ static struct result initialize(const CK_C_INITIALIZE_ARGS *args, bool is_initia
 	if (is_initialized)
 		return refuse(CKR_CRYPTOKI_ALREADY_INITIALIZED,
 		    "The library is already initialized" FIX
-		    "Call C_Initialize only once in each process");
+		    "Call C_Initialize only once in each process, or ignore this return code, as "
+		    "most language bindings do");
 	return module_open();
 }
 
@@ -64,10 +65,12 @@ EXPORTED_CALL C_Initialize(void *args)
 	return result_code(result);
 }
 
-static struct result finalize(struct result entered, const void *reserved)
+static struct result finalize(bool is_initialized, const void *reserved)
 {
-	if (!is_ok(entered))
-		return entered;
+	/* Language bindings finalize once for each wrapper object, and ignore the result. */
+	if (!is_initialized)
+		return refuse_harmless(
+		    CKR_CRYPTOKI_NOT_INITIALIZED, "The library is not initialized in this process");
 	if (reserved)
 		return refuse(CKR_ARGUMENTS_BAD, "pReserved is not NULL" FIX "Set it to NULL");
 	module_close();
@@ -83,7 +86,7 @@ EXPORTED_CALL C_Finalize(void *reserved)
 	if (crypto_context_is_gone())
 		return CKR_OK;
 	before = crypto_context_enter();
-	code = call_leave(__func__, before, finalize(call_enter(CALL_EXCLUSIVE), reserved));
+	code = call_leave(__func__, before, finalize(call_lock(CALL_EXCLUSIVE), reserved));
 	if (code == CKR_OK)
 		crypto_context_end();
 	return code;

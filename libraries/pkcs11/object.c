@@ -256,8 +256,11 @@ struct result object_delete(struct session *session, CK_OBJECT_HANDLE handle)
 
 /* Finding */
 
-/* The engine looks for a label, an id and a class by itself; the rest is compared key by key. */
-#define CONDITIONS_MAX 3
+/*
+ * The engine searches by label, ID, and class. Other attributes are compared key by key. The fourth
+ * condition is for explain_absence.
+ */
+#define CONDITIONS_MAX 4
 
 struct search {
 	struct key_condition conditions[CONDITIONS_MAX];
@@ -367,8 +370,7 @@ static struct result search_keys(
 	    !guess_holds(GUESS_PKCS11_SEARCH_BEFORE_LOGIN))
 		return refuse(CKR_USER_NOT_LOGGED_IN,
 		    "No user is logged in, and --guess PKCS11_SEARCH_BEFORE_LOGIN makes a search "
-		    "fail in "
-		    "that case" FIX "Call C_Login before you search");
+		    "fail in that case" FIX "Call C_Login before you search");
 	/* Certificates need no login. */
 	if (hides_keys(session, (enum error_code)rc) ||
 	    (rc == ERR_USER_REQUIRED && template_is_certificate(&(struct wanted){template, count})))
@@ -419,6 +421,7 @@ static void explain_absence(const struct session *session, struct search *search
 {
 	const bool is_named = search->label[0] != '\0' || search->has_id;
 	const CK_ATTRIBUTE *label = template_find(&(struct wanted){template, count}, CKA_LABEL);
+	const CK_ATTRIBUTE *token = template_find(&(struct wanted){template, count}, CKA_TOKEN);
 
 	if (label && label->ulValueLen > 0 && memchr(label->pValue, 0, label->ulValueLen)) {
 		application_warn(&module.application, LOG_MODULE,
@@ -435,15 +438,17 @@ static void explain_absence(const struct session *session, struct search *search
 		    attribute_name(search->near_miss_difference).text);
 		return;
 	}
-	for (CK_ULONG i = 0; i < count; i++) {
-		const CK_ATTRIBUTE *wanted = &template[i];
-
-		if (wanted->type == CKA_TOKEN) {
-			if (wanted->ulValueLen > 0 && *(const CK_BBOOL *)wanted->pValue == CK_FALSE)
-				return;
-		} else if (wanted->type != CKA_CLASS && !is_named) {
+	for (CK_ULONG i = 0; i < count && !is_named; i++) {
+		if (template[i].type != CKA_CLASS && template[i].type != CKA_TOKEN)
 			return;
-		}
+	}
+	/* A hidden token key doesn't explain a search for session keys, but a similar label does.
+	 */
+	if (token && token->ulValueLen > 0 && *(const CK_BBOOL *)token->pValue == CK_FALSE) {
+		if (!is_named)
+			return;
+		search->conditions[search->count++] = (struct key_condition){
+		    .attribute = ATTR_TOKEN, .text = "false", .number = false};
 	}
 	application_explain_empty_search(&module.application, session_connection(session),
 	    &(struct key_filter){search->conditions, search->count});

@@ -103,7 +103,8 @@ static const struct {
     {ERR_ATTRIBUTE_VALUE, "Remove the attribute from the template, or change its value"},
     {ERR_KEY_SIZE, "Use a key of a supported size"},
     {ERR_KEY_NUMBERS,
-	"Check the key material in the template. Integers must be unsigned and big-endian"},
+	"Import a key of a supported type and size. If yours is supported, check that the "
+	"template's integers are unsigned and big-endian"},
     {ERR_KEY_TYPE_MISMATCH, "Use a key whose type and class match the mechanism"},
     {ERR_DATA_LENGTH,
 	"Check the length of the input. Mechanisms such as CKM_ECDSA and CKM_RSA_PKCS_PSS expect a "
@@ -216,6 +217,13 @@ void log_error(const struct error *err)
 	record_cause(&fitted, false);
 }
 
+/* When a test fails before it cleans up, the tests that follow get these codes. */
+static bool is_secondary(CK_RV code)
+{
+	return code == CKR_USER_ALREADY_LOGGED_IN || code == CKR_CRYPTOKI_ALREADY_INITIALIZED ||
+	       code == CKR_SESSION_HANDLE_INVALID || code == CKR_OPERATION_ACTIVE;
+}
+
 void log_return(const char *name, struct result result)
 {
 	const CK_RV code = result_code(result);
@@ -229,8 +237,9 @@ void log_return(const char *name, struct result result)
 	(void)snprintf(line, sizeof(line), "%s failed, returning 0x%08lx", name, code);
 	write_line(line, "", "");
 	if (!latest.is_harmless)
-		application_report_error(
-		    &module.application, name, return_code_name(code).text, &latest.cause);
+		application_report_error(&module.application,
+		    &(struct failed_call){name, return_code_name(code).text, is_secondary(code)},
+		    &latest.cause);
 }
 
 struct result refuse_handle(CK_RV code, uint64_t handle)

@@ -42,10 +42,10 @@ struct NAMED_MEMBERS_ONLY result {
 void log_cause(const char *format, ...) PRINTF_LIKE(1, 2);
 
 /*
- * Like refuse, for an attribute that C_GetAttributeValue can't return. Applications routinely probe
- * for attributes, so this is neither logged nor reported as an error.
+ * Like refuse, for a failure that applications routinely cause and ignore, such as reading an
+ * attribute that a key doesn't have. It is neither logged nor reported as an error.
  */
-#define refuse_read(code, ...)                                                                     \
+#define refuse_harmless(code, ...)                                                                 \
 	(log_harmless_cause("" __VA_ARGS__), (struct result){.logged_code = (code)})
 void log_harmless_cause(const char *format, ...) PRINTF_LIKE(1, 2);
 

@@ -232,7 +232,8 @@ struct result session_login(
 	if (connection_role(connection) != ROLE_NONE)
 		return refuse(CKR_USER_ALREADY_LOGGED_IN,
 		    "A user is already logged in, and all sessions of a slot share one login" FIX
-		    "Log in only once, or call C_Logout first");
+		    "Log in only once, or call C_Logout first. In a test suite, an earlier test "
+		    "may have failed before it closed its session");
 	if (!pin)
 		return refuse_null("pPin");
 	if (secret_set(&text, pin, len) != 0)

@@ -464,7 +464,8 @@ struct result template_kind(const struct wanted *wanted, enum key_type *type, en
 		return refuse(CKR_FUNCTION_FAILED,
 		    "A CKO_CERTIFICATE can be created only with C_CreateObject, and only if "
 		    "certificate storage is enabled" FIX
-		    "Run {configure-setting} --enable-certificate-storage.");
+		    "Run {configure-setting} --enable-certificate-storage or, in estate.json, set "
+		    "\"certificate-storage\" to true.");
 	result = given ? read_class(given, class) : refuse_missing(CKA_CLASS);
 	if (!is_ok(result))
 		return result;

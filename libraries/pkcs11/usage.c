@@ -52,10 +52,9 @@ static void warn_if_unusable(const struct key_view *key)
 	if (missing.len > 0)
 		application_warn(&module.application, LOG_MODULE,
 		    "The %s %s%s%s permits no operation%s, because these usage attributes are "
-		    "false: "
-		    "%s. Unlike SoftHSM, CloudHSM does not set them to true by default. Set the "
-		    "ones "
-		    "that you need in the key's template or, for an existing token key, with "
+		    "false: %s. Unlike SoftHSM, CloudHSM does not set them to true by default. Set "
+		    "the ones that you need in the key's template or, for an existing token key, "
+		    "with "
 		    "'cloudhsm-cli key set-attribute'.",
 		    key_kind_name(key->type, key->class).text, has_label ? "\"" : "without a label",
 		    key->label, has_label ? "\"" : "",

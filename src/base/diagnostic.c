@@ -11,15 +11,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define KIND_ERROR "error"
-#define KIND_WARNING "warning"
+static const char *const kinds[] = {[DIAGNOSTIC_ERROR] = "error",
+    [DIAGNOSTIC_SECONDARY_ERROR] = "secondary",
+    [DIAGNOSTIC_WARNING] = "warning"};
 
 static void format_line(const struct diagnostic *diagnostic, struct bytes *line)
 {
 	const char *const fields[] = {
 	    diagnostic->library, diagnostic->failure, diagnostic->cause, diagnostic->fix};
 
-	bytes_append_text(line, diagnostic->is_error ? KIND_ERROR : KIND_WARNING);
+	bytes_append_text(line, kinds[diagnostic->kind]);
 	for (size_t i = 0; i < ARRAY_LENGTH(fields); i++) {
 		bytes_append_char(line, '\t');
 		visible_append_line(line, fields[i]);
@@ -48,12 +49,18 @@ bool diagnostic_parse(char *line, struct diagnostic *diagnostic)
 {
 	const char *kind = strsep(&line, "\t");
 
-	diagnostic->is_error = strcmp(kind, KIND_ERROR) == 0;
 	diagnostic->library = strsep(&line, "\t");
 	diagnostic->failure = strsep(&line, "\t");
 	diagnostic->cause = strsep(&line, "\t");
 	diagnostic->fix = strsep(&line, "\n");
 	/* If the disk was full, a line may lack its end, and the next line may follow directly. */
-	return line && !strchr(diagnostic->fix, '\t') &&
-	       (diagnostic->is_error || strcmp(kind, KIND_WARNING) == 0);
+	if (!line || strchr(diagnostic->fix, '\t'))
+		return false;
+	for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {
+		if (strcmp(kind, kinds[i]) == 0) {
+			diagnostic->kind = (enum diagnostic_kind)i;
+			return true;
+		}
+	}
+	return false;
 }

@@ -14,9 +14,11 @@
 #include <string.h>
 
 #define CALL_TEXT_SIZE 128
+/* The usual hint says how to turn off strict mode, which doesn't fix the application. */
 #define STRICT_FIX                                                                                 \
-	"Change the application so that it doesn't depend on this behavior, or turn off strict "   \
-	"mode."
+	"Change the application so that it doesn't make this request. localhsm accepts the "       \
+	"request "                                                                                 \
+	"if strict mode is off, but AWS might not."
 
 static const char *library_name(const struct application *application)
 {
@@ -72,20 +74,22 @@ static void add_to_journal(
 }
 
 void application_report_error(
-    struct application *application, const char *call, const char *result, const struct error *err)
+    struct application *application, const struct failed_call *call, const struct error *err)
 {
-	const bool needs_strict_fix = err->code == ERR_STRICT && err->hint[0] == '\0';
-	char failure[CALL_TEXT_SIZE];
+	char failure[CALL_TEXT_SIZE] = "An operation failed";
 
-	if (result)
-		(void)snprintf(failure, sizeof(failure), "%s returned %s", call, result);
-	else
-		(void)snprintf(failure, sizeof(failure), "The '%s' operation failed", call);
-	tell_run(application, (struct diagnostic){.is_error = true,
-				  .failure = failure,
-				  .cause = err->text,
-				  .fix = needs_strict_fix ? STRICT_FIX : err->hint});
-	add_to_journal(application, call, err);
+	if (call->result)
+		(void)snprintf(
+		    failure, sizeof(failure), "%s returned %s", call->name, call->result);
+	else if (call->name)
+		(void)snprintf(failure, sizeof(failure), "The '%s' operation failed", call->name);
+	tell_run(application,
+	    (struct diagnostic){
+		.kind = call->is_secondary ? DIAGNOSTIC_SECONDARY_ERROR : DIAGNOSTIC_ERROR,
+		.failure = failure,
+		.cause = err->text,
+		.fix = err->code == ERR_STRICT ? STRICT_FIX : err->hint});
+	add_to_journal(application, call->name ? call->name : "request", err);
 }
 
 /* Returns false if the message was seen before, or if the limit on warnings has been reached. */
@@ -105,7 +109,9 @@ static bool is_new_warning(struct application *application, const char *message)
 
 static void warn_run(const struct application *application, const char *message)
 {
-	tell_run(application, (struct diagnostic){.failure = "", .cause = message, .fix = ""});
+	tell_run(application,
+	    (struct diagnostic){
+		.kind = DIAGNOSTIC_WARNING, .failure = "", .cause = message, .fix = ""});
 }
 
 void application_warn(

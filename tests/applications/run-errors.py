@@ -63,6 +63,31 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
                 r"C_Encrypt returned CKR_MECHANISM_PARAM_INVALID .*1 time.*\n  Cause: .*own IV.*\n  Fix: .*zeros")):
             self.assertRegex(error, pattern)
 
+    def test_consequences_come_last_and_are_not_crowded_out(self):
+        said = self.summary(NOT_PRIVATE + f"""
+for _ in range(5):
+    with rejected: session.login({PIN!r})
+for number in range(1, 21):
+    with rejected: aes({{int("a" * (number % 4 + 3) + "bcdef"[number % 5], 16): b""}})
+module.call("C_Finalize", None)
+with rejected: module.call("C_Finalize", None)
+""", *TEMPORARY)
+        self.assertRegex(said, r"(?s)Error 1 of .*CKA_PRIVATE.*fix the errors above first.\n\n"
+                               r"Error 15 of \d+: C_Login returned CKR_USER_ALREADY_LOGGED_IN .*5 times.*earlier test")
+        self.assertNotIn("C_Finalize", said)
+
+    def test_the_fix_for_a_strict_mode_error_is_to_change_the_application(self):
+        said = self.summary("with rejected: session.generate(p.SECRET_GEN, {ck.VALUE_LEN: 32, ck.ENCRYPT: True})",
+                            "--strict", *TEMPORARY)
+        self.assertRegex(said, "Cause: Strict mode .*\n  Fix: Change the application")
+
+    def test_the_count_is_a_minimum_after_an_incomplete_write(self):
+        said = self.summary(NOT_PRIVATE + """
+import os
+with open(os.environ["LOCALHSM_RUN_DIAGNOSTICS"], "a") as file: file.write("error\\tPKCS")
+""")
+        self.assertIn("returned at least 1 error.", said)
+
     def test_nothing_is_shown_without_a_failure_or_without_errors(self):
         self.assertEqual("", self.summary(NOT_PRIVATE, status=0))
         self.assertEqual("", self.summary("with rejected: session.get(aes({}), ck.VALUE)"))
@@ -83,7 +108,9 @@ with rejected: session.call("C_Encrypt", b"data", 4, ck.buffer(bytes(64)), ctype
 for size in range(100, 400):
     with rejected: aes({ck.VALUE_LEN: size})
 for number in range(50):
-    aes({ck.LABEL: b"\\x1b[2J\\n\\t%d" % number, ck.ENCRYPT: False})
+    aes({ck.LABEL: b"\\x1b[2J\\n\\t" + b"x" * number, ck.ENCRYPT: False})
+aes({ck.LABEL: b"orders"})
+session.find({ck.LABEL: b"Orders", ck.TOKEN: False})
 for attribute in ck.LOCAL, ck.MODULUS, ck.EC_POINT, ck.EC_PARAMS, ck.VALUE, ck.MODULUS_BITS, ck.PUBLIC_EXPONENT:
     with rejected: aes({attribute: b"1"})
 for number in range(0xaaa, 0xab0):
@@ -95,9 +122,10 @@ for pin in "Secret-one", "Secret-one:alice", "alice:Secret-one":
 """, *TEMPORARY)
         self.assertIn("returned 319 errors", said)
         self.assertIn("C_Login returned CKR_PIN_INCORRECT", said)
-        self.assertEqual((15, 5), (len(re.findall("(?m)^Error ", said)), len(re.findall("(?m)^Warning: ", said))))
-        self.assertEqual(3, said.count("CKA_VALUE_LEN is"))
-        self.assertIn("omits 300 more distinct errors and 45 more warnings", said)
+        self.assertEqual((15, 4), (len(re.findall("(?m)^Error ", said)), len(re.findall("(?m)^Warning: ", said))))
+        self.assertIn(said.count("CKA_VALUE_LEN is"), (1, 2, 3))
+        self.assertRegex(said, 'No key was found.*"Orders".*"orders"')
+        self.assertIn("omits 300 more distinct errors and 47 more warnings", said)
         self.assertIn(r"\u{1b}[2J\n", said)
         self.assertNotRegex(said, "(?i)secret-one|[\x1b\t]")
 

@@ -283,6 +283,20 @@ class Tools(JavaTest):
         self.assertRegex(said, r'Warning: No key was found.*"DATA".* has the label "data"')
         self.assertNotIn("Wrong-one", said)
 
+    def test_run_and_report_include_argument_checks(self):
+        self.start("hsm2m")
+        self.estate.lab_command("set", "journal", "on")
+        self.estate.run("configure-jce", "--cluster-id", self.estate.clusters["source"],
+                        "--enable-clear-key-extraction-in-software", check=True)
+        done = self.estate.run("localhsm", "run", "--network", "--", "env",
+                               *(f"{name}={value}" for name, value in sanitizers.for_java().items()),
+                               *self.words("Mistakes"), env=USER)
+        self.assertEqual(3, done.status, done.stderr)
+        self.assertRegex(done.stderr, r"returned 3 errors.\n\n"
+                         r".*'KeyPairGenerator.initialize' .*JCE, 2 times.*\n  Cause: .*1024.*\n  Fix: .*2048.*\n\n"
+                         r".*'Cipher.init' .*\n  Cause: GCM.*\n  Fix: .*128-bit tag")
+        self.assertEqual(3, self.estate.lab_command("report").data["refused"])
+
     def test_keytool_beside_dsa_keys(self):
         self.start("sdk3")
         self.estate.shell(f"key_mgmt_util singlecmd loginHSM -u CU -s alice -p {PASSWORD} genDSAKeyPair -m 2048 -l old")

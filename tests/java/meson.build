@@ -10,7 +10,7 @@ endif
 sources = []
 foreach name : ['Advised', 'AesWrapping', 'Blocks', 'Clusters', 'Codes', 'Controlled', 'Derivation', 'Ecdsa',
     'Edwards', 'Extraction', 'FirstInList', 'Gcm', 'Generation', 'Idle', 'KeyStores', 'Life', 'Load', 'Logins',
-    'Mldsa', 'Program', 'Released', 'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
+    'Mistakes', 'Mldsa', 'Program', 'Released', 'Rsa', 'RsaWrapping', 'Shared', 'Tls', 'Unapproved']
   sources += files('src' / name + '.java')
 endforeach
 class_path = ':'.join([jce[0].full_path()] + bouncy_castle)

@@ -48,6 +48,7 @@ static const struct operation {
     {"login", NEEDS_CONNECTION, run_login},
     {"logout", NEEDS_CONNECTION, run_logout},
     {"log", NEEDS_NOTHING, run_log},
+    {"report", NEEDS_NOTHING, run_report},
     {"check-leniency", NEEDS_SESSION, run_check_leniency},
     {"is-configured", NEEDS_NOTHING, run_is_configured},
     {"open", NEEDS_SOLITUDE, run_open},
@@ -65,6 +66,13 @@ static const struct operation {
 };
 
 static pthread_rwlock_t calls = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
+
+/* Key.getEncoded() returns null in these cases, and the JDK routinely calls it for any key. */
+static bool is_harmless_read(const struct operation *operation, int rc)
+{
+	return operation->run == run_extract &&
+	       (rc == ERR_KEY_NOT_EXTRACTABLE || rc == ERR_KEY_NOT_OWNER || rc == ERR_WRAP_TRUSTED);
+}
 
 static int run_in_session(const struct operation *operation, struct call *call)
 {
@@ -90,7 +98,11 @@ static int run_in_session(const struct operation *operation, struct call *call)
 		/* The text for a failed login is known from the JCE provider. */
 		if (rc != ERR_CREDENTIALS && rc != ERR_USER_LOCKED)
 			reword_refusal(&call->err);
-		failure_report(application, operation->name, &call->err);
+		if (is_harmless_read(operation, rc))
+			ports_log(&application->host.ports, LOG_LEVEL_INFO, LOG_MODULE,
+			    "getEncoded() returns null: %s", call->err.text);
+		else
+			failure_report(application, operation->name, &call->err);
 		application_unlock(application);
 	}
 	application_note_result(application, rc);

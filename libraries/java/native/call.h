@@ -74,7 +74,7 @@ void give_text(struct call *call, const char *text);
 typedef int operation_fn(struct call *call);
 
 /* session.c */
-operation_fn run_is_configured, run_open, run_close, run_login, run_logout, run_log,
+operation_fn run_is_configured, run_open, run_close, run_login, run_logout, run_log, run_report,
     run_check_leniency;
 struct application *session_find(uint64_t number); /* NULL: it is closed */
 void session_close_all(void);

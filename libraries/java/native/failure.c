@@ -81,5 +81,5 @@ void failure_report(struct application *application, const char *operation, cons
 	failure_advise(&advised);
 	ports_log(&application->host.ports, LOG_LEVEL_ERROR, LOG_MODULE, "%s: %s%s%s", operation,
 	    advised.text, advised.hint[0] != '\0' ? error_joint(&advised) : "", advised.hint);
-	application_report_error(application, operation, NULL, &advised);
+	application_report_error(application, &(struct failed_call){.name = operation}, &advised);
 }

@@ -256,3 +256,28 @@ int run_log(struct call *call)
 	application_end(application);
 	return 0;
 }
+
+/*
+ * Reports an exception of the Java code. The arguments are the method's name, the cause, and the
+ * fix. Many checks don't belong to a provider, so the newest session's log and journal are used.
+ */
+int run_report(struct call *call)
+{
+	const char *method = take_text(call);
+	struct error rejection = ERROR_INIT;
+	struct application *application;
+	int rc;
+
+	error_raise(&rejection, ERR_LAB, take_text(call));
+	error_set_hint(&rejection, take_text(call));
+	rc = call_check(call);
+	if (rc != 0 || !sessions)
+		return rc;
+	application = &sessions->application;
+	application_begin(application);
+	application_lock(application);
+	failure_report(application, method, &rejection);
+	application_unlock(application);
+	application_end(application);
+	return 0;
+}

@@ -23,7 +23,8 @@
 #define DIAGNOSTICS_FILE "diagnostics"
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
-#define VARIANTS_SHOWN 3 /* errors that differ only in a number, such as a key size */
+#define SECONDARY_ERRORS_RESERVED 3 /* of ERRORS_SHOWN */
+#define VARIANTS_SHOWN 3            /* diagnostics that differ only in a number or a label */
 #define WARNINGS_SHOWN 5
 #define TEXT_SHOWN 600 /* bytes of one cause or fix */
 
@@ -33,6 +34,7 @@ struct group {
 	const char *identity;
 	struct diagnostic first;
 	size_t count, position;
+	bool is_shown;
 };
 
 struct group_list {
@@ -41,6 +43,7 @@ struct group_list {
 	} * items;
 	size_t count;
 	size_t occurrences;
+	const char *shown[ERRORS_SHOWN]; /* identities; fewer warnings than errors are shown */
 	size_t n_shown;
 };
 
@@ -95,10 +98,15 @@ static void append_without_handles(struct bytes *out, const char *text)
 	bytes_append_char(out, '\t');
 }
 
+static struct group_list *list_of(struct summary *summary, const struct diagnostic *diagnostic)
+{
+	return diagnostic->kind == DIAGNOSTIC_WARNING ? &summary->warnings : &summary->errors;
+}
+
 static struct group *add_group(
     struct summary *summary, const struct diagnostic *diagnostic, const char *identity)
 {
-	struct group_list *list = diagnostic->is_error ? &summary->errors : &summary->warnings;
+	struct group_list *list = list_of(summary, diagnostic);
 	struct pool *pool = &summary->pool;
 	struct group *group = pool_array(pool, 1, sizeof(*group));
 
@@ -108,9 +116,9 @@ static struct group *add_group(
 	}
 	group->identity = pool_text(pool, identity);
 	group->position = list->count;
-	group->first = (struct diagnostic){diagnostic->is_error,
-	    pool_text(pool, diagnostic->library), pool_text(pool, diagnostic->failure),
-	    pool_text(pool, diagnostic->cause), pool_text(pool, diagnostic->fix)};
+	group->first = (struct diagnostic){diagnostic->kind, pool_text(pool, diagnostic->library),
+	    pool_text(pool, diagnostic->failure), pool_text(pool, diagnostic->cause),
+	    pool_text(pool, diagnostic->fix)};
 	hash_table_add(&summary->groups, &group->link, names_hash(identity, strlen(identity)));
 	POOL_ADD(pool, list->items, list->count)->group = group;
 	return group;
@@ -140,7 +148,7 @@ static void add_diagnostic(struct summary *summary, const struct diagnostic *dia
 		group = add_group(summary, diagnostic, bytes_text(&identity));
 	if (group)
 		group->count++;
-	(diagnostic->is_error ? &summary->errors : &summary->warnings)->occurrences++;
+	list_of(summary, diagnostic)->occurrences++;
 	bytes_done(&identity);
 }
 
@@ -157,25 +165,87 @@ static int read_file(struct summary *summary, const char *path, struct error *er
 	while (!summary->pool.failed && getline(&line, &size, file) > 0) {
 		if (diagnostic_parse(line, &diagnostic))
 			add_diagnostic(summary, &diagnostic);
+		else
+			summary->is_truncated = true; /* A full disk cut the line short. */
 	}
 	if (ferror(file))
 		rc = error_raise(err, ERR_FILE_READ, path, strerror(errno));
-	summary->is_truncated = ftell(file) >= DIAGNOSTICS_SIZE_MAX;
+	summary->is_truncated |= ftell(file) >= DIAGNOSTICS_SIZE_MAX;
 	free(line);
 	(void)fclose(file);
 	return rc == 0 ? pool_check(&summary->pool, err) : rc;
 }
 
-/* Printing */
+/* Choosing what to show */
 
-static int most_frequent_first(const void *left, const void *right)
+/* Secondary errors can be the most frequent ones, but they rarely show the root cause. */
+static int most_important_first(const void *left, const void *right)
 {
 	const struct group *a = ((const struct group_entry *)left)->group;
 	const struct group *b = ((const struct group_entry *)right)->group;
 
+	if (a->first.kind != b->first.kind)
+		return COMPARE(a->first.kind, b->first.kind);
 	return a->count != b->count ? COMPARE(b->count, a->count)
 				    : COMPARE(a->position, b->position);
 }
+
+/* Skips a number, or a label in quotes or parentheses. */
+static const char *skip_value(const char *text)
+{
+	const char *end = NULL;
+
+	if (*text == '"' || *text == '(')
+		end = strchr(text + 1, *text == '"' ? '"' : ')');
+	return end ? end + 1 : text + strspn(text, "0123456789");
+}
+
+static bool is_variant(const char *text, const char *other)
+{
+	for (;; text++, other++) {
+		text = skip_value(text);
+		other = skip_value(other);
+		if (*text != *other)
+			return false;
+		if (*text == '\0')
+			return true;
+	}
+}
+
+/*
+ * Marks groups of one kind as shown, until the list has the limit. A test that tries hundreds of
+ * sizes or labels must not crowd out other problems, so each round adds one variant of each.
+ */
+static void choose(struct group_list *list, enum diagnostic_kind kind, size_t limit)
+{
+	for (size_t round = 1; round <= VARIANTS_SHOWN; round++) {
+		for (size_t i = 0; i < list->count && list->n_shown < limit; i++) {
+			struct group *group = list->items[i].group;
+			size_t variants = 0;
+
+			if (group->is_shown || group->first.kind != kind)
+				continue;
+			for (size_t j = 0; j < list->n_shown; j++)
+				variants += is_variant(list->shown[j], group->identity);
+			group->is_shown = variants < round;
+			if (group->is_shown)
+				list->shown[list->n_shown++] = group->identity;
+		}
+	}
+}
+
+static void choose_all(struct summary *summary)
+{
+	struct group_list *errors = &summary->errors;
+
+	array_sort(errors->items, errors->count, sizeof(*errors->items), most_important_first);
+	choose(errors, DIAGNOSTIC_SECONDARY_ERROR, SECONDARY_ERRORS_RESERVED);
+	choose(errors, DIAGNOSTIC_ERROR, ERRORS_SHOWN);
+	choose(errors, DIAGNOSTIC_SECONDARY_ERROR, ERRORS_SHOWN);
+	choose(&summary->warnings, DIAGNOSTIC_WARNING, WARNINGS_SHOWN);
+}
+
+/* Printing */
 
 /* Shortens the text if necessary, and ends it with a period. Prints nothing for an empty text. */
 static void print_sentences(const struct summary *summary, const char *label, const char *text)
@@ -201,23 +271,8 @@ static void print_headline(struct summary *summary)
 	}
 	print_sentences(summary, LABEL,
 	    pool_format(&summary->pool,
-		"The command failed. While it ran, the CloudHSM libraries returned %s%zu %s.%s",
-		summary->is_truncated ? "at least " : "", COUNTED(errors->occurrences, "error"),
-		errors->count > 1 ? " The most frequent errors are listed first." : ""));
-}
-
-static bool differ_only_in_numbers(const char *text, const char *other)
-{
-	static const char digits[] = "0123456789";
-
-	for (;; text++, other++) {
-		text += strspn(text, digits);
-		other += strspn(other, digits);
-		if (*text != *other)
-			return false;
-		if (*text == '\0')
-			return true;
-	}
+		"The command failed. While it ran, the CloudHSM libraries returned %s%zu %s.",
+		summary->is_truncated ? "at least " : "", COUNTED(errors->occurrences, "error")));
 }
 
 static void print_error(struct summary *summary, const struct group *group, size_t number)
@@ -232,36 +287,33 @@ static void print_error(struct summary *summary, const struct group *group, size
 	print_sentences(summary, "  Fix", group->first.fix);
 }
 
-/* A test that tries hundreds of sizes must not push all other errors out of the summary. */
 static void print_errors(struct summary *summary)
 {
-	struct group_list *errors = &summary->errors;
-	const char *shown[ERRORS_SHOWN];
-	size_t count = 0;
+	const struct group *previous = NULL;
+	size_t number = 0;
 
-	for (size_t i = 0; i < errors->count && count < ERRORS_SHOWN; i++) {
-		const struct group *group = errors->items[i].group;
-		size_t variants = 0;
+	for (size_t i = 0; i < summary->errors.count; i++) {
+		const struct group *group = summary->errors.items[i].group;
 
-		for (size_t j = 0; j < count; j++)
-			variants += differ_only_in_numbers(shown[j], group->identity);
-		if (variants >= VARIANTS_SHOWN)
+		if (!group->is_shown)
 			continue;
-		shown[count++] = group->identity;
-		print_error(summary, group, count);
+		if (previous && previous->first.kind != group->first.kind)
+			print_sentences(summary, "\n" LABEL,
+			    "Errors of the following types are often caused by an earlier failure, "
+			    "so "
+			    "fix the errors above first.");
+		print_error(summary, group, ++number);
+		previous = group;
 	}
-	errors->n_shown = count;
 }
 
-static void print_warnings(struct summary *summary)
+static void print_warnings(const struct summary *summary)
 {
-	struct group_list *warnings = &summary->warnings;
+	for (size_t i = 0; i < summary->warnings.count; i++) {
+		const struct group *group = summary->warnings.items[i].group;
 
-	while (warnings->n_shown < warnings->count && warnings->n_shown < WARNINGS_SHOWN) {
-		const struct diagnostic *warning =
-		    &warnings->items[warnings->n_shown++].group->first;
-
-		print_sentences(summary, "\nWarning", warning->cause);
+		if (group->is_shown)
+			print_sentences(summary, "\nWarning", group->first.cause);
 	}
 }
 
@@ -292,8 +344,7 @@ int run_summarize_diagnostics(
 	int rc = read_file(&summary, workspace_path(scratch, DIAGNOSTICS_FILE, path), err);
 
 	if (rc == 0 && summary.errors.count + summary.warnings.count > 0) {
-		array_sort(summary.errors.items, summary.errors.count,
-		    sizeof(*summary.errors.items), most_frequent_first);
+		choose_all(&summary);
 		print_headline(&summary);
 		print_errors(&summary);
 		print_warnings(&summary);

@@ -63,6 +63,6 @@ class Ecdsa extends Program {
                 factory.generatePrivate(map("EC_PARAMS", EcParams.EC_CURVE_PRIME256, "VALUE", withZeros))));
         refused(InvalidKeySpecException.class, "Invalid numbers",
                 () -> factory.generatePublic(new ECPublicKeySpec(new ECPoint(secret, secret), curve)));
-        refused(InvalidKeySpecException.class, "another type", () -> imported("EC", software("RSA")));
+        refused(InvalidKeySpecException.class, "a different key type", () -> imported("EC", software("RSA")));
     }
 }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.jni;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException;
 import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
@@ -17,6 +19,7 @@ import localhsm.internal.Answer;
 import localhsm.internal.Estate;
 import localhsm.internal.Native;
 import localhsm.internal.Refusal;
+import localhsm.internal.Rejection;
 import localhsm.internal.Settings;
 
 /** The connection and the login of one provider, for all threads. Applications do not use this class. */
@@ -41,6 +44,7 @@ public final class Session {
         long closed = number;
         CLEANER.register(this, () -> Native.call("close", closed));
         estate.connect(this);
+        Rejection.enable();
     }
 
     /** Runs an operation of the native library. */
@@ -104,7 +108,7 @@ public final class Session {
 
     public void login(AuthenticationStrategy credentials) throws LoginException {
         if (credentials.type != UserType.CRYPTO_USER) {
-            throw new FailedLoginException("Only a crypto user can log in to the provider");
+            throw reported(new FailedLoginException("Only a crypto user can log in to the provider"));
         }
         login(credentials.username, credentials.password);
     }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
@@ -23,7 +25,7 @@ final class AesWrapCipher extends CloudHsmCipher {
     @Override
     void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (spec != null) {
-            throw new InvalidAlgorithmParameterException("AESWrap takes only a KeyAttributesMap, to unwrap");
+            throw reported(new InvalidAlgorithmParameterException("AESWrap takes only a KeyAttributesMap, to unwrap"));
         }
     }
 

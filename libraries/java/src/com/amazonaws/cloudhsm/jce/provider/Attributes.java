@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm;
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
@@ -50,7 +52,7 @@ final class Attributes {
 
     <E extends Exception> Object require(KeyAttribute attribute, Function<String, E> exception) throws E {
         if (!values.containsKey(attribute)) {
-            throw exception.apply("The attribute " + attribute + " is required");
+            throw reported(exception.apply("The attribute " + attribute + " is required"));
         }
         return values.get(attribute);
     }
@@ -123,7 +125,8 @@ final class Attributes {
             case EC_POINT -> "ec-point=" + text(
                     value instanceof ECPoint point ? Der.element(Der.OCTET_STRING, curve().encode(point)) : value);
             case VALUE, PRIVATE_EXPONENT, PRIME_P, PRIME_Q, PRIME_EXPONENT_P, PRIME_EXPONENT_Q, CRT_COEFFICIENT ->
-                throw new InvalidKeySpecException("Keys cannot be found by the secret attribute " + attribute);
+                throw reported(new InvalidKeySpecException(
+                        "Keys cannot be found by the secret attribute " + attribute));
             default -> word(attribute) + "=" + text(value);
         };
     }

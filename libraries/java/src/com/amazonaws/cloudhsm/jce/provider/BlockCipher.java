@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.AlgorithmParameters;
 import java.security.InvalidAlgorithmParameterException;
@@ -46,14 +48,15 @@ final class BlockCipher extends CloudHsmCipher {
     void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (mode == Mode.ECB) {
             if (spec != null) {
-                throw new InvalidAlgorithmParameterException("ECB takes no parameters");
+                throw reported(new InvalidAlgorithmParameterException("ECB takes no parameters"));
             }
         } else if (spec instanceof IvParameterSpec given && given.getIV().length == block) {
             firstIv = given.getIV();
         } else if (spec == null && encrypts()) {
             firstIv = session.call("random", block).blob();
         } else {
-            throw new InvalidAlgorithmParameterException(mode + " needs an IvParameterSpec of " + block + " bytes");
+            throw reported(new InvalidAlgorithmParameterException(
+                    mode + " needs an IvParameterSpec of " + block + " bytes"));
         }
     }
 
@@ -105,7 +108,9 @@ final class BlockCipher extends CloudHsmCipher {
             return super.finish(padded);
         }
         if (mode != Mode.CTR && data.length % block != 0) {
-            throw new IllegalBlockSizeException("Invalid data length: it must be a multiple of " + block + " bytes");
+            throw reported(
+                    new IllegalBlockSizeException("Invalid data length: it must be a multiple of " + block + " bytes"),
+                    "Pad the data, or use a transformation with PKCS5Padding.");
         }
         return pads ? unpad(super.finish(data)) : super.finish(data);
     }
@@ -117,7 +122,8 @@ final class BlockCipher extends CloudHsmCipher {
             isRight = padded[padded.length - i] == count;
         }
         if (!isRight) {
-            throw badData("Decryption failed: the padding is wrong. Check the key, the IV and the transformation");
+            throw reported(badData(
+                    "Decryption failed: the padding is wrong. Check the key, the IV and the transformation"));
         }
         return Arrays.copyOf(padded, padded.length - count);
     }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
@@ -18,19 +20,21 @@ record ClearKey(Kind kind, ObjectClassType keyClass, String curve, byte[] encode
     /** A key of another provider. */
     static ClearKey of(Key key, Kind kind) throws InvalidKeyException {
         if (key == null) {
-            throw new InvalidKeyException("The key is null");
+            throw reported(new InvalidKeyException("The key is null"));
         }
         if (kind == null) {
-            throw new InvalidKeyException("HSMs do not take keys of the algorithm " + key.getAlgorithm());
+            throw reported(new InvalidKeyException("HSMs do not take keys of the algorithm " + key.getAlgorithm()));
         }
         // As with the JDK's providers, any bytes make the key of an HMAC.
         if (kind.isSecret() != key instanceof SecretKey
                 || kind != Kind.GENERIC_SECRET && kind != Kind.named(key.getAlgorithm())) {
-            throw wrongAlgorithm(key, kind);
+            throw reported(wrongAlgorithm(key, kind));
         }
         byte[] bytes = key.getEncoded();
         if (bytes == null) {
-            throw new InvalidKeyException("The key belongs to another provider, which does not give it in clear");
+            throw reported(
+                    new InvalidKeyException("The key belongs to another provider, which does not give it in clear"),
+                    "Use the key with the provider that created it.");
         }
         if (kind.isSecret()) {
             return secret(kind, new Attributes().with(KeyAttribute.VALUE, bytes));

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
@@ -135,7 +137,8 @@ abstract class CloudHsmCipher extends CipherSpi {
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         operation = mode;
         if (!operations.contains(mode)) {
-            throw new UnsupportedOperationException("This transformation cannot " + verb());
+            throw reported(new UnsupportedOperationException("This transformation cannot " + verb()),
+                    "Use a transformation that supports this operation.");
         }
         key = new UsedKey(session, given, kind);
         if (mode == Cipher.UNWRAP_MODE && spec instanceof KeyAttributesMap map) {
@@ -219,8 +222,9 @@ abstract class CloudHsmCipher extends CipherSpi {
     @Override
     protected byte[] engineWrap(Key given) throws IllegalBlockSizeException, InvalidKeyException {
         if (!(given instanceof CloudHsmKey payload) || payload.session != session) {
-            throw new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.",
-                    new InvalidKeyException("Import the key with translateKey of this provider, and wrap the result"));
+            throw reported(new InvalidKeyException("Non CloudHsm key is not supported for this cipher operation.",
+                    new InvalidKeyException("Import the key with translateKey of this provider, and wrap the result")),
+                    "Import the key with translateKey, and wrap the imported key.");
         }
         try {
             return result(key.useChecked(
@@ -236,11 +240,11 @@ abstract class CloudHsmCipher extends CipherSpi {
             throws InvalidKeyException, NoSuchAlgorithmException {
         Kind inside = Kind.named(algorithm);
         if (inside == null) {
-            throw new NoSuchAlgorithmException("HSMs have no keys of the algorithm " + algorithm);
+            throw reported(new NoSuchAlgorithmException("HSMs have no keys of the algorithm " + algorithm));
         }
         ObjectClassType keyClass = inside.isSecret() ? ObjectClassType.SECRET_KEY : ObjectClassType.PRIVATE_KEY;
         if (type != (inside.isSecret() ? Cipher.SECRET_KEY : Cipher.PRIVATE_KEY)) {
-            throw new InvalidKeyException("Unwrap " + algorithm + " keys as Cipher." + keyClass);
+            throw reported(new InvalidKeyException("Unwrap " + algorithm + " keys as Cipher." + keyClass));
         }
         return CloudHsmKey.read(session, key.useChecked(reference -> session.call("unwrap", mechanism(), reference,
                 wrapped, inside.word, Attributes.word(keyClass), unwrapped.template(inside, keyClass))));

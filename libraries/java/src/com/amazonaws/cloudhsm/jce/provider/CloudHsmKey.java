@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException;
@@ -129,6 +131,6 @@ public abstract class CloudHsmKey implements Key, Destroyable {
         if (this instanceof PublicKey) {
             return new KeyRep(KeyRep.Type.PUBLIC, getAlgorithm(), getFormat(), getEncoded());
         }
-        throw new NotSerializableException("A key in an HSM cannot be serialized. Keep its label instead");
+        throw reported(new NotSerializableException("A key in an HSM cannot be serialized. Keep its label instead"));
     }
 }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
@@ -49,7 +51,7 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
         point = null;
         setParameters(spec);
         if (!(given instanceof ECPrivateKey ec)) {
-            throw new InvalidKeyException("The key must be an EC private key");
+            throw reported(new InvalidKeyException("The key must be an EC private key"));
         }
         curve = Curve.of(ec.getParams(), InvalidKeyException::new);
         key = new UsedKey(session, given, Kind.EC);
@@ -65,19 +67,19 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
             attributes = new Attributes(x963.getKeyAttributesMap());
             sharedInfo = x963.getSharedInfo();
         } else {
-            throw new InvalidAlgorithmParameterException(hash == null
+            throw reported(new InvalidAlgorithmParameterException(hash == null
                     ? "ECDH takes a KeyAttributesMap, or no parameters"
-                    : "The agreement needs a KeyAttributesMap or an EcdhWithX963KdfParamSpec");
+                    : "The agreement needs a KeyAttributesMap or an EcdhWithX963KdfParamSpec"));
         }
     }
 
     @Override
     protected Key engineDoPhase(Key other, boolean isLast) throws InvalidKeyException {
         if (key == null || !isLast) {
-            throw new IllegalStateException("Call init, and then doPhase once, with lastPhase true");
+            throw reported(new IllegalStateException("Call init, and then doPhase once, with lastPhase true"));
         }
         if (!(other instanceof ECPublicKey peer) || Curve.of(peer.getParams(), InvalidKeyException::new) != curve) {
-            throw new InvalidKeyException("The other key must be an EC public key on " + curve.word);
+            throw reported(new InvalidKeyException("The other key must be an EC public key on " + curve.word));
         }
         point = curve.encode(peer.getW());
         return null;
@@ -85,7 +87,7 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
 
     private void requirePhase() {
         if (point == null) {
-            throw new IllegalStateException("Call doPhase first");
+            throw reported(new IllegalStateException("Call doPhase first"));
         }
     }
 
@@ -94,7 +96,8 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
         requirePhase();
         Kind kind = Kind.named(algorithm);
         if (kind == null || !kind.isSecret()) {
-            throw new NoSuchAlgorithmException("The algorithm must be AES, DESede or GenericSecret, not " + algorithm);
+            throw reported(new NoSuchAlgorithmException(
+                    "The algorithm must be AES, DESede or GenericSecret, not " + algorithm));
         }
         int length = attributes.length(kind, InvalidKeyException::new);
         Object[] kdf = hash == null ? new Object[] {0, Hash.SHA1.name()} : new Object[] {1, hash.name()};
@@ -106,7 +109,8 @@ final class CloudHsmKeyAgreement extends KeyAgreementSpi {
 
     private void requireClearSecret() {
         if (hash != null) {
-            throw new UnsupportedOperationException("The secret stays in the HSM. Call generateSecret(\"AES\")");
+            throw reported(new UnsupportedOperationException(
+                    "The secret stays in the HSM. Call generateSecret(\"AES\")"));
         }
         requirePhase();
     }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
@@ -45,7 +47,7 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
 
     private Key generate(ObjectClassType keyClass, byte[] encoded, KeySpec spec) throws InvalidKeySpecException {
         if (kind == Kind.ML_DSA) {
-            throw new InvalidKeySpecException("ML-DSA keys cannot be imported");
+            throw reported(new InvalidKeySpecException("ML-DSA keys cannot be imported"));
         }
         ClearKey clear = encoded != null
                 ? ClearKey.fromEncoding(kind, keyClass, encoded, InvalidKeySpecException::new)
@@ -54,7 +56,7 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
         // To the HSM, Ed25519 keys and those on other curves are of one type.
         if (key.facts.kind() != kind) {
             session.call("discard", key.facts.reference());
-            throw new InvalidKeySpecException(ClearKey.wrongAlgorithm(key, kind).getMessage());
+            throw reported(new InvalidKeySpecException(ClearKey.wrongAlgorithm(key, kind).getMessage()));
         }
         return key;
     }
@@ -81,8 +83,9 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
         if (spec instanceof ECPrivateKeySpec ec) {
             return numbers.with(KeyAttribute.EC_PARAMS, ec.getParams()).with(KeyAttribute.VALUE, ec.getS());
         }
-        throw new InvalidKeySpecException("The key cannot be made from " + (spec == null ? null : spec.getClass())
-                + ". Use a KeyAttributesMap, X509EncodedKeySpec for a public key, or PKCS8EncodedKeySpec");
+        throw reported(new InvalidKeySpecException(
+                "The key cannot be made from " + (spec == null ? null : spec.getClass())
+                + ". Use a KeyAttributesMap, X509EncodedKeySpec for a public key, or PKCS8EncodedKeySpec"));
     }
 
     private ClearKey fromNumbers(ObjectClassType keyClass, Attributes given) throws InvalidKeySpecException {
@@ -113,7 +116,7 @@ final class CloudHsmKeyFactory extends KeyFactorySpi {
             return wanted.cast(whole);
         }
         if (kind == Kind.ML_DSA) {
-            throw new InvalidKeySpecException("An ML-DSA key has only an X509EncodedKeySpec");
+            throw reported(new InvalidKeySpecException("An ML-DSA key has only an X509EncodedKeySpec"));
         }
         String provider = kind == Kind.RSA ? "SunRsaSign" : "SunEC";
         KeyFactory jdk = Jdk.get(() -> KeyFactory.getInstance(kind.algorithm, provider));

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
@@ -42,7 +44,7 @@ final class CloudHsmKeyGenerator extends KeyGeneratorSpi {
     protected void engineInit(AlgorithmParameterSpec spec, SecureRandom unused)
             throws InvalidAlgorithmParameterException {
         if (!(spec instanceof KeyAttributesMap map)) {
-            throw new InvalidAlgorithmParameterException("The parameters must be a KeyAttributesMap");
+            throw reported(new InvalidAlgorithmParameterException("The parameters must be a KeyAttributesMap"));
         }
         Attributes given = new Attributes(map);
         boolean isImplied = impliedBits != 0 && given.get(KeyAttribute.SIZE) == null;

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
@@ -35,7 +37,7 @@ final class CloudHsmKeyPairGenerator extends KeyPairGeneratorSpi {
     @Override
     public void initialize(int bits, SecureRandom unused) {
         if (kind == Kind.ED25519 && bits != 255 && bits != 256) {
-            throw new InvalidParameterException("Invalid key size: Ed25519 keys have 255 bits");
+            throw reported(new InvalidParameterException("Invalid key size: Ed25519 keys have 255 bits"));
         }
         Attributes implied = new Attributes()
                 .with(KeyAttribute.EC_PARAMS, bits)
@@ -67,7 +69,7 @@ final class CloudHsmKeyPairGenerator extends KeyPairGeneratorSpi {
         if (kind == Kind.ED25519 && name.equalsIgnoreCase("Ed25519")) {
             return new Attributes();
         }
-        throw new InvalidAlgorithmParameterException("The parameters must be a KeyPairAttributesMap");
+        throw reported(new InvalidAlgorithmParameterException("The parameters must be a KeyPairAttributesMap"));
     }
 
     private <E extends Exception> void set(Attributes ofPublic, Attributes ofPrivate, Function<String, E> exception)
@@ -90,7 +92,7 @@ final class CloudHsmKeyPairGenerator extends KeyPairGeneratorSpi {
         int bits = Kind.RSA.size((Integer) given.require(KeyAttribute.MODULUS_BITS, exception), exception);
         BigInteger exponent = new BigInteger(1, (byte[]) given.require(KeyAttribute.PUBLIC_EXPONENT, exception));
         if (exponent.bitLength() > Long.SIZE) {
-            throw exception.apply("Invalid public exponent: it must have at most 64 bits");
+            throw reported(exception.apply("Invalid public exponent: it must have at most 64 bits"));
         }
         return new Object[] {"", bits, exponent};
     }

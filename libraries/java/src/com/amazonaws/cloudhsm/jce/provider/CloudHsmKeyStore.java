@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
@@ -82,7 +84,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
                     new UnrecoverableKeyException("KeyStore should return only one key for the provided " + asked);
             several.initCause(
                     new KeyStoreException(keys.size() + " keys match: " + keys.subList(0, Math.min(keys.size(), 10))));
-            throw several;
+            throw reported(several, "Give each key a unique label, or search by more attributes.");
         }
         return keys.isEmpty() ? null : keys.get(0);
     }
@@ -116,7 +118,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
             return new KeyStore.SecretKeyEntry(secretKey);
         }
         if (key != null) {
-            throw new KeyStoreException("The key store has no certificate for " + alias + ". Use getKey");
+            throw reported(new KeyStoreException("The key store has no certificate for " + alias + ". Use getKey"));
         }
         return null;
     }
@@ -194,7 +196,7 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     public synchronized void engineSetKeyEntry(String alias, Key given, char[] password, Certificate[] chain)
             throws KeyStoreException {
         if (alias == null || alias.isEmpty() || given instanceof PublicKey) {
-            throw new KeyStoreException("An entry needs an alias, and a private or secret key");
+            throw reported(new KeyStoreException("An entry needs an alias, and a private or secret key"));
         }
         UsedKey used;
         try {
@@ -219,17 +221,18 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     private CloudHsmKey checkLabel(String alias, CloudHsmKey key) throws KeyStoreException {
         if (!alias.equals(key.facts.label())) {
-            throw new KeyStoreException("The alias " + alias + " must be the key's label, '" + key.facts.label() + "'");
+            throw reported(new KeyStoreException(
+                    "The alias " + alias + " must be the key's label, '" + key.facts.label() + "'"));
         }
         if (engineIsCertificateEntry(alias) || !labelled(alias).stream().allMatch(key::equals)) {
-            throw inUse(alias);
+            throw reported(inUse(alias));
         }
         return key;
     }
 
     private CloudHsmKey importAs(String alias, ClearKey key) throws KeyStoreException {
         if (engineContainsAlias(alias)) {
-            throw inUse(alias);
+            throw reported(inUse(alias));
         }
         key.attributes().with(KeyAttribute.LABEL, alias);
         return key.importInto(session, KeyStoreException::new);
@@ -237,13 +240,13 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
 
     @Override
     public void engineSetKeyEntry(String alias, byte[] key, Certificate[] chain) throws KeyStoreException {
-        throw new KeyStoreException("A key that is protected already cannot be set. Pass a Key");
+        throw reported(new KeyStoreException("A key that is protected already cannot be set. Pass a Key"));
     }
 
     @Override
     public synchronized void engineSetCertificateEntry(String alias, Certificate certificate) throws KeyStoreException {
         if (engineContainsAlias(alias)) {
-            throw inUse(alias);
+            throw reported(inUse(alias));
         }
         file.setCertificateEntry(encode(alias), certificate);
     }
@@ -251,7 +254,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
     @Override
     public synchronized void engineDeleteEntry(String alias) throws KeyStoreException {
         if (!engineIsCertificateEntry(alias) && engineIsKeyEntry(alias)) {
-            throw new KeyStoreException("The key store deletes only certificates. Call destroy() of the key " + alias);
+            throw reported(new KeyStoreException(
+                    "The key store deletes only certificates. Call destroy() of the key " + alias));
         }
         file.deleteEntry(encode(alias));
     }
@@ -281,7 +285,8 @@ public class CloudHsmKeyStore extends KeyStoreSpi {
         loaded.load(in, password);
         for (String alias : Collections.list(Jdk.get(loaded::aliases))) {
             if (!alias.matches("[0-9a-f]*") || alias.length() % 2 != 0) {
-                throw new IOException("The file is no CloudHSM key store. Convert it with keytool -importkeystore");
+                throw reported(new IOException(
+                        "The file is no CloudHSM key store. Convert it with keytool -importkeystore"));
             }
         }
         file = loaded;

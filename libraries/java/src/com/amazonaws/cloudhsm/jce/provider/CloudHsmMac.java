@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.security.InvalidAlgorithmParameterException;
@@ -33,7 +35,7 @@ final class CloudHsmMac extends MacSpi {
     protected void engineInit(Key given, AlgorithmParameterSpec spec)
             throws InvalidKeyException, InvalidAlgorithmParameterException {
         if (spec != null) {
-            throw new InvalidAlgorithmParameterException("The algorithm takes no parameters");
+            throw reported(new InvalidAlgorithmParameterException("The algorithm takes no parameters"));
         }
         message.clear();
         // An HMAC also takes an AES key of the HSM. A software key of any algorithm becomes a generic secret.
@@ -56,7 +58,8 @@ final class CloudHsmMac extends MacSpi {
     protected byte[] engineDoFinal() {
         byte[] data = message.take();
         if (hash != null && data.length > hash.hmacLimit) {
-            throw new InternalException(CloudHsmCipher.tooLong(data.length, "Hmac" + hash, hash.hmacLimit));
+            throw reported(new InternalException(CloudHsmCipher.tooLong(data.length, "Hmac" + hash, hash.hmacLimit)),
+                    "Hash the data first, and compute the HMAC of the hash.");
         }
         return key.use(reference -> session.call("cipher", mechanism, "sign", reference, data)).blob();
     }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
@@ -33,8 +35,8 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
         } else if (spec instanceof SecretKeySpec key) {
             attributes = new Attributes().with(KeyAttribute.VALUE, key.getEncoded());
         } else {
-            throw new InvalidKeySpecException(
-                    "The specification must be a KeyAttributesMap, a SecretKeySpec or an AesCmacKdfParameterSpec");
+            throw reported(new InvalidKeySpecException(
+                    "The specification must be a KeyAttributesMap, a SecretKeySpec or an AesCmacKdfParameterSpec"));
         }
         attributes.require(KeyAttribute.VALUE, InvalidKeySpecException::new);
         return (SecretKey) ClearKey.secret(kind, attributes).importInto(session, InvalidKeySpecException::new);
@@ -55,12 +57,13 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
 
     static byte[] encodingOf(Key key, Kind kind) throws InvalidKeySpecException {
         if (key == null || Kind.named(key.getAlgorithm()) != kind) {
-            throw new InvalidKeySpecException("The key's algorithm must be " + kind.algorithm);
+            throw reported(new InvalidKeySpecException("The key's algorithm must be " + kind.algorithm));
         }
         byte[] encoded = key.getEncoded();
         if (encoded == null) {
-            throw new InvalidKeySpecException("The key cannot be read in clear. It must be extractable, and needs"
-                    + " configure-jce --enable-clear-key-extraction-in-software");
+            throw reported(new InvalidKeySpecException(
+                    "The key cannot be read in clear. It must be extractable, and needs"
+                    + " configure-jce --enable-clear-key-extraction-in-software"));
         }
         return encoded;
     }
@@ -68,7 +71,7 @@ final class CloudHsmSecretKeyFactory extends SecretKeyFactorySpi {
     @Override
     protected KeySpec engineGetKeySpec(SecretKey key, Class<?> wanted) throws InvalidKeySpecException {
         if (wanted == null || !wanted.isAssignableFrom(SecretKeySpec.class)) {
-            throw new InvalidKeySpecException("A secret key has only a SecretKeySpec");
+            throw reported(new InvalidKeySpecException("A secret key has only a SecretKeySpec"));
         }
         return new SecretKeySpec(encodingOf(key, kind), kind.algorithm);
     }

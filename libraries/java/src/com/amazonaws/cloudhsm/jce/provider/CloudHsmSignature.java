@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.security.AlgorithmParameters;
@@ -107,7 +109,7 @@ class CloudHsmSignature extends SignatureSpi {
     @Override
     protected void engineSetParameter(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (spec != null) {
-            throw new InvalidAlgorithmParameterException("The algorithm takes no parameters");
+            throw reported(new InvalidAlgorithmParameterException("The algorithm takes no parameters"));
         }
     }
 
@@ -119,12 +121,12 @@ class CloudHsmSignature extends SignatureSpi {
     @Override
     @Deprecated
     protected void engineSetParameter(String parameter, Object value) {
-        throw new InvalidParameterException("The algorithm has no parameter " + parameter);
+        throw reported(new InvalidParameterException("The algorithm has no parameter " + parameter));
     }
 
     @Override
     @Deprecated
     protected Object engineGetParameter(String parameter) {
-        throw new InvalidParameterException("The algorithm has no parameter " + parameter);
+        throw reported(new InvalidParameterException("The algorithm has no parameter " + parameter));
     }
 }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import java.math.BigInteger;
 import java.security.AlgorithmParameters;
@@ -37,7 +39,8 @@ enum Curve {
                 return curve;
             }
         }
-        throw exception.apply("The curve (EC_PARAMS) must be secp224r1, secp256r1, secp256k1, secp384r1 or secp521r1");
+        throw reported(exception.apply(
+                "The curve (EC_PARAMS) must be secp224r1, secp256r1, secp256k1, secp384r1 or secp521r1"));
     }
 
     private boolean is(Object given) {

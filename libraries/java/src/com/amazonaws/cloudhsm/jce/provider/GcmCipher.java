@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.nio.ByteBuffer;
 import java.security.AlgorithmParameters;
@@ -42,10 +44,14 @@ final class GcmCipher extends CloudHsmCipher {
             return;
         }
         if (!(spec instanceof GCMParameterSpec gcm) || gcm.getTLen() != 8 * TAG_LENGTH) {
-            throw new InvalidAlgorithmParameterException("GCM needs a GCMParameterSpec with a tag of 128 bits");
+            throw reported(
+                    new InvalidAlgorithmParameterException("GCM needs a GCMParameterSpec with a tag of 128 bits"),
+                    "Use a 128-bit tag, which is the only length that CloudHSM supports.");
         }
         if (!encrypts() && gcm.getIV().length != IV_LENGTH) {
-            throw new InvalidAlgorithmParameterException("The IV must be the 12 bytes of getIV() after the encryption");
+            throw reported(new InvalidAlgorithmParameterException(
+                    "The IV must be the 12 bytes of getIV() after the encryption"),
+                    "The HSM generates the IV. Call getIV() after you encrypt, and store the result.");
         }
         iv = encrypts() ? null : gcm.getIV();
     }
@@ -67,10 +73,11 @@ final class GcmCipher extends CloudHsmCipher {
     byte[] finish(byte[] data) throws IllegalBlockSizeException, BadPaddingException {
         int length = data.length - (encrypts() ? 0 : TAG_LENGTH);
         if (length < 0) {
-            throw badData("Decryption failed: the data is shorter than its tag");
+            throw reported(badData("Decryption failed: the data is shorter than its tag"));
         }
         if (length > MESSAGE_MAX) {
-            throw new IllegalBlockSizeException(tooLong(length, "AES-GCM", MESSAGE_MAX));
+            throw reported(new IllegalBlockSizeException(tooLong(length, "AES-GCM", MESSAGE_MAX)),
+                    "Split the data into smaller messages, or encrypt it in software with a data key.");
         }
         return super.finish(data);
     }
@@ -83,7 +90,7 @@ final class GcmCipher extends CloudHsmCipher {
     @Override
     protected void engineUpdateAAD(byte[] input, int offset, int count) {
         if (pending.length() > 0) {
-            throw new IllegalStateException("Call updateAAD before the first update");
+            throw reported(new IllegalStateException("Call updateAAD before the first update"));
         }
         aad.add(input, offset, count);
     }

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import java.security.InvalidAlgorithmParameterException;
 import java.security.MessageDigest;
 import java.security.spec.AlgorithmParameterSpec;
@@ -41,7 +43,8 @@ enum Hash {
                 return hash;
             }
         }
-        throw new InvalidAlgorithmParameterException("The parameters must have "
-                + (named == null ? "a hash from SHA-1 to SHA-512" : named.algorithm) + ", and MGF1 with the same hash");
+        throw reported(new InvalidAlgorithmParameterException("The parameters must have "
+                + (named == null ? "a hash from SHA-1 to SHA-512" : named.algorithm) + ", and MGF1 with the same hash"),
+                "Specify the same hash function for the digest and for MGF1.");
     }
 }

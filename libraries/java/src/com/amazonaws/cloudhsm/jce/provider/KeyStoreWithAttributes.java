@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
@@ -35,7 +37,7 @@ public class KeyStoreWithAttributes extends KeyStore {
 
     public static KeyStoreWithAttributes getInstance(String type, Provider provider) throws KeyStoreException {
         if (!(provider instanceof CloudHsmProvider ours) || ours.getService("KeyStore", type) == null) {
-            throw new KeyStoreException(type + " not found");
+            throw reported(new KeyStoreException(type + " not found"));
         }
         return new KeyStoreWithAttributes(new CloudHsmKeyStore(ours.session), provider, type);
     }
@@ -50,13 +52,14 @@ public class KeyStoreWithAttributes extends KeyStore {
     public List<Key> getKeys(KeySpec spec)
             throws InvalidKeySpecException, KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException {
         if (!keys.isLoaded()) {
-            throw new KeyStoreException("Uninitialized keystore");
+            throw reported(new KeyStoreException("Uninitialized keystore"));
         }
         if (spec instanceof KeyReferenceSpec reference) {
             return keys.find(List.of("key-reference=0x" + Long.toHexString(reference.getKeyReferenceValue())));
         }
         if (!(spec instanceof KeyAttributesMap map)) {
-            throw new InvalidKeySpecException("The specification must be a KeyAttributesMap or a KeyReferenceSpec");
+            throw reported(new InvalidKeySpecException(
+                    "The specification must be a KeyAttributesMap or a KeyReferenceSpec"));
         }
         try {
             return keys.find(new Attributes(map).filter());

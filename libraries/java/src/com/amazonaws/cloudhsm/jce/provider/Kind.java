@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import java.util.Locale;
 import java.util.function.Function;
@@ -51,7 +53,9 @@ enum Kind {
     <E extends Exception> int size(int bits, Function<String, E> exception) throws E {
         int size = this == RSA ? bits : this == DESEDE && bits == 168 ? 24 : bits / 8;
         if (bits % 8 != 0 || !Native.callAlone("has-size", word, size).flag()) {
-            throw exception.apply("Invalid key size: HSMs have no " + algorithm + " keys of " + bits + " bits");
+            throw reported(
+                    exception.apply("Invalid key size: HSMs have no " + algorithm + " keys of " + bits + " bits"),
+                    "Use a size that CloudHSM supports, such as 256 bits for AES or 2048 bits for RSA.");
         }
         return size;
     }

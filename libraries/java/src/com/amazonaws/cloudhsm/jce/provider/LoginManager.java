@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.FailedLoginException;
 import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
@@ -45,12 +47,13 @@ final class LoginManager {
     void login(CallbackHandler given) throws LoginException {
         if (source != null) {
             // The service spells it so.
-            throw new IllegalStateException("Explict login unavailable using system credentials.",
-                    new LoginException("HSM_USER and HSM_PASSWORD are set in " + source + ". Unset them to log in"));
+            throw reported(new IllegalStateException("Explict login unavailable using system credentials.",
+                    new LoginException("HSM_USER and HSM_PASSWORD are set in " + source + ". Unset them to log in")),
+                    "Don't call login(), or unset HSM_USER and HSM_PASSWORD.");
         }
         CallbackHandler handler = given != null ? given : defaultHandler;
         if (handler == null) {
-            throw new LoginException("There is no CallbackHandler. Pass one to login or setCallbackHandler");
+            throw reported(new LoginException("There is no CallbackHandler. Pass one to login or setCallbackHandler"));
         }
         PasswordCallback pin = new PasswordCallback("user:password", false);
         AuthenticationStrategyCallback strategy = new AuthenticationStrategyCallback();
@@ -88,7 +91,8 @@ final class LoginManager {
         char[] password = Arrays.copyOfRange(pin, Math.min(colon + 1, pin.length), pin.length);
         try {
             if (colon == pin.length) {
-                throw new FailedLoginException("The CallbackHandler must set a password of the form user:password");
+                throw reported(new FailedLoginException(
+                        "The CallbackHandler must set a password of the form user:password"));
             }
             session.login(new String(pin, 0, colon), password);
         } finally {

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.InvalidKeyException;
 import java.security.Key;
@@ -16,7 +18,7 @@ final class MldsaSignature extends CloudHsmSignature {
     @Override
     void begin(Key given, String purpose) throws InvalidKeyException {
         if (!(given instanceof CloudHsmKey key) || !key.facts.parameter().startsWith(algorithm)) {
-            throw new InvalidKeyException("The key must be an " + algorithm + " key in the HSM");
+            throw reported(new InvalidKeyException("The key must be an " + algorithm + " key in the HSM"));
         }
         super.begin(given, purpose);
     }

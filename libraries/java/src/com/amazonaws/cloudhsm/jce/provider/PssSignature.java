@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.AlgorithmParameters;
 import java.security.InvalidAlgorithmParameterException;
@@ -33,17 +35,19 @@ final class PssSignature extends CloudHsmSignature {
 
     private void requireParameters() throws SignatureException {
         if (parameters == null) {
-            throw new SignatureException("RSASSA-PSS needs parameters. Call setParameter with a PSSParameterSpec");
+            throw reported(new SignatureException(
+                    "RSASSA-PSS needs parameters. Call setParameter with a PSSParameterSpec"));
         }
     }
 
     @Override
     protected void engineSetParameter(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (!(spec instanceof PSSParameterSpec pss) || pss.getTrailerField() != 1) {
-            throw new InvalidAlgorithmParameterException("The parameters must be a PSSParameterSpec with trailer 1");
+            throw reported(new InvalidAlgorithmParameterException(
+                    "The parameters must be a PSSParameterSpec with trailer 1"));
         }
         if (hasData) {
-            throw new InvalidAlgorithmParameterException("Set the parameters before the first update");
+            throw reported(new InvalidAlgorithmParameterException("Set the parameters before the first update"));
         }
         Hash hash = Hash.of(pss.getDigestAlgorithm(), pss.getMGFAlgorithm(), pss.getMGFParameters(), named);
         set(hash, pss.getSaltLength());

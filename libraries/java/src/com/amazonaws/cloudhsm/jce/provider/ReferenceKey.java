@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import java.math.BigInteger;
 import java.security.PrivateKey;
@@ -54,8 +56,8 @@ final class ReferenceKey implements PrivateKey {
     static <E extends Exception> void refuse(Kind kind, byte[] pkcs8, Function<String, E> exception) throws E {
         BigInteger number = privateNumber(kind, pkcs8).clearBit(OVERSIZE_BIT);
         if (number.signum() > 0 && number.bitLength() <= Long.SIZE) {
-            throw exception.apply("The key is only a reference to a key in an HSM. "
-                    + "Get that key from a key store of the type CloudHSM");
+            throw reported(exception.apply("The key is only a reference to a key in an HSM. "
+                    + "Get that key from a key store of the type CloudHSM"));
         }
     }
 

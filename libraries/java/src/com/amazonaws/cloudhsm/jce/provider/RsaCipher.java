@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import java.security.AlgorithmParameters;
 import java.security.InvalidAlgorithmParameterException;
@@ -50,7 +52,7 @@ final class RsaCipher extends CloudHsmCipher {
     void setParameters(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
         if (padding == Padding.RAW || padding == Padding.PKCS) {
             if (spec != null) {
-                throw new InvalidAlgorithmParameterException("This padding takes no parameters");
+                throw reported(new InvalidAlgorithmParameterException("This padding takes no parameters"));
             }
         } else if (spec == null) {
             hash = named == null ? Hash.SHA1 : named;
@@ -58,7 +60,8 @@ final class RsaCipher extends CloudHsmCipher {
                 && oaep.getPSource() instanceof PSource.PSpecified label && label.getValue().length == 0) {
             hash = Hash.of(oaep.getDigestAlgorithm(), oaep.getMGFAlgorithm(), oaep.getMGFParameters(), named);
         } else {
-            throw new InvalidAlgorithmParameterException("The parameters must be an OAEPParameterSpec without a label");
+            throw reported(new InvalidAlgorithmParameterException(
+                    "The parameters must be an OAEPParameterSpec without a label"));
         }
     }
 

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.Session;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import java.security.InvalidKeyException;
@@ -25,7 +27,7 @@ final class UsedKey {
         own = key instanceof CloudHsmKey ours && ours.session == session ? ours : null;
         foreign = own == null ? ClearKey.of(key, kind) : null;
         if (own != null && own.facts.kind() != kind) {
-            throw ClearKey.wrongAlgorithm(key, kind);
+            throw reported(ClearKey.wrongAlgorithm(key, kind));
         }
     }
 

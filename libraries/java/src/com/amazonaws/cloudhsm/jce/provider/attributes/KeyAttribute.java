@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm;
 import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
 import java.security.spec.ECParameterSpec;
@@ -61,7 +63,8 @@ public enum KeyAttribute {
             }
             names.add(type.getSimpleName());
         }
-        throw new AddAttributeException("The attribute " + this + " takes a value of type " + String.join(" or ", names)
-                + ", not " + (value == null ? "null" : value.getClass().getSimpleName()));
+        throw reported(new AddAttributeException(
+                "The attribute " + this + " takes a value of type " + String.join(" or ", names)
+                + ", not " + (value == null ? "null" : value.getClass().getSimpleName())));
     }
 }

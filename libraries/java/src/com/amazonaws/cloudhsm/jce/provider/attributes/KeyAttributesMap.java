@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
+import static localhsm.internal.Rejection.reported;
+
 import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.KeySpec;
@@ -13,7 +15,7 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
     /** Returns the value that the attribute had, or null. */
     public Object put(KeyAttribute attribute, Object value) throws AddAttributeException {
         if (attribute == null) {
-            throw new AddAttributeException("The attribute is null");
+            throw reported(new AddAttributeException("The attribute is null"));
         }
         attribute.check(value);
         return values.put(attribute, value instanceof byte[] bytes ? bytes.clone() : value);
