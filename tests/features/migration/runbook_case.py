@@ -115,6 +115,7 @@ def owner_of(key):
 
 class RunbookTest(LabTest):
     strict = "off"
+    other = None  # The ID of an unrelated cluster that exists from the start, if there is one.
 
     def make_estate(self, inventory=None, directory=None):
         """A new estate, from an inventory or from the lists in a directory."""
@@ -267,7 +268,7 @@ class RunbookTest(LabTest):
         """The one cluster that the script has made."""
         region = self.plan["destination"]["region"]
         made = [cluster for cluster in self.aws("cloudhsmv2", "describe-clusters", region=region)["Clusters"]
-                if cluster["ClusterId"] != SOURCE]
+                if cluster["ClusterId"] not in (SOURCE, self.other)]
         self.assertEqual([(cluster["State"], len(cluster["Hsms"])) for cluster in made], [("ACTIVE", 2)])
         return made[0]["ClusterId"]
 
