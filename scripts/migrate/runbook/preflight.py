@@ -19,7 +19,7 @@ def check_source_identity(source: Cluster, mode: str, report: Report) -> bool:
     actual = hashlib.sha256("".join(source.description.certificate.split()).encode()).hexdigest()
     if actual == source.planned.certificate_sha256:
         return True
-    if mode == "rehearsal":
+    if mode == "rehearsal" and (source.planned.certificate_sha256 or source.planned.is_twin):
         report.say("The source is a twin with dummy keys, so its key material is not compared with the plan.")
         return False
     if source.planned.certificate_sha256:
