@@ -72,10 +72,11 @@ class CertificateAuthority:
             return self.certificate
         if is_initialized(cluster) and not self.certificate.exists():
             return None
+        if self._options.dry_run:
+            self._report.say(f"Create a CA in {self._directory}, unless that directory already has one.")
+            return self.certificate
         self._report.note(f"The new cluster's CA is in {self._directory}. Every client needs customerCA.crt. Move "
                           "customerCA.key to secure storage, and don't lose it.")
-        if self._options.dry_run:
-            return self.certificate
         try:
             if not is_initialized(cluster):
                 self._provide_key()

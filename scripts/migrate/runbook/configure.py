@@ -149,11 +149,9 @@ class ClientSetup:
                 self._source.is_default = self._options.dry_run
             self._configure("add-cluster", "--cluster-id", self._destination.id, "--region", self._destination.region,
                             *self._tls_options, *(["--hsm-ca-cert", str(ca_file)] if ca_file else []))
-            notice = (f"{self._destination.id} was added to {self._config}, so cloudhsm-cli commands on this host now "
-                      "need --cluster-id.")
             if not self._options.dry_run:
-                self._report.say(notice)
-                self._report.note(notice)
+                self._report.announce(f"{self._destination.id} was added to {self._config}, so cloudhsm-cli commands "
+                                      "on this host now need --cluster-id.")
         if self._options.dry_run:
             self._destination.is_assumed = True
         else:

@@ -130,6 +130,8 @@ class CopyingRoute(BaseRoute):
             if has_finished:
                 self.temporary.notice_leftovers(self.clusters())
             else:
+                self.report.note("The script hasn't changed your keys or users on the source, so applications can "
+                                 "keep using them. Don't cut over to the destination yet.")
                 self.remove_temporary_keys()
         finally:
             self.temporary.report_leftovers(self.client.config_path)

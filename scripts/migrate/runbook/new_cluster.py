@@ -148,8 +148,9 @@ class NewCluster:
 
     def await_creation(self) -> None:
         record_cluster_id(self._cluster, self._plan, self._options)
-        self._report.note(f"The new cluster is {self._cluster.id} in {self._cluster.region}. AWS charges for each of "
-                          "its HSMs by the hour.")
+        name = "would be" if self._cluster.is_assumed else f"is {self._cluster.id}"
+        self._report.note(f"The new cluster {name} in {self._cluster.region}. AWS charges for each of its HSMs by the "
+                          "hour.")
         if self.hsm_count != self._plan.destination.hsms:
             self._report.note(f"Because of --hsms, the new cluster gets {plural(self.hsm_count, 'HSM')} instead of the "
                               f"planned {self._plan.destination.hsms}.")

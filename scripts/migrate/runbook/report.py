@@ -95,12 +95,15 @@ class Report:
         self.note(text, subject)
         self.has_failed = True
 
-    def override(self, option: str, consequence: str) -> None:
-        """Records that a command-line option has let the run pass a safety check."""
-        text = f"Overridden with {option}: {consequence}"
+    def announce(self, text: str) -> None:
+        """Prints a note now, and again in the summary."""
         if text not in self._notes:
             self.say(text)
         self.note(text)
+
+    def override(self, option: str, consequence: str) -> None:
+        """Records that a command-line option has let the run pass a safety check."""
+        self.announce(f"Overridden with {option}: {consequence}")
 
     def print_notes(self) -> None:
         for text, subjects in list(self._notes.items()):

@@ -84,6 +84,8 @@ class Results:
         self.rows = {reference: first_row(plan, planned) for reference, planned in plan.keys.items() if planned.method}
         self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
         self.keys_to_migrate = len(self.having(PENDING))
+        self.excluded_keys = sum(plan.keys[row.reference].is_excluded for row in self.having(LEFT))
+        self.unmigratable_keys = len(self.having(LEFT)) - self.excluded_keys
         self._is_dry_run = options.dry_run
         self._report = report
         self._draft = state_directory / "result.new"

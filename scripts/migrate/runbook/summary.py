@@ -50,6 +50,16 @@ def is_complete(ending: Ending, results: Results, report: Report, dry_run: bool)
     return ending is Ending.FINISHED and not report.has_failed and not any(map(results.having, unfinished))
 
 
+def describe_completion(results: Results) -> str:
+    text = f"Migration complete. Migrated {len(results.having(MIGRATED))} of {plural(len(results.rows), 'key')}."
+    if results.excluded_keys:
+        text += f" You excluded {plural(results.excluded_keys, 'key')}."
+    if results.unmigratable_keys:
+        text += (f" {plural(results.unmigratable_keys, 'key')} can't be migrated. Don't delete the source while you "
+                 "still need a key that wasn't migrated.")
+    return text
+
+
 def headline(ending: Ending, results: Results, report: Report, dry_run: bool) -> str:
     subject = "Dry run" if dry_run else "Migration"
     if ending is Ending.INTERRUPTED:
@@ -59,7 +69,7 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
     if dry_run:
         return "Dry run finished."
     if is_complete(ending, results, report, dry_run):
-        return "Migration complete."
+        return describe_completion(results)
     return "Migration incomplete. Fix the problems that this run reported, and then run the same command again."
 
 
@@ -69,7 +79,8 @@ def key_counts(results: Results, dry_run: bool) -> str:
         return (f"Nothing was changed. {plural(count[FAILED] + count[UNVERIFIED], 'key')} would fail, and the plan "
                 f"doesn't migrate {plural(count[LEFT], 'key')}.")
     return (f"Keys: {count[MIGRATED]} migrated, {count[FAILED]} failed, {count[UNVERIFIED]} not verified, "
-            f"{count[PENDING]} not finished, {count[LEFT]} excluded or can't be migrated")
+            f"{count[PENDING]} not finished, {results.excluded_keys} excluded, "
+            f"{results.unmigratable_keys} can't be migrated")
 
 
 def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results, report: Report, options: Options,
