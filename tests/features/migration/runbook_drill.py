@@ -10,6 +10,7 @@ time. LOCALHSM_TEST_FULL_SIZE=1 drills each change and each read, with more keys
 import json
 import os
 import random
+import re
 import sys
 import unittest
 
@@ -23,6 +24,17 @@ RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials
 # The trials that may be stuck, and the next step that their runs must name.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "rotate the key",
           "login:": "If the password is now correct, delete"}
+
+
+def lacks_only_optional_files(trial):
+    """The drill expects every file that a normal run writes, but two kinds of file may be missing.
+
+    collect only warns if it can't list the key stores. A second run saves its inventory in a new directory, and leaves
+    the first run's incomplete inventory as it is.
+    """
+    optional = r"/key-stores\.json" + ("|/lists-rehearsal/" if len(trial["runs"]) > 1 else "")
+    return trial["verdict"] == "silent" and all(re.match(f"the output file .*({optional})", difference["subject"])
+                                                for difference in trial["differences"])
 
 
 class DrillTest(RunbookTest):
@@ -49,7 +61,7 @@ class DrillTest(RunbookTest):
             with self.subTest(trial=name):
                 report = json.dumps(trial, indent=1)
                 self.assertEqual([run for run in trial["runs"] if run["timed-out"]], [], report)
-                if trial["verdict"] not in ("same", "recovered"):
+                if trial["verdict"] not in ("same", "recovered") and not lacks_only_optional_files(trial):
                     advice = [text for start, text in ADVICE.items() if name.startswith(start)]
                     self.assertEqual((trial["verdict"], len(advice)), ("stuck", 1), report)
                     self.assertIn(advice[0], trial["runs"][-1]["output"])
@@ -108,7 +120,7 @@ class DrillTest(RunbookTest):
         self.make_plan("--to", "kms", "--filter", "attr.label=data")
         trial, = self.drill("--only", "guess:TRUSTED_RSA").values()
         self.assertEqual(trial["verdict"], "stuck")
-        self.assertRegex(trial["runs"][-1]["output"], r"arn:aws:kms:\S+ may have no key material")
+        self.assertRegex(trial["runs"][-1]["output"], r"may have no key material.*\n +arn:aws:kms:")
 
     def test_an_hsm_that_came_with_an_internal_failure_is_removed(self):
         self.make_source()
