@@ -218,6 +218,8 @@ static const char *end_html(enum page_block last, enum page_block next)
 		return items[to];
 	case PAGE_DETAIL:
 		return details[to];
+	case PAGE_STEP:
+		return next == PAGE_STEP ? "</li>\n" : "</li>\n</ol>\n";
 	case PAGE_FACT:
 		return next == PAGE_FACT ? "</dd>\n" : "</dd>\n</dl>\n";
 	case PAGE_RAW:
@@ -241,6 +243,8 @@ static const char *begin_html(enum page_block last, enum page_block next)
 		return in_list ? "<li>" : "<ul>\n<li>";
 	case PAGE_DETAIL:
 		return last == PAGE_DETAIL ? "<li>" : "<ul>\n<li>";
+	case PAGE_STEP:
+		return last == PAGE_STEP ? "<li>" : "<ol>\n<li>";
 	case PAGE_SUBHEADING:
 		return "<h3>";
 	case PAGE_NOTE:
@@ -280,8 +284,8 @@ static bool is_list(enum page_block block)
 void page_form_between(
     enum page_form form, enum page_block last, enum page_block next, struct bytes *out)
 {
-	bool is_tight =
-	    (is_list(last) && is_list(next)) || (last == PAGE_FACT && next == PAGE_FACT);
+	bool is_tight = (is_list(last) && is_list(next)) ||
+			(last == next && (next == PAGE_FACT || next == PAGE_STEP));
 
 	if (form == PAGE_HTML) {
 		bytes_append_text(out, end_html(last, next));

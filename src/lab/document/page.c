@@ -198,7 +198,11 @@ void page_end_block(struct page *page, enum page_block block)
 		page_table_add(page);
 		return;
 	}
+	page->n_steps = block == PAGE_STEP && page->last == PAGE_STEP ? page->n_steps + 1 : 1;
 	begin_block(page, block);
+	if (block == PAGE_STEP && page->form != PAGE_HTML)
+		bytes_append_format(
+		    page->out, page->form == PAGE_TEXT ? "%3zu. " : "%zu. ", page->n_steps);
 	flush_block(page, !page->in_banner && (block == PAGE_ITEM || block == PAGE_DETAIL) ? 2 : 0);
 }
 

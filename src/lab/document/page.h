@@ -22,6 +22,7 @@ enum page_block {
 	PAGE_NOTE,   /* a paragraph in small print */
 	PAGE_ITEM,   /* of a list */
 	PAGE_DETAIL, /* of the item before */
+	PAGE_STEP,   /* an item of a numbered list */
 	PAGE_CELL,   /* of the table that is open */
 	/* Not for page_end_block: */
 	PAGE_FACT,
@@ -37,6 +38,7 @@ struct page {
 	struct bytes block;
 	enum page_block last; /* the block that was ended before */
 	bool in_banner;
+	size_t n_steps; /* the number of the last PAGE_STEP in the open list */
 	/* The table that is open. As text, its cells wait for their widths, each with its NUL. */
 	size_t n_cells, n_columns;
 	struct bytes cells;
