@@ -144,6 +144,13 @@ class KeysTest(DeclaredCase):
         self.estate.write("signature", signed["Signature"])
         self.estate.shell("printf text | openssl dgst -sha512 -prverify ec.pem -signature signature")
 
+    def test_material_that_looks_hexadecimal_is_read_as_base64(self):
+        material = "0123456789abcdef" * 4
+        self.apply(keys({"aliases": ["alias/mac"], "key-spec": "HMAC_256", "key-usage": "GENERATE_VERIFY_MAC",
+                         "material": material}))
+        mac = self.kms.generate_mac(KeyId="alias/mac", Message=b"text", MacAlgorithm="HMAC_SHA_256")["Mac"]
+        self.assertEqual(mac, hmac.digest(base64.b64decode(material), b"text", "sha256"))
+
     def test_material_comes_back_and_stays_the_same(self):
         document = keys({"aliases": ["alias/aes"], "material-env": "KEY"})
         env = {"KEY": base64.b64encode(b"k" * 32).decode()}

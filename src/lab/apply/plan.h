@@ -118,6 +118,12 @@ MUST_CHECK int apply_read_password(const struct lab_plan *plan, const struct pla
 /* Stores a JSON boolean as an enum declared_flag. For the take function of a struct json_field. */
 bool apply_take_flag(const struct json *value, void *flag);
 
+/*
+ * How to treat base64 material that looks hexadecimal. It is probably a mistake, but existing files
+ * may rely on it for KMS keys.
+ */
+enum hex_material { HEX_REJECTED, HEX_READ_AS_BASE64 };
+
 /* The fields that apply_read_material() reads, for the field table of a key. */
 #define MATERIAL_FIELDS                                                                            \
 	{"material", JSON_STRING, 0, JSON_NOWHERE},                                                \
@@ -129,7 +135,8 @@ bool apply_take_flag(const struct json *value, void *flag);
  * supplied it, or to NULL if the key has none. The caller frees material, even after a failure.
  */
 MUST_CHECK int apply_read_material(const struct lab_plan *plan, const struct place *place,
-    const struct json *object, const char **member, struct secret *material, struct error *err);
+    const struct json *object, enum hex_material hex, const char **member, struct secret *material,
+    struct error *err);
 
 /* The index of the cluster of that name, or PLAN_NONE. */
 size_t declared_find_cluster(const struct lab_plan *plan, const char *name);

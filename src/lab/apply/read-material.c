@@ -31,11 +31,7 @@ static int decode(const struct place *place, const char *member, const char *tex
 	struct bytes plain = BYTES_INIT;
 	int rc = 0;
 
-	if (looks_hexadecimal(text))
-		rc = place_refuse_member(place, member, err,
-		    "the material must be base64, but it appears to be hexadecimal. Convert it "
-		    "with 'xxd -r -p | base64'");
-	else if (strstr(text, "-----BEGIN"))
+	if (strstr(text, "-----BEGIN"))
 		rc = place_refuse_member(place, member, err,
 		    "the material must be base64. Save a PEM key in a file, and use material-file");
 	else if (!bytes_from_base64(&plain, text, strlen(text)))
@@ -47,7 +43,8 @@ static int decode(const struct place *place, const char *member, const char *tex
 }
 
 static int read_source(const struct lab_plan *plan, const struct place *place,
-    enum material_source source, const char *value, struct secret *material, struct error *err)
+    enum material_source source, const char *value, enum hex_material hex, struct secret *material,
+    struct error *err)
 {
 	const char *text = value, *member = sources[source];
 	int rc = 0;
@@ -57,6 +54,10 @@ static int read_source(const struct lab_plan *plan, const struct place *place,
 	if (!text)
 		return place_refuse_member(
 		    place, member, err, "the environment variable %s is not set", value);
+	if (source != FROM_FILE && hex == HEX_REJECTED && looks_hexadecimal(text))
+		return place_refuse_member(place, member, err,
+		    "the material must be base64, but it appears to be hexadecimal. Convert it "
+		    "with 'xxd -r -p | base64'");
 	if (source != FROM_FILE)
 		rc = decode(place, member, text, material, err);
 	else if (file_read_secret_any(value, MATERIAL_FILE_MAX, material, err) != 0)
@@ -67,7 +68,8 @@ static int read_source(const struct lab_plan *plan, const struct place *place,
 }
 
 int apply_read_material(const struct lab_plan *plan, const struct place *place,
-    const struct json *object, const char **member, struct secret *material, struct error *err)
+    const struct json *object, enum hex_material hex, const char **member, struct secret *material,
+    struct error *err)
 {
 	enum material_source source = FROM_TEXT;
 	const char *value = NULL;
@@ -84,5 +86,5 @@ int apply_read_material(const struct lab_plan *plan, const struct place *place,
 		value = text;
 	}
 	*member = value ? sources[source] : NULL;
-	return value ? read_source(plan, place, source, value, material, err) : 0;
+	return value ? read_source(plan, place, source, value, hex, material, err) : 0;
 }
