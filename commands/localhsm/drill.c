@@ -48,8 +48,9 @@ enum option {
 
 /* From DRILL_RECOVERED to DRILL_VERDICTS. */
 static const struct option_choice verdicts[] = {
-    {"recovered", "Fail if the command needs a rerun in any trial, or has a worse result"},
-    {"stuck", "Fail if the command still fails when it is rerun, or has a worse result"},
+    {"recovered", "Fail unless the command succeeds on the first attempt in every trial"},
+    {"stuck", "Fail unless the command produces the correct result in every trial, either at once "
+	      "or when it is rerun"},
     {"silent", "Fail if the command produces a wrong result, causes damage, or hangs"},
     {"lost", "Fail only if key material is lost"},
     {"never", "Report the results, but don't fail because of them"},
@@ -69,8 +70,9 @@ static const struct option_spec options[] = {
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Start each run with the resources that this JSON file declares. They are created "
-		"in an empty estate, or added to the snapshot if you also specify --snapshot"},
+	.help =
+	    "Start each run with the resources that this JSON file declares. The resources are "
+	    "created in an empty estate, or added to the snapshot if you also specify --snapshot"},
     [OPT_JOBS] = {.name = "jobs",
 	.type = OPTION_U64,
 	.metavar = "N",
@@ -395,46 +397,56 @@ static void write_details(struct bytes *text)
 	    "'unreachable' and 'throttled'.",
 
 	    "Where AWS's behavior is unconfirmed, localhsm makes an assumption, which is called a "
-	    "guess. If the baseline run relied on a guess, a trial named 'guess:NAME' simulates "
-	    "that guess being wrong. The report lists problems from these trials separately.",
+	    "guess. If the baseline run relied on a guess, a trial named 'guess:NAME' tests what "
+	    "happens if that guess is wrong. The report lists problems from these trials "
+	    "separately.",
 
-	    "Trials that pass are repeated with variations, which add a suffix to the trial's "
-	    "name. The suffix '+NAME' combines the fault with a wrong guess. The suffix '+at-once' "
-	    "reruns the command immediately, before AWS has finished its background work. The "
-	    "suffix '+rerun' makes a read request fail after the command has already succeeded "
-	    "once.",
+	    "The drill repeats trials that pass with variations, and adds a suffix to the trial's "
+	    "name for each variation. A '+NAME' trial injects the same fault, but also assumes "
+	    "that the guess called NAME is wrong. An '+at-once' trial reruns the failed command "
+	    "immediately, while background operations are still in progress. A '+rerun' trial lets "
+	    "the command succeed once, and then makes a read request fail during a second run.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
-	    "hours so that background work can finish. It reads the final state after twelve "
-	    "simulated hours. If a run appears to be waiting for key synchronization, the drill "
-	    "advances the clock by six minutes. New HSMs and clusters are ready immediately unless "
-	    "you run 'localhsm set lag realistic' before the drill.",
+	    "hours so that background operations, such as key synchronization, can finish. The "
+	    "drill examines the final state after a total of twelve simulated hours. If a run "
+	    "appears to be waiting for key synchronization, the drill advances the clock by six "
+	    "minutes. New HSMs and clusters are ready immediately unless you run 'localhsm set lag "
+	    "realistic' before the drill.",
 
-	    "The drill reports a lost key if the key exists before and after the baseline run, but "
-	    "is no longer in any cluster or in KMS after the trial. It also reports a lost key if "
-	    "the command deletes keys after saving fewer wrapped copies than it did in the "
-	    "baseline run. If both baseline runs write a nonempty file in the working directory, a "
-	    "trial that exits with status 0 must also leave that file nonempty.",
+	    "The drill reports an existing key as lost if the baseline run preserves the key, but "
+	    "the key is no longer in any cluster or in KMS after a trial. If the command exports "
+	    "keys and then deletes them, the drill also reports a loss when a trial exports fewer "
+	    "keys than the baseline run. If both baseline runs write to a file in the working "
+	    "directory, a trial fails when the command exits with status 0 but leaves that file "
+	    "missing or empty.",
 
-	    "The drill considers a password saved if it appears in the trial's private files, or "
-	    "in the command's arguments, environment, or final lines of output. If the baseline "
-	    "run stores an admin's password somewhere else, the report says so. The drill then "
-	    "treats the admin as locked out only if the command's last login attempt is rejected.",
+	    "The drill also checks that the command doesn't lose a password that it sets. A "
+	    "password counts as saved if it appears in one of the trial's files, or in the "
+	    "command's arguments, environment, or last lines of output. If the drill can't find an "
+	    "admin's password even after the baseline run, it assumes that the command stores the "
+	    "password elsewhere, and notes this in the report. In that case, the drill reports a "
+	    "lockout only if the command's last login attempt is rejected.",
 
 	    "Each trial has a private copy of your estate, client configuration, working "
-	    "directory, home directory, and script directory. Other locations, such as /etc and "
-	    "/var, are shared by all trials, and changes to them are not undone. If the system "
-	    "allows mount namespaces, the private copies are mounted over the originals, so "
-	    "absolute paths work unchanged.",
+	    "directory, home directory, and script directory. The script directory is the "
+	    "directory of a script that you name on the command line. Other locations, such as "
+	    "/etc, /var, and the directories of any scripts that your script calls, are shared by "
+	    "all trials, and changes to them are not undone. If the system allows mount "
+	    "namespaces, the private copies are mounted over the originals, so absolute paths work "
+	    "unchanged.",
 
 	    "Some systems, including Docker containers and Ubuntu 24.04, don't allow mount "
 	    "namespaces by default. On those systems, the command runs in a copy of the working "
 	    "directory, and the drill rewrites paths in its arguments and environment to point to "
-	    "the copies. Only small files near the top of the home and script directories are "
-	    "copied, and the other files are read-only. The drill uses Landlock, a Linux security "
-	    "feature, to block writes to your original files and connections to your own 'localhsm "
-	    "serve'. If Landlock is not available, the drill checks your files after each run, and "
-	    "stops if one has changed.",
+	    "the copies. From the home and script directories, the drill copies only a few hundred "
+	    "small files, starting at the top level. The command can read the remaining files, but "
+	    "must not change them. The drill uses Landlock, a Linux security feature, to block "
+	    "writes to your original files and connections to your own 'localhsm serve'. If "
+	    "Landlock is not available, the drill checks your files after each run, and stops if "
+	    "one has changed. Outside the working directory, this check is limited to about 20,000 "
+	    "files in each directory tree. Landlock can't block changes to file permissions, so "
+	    "the drill checks for those after each run too, in up to about 2,000 files per tree.",
 
 	    "The drill doesn't inject faults into signing operations on an HSM, Luna appliances, "
 	    "or localhsm's own commands, such as 'localhsm up'. It doesn't compare the command's "
@@ -462,18 +474,18 @@ const struct command command_drill = {
 	"trials. Each trial injects one fault into one request, reruns the command if it fails, "
 	"and compares the final state with the baseline.\n\nEvery run starts from a private copy "
 	"of your estate (your simulated AWS account), and has no access to your AWS credentials. "
-	"Strict mode is on, so localhsm rejects requests that AWS would reject. The working "
-	"directory, home directory, and script directory are also private, but changes to files in "
-	"other locations are not undone.\n\nEach trial has one of five results. 'same' means that "
-	"the command succeeded and the final state matches the baseline. 'recovered' means that "
-	"the command failed, but a rerun produced the correct state. 'stuck' means that the rerun "
-	"failed too, or that a run timed out. 'silent' means that the command reported success, "
-	"but the final state is wrong or an output file is missing or empty. 'lost' means that the "
-	"command destroyed the last copy of a key.\n\nBy default, the drill exits with status 1 if "
-	"any result is 'silent' or 'lost'. A 'stuck' trial fails the drill only if it timed out or "
-	"caused damage, such as a duplicate key, a deleted user, or a lost password. The drill "
-	"also exits with status 1 if a baseline run fails, or if it was unable to inject faults "
-	"into the command's requests.",
+	"The drill turns on strict mode, in which localhsm rejects requests that AWS would reject. "
+	"Every run also has private copies of the working directory, your home directory, and the "
+	"script's directory, but changes to files in other locations are not undone.\n\nEach trial "
+	"has one of five results. 'same' means that the command succeeded and the final state "
+	"matches the baseline. 'recovered' means that the command failed, but a rerun produced the "
+	"correct state. 'stuck' means that the rerun failed too, or that a run timed out. 'silent' "
+	"means that the command reported success, but the final state is wrong or an output file "
+	"is missing or empty. 'lost' means that the command destroyed the last copy of a "
+	"key.\n\nBy default, the drill exits with status 1 if any result is 'silent' or 'lost'. A "
+	"'stuck' trial fails the drill only if it timed out or caused damage, such as a duplicate "
+	"key, a deleted user, or a lost password. The drill also exits with status 1 if a baseline "
+	"run fails, or if it was unable to inject faults into the command's requests.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

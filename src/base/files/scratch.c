@@ -31,7 +31,12 @@ static int remove_entry(int parent, const char *name)
 	if (unlinkat(parent, name, 0) == 0 || unlinkat(parent, name, AT_REMOVEDIR) == 0 ||
 	    errno == ENOENT)
 		return 0;
-	failure = errno == ENOTEMPTY ? remove_contents(parent, name, "") : errno;
+	if (errno != ENOTEMPTY)
+		return errno;
+	/* A command may have left a read-only directory, as Go does in its module cache. */
+	if (faccessat(parent, name, R_OK | W_OK | X_OK, AT_EACCESS) != 0)
+		(void)fchmodat(parent, name, S_IRWXU, AT_SYMLINK_NOFOLLOW);
+	failure = remove_contents(parent, name, "");
 	return failure != 0 || unlinkat(parent, name, AT_REMOVEDIR) == 0 ? failure : errno;
 }
 

@@ -69,24 +69,21 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 		return rc;
 	error_raisef(err, ERR_RUN,
 	    "The command failed with exit status %d before any fault was injected, so the drill "
-	    "has no "
-	    "baseline to compare trials with.",
+	    "has no baseline to compare trials with.",
 	    run->status);
 	if (message)
 		error_append(
 		    err, " Its last message was \"%s\".", obstacles_quote(setup->pool, message));
 	if (is_strict_only)
 		error_append(err, " The command succeeds when strict mode is off, so it relies on "
-				  "behavior that AWS "
-				  "rejects or might reject. To reproduce the failure, run the "
-				  "command after 'localhsm "
-				  "set strict on'");
+				  "behavior that AWS rejects or might reject. To reproduce the "
+				  "failure, run the command after 'localhsm set strict on'");
 	else if (!has_started)
 		error_append(err,
 		    " This status usually means that a program was not found or is not executable");
 	else
-		error_append(err, " Make sure that the command succeeds under 'localhsm run', and "
-				  "then run the drill again");
+		error_append(err, " Make sure that the command succeeds under 'localhsm run'. %s",
+		    obstacles_suggest(setup));
 	return ERR_RUN;
 }
 
@@ -100,37 +97,51 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 	if (run->timed_out)
 		return error_raisef(err, ERR_RUN,
 		    "Before any fault was injected, the command ran for more than %u seconds or "
-		    "printed "
-		    "more than 64 MB. If it needs more time, increase --timeout. If it is waiting "
-		    "for "
-		    "input, pipe the input to the drill, or redirect standard input from /dev/null",
+		    "printed more than 64 MB. If it needs more time, increase --timeout. If it is "
+		    "waiting for input, pipe the input to the drill, or redirect standard input "
+		    "from /dev/null",
 		    setup->limit_ms / 1000);
 	if (setup->n_clean_runs > 1)
 		return error_raisef(err, ERR_RUN,
 		    "The command succeeded in the first baseline run, but failed with exit status "
-		    "%d in the "
-		    "second, although neither had a fault. It may depend on a file that all runs "
-		    "share, "
-		    "such as one in /var. Keep the command's state in the working directory",
+		    "%d in the second, although neither had a fault. It may depend on a file that "
+		    "all runs share, such as one in /var. Keep the command's state in the working "
+		    "directory",
 		    run->status);
 	return explain_status(setup, run, err);
 }
 
-/* Starts over if the first run failed to create a file in /tmp, which many programs need to do. */
-static int retry_with_public_directories(
-    struct setup *setup, struct drill_trial *run, struct error *err)
+/* Changes the isolation if that could remove an obstacle that the first baseline run met. */
+static int adapt_isolation(
+    struct setup *setup, const struct drill_run *run, bool *has_adapted, struct error *err)
 {
 	const struct obstacles obstacles = obstacles_find(setup, 0);
-	char path[PATH_MAX];
-	int rc;
 
+	*has_adapted = false;
+	if (obstacles.crosses_mounts && run->status != 0)
+		return isolation_move_temporary(setup, has_adapted, err);
 	if (obstacles.explanation || !obstacles.needs_public_directory)
 		return 0;
-	(void)trial_path(setup, 0, "", path);
-	(void)scratch_remove(&(struct scratch){.path = path});
-	setup->n_clean_runs = 0;
-	rc = landlock_allow_public(setup, err);
-	return rc == 0 ? run_next(setup, run, err) : rc;
+	return landlock_allow_public(setup, has_adapted, err);
+}
+
+/* Repeats the first baseline run after each change to the isolation. */
+static int retry_after_obstacles(struct setup *setup, struct drill_trial *run, struct error *err)
+{
+	for (;;) {
+		char path[PATH_MAX];
+		bool has_adapted;
+		int rc = adapt_isolation(setup, run->runs, &has_adapted, err);
+
+		if (rc != 0 || !has_adapted)
+			return rc;
+		(void)trial_path(setup, 0, "", path);
+		(void)scratch_remove(&(struct scratch){.path = path});
+		setup->n_clean_runs = 0;
+		rc = run_next(setup, run, err);
+		if (rc != 0)
+			return rc;
+	}
 }
 
 static int run_to_success(
@@ -139,7 +150,7 @@ static int run_to_success(
 	int rc = run_next(setup, run, err);
 
 	if (rc == 0 && setup->n_clean_runs == 1)
-		rc = retry_with_public_directories(setup, run, err);
+		rc = retry_after_obstacles(setup, run, err);
 	if (rc != 0 || run->runs[0].status == 0)
 		return rc;
 	bytes_append_text(explanation, run->runs[0].output);
@@ -209,9 +220,8 @@ static int check_ends_alike(
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
 	    "Two runs without faults produced different results (%zu %s), so the drill has no "
-	    "baseline to "
-	    "compare trials with. Labels and names can vary, but every run must create the same "
-	    "resources",
+	    "baseline to compare trials with. Labels and names can vary, but every run must create "
+	    "the same resources",
 	    COUNTED(differences.count, "difference"));
 }
 

@@ -20,8 +20,9 @@
 struct copy {
 	const struct ports *ports;
 	const char *root;
-	const char *left_out;        /* a path, or NULL */
-	const struct covers *covers; /* more that is left out, or NULL */
+	const char *left_out;                     /* a path, or NULL */
+	const struct covers *covers;              /* more that is left out, or NULL */
+	const struct private_directories *others; /* links into these lead to the copies, or NULL */
 	/* A linked file is copied, because it may be rewritten. An unreadable one is left out. */
 	bool is_client;
 	bool keeps_links;          /* links are copied unchanged */
@@ -77,30 +78,46 @@ bool copy_file(const char *from, const char *to, const struct stat *status)
 	return sent >= 0;
 }
 
-/* A link into the tree leads into the copy. One that leaves the tree keeps its target. */
+void copy_append_relative_target(struct bytes *out, const char *path, const char *target)
+{
+	for (const char *at = path + 1; (at = strchr(at, '/')) != NULL; at++)
+		bytes_append_text(out, "../");
+	bytes_append_format(out, ".%s", target);
+}
+
+/* A link to a private file leads to the file's copy. Any other link leads to the original. */
 static bool copy_link(const struct copy *copy, const char *from, const char *to)
 {
 	char target[PATH_MAX], *real = copy->keeps_links ? NULL : realpath(from, NULL);
 	const ssize_t len = readlink(from, target, sizeof(target) - 1);
 	struct bytes text = BYTES_INIT;
-	const char *inside;
+	const char *destination = real ? real : target, *inside;
 	bool is_made;
 
 	target[len > 0 ? len : 0] = '\0';
-	inside = copy->keeps_links ? NULL : path_within(copy->root, real ? real : target);
+	inside = copy->keeps_links ? NULL : path_within(copy->root, destination);
 	if (inside && target[0] != '/' && !strstr(target, "..")) {
 		bytes_append_text(&text, target);
 	} else if (inside) {
-		for (const char *at = from + strlen(copy->root) + 1; (at = strchr(at, '/')); at++)
-			bytes_append_text(&text, "../");
-		bytes_append_format(&text, ".%s", inside);
+		copy_append_relative_target(&text, from + strlen(copy->root), inside);
+	} else if (copy->others && directories_containing(copy->others, destination)) {
+		copy_append_relative_target(&text, from, destination);
 	} else {
-		bytes_append_text(&text, real ? real : target);
+		bytes_append_text(&text, destination);
 	}
 	is_made = len > 0 && !bytes_failed(&text) && symlink(bytes_text(&text), to) == 0;
 	bytes_done(&text);
 	free(real);
 	return is_made;
+}
+
+/* The command couldn't open such an entry either. An example is lost+found. */
+static bool is_inaccessible(const char *path)
+{
+	struct stat status;
+
+	return lstat(path, &status) == 0 && !S_ISLNK(status.st_mode) &&
+	       access(path, S_ISDIR(status.st_mode) ? X_OK : R_OK) != 0 && errno == EACCES;
 }
 
 static bool is_left_out(const struct copy *copy, const char *path)
@@ -110,7 +127,8 @@ static bool is_left_out(const struct copy *copy, const char *path)
 			return true;
 	}
 	return (copy->left_out && strcmp(path, copy->left_out) == 0) ||
-	       (copy->is_client && access(path, R_OK) != 0);
+	       (copy->is_client && access(path, R_OK) != 0) ||
+	       (copy->others && is_inaccessible(path));
 }
 
 static int copy_entry(struct copy *copy, const char *from, const char *to);
@@ -194,6 +212,7 @@ int copy_make_template(
 	    .root = setup->isolation->directory,
 	    .left_out = request->workspace,
 	    .covers = &setup->isolation->covers,
+	    .others = others,
 	    .megabytes = request->copy_megabytes,
 	    .err = err};
 	char to[PATH_MAX];
@@ -236,7 +255,7 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 	for (size_t i = 0; rc == 0 && i < isolation->covers.count; i++) {
 		const struct cover *cover = &isolation->covers.items[i];
 		const struct private_directory *outer =
-		    directories_containing(isolation, cover->real);
+		    directories_containing(&isolation->others, cover->real);
 		char target[PATH_MAX], link[PATH_MAX];
 
 		if (outer && outer->has_overlay && !path_within(isolation->directory, cover->real))

@@ -141,14 +141,36 @@ static void add_sleepers(const struct pauses *before, pid_t pid, struct pauses *
 	(void)closedir(threads);
 }
 
+/* The processes of a run that have been seen so far in one pass over /proc. */
+struct family {
+	pid_t members[SLEEPERS_MAX];
+	size_t count;
+};
+
+/*
+ * Programs such as sudo and expect start new sessions, so children count too. /proc normally lists
+ * a parent before its children, and orphans become children of this worker.
+ */
+static bool join_family(struct family *family, pid_t session, const struct process *process)
+{
+	bool belongs = process->status.session == session || process->status.parent == getpid();
+
+	for (size_t i = 0; !belongs && i < family->count; i++)
+		belongs = family->members[i] == process->status.parent;
+	if (belongs && family->count < ARRAY_LENGTH(family->members))
+		family->members[family->count++] = process->pid;
+	return belongs;
+}
+
 void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses)
 {
 	struct pauses after = {.seen = now, .longest = pauses->longest};
+	struct family family = {.count = 0};
 	DIR *processes = opendir("/proc");
 
 	for (struct process process; next_process(processes, &process);) {
 		/* The session leader is 'localhsm run', whose endpoint threads are always idle. */
-		if (process.status.session == session && process.pid != session)
+		if (join_family(&family, session, &process) && process.pid != session)
 			add_sleepers(pauses, process.pid, &after);
 	}
 	if (processes)

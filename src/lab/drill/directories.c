@@ -1,5 +1,4 @@
-/* Finds the directories, apart from the working directory, in which a script usually keeps state.
- */
+/* Finds the directories in which a script usually keeps state, besides the working directory. */
 #include "lab/drill/isolation.h"
 
 #include "base/array.h"
@@ -12,6 +11,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define SHELL_SEPARATORS " \t\n;&|()<>="
+#define SCRIPT_MAGIC "#!"
+#define PROGRAM_MAGIC "\177ELF"
 
 static const char *find_variable(const struct setup *setup, const char *name_and_equals)
 {
@@ -70,35 +73,72 @@ static bool is_regular_file(const char *path)
 	return !path_is_transient(path) && stat(path, &status) == 0 && S_ISREG(status.st_mode);
 }
 
-static bool has_shebang(const char *path)
+static bool begins_with(const char *path, const char *magic)
 {
 	const int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	char start[2];
-	bool is_script;
+	char start[8] = "";
+	bool is_read;
 
 	if (file < 0)
 		return false;
-	is_script = read(file, start, sizeof(start)) == (ssize_t)sizeof(start) &&
-		    memcmp(start, "#!", sizeof(start)) == 0;
+	is_read = read(file, start, sizeof(start) - 1) > 0;
 	(void)close(file);
-	return is_script;
+	return is_read && starts_with(start, magic);
 }
 
-/* The script is the program itself, or the first argument that names a file, or both. */
+static bool looks_like_script(const char *path)
+{
+	static const char *const suffixes[] = {".sh", ".bash", ".py", ".pl", ".rb", ".js"};
+	const char *suffix = strrchr(path, '.');
+
+	for (size_t i = 0; suffix && i < ARRAY_LENGTH(suffixes); i++) {
+		if (strcmp(suffix, suffixes[i]) == 0)
+			return true;
+	}
+	return begins_with(path, SCRIPT_MAGIC);
+}
+
+/* Finds the scripts that a command line names literally, as in "sh -c 'cd /tmp; /srv/job.sh'". */
+static void add_scripts_in_line(
+    const struct setup *setup, const char *line, struct private_directories *found)
+{
+	while (*(line += strspn(line, SHELL_SEPARATORS)) != '\0') {
+		const char quote[] = {line[0], '\0'};
+		const bool is_quoted = line[0] == '\'' || line[0] == '"';
+		const size_t len = strcspn(line + is_quoted, is_quoted ? quote : SHELL_SEPARATORS);
+		const char *word = pool_copy(setup->pool, line + is_quoted, len);
+
+		if (is_regular_file(word) && looks_like_script(word))
+			add_script(setup, word, found);
+		line += is_quoted + len;
+		line += is_quoted && *line != '\0';
+	}
+}
+
+/*
+ * The script can follow wrappers and interpreters, as in "timeout 60 /bin/sh job.sh". It is the
+ * first argument that names a file other than a compiled program. Files after it are probably its
+ * data, unless they are scripts themselves.
+ */
 static void add_scripts(const struct setup *setup, struct private_directories *found)
 {
 	const struct drill_request *request = setup->request;
-	const char *program = request->words[0];
-	char path[PATH_MAX];
+	bool is_past_script = false;
 
-	if (strchr(program, '/') && is_regular_file(program))
-		add_script(setup, program, found);
-	else if (path_search(find_variable(setup, "PATH="), program, path) && has_shebang(path))
-		add_script(setup, path, found);
-	for (size_t i = 1; i < request->n_words; i++) {
-		if (is_regular_file(request->words[i])) {
-			add_script(setup, request->words[i], found);
-			return;
+	for (size_t i = 0; i < request->n_words; i++) {
+		const char *word = request->words[i];
+		char path[PATH_MAX];
+
+		if ((i > 0 || strchr(word, '/')) && is_regular_file(word)) {
+			if (!is_past_script || looks_like_script(word))
+				add_script(setup, word, found);
+			is_past_script |= i > 0 && !begins_with(word, PROGRAM_MAGIC);
+		} else if (!is_past_script && !strchr(word, '/') &&
+			   path_search(find_variable(setup, "PATH="), word, path) &&
+			   begins_with(path, SCRIPT_MAGIC)) {
+			add_script(setup, path, found);
+		} else {
+			add_scripts_in_line(setup, word, found);
 		}
 	}
 }
@@ -130,11 +170,11 @@ void directories_find(const struct setup *setup, struct private_directories *fou
 }
 
 const struct private_directory *directories_containing(
-    const struct isolation *isolation, const char *path)
+    const struct private_directories *directories, const char *path)
 {
-	for (size_t i = 0; i < isolation->others.count; i++) {
-		if (path_within(isolation->others.items[i].path, path))
-			return &isolation->others.items[i];
+	for (size_t i = 0; i < directories->count; i++) {
+		if (path_within(directories->items[i].path, path))
+			return &directories->items[i];
 	}
 	return NULL;
 }

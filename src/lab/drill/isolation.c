@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define OVERLAY_TEMPORARY ".localhsm-tmp"
+#define MOUNTED_TEMPORARY ".localhsm-tmp"
 
 /* A run */
 
@@ -41,16 +41,28 @@ static bool has_mirror(const struct isolation *isolation)
 	return !isolation->has_mounts;
 }
 
+/*
+ * The path of a private mount can contain spaces, which break scripts that don't quote the output
+ * of mktemp. So TMPDIR names a link to it.
+ */
+static bool set_temporary(const struct setup *setup, size_t number)
+{
+	const char *target = setup->isolation->temporary;
+	char path[PATH_MAX];
+
+	(void)trial_path(setup, number, target ? "tmp-link" : "tmp", path);
+	return (!target || symlink(target, path) == 0 || errno == EEXIST) &&
+	       setenv("TMPDIR", path, 1) == 0;
+}
+
 bool isolation_enter(const struct setup *setup, size_t number, const char **words)
 {
 	const struct isolation *isolation = setup->isolation;
-	const char *temporary = isolation->temporary;
 	char path[PATH_MAX];
 
 	if (has_mirror(isolation) && !redirect_all(setup, number, words))
 		return false;
-	if (setenv("TMPDIR", temporary ? temporary : trial_path(setup, number, "tmp", path), 1) !=
-	    0)
+	if (!set_temporary(setup, number))
 		return false;
 	if (isolation->has_mounts)
 		return mounts_enter(setup, trial_path(setup, number, "", path));
@@ -99,7 +111,7 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 
 	for (size_t i = 0; i < wanted->count; i++) {
 		const struct private_directory *outer =
-		    directories_containing(isolation, wanted->items[i].path);
+		    directories_containing(&isolation->others, wanted->items[i].path);
 		struct private_directory *added;
 		const bool is_nested = outer != NULL;
 
@@ -116,21 +128,55 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 	}
 }
 
+/* Returns the overlay that contains the working directory, or NULL. */
+static const char *find_outer_overlay(const struct isolation *isolation)
+{
+	const struct private_directory *outer =
+	    directories_containing(&isolation->others, isolation->directory);
+
+	return outer && outer->has_overlay ? outer->path : NULL;
+}
+
+static int place_temporary(const struct setup *setup, const char *parent, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	char path[PATH_MAX];
+
+	if (isolation->temporary)
+		(void)rmdir(template_file(setup, isolation->temporary, path));
+	isolation->temporary = pool_format(setup->pool, "%s/" MOUNTED_TEMPORARY, parent);
+	return directory_make(template_file(setup, isolation->temporary, path), NULL, err);
+}
+
 /*
  * rename(2) fails between mounts, even on one file system. Scripts often rename a temporary file
  * into the working directory, so TMPDIR goes into the same overlay if there is one.
  */
 static int choose_temporary(const struct setup *setup, struct error *err)
 {
-	struct isolation *isolation = setup->isolation;
-	const struct private_directory *outer =
-	    directories_containing(isolation, isolation->directory);
-	char path[PATH_MAX];
+	const char *overlay = find_outer_overlay(setup->isolation);
 
-	if (!outer || !outer->has_overlay)
-		return 0;
-	isolation->temporary = pool_format(setup->pool, "%s/" OVERLAY_TEMPORARY, outer->path);
-	return directory_make(template_file(setup, isolation->temporary, path), NULL, err);
+	return overlay ? place_temporary(setup, overlay, err) : 0;
+}
+
+/* The working directory is the last resort, because the script would see TMPDIR among its files. */
+int isolation_move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
+{
+	struct isolation *isolation = setup->isolation;
+	const char *first_choice = find_outer_overlay(isolation), *parent = NULL;
+
+	while (!parent && isolation->next_temporary < isolation->others.count) {
+		const struct private_directory *other =
+		    &isolation->others.items[isolation->next_temporary++];
+
+		if (other->has_overlay && other->path != first_choice)
+			parent = other->path;
+	}
+	if (!parent && isolation->next_temporary++ == isolation->others.count &&
+	    isolation->has_mounts && !first_choice)
+		parent = isolation->directory;
+	*has_moved = parent != NULL;
+	return parent ? place_temporary(setup, parent, err) : 0;
 }
 
 static int choose_protection(

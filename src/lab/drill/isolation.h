@@ -9,8 +9,7 @@
  * - An overlay mount, whose upper layer is in the tree. This requires a mount namespace.
  * - A mirror, which contains copies of small files and links to everything else. Absolute paths in
  *   the command's arguments and environment are redirected to the mirror. The original directory
- *   is protected by a read-only mount, by Landlock, or, failing both, by checking it after each
- * run.
+ *   is protected by a read-only mount, by Landlock, or by a check after each run.
  *
  * The drill builds the tree once in its workspace, and copies it for each trial.
  */
@@ -46,6 +45,7 @@ struct landlock {
 	uint64_t rights;      /* the file operations that the ruleset restricts */
 	bool protects_files;  /* every way to change a file's contents is blocked */
 	bool protects_ports;  /* connections to the user's endpoints are blocked */
+	bool allows_public;   /* runs can create files in directories such as /tmp */
 	const char **guarded; /* the directories that runs must not write to */
 	size_t n_guarded;
 };
@@ -55,7 +55,8 @@ struct isolation {
 	struct private_directories others;
 	struct covers covers;
 	bool has_mounts;
-	const char *temporary; /* the value of TMPDIR if it is inside an overlay, or NULL */
+	const char *temporary; /* where TMPDIR leads if that is in a private mount, or NULL */
+	size_t next_temporary; /* the next location that isolation_move_temporary will try */
 	struct landlock landlock;
 	struct tcp_ports endpoints; /* the ports of the user's own 'localhsm serve' processes */
 	struct input *input;        /* NULL if there is no standard input to pass on */
@@ -77,7 +78,7 @@ MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
 void directories_find(const struct setup *setup, struct private_directories *found);
 /* Returns the outermost private directory that contains the path, or NULL. */
 const struct private_directory *directories_containing(
-    const struct isolation *isolation, const char *path);
+    const struct private_directories *directories, const char *path);
 /* Returns true for a directory such as /tmp, in which every user can create files. */
 bool directory_is_public(const char *path);
 
@@ -111,6 +112,11 @@ const char *template_file(const struct setup *setup, const char *path, char buff
 struct stat;
 /* Copies a regular file with its mode and times. Returns false with errno set. */
 MUST_CHECK bool copy_file(const char *from, const char *to, const struct stat *status);
+/*
+ * Appends a target for the symbolic link at path that leads to the absolute path target, relative
+ * to the root of whichever tree the link is in.
+ */
+void copy_append_relative_target(struct bytes *out, const char *path, const char *target);
 /* Creates the workspace's tree, with the working directory and an empty entry for each other. */
 MUST_CHECK int copy_make_template(
     const struct setup *setup, const struct private_directories *others, struct error *err);
@@ -156,12 +162,12 @@ struct pauses {
 
 /* Kills all descendants of this worker, and waits for them. */
 void descendants_end(void);
-/* Samples the threads of a session, and updates the longest uninterrupted sleep so far. */
+/* Samples the threads of a run, and updates the longest uninterrupted sleep so far. */
 void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses);
 
 /* watch.c */
 
-/* A snapshot of the metadata of the user's files that the kernel can't protect. */
+/* A snapshot of the metadata of the user's files, if no mount namespace protects them. */
 struct listing {
 	struct listed_file *items;
 	size_t count;

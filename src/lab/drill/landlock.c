@@ -150,10 +150,12 @@ int landlock_prepare(const struct setup *setup, struct error *err)
 	return raise_failure(err);
 }
 
-int landlock_allow_public(const struct setup *setup, struct error *err)
+int landlock_allow_public(const struct setup *setup, bool *has_changed, struct error *err)
 {
 	struct landlock *landlock = &setup->isolation->landlock;
 
+	*has_changed = !landlock->allows_public;
+	landlock->allows_public = true;
 	for (size_t i = 0; i < landlock->n_guarded; i++) {
 		const char *path = landlock->guarded[i];
 

@@ -72,12 +72,10 @@ static const char *link_target(const struct setup *setup, const char *path)
 		return path;
 	target[len] = '\0';
 	if (target[0] == '/' && (path_within(setup->isolation->directory, target) ||
-				    directories_containing(setup->isolation, target))) {
-		for (const char *at = path + 1; (at = strchr(at, '/')) != NULL; at++)
-			bytes_append_text(&text, "../");
-		bytes_append_char(&text, '.');
-	}
-	bytes_append_text(&text, target);
+				    directories_containing(&setup->isolation->others, target)))
+		copy_append_relative_target(&text, path, target);
+	else
+		bytes_append_text(&text, target);
 	return pool_take(setup->pool, &text);
 }
 

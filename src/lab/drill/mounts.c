@@ -13,18 +13,28 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#define MOUNT_TABLE "/proc/self/mounts"
+
+/* Returns the table's next mount point that is below the directory, or NULL. */
+static const char *next_below(FILE *table, const char *directory)
+{
+	for (const struct mntent *entry; (entry = getmntent(table)) != NULL;) {
+		const char *rest = path_within(directory, entry->mnt_dir);
+
+		if (rest && rest[0] != '\0')
+			return entry->mnt_dir;
+	}
+	return NULL;
+}
+
 bool mounts_exist_below(const char *directory)
 {
-	FILE *table = setmntent("/proc/self/mounts", "re");
-	bool exists = false;
+	FILE *table = setmntent(MOUNT_TABLE, "re");
+	bool exists;
 
 	if (!table)
 		return true;
-	for (const struct mntent *entry; !exists && (entry = getmntent(table)) != NULL;) {
-		const char *rest = path_within(directory, entry->mnt_dir);
-
-		exists = rest && rest[0] != '\0';
-	}
+	exists = next_below(table, directory) != NULL;
 	(void)endmntent(table);
 	return exists;
 }
@@ -39,8 +49,8 @@ static bool mount_layers(const char *directory, const char *upper, const char *w
 	for (size_t i = 0; i < ARRAY_LENGTH(paths); i++)
 		layers[i] = open(paths[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
 	(void)snprintf(options, sizeof(options),
-	    "userxattr,lowerdir=/proc/self/fd/%d,upperdir=/proc/self/fd/%d,workdir=/proc/self/fd/"
-	    "%d",
+	    "userxattr,lowerdir=/proc/self/fd/%d,upperdir=/proc/self/fd/%d,"
+	    "workdir=/proc/self/fd/%d",
 	    layers[0], layers[1], layers[2]);
 	failure = mount("overlay", directory, "overlay", 0, options) == 0 ? 0 : errno;
 	for (size_t i = 0; i < ARRAY_LENGTH(paths); i++) {
@@ -70,18 +80,44 @@ static bool mount_overlay(const struct setup *setup, const char *sandbox, size_t
 }
 
 /* In a user namespace, a remount must repeat the restrictions that the mount already has. */
-static bool mount_read_only(const char *directory)
+static bool remount_read_only(const char *mount_point)
 {
 	unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY;
 	struct statvfs status;
 
-	if (statvfs(directory, &status) != 0 ||
-	    mount(directory, directory, "", MS_BIND | MS_REC, NULL) != 0)
+	if (statvfs(mount_point, &status) != 0)
 		return false;
 	flags |= status.f_flag & ST_NOSUID ? MS_NOSUID : 0;
 	flags |= status.f_flag & ST_NODEV ? MS_NODEV : 0;
 	flags |= status.f_flag & ST_NOEXEC ? MS_NOEXEC : 0;
-	return mount("none", directory, "", flags, NULL) == 0;
+	return mount("none", mount_point, "", flags, NULL) == 0;
+}
+
+/* The mount table also lists mounts that other mounts hide, or that we aren't allowed to enter. */
+static bool is_unreachable(int error)
+{
+	return error == ENOENT || error == EINVAL || error == EACCES || error == ENOTCONN;
+}
+
+/* A remount isn't recursive, so every file system below the directory needs its own. */
+static bool mount_read_only(const char *directory)
+{
+	FILE *table;
+	int failure = 0;
+
+	if (mount(directory, directory, "", MS_BIND | MS_REC, NULL) != 0 ||
+	    !remount_read_only(directory))
+		return false;
+	table = setmntent(MOUNT_TABLE, "re");
+	if (!table)
+		return false;
+	for (const char *below; failure == 0 && (below = next_below(table, directory)) != NULL;) {
+		if (!remount_read_only(below) && !is_unreachable(errno))
+			failure = errno;
+	}
+	(void)endmntent(table);
+	errno = failure;
+	return failure == 0;
 }
 
 /* Makes the workspace, which is the current directory, visible again if a new mount hides it. */
@@ -98,7 +134,8 @@ static bool restore_workspace(const struct setup *setup, const char *mounted)
 static bool mount_working_directory(const struct setup *setup, const char *sandbox)
 {
 	const char *directory = setup->isolation->directory;
-	const struct private_directory *outer = directories_containing(setup->isolation, directory);
+	const struct private_directory *outer =
+	    directories_containing(&setup->isolation->others, directory);
 	const char *copy = pool_format(setup->pool, "%s/" TRIAL_FILES "%s", sandbox, directory);
 
 	if (outer && outer->has_overlay)

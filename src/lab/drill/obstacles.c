@@ -45,7 +45,7 @@ const char *obstacles_quote(struct pool *pool, const char *line)
 static const char *explain_path(const struct setup *setup, const char *path)
 {
 	const struct isolation *isolation = setup->isolation;
-	const struct private_directory *outer = directories_containing(isolation, path);
+	const struct private_directory *outer = directories_containing(&isolation->others, path);
 	const char *shown = obstacles_quote(setup->pool, path);
 	const char *parent = pool_copy(setup->pool, path, file_directory_length(path));
 
@@ -63,8 +63,9 @@ static const char *explain_path(const struct setup *setup, const char *path)
 		if (path_within(isolation->landlock.guarded[i], path))
 			return pool_format(setup->pool,
 			    "The drill blocked a write to your real file %s, because this system "
-			    "doesn't allow the mount namespace that would make the file private. "
-			    "Keep the file in the working directory, and use a relative path.",
+			    "doesn't allow mount namespaces, which the drill needs to substitute a "
+			    "private copy. Keep the file in the working directory, and use a "
+			    "relative path.",
 			    shown);
 	}
 	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
@@ -74,10 +75,11 @@ static const char *explain_path(const struct setup *setup, const char *path)
 			return directory_is_public(parent)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
-					 "The drill blocked a write to %s. Without a mount "
-					 "namespace, it can protect %s only by also blocking new "
-					 "files in the directories above it. Create the file in "
-					 "$TMPDIR or in the working directory instead.",
+					 "The drill blocked a write to %s. To protect %s without a "
+					 "mount namespace, the drill also has to prevent the "
+					 "command from creating files in the parent directories. "
+					 "Create the file in $TMPDIR or in the working directory "
+					 "instead.",
 					 shown,
 					 obstacles_quote(
 					     setup->pool, isolation->landlock.guarded[i]));
@@ -141,15 +143,20 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 	return NULL;
 }
 
+static bool reports_cross_device(const char *line)
+{
+	return reports(line, "cross-device", "EXDEV");
+}
+
 static const char *explain_mount_error(const struct setup *setup, size_t number, const char *line)
 {
-	if (reports(line, "cross-device", "EXDEV"))
+	if (reports_cross_device(line))
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
 		    "private copies over %s and your home directory, and renames and hard links "
-		    "don't work between mounts. Renaming an existing directory outside the working "
-		    "directory can fail too. Use 'mv', or create the file in its destination "
-		    "directory.",
+		    "don't work between mounts. For a similar reason, the command may be unable to "
+		    "rename directories outside the working directory. Use 'mv', or create the "
+		    "file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))
@@ -160,6 +167,16 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 		    obstacles_quote(setup->pool, line));
 	return reports(line, "read-only file system", "EROFS") ? explain_denial(setup, number, line)
 							       : NULL;
+}
+
+static const char *explain_cross_device_copy(const struct setup *setup, const char *line)
+{
+	return pool_format(setup->pool,
+	    "A rename or hard link failed with the message \"%s\". This system doesn't allow mount "
+	    "namespaces, so the command runs in a copy of the working directory, and can't rename "
+	    "or link files from other locations into that copy. Use 'cp', or create the file in "
+	    "$TMPDIR.",
+	    obstacles_quote(setup->pool, line));
 }
 
 static const char *explain_landlock_error(
@@ -215,8 +232,11 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 		simplify_quotes(line);
 		if (isolation->has_mounts)
 			explanation = explain_mount_error(setup, number, line);
+		else if (reports_cross_device(line))
+			explanation = explain_cross_device_copy(setup, line);
 		else if (isolation->landlock.ruleset >= 0)
 			explanation = explain_landlock_error(setup, number, line);
+		found.crosses_mounts = isolation->has_mounts && reports_cross_device(line);
 		if (explanation == in_public_directory)
 			found.needs_public_directory = true;
 		else
@@ -225,4 +245,17 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 	free(line);
 	(void)fclose(output);
 	return found;
+}
+
+const char *obstacles_suggest(const struct setup *setup)
+{
+	return setup->isolation->has_mounts
+		   ? "If it succeeds there, check whether it uses a Unix socket or a named pipe in "
+		     "or near the working directory or your home directory. The drill gives the "
+		     "command private copies of those directories, which aren't connected to other "
+		     "programs"
+		   : "If it succeeds there, check whether it uses absolute paths to files in the "
+		     "working directory or your home directory. This system doesn't allow mount "
+		     "namespaces, so the drill runs the command in copies of those directories, at "
+		     "a different location";
 }

@@ -5,6 +5,7 @@
 #include "lab/drill/isolation.h"
 
 #include "base/array.h"
+#include "base/files.h"
 
 #include <errno.h>
 #include <fts.h>
@@ -26,6 +27,8 @@ static bool is_filled(const struct setup *setup, size_t number, const char *name
 	struct stat before, after;
 	char path[PATH_MAX];
 
+	if (setup->isolation->temporary && path_within(setup->isolation->temporary, original))
+		return false;
 	if (lstat(trial_file(setup, number, original, path), &after) != 0 ||
 	    !S_ISREG(after.st_mode) || after.st_size == 0)
 		return false;

@@ -121,8 +121,8 @@ static bool check_admins(struct password_case *c, const struct drill_login *logi
 		where = pool_format(c->setup->pool, " (on %zu of %zu HSMs)", n_hsms - open, n_hsms);
 	report(c, logins->cluster,
 	    pool_format(c->setup->pool,
-		"is inaccessible, because no admin can log in with a password that the command "
-		"saved%s",
+		"is inaccessible, because the command didn't save a working password for any "
+		"admin%s",
 		where),
 	    found);
 	return false;

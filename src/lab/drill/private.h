@@ -48,6 +48,12 @@ const char *trial_path(
 
 /* Prepares the private files, and chooses how to protect the originals. ERR_RUN. */
 MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
+/*
+ * Moves the TMPDIR of later runs to another private mount, so that the command can rename files
+ * into that mount. *has_moved is false once every mount has been tried.
+ */
+MUST_CHECK int isolation_move_temporary(
+    const struct setup *setup, bool *has_moved, struct error *err);
 /* Tells the drill which protection it had. Call it in any case. */
 void isolation_end(struct setup *setup, struct drill *drill);
 
@@ -55,9 +61,11 @@ void isolation_end(struct setup *setup, struct drill *drill);
 
 /*
  * Lets later runs create files in directories such as /tmp. Landlock then no longer protects the
- * user's files below those directories, so they are checked after each run instead. ERR_RUN.
+ * user's files below those directories, so they are checked after each run instead.
+ * *has_changed is false if those directories were already allowed. ERR_RUN.
  */
-MUST_CHECK int landlock_allow_public(const struct setup *setup, struct error *err);
+MUST_CHECK int landlock_allow_public(
+    const struct setup *setup, bool *has_changed, struct error *err);
 
 /* copy.c */
 
@@ -142,10 +150,12 @@ MUST_CHECK int outputs_check(
 /* The errors in a run's output that the isolation caused. */
 struct obstacles {
 	const char *explanation;     /* complete sentences about the first error, or NULL */
-	bool needs_public_directory; /* the run was unable to create a file in a directory like /tmp
-				      */
+	bool needs_public_directory; /* the run couldn't create a file in a directory like /tmp */
+	bool crosses_mounts;         /* a rename or hard link between two mounts failed */
 };
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
+/* Describes how the isolation could make a command fail without a recognizable error. */
+const char *obstacles_suggest(const struct setup *setup);
 /* Returns the first line of untrusted text, shortened and escaped for use in a message. */
 const char *obstacles_quote(struct pool *pool, const char *line);
 

@@ -39,7 +39,7 @@ static bool redirect_file(
     const struct setup *setup, size_t number, const char *real, struct bytes *out)
 {
 	const struct isolation *isolation = setup->isolation;
-	const struct private_directory *outer = directories_containing(isolation, real);
+	const struct private_directory *outer = directories_containing(&isolation->others, real);
 	const bool is_copied = path_within(isolation->directory, real)
 				   ? !isolation->has_mounts
 				   : outer && !outer->has_overlay;

@@ -1,10 +1,12 @@
 /*
- * Detects changes to the user's files where neither a mount namespace nor Landlock prevents them,
- * by comparing file metadata before and after each run.
+ * Detects changes to the user's files when there is no mount namespace, by comparing file metadata
+ * before and after each run. Where Landlock blocks writes, only permissions are compared, because
+ * Landlock can't block chmod or chown.
  */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
+#include "base/plural.h"
 #include "base/text.h"
 
 #include <dirent.h>
@@ -15,6 +17,8 @@
 
 /* A home directory can be huge, so only the entries nearest to its top are checked. */
 #define ENTRIES_MAX 20000
+#define ENTRIES_WITH_LANDLOCK_MAX 2000
+#define CHANGES_SHOWN 3
 
 struct listed_file {
 	const char *path;
@@ -80,11 +84,12 @@ static int compare_paths(const void *one, const void *other)
 static void add_tree(const struct setup *setup, const char *root, struct listing *listing)
 {
 	const size_t first = listing->count;
-	const bool is_limited = strcmp(root, setup->isolation->directory) != 0;
+	size_t limit = strcmp(root, setup->isolation->directory) == 0 ? SIZE_MAX : ENTRIES_MAX;
 
+	if (setup->isolation->landlock.protects_files)
+		limit = ENTRIES_WITH_LANDLOCK_MAX;
 	add_entries(setup, root, listing);
-	for (size_t i = first;
-	     i < listing->count && !(is_limited && listing->count - first > ENTRIES_MAX); i++) {
+	for (size_t i = first; i < listing->count && listing->count - first <= limit; i++) {
 		if (S_ISDIR(listing->items[i].status.st_mode))
 			add_entries(setup, listing->items[i].path, listing);
 	}
@@ -92,18 +97,11 @@ static void add_tree(const struct setup *setup, const char *root, struct listing
 
 void watch_begin(const struct setup *setup, struct listing *listing)
 {
-	const struct isolation *isolation = setup->isolation;
-	const struct landlock *landlock = &isolation->landlock;
+	const struct landlock *landlock = &setup->isolation->landlock;
 
 	*listing = (struct listing){.count = 0};
-	if (!landlock->protects_files) {
-		for (size_t i = 0; i < landlock->n_guarded; i++)
-			add_tree(setup, landlock->guarded[i], listing);
-	} else if (!landlock->protects_ports && isolation->endpoints.count > 0) {
-		/* A run could still change the estate through the user's endpoint. */
-		for (size_t i = 0; i < isolation->covers.count; i++)
-			add_tree(setup, isolation->covers.items[i].real, listing);
-	}
+	for (size_t i = 0; i < landlock->n_guarded; i++)
+		add_tree(setup, landlock->guarded[i], listing);
 	if (listing->count > 0)
 		qsort(listing->items, listing->count, sizeof(*listing->items), compare_paths);
 }
@@ -145,45 +143,108 @@ static bool is_being_written(const glob_t *descriptors, const struct listed_file
 	return false;
 }
 
-int watch_check(const struct setup *setup, const struct listing *before, struct error *err)
+/* Landlock blocks direct writes, but a run may still reach the estate through its endpoint. */
+static bool is_writable(const struct setup *setup, const char *path)
 {
+	const struct isolation *isolation = setup->isolation;
+
+	return !isolation->landlock.protects_files ||
+	       (!isolation->landlock.protects_ports && isolation->endpoints.count > 0 &&
+		   is_estate_file(setup, path));
+}
+
+static bool has_new_permissions(const struct stat *old, const struct stat *now)
+{
+	return old && old->st_ino == now->st_ino &&
+	       (old->st_mode != now->st_mode || old->st_uid != now->st_uid ||
+		   old->st_gid != now->st_gid);
+}
+
+struct changes {
+	const struct setup *setup;
+	struct bytes text; /* describes the first few changes */
+	size_t count;
+	const char *last_path;
+	bool has_estate;
+};
+
+/* Guarded directories can be nested, so a listing can contain a path several times in a row. */
+static void add_change(
+    struct changes *changes, const char *before, const char *path, const char *after)
+{
+	if (changes->last_path && strcmp(changes->last_path, path) == 0)
+		return;
+	changes->last_path = path;
+	changes->has_estate |= is_estate_file(changes->setup, path);
+	if (changes->count++ < CHANGES_SHOWN)
+		bytes_append_format(&changes->text, "%s%s%s %s", changes->count > 1 ? "; " : "",
+		    before, obstacles_quote(changes->setup->pool, path), after);
+}
+
+static void find_changes(
+    const struct listing *before, const struct listing *after, struct changes *changes)
+{
+	const struct setup *setup = changes->setup;
 	glob_t descriptors = {.gl_pathc = 0};
-	const char *changed = NULL, *how = "deleted";
-	struct listing after;
 
-	watch_begin(setup, &after);
-	for (size_t i = 0; !changed && i < before->count; i++) {
-		if (!find(&after, &before->items[i]))
-			changed = before->items[i].path;
+	for (size_t i = 0; i < before->count; i++) {
+		const struct listed_file *file = &before->items[i];
+
+		/* A file can also drop out of the listing because of the limit on its size. */
+		if (!find(after, file) && is_writable(setup, file->path) &&
+		    !file_exists(file->path))
+			add_change(changes, "", file->path, "was deleted");
 	}
-	for (size_t i = 0; !changed && i < after.count; i++) {
-		const struct stat *old = find(before, &after.items[i]);
+	for (size_t i = 0; i < after->count; i++) {
+		const struct listed_file *file = &after->items[i];
+		const struct stat *old = find(before, file);
 
-		if (old && is_same(old, &after.items[i].status))
+		if (has_new_permissions(old, &file->status)) {
+			add_change(changes, "the permissions of ", file->path, "were changed");
+			continue;
+		}
+		if ((old && is_same(old, &file->status)) || !is_writable(setup, file->path))
 			continue;
 		if (descriptors.gl_pathc == 0)
 			(void)glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &descriptors);
-		if (is_estate_file(setup, after.items[i].path) ||
-		    !is_being_written(&descriptors, &after.items[i]))
-			changed = after.items[i].path;
-		how = old ? "modified" : "created";
+		if (is_estate_file(setup, file->path) || !is_being_written(&descriptors, file))
+			add_change(changes, "", file->path, old ? "was modified" : "was created");
 	}
 	globfree(&descriptors);
-	if (setup->pool->failed || !changed)
-		return pool_check(setup->pool, err);
-	if (is_estate_file(setup, changed))
+}
+
+static int report_changes(struct changes *changes, struct error *err)
+{
+	if (changes->count > CHANGES_SHOWN)
+		bytes_append_format(&changes->text, "; and %zu more %s",
+		    COUNTED(changes->count - CHANGES_SHOWN, "change"));
+	if (changes->has_estate)
 		return error_raisef(err, ERR_RUN,
 		    "The drill stopped because your own estate was changed while the command was "
-		    "running (%s was %s). The change has not been undone. If the command connects "
-		    "to your "
-		    "'localhsm serve', make it use the address in AWS_ENDPOINT_URL instead",
-		    obstacles_quote(setup->pool, changed), how);
+		    "running (%s). The changes have not been undone. If the command connects to "
+		    "your own 'localhsm serve' process, make it use the address in "
+		    "AWS_ENDPOINT_URL instead",
+		    bytes_text(&changes->text));
 	return error_raisef(err, ERR_RUN,
-	    "The drill stopped because your real file %s was %s while the command was running. "
-	    "The change has not been undone. The drill couldn't prevent it, because neither a "
-	    "mount "
-	    "namespace nor Landlock can protect this file here. Keep the command's files in the "
-	    "working "
-	    "directory, and use relative paths",
-	    obstacles_quote(setup->pool, changed), how);
+	    "The drill stopped because your real files changed while the command was running (%s). "
+	    "The changes have not been undone. The drill couldn't prevent them, because this "
+	    "system doesn't allow mount namespaces. Keep the command's files in the working "
+	    "directory, and use relative paths. If another program made the changes, stop that "
+	    "program and run the drill again",
+	    bytes_text(&changes->text));
+}
+
+int watch_check(const struct setup *setup, const struct listing *before, struct error *err)
+{
+	struct changes changes = {.setup = setup, .text = BYTES_INIT};
+	struct listing after;
+	int rc;
+
+	watch_begin(setup, &after);
+	find_changes(before, &after, &changes);
+	rc = pool_check(setup->pool, err);
+	if (rc == 0 && changes.count > 0)
+		rc = report_changes(&changes, err);
+	bytes_done(&changes.text);
+	return rc;
 }

@@ -58,6 +58,11 @@ def one_of(machines):
     return list(machines.values())[-1:]
 
 
+def with_mount(*arguments):
+    """Returns the words that run a command in a mount namespace with one additional mount."""
+    return ["unshare", "--mount", "sh", "-ec", f'mount {shlex.join(arguments)}; exec "$@"', "sh"]
+
+
 def files_of(directory):
     """Without the database, which a reader may touch."""
     return {str(path): path.read_bytes() for path in pathlib.Path(directory).rglob("*")
@@ -233,8 +238,8 @@ class DirectoryTest(IsolationCase):
             done; carol""")
         before = files_of(home), files_of(scripts)
         # An overlay would hide a file system that is mounted below the home directory.
-        no_overlay = ["unshare", "--mount", "sh", "-ec", 'mkdir -p "$HOME/m"; mount -t tmpfs none "$HOME/m"; exec "$@"',
-                      "sh"]
+        (home / "disk").mkdir()
+        no_overlay = with_mount("-t", "tmpfs", "none", str(home / "disk"))
         for machine in *MACHINES.values(), *([WITH_MOUNTS["root"] + no_overlay] if "root" in WITH_MOUNTS else []):
             result = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", "bash", str(scripts / "job.sh"),
                                      env={"HOME": str(home)}, check=True)
@@ -251,11 +256,107 @@ class DirectoryTest(IsolationCase):
                 rename "$(mktemp)" new; [ "${{FILE#file://}}" -ef new ]; rename folder moved; mv moved folder; carol""")
             self.assertFalse(os.path.exists(os.path.join(self.estate.dir, "beside")))
 
+    def drill_elsewhere(self, machine, *command, **more):
+        """Runs one trial of any command, and checks that the trial met its fault."""
+        result = self.estate.run(*machine, "localhsm", "drill", *ONE_TRIAL, "--", *command, env=self.env, check=True,
+                                 **more)
+        self.assertEqual(result.data["trials"][0]["verdict"], "recovered")
+
+    def test_a_script_behind_a_wrapper_gets_a_private_directory(self):
+        script = pathlib.Path(self.shared_file("wrapped"), "job.sh")
+        script.parent.mkdir()
+        script.write_text("#!/bin/bash\n" + PRELUDE + 'touch "$(dirname "$0")/state" && carol')
+        script.chmod(0o755)
+        self.estate.write("wrapper.sh", 'exec "$@"')
+        self.env["PATH"] = f"{script.parent}:{self.estate.environment(lab.ADMIN)['PATH']}"
+        for machine in one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS):
+            for command in ("env", "/bin/bash", str(script)), ("env", "job.sh"), ("sh", "wrapper.sh", str(script)):
+                self.drill_elsewhere(machine, *command)
+                self.assertEqual(os.listdir(script.parent), ["job.sh"])
+        for machine in one_of(WITH_MOUNTS):
+            self.drill_elsewhere(machine, "sh", "-c", f"true; '{script}'")
+            self.assertEqual(os.listdir(script.parent), ["job.sh"])
+
+    def test_tmpdir_has_no_spaces_even_if_the_working_directory_does(self):
+        directory = pathlib.Path(self.shared_file("my project"), "job")
+        directory.mkdir(parents=True)
+        (directory / "job.sh").write_text(PRELUDE + "ln $(mktemp) new$$ && carol")
+        for machine in one_of(WITH_MOUNTS):
+            self.drill_elsewhere(machine, "bash", "job.sh", cwd=directory)
+
+    def test_a_link_to_a_file_in_the_home_directory_leads_to_the_copy(self):
+        password = pathlib.Path(self.user, "password")
+        password.write_text("old\n")
+        os.symlink(password, self.estate.path("absolute"))
+        os.symlink("../user/password", self.estate.path("relative"))
+        for machine in one_of(WITH_MOUNTS) + one_of(WITHOUT_MOUNTS):
+            self.passes(machine, "echo a >absolute; echo b >>relative; [ $(wc -l <~/password) = 2 ]; carol")
+            self.assertEqual(password.read_text(), "old\n")
+
+    @unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
+    def test_a_file_system_that_is_mounted_below_the_home_directory_is_protected(self):
+        volume, mount_point = self.shared_file("volume"), self.user + "/my disk"
+        os.mkdir(volume)
+        os.mkdir(mount_point)
+        machine = [*WITH_MOUNTS["root"], *with_mount("--bind", volume, mount_point)]
+        result = self.start(machine, f"touch '{mount_point}/new'; carol", "drill", *ONE_TRIAL)
+        self.assertEqual(os.listdir(volume), [])
+        self.assertIn(f"couldn't write to {mount_point}/new", result.data)
+
+    @unittest.skipUnless("root" in WITH_MOUNTS, "it needs mount namespaces")
+    def test_a_rename_from_tmpdir_works_in_any_working_directory_and_into_the_home_directory(self):
+        rename = f"{sys.executable} -ISc 'import os, sys; os.rename(*sys.argv[1:])' \"$(mktemp)\""
+        # Like a directory at the root of the file system, this one can't have an overlay on its parent.
+        os.mkdir(self.estate.dir + "/disk")
+        machine = [*WITH_MOUNTS["root"], *with_mount("-t", "tmpfs", "none", self.estate.dir + "/disk")]
+        for target in "new", "~/new":
+            self.passes(machine, f'{rename} {target}; carol')
+        self.assertEqual((os.listdir(self.estate.work), os.listdir(self.user)), (["script.sh"], [".local"]))
+
+    def test_a_change_of_permissions_is_reported_although_landlock_allows_it(self):
+        password = pathlib.Path(self.user, "password")
+        password.touch(0o600)
+        for machine in one_of(WITHOUT_MOUNTS):
+            result = self.start(machine, f"chmod 644 {password}; carol", "drill", *ONE_TRIAL)
+            self.assertRefused(result)
+            self.assertIn(f"permissions of {password} were changed", result.data)
+
+    def test_every_changed_file_is_named(self):
+        for machine in one_of(WITHOUT_MOUNTS):
+            result = self.start([*machine, *WITHOUT_LANDLOCK], f"touch {self.user}/a {self.user}/b; carol", "drill")
+            self.assertIn(f"{self.user}/a was created; {self.user}/b was created", result.data)
+
+    def test_unreadable_files_and_read_only_directories_are_no_obstacle(self):
+        pathlib.Path(self.estate.path("secret")).touch(0)
+        os.mkdir(self.estate.path("lost+found"), 0)
+        self.env["TMPDIR"] = self.shared_file("tmp")
+        os.mkdir(self.env["TMPDIR"])
+        for machine in one_of(WITHOUT_MOUNTS):
+            self.passes(machine, "carol; mkdir -p a/b; touch a/b/key; chmod 0 a/b; chmod 500 a")
+            self.assertEqual(os.listdir(self.env["TMPDIR"]), [])
+
+    def test_a_socket_that_the_private_copy_lacks_is_suggested_as_the_cause(self):
+        connect = "import socket, sys; socket.socket(socket.AF_UNIX).connect(sys.argv[1])"
+        with socket.socket(socket.AF_UNIX) as agent:
+            agent.bind(self.estate.path("agent"))
+            agent.listen()
+            for machine in one_of(WITH_MOUNTS):
+                result = self.start(machine, f"{sys.executable} -ISc '{connect}' agent; carol", "drill")
+                self.assertIn("check whether it uses a Unix socket", result.data)
+
     def test_a_rename_that_the_mounts_prevent_is_explained(self):
         outside = self.shared_file("renamed")
         for machine in one_of(WITH_MOUNTS):
             result = self.start(machine, f"touch {outside}; ln {outside} linked; carol", "drill")
             self.assertIn("don't work between mounts", result.data)
+
+    @unittest.skipIf(LANDLOCK_VERSION < 3, "it needs Landlock")
+    def test_a_hard_link_that_landlock_prevents_is_explained(self):
+        pathlib.Path(self.user, "key").touch()
+        for machine in one_of(WITHOUT_MOUNTS):
+            result = self.start(machine, f"ln {self.user}/key linked; carol", "drill")
+            self.assertIn("runs in a copy of the working directory", result.data)
+            self.assertIn("A rename or hard link failed", result.data)
 
     @sharing.local_only("the drill can't watch a shared database")
     def test_the_users_own_endpoint_is_blocked_or_its_change_is_reported(self):
@@ -376,7 +477,8 @@ class LimitTest(IsolationCase):
         return result.data["trials"][0]["runs"][0]["timed-out"]
 
     def test_a_long_sleep_before_a_retry_is_no_hang(self):
-        self.assertFalse(self.timed_out(f"{sys.executable} -ISc 'import select; select.select([], [], [], 20)'; carol"))
+        sleep = f"{sys.executable} -ISc 'import select; select.select([], [], [], 20)'"
+        self.assertFalse(self.timed_out(f"setsid --wait {sleep}; carol"))
 
     def test_sleeping_again_and_again_is_one(self):
         self.assertTrue(self.timed_out("sleep 1h & while sleep 1; do :; done"))

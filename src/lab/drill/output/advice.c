@@ -32,7 +32,7 @@
 	"second-run", "The command can't resume after a failure",                                  \
 	    "Skip each step that is already complete, so that a rerun can finish the remaining "   \
 	    "work."
-#define LAG "lag", "An immediate rerun overlooks work that is still in progress"
+#define LAG "lag", "An immediate rerun ignores operations that are still in progress"
 #define DOUBLED "doubled", "A retry creates a duplicate"
 #define COVERAGE "coverage", "A change doesn't reach every HSM"
 
@@ -56,8 +56,8 @@ static const struct row {
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {WHY_GUESS, THING_OTHER,
 	{"guess", "The command relies on unconfirmed AWS behavior",
-	    "Verify the result of each step with a list command, so that the script works whether "
-	    "or not the assumption is correct.",
+	    "Verify the result of each step with a list command, so that the script works however "
+	    "AWS behaves.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {WHY_UNMET, THING_OTHER,
 	{"shared-state", "The command behaves differently from one run to the next",
@@ -68,8 +68,7 @@ static const struct row {
     {WHY_ENDLESS, THING_OTHER,
 	{"endless", "The command doesn't finish",
 	    "Limit the number of attempts in every retry loop. If the script is only slow, "
-	    "increase "
-	    "--timeout.",
+	    "increase --timeout.",
 	    RETRY}},
     {WHY_PASSWORD, THING_OTHER,
 	{"password", "A password is lost",
@@ -80,14 +79,13 @@ static const struct row {
     {WHY_OUTPUT, THING_OTHER,
 	{"missing-output", "The command reports success without writing its output file",
 	    "Check that each step succeeded before you save its output, because a pipeline can "
-	    "hide "
-	    "a failure. If a rerun skips a completed step, it must still write that step's files.",
+	    "hide a failure. If a rerun skips a completed step, it must still write that step's "
+	    "files.",
 	    CHECK_ANSWER}},
     {WHY_LAG, THING_KEY,
 	{LAG,
-	    "Treat a key as created even if some HSMs don't have it yet, because CloudHSM copies "
-	    "it "
-	    "to them later.",
+	    "Don't create a key again just because some HSMs don't have it yet. CloudHSM copies a "
+	    "new key to the remaining HSMs automatically.",
 	    LOOK_FIRST}},
     {WHY_LAG, THING_OTHER,
 	{LAG,
@@ -99,7 +97,7 @@ static const struct row {
     {WHY_READ, THING_KMS, {FAILED_READ, LIST_KMS_KEYS}},
     {WHY_READ, THING_OTHER, {FAILED_READ, LOOK_FIRST}},
     {WHY_DELETED, THING_OTHER,
-	{"deleted-early", "A key is deleted before its copy is safe",
+	{"deleted-early", "A key is deleted before its copy has been verified",
 	    "Before you delete a key, use 'key list' to confirm that its copy exists on every HSM.",
 	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
     {WHY_DOUBLED, THING_CLUSTER,
@@ -110,8 +108,8 @@ static const struct row {
     {WHY_DOUBLED, THING_KMS,
 	{DOUBLED,
 	    "An API call can take effect even though it reports an error. Give the KMS key a "
-	    "unique "
-	    "description, and search for that description before each attempt to create the key.",
+	    "unique description, and search for that description before each attempt to create the "
+	    "key.",
 	    LIST_KMS_KEYS}},
     {WHY_DOUBLED, THING_OTHER,
 	{DOUBLED,
@@ -121,33 +119,31 @@ static const struct row {
     {WHY_SINGLE_COPY, THING_OTHER,
 	{"single-copy", "A key is left behind on one HSM",
 	    "The client won't delete a key that exists on only one HSM. Disable the key "
-	    "availability "
-	    "check while you delete such a key.",
+	    "availability check while you delete such a key.",
 	    "configure-cli --disable-key-availability-check; delete_key\n"
 	    "configure-cli --enable-key-availability-check\n"}},
     {WHY_COVERAGE, THING_USER,
 	{COVERAGE,
 	    "After you change a user, run 'user list', and repeat the change if the user is "
-	    "inconsistent. The list doesn't reveal mismatched passwords, so have another admin set "
-	    "each new password twice.",
+	    "inconsistent. 'user list' can't show whether an HSM missed a password change, so log "
+	    "in as a different admin and run each password change twice.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {WHY_COVERAGE, THING_POLICY,
 	{COVERAGE,
-	    "Always set a quorum value twice. You can't check whether an HSM missed the change, "
-	    "because cloudhsm-cli lists only the highest value in the cluster.",
+	    "Run the command that sets a quorum value twice, in case an HSM misses the first "
+	    "request. You can't detect a missed change, because cloudhsm-cli lists only the "
+	    "highest value in the cluster.",
 	    "set_value || exit 1\n"
 	    "set_value || exit 1\n"}},
     {WHY_COVERAGE, THING_OTHER,
 	{COVERAGE,
 	    "After each change, check the 'cluster-coverage' field, and repeat the change if an "
-	    "HSM "
-	    "missed it.",
+	    "HSM missed it.",
 	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
     {WHY_IGNORED, THING_OTHER,
 	{"ignored-failure", "The command ignores a failed step",
 	    "Stop as soon as a step fails. Check each response, because a pipeline or an "
-	    "interactive "
-	    "session can exit with status 0 after an error.",
+	    "interactive session can exit with status 0 after an error.",
 	    CHECK_ANSWER}},
     {WHY_LEFT_OVER, THING_OTHER,
 	{"left-over", "A temporary resource is left behind",
@@ -156,8 +152,8 @@ static const struct row {
 	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},
     {WHY_SKIPPED, THING_OTHER,
 	{"skipped-step", "A rerun skips unfinished steps",
-	    "Check each step separately, because an earlier run may have stopped between two "
-	    "steps.",
+	    "Check separately whether each step is already complete, because an earlier run may "
+	    "have stopped between two steps.",
 	    "has_key || make_key\n"
 	    "is_shared || share_key\n"}},
     {WHY_GAP, THING_OTHER,

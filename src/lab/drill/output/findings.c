@@ -39,10 +39,11 @@ static void say_fault(struct page *page, const struct drill_trial *trial)
 		page_say(
 		    page, "The command was killed right after the '%s' request took effect.", kind);
 	if (trial->variant == VARIANT_AT_ONCE)
-		page_say(page, " The command was rerun immediately, before AWS had finished its "
-			       "background work.");
+		page_say(page, " The command was rerun immediately, while background operations "
+			       "were still in progress.");
 	else if (trial->variant == VARIANT_RERUN)
-		page_say(page, " The command had already succeeded once before this run.");
+		page_say(page, " The fault was injected during a second run, after the command had "
+			       "already succeeded once.");
 }
 
 static const char *title_of(const struct drill_trial *trial)
@@ -76,7 +77,7 @@ static void put_guess(struct page *page, enum guess_id guess)
 	page_say_visible(page, guess_text(guess));
 	page_fact(page, "Assumption");
 	page_say_visible(page, guess_other_answer(guess));
-	page_say(page, " This trial simulated that behavior.");
+	page_say(page, " This trial simulated that alternative behavior.");
 	if (is_probed(guess))
 		page_say(page, " To find out what AWS really does, run localhsm's 'probe' script "
 			       "on a real cluster.");
@@ -125,8 +126,9 @@ static void put_status(
 			page_say(
 			    page, "The %s exited with status %d.", name, trial->runs[i].status);
 		if (trial->runs[i].has_waited)
-			page_say(page, " The drill advanced the simulated clock, because this run "
-				       "appeared to be waiting for AWS.");
+			page_say(page,
+			    " The drill advanced the simulated clock, because the command "
+			    "appeared to be waiting for a background operation.");
 	}
 	page_fact(page, "Outcome");
 }
@@ -168,10 +170,11 @@ static void put_harm(struct page *page, const struct drill_trial *trial)
 		page_say(page, "A resource was duplicated, deleted, or locked, and rerunning the "
 			       "command didn't repair it.");
 	else if (trial->differences.count > 0)
-		page_say(page,
-		    "The work is unfinished, but nothing was duplicated, deleted, or locked.");
+		page_say(page, "The command didn't finish its work, but no resource was "
+			       "duplicated, deleted, or locked.");
 	else
-		page_say(page, "The work is complete, but the command doesn't report success.");
+		page_say(
+		    page, "The final state is correct, but the command never reported success.");
 	page_fact(page, "Impact");
 }
 

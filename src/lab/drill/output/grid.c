@@ -41,7 +41,7 @@ static const struct mark {
 };
 
 static const char *const fault_meanings[TRIAL_FAULTS] = {
-    [TRIAL_UNREACHABLE] = "One HSM can't be reached (for a read request, none can).",
+    [TRIAL_UNREACHABLE] = "One HSM is unreachable (or all HSMs, for a read request).",
     [TRIAL_REFUSES] = "One HSM rejects the change.",
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
@@ -249,8 +249,8 @@ static void put_guesses(const struct grid *grid, const struct drill_trial *trial
 	int widest = 0;
 
 	page_put(page, PAGE_PARAGRAPH,
-	    "Where AWS's behavior is unconfirmed, localhsm has to guess. Each of these trials "
-	    "simulates one guess being wrong:");
+	    "Where AWS's behavior is unconfirmed, localhsm has to guess. Each of the following "
+	    "trials tests what happens if one of those guesses is wrong:");
 	if (page->form != PAGE_TEXT) {
 		page_table(page, heads, ARRAY_LENGTH(heads));
 		for (size_t i = 0; i < count; i++) {
@@ -309,11 +309,12 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 	}
 	page_say(page, "Some trials were repeated with a variation.");
 	if (has_guess)
-		page_say(page, " An uppercase name identifies one of localhsm's guesses about AWS, "
-			       "and the trial simulates that guess being wrong.");
+		page_say(page, " A variation with an uppercase name tests what happens if the "
+			       "named assumption about AWS is wrong.");
 	if (has_at_once)
-		page_say(page, " With '+at-once', the command is rerun immediately, before AWS "
-			       "finishes its background work.");
+		page_say(page,
+		    " With '+at-once', the command is rerun immediately, while background "
+		    "operations such as key synchronization are still in progress.");
 	if (has_rerun)
 		page_say(page, " With '+rerun', the command has already succeeded once before the "
 			       "fault is injected.");

@@ -211,8 +211,8 @@ void drill_append_limit(const struct drill *drill, size_t index, struct bytes *o
 		    drill->hidden.items[user]);
 	else if (user == drill->hidden.count && drill->obstacle)
 		bytes_append_format(out,
-		    "The drill's isolation caused an error that the command ignored, so the "
-		    "results may be incomplete. %s",
+		    "The results may be incomplete, because the drill's sandbox caused an error "
+		    "and the command continued anyway. %s",
 		    drill->obstacle);
 	else
 		bytes_append_text(

@@ -193,7 +193,7 @@ START_TEST(stuck_fails_with_harm_or_without_end)
 
 	trial->differences.count = 0;
 	ck_assert(drill_passes(&view));
-	find(page(PAGE_TEXT), "Impact        The work is complete");
+	find(page(PAGE_TEXT), "Impact        The final state is correct");
 	find(find(page(PAGE_TEXT), "Drill passed, but the command was stuck in 1 of 1 trial."),
 	    "The drill didn't compare");
 	trial->runs[0].timed_out = true;
