@@ -75,9 +75,10 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 		error_append(
 		    err, " Its last message was \"%s\".", obstacles_quote(setup->pool, message));
 	if (is_strict_only)
-		error_append(err, " The command succeeds when strict mode is off, so it relies on "
-				  "behavior that AWS rejects or might reject. To reproduce the "
-				  "failure, run the command after 'localhsm set strict on'");
+		error_append(
+		    err, " The command succeeds when strict mode is off, so it relies on behavior "
+			 "that AWS rejects or might reject. To reproduce the failure, run "
+			 "'localhsm set strict on', and then run the command");
 	else if (!has_started)
 		error_append(err,
 		    " This status usually means that a program was not found or is not executable");
@@ -220,8 +221,8 @@ static int check_ends_alike(
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
 	    "Two runs without faults produced different results (%zu %s), so the drill has no "
-	    "baseline to compare trials with. Labels and names can vary, but every run must create "
-	    "the same resources",
+	    "baseline to compare trials with. Make the command create the same resources in every "
+	    "run. Only their labels and names can vary",
 	    COUNTED(differences.count, "difference"));
 }
 

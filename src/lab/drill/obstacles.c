@@ -136,8 +136,8 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 		    !isdigit((unsigned char)at[strlen(port)]))
 			return pool_format(setup->pool,
 			    "The drill blocked a connection to port %s, because 'localhsm serve' "
-			    "may be serving your real estate there. Make the command use the "
-			    "address in AWS_ENDPOINT_URL instead.",
+			    "may be using that port to serve your own estate. Make the command use "
+			    "the address in AWS_ENDPOINT_URL instead.",
 			    port);
 	}
 	return NULL;
@@ -154,9 +154,9 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
 		    "private copies over %s and your home directory, and renames and hard links "
-		    "don't work between mounts. For a similar reason, the command may be unable to "
-		    "rename directories outside the working directory. Use 'mv', or create the "
-		    "file in its destination directory.",
+		    "don't work between mounts. These mounts can also prevent the command from "
+		    "renaming a directory that is outside the working directory. Use 'mv', or "
+		    "create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))
@@ -186,8 +186,8 @@ static const char *explain_landlock_error(
 
 	if (strstr(line, "no new privileges"))
 		return "The command can't use sudo, because the drill protects your files with "
-		       "Landlock, which prevents processes from gaining privileges. Run the whole "
-		       "drill as the user that the command needs.";
+		       "Landlock, which prevents processes from gaining privileges. Remove sudo "
+		       "from the command, and run the drill itself as the required user.";
 	if (setup->isolation->landlock.protects_ports)
 		explanation = explain_connection(setup, line);
 	if (!explanation &&
@@ -251,9 +251,9 @@ const char *obstacles_suggest(const struct setup *setup)
 {
 	return setup->isolation->has_mounts
 		   ? "If it succeeds there, check whether it uses a Unix socket or a named pipe in "
-		     "or near the working directory or your home directory. The drill gives the "
-		     "command private copies of those directories, which aren't connected to other "
-		     "programs"
+		     "or near the working directory or your home directory. Sockets and pipes that "
+		     "other programs created don't work in the drill's private copies of those "
+		     "directories"
 		   : "If it succeeds there, check whether it uses absolute paths to files in the "
 		     "working directory or your home directory. This system doesn't allow mount "
 		     "namespaces, so the drill runs the command in copies of those directories, at "

@@ -227,8 +227,8 @@ static int report_changes(struct changes *changes, struct error *err)
 		    bytes_text(&changes->text));
 	return error_raisef(err, ERR_RUN,
 	    "The drill stopped because your real files changed while the command was running (%s). "
-	    "The changes have not been undone. The drill couldn't prevent them, because this "
-	    "system doesn't allow mount namespaces. Keep the command's files in the working "
+	    "The changes have not been undone. The drill couldn't prevent the changes, because "
+	    "this system doesn't allow mount namespaces. Keep the command's files in the working "
 	    "directory, and use relative paths. If another program made the changes, stop that "
 	    "program and run the drill again",
 	    bytes_text(&changes->text));

@@ -51,8 +51,7 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 	if (drill->n_changes == 0 && drill->n_reads == 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The command sent no CloudHSM or KMS requests that the drill can inject a "
-		    "fault into. "
-		    "Check that the command doesn't exit early.");
+		    "fault into. Check that the command doesn't exit early.");
 	else if (drill->n_changes == 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The command made no changes, so only its read requests were tested.");
@@ -88,8 +87,8 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The failures that were found occur only if one of localhsm's guesses about "
-		    "AWS is wrong.");
+		    "All of these failures occur only if one of localhsm's guesses about AWS is "
+		    "wrong.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "Of these failures, %zu can occur only if one of localhsm's guesses about AWS "
@@ -103,8 +102,7 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "In a stuck trial, the command causes no damage but keeps failing until "
-		    "someone intervenes. "
-		    "To treat stuck trials as failures, add --fail-on stuck.");
+		    "someone intervenes. To treat stuck trials as failures, add --fail-on stuck.");
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 
@@ -151,8 +149,8 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 	if (view->drill->n_trials > 0)
 		page_put(&page, PAGE_PARAGRAPH,
 		    "Each trial injects one fault, reruns the command if it fails, and compares "
-		    "the "
-		    "final users, keys, and clusters with a baseline from a run without faults.");
+		    "the final users, keys, and clusters with a baseline from a run without "
+		    "faults.");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);

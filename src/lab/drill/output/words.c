@@ -201,8 +201,8 @@ void drill_append_limit(const struct drill *drill, size_t index, struct bytes *o
 
 	if (index < drill->closed.count)
 		bytes_append_format(out,
-		    "The drill didn't check for admin lockouts in %s, because no admin can log in "
-		    "there even after a run without faults.",
+		    "The drill didn't check for admin lockouts in %s, because all of its admins "
+		    "are already locked out after the baseline run.",
 		    drill->closed.items[index]);
 	else if (user < drill->hidden.count)
 		bytes_append_format(out,

@@ -179,7 +179,7 @@ START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 	trials[1].plain_weight = trials[2].plain_weight = DRILL_STUCK;
 	find(page(PAGE_TEXT),
 	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
-	text = find(page(PAGE_TEXT), "The failures that were found occur only if");
+	text = find(page(PAGE_TEXT), "All of these failures occur only if");
 	text = find(text, "Other trials  user-create:1:killed+REFUSAL_TEXTS\n");
 	text = find(find(text, "\nProblems that occur only if"), "Problem 2 of 2: ");
 	text = find(text, "CreateHsm:1:killed+CLI_EXIT_STATUS (lost)\n");
