@@ -3,8 +3,9 @@
 
 usage: chain.py SHELL PAGE BLOCKS_NOT_RUN
 
-The page starts with the README's credentials in the environment. Afterward, the README's key must still work, and the
-reader's estate and shell must be unchanged. A page may change the directory, extend PATH, and unset the credentials.
+The page starts with the README's credentials in the environment. Afterward, the test leaves the scratch estate as
+docs/concepts.md describes. The README's key must then still work, and the reader's estate and shell must be unchanged.
+A page may change the directory, extend PATH, and change the credentials.
 
 With LOCALHSM_TEST_FULL_SIZE=1, the page also runs in zsh, and in an empty home without the README's commands.
 """
@@ -25,7 +26,8 @@ REMEMBER = """readers_state() {
   localhsm status | jq '.data | {clusters, kms, clock, settings, appliances}'
 }
 readers_state >"$TMPDIR/readers-state\""""
-PROOF = f"""$ export {CREDENTIALS}
+PROOF = f"""$ unset LOCALHSM_HOME LOCALHSM_CLIENT
+$ export {CREDENTIALS}
 $ readers_state | diff "$TMPDIR/readers-state" -
 $ cloudhsm-cli key set-attribute --filter attr.label=data --name encrypt --value true | jq -c .data
 {{"message":"Attribute set successfully"}}"""

@@ -1,16 +1,22 @@
-"""The pages that users read, as the tests see them: fenced blocks with their language, and links.
+"""Parses the manual's pages into the blocks that the tests run, and the prose around them.
 
-A block is one of these, by the word after its opening fence:
+The word after a block's opening fence says how the block is tested:
 
-  sh       commands as they are typed; each must succeed, and what they print is not shown.
-           With "#!/bin/sh" in its first line it is a file, and run by sh.
-  console  the same with a prompt, "$ " ("> " where a command goes on), and all that they print.
-           A line "..." stands for any number of lines.
+  sh       Commands as the reader types them. Each must succeed, and its output isn't compared.
+           A block that starts with "#!/bin/sh" is a file, which the test runs with sh.
+  console  Commands after a "$ " prompt ("> " for continuation lines), each followed by its complete output.
+           A line that contains only "..." matches any number of lines.
 
-The README's prose is typed too: each span of code after its first block that is a program with arguments.
+Any other block, and any block that a test can't run, must follow a comment that gives the reason:
 
-Every other block, and one that no test can run, has a comment on the line before it, which readers do not see:
-<!-- not run: REASON -->
+  <!-- not run: REASON -->
+
+Setup, cleanup, and assertions that only the test needs go into a comment, which runs like an sh block. The visible
+commands must work without it.
+
+  <!-- test: COMMAND -->
+
+In the README, the tests also run each inline code span after the first block that is a command with arguments.
 """
 
 import os
@@ -19,6 +25,7 @@ import re
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), os.pardir, os.pardir))
 FENCE = re.compile(r"^( *)```(\w*)$")
 NOT_RUN = re.compile(r"^<!-- not run: (\S.*) -->$")
+HIDDEN = re.compile(r"^<!-- test: (\S.*) -->$")
 COMMAND = re.compile(r"(\w+=\S+ )*(localhsm|cloudhsm-cli|configure-\S+) ")
 
 
@@ -79,6 +86,8 @@ def blocks(page):
                 block = None
             else:
                 block.lines.append(line.removeprefix(indent))
+        elif hidden := HIDDEN.match(line.strip()):
+            found.append(Block.of(page, number, "sh", hidden[1]))
         elif fence:
             mark = NOT_RUN.match(before.strip())
             indent = fence[1]
