@@ -104,7 +104,8 @@ static void warn_of_foreign_config(struct error *err, const char *file)
 static void warn_of_several_clusters(struct error *err)
 {
 	error_add_hint(err, err->hint[0] != '\0' ? " " : "");
-	error_add_hint(err, "The configure tool can't change this setting while several "
+	error_add_hint(err,
+	    "The configure tool can't change this setting while several "
 	    "clusters are configured. Remove the other clusters first, or edit the file "
 	    "manually.");
 }

@@ -64,7 +64,8 @@ int leniency_blame(enum leniency_id id, struct error *err)
 	if (!err)
 		return ERR_STRICT;
 	unexplained = NULL;
-	error_advise(err, LENIENCY_REFUSAL " To turn off strict mode, run 'localhsm set strict off'.",
+	error_advise(err,
+	    LENIENCY_REFUSAL " To turn off strict mode, run 'localhsm set strict off'.",
 	    leniencies[id].what, leniencies[id].aws);
 	return (int)err->code;
 }

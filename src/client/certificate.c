@@ -80,8 +80,10 @@ static int put_before(struct connection *connection, struct fan_out *fan_out, st
 
 	if (!rc && certificate->reference == 0 && count >= CERTIFICATES_MAX) {
 		rc = error_raise(err, ERR_KEY_LIMIT);
-		error_advise(err, "A cluster can store at most %d certificates. Delete "
-		    "certificates that you no longer need.", CERTIFICATES_MAX);
+		error_advise(err,
+		    "A cluster can store at most %d certificates. Delete "
+		    "certificates that you no longer need.",
+		    CERTIFICATES_MAX);
 	} else if (!rc && certificate->reference == 0) {
 		certificate->reference = count ? all[count - 1].reference + 1 : 1;
 	}

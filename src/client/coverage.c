@@ -85,10 +85,11 @@ int check_synchronized(
 		return rc;
 	rc = error_raise(err, ERR_KEY_NOT_SYNCHRONIZED);
 	if (i > 1)
-		error_advise(
-		    err, "The key differs between %s and %s. ", links[0].hsm.hsm_id, links[i - 1].hsm.hsm_id);
+		error_advise(err, "The key differs between %s and %s. ", links[0].hsm.hsm_id,
+		    links[i - 1].hsm.hsm_id);
 	else
-		error_advise(err, "The key was not found on %s. Wait until it is copied to all "
+		error_advise(err,
+		    "The key was not found on %s. Wait until it is copied to all "
 		    "HSMs.",
 		    connection_name_hsms(connection, ~key->holders).list);
 	error_add_hint(err, i > 1 ? error_hint(ERR_KEY_NOT_SYNCHRONIZED) : "");

@@ -305,7 +305,7 @@ static int refuse_template(const struct host *host, struct error *err)
 		error_advise(err, "Run '{configure} --cluster-id <CLUSTER ID>'.");
 	else if (can_join(host))
 		error_advise(err, "Run 'localhsm join' to configure all clusters in the estate, "
-		    "or '{configure} -a <HSM IP>' to configure one of them.");
+				  "or '{configure} -a <HSM IP>' to configure one of them.");
 	return rc;
 }
 

@@ -166,11 +166,13 @@ static bool look_in_own(
 	} else if (sight(inquiry, place, connection->role, &key)) {
 		if (link && link->session.role != ROLE_NONE)
 			return false;
-		(void)snprintf(cause, CAUSE_SIZE, "%s is on too few HSMs. It exists on %s, but "
+		(void)snprintf(cause, CAUSE_SIZE,
+		    "%s is on too few HSMs. It exists on %s, but "
 		    "%s.",
 		    key.name, place->hsm_id,
-		    link ? "that HSM has not accepted the login" : "the client cannot reach "
-		    "that HSM");
+		    link ? "that HSM has not accepted the login"
+			 : "the client cannot reach "
+			   "that HSM");
 	} else if (cause[0] == '\0') {
 		(void)snprintf(cause, CAUSE_SIZE,
 		    "%s belongs to %s, and is not shared with %s. Ask the owner to share it.",

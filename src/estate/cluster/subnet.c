@@ -187,8 +187,10 @@ static int check_exists(const struct placing *placing, const char *id, struct er
 	if (find_known(placing->rows, placing->n_rows, id, &row) &&
 	    !estate_is_zone_of(row.zone, region)) {
 		network_refuse_missing(id, err);
-		error_advise(err, "That subnet is in %s. Use a different subnet ID for this "
-		    "Region.", row.zone);
+		error_advise(err,
+		    "That subnet is in %s. Use a different subnet ID for this "
+		    "Region.",
+		    row.zone);
 		return ERR_API_NOT_FOUND;
 	}
 	if (declared_subnet_find(&placing->declared, id) ||
@@ -242,7 +244,7 @@ static int check_id(struct placing *placing, const char *id, struct error *err)
 	    "Zone.",
 	    first, id, row->zone);
 	error_advise(err, "A subnet's Availability Zone is assigned when a cluster first uses "
-	    "the subnet, and can't be changed.");
+			  "the subnet, and can't be changed.");
 	return ERR_API_INVALID_REQUEST;
 }
 

@@ -44,7 +44,7 @@ static int refuse_room(
 	    hsm_type_name(partition->row.type), limit, kind);
 	if (store_logs_only_changes(partition->store))
 		error_add_hint(err, " Capacity that other sessions have reserved also counts "
-		    "toward the limit.");
+				    "toward the limit.");
 	return rc;
 }
 

@@ -90,7 +90,7 @@ static void resolve(struct pg_db *db, int64_t mark, int64_t sent_at)
 	error_raisef(&db->failure, ERR_ESTATE_DOUBT,
 	    "The connection to the database %s was lost during the commit", db->server.text);
 	error_advise(&db->failure, "Check that the database server is running and reachable "
-	    "from this host.");
+				   "from this host.");
 }
 
 /* A record must not reach an estate that was loaded meanwhile: its MAC would not hold there. */

@@ -290,7 +290,8 @@ int schema_check(struct sqlite_db *db, bool *is_empty, struct error *err)
 		return 0;
 	rc = migrate(db, err);
 	if (rc == ERR_ESTATE_WRITE)
-		error_advise(err, "This estate was created by an earlier version of localhsm, "
+		error_advise(err,
+		    "This estate was created by an earlier version of localhsm, "
 		    "and upgrading it requires write access. Copy its directory to a writable "
 		    "location.");
 	return rc;
