@@ -12,8 +12,8 @@ import lab
 from lab import ADMIN, ALICE, LabTest
 
 # What the advice of a refusal ends with; the last names the file that the command writes.
-PRINTS = re.compile(r"\. This prints the (?:public key|certificate)(?: of the first)?: (.+)\Z", re.S)
-WRITES = re.compile(r"\. This writes the key to (.+?): (.+)\Z", re.S)
+PRINTS = re.compile(r"\. To print the (?:first )?(?:public key|certificate), run: (.+)\Z", re.S)
+WRITES = re.compile(r"\. To write the key to (.+?), run: (.+)\Z", re.S)
 
 # Typed where a program asks for it.
 PASSPHRASE = "secret\n"
@@ -61,96 +61,105 @@ SOUND = {
 
 # file name: (script that makes it, what the answer says of it, program that makes or converts it)
 KEYS = {
-    "cert.pem": ("cat rsa.crt >{}", "it holds a certificate, not a public key", "openssl"),
-    "chain.pem": ("cat rsa.crt ec.crt >{}", "it holds 2 certificates, not a public key", "openssl"),
+    "cert.pem": ("cat rsa.crt >{}", "the file contains a certificate, not a public key", "openssl"),
+    "chain.pem": ("cat rsa.crt ec.crt >{}", "the file contains 2 certificates, not a public key", "openssl"),
     "trusted.pem": ("openssl x509 -in rsa.crt -trustout -addtrust clientAuth -out {}",
-                    "it holds a certificate, not a public key", "openssl"),
-    "cert.cer": ("openssl x509 -in rsa.crt -outform DER -out {}", "it is a certificate in DER, not PEM", "openssl"),
-    "request.pem": ("cat rsa.csr >{}", "it holds a certificate request, not a public key", "openssl"),
-    "request.der": ("openssl req -in rsa.csr -outform DER -out {}", "it is a certificate request in DER, not PEM",
+                    "the file contains a certificate, not a public key", "openssl"),
+    "cert.cer": ("openssl x509 -in rsa.crt -outform DER -out {}",
+                 "the file is a certificate in DER format, not PEM", "openssl"),
+    "request.pem": ("cat rsa.csr >{}", "the file contains a certificate request, not a public key", "openssl"),
+    "request.der": ("openssl req -in rsa.csr -outform DER -out {}",
+                    "the file is a certificate request in DER format, not PEM",
                     "openssl"),
-    "it's a key.der": ("openssl pkey -pubin -in rsa.pub -outform DER -out {}", "it is a public key in DER, not PEM",
+    "it's a key.der": ("openssl pkey -pubin -in rsa.pub -outform DER -out {}",
+                       "the file is a public key in DER format, not PEM",
                        "openssl"),
     "-pkcs1.der": ("openssl rsa -in rsa.key -RSAPublicKey_out -outform DER >{}",
-                   "it is a public key in DER, not PEM", "openssl"),
+                   "the file is a public key in DER format, not PEM", "openssl"),
     "key of AWS CLI": ("openssl pkey -pubin -in rsa.pub -outform DER | base64 -w0 >{}",
-                       "it is a public key in base64 alone, without the lines BEGIN and END of PEM", "openssl"),
+                       "the file is a public key in plain base64, without PEM's BEGIN and END lines", "openssl"),
     "parameters-for-import.json": (
         "openssl pkey -pubin -in rsa.pub -outform DER | base64 -w0 | jq -R '{ImportToken: \"AA==\", PublicKey: .}' >{}",
-        "it is JSON with a public key", "jq"),
+        "the file is JSON with a public key", "jq"),
     "rsa.jwk": ("""n=$(openssl rsa -pubin -in rsa.pub -modulus -noout | cut -d= -f2 | basenc -d --base16 | basenc -w0 \\
                    --base64url | tr -d =) && jq -n --arg n "$n" '{kty: "RSA", e: "AQAB", n: $n}' >{}""",
-                "it is a JSON Web Key", "jq"),
-    "private.pem": ("cat rsa.key >{}", "it holds a private key, not a public key", "openssl"),
-    "traditional.pem": ("openssl rsa -in rsa.key -traditional -out {}", "it holds a private key, not a public key",
+                "the file is a JSON Web Key", "jq"),
+    "private.pem": ("cat rsa.key >{}", "the file contains a private key, not a public key", "openssl"),
+    "traditional.pem": ("openssl rsa -in rsa.key -traditional -out {}",
+                        "the file contains a private key, not a public key",
                         "openssl"),
-    "private.der": ("openssl rsa -in rsa.key -outform DER -out {}", "it is a private key in DER, not PEM", "openssl"),
+    "private.der": ("openssl rsa -in rsa.key -outform DER -out {}",
+                    "the file is a private key in DER format, not PEM", "openssl"),
     "pkcs8.der": ("openssl pkcs8 -topk8 -nocrypt -in rsa.key -outform DER -out {}",
-                  "it is a private key in DER, not PEM", "openssl"),
+                  "the file is a private key in DER format, not PEM", "openssl"),
     "locked.pem": ("openssl pkcs8 -topk8 -in rsa.key -passout pass:secret -out {}",
-                   "it holds an encrypted private key, not a public key", "openssl"),
+                   "the file contains an encrypted private key, not a public key", "openssl"),
     "locked.der": ("openssl pkcs8 -topk8 -in rsa.key -passout pass:secret -outform DER -out {}",
-                   "it is an encrypted private key in DER, not PEM", "openssl"),
+                   "the file is an encrypted private key in DER format, not PEM", "openssl"),
     "locked-traditional.pem": ("openssl rsa -in rsa.key -traditional -aes256 -passout pass:secret -out {}",
-                               "it holds an encrypted private key, not a public key", "openssl"),
+                               "the file contains an encrypted private key, not a public key", "openssl"),
     "bundle.p7b": ("openssl crl2pkcs7 -nocrl -certfile rsa.crt -out {}",
-                   "it holds a PKCS #7 bundle of certificates, not a public key", "openssl"),
+                   "the file contains a PKCS #7 bundle of certificates, not a public key", "openssl"),
     "bundle.p7c": ("openssl crl2pkcs7 -nocrl -certfile rsa.crt -outform DER -out {}",
-                   "it is a PKCS #7 bundle of certificates in DER, not PEM", "openssl"),
-    "store.p12": ("cat rsa.p12 >{}", "it is a PKCS #12 keystore", "openssl"),
+                   "the file is a PKCS #7 bundle of certificates in DER format, not PEM", "openssl"),
+    "store.p12": ("cat rsa.p12 >{}", "the file is a PKCS #12 keystore", "openssl"),
     "old.pfx": ("openssl pkcs12 -export -legacy -in rsa.crt -inkey rsa.key -passout pass:secret -out {}",
-                "it is a PKCS #12 keystore", "openssl"),
-    "id_rsa.pub": ("ssh-keygen -i -m PKCS8 -f rsa.pub >{}", "it is a public key of OpenSSH, not PEM", "ssh-keygen"),
+                "the file is a PKCS #12 keystore", "openssl"),
+    "id_rsa.pub": ("ssh-keygen -i -m PKCS8 -f rsa.pub >{}", "the file is an OpenSSH public key, not PEM", "ssh-keygen"),
     "id_rsa.ssh2": ("ssh-keygen -i -m PKCS8 -f rsa.pub >x && ssh-keygen -e -m RFC4716 -f x >{}",
-                    "it is a public key in the SSH2 format of RFC 4716, not PEM", "ssh-keygen"),
+                    "the file is a public key in the SSH2 format of RFC 4716, not PEM", "ssh-keygen"),
     "id_rsa": ("install -m 600 rsa.key {} && ssh-keygen -q -p -N '' -f {}",
-               "it is a private key of OpenSSH, not a public key", "ssh-keygen"),
+               "the file is an OpenSSH private key, not a public key", "ssh-keygen"),
     "rsa.ppk": ("openssl rsa -in rsa.key -traditional -out x && puttygen x -O private -o {}",
-                "it is a key of PuTTY", "puttygen"),
+                "the file is a PuTTY key", "puttygen"),
     "store.jks": ("keytool -importkeystore -srckeystore rsa.p12 -srcstorepass secret -deststoretype JKS "
-                  "-destkeystore {} -deststorepass secret 2>&1", "it is a keystore of Java", "keytool"),
-    "pem.base64": ("base64 rsa.pub >{}", "it is PEM in base64", "base64"),
-    "secret.yaml": ("printf 'data:\n  k.pub: %s\n' \"$(base64 -w0 rsa.pub)\" >{}", "it is text with PEM in base64",
+                  "-destkeystore {} -deststorepass secret 2>&1", "the file is a Java keystore", "keytool"),
+    "pem.base64": ("base64 rsa.pub >{}", "the file is base64-encoded PEM", "base64"),
+    "secret.yaml": ("printf 'data:\n  k.pub: %s\n' \"$(base64 -w0 rsa.pub)\" >{}",
+                    "the file is text that contains base64-encoded PEM",
                     "base64"),
-    "secret.json": ("jq -n --arg k \"$(base64 -w0 rsa.pub)\" '{data: {k: $k}}' >{}", "it is text with PEM in base64",
+    "secret.json": ("jq -n --arg k \"$(base64 -w0 rsa.pub)\" '{data: {k: $k}}' >{}",
+                    "the file is text that contains base64-encoded PEM",
                     "jq"),
-    "rsa.pub.gz": ("gzip -c rsa.pub >{}", "it is compressed with gzip", "gzip"),
+    "rsa.pub.gz": ("gzip -c rsa.pub >{}", "the file is compressed with gzip", "gzip"),
 }
 
 # The same with the key of Ed25519, which ssh-keygen does not convert.
 ED25519_KEYS = {
-    "id_ed25519": ("ssh-keygen -q -t ed25519 -N '' -f {}", "it is a private key of OpenSSH, not a public key"),
-    "id_ed25519.pub": ("true", "it is a public key of OpenSSH, not PEM"),
+    "id_ed25519": ("ssh-keygen -q -t ed25519 -N '' -f {}", "the file is an OpenSSH private key, not a public key"),
+    "id_ed25519.pub": ("true", "the file is an OpenSSH public key, not PEM"),
 }
 
 # Trust anchors.
 CERTIFICATES = {
-    "root.cer": ("openssl x509 -in rsa.crt -outform DER -out {}", "it is a certificate in DER, not PEM", "openssl"),
+    "root.cer": ("openssl x509 -in rsa.crt -outform DER -out {}",
+                 "the file is a certificate in DER format, not PEM", "openssl"),
     "root.p7b": ("openssl crl2pkcs7 -nocrl -certfile rsa.crt -out {}",
-                 "it holds a PKCS #7 bundle of certificates, not a certificate", "openssl"),
+                 "the file contains a PKCS #7 bundle of certificates, not a certificate", "openssl"),
     "root.p7c": ("openssl crl2pkcs7 -nocrl -certfile rsa.crt -outform DER -out {}",
-                 "it is a PKCS #7 bundle of certificates in DER, not PEM", "openssl"),
-    "root.p12": ("cat rsa.p12 >{}", "it is a PKCS #12 keystore", "openssl"),
+                 "the file is a PKCS #7 bundle of certificates in DER format, not PEM", "openssl"),
+    "root.p12": ("cat rsa.p12 >{}", "the file is a PKCS #12 keystore", "openssl"),
     "root.jks": ("keytool -importcert -noprompt -alias root -file rsa.crt -storetype JKS -keystore {} "
-                 "-storepass secret 2>&1", "it is a keystore of Java", "keytool"),
+                 "-storepass secret 2>&1", "the file is a Java keystore", "keytool"),
     "secret.yaml": ("printf 'data:\n  tls.crt: %s\n  tls.key: %s\n' \"$(base64 -w0 rsa.crt)\" "
-                    "\"$(base64 -w0 rsa.key)\" >{}", "it is text with PEM in base64", "base64"),
+                    "\"$(base64 -w0 rsa.key)\" >{}", "the file is text that contains base64-encoded PEM", "base64"),
     "root.base64": ("openssl x509 -in rsa.crt -outform DER | base64 >{}",
-                    "it is a certificate in base64 alone, without the lines BEGIN and END of PEM", "openssl"),
+                    "the file is a certificate in plain base64, without PEM's BEGIN and END lines", "openssl"),
 }
 
 # Keys of clients.
 PRIVATE_KEYS = {
-    "client.der": ("openssl pkey -in rsa.key -outform DER -out {}", "it is a private key in DER, not PEM", "openssl"),
+    "client.der": ("openssl pkey -in rsa.key -outform DER -out {}",
+                   "the file is a private key in DER format, not PEM", "openssl"),
     "client locked.pem": ("openssl pkcs8 -topk8 -in rsa.key -passout pass:secret -out {}",
-                          "it holds an encrypted private key, and it must not be encrypted", "openssl"),
-    "client.p12": ("cat rsa.p12 >{}", "it is a PKCS #12 keystore", "openssl"),
+                          "the file contains an encrypted private key, but the key must be unencrypted", "openssl"),
+    "client.p12": ("cat rsa.p12 >{}", "the file is a PKCS #12 keystore", "openssl"),
     "client.ssh": ("install -m 600 rsa.key {} && ssh-keygen -q -p -N '' -f {}",
-                   "it is a private key of OpenSSH, not PKCS #8", "ssh-keygen"),
+                   "the file is an OpenSSH private key, not PKCS #8", "ssh-keygen"),
     "client.ppk": ("openssl rsa -in rsa.key -traditional -out x && puttygen x -O private -o {}",
-                   "it is a key of PuTTY", "puttygen"),
+                   "the file is a PuTTY key", "puttygen"),
     "client.jks": ("keytool -importkeystore -srckeystore rsa.p12 -srcstorepass secret -deststoretype JKS "
-                   "-destkeystore {} -deststorepass secret 2>&1", "it is a keystore of Java", "keytool"),
+                   "-destkeystore {} -deststorepass secret 2>&1", "the file is a Java keystore", "keytool"),
 }
 
 

@@ -440,8 +440,8 @@ static int kind_of_imported(const struct bytes *public_material, enum key_type t
 		return rc;
 	if (info.type != type)
 		rc = error_raise(err, ERR_KEY_TYPE_MISMATCH,
-		    type == KEY_RSA ? "the file does not hold an RSA key"
-				    : "the file does not hold an EC key");
+		    type == KEY_RSA ? "the file doesn't contain an RSA key"
+				    : "the file doesn't contain an EC key");
 	*kind = (struct key_kind){{type, info.modulus_bits, .curve = info.curve}, KEY_CLASS_PUBLIC};
 	crypto_public_info_done(&info);
 	return rc;

@@ -73,23 +73,23 @@ static const struct {
 	{"openssl pkcs12 -legacy -in {file} -nokeys | openssl x509 -pubkey -noout",
 	    "openssl pkcs12 -legacy -in {file} -nokeys",
 	    "openssl pkcs12 -legacy -in {file} -nocerts -nodes -out {new}"}},
-    [PIECE_SSH_PUBLIC] = {"a public key of OpenSSH", NULL, {CONVERT_SSH "{file}", NULL, NULL}},
-    [PIECE_SSH_ED25519] = {"a public key of OpenSSH", NULL,
+    [PIECE_SSH_PUBLIC] = {"an OpenSSH public key", NULL, {CONVERT_SSH "{file}", NULL, NULL}},
+    [PIECE_SSH_ED25519] = {"an OpenSSH public key", NULL,
 	{ED25519_HEAD "cut -d' ' -f2 {file}" ED25519_TAIL, NULL, NULL}},
     [PIECE_SSH2_PUBLIC] = {"a public key in the SSH2 format of RFC 4716", NULL,
 	{"ssh-keygen -i -m RFC4716 -f {file} | " CONVERT_SSH "/dev/stdin", NULL, NULL}},
-    [PIECE_SSH_PRIVATE] = {"a private key of OpenSSH", "private keys of OpenSSH",
+    [PIECE_SSH_PRIVATE] = {"an OpenSSH private key", "OpenSSH private keys",
 	{CONVERT_SSH "{file}", NULL,
 	    "install -m 600 {file} {new} && ssh-keygen -p -N '' -m PEM -f {new}"}},
-    [PIECE_SSH_PRIVATE_ED25519] = {"a private key of OpenSSH", "private keys of OpenSSH",
+    [PIECE_SSH_PRIVATE_ED25519] = {"an OpenSSH private key", "OpenSSH private keys",
 	{ED25519_HEAD "ssh-keygen -y -f {file} | cut -d' ' -f2" ED25519_TAIL, NULL, NULL}},
-    [PIECE_PUTTY] = {"a key of PuTTY", NULL,
+    [PIECE_PUTTY] = {"a PuTTY key", NULL,
 	{"puttygen {file} -O public-openssh | " CONVERT_SSH "/dev/stdin", NULL,
 	    "puttygen {file} -O private-openssh -o {new}"}},
     [PIECE_KMS] = {"JSON with a public key", NULL,
 	{"jq -r .PublicKey {file} | base64 -d | openssl pkey -pubin -inform DER", NULL, NULL}},
-    [PIECE_PGP] = {"a key of PGP", "keys of PGP", {NULL}},
-    [PIECE_KEYSTORE] = {"a keystore of Java", NULL,
+    [PIECE_PGP] = {"a PGP key", "PGP keys", {NULL}},
+    [PIECE_KEYSTORE] = {"a Java keystore", NULL,
 	{"keytool -list -rfc -keystore {file} | openssl x509 -pubkey -noout",
 	    "keytool -list -rfc -keystore {file}",
 	    "keytool -importkeystore -srckeystore {file} -destkeystore {new}.p12 -deststoretype "
@@ -111,19 +111,19 @@ static const struct {
 	{"gzip -dc {file}", "gzip -dc {file}", "gzip -dc {file} > {new}"}},
     [PIECE_ZIP] = {"a ZIP archive", NULL,
 	{"unzip -p {file}", "unzip -p {file}", "unzip -p {file} > {new}"}},
-    [PIECE_PEM_BASE64] = {"PEM in base64", NULL,
+    [PIECE_PEM_BASE64] = {"base64-encoded PEM", NULL,
 	{"base64 -d {file}", "base64 -d {file}", "base64 -d {file} > {new}"}},
-    [PIECE_SECRET] = {"text with PEM in base64", NULL,
+    [PIECE_SECRET] = {"text that contains base64-encoded PEM", NULL,
 	{FROM_SECRET, FROM_SECRET, FROM_SECRET " > {new}"}},
     [PIECE_EMPTY] = {"empty", NULL, {NULL}},
 };
 
 static const struct {
-	const char *name, *prints;
+	const char *name, *noun;
 } wants[] = {
-    [WANTED_PUBLIC] = {"a public key", "This prints the public key"},
-    [WANTED_CERTIFICATE] = {"a certificate", "This prints the certificate"},
-    [WANTED_PRIVATE] = {"a private key", "This writes the key to "},
+    [WANTED_PUBLIC] = {"a public key", "public key"},
+    [WANTED_CERTIFICATE] = {"a certificate", "certificate"},
+    [WANTED_PRIVATE] = {"a private key", "key"},
 };
 
 /* As a shell takes it for one word that is a file's name. */
@@ -170,27 +170,28 @@ static void append_command(
 	}
 }
 
-/* "it holds 3 certificates", "it is a certificate in DER, not PEM". */
+/* "the file contains 3 certificates", "the file is a certificate in DER format, not PEM". */
 static void append_cause(
     struct bytes *out, enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count)
 {
 	static const char *const wrappings[] = {
 	    [WRAPPING_PEM] = "",
-	    [WRAPPING_DER] = " in DER, not PEM",
-	    [WRAPPING_BASE64] = " in base64 alone, without the lines BEGIN and END of PEM",
+	    [WRAPPING_DER] = " in DER format, not PEM",
+	    [WRAPPING_BASE64] = " in plain base64, without PEM's BEGIN and END lines",
 	};
 	bool is_it = piece >= PIECE_PKCS12 || wrapping != WRAPPING_PEM;
 
 	if (count > 1 && pieces[piece].names)
-		bytes_append_format(out, "it holds %zu %s", count, pieces[piece].names);
+		bytes_append_format(out, "the file contains %zu %s", count, pieces[piece].names);
 	else
-		bytes_append_format(out, "it %s %s", is_it ? "is" : "holds", pieces[piece].name);
+		bytes_append_format(
+		    out, "the file %s %s", is_it ? "is" : "contains", pieces[piece].name);
 	if (piece < PIECE_PKCS12)
 		bytes_append_text(out, wrappings[wrapping]);
 	if (wrapping != WRAPPING_PEM || piece >= PIECE_PUTTY)
 		return;
 	if (wanted == WANTED_PRIVATE && piece == PIECE_ENCRYPTED)
-		bytes_append_text(out, ", and it must not be encrypted");
+		bytes_append_text(out, ", but the key must be unencrypted");
 	else if (wanted == WANTED_PRIVATE && piece >= PIECE_SSH_PRIVATE)
 		bytes_append_text(out, ", not PKCS #8");
 	else if (wanted == WANTED_PUBLIC && piece >= PIECE_SSH_PUBLIC && piece <= PIECE_SSH2_PUBLIC)
@@ -203,11 +204,12 @@ static void append_next_step(struct bytes *out, enum wanted wanted, enum piece p
 {
 	if (piece == PIECE_REQUEST && wanted == WANTED_CERTIFICATE)
 		bytes_append_text(
-		    out, ". Have a CA sign it, and give the certificate that it makes");
+		    out, ". Have a CA sign the request, and then use the resulting certificate");
 	else if (piece == PIECE_HTML)
-		bytes_append_text(out, ". Download the file itself");
+		bytes_append_text(out, ". Download the raw file instead");
 	else if (piece >= PIECE_PGP && piece != PIECE_EMPTY)
-		bytes_append_format(out, ". Ask who made it for %s in PEM", wants[wanted].name);
+		bytes_append_format(
+		    out, ". Ask the file's provider for %s in PEM", wants[wanted].name);
 }
 
 static void append_advice(struct bytes *out, enum wanted wanted, enum piece piece,
@@ -220,12 +222,14 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 		append_next_step(out, wanted, piece);
 		return;
 	}
-	bytes_append_format(out, ". %s", wants[wanted].prints);
-	if (wanted == WANTED_PRIVATE)
+	if (wanted == WANTED_PRIVATE) {
+		bytes_append_format(out, ". To write the %s to ", wants[wanted].noun);
 		append_name(out, path, ".pem");
-	else if (count > 1)
-		bytes_append_text(out, " of the first");
-	bytes_append_text(out, ": ");
+	} else {
+		bytes_append_format(
+		    out, ". To print the %s%s", count > 1 ? "first " : "", wants[wanted].noun);
+	}
+	bytes_append_text(out, ", run: ");
 	append_command(out, command, wrapping, path);
 }
 

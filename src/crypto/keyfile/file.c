@@ -23,7 +23,7 @@ static void add_piece(struct key_file *file, enum piece piece, struct secret *de
 	struct key_file_piece *pieces = array_grow(file->pieces, file->count, sizeof(*pieces));
 
 	if (!pieces) {
-		refuse(file, "there is no memory for it");
+		refuse(file, "there isn't enough memory to read the file");
 		return;
 	}
 	file->pieces = pieces;
@@ -50,7 +50,8 @@ static void add_block(struct key_file *file, const struct pem_block *block)
 
 	if (!block->is_whole) {
 		(void)snprintf(file->reason, sizeof(file->reason),
-		    "it is cut off: the line -----END %s----- is missing", block->label);
+		    "the file is truncated, because the line -----END %s----- is missing",
+		    block->label);
 		return;
 	}
 	/* These are not base64 alone. */
@@ -62,7 +63,8 @@ static void add_block(struct key_file *file, const struct pem_block *block)
 		return;
 	if (!pem_block_decode(block, &der)) {
 		(void)snprintf(file->reason, sizeof(file->reason),
-		    "the %s in it is damaged: some of its base64 is missing or was changed",
+		    "the %s block is corrupt, because part of its base64 text is missing or was "
+		    "changed",
 		    block->label);
 		return;
 	}
@@ -74,7 +76,7 @@ static void add_block(struct key_file *file, const struct pem_block *block)
 	if (piece == PIECE_UNKNOWN &&
 	    (strstr(block->label, "KEY") || strstr(block->label, "CERTIFICATE")))
 		(void)snprintf(
-		    file->reason, sizeof(file->reason), "the %s in it is damaged", block->label);
+		    file->reason, sizeof(file->reason), "the %s block is corrupt", block->label);
 	else
 		add_piece(file, piece, &der);
 	secret_done(&der);
@@ -115,10 +117,10 @@ static void read_text(struct key_file *file, const void *data, size_t len, struc
 
 		add_piece(file, piece, &none);
 	} else if (strstr(secret_text(text), "BEGIN ") && strstr(secret_text(text), "END ")) {
-		refuse(file, "its lines BEGIN and END are damaged: they must have five dashes on "
-			     "each side, as in -----BEGIN PUBLIC KEY-----");
+		refuse(file, "the file's BEGIN and END lines are malformed. They must have five "
+			     "dashes on each side, as in -----BEGIN PUBLIC KEY-----");
 	} else {
-		refuse(file, "it is not a PEM file");
+		refuse(file, "the file is not in PEM format");
 	}
 }
 
@@ -131,7 +133,7 @@ void key_file_read(struct key_file *file, const char *path, const void *data, si
 	crypto_start();
 	crypto_clear_errors();
 	if (len > INT_MAX) {
-		refuse(file, "it is too large: the limit is 2 GiB");
+		refuse(file, "the file exceeds the size limit of 2 GiB");
 		return;
 	}
 	piece = len > 0 ? piece_of_der(data, len) : PIECE_UNKNOWN;
@@ -139,9 +141,10 @@ void key_file_read(struct key_file *file, const char *path, const void *data, si
 		file->wrapping = WRAPPING_DER;
 		add_piece(file, piece, &der);
 	} else if (len > 0 && piece_is_cut(data, len)) {
-		refuse(file, "it is in DER, not PEM, and it is cut off: copy it again");
+		refuse(file, "the file is in DER format instead of PEM, and is truncated. Copy the "
+			     "file again");
 	} else if (key_text_read(data, len, &text) != 0) {
-		refuse(file, "there is no memory for it");
+		refuse(file, "there isn't enough memory to read the file");
 	} else {
 		file->is_plain = key_text_is_plain(data, len);
 		read_text(file, data, len, &text);
@@ -167,7 +170,7 @@ static void advise(struct key_file *file, enum wanted wanted)
 	if (file->reason[0])
 		return;
 	if (file->count == 0) {
-		refuse(file, "it holds parameters alone, and no key or certificate");
+		refuse(file, "the file contains only parameters, not a key or a certificate");
 		return;
 	}
 	for (size_t i = 0; i < file->count; i++)
@@ -179,15 +182,15 @@ static void advise(struct key_file *file, enum wanted wanted)
 static bool suits_client(struct key_file *file, size_t found)
 {
 	if (!file->is_plain && !leniency_allows(LENIENCY_PEM_FORM))
-		refuse(file, "strict mode takes only PEM as OpenSSL writes it, in ASCII and "
-			     "without other text");
+		refuse(file, "strict mode requires PEM exactly as OpenSSL writes it, in ASCII and "
+			     "without extra text");
 	else if ((file->has_wrong_label || file->count > found) &&
 		 !leniency_allows(LENIENCY_PEM_CONTENTS))
-		refuse(file, "strict mode takes no wrong label, and no other key or certificate "
-			     "beside what is needed");
+		refuse(file, "strict mode rejects a wrong label in the BEGIN line, and any "
+			     "additional key or certificate");
 	else if (file->pieces[0].piece == PIECE_PUBLIC_RSA && !file->has_wrong_label &&
 		 !leniency_allows(LENIENCY_PEM_PKCS1))
-		refuse(file, "strict mode takes a public key only as BEGIN PUBLIC KEY");
+		refuse(file, "strict mode requires a public key that starts with BEGIN PUBLIC KEY");
 	return !file->reason[0];
 }
 
@@ -277,11 +280,13 @@ static EVP_PKEY *only_key(
 			continue;
 		found = load(at);
 		if (!found)
-			(void)snprintf(file->reason, sizeof(file->reason),
-			    "the %s key in it is damaged", name);
+			(void)snprintf(
+			    file->reason, sizeof(file->reason), "the %s key is corrupt", name);
 		else if (key && EVP_PKEY_eq(key, found) != 1)
 			(void)snprintf(file->reason, sizeof(file->reason),
-			    "it holds more than one %s key: leave the one that is meant", name);
+			    "the file contains more than one %s key. Remove all but the key that "
+			    "you want to use",
+			    name);
 		if (key)
 			EVP_PKEY_free(found);
 		else
@@ -310,8 +315,9 @@ EVP_PKEY *key_file_public(struct key_file *file)
 	if (file->wrapping == WRAPPING_PEM)
 		key = only_key(file, PIECE_PUBLIC, PIECE_PUBLIC_RSA, load_public, "public");
 	if (key && !others_agree(file, key))
-		refuse(file, "it holds a public key, and a certificate or private key of another "
-			     "one: leave the one that is meant");
+		refuse(file,
+		    "the file contains a public key, and also a certificate or private key that "
+		    "doesn't match it. Remove everything except the key that you want to use");
 	return conclude(file, key, WANTED_PUBLIC);
 }
 
@@ -336,7 +342,7 @@ STACK_OF(X509) * key_file_certificates(struct key_file *file)
 		certificate = load_certificate(&file->pieces[i]);
 		if (!certificate || sk_X509_push(chain, certificate) <= 0) {
 			X509_free(certificate);
-			refuse(file, "a certificate in it is damaged");
+			refuse(file, "one of the file's certificates is corrupt");
 		}
 	}
 	if (!file->reason[0] && sk_X509_num(chain) > 0 &&

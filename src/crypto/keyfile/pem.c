@@ -39,24 +39,26 @@ static bool check_key(EVP_PKEY *key, char *reason)
 	if (EVP_PKEY_is_a(key, "RSA") && !crypto_is_rsa(key)) {
 		if (bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX)
 			return refuse(
-			    reason, "the RSA key in it has a public exponent of more than 64 bits");
+			    reason, "the RSA key's public exponent is longer than 64 bits");
 		snprintf(reason, REASON_MAX,
-		    "the RSA key in it has %d bits, and %d to %d are supported", bits, RSA_BITS_MIN,
-		    RSA_BITS_MAX);
+		    "the RSA key is %d bits long, but must be %d to %d bits long", bits,
+		    RSA_BITS_MIN, RSA_BITS_MAX);
 		return false;
 	}
 	if (EVP_PKEY_is_a(key, "EC") && !crypto_is_ec(key))
-		return refuse(reason, crypto_curve_of(key) == CURVE_NONE
-					  ? "the EC key in it is on a curve that is not supported"
-					  : "the EC key in it does not name its curve, but spells "
-					    "its parameters out");
+		return refuse(reason,
+		    crypto_curve_of(key) == CURVE_NONE
+			? "the EC key uses an unsupported curve"
+			: "the EC key uses explicit curve parameters instead of a named curve. "
+			  "Convert it with 'openssl ec -pubin -param_enc named_curve'");
 	if (!crypto_is_rsa(key) && !crypto_is_ec(key)) {
-		snprintf(reason, REASON_MAX, "the public key in it is %.40s, neither RSA nor EC",
+		snprintf(reason, REASON_MAX,
+		    "the public key's type is %.40s, but must be RSA or EC",
 		    EVP_PKEY_get0_type_name(key));
 		return false;
 	}
 	return crypto_is_consistent(key, KEY_CLASS_PUBLIC) ||
-	       refuse(reason, "the key in it is not valid");
+	       refuse(reason, "the key is not valid");
 }
 
 /* The reason of a file that was refused, unless memory is to blame. */
@@ -89,7 +91,7 @@ int crypto_public_from_pem(
 
 	key_file_read(&file, path, pem, pem_len);
 	if (has_ml_dsa(&file))
-		refuse(file.reason, "it holds an ML-DSA key, which cannot be imported");
+		refuse(file.reason, "the file contains an ML-DSA key, which can't be imported");
 	else
 		key = key_file_public(&file);
 	if (key && check_key(key, file.reason) && crypto_make_canonical(key))

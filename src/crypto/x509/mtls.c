@@ -93,7 +93,8 @@ int crypto_check_client_key(
 		rc = error_raise(err, ERR_CERTIFICATE_INVALID, file.reason);
 	else if (!certificates ||
 		 X509_check_private_key(sk_X509_value(certificates, 0), private_key) != 1)
-		rc = certificate_invalid(err, "it", "is not the key of the client certificate");
+		rc = certificate_invalid(
+		    err, "the private key", "doesn't match the client certificate");
 	EVP_PKEY_free(private_key);
 	key_file_done(&file);
 	sk_X509_pop_free(certificates, X509_free);

@@ -302,13 +302,15 @@ class ClientTest(MutualTlsLab):
         unusable = "Configuration-referenced file {} at location {} cannot be used: {}"
         missing = "Could not read configuration-referenced file {} at location {}: No such file or directory"
         for number, (certificate, key, fault, text, *where) in enumerate((
-                ("ssl-client.pem", "stray.key", KEY, unusable, "it is not the key of the client certificate"),
+                ("ssl-client.pem", "stray.key", KEY, unusable, "the private key doesn't match the client certificate"),
                 ("ssl-client.pem", "locked.key", KEY, unusable,
-                 "it holds an encrypted private key, and it must not be encrypted. This writes the key to {0}.pem: "
+                 "the file contains an encrypted private key, but the key must be unencrypted. "
+                 "To write the key to {0}.pem, run: "
                  "openssl pkey -in {0} -out {0}.pem"),
-                ("ssl-client.pem", "client.crt", KEY, unusable, "it holds a certificate, not a private key"),
+                ("ssl-client.pem", "client.crt", KEY, unusable, "the file contains a certificate, not a private key"),
                 ("ssl-client.pem", "gone.key", KEY, missing),
-                ("client.key", "client.key", CERTIFICATE, unusable, "it holds a private key, not a certificate"),
+                ("client.key", "client.key", CERTIFICATE, unusable,
+                 "the file contains a private key, not a certificate"),
                 ("gone.pem", "client.key", CERTIFICATE, missing))):
             with self.subTest(certificate=certificate, key=key):
                 files = [shop.path("used.pem"), shop.path("used.key")]

@@ -285,7 +285,7 @@ static const struct {
 	const char *certificate, *key, *part;
 } identities[] = {
     {client_pem, server_key, "client_key_hsm_tls_path"},
-    {client_pem, locked_key, "it must not be encrypted"},
+    {client_pem, locked_key, "the key must be unencrypted"},
     {client_pem, "nonsense", "client_key_hsm_tls_path"},
     {"nonsense", client_key, "client_cert_hsm_tls_path"},
     {client_key, client_key, "client_cert_hsm_tls_path"},

@@ -32,7 +32,7 @@ static void make_file(struct bytes *file, enum form form, const char *first, con
 }
 
 #define KEYSTORE "\xfe\xed\xfe\xed\x01"
-#define ASK ". Ask who made it for "
+#define ASK ". Ask the file's provider for "
 
 /* Public keys */
 
@@ -41,66 +41,70 @@ static const struct {
 	const char *first, *second, *path, *text;
 } no_public_keys[] = {
     {AS_IT_IS, client_pem, NULL, "c.pem",
-	"it holds a certificate, not a public key. This prints the public key: "
+	"the file contains a certificate, not a public key. To print the public key, run: "
 	"openssl x509 -pubkey -noout -in c.pem"},
     {AS_IT_IS, client_pem, client_ca, "c.pem",
-	"it holds 2 certificates, not a public key. This prints the public key of the first: "
+	"the file contains 2 certificates, not a public key. To print the first public key, run: "
 	"openssl x509 -pubkey -noout -in c.pem"},
     {IN_DER, client_pem, NULL, "my key.cer",
-	"it is a certificate in DER, not PEM. This prints the public key: "
+	"the file is a certificate in DER format, not PEM. To print the public key, run: "
 	"openssl x509 -inform DER -pubkey -noout -in 'my key.cer'"},
     {IN_BASE64, client_pem, NULL, "it's.txt",
-	"it is a certificate in base64 alone, without the lines BEGIN and END of PEM. This prints "
-	"the "
-	"public key: base64 -d 'it'\\''s.txt' | openssl x509 -inform DER -pubkey -noout"},
+	"the file is a certificate in plain base64, without PEM's BEGIN and END lines. To print "
+	"the public key, run: base64 -d 'it'\\''s.txt' | openssl x509 -inform DER -pubkey -noout"},
     {AS_IT_IS, csr_cluster, NULL, "-r.csr",
-	"it holds a certificate request, not a public key. This prints the public key: "
+	"the file contains a certificate request, not a public key. To print the public key, run: "
 	"openssl req -pubkey -noout -in ./-r.csr"},
     /* What comes through a pipe is gone. */
     {AS_IT_IS, client_key, NULL, "/dev/fd/63",
-	"it holds a private key, not a public key. This prints the public key: "
+	"the file contains a private key, not a public key. To print the public key, run: "
 	"openssl pkey -pubout -in FILE"},
     {AS_IT_IS, locked_key, NULL, "k",
-	"it holds an encrypted private key, not a public key. This prints the public key: "
+	"the file contains an encrypted private key, not a public key. To print the public key, "
+	"run: "
 	"openssl pkey -pubout -in k"},
     {AS_IT_IS, "ssh-rsa AAAAB3NzaC1yc2E= me\n", NULL, "k",
-	"it is a public key of OpenSSH, not PEM. This prints the public key: "
+	"the file is an OpenSSH public key, not PEM. To print the public key, run: "
 	"ssh-keygen -e -m PKCS8 -f k"},
     {AS_IT_IS, "ecdsa-sha2-nistp256 AAAA me\n", NULL, "k",
-	"it is a public key of OpenSSH, not PEM. This prints the public key: "
+	"the file is an OpenSSH public key, not PEM. To print the public key, run: "
 	"ssh-keygen -e -m PKCS8 -f k"},
     {AS_IT_IS, "---- BEGIN SSH2 PUBLIC KEY ----\nAAAA\n", NULL, "k",
-	"it is a public key in the SSH2 format of RFC 4716, not PEM. This prints the public key: "
+	"the file is a public key in the SSH2 format of RFC 4716, not PEM. To print the public "
+	"key, run: "
 	"ssh-keygen -i -m RFC4716 -f k | ssh-keygen -e -m PKCS8 -f /dev/stdin"},
     {AS_IT_IS, "PuTTY-User-Key-File-3: ssh-rsa\n", NULL, "k",
-	"it is a key of PuTTY. This prints the public key: "
+	"the file is a PuTTY key. To print the public key, run: "
 	"puttygen k -O public-openssh | ssh-keygen -e -m PKCS8 -f /dev/stdin"},
     {AS_IT_IS, "\x30\x80\x06\x09", NULL, "k",
-	"it is a PKCS #7 bundle of certificates in DER, not PEM. This prints the public key: "
+	"the file is a PKCS #7 bundle of certificates in DER format, not PEM. To print the public "
+	"key, run: "
 	"openssl pkcs7 -inform DER -print_certs -in k | openssl x509 -pubkey -noout"},
     {AS_IT_IS, KEYSTORE, NULL, "k",
-	"it is a keystore of Java. This prints the public key: "
+	"the file is a Java keystore. To print the public key, run: "
 	"keytool -list -rfc -keystore k | openssl x509 -pubkey -noout"},
     {AS_IT_IS, "{\"kty\": \"RSA\", \"n\": \"AQAB\"}", NULL, "k",
-	"it is a JSON Web Key" ASK "a public key in PEM"},
-    {AS_IT_IS, "<RSAKeyValue>", NULL, "k", "it is XML" ASK "a public key in PEM"},
+	"the file is a JSON Web Key" ASK "a public key in PEM"},
+    {AS_IT_IS, "<RSAKeyValue>", NULL, "k", "the file is XML" ASK "a public key in PEM"},
     {AS_IT_IS, "LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0K\n", NULL, "k",
-	"it is PEM in base64. This prints the public key: base64 -d k"},
+	"the file is base64-encoded PEM. To print the public key, run: base64 -d k"},
     {AS_IT_IS, "data:\n  k: LS0tLS1CRUdJTiBQVUJMSUMgS0VZLS0tLS0K\n", NULL, "k",
-	"it is text with PEM in base64. This prints the public key: "
+	"the file is text that contains base64-encoded PEM. To print the public key, run: "
 	"grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' k | base64 -d"},
-    {AS_IT_IS, "\n<!doctype HTML>", NULL, "k", "it is a web page. Download the file itself"},
+    {AS_IT_IS, "\n<!doctype HTML>", NULL, "k",
+	"the file is a web page. Download the raw file instead"},
     {AS_IT_IS,
 	"-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nmQ==\n=abcd\n-----END PGP PUBLIC KEY BLOCK-----\n",
-	NULL, "k", "it is a key of PGP" ASK "a public key in PEM"},
-    {AS_IT_IS, "", NULL, "k", "it is empty"},
-    {AS_IT_IS, "\xef\xbb\xbf\r\n \t", NULL, "k", "it is empty"},
-    {AS_IT_IS, "hello\n", NULL, "k", "it is not a PEM file"},
+	NULL, "k", "the file is a PGP key" ASK "a public key in PEM"},
+    {AS_IT_IS, "", NULL, "k", "the file is empty"},
+    {AS_IT_IS, "\xef\xbb\xbf\r\n \t", NULL, "k", "the file is empty"},
+    {AS_IT_IS, "hello\n", NULL, "k", "the file is not in PEM format"},
     {AS_IT_IS, "----BEGIN PUBLIC KEY-----\nMAA=\n----END PUBLIC KEY-----\n", NULL, "k",
-	"its lines BEGIN and END are damaged: they must have five dashes on each side, as in "
+	"the file's BEGIN and END lines are malformed. They must have five dashes on each side, as "
+	"in "
 	"-----BEGIN PUBLIC KEY-----"},
     {AS_IT_IS, "\x30\x82\x01\x22\x30\x0d", NULL, "k",
-	"it is in DER, not PEM, and it is cut off: copy it again"},
+	"the file is in DER format instead of PEM, and is truncated. Copy the file again"},
 };
 
 START_TEST(no_public_key)
@@ -136,23 +140,25 @@ static const struct {
     {AS_IT_IS, "subject=CN = x\n", chain_ca, chain_ca, NULL},
     {AS_IT_IS, "-----BEGIN NOTE-----\nMAA=\n-----END NOTE-----\n", client_pem, client_pem, NULL},
     {AS_IT_IS, "-----BEGIN NOTE-----\nMAA=\n-----END NOTE-----\n", NULL, NULL,
-	"it holds something else, not a certificate"},
+	"the file contains something else, not a certificate"},
     {IN_DER, client_pem, NULL, NULL,
-	"it is a certificate in DER, not PEM. This prints the certificate: openssl x509 -inform "
+	"the file is a certificate in DER format, not PEM. To print the certificate, run: openssl "
+	"x509 -inform "
 	"DER -in c"},
-    {AS_IT_IS, client_key, NULL, NULL, "it holds a private key, not a certificate"},
+    {AS_IT_IS, client_key, NULL, NULL, "the file contains a private key, not a certificate"},
     {AS_IT_IS, csr_cluster, NULL, NULL,
-	"it holds a certificate request, not a certificate. Have a CA sign it, and give the "
-	"certificate "
-	"that it makes"},
+	"the file contains a certificate request, not a certificate. Have a CA sign the request, "
+	"and then use the resulting certificate"},
     {AS_IT_IS, KEYSTORE, NULL, NULL,
-	"it is a keystore of Java. This prints the certificate: keytool -list -rfc -keystore c"},
+	"the file is a Java keystore. To print the certificate, run: keytool -list -rfc -keystore "
+	"c"},
     {AS_IT_IS, client_pem, "-----BEGIN CERTIFICATE-----\nMIIB\n", NULL,
-	"it is cut off: the line -----END CERTIFICATE----- is missing"},
+	"the file is truncated, because the line -----END CERTIFICATE----- is missing"},
     {AS_IT_IS, client_pem, "-----BEGIN CERTIFICATE-----\nMI*B\n-----END CERTIFICATE-----\n", NULL,
-	"the CERTIFICATE in it is damaged: some of its base64 is missing or was changed"},
+	"the CERTIFICATE block is corrupt, because part of its base64 text is missing or was "
+	"changed"},
     {AS_IT_IS, client_pem, "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n", NULL,
-	"the CERTIFICATE in it is damaged"},
+	"the CERTIFICATE block is corrupt"},
 };
 
 START_TEST(certificates_are_taken)
@@ -187,16 +193,16 @@ static const struct {
     {AS_IT_IS, client_pem, client_key, NULL},
     {AS_IT_IS, client_key, client_key, NULL},
     {AS_IT_IS, client_key, server_key,
-	"it holds more than one private key: leave the one that is meant"},
+	"the file contains more than one private key. Remove all but the key that you want to use"},
     {IN_DER, client_key, NULL,
-	"it is a private key in DER, not PEM. This writes the key to k.pem: "
+	"the file is a private key in DER format, not PEM. To write the key to k.pem, run: "
 	"openssl pkey -inform DER -in k -out k.pem"},
     {AS_IT_IS, locked_key, NULL,
-	"it holds an encrypted private key, and it must not be encrypted. This writes the key to "
-	"k.pem: "
+	"the file contains an encrypted private key, but the key must be unencrypted. To write the "
+	"key to k.pem, run: "
 	"openssl pkey -in k -out k.pem"},
-    {AS_IT_IS, client_pem, NULL, "it holds a certificate, not a private key"},
-    {AS_IT_IS, "", NULL, "it is empty"},
+    {AS_IT_IS, client_pem, NULL, "the file contains a certificate, not a private key"},
+    {AS_IT_IS, "", NULL, "the file is empty"},
 };
 
 START_TEST(private_keys_are_taken)

@@ -203,14 +203,14 @@ static const struct {
 	const char *text; /* NULL: they belong together */
 } keys[] = {
     {client_pem, client_key, NULL},
-    {client_pem, server_key, "it is not the key of the client certificate"},
-    {chain_by_client_i1, client_key, "it is not the key of the client certificate"},
+    {client_pem, server_key, "the private key doesn't match the client certificate"},
+    {chain_by_client_i1, client_key, "the private key doesn't match the client certificate"},
     {client_pem, locked_key,
-	"it holds an encrypted private key, and it must not be encrypted. This writes the key to "
-	"c.key.pem: openssl pkey -in c.key -out c.key.pem"},
-    {client_pem, "nonsense", "it is not a PEM file"},
-    {client_pem, "", "it is empty"},
-    {client_pem, client_pem, "it holds a certificate, not a private key"},
+	"the file contains an encrypted private key, but the key must be unencrypted. To write the "
+	"key to c.key.pem, run: openssl pkey -in c.key -out c.key.pem"},
+    {client_pem, "nonsense", "the file is not in PEM format"},
+    {client_pem, "", "the file is empty"},
+    {client_pem, client_pem, "the file contains a certificate, not a private key"},
 };
 
 START_TEST(a_client_key_belongs_to_the_first_certificate)

@@ -159,8 +159,8 @@ START_TEST(parameters_before_a_key)
 }
 END_TEST
 
-#define DAMAGED "the public key in it is damaged"
-#define BLOCK_DAMAGED(label) "the " label " in it is damaged"
+#define DAMAGED "the public key is corrupt"
+#define BLOCK_DAMAGED(label) "the " label " block is corrupt"
 
 static const struct {
 	const char *label, *der, *reason;
@@ -171,32 +171,33 @@ static const struct {
     {"PUBLIC KEY", P256 "00", BLOCK_DAMAGED("PUBLIC KEY")},
     {"PUBLIC KEY", P256_OFF_CURVE, DAMAGED},
     {"RSA PUBLIC KEY", RSA_PKCS1 "00", BLOCK_DAMAGED("RSA PUBLIC KEY")},
-    {"EC PARAMETERS", P256_NAME, "it holds parameters alone, and no key or certificate"},
-    {"PUBLIC KEY", RSA_1024, "the RSA key in it has 1024 bits, and 2048 to 4096 are supported"},
-    {"PUBLIC KEY", BRAINPOOL, "the EC key in it is on a curve that is not supported"},
+    {"EC PARAMETERS", P256_NAME, "the file contains only parameters, not a key or a certificate"},
+    {"PUBLIC KEY", RSA_1024, "the RSA key is 1024 bits long, but must be 2048 to 4096 bits long"},
+    {"PUBLIC KEY", BRAINPOOL, "the EC key uses an unsupported curve"},
     {"PUBLIC KEY", EXPLICIT_P256,
-	"the EC key in it does not name its curve, but spells its parameters out"},
-    {"PUBLIC KEY", X25519, "the public key in it is X25519, neither RSA nor EC"},
-    {"PUBLIC KEY", ML_DSA, "it holds an ML-DSA key, which cannot be imported"},
+	"the EC key uses explicit curve parameters instead of a named curve. Convert it with "
+	"'openssl ec -pubin -param_enc named_curve'"},
+    {"PUBLIC KEY", X25519, "the public key's type is X25519, but must be RSA or EC"},
+    {"PUBLIC KEY", ML_DSA, "the file contains an ML-DSA key, which can't be imported"},
     /* An even modulus, an even exponent. */
-    {"PUBLIC KEY", RSA_START RSA_NUMBERS "ca0203010001", "the key in it is not valid"},
-    {"PUBLIC KEY", RSA_START RSA_NUMBERS "cb0203010000", "the key in it is not valid"},
+    {"PUBLIC KEY", RSA_START RSA_NUMBERS "ca0203010001", "the key is not valid"},
+    {"PUBLIC KEY", RSA_START RSA_NUMBERS "cb0203010000", "the key is not valid"},
     /* RFC 8032, 5.1.3: no x, y of p and of p + 1, and x = 0 with a sign. */
-    {"PUBLIC KEY", ED25519_OF("02" ED25519_ZEROS "00"), "the key in it is not valid"},
+    {"PUBLIC KEY", ED25519_OF("02" ED25519_ZEROS "00"), "the key is not valid"},
     /* Points of order 1, 4, 2 and 8, under which one signature verifies many messages. */
-    {"PUBLIC KEY", ED25519_OF(ED25519_ONE), "the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("00" ED25519_ZEROS "00"), "the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("00" ED25519_ZEROS "80"), "the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("ec" ED25519_ONES "7f"), "the key in it is not valid"},
+    {"PUBLIC KEY", ED25519_OF(ED25519_ONE), "the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("00" ED25519_ZEROS "00"), "the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("00" ED25519_ZEROS "80"), "the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("ec" ED25519_ONES "7f"), "the key is not valid"},
     {"PUBLIC KEY", ED25519_OF("26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05"),
-	"the key in it is not valid"},
+	"the key is not valid"},
     {"PUBLIC KEY", ED25519_OF("c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac03fa"),
-	"the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("07" ED25519_ZEROS "80"), "the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("ed" ED25519_ONES "7f"), "the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("ee" ED25519_ONES "7f"), "the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("01" ED25519_ZEROS "80"), "the key in it is not valid"},
-    {"PUBLIC KEY", ED25519_OF("ec" ED25519_ONES "ff"), "the key in it is not valid"},
+	"the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("07" ED25519_ZEROS "80"), "the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("ed" ED25519_ONES "7f"), "the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("ee" ED25519_ONES "7f"), "the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("01" ED25519_ZEROS "80"), "the key is not valid"},
+    {"PUBLIC KEY", ED25519_OF("ec" ED25519_ONES "ff"), "the key is not valid"},
 };
 
 START_TEST(blocks_are_refused)
@@ -218,12 +219,13 @@ END_TEST
 static const struct {
 	const char *label, *der, *reason;
 } seconds[] = {
-    {"PUBLIC KEY", ED25519, "it holds more than one public key: leave the one that is meant"},
-    {"RSA PUBLIC KEY", RSA_PKCS1, "it holds more than one public key: leave the one that is meant"},
+    {"PUBLIC KEY", ED25519,
+	"the file contains more than one public key. Remove all but the key that you want to use"},
+    {"RSA PUBLIC KEY", RSA_PKCS1,
+	"the file contains more than one public key. Remove all but the key that you want to use"},
     {"EC PRIVATE KEY", OTHER_PRIVATE,
-	"it holds a public key, and a certificate or private key of another one: leave the one "
-	"that "
-	"is meant"},
+	"the file contains a public key, and also a certificate or private key that doesn't match "
+	"it. Remove everything except the key that you want to use"},
 };
 
 START_TEST(second_blocks_are_refused)
@@ -237,13 +239,16 @@ START_TEST(second_blocks_are_refused)
 }
 END_TEST
 
-#define CHANGED "the PUBLIC KEY in it is damaged: some of its base64 is missing or was changed"
+#define CHANGED                                                                                    \
+	"the PUBLIC KEY block is corrupt, because part of its base64 text is missing or was "      \
+	"changed"
 
 static const struct {
 	const char *text, *reason;
 } texts[] = {
-    {"0 is how this begins\n", "it is not a PEM file"},
-    {"-----BEGIN PUBLIC KEY-----\n", "it is cut off: the line -----END PUBLIC KEY----- is missing"},
+    {"0 is how this begins\n", "the file is not in PEM format"},
+    {"-----BEGIN PUBLIC KEY-----\n",
+	"the file is truncated, because the line -----END PUBLIC KEY----- is missing"},
     {"-----BEGIN PUBLIC KEY-----\n!!!!\n-----END PUBLIC KEY-----\n", CHANGED},
     {"-----BEGIN PUBLIC KEY-----\nMAA\n-----END PUBLIC KEY-----\n", CHANGED},
     {"-----BEGIN PUBLIC KEY-----\n-----END PUBLIC KEY-----\n", CHANGED},
@@ -260,7 +265,8 @@ START_TEST(other_texts_are_refused)
 }
 END_TEST
 
-#define IN_DER "it is a public key in DER, not PEM. This prints the public key: openssl "
+#define IN_DER                                                                                     \
+	"the file is a public key in DER format, not PEM. To print the public key, run: openssl "
 
 static const struct {
 	const char *der, *reason;
