@@ -112,14 +112,25 @@ static ssize_t read_byte(const struct asking *asking, char *byte)
 	return read(asking->fd, byte, 1);
 }
 
+static bool is_key_sequence(const char *text)
+{
+	const size_t len = strlen(text);
+	struct key_press press;
+
+	if (strcmp(text, PASTE_BEGIN) == 0 || strcmp(text, PASTE_END) == 0)
+		return true;
+	return len > 2 && (text[1] == '[' || text[1] == 'O') &&
+	       key_sequence_decode(text, len, &press);
+}
+
+/* Drops arrow keys and the like, which would otherwise be an invisible part of a password. */
 static int append_byte(struct secret *answer, char byte)
 {
-	size_t len = strlen(PASTE_BEGIN);
 	int rc = secret_append(answer, &byte, 1);
-	const char *tail = answer->len >= len ? secret_text(answer) + answer->len - len : "";
+	const char *escape = strrchr(secret_text(answer), ESCAPE);
 
-	if (rc == 0 && (strcmp(tail, PASTE_BEGIN) == 0 || strcmp(tail, PASTE_END) == 0))
-		rc = secret_resize(answer, answer->len - len);
+	if (rc == 0 && escape && is_key_sequence(escape))
+		rc = secret_resize(answer, (size_t)(escape - secret_text(answer)));
 	return rc;
 }
 

@@ -26,6 +26,18 @@ static const char input_tip[] =
     "example, replace it with your own value";
 static const char list_tip[] =
     "an interactive session doesn't support ';' or '&&'; enter one command per line";
+static const char variable_tip[] = "an interactive session can't set environment variables; to "
+				   "switch users, run 'logout' and then 'login'";
+
+/* Commands that people know from shells and other interactive programs. */
+static const struct {
+	const char *command, *tip;
+} foreign_commands[] = {
+    {"q", "to end the session, enter 'quit'"},
+    {":q", "to end the session, enter 'quit'"},
+    {"clear", "to clear the screen, press Ctrl-L"},
+    {"history", "to recall earlier commands, press Up or Ctrl-R"},
+};
 
 static bool ends_with_one_of(const char *word, const char *characters)
 {
@@ -45,8 +57,30 @@ static bool starts_with_prompt(const struct program *program, const struct words
 		return first[1] == '\0' && strstr(second, program->name);
 	if (ends_with_one_of(first, "$%>#"))
 		return true;
-	/* "alice@cluster-abc > user list", or "[ec2-user@host ~]$ cloudhsm-cli user list" */
+	/* "(venv) me@host:~$ cloudhsm-cli user list", or "PS C:\> cloudhsm-cli.exe user list" */
+	for (size_t i = 1; i + 1 < words->count; i++) {
+		if (ends_with_one_of(words->at[i], "$%>#") &&
+		    strstr(words->at[i + 1], program->name))
+			return true;
+	}
+	/* "alice@cluster-abc > user list" */
 	return strchr(first, '@') && ends_with_one_of(second, "$%>#");
+}
+
+/* Returns a tip for a line that doesn't start with one of our commands, or NULL. */
+static const char *tip_for_start(const struct program *program, const struct words *words)
+{
+	const char *first = words->at[0];
+
+	if (starts_with_prompt(program, words))
+		return prompt_tip;
+	if (starts_with(first, "CLOUDHSM_") && strchr(first, '='))
+		return variable_tip;
+	for (size_t i = 0; i < ARRAY_LENGTH(foreign_commands); i++) {
+		if (strcmp(first, foreign_commands[i].command) == 0)
+			return foreign_commands[i].tip;
+	}
+	return NULL;
 }
 
 static const char *tip_for_word(const char *word)
@@ -80,8 +114,8 @@ const char *shell_syntax_tip(
 {
 	const char *tip = NULL;
 
-	if (words->count > 0 && parsed->path[0] == '\0' && starts_with_prompt(program, words))
-		return prompt_tip;
+	if (words->count > 0 && parsed->path[0] == '\0')
+		tip = tip_for_start(program, words);
 	/* Later words don't explain the error, because the parser stopped before it reached them.
 	 */
 	for (size_t i = 0; !tip && i < words->count && i <= parsed->usage.at; i++)
@@ -127,6 +161,17 @@ static void advise_wrong_path(const char *path, struct error *err)
 	free(absolute);
 }
 
+/* Handles file:// and fileb://. The AWS CLI also expands ~ after them, but we don't. */
+static void advise_prefix(const char *path, struct error *err)
+{
+	const char *rest = strstr(path, "//") + 2, *home = getenv("HOME");
+	const char *after_home = home ? shell_syntax_after_home(rest) : NULL;
+
+	error_advise(err,
+	    "Only the AWS CLI uses the %.*s prefix. Remove it, and specify just the path: %s%s",
+	    (int)(rest - path), path, after_home ? home : "", after_home ? after_home : rest);
+}
+
 static void advise_path(const char *path, struct error *err)
 {
 	const char *home = getenv("HOME"), *after_home = shell_syntax_after_home(path);
@@ -140,10 +185,7 @@ static void advise_path(const char *path, struct error *err)
 		error_advise(err, "~ and environment variables are not expanded here, because only "
 				  "a shell does that. Use the full path instead.");
 	else if (starts_with(path, "file://") || starts_with(path, "fileb://"))
-		error_advise(err,
-		    "Only the AWS CLI uses the %.*s prefix. Remove it, and specify just the path: "
-		    "%s",
-		    (int)(strstr(path, "//") + 2 - path), path, strstr(path, "//") + 2);
+		advise_prefix(path, err);
 	else
 		advise_wrong_path(path, err);
 }

@@ -5,7 +5,6 @@
 #include "base/visible.h"
 #include "cli/history.h"
 #include "cli/shell.h"
-#include "cli/terminal.h"
 #include "cli/text.h"
 
 #include <errno.h>
@@ -22,6 +21,9 @@
 
 /* libedit limits a search pattern to 1,024 characters. */
 #define SEARCH_PROMPT_MAX 1040
+
+#define CURSOR_UP "\033[A"
+#define ERASE_BELOW "\033[J"
 
 #define CTRL_V L'\026'
 #define CTRL_X L'\030'
@@ -68,28 +70,56 @@ size_t edit_text_columns(const char *text)
 
 size_t edit_screen_columns(const struct edit *edit)
 {
-	const size_t columns = terminal_columns(fileno(edit->out));
+	int columns = 0;
 
-	return columns > 0 ? columns : TEXT_COLUMNS;
+	/* Use the width that libedit draws for. An exported COLUMNS is stale after a resize. */
+	el_resize(edit->el);
+	(void)el_get(edit->el, EL_GETTC, "co", &columns, NULL);
+	return columns > 0 ? (size_t)columns : TEXT_COLUMNS;
 }
 
 /* Returns the screen row of a position in the line, counting from the prompt's row. */
-static size_t row_of(const struct edit *edit, const wchar_t *position)
+static size_t row_of(const struct edit *edit, const wchar_t *position, size_t screen_columns)
 {
 	size_t columns = edit_text_columns(edit->prompt);
 
 	for (const wchar_t *at = el_wline(edit->el)->buffer; at < position; at++)
 		columns += character_columns(*at);
-	return columns / edit_screen_columns(edit);
+	return columns / screen_columns;
 }
 
 void edit_leave_line(const struct edit *edit)
 {
 	const LineInfoW *line = el_wline(edit->el);
-	const size_t last_row = row_of(edit, line->lastchar);
+	const size_t columns = edit_screen_columns(edit);
+	const size_t last_row = row_of(edit, line->lastchar, columns);
 
-	for (size_t row = row_of(edit, line->cursor); row <= last_row; row++)
+	for (size_t row = row_of(edit, line->cursor, columns); row <= last_row; row++)
 		(void)fputc('\n', edit->out);
+}
+
+/*
+ * Redraws the line if the terminal's width has changed. libedit only forgets what it has drawn, so
+ * its next update would be mixed with the old text.
+ */
+static void follow_resize(struct edit *edit)
+{
+	const size_t columns = edit_screen_columns(edit);
+	const size_t wider = columns > edit->columns ? columns : edit->columns;
+	const char *terminal = getenv("TERM");
+
+	if (columns == edit->columns)
+		return;
+	edit->columns = columns;
+	if (!terminal || strcmp(terminal, "dumb") == 0) {
+		(void)fputc('\n', edit->out);
+	} else {
+		/* Only some terminals rewrap text. Using the larger width never erases output. */
+		for (size_t row = row_of(edit, el_wline(edit->el)->cursor, wider); row > 0; row--)
+			(void)fputs(CURSOR_UP, edit->out);
+		(void)fputs("\r" ERASE_BELOW, edit->out);
+	}
+	el_set(edit->el, EL_REFRESH);
 }
 
 /*
@@ -183,13 +213,15 @@ static int read_keystroke(struct edit *edit)
 		return 0;
 	}
 	edit->keyboard.escape_is_key = in_search || edit->prefix == CTRL_V || edit_is_vi(edit->el);
-	while ((result = keyboard_read(&edit->keyboard, &key)) < 0 && errno == EINTR)
+	while ((result = keyboard_read(&edit->keyboard, &key)) < 0 && errno == EINTR) {
 		el_set(edit->el, EL_PREP_TERM, 1);
+		follow_resize(edit);
+	}
 	if (result != 1)
 		return result;
 	/* With a custom reader, libedit handles only the first SIGWINCH of each line. */
 	if (waits)
-		el_resize(edit->el);
+		follow_resize(edit);
 	queue_keystroke(edit, &key, in_search);
 	return 1;
 }
@@ -248,9 +280,9 @@ static enum input_result edit_read(
 	edit->before = before;
 	edit->interrupted = false;
 	edit->prefix = L'\0';
+	edit->columns = edit_screen_columns(edit);
 	input->exceeded = 0;
-	/* Enter raw mode before showing the prompt, or the terminal could consume a quick Ctrl-D.
-	 */
+	/* Enter raw mode before the prompt appears, or the terminal could drop a quick Ctrl-D. */
 	el_set(edit->el, EL_PREP_TERM, 1);
 	is_typed_ahead = keyboard_resume(&edit->keyboard);
 	result = edit_line(edit, line);
@@ -296,8 +328,8 @@ static void edit_save(struct input *input, const char *line)
  */
 static void begin_wiping(void)
 {
-	void *volatile blocks[CACHED_BLOCKS]; /* volatile keeps the compiler from removing the calls
-					       */
+	/* volatile keeps the compiler from removing the calls. */
+	void *volatile blocks[CACHED_BLOCKS];
 
 	for (size_t size = 1; size <= CACHED_SIZE; size += CACHED_STEP) {
 		for (size_t i = 0; i < CACHED_BLOCKS; i++)

@@ -34,6 +34,7 @@ struct edit {
 	struct sigaction interrupted_before; /* the SIGINT action from before the session */
 	const char *before; /* the command's earlier lines, or NULL when answering a question */
 	bool interrupted;
+	size_t columns; /* the terminal width for which the line was last drawn */
 
 	struct keyboard keyboard;
 	wchar_t pending[KEY_SEQUENCE_SIZE + 1]; /* the current keystroke, as libedit expects it */
@@ -56,7 +57,7 @@ bool edit_is_vi(EditLine *el);
 void edit_leave_line(const struct edit *edit);
 /* Returns the number of terminal columns that UTF-8 text occupies. */
 size_t edit_text_columns(const char *text);
-/* Returns the width of the terminal. */
+/* Returns the terminal's current width, and updates libedit's record of it. */
 size_t edit_screen_columns(const struct edit *edit);
 
 /* Registers our commands with a new libedit instance. */

@@ -97,6 +97,32 @@ static unsigned char list_candidates(struct edit *edit, const struct candidates 
 	return CC_NORM;
 }
 
+/*
+ * Deletes the text after the cursor that a completion would duplicate: the rest of the word, if the
+ * completion ends with it, and the space after the word.
+ */
+static void delete_duplicate(EditLine *el, const char *completion, size_t typed_len)
+{
+	const LineInfoW *line = el_wline(el);
+	const size_t len = strlen(completion);
+	const bool adds_space = len > 0 && completion[len - 1] == ' ';
+	const size_t word_len = len - (adds_space ? 1 : 0);
+	const wchar_t *end = line->cursor;
+	struct secret rest = SECRET_INIT;
+
+	while (end < line->lastchar && *end != L' ')
+		end++;
+	if (keyboard_encode(line->cursor, (size_t)(end - line->cursor), &rest) == 0 &&
+	    typed_len + rest.len <= word_len &&
+	    strncmp(completion + word_len - rest.len, secret_text(&rest), rest.len) == 0) {
+		const int count = (int)(end - line->cursor) + (adds_space && end < line->lastchar);
+
+		el_cursor(el, count);
+		el_deletestr(el, count);
+	}
+	secret_done(&rest);
+}
+
 /* typed is the current word as it appears in the line, and word is its value without quotes. */
 static unsigned char insert(
     struct edit *edit, const struct candidates *candidates, const char *typed, const char *word)
@@ -115,6 +141,7 @@ static unsigned char insert(
 	} else if (!is_unique && strcmp(bytes_text(&text), word) == 0) {
 		result = list_candidates(edit, candidates);
 	} else {
+		delete_duplicate(edit->el, bytes_text(&quoted), strlen(word));
 		el_deletestr(edit->el, (int)text_width(typed));
 		if (el_insertstr(edit->el, bytes_text(&quoted)) != 0)
 			result = CC_ERROR;

@@ -9,7 +9,7 @@
 #undef COMMAND
 
 /* Words that people try, and what they meant: as many rows as mistakes.c has. */
-#define MISTAKES 173
+#define MISTAKES 177
 extern const struct mistake mistakes[MISTAKES];
 
 /* Sections of the manual page that no table can tell. */

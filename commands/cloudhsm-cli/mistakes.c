@@ -19,6 +19,8 @@ static const char wrapped_keys[] = "key unwrap; private and secret keys must be 
     "import";
 static const char no_encryption[] =
     "crypto sign, crypto verify; encryption requires a client library, such as PKCS #11 or JCE";
+static const char no_signature_file[] =
+    "crypto sign; it prints the signature in base64, and has no option to write a file";
 static const char no_timeouts[] =
     "quorum token-sign list; tokens expire after 600 seconds, and the timeout can no longer be "
     "changed";
@@ -75,12 +77,12 @@ const struct mistake mistakes[MISTAKES] = {
     {"quorum token-sign list-timeouts", no_timeouts},
     {"quorum token-sign set-timeout", no_timeouts},
     {"quorum token-sign approve", "localhsm approve; that command signs the token file for "
-    "--approval"},
+				  "--approval"},
     {"user change-quorum token-sign activate", "user change-quorum token-sign register"},
     {"user change-mfa token-sign --disable", "--deregister"},
     {"user change-mfa token-sign --password", "--change-password"},
     {"export", "login; export is a shell command, so run it outside cloudhsm-cli: export "
-    "CLOUDHSM_ROLE=admin"},
+	       "CLOUDHSM_ROLE=admin"},
 
     /* Options */
     {"key generate-asymmetric-pair rsa --key-size", "--modulus-size-bits 2048"},
@@ -107,6 +109,10 @@ const struct mistake mistakes[MISTAKES] = {
     {"--wrapping-key-filter", "--wrapping-filter"},
     {"--tag-length", "--tag-length-bits"},
     {"crypto --filter", "--key-filter"},
+    {"crypto sign --path", no_signature_file},
+    {"crypto sign --out", no_signature_file},
+    {"crypto sign --signature-path", no_signature_file},
+    {"crypto verify --path", "--data-path, --signature-path"},
     {"key wrap --data-path", "--path"},
     {"key wrap --file", "--path"},
     {"key wrap --out", "--path"},
@@ -177,7 +183,7 @@ const struct mistake mistakes[MISTAKES] = {
     {"server", "--cluster-id; every command applies to all HSMs in the cluster"},
     {"syncKey", "key replicate"},
     {"syncUser", "user replicate; to add a user that is missing from some HSMs, run user create "
-    "again"},
+		 "again"},
     {"registerQuorumPubKey", "user change-quorum token-sign register"},
     {"setMValue", "quorum token-sign set-quorum-value"},
     {"getMValue", "quorum token-sign list-quorum-values"},

@@ -8,11 +8,16 @@
 
 static int unknown_attribute(const char *word, const char *name, struct error *err)
 {
+	static const char prefix[] = "attr.";
 	const char *names[ATTR_COUNT];
 	const char *near;
 
 	for (size_t i = 0; i < ATTR_COUNT; i++)
 		names[i] = key_attribute_rows[i].name;
+	if (strncmp(name, prefix, strlen(prefix)) == 0)
+		return error_raisef(err, ERR_USAGE,
+		    "invalid attribute '%s': only filters use the '%s' prefix, so write '%s'", word,
+		    prefix, word + strlen(prefix));
 	near = names_nearest(name, names, ATTR_COUNT);
 	if (near)
 		return error_raisef(err, ERR_USAGE,
@@ -31,6 +36,10 @@ static int parse_value(
 
 	switch (key_attribute_kind(value->attribute)) {
 	case ATTRIBUTE_BOOL:
+		if (strchr(text, ','))
+			return error_raisef(err, ERR_USAGE,
+			    "invalid attribute '%s': separate attributes with spaces, not commas",
+			    word);
 		value->flag = strcmp(text, "true") == 0;
 		if (!value->flag && strcmp(text, "false") != 0)
 			return error_raisef(err, ERR_USAGE,

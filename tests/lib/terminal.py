@@ -54,6 +54,9 @@ class Terminal:
     def line(self, text):
         self.send(text + "\r")
 
+    def resize(self, columns, rows=24):
+        fcntl.ioctl(self.master, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
+
     def await_read(self, seconds=TIMEOUT):
         """Waits until the program has read everything that was sent, and is waiting for more."""
         end = time.monotonic() + seconds

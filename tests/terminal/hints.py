@@ -426,7 +426,7 @@ class ProcedureTest(LabTest):
 
     def start(self, recipe, login=LOGIN_ALICE):
         self.estate = self.lab.estate(recipe)
-        self.session = lab.LiveSession(self.estate, env=DETAIL).__enter__()
+        self.session = lab.LiveSession(self.estate, env={**DETAIL, "HOME": self.estate.work}).__enter__()
         self.addCleanup(self.session.__exit__, None, None, None)
         self.session.must(login)
 
@@ -445,6 +445,7 @@ class ProcedureTest(LabTest):
         self.start("hsm2m", LOGIN_ADMIN)
         self.hint(CREATE.replace("carol", "Alice"), "Alice is already taken", "'user change-password'")
         self.session.must(CREATE.replace("create", "change-password").replace("carol", "alice"))
+        self.hint(CREATE.replace("carol", "app_user"), "app_user is reserved")
         self.hint(CREATE.replace(PASSWORD, "short"), "8 to 32")
         self.hint(CREATE.replace(PASSWORD, "with:a-colon"), "without a colon")
         self.hint(CREATE.replace("carol", "carol.b"), "underscores")
@@ -458,7 +459,7 @@ class ProcedureTest(LabTest):
         imports = "key import pem --label transport --key-type-class rsa-public --path "
         for path, part in (("~/w.pem", "not expanded"), ("$HOME/w.pem", "not expanded"),
                            ("fileb://w.pem", "just the path: w.pem"), ("x.pem", "/x.pem doesn't exist"),
-                           (".", "is a directory")):
+                           (".", "is a directory"), ("fileb://~/w.pem", f"just the path: {self.estate.work}/w.pem")):
             self.hint(imports + path, part)
         self.hint(imports.replace("rsa-", "ec-") + "w.pem", "w.pem", "--key-type-class rsa-public")
         self.hint(imports + "w.pem --attributes unwrap=true", "Remove unwrap=true", "public key")
@@ -467,7 +468,10 @@ class ProcedureTest(LabTest):
         oaep = " --hash-function sha256 --mgf mgf1-sha256 "
         wrap = f"key wrap rsa-aes{oaep}--path k.bin --payload-filter attr.label=k --wrapping-filter attr.label="
         self.hint(wrap + "tranport", "--wrapping-filter", 'label "transport"', "'key list'")
-        self.hint(wrap + "pair", "2 keys match --wrapping-filter", "an RSA private key", "attr.class=")
+        self.hint(wrap + "pair", "2 keys match --wrapping-filter", "an RSA private key", "attr.class=public-key")
+        for _ in range(2):
+            self.session.must(imports.replace("transport", "twice") + "w.pem")
+        self.assertRegex(self.hint(wrap + "twice"), r"Select one by its key reference\.$")
         self.hint(wrap + "k", '"k" is an AES key', "aes-zero-pad")
         self.hint(wrap + "pair attr.class=private-key", "other key of the pair")
         self.hint(wrap.replace("mgf1-sha256", "mgf1-sha1") + "transport", "--mgf mgf1-sha256")
@@ -484,6 +488,12 @@ class ProcedureTest(LabTest):
         self.estate.shell(re.search("'(base64 .*?)'", self.hint(unwrap + "k.b64", "k.b64 contains base64"))[1])
         self.session.must(unwrap + "decoded.bin")
         self.hint(unwrap + "k.hex", "k.hex contains hexadecimal")
+        self.estate.shell(r"""{ cat k.bin; printf '\r\n'; } >k.line
+                          { printf '\377\376'; iconv -t UTF-16LE k.b64; } >k.utf16""")
+        self.hint(unwrap + "k.line", "k.line ends with a line break", "first 280 bytes")
+        self.hint(unwrap + "k.utf16", "k.utf16 contains UTF-16")
+        self.hint(unwrap + "A" * 42 + "==", "Pass it with --data instead")
+        self.hint(unwrap.replace("data-path", "data") + "0a" * 280, "--data is hexadecimal")
         self.hint(unwrap + "k.empty", "k.empty is empty")
         self.hint(unwrap.replace("data-path", "data") + "k.bin", "--data-path k.bin")
         self.hint(unwrap.replace("rsa-aes", "rsa-oaep") + "k.bin", "exactly 256 bytes", "try the rsa-aes")
@@ -508,6 +518,11 @@ class ProcedureTest(LabTest):
             converted = self.hint(verify + "--signature-path " + file, f"file {file} ", "DER").split(": ")[-1]
             self.session.must(verify + converted)
         self.hint(verify.replace("sha256", "sha512") + converted, '"e"', "of message", "--hash-function")
+        self.estate.shell("openssl dgst -sha256 -hex -sign ec.key -out hex message\n"
+                          r"{ head -c 132 /dev/zero; echo; } >line")
+        self.hint(verify + "--signature-path hex", "file hex", "-binary")
+        self.hint(verify + "--signature-path line", "file line", "first 132 bytes")
+        self.hint(verify + "--signature " + "a-b_" * 44, "URL-safe base64")
         self.hint(verify + "--signature-path short", "file short", '"e" is 132 bytes')
 
     def test_key_attributes_and_sharing(self):

@@ -4,6 +4,7 @@ interruption."""
 
 import json
 import os
+import re
 import signal
 
 import lab
@@ -483,6 +484,29 @@ class KeyTest(TerminalLab):
                 terminal.expect(PROMPT)
         self.assertEqual(self.history(), "")
 
+    def test_tab_inside_a_line_duplicates_nothing(self):
+        with self.repl() as terminal:
+            for keys in ["key list --verbose", *["\x02"] * 12], ["key lis --verbose", *["\x02"] * 10]:
+                self.press(terminal, *keys, TAB, "\x01", "'", "\x05")
+                self.assertEdits(terminal, ["'"], "key list --verbose")
+
+    def test_the_line_is_redrawn_after_a_resize(self):
+        with Terminal(["cloudhsm-cli", "interactive"], self.estate.environment(), self.estate.work, columns=30,
+                      is_sized=True) as terminal:
+            terminal.expect(PROMPT)
+            self.press(terminal, "a" * 50)
+            terminal.resize(40)
+            self.press(terminal, "b")
+            terminal.expect(re.escape("\x1b[A\r\x1b[J") + PROMPT + "a{25}")
+            self.assertEdits(terminal, [], "a" * 50 + "b")
+
+    def test_no_key_becomes_part_of_a_password(self):
+        with self.repl() as terminal:
+            terminal.line("login --username alice --role crypto-user")
+            terminal.expect("Enter password:")
+            terminal.line(UP + PASSWORD[:3] + "\x1b[1;5D\x1bOP\x1b[5~" + PASSWORD[3:])
+            self.assertEqual(terminal.expect(r'"error_code": (\d)')[1], "0")
+
     def test_editrc(self):
         self.estate.write(".editrc", 'nonsense\nbind -v\nbind ^I rl_complete\nother:bind -e\n'
                                      'bind "\\e[5~" ed-move-to-beg\n')
@@ -569,7 +593,11 @@ class ShellSyntaxTest(TerminalLab):
                           ("# list the users", "comment"), ("user list # don't", "comment"),
                           ("key list --filter attr.label=a # mine", "comment"), ("user list | jq .", "pipes"),
                           ("key list --filter attr.label=a | jq .", "pipes"), ("user list >out", "redirection"),
-                          ("user list; logout", "one command per line")):
+                          ("user list; logout", "one command per line"),
+                          ("(venv) me@host:~$ cloudhsm-cli user list", "pasted prompt"),
+                          (r"PS C:\> .\cloudhsm-cli.exe user list", "pasted prompt"), (r"\q", "'quit'"),
+                          ("clear", "Ctrl-L"), ("CLOUDHSM_ROLE=admin cloudhsm-cli user list", "'login'"),
+                          ("crypto sign ecdsa --path out", "no option to write a file")):
             self.assertRegex(self.estate.session(line).stderr, "tip: .*" + tip, line)
         self.assertNotIn("comment", self.estate.session("key generate-symmetric aes --label '#1'").stderr)
 

@@ -8,6 +8,8 @@
 #include "commands/cloudhsm-cli/app.h"
 #include "localhsm/hsm-rules.h"
 
+#include <strings.h>
+
 static const char *value_of(const struct args *args, const char *option)
 {
 	const char *value = args_text_by_name(args, option);
@@ -25,6 +27,23 @@ static void advise_unrelated(const struct args *args, struct error *err)
 	    "--source-backup-id <BACKUP ID>'. To copy a key to an unrelated cluster, wrap it and "
 	    "unwrap it instead.",
 	    value_of(args, "destination-cluster-id"), source, source);
+}
+
+static void advise_taken_name(const struct args *args, struct error *err)
+{
+	const char *username = value_of(args, "username");
+
+	if (strcasecmp(username, "app_user") == 0)
+		error_advise(err,
+		    "The username %s is reserved for the cluster's internal user. Choose another "
+		    "name.",
+		    username);
+	else
+		error_advise(err,
+		    "The username %s is already taken. Usernames are case-insensitive, and must be "
+		    "unique across roles. Choose another name, or reset this user's password with "
+		    "'{cli}user change-password{cluster}'.",
+		    username);
 }
 
 static void advise_missing_user(const struct args *args, struct error *err)
@@ -128,11 +147,7 @@ static bool advise_about_arguments(const struct args *args, struct error *err)
 	const bool imports = strcmp(args_path(args), "key import pem") == 0;
 
 	if (err->code == ERR_USER_EXISTS)
-		error_advise(err,
-		    "The username %s is already taken. Usernames are case-insensitive, and must be "
-		    "unique across roles. Choose another name, or reset this user's password with "
-		    "'{cli}user change-password{cluster}'.",
-		    value_of(args, "username"));
+		advise_taken_name(args, err);
 	else if (err->code == ERR_CLUSTERS_UNRELATED)
 		advise_unrelated(args, err);
 	else if (err->code == ERR_OWNER_MISSING || err->code == ERR_SHAREE_MISSING)
@@ -153,15 +168,13 @@ static bool advise_about_arguments(const struct args *args, struct error *err)
 	else if (imports && err->code == ERR_KEY_SIZE)
 		error_advise(err,
 		    "The HSM doesn't support the size of the key in %s. Use a 2048-bit, 3072-bit, "
-		    "or "
-		    "4096-bit RSA key.",
+		    "or 4096-bit RSA key.",
 		    value_of(args, "path"));
 	else if (imports && err->code == ERR_PEM_INVALID)
 		error_advise(err,
-		    "The file %s must contain one EC or RSA public key in PEM format "
-		    "(-----BEGIN PUBLIC KEY-----). An RSA key must be 2048 to 4096 bits long. "
-		    "To import a private or secret key, wrap it, and then use key "
-		    "unwrap.",
+		    "The file %s must contain one EC or RSA public key in PEM format (-----BEGIN "
+		    "PUBLIC KEY-----). An RSA key must be 2048 to 4096 bits long. To import a "
+		    "private or secret key, wrap it, and then use key unwrap.",
 		    value_of(args, "path"));
 	else
 		return false;
@@ -173,6 +186,8 @@ void advise(const struct command_context *context, const struct args *args, stru
 	const struct app *app = context->app;
 	struct connection *connection = app->connection ? app->connection : app->source;
 
+	if (err->code == ERR_FILE_READ)
+		advise_value_as_path(args, err);
 	/* A hint from the engine is more specific than ours, but doesn't name the filter. */
 	if (err->hint[0] != '\0' && err->code != ERR_KEY_NOT_SINGLE)
 		return;

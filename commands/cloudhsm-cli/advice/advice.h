@@ -51,5 +51,7 @@ bool named_key_find(struct connection *connection, const struct args *args, cons
 void advise_about_keys(struct connection *connection, const struct args *args, struct error *err);
 /* Explains which option's value isn't base64. */
 void advise_base64(const struct args *args, struct error *err);
+/* Explains ERR_FILE_READ if base64 text was passed to --data-path or --signature-path. */
+void advise_value_as_path(const struct args *args, struct error *err);
 
 #endif

@@ -17,6 +17,9 @@
 
 /* Random binary data of this length is very unlikely to consist only of text characters. */
 #define TEXT_LENGTH_MIN 16
+/* Base64 text that is this long is unlikely to be a filename. It encodes 24 bytes. */
+#define ENCODED_LENGTH_MIN 32
+#define AES_WRAP_BLOCK 8
 #define DER_INTEGER 0x02
 #define DER_SEQUENCE 0x30
 #define DER_ONE_LENGTH_BYTE 0x81
@@ -27,6 +30,7 @@ struct input {
 	const char *path;   /* NULL if the input was passed in base64 */
 	const char *noun;   /* "wrapped key" or "signature" */
 	const struct bytes *data;
+	const char *typed; /* the value of the base64 option, or NULL */
 };
 
 /* Returns a phrase that can start a sentence, such as "The file key.bin". */
@@ -66,6 +70,15 @@ static bool is_base64(const char *text)
 	return is_valid;
 }
 
+static bool is_base64url(const char *text)
+{
+	for (const char *at = text; *at != '\0'; at++) {
+		if (!isalnum((unsigned char)*at) && !strchr("-_=", *at))
+			return false;
+	}
+	return strpbrk(text, "-_") != NULL;
+}
+
 static void advise_base64_file(const struct input *input, struct error *err)
 {
 	struct bytes path = BYTES_INIT;
@@ -73,10 +86,31 @@ static void advise_base64_file(const struct input *input, struct error *err)
 	quoted_append_inner(&path, input->path);
 	error_advise(err,
 	    "The file %s contains base64 text, but --%s-path expects binary data. Decode it in "
-	    "your "
-	    "shell with 'base64 -d %s > decoded.bin', or pass the text with --%s.",
+	    "your shell with 'base64 -d %s > decoded.bin', or pass the text with --%s.",
 	    input->path, input->option, bytes_text(&path), input->option);
 	bytes_done(&path);
+}
+
+/* Returns true for ASCII text in UTF-16 with a byte order mark, which PowerShell's > writes. */
+static bool is_utf16(const struct bytes *data)
+{
+	return data->len >= TEXT_LENGTH_MIN && data->data[0] == 0xff && data->data[1] == 0xfe &&
+	       data->data[3] == 0 && data->data[5] == 0;
+}
+
+/* Returns the length of the data without a final LF or CR LF. */
+static size_t length_without_newline(const struct bytes *data)
+{
+	if (data->len < 2 || data->data[data->len - 1] != '\n')
+		return data->len;
+	return data->len - (data->data[data->len - 2] == '\r' ? 2 : 1);
+}
+
+static void advise_newline(const struct input *input, struct error *err)
+{
+	error_advise(err,
+	    "%s ends with a line break that isn't part of the %s. Use only the first %zu bytes.",
+	    subject_of(input).text, input->noun, length_without_newline(input->data));
 }
 
 /* Returns true if the input is empty or is text, which explains the rejection. */
@@ -87,23 +121,37 @@ static bool advise_format(const struct input *input, struct error *err)
 
 	if (input->data->len == 0)
 		error_advise(err, "%s is empty. Check the command that produced it.", subject.text);
+	else if (input->typed && strlen(input->typed) >= ENCODED_LENGTH_MIN && is_hex(input->typed))
+		error_advise(err,
+		    "The value of --%s is hexadecimal, but must be base64. Convert it, for example "
+		    "with xxd -r -p | base64 -w0.",
+		    input->option);
+	else if (is_utf16(input->data))
+		error_advise(err,
+		    "%s contains UTF-16 text instead of binary data. If the text is base64, pass "
+		    "it with --%s.",
+		    subject.text, input->option);
 	else if (!is_text(input->data))
 		return false;
 	else if (text[strspn(text, " \t\r\n")] == '{')
 		error_advise(err,
-		    "%s contains JSON instead of binary data. Copy only the %s from it, and "
-		    "pass that base64 text with --%s.",
+		    "%s contains JSON instead of binary data. Copy only the %s from it, and pass "
+		    "that base64 text with --%s.",
 		    subject.text, input->noun, input->option);
 	else if (strstr(text, "-----BEGIN "))
 		error_advise(err,
-		    "%s is in PEM format, but this command expects the binary %s. "
-		    "Run this command with --help to see the required format.",
+		    "%s is in PEM format, but this command expects the binary %s. Run this command "
+		    "with --help to see the required format.",
 		    subject.text, input->noun);
+	else if (strstr(text, ")= ") && is_hex(strstr(text, ")= ") + strlen(")= ")))
+		error_advise(err,
+		    "%s contains OpenSSL's hexadecimal output instead of binary data. Run openssl "
+		    "dgst again with -binary instead of -hex.",
+		    subject.text);
 	else if (is_hex(text))
 		error_advise(err,
 		    "%s contains hexadecimal text instead of binary data. Convert it to binary, "
-		    "for "
-		    "example with xxd -r -p.",
+		    "for example with xxd -r -p.",
 		    subject.text);
 	else if (!is_base64(text))
 		error_advise(err,
@@ -130,11 +178,34 @@ void advise_base64(const struct args *args, struct error *err)
 		error_advise(err,
 		    "--%s takes base64 text, not a file. To read a file, use --%s-path %s instead.",
 		    option, option, strstr(value, "://") ? strstr(value, "://") + 3 : value);
+	else if (strlen(value) >= ENCODED_LENGTH_MIN && is_base64url(value))
+		error_advise(err,
+		    "The value of --%s is in URL-safe base64, as in a JWT. Replace each - with + "
+		    "and each _ with /, and pad it with = to a multiple of 4 characters.",
+		    option);
 	else
 		error_advise(err,
 		    "The value of --%s must be base64, including any = padding at the end. Encode "
 		    "the value, or save it in a file and use --%s-path.",
 		    option, option);
+}
+
+void advise_value_as_path(const struct args *args, struct error *err)
+{
+	static const char *const options[][2] = {
+	    {"data-path", "data"}, {"signature-path", "signature"}};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(options); i++) {
+		const char *path = args_text_by_name(args, options[i][0]);
+
+		/* A path can be valid base64 too, but rarely has these characters. */
+		if (path && strlen(path) >= ENCODED_LENGTH_MIN && strpbrk(path, "+=") &&
+		    is_base64(path) && !file_exists(path))
+			error_advise(err,
+			    "The value of --%s looks like base64 text, not the path of a file. "
+			    "Pass it with --%s instead.",
+			    options[i][0], options[i][1]);
+	}
 }
 
 static void advise_unwrapping(const struct args *args, const struct input *input,
@@ -150,19 +221,21 @@ static void advise_unwrapping(const struct args *args, const struct input *input
 		parameters = args_has_by_name(args, "iv")
 				 ? " and the same --iv, --aad, and --tag-length-bits"
 				 : " and the same --aad and --tag-length-bits";
-	if (block > 0 && (is_rsa_aes ? len <= block : len != block))
+	/* Except with GCM, a wrapped key consists of whole blocks. */
+	if (!strstr(mechanism, "gcm") && len % AES_WRAP_BLOCK != 0 &&
+	    length_without_newline(input->data) % AES_WRAP_BLOCK == 0)
+		advise_newline(input, err);
+	else if (block > 0 && (is_rsa_aes ? len <= block : len != block))
 		error_advise(err,
 		    "%s is %zu bytes long, but %s with key %s needs %s %zu bytes. Check that the "
-		    "key "
-		    "was wrapped for this key pair, and try the %s mechanism.",
+		    "key was wrapped for this key pair, and try the %s mechanism.",
 		    subject_of(input).text, len, mechanism, key->name,
 		    is_rsa_aes ? "more than" : "exactly", block,
 		    is_rsa_aes ? "rsa-oaep" : "rsa-aes");
 	else
 		error_advise(err,
 		    "%s could not be unwrapped with key %s. Check that it was wrapped with %s, "
-		    "using "
-		    "%s%s, and that the wrapped key's type is %s.",
+		    "using %s%s, and that the wrapped key's type is %s.",
 		    subject_of(input).text, key->name,
 		    block > 0 ? "the matching public key" : "the same key", mechanism, parameters,
 		    args_text_by_name(args, "key-type-class"));
@@ -171,8 +244,8 @@ static void advise_unwrapping(const struct args *args, const struct input *input
 void advise_wrapped_data(struct connection *connection, const struct args *args,
     const struct bytes *data, struct error *err)
 {
-	const struct input input = {
-	    "data", args_text_by_name(args, "data-path"), "wrapped key", data};
+	const struct input input = {"data", args_text_by_name(args, "data-path"), "wrapped key",
+	    data, args_text_by_name(args, "data")};
 	struct named_key key;
 
 	if (err->code != ERR_UNWRAP_FAILED || advise_format(&input, err) ||
@@ -232,9 +305,8 @@ static bool advise_der(const struct input *input, const struct key_view *key, st
 		bytes_append_base64(&text, raw.data, raw.len);
 		error_advise(err,
 		    "%s contains an ECDSA signature in %sDER (ASN.1) format, as OpenSSL and AWS "
-		    "KMS "
-		    "produce it, but CloudHSM expects the raw values r and s. Pass the converted "
-		    "signature instead: --signature %s",
+		    "KMS produce it, but CloudHSM expects the raw values r and s. Pass the "
+		    "converted signature instead: --signature %s",
 		    subject_of(input).text, is_encoded ? "base64-encoded " : "", bytes_text(&text));
 	}
 	bytes_done(&text);
@@ -255,26 +327,27 @@ static void advise_verification(const struct args *args, const struct input *inp
 		options = ", --hash-function, --salt-length, and --data-type";
 	else if (args_has_by_name(args, "hash-function"))
 		options = ", --hash-function, and --data-type";
-	if (expected > 0 && input->data->len != expected)
+	if (input->data->len > expected && length_without_newline(input->data) == expected)
+		advise_newline(input, err);
+	else if (expected > 0 && input->data->len != expected)
 		error_advise(err,
 		    "%s is %zu bytes long, but a signature for key %s is %zu bytes long. Check "
-		    "that "
-		    "the signature is complete, and that you selected the signer's public key.",
+		    "that the signature is complete, and that you selected the signer's public "
+		    "key.",
 		    subject_of(input).text, input->data->len, key->name, expected);
 	else
 		error_advise(err,
 		    "%s is not a valid signature of %s for key %s. Check that this is the signer's "
 		    "public key, that the data is unchanged (including any final newline), and "
-		    "that "
-		    "you use the signer's mechanism%s.",
+		    "that you use the signer's mechanism%s.",
 		    subject_of(input).text, data_path ? data_path : "the data", key->name, options);
 }
 
 void advise_signature(struct connection *connection, const struct args *args,
     const struct bytes *signature, struct error *err)
 {
-	const struct input input = {
-	    "signature", args_text_by_name(args, "signature-path"), "signature", signature};
+	const struct input input = {"signature", args_text_by_name(args, "signature-path"),
+	    "signature", signature, args_text_by_name(args, "signature")};
 	struct named_key key;
 
 	if (err->code != ERR_SIGNATURE || !named_key_find(connection, args, "key-filter", &key))

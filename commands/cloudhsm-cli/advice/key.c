@@ -126,8 +126,7 @@ static void advise_no_match(struct connection *connection, const struct key_filt
 	if (search.typed && strcmp(search.nearest, search.typed) == 0)
 		error_advise(err,
 		    "None of your keys matches %s. A key has that label, but doesn't meet the "
-		    "other "
-		    "conditions.",
+		    "other conditions.",
 		    typed);
 	else if (search.nearest[0] != '\0')
 		error_advise(err, "None of your keys matches %s. Did you mean the label \"%s\"?",
@@ -137,33 +136,43 @@ static void advise_no_match(struct connection *connection, const struct key_filt
 	error_add_hint(err, " Run '{cli}key list{cluster}' to see your keys.");
 }
 
+struct matches {
+	struct bytes list;
+	size_t per_class[KEY_CLASSES];
+};
+
 static void append_match(void *context, const struct key_view *key)
 {
-	struct bytes *list = context;
+	struct matches *matches = context;
+	struct bytes *list = &matches->list;
 	char reference[KEY_REFERENCE_SIZE];
 
+	matches->per_class[key->class]++;
 	bytes_append_format(list, "%skey-reference=%s (%s)", list->len > 0 ? ", " : "",
 	    key_reference_text(key->reference, reference), describe(key).text);
 }
 
 static void advise_many_matches(struct connection *connection, const struct key_filter *filter,
-    const char *typed, struct error *err)
+    const char *typed, enum key_class wanted, struct error *err)
 {
-	struct bytes list = BYTES_INIT;
+	const bool lists_all = err->number <= LISTED_KEYS_MAX;
+	struct matches matches = {BYTES_INIT, {0}};
+	bool is_class_enough;
 
-	visit_keys(connection, filter, LISTED_KEYS_MAX, append_match, &list);
-	error_advise(err,
-	    "%d keys match %s%s %s. Select one by its key reference, or add a condition such as "
-	    "attr.class=private-key.",
-	    err->number, typed, err->number > LISTED_KEYS_MAX ? ", including" : ":",
-	    bytes_text(&list));
-	bytes_done(&list);
+	visit_keys(connection, filter, LISTED_KEYS_MAX, append_match, &matches);
+	is_class_enough = lists_all && matches.per_class[wanted] == 1;
+	error_advise(err, "%d keys match %s%s %s. Select one by its key reference%s%s.",
+	    err->number, typed, lists_all ? ":" : ", including", bytes_text(&matches.list),
+	    is_class_enough ? ", or add the condition attr.class=" : "",
+	    is_class_enough ? key_class_rows[wanted].name : "");
+	bytes_done(&matches.list);
 }
 
 static void advise_selection(
     struct connection *connection, const struct args *args, const char *option, struct error *err)
 {
 	struct key_filter filter = KEY_FILTER_INIT;
+	const struct key_requirement *required = key_requirement_of(args_path(args), option);
 	struct bytes typed = BYTES_INIT;
 	size_t count;
 	const char *const *words = args_list(args, args_option(args, option), &count);
@@ -176,7 +185,8 @@ static void advise_selection(
 	if (err->number == 0)
 		advise_no_match(connection, &filter, bytes_text(&typed), err);
 	else
-		advise_many_matches(connection, &filter, bytes_text(&typed), err);
+		advise_many_matches(connection, &filter, bytes_text(&typed),
+		    required ? required->class : KEY_CLASS_PRIVATE, err);
 	bytes_done(&typed);
 	key_filter_done(&filter);
 }
@@ -271,8 +281,7 @@ static void advise_attribute(const struct connection *connection, const struct n
 	else
 		error_advise(err,
 		    "Key %s has %s=false. To change that, %s%s%srun '{cli}key set-attribute "
-		    "--filter "
-		    "key-reference=%s --name %s --value true{cluster}'.",
+		    "--filter key-reference=%s --name %s --value true{cluster}'.",
 		    key->name, name, is_owner ? "" : "ask its owner, ",
 		    is_owner ? "" : key->view.owner, is_owner ? "" : ", to ", key->reference, name);
 }
@@ -364,7 +373,7 @@ static bool is_about_target(enum error_code code)
 	static const enum error_code codes[] = {ERR_KEY_NOT_EXTRACTABLE, ERR_KEY_NOT_DESTROYABLE,
 	    ERR_KEY_NOT_MODIFIABLE, ERR_ATTRIBUTE_VALUE, ERR_KEY_SESSION, ERR_KEY_NO_PUBLIC,
 	    ERR_SHARE_TWICE, ERR_SHARE_NOT_SHARED, ERR_SHARE_PUBLIC, ERR_WRAP_TOO_LARGE,
-	    ERR_WRAP_LENGTH, ERR_WRAP_SHORT};
+	    ERR_WRAP_LENGTH, ERR_WRAP_SHORT, ERR_SALT_LENGTH};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(codes); i++) {
 		if (codes[i] == code)

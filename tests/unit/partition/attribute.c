@@ -305,6 +305,8 @@ static const struct {
     {{"sign"}, "it must have the form <name>=<value>"},
     {{"sgin=true"}, "a similar one is 'sign'"},
     {{"=true"}, "there is no key attribute ''"},
+    {{"attr.sign=true"}, "so write 'sign=true'"},
+    {{"sign=true,verify=true"}, "separate attributes with spaces"},
     {{"sign=yes"}, "sign takes true or false, not 'yes'"},
     {{"sign=TRUE"}, "sign takes true or false, not 'TRUE'"},
     {{"id=01"}, "id takes bytes in hex, such as 0x01"},
