@@ -259,6 +259,7 @@ class CryptoUserTest(RunTest):
         self.assertUsage(self.run_it(*self.USER, "--apply", "file", "--", "true"), "--apply")
         self.assertUsage(self.run_it(*self.USER, "--snapshot", "file", "--", "true"), "--snapshot")
         self.assertUsage(self.run_it("--crypto-user", "carol:Car0l", "with-a-space", "--", "true"), "quotes")
+        self.assertUsage(self.run_it(*self.USER, "true"), "put '--' before the command")
         for value in "Car0l-pass!", "carol:Car0l", "admin:Car0l-pass!":
             done = self.run_it("--crypto-user", value, "--", "echo", "started")
             self.assertEqual((125, ""), (done.status, done.stdout))
