@@ -239,6 +239,15 @@ bool table_takes_secret(const struct command *command)
 	return false;
 }
 
+bool table_needs_separator(const struct command *command)
+{
+	for (size_t i = 0; i < command->n_options; i++) {
+		if ((command->options[i].flags & OPTION_REST) != 0)
+			return table_takes_secret(command);
+	}
+	return false;
+}
+
 bool option_takes_value(const struct option_spec *option)
 {
 	return option->type != OPTION_FLAG;

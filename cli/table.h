@@ -60,6 +60,8 @@ const struct option_spec *table_option_below(
     const struct program *program, const char *path, const char *name, size_t len);
 
 bool table_takes_secret(const struct command *command);
+/* Returns true if "--" must separate a secret value from the command line that follows it. */
+bool table_needs_separator(const struct command *command);
 
 bool option_takes_value(const struct option_spec *option);
 /* Whether a word by itself is its value. */

@@ -44,6 +44,7 @@ def read_form(form, command):
 
     for word in command.words:
         assert take(rf"(?<!\S){re.escape(word)}(?!\S)", word, True), f"{word} is not in the form"
+    take(r"\[--\]", "--", True)
     others = form.find("[OPTIONS]")
     for option in sorted(shown_options(command), key=is_positional):
         value = rf"\[?<?{re.escape(option['placeholder'])}>?" if option["sample"] else ""

@@ -115,6 +115,8 @@ static void append_command_usage(
 	for (size_t i = 0; i < command->n_options; i++) {
 		const struct option_spec *option = &command->options[i];
 
+		if ((option->flags & OPTION_REST) != 0 && table_needs_separator(command))
+			bytes_append_text(line, " [--]");
 		if (option_is_shown(option) && (option->flags & named) != 0 &&
 		    !table_has_option(parent, option))
 			append_named(option, line);

@@ -132,16 +132,6 @@ static void append_wrong_option(const struct parsed *parsed, struct bytes *out)
 	}
 }
 
-/* Returns true if the command ends with another program's command line, as 'localhsm run' does. */
-static bool takes_command_line(const struct command *command)
-{
-	for (size_t i = 0; i < command->n_options; i++) {
-		if ((command->options[i].flags & OPTION_REST) != 0)
-			return true;
-	}
-	return false;
-}
-
 static void append_unexpected(const struct parsed *parsed, struct bytes *out)
 {
 	const struct usage *usage = &parsed->usage;
@@ -150,8 +140,9 @@ static void append_unexpected(const struct parsed *parsed, struct bytes *out)
 		bytes_append_text(out, "unexpected argument found after the value of '");
 		option_append_flag(usage->option, out);
 		bytes_append_text(out, "'\n\n  tip: ");
-		if (takes_command_line(parsed->args.command))
-			bytes_append_text(out, "put '--' before the command that you want to run\n  tip: ");
+		if (table_needs_separator(parsed->args.command))
+			bytes_append_text(
+			    out, "put '--' before the command that you want to run\n  tip: ");
 		bytes_append_text(out, "if the value contains spaces, enclose it in quotes");
 	} else {
 		bytes_append_text(out, "unexpected argument ");
