@@ -109,7 +109,7 @@ const struct command command_key_generate_file = {
 	"its private key. Secret keys have neither and are refused.\n\n"
 	"pem: the public key as PEM SubjectPublicKeyInfo (BEGIN PUBLIC KEY), which openssl "
 	"reads. The filter may match a public key, a private key, or both halves of one pair; the "
-	"file always holds the public key. Strict mode refuses both halves, as AWS does.\n\n"
+	"file always contains the public key. In strict mode, the filter must match one key.\n\n"
 	"reference-pem and cloudhsm-reference-pem: the reference of a private key, and its public "
 	"half. The private key itself never leaves the HSMs. The filter must match only the "
 	"private key. Such a file is of no use without the HSMs.\n\n"
