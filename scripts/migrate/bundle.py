@@ -21,6 +21,7 @@ from typing import Dict, Iterable, List, Set
 HERE = Path(__file__).resolve().parent
 LAUNCHER = HERE / "launcher.sh"
 PACKAGE = HERE / "runbook"
+COLLECT = HERE.parent / "collect"
 # The keys are the plan's destination kinds, without the prefix "new-".
 ROUTES = {"in-place": "in_place", "cluster": "to_cluster", "clone": "to_clone", "kms": "to_kms"}
 # plan_is_unedited_script() in src/lab/plan/output/file.c looks for this line.
@@ -48,7 +49,8 @@ def find_modules(route_module: str) -> List[str]:
 
 
 def make_launcher(modules: Iterable[str]) -> bytes:
-    return LAUNCHER.read_bytes().replace(b"@MODULES@", textwrap.fill(" ".join(modules), 100).encode())
+    text = LAUNCHER.read_bytes().replace(b"@COLLECT@", hashlib.sha256(COLLECT.read_bytes()).hexdigest().encode())
+    return text.replace(b"@MODULES@", textwrap.fill(" ".join(modules), 100).encode())
 
 
 def route_files(route: str) -> Dict[str, bytes]:
@@ -88,7 +90,7 @@ def make_script() -> bytes:
 def main(product: str, output: str, depfile: str) -> None:
     Path(output).write_bytes({"table": make_table, "script": make_script}[product]())
     # The directory is listed too, so that adding or removing a module causes a rebuild.
-    inputs = [LAUNCHER, PACKAGE, *sorted(PACKAGE.glob("*.py"))]
+    inputs = [LAUNCHER, COLLECT, PACKAGE, *sorted(PACKAGE.glob("*.py"))]
     target, *paths = (str(path).replace(" ", "\\ ") for path in [output, *inputs])
     Path(depfile).write_text(f"{target}: {' '.join(paths)}\n", encoding="utf-8")
 

@@ -9,6 +9,9 @@
 # The installed copy of this file contains the whole program instead, as a ZIP archive after the
 # last line. To extract it, run: python3 -m zipfile -e migrate.sh DIRECTORY
 
+# The runbook warns if the script "collect" in this directory has another checksum.
+# SHA-256 of collect: @COLLECT@
+
 # The caller may have exported shell options.
 set +aefuvx
 

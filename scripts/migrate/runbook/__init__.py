@@ -3,17 +3,19 @@
 This program has run only against the localhsm simulator, never against AWS. Read it and rehearse it before you use
 --real.
 
-To learn what a run can change, read two modules: gate.py, which every change passes through, and the module of the
-migration method (in_place.py, to_clone.py, to_cluster.py, or to_kms.py), which begins with a list of its changes.
-main.py shows the order of a run.
+To learn what a run can change, start with two modules: gate.py, which every change passes through, and the module of
+the plan's migration method, which begins with a list of its changes. That module is in_place.py, or the one whose name
+begins with "to_". main.py shows the order of a run. The other modules are shared by several methods, so they have some
+functions and options that this method doesn't use.
 
 The code follows these rules:
 
 1. Only host.py starts processes. Every aws or cloudhsm-cli command is either on a list of read-only commands or runs
-   inside Gate.change.
+   inside Gate.change. gate.py lists the exceptions, which only read or log in.
 2. A command that failed may still have taken effect, so a command that creates something is repeated only after a list
    shows that it didn't. A change is done when every HSM shows it. Saved progress is only a hint.
-3. A run deletes only what it created: its own files, temporary keys (temporary.py), and one temporary HSM (backup.py).
+3. A run deletes only what it created: its own files and, if the method needs them, temporary keys and a temporary
+   HSM.
 4. Attributes that would make a mistake permanent are set after the key is verified, unless that would need more quorum
    approvals.
 5. Passwords travel only through pipes and the environment of cloudhsm-cli. A rejected password is not tried again.

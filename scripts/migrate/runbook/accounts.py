@@ -136,8 +136,8 @@ class Account:
                 self.can_log_in = True
         self.require_login()
 
-    def tries_login(self) -> bool:
-        """Like check_login, but returns false instead of failing."""
+    def attempt_login(self) -> bool:
+        """Like check_login, but returns false instead of failing. It can use up one of the user's login attempts."""
         try:
             self.check_login()
         except Failure:
@@ -212,7 +212,7 @@ class Account:
                 return
             advice = "The cluster isn't responding, so the password may be correct."
         else:
-            advice = self._advice_after_rejection()
+            advice = self._advice_after(cause)
             if not (self.can_log_in or self.user.has_conflicts or isinstance(cause, (Throttled, Silence))):
                 self._remember_rejection()
         self.can_log_in, self.was_rejected = False, True
@@ -226,7 +226,11 @@ class Account:
             return False
         return True
 
-    def _advice_after_rejection(self) -> str:
+    def _advice_after(self, cause: Failure) -> str:
+        if isinstance(cause, (Throttled, Silence)):
+            return "The HSM was busy or didn't respond, so the password may be correct. Run the same command again."
+        if self.can_log_in:
+            return "The same password worked earlier in this run, so check whether someone has changed it."
         if self.user.has_conflicts:
             return "The HSMs disagree about this user, so the password may be correct."
         if self.user.has_mfa:

@@ -15,7 +15,7 @@ from .aws import Aws
 from .cluster import Cluster
 from .connection import ADMIN
 from .errors import Failure, Fatal, UsageError
-from .files import flush, make_directory, read_remains
+from .files import flush, make_directory, read_possibly_truncated
 from .host import Host
 from .options import Options
 from .report import Level, Report
@@ -29,7 +29,7 @@ FIRST_ADMIN = "admin"  # The name of the user that activates every cluster.
 
 
 def is_complete_pem(path: Path) -> bool:
-    return bool(re.search("-----END [A-Z ]+-----", read_remains(path)))
+    return bool(re.search("-----END [A-Z ]+-----", read_possibly_truncated(path)))
 
 
 def is_initialized(cluster: Cluster) -> bool:

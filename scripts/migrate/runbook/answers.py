@@ -36,9 +36,7 @@ def read_response(lines: Iterable[str], remarks: list[str]) -> Json:
             continue
         line = PROMPTS.sub("", line)
         if line.startswith(("error:", "Error:")):
-            # A usage error can quote the command, including its password.
-            raise NoResponse("cloudhsm-cli rejected the command. Its message isn't shown, because it may contain a "
-                             "password." if "password" in line else f"cloudhsm-cli reported: {sentence(line[6:])}")
+            raise NoResponse(f"cloudhsm-cli reported: {sentence(line[6:])}")
         if response and line.startswith("}"):
             return data_of("".join(response) + "}")
         if not response and line.endswith("{"):

@@ -14,6 +14,7 @@ from .destination_checks import DestinationCheck
 from .errors import Failure, Fatal, UsageError
 from .labels import check_labels
 from .new_cluster import NewCluster, Quotas, record_cluster_id
+from .password_commands import PasswordCommands
 from .preflight import check_read_permission
 from .report import STDERR, Level
 from .results import MIGRATED, Row
@@ -42,9 +43,10 @@ class ClusterRoute(CopyingRoute):
         self.quotas = Quotas(self.aws, self.host, self.options.mode, self.report)
         self.client_setup = ClientSetup(self.source, self.destination, self.directory, self.options, self.host,
                                         self.programs, self.gate, self.report)
-        self.users = self.users_class(self.source, self.destination, self.plan, self.client, self.approvals,
-                                      self.signer, self.progress, self.waiter, self.report, self.host.scratch,
-                                      self.options.dry_run)
+        password_commands = PasswordCommands(self.programs.cli, self.client, self.host, self.gate, self.report)
+        self.users = self.users_class(self.source, self.destination, self.plan, self.client, password_commands,
+                                      self.approvals, self.signer, self.progress, self.waiter, self.report,
+                                      self.host.scratch, self.options.dry_run)
         self.destination_check = DestinationCheck(self.source, self.destination, self.plan, self.users, self.temporary,
                                                   self.results, self.client, self.report, self.keeps_references)
         self.signature_test = SignatureTest(self.host, self.progress.marker, self.report)
@@ -168,7 +170,7 @@ class ClusterRoute(CopyingRoute):
 
     def final_check(self) -> None:
         for account in self.destination.accounts():
-            account.tries_login()
+            account.attempt_login()
         super().final_check()
 
     def check_final_state(self) -> None:

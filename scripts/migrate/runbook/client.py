@@ -27,7 +27,6 @@ SESSION_ONLY_OPTIONS = {"--token", "--signed-token", "--approval", "--payload-ap
 # These commands are harmless if they run twice, so they are sent again if their response is lost.
 REPEATABLE = re.compile("key (wrap|generate-file|set-attribute|replicate) |crypto sign ")
 MFA_TOKEN_SECONDS = 30
-TYPING_SECONDS = 1800
 
 
 @dataclass(frozen=True)
@@ -74,6 +73,23 @@ def login_variables(logins: Sequence[Login]) -> dict[str, str]:
     return variables
 
 
+def arguments(selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> list[str]:
+    """A command for two clusters needs no selector, because it has its own options for their IDs."""
+    return [*words, *(selector if len(logins) < 2 else ())]
+
+
+def parse_outcome(outcome: Outcome) -> Json:
+    try:
+        return read_response(outcome.stdout.split("\n"), [])
+    except Silence:
+        raise NoResponse(outcome.error_message()) from None
+
+
+def is_safe_to_quote(*words: str) -> bool:
+    """It is not known how AWS's client treats quotation marks and backslashes inside quotation marks."""
+    return is_quotable(*words) and not re.search(r"""['"\\]""", "".join(words))
+
+
 class Client:
     def __init__(self, host: Host, programs: Programs, gate: Gate, waiter: Waiter, signer: Signer) -> None:
         self.capabilities = Capabilities()
@@ -100,8 +116,10 @@ class Client:
                retry: bool = True) -> Json | None:
         """Runs a command through the gate. If retry is true, repeats the command while the HSM is busy."""
         def attempt() -> Json | None:
-            send = self._unreachable if self._gate.dry_run else self._prepare(selector, logins, words)
-            return self._through_gate(selector, logins, words, send)
+            # The login comes first, so that the gate is open only for the command itself. A dry run sends nothing.
+            send = (lambda: Json(None, "")) if self._gate.dry_run else self._prepare(selector, logins, words)
+            return self._gate.change(["cloudhsm-cli", *arguments(selector, logins, words)],
+                                     logins[-1].username if logins else "nobody", send)
 
         try:
             try:
@@ -114,30 +132,6 @@ class Client:
         except Failure as failure:
             self._check_logins_after(failure, logins, words)
             raise
-
-    def change_in_one_piece(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> None:
-        """Pipes a whole session to a client that withholds its responses. The caller must check the result."""
-        def send() -> Json:
-            lines = [f"login --username {login.username} --role {login.role} --password={login.password}"
-                     for login in logins]
-            self.pipe(selector, [*lines, " ".join(words)])
-            return Json(None, "The response from cloudhsm-cli")
-
-        self._through_gate(selector, logins, words, send)
-
-    def change_on_terminal(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> None:
-        """Runs a command that prompts the operator for a new password."""
-        self._through_gate(selector, logins, words, lambda: self._parse(self._host.run_on_terminal(
-            [self._cli, *words, *selector], login_variables(logins), TYPING_SECONDS)))
-
-    def _through_gate(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str],
-                      send: Callable[[], Json]) -> Json | None:
-        command = ["cloudhsm-cli", *words, *(selector if len(logins) < 2 else ())]
-        return self._gate.change(command, logins[-1].username if logins else "nobody", send)
-
-    @staticmethod
-    def _unreachable() -> Json:
-        raise AssertionError("The gate must not send a command in a dry run.")
 
     def _prepare(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Callable[[], Json]:
         """Logs in if the command will use a session, and returns a function that sends the command."""
@@ -160,9 +154,10 @@ class Client:
     # Choosing between a session and a process
 
     def _can_log_in_to_session(self, login: Login) -> bool:
+        """If this is false, the password is passed in the environment, except for commands that require a session."""
         capabilities = self.capabilities
         return capabilities.has_sessions and (
-            is_plain(login.password) or capabilities.supports_quotes and is_quotable(login.password))
+            is_plain(login.password) or capabilities.supports_quotes and is_safe_to_quote(login.password))
 
     def _test_quoted_spaces(self, session: Session) -> None:
         try:
@@ -176,28 +171,20 @@ class Client:
             return True
         if not logins or not all(map(self._can_log_in_to_session, logins)):
             return False
-        # It is not known how AWS's client treats quotation marks and backslashes inside quotation marks.
-        return is_plain(*words) or (bool(self.capabilities.supports_quoted_spaces) and is_quotable(*words)
-                                    and not re.search(r"""['"\\]""", "".join(words)))
+        return is_plain(*words) or bool(self.capabilities.supports_quoted_spaces) and is_safe_to_quote(*words)
 
     # Separate processes
 
     def _run_process(self, selector: Sequence[str], logins: Sequence[Login], words: Sequence[str]) -> Json:
-        # A command for two clusters has its own options for their IDs.
-        command = [self._cli, *words, *(selector if len(logins) < 2 else ())]
-        return self._parse(self._host.run(command, variables=login_variables(logins)))
-
-    def _parse(self, outcome: Outcome) -> Json:
+        outcome = self._host.run([self._cli, *arguments(selector, logins, words)], variables=login_variables(logins))
         self.remarks = outcome.stderr
-        try:
-            return read_response(outcome.stdout.split("\n"), [])
-        except Silence:
-            raise NoResponse(outcome.error_message()) from None
+        return parse_outcome(outcome)
 
-    def pipe(self, selector: Sequence[str], lines: Sequence[str], seconds: float | None = None) -> str:
-        """Sends all the lines of a session at once, and returns everything that the client printed."""
+    def read_through_pipe(self, selector: Sequence[str], words: Sequence[str], seconds: float | None = None) -> str:
+        """Sends a session with one read-only command all at once, and returns everything that the client printed."""
+        require_read_only(READ_ONLY_CLI, words)
         outcome = self._host.run([self._cli, "interactive", *selector], seconds=seconds,
-                                 stdin="".join(f"{line}\n" for line in [*lines, "quit"]))
+                                 stdin=f"{' '.join(words)}\nquit\n")
         return outcome.stdout + outcome.stderr
 
     # Sessions and logins

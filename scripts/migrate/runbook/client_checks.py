@@ -51,7 +51,7 @@ def find_history_file(source: Cluster, client: Client) -> Path | None:
     """Sends a unique word through a session, and returns a file that contains it. Passwords would end up there too."""
     word, started = f"{TAG}-{secrets.token_hex(4)}", time.time()
     with contextlib.suppress(Failure):
-        client.pipe(source.selector, [f"user list --help {word}"])
+        client.read_through_pipe(source.selector, ["user", "list", "--help", word])
     for path in possible_history_files(client.config_path.parent):
         with contextlib.suppress(OSError):
             # The margin allows for coarse file times and for a file server's clock.
@@ -89,8 +89,8 @@ def test_interactive_mode(source: Cluster, client: Client) -> None:
     responds, capabilities.supports_quotes = test_session(source, client, seconds)
     capabilities.session_problem = None if responds else problem
     with contextlib.suppress(Failure):
-        capabilities.accepts_piped_input = responds or "error_code" in client.pipe(source.selector, ["user list"],
-                                                                                   seconds)
+        capabilities.accepts_piped_input = responds or "error_code" in client.read_through_pipe(
+            source.selector, ["user", "list"], seconds)
     history = find_history_file(source, client) if capabilities.accepts_piped_input else None
     if history:
         capabilities.accepts_piped_input = False

@@ -32,7 +32,7 @@ class Cluster(Connection):
     def find_admin(self) -> Account | None:
         """Returns an admin who can log in, preferring one who already has."""
         admins = sorted(self.accounts(ADMIN), key=lambda account: not account.can_log_in)
-        return next((account for account in admins if account.tries_login()), None)
+        return next((account for account in admins if account.attempt_login()), None)
 
     def admin(self) -> Account:
         admin = self.find_admin()

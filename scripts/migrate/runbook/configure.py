@@ -10,7 +10,7 @@ from pathlib import Path
 
 from .cluster import Cluster
 from .errors import Failure, Fatal
-from .files import flush, read_remains, write_durably
+from .files import flush, read_possibly_truncated, write_durably
 from .gate import Gate
 from .guards import Programs
 from .host import Host
@@ -125,8 +125,8 @@ class ClientSetup:
             return ca
         copy = self._config.with_name(f"customerCA-{self._destination.id}.crt").resolve()
         with contextlib.suppress(OSError):
-            certificate = read_remains(ca)
-            if certificate.startswith(read_remains(copy)):  # The copy is missing, truncated, or the same.
+            certificate = read_possibly_truncated(ca)
+            if certificate.startswith(read_possibly_truncated(copy)):  # The copy is missing, truncated, or the same.
                 write_durably(copy, certificate, mode=0o644)
                 return copy
         self._report.note(f"The client reads the destination's CA certificate from {ca}. Don't move that file.")

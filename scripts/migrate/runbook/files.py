@@ -39,7 +39,7 @@ def write_durably(path: Path, text: str, draft: Path | None = None, mode: int = 
     flush(path.parent)
 
 
-def read_remains(path: Path) -> str:
+def read_possibly_truncated(path: Path) -> str:
     """Reads a file that may be missing or truncated. A crash can also leave NUL bytes in place of unwritten data."""
     try:
         return path.read_bytes().partition(b"\0")[0].decode("utf-8", "replace")

@@ -2,7 +2,13 @@
 
 An aws or cloudhsm-cli command either matches one of the two read-only patterns below, or runs inside Gate.change. That
 method rejects every change until the preflight is over, only prints the command in a dry run, and logs the command and
-its result. Logging in and out, and printing a program's version or help, are the only other commands.
+its result.
+
+These commands don't pass through the gate, and none of them changes a cluster:
+- Logging in and out (client.py). A failed login counts toward the user's lockout.
+- Printing a program's version, and the "user list" that tests interactive mode (client_checks.py).
+- The list and describe commands of the shell script "collect", which final_checks.py runs with the passwords that have
+  worked. "sh collect --plan DIRECTORY" prints those commands.
 """
 
 from __future__ import annotations
@@ -80,7 +86,7 @@ class Gate:
                 raise Interrupted
 
     def change_this_host(self, command: Sequence[str], run: Callable[[], None]) -> None:
-        """Changes the client configuration. The preflight may do that, because it must reach the destination."""
+        """Adds another cluster to the client configuration. The preflight may do that, to check that cluster."""
         if self.dry_run:
             write_line(STDOUT, shell_command(command))
             return

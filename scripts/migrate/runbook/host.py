@@ -28,14 +28,6 @@ TERMINAL_SIGNALS = (signal.SIGINT, signal.SIGHUP)
 CLIENT_LOG_LINE = re.compile(r"\d{4}-\d\d-\d\dT\S+ |thread .*panicked|note: |Error writing to log")
 
 
-def has_terminal() -> bool:
-    try:
-        os.close(os.open("/dev/tty", os.O_RDWR))
-    except OSError:
-        return False
-    return True
-
-
 @dataclass(frozen=True)
 class Outcome:
     program: str

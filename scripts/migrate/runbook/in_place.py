@@ -10,9 +10,9 @@ export, or delete any user or key. It prints the rollback command, but never run
 The steps are:
 
 1. Compare the cluster with the plan. No copy of the cluster remains afterward, so every finding stops the run unless an
-   option overrides it (judge_preflight, and in_place_checks.py).
-2. Request the change, and wait for AWS. Stopping the script doesn't stop AWS. The next run resumes the wait, and
-   doesn't repeat the request.
+   option overrides it (judge_preflight, and in_place_checks.py). So does an earlier rollback.
+2. Check the cluster's state again, request the change, and wait for AWS. Stopping the script doesn't stop AWS. The next
+   run resumes the wait, and doesn't repeat the request.
 3. Log in as each user again, and compare each key with the plan and with its state before the change.
 """
 
@@ -27,21 +27,24 @@ from .aws import AwsError, read_description
 from .cluster_checks import check_is_ready
 from .connection import KMS_USER
 from .errors import Failure, Fatal
-from .in_place_checks import InPlaceSourceCheck
+from .in_place_checks import InPlaceSourceCheck, override_for
 from .keys import Key
 from .options import IN_PLACE_OVERRIDES
 from .replicas import await_synchronization, replica_differences
 from .report import Level
 from .results import EQUAL_LISTS, LABEL_ONLY, Row
 from .route import BaseRoute, Setup
-from .text import shell_command
+from .terminal import is_in_foreground, prompt
+from .text import listing, shell_command
 
+OLD_TYPE, NEW_TYPE = "hsm1.medium", "hsm2m.medium"
 ROLLBACK_HOURS = 24  # Counted from the start of the migration.
 START_SECONDS = 30  # Allows describe-clusters to catch up with modify-cluster.
 MAX_WAIT_MINUTES = 900  # Half an hour for each of up to 28 HSMs, and an hour to spare.
 
-# A saved record that lets the next run notice a rollback. It never decides whether to request the change.
+# Saved records that let the next run notice a rollback: the state of the request, and the HSM IDs before it.
 CHANGE_RECORD, REQUESTED, ACCEPTED = "hsm-type-change", "requested", "accepted"
+HSMS_RECORD = "hsms-before-change"
 
 
 def utc_time(seconds: float) -> str:
@@ -58,12 +61,12 @@ class Route(BaseRoute):
         super().__init__(setup)
         self.source_check = InPlaceSourceCheck(self.source, self.plan, self.results, self.client, self.report,
                                                self.options)
-        self._old_type, self._new_type = self.plan.source.hsm_type, self.plan.destination.hsm_type
+        self._is_request_unconfirmed = False  # True from sending the request until AWS shows or rejects it.
         self._was_already_migrated = False  # True if this run never saw the cluster before the change.
         self._keys_before: dict[str, dict[str, Key]] = {}  # By owner and reference, for the owners who could log in.
 
     def destination_name(self) -> str:
-        return f"the same cluster with {self._new_type} HSMs"
+        return f"the same cluster with {NEW_TYPE} HSMs"
 
     def accepted_options(self) -> Collection[str]:
         return IN_PLACE_OVERRIDES
@@ -72,6 +75,13 @@ class Route(BaseRoute):
         return ["cloudhsmv2 modify-cluster --cluster-id ID --hsm-type hsm2m.medium"]
 
     # Step 1: the preflight
+
+    def check_options(self) -> None:
+        super().check_options()
+        types = self.plan.source.hsm_type, self.plan.destination.hsm_type
+        if types != (OLD_TYPE, NEW_TYPE):
+            raise Fatal(f"The plan changes the HSM type from {types[0]} to {types[1]}, but this script migrates only "
+                        f"from {OLD_TYPE} to {NEW_TYPE}. Run 'localhsm plan --runbook' again.")
 
     def check_source_cluster(self) -> None:
         if self.source_check.is_changing_type:
@@ -82,17 +92,24 @@ class Route(BaseRoute):
                 self._await_change()
         self._was_already_migrated = self.source_check.is_migrated
         if self._was_already_migrated:
-            self.report.say(f"{self.source.id} already has {self._new_type} HSMs, so this run only verifies it.")
+            self.report.say(f"{self.source.id} already has {NEW_TYPE} HSMs, so this run only verifies it.")
             self._print_rollback()
             check_is_ready(self.source, self.report)
             self.check_hsm_count()
         else:
-            self._report_earlier_attempt()
+            self._check_for_rollback()
             super().check_source_cluster()
+
+    def await_source(self) -> None:
+        if self._was_already_migrated and not self.options.preflight:
+            with contextlib.suppress(Failure):  # _log_in_again reports the failure.
+                self.waiter.for_hsms("the client can reach the new HSMs", self.source.list_users)
 
     def check_planned_work(self) -> None:
         if not self._was_already_migrated:
             self.source_check.check_plan_is_ready()
+            if self.source.users:  # Otherwise, the cluster is unreachable, which is already a finding.
+                self.source_check.check_admin_can_log_in()
             self.source_check.warn_about_passwords()
 
     def report_unchecked_permissions(self, failure: Failure) -> None:
@@ -100,7 +117,7 @@ class Route(BaseRoute):
 
     def judge_preflight(self) -> None:
         if self._was_already_migrated and not self.options.preflight:
-            # There is no change left to prevent, so the findings are reported by the final check.
+            # AWS has already changed the cluster, so stopping would protect nothing. The final check reports findings.
             if self.results.would_overwrite_other_file():
                 self.stop_at_findings([Level.STOP])
         elif "--allow-warnings" in self.options.overrides and not self._was_already_migrated:
@@ -111,8 +128,17 @@ class Route(BaseRoute):
             can_override = has_warning and not self._was_already_migrated
             self.stop_at_findings(list(Level), "To migrate despite the warnings, pass --allow-warnings."
                                   if can_override else "")
-        if not self.options.preflight and not self.options.overrides:
-            self.require_owner_login()
+
+    def finish_preflight(self) -> None:
+        """Gives an operator who is watching a real run the chance to act on the preflight's messages."""
+        if self.options.mode != "real" or self.options.dry_run or self._was_already_migrated or not is_in_foreground():
+            return
+        reply = prompt(f"AWS will replace all HSMs of {self.source.id}. Make sure that every HSM has the current "
+                       "passwords of the users named above, especially the admins. Type 'yes' to start: ",
+                       self.options.approval_timeout, is_secret=False)
+        if reply != "yes":
+            raise Fatal("The migration wasn't confirmed, so it was not started.")
+        self.report.log("The operator confirmed the migration.")
 
     def _override_warnings(self) -> None:
         for level, text in self.report.pending_findings():
@@ -127,25 +153,45 @@ class Route(BaseRoute):
         if self._was_already_migrated:
             self.progress.save(CHANGE_RECORD, ACCEPTED)
         else:
+            self._require_unchanged_cluster()
             self._request_change()
             self._await_change()
         if not self.options.dry_run:
             self._log_in_again()
             self.for_each_owner(self.key_methods, self._verify_keys)
 
+    def _hsm_ids(self) -> str:
+        return " ".join(sorted(hsm.id for hsm in self.source.description.hsms))
+
+    def _describe_with_retries(self) -> None:
+        self.waiter.retry(self.source.describe, lambda _: True)
+
+    def _require_unchanged_cluster(self) -> None:
+        """The preflight can take a long time, during which someone else may have changed the cluster."""
+        checked_hsms = self._hsm_ids()
+        try:
+            self._describe_with_retries()
+        except Failure as failure:
+            raise Fatal(f"Can't check the cluster's state, so the migration was not started. {failure}") from None
+        if not self.source.description.is_ready or self.source_check.is_migrated or self._hsm_ids() != checked_hsms:
+            raise Fatal("The cluster or its HSMs changed during the preflight, so this run didn't start the migration. "
+                        f"{self._describe_state()} Find out who else is working on the cluster.")
+
     def _request_change(self) -> None:
         self.report.say(f"You can roll back for {ROLLBACK_HOURS} hours after the migration starts, which by this "
                         f"host's clock is until about {utc_time(time.time() + ROLLBACK_HOURS * 3600)}. "
                         f"To roll back, run:\n    {self._rollback_command()}")
+        self.progress.save(HSMS_RECORD, self._hsm_ids())
         self.progress.save(CHANGE_RECORD, REQUESTED)
+        self._is_request_unconfirmed = not self.options.dry_run
         try:
             response = self.aws.change(self.source.region, "cloudhsmv2", "modify-cluster", "--cluster-id",
-                                       self.source.id, "--hsm-type", self._new_type)
+                                       self.source.id, "--hsm-type", NEW_TYPE)
             if response is None:
                 return  # This is a dry run.
             self.source.description = read_description(response["Cluster"])
         except Failure as failure:
-            self._require_change_despite(failure)
+            self._handle_failed_request(failure)
         self.progress.save(CHANGE_RECORD, ACCEPTED)
         self.waiter.pause(START_SECONDS)
         with contextlib.suppress(Failure):  # The wait that follows reports the error, and tries again.
@@ -153,32 +199,50 @@ class Route(BaseRoute):
         if self.source_check.is_changing_type:
             self._print_rollback()
 
-    def _require_change_despite(self, failure: Failure) -> None:
-        """Returns if AWS has started the change anyway, as it does when only the response was lost."""
+    def _handle_failed_request(self, failure: Failure) -> None:
+        """Stops the run, unless the cluster's state shows that AWS received the request anyway."""
         self.waiter.pause(START_SECONDS)
         try:
-            self.waiter.retry(self.source.describe, lambda _: True)
+            self._describe_with_retries()
+            state = self._describe_state()
         except Failure:
-            raise Fatal(f"The request to change the HSM type failed. {failure} The cluster's state can't be read "
-                        "either, so AWS may have started the migration anyway. The next run checks that.") from None
-        if not self.source_check.is_changing_type and not self.source_check.is_migrated:
-            if isinstance(failure, AwsError) and failure.code:
-                self.progress.forget(CHANGE_RECORD)
-            raise Fatal(f"The request to change the HSM type failed. {failure} {self._describe_state()}")
-        self.report.warn(f"The request to change the HSM type reported an error, but AWS has accepted it. {failure}")
+            state = "The cluster's state can't be read."
+        else:
+            if self.source_check.is_changing_type or self.source_check.is_migrated:
+                self.report.warn("The request to change the HSM type reported an error, but AWS has accepted it. "
+                                 f"{failure}")
+                return
+        code = failure.code if isinstance(failure, AwsError) else ""
+        if not code or "Internal" in code or "Service" in code:
+            raise Fatal(f"The outcome of the request to change the HSM type is unknown. {failure} {state} Wait a few "
+                        "minutes, and run the same command again. It checks whether AWS has started the migration.")
+        self._is_request_unconfirmed = False
+        self.progress.forget(CHANGE_RECORD)
+        raise Fatal(f"AWS rejected the request to change the HSM type. {failure} {state}")
+
+    def _notice_start(self) -> None:
+        if self.source_check.is_changing_type or self.source_check.is_migrated:
+            self._is_request_unconfirmed = False
+
+    def _has_aws_finished(self) -> bool:
+        is_idle = self.source.is_idle()
+        self._notice_start()
+        return is_idle
 
     def _await_change(self) -> None:
-        was_in_progress = self.source_check.is_changing_type
-        self.waiter.for_aws("AWS has replaced the HSMs, which takes about half an hour for each one", MAX_WAIT_MINUTES,
-                            self.source.is_idle)
+        self._notice_start()
+        self.report.say("AWS needs about half an hour to replace each HSM.")
+        self.waiter.for_aws("AWS has replaced the HSMs", MAX_WAIT_MINUTES, self._has_aws_finished,
+                            lambda: f"{listing(self.source.description.operations_in_progress)}.")
         if self.options.dry_run:
             return
         if not self.source_check.is_migrated:
-            outcome = ("The migration was rolled back, either on request or because AWS reverted it."
-                       if was_in_progress else
-                       "AWS accepted the migration, but has either reverted it or not started it yet.")
+            outcome = ("AWS accepted the migration, but has either reverted it or not started it yet."
+                       if self._is_request_unconfirmed else
+                       "The migration was rolled back, either on request or because AWS reverted it.")
             raise Fatal(f"{outcome} {self._describe_state()} Before you migrate again, check that every HSM is "
-                        "healthy, and that all clients that connected in the last 7 days use Client SDK 5.9 or later.")
+                        "healthy, and that all clients that connected in the last 7 days use Client SDK 5.9 or later. "
+                        "The script won't request the migration again unless you pass --allow-rolled-back.")
         if self.source.description.state != "ACTIVE":
             raise Fatal(f"AWS has changed the HSM type, but the cluster is not ACTIVE. {self._describe_state()} "
                         "No keys have been verified yet. Check the state of the HSMs.")
@@ -194,7 +258,7 @@ class Route(BaseRoute):
         # A twin has the ID of the real cluster, so a command from a rehearsal must not be able to reach AWS.
         prefix = ["localhsm", "run", "--"] if self.options.mode == "rehearsal" else []
         return shell_command([*prefix, "aws", "cloudhsmv2", "modify-cluster", "--cluster-id", self.source.id,
-                              "--hsm-type", self._old_type, "--region", self.source.region])
+                              "--hsm-type", OLD_TYPE, "--region", self.source.region])
 
     def _describe_rollback(self) -> str:
         deadline = self.source.description.rollback_deadline
@@ -214,24 +278,49 @@ class Route(BaseRoute):
         if self._can_roll_back():
             self.report.say(self._describe_rollback())
 
-    def _report_earlier_attempt(self) -> None:
-        record = self.progress.read(CHANGE_RECORD)
-        if not record or self.source_check.is_changing_type:
+    def _was_rolled_back(self) -> bool:
+        """Called if the cluster has the old HSM type. Returns true if it had started to change to the new one."""
+        # A migration and its rollback both replace HSMs.
+        if self.progress.exists(CHANGE_RECORD) and self.progress.read(HSMS_RECORD) not in (None, self._hsm_ids()):
+            return True
+        # In a rehearsal, the record alone isn't evidence, because it outlives 'localhsm snapshot load'.
+        if self.progress.read(CHANGE_RECORD) == ACCEPTED and self.options.mode == "real":
+            return True
+        # Backups also reveal a migration that was started from another directory. check_permissions reports a failure.
+        with contextlib.suppress(Failure):
+            backups = self.aws.read(self.source.region, "cloudhsmv2", "describe-backups", "--filters",
+                                    f"clusterIds={self.source.id}")["Backups"].array()
+            return any(backup["HsmType"].scalar() == NEW_TYPE for backup in backups)
+        return False
+
+    def _check_for_rollback(self) -> None:
+        if self.source_check.is_changing_type or not self._was_rolled_back():
             return
-        text = ("The cluster was rolled back after an earlier run had started to migrate it." if record == ACCEPTED else
-                "An earlier run requested the migration, but AWS either didn't start it or rolled it back.")
-        self.report.say(f"{text} {self._describe_state()}")
-        if not self.options.is_read_only:
-            self.report.say("If the preflight passes, this run migrates the cluster again.")
-        self.report.note(text)
+        text = "The cluster was rolled back after an earlier attempt to migrate it."
+        if "--allow-rolled-back" in self.options.overrides:
+            self.report.override("--allow-rolled-back", text)
+        else:
+            self.report.finding(Level.STOP, f"{text} {self._describe_state()} If that attempt was only minutes ago, "
+                                "AWS may not show it yet, so wait and run the same command again. Otherwise, find out "
+                                "why it was rolled back. To migrate the cluster again, pass --allow-rolled-back.")
 
     def clean_up(self, has_finished: bool) -> None:
         """Puts the rollback command into the summary, however the run ended."""
         if not has_finished and self.gate.changes:
             with contextlib.suppress(Failure):
                 self.source.describe()
-        if self._can_roll_back():
+            self._notice_start()
+        if self._is_request_unconfirmed:
+            self.report.note(f"If the migration has started, you can roll it back for {ROLLBACK_HOURS} hours. To roll "
+                             f"back, run:\n    {self._rollback_command()}")
+        elif self._can_roll_back():
             self.report.note(self._describe_rollback())
+
+    def aws_activity(self) -> list[str]:
+        if not self._is_request_unconfirmed:
+            return super().aws_activity()
+        return [f"The request to migrate {self.source.id} was sent, but AWS doesn't show the migration yet. It can "
+                "take several minutes to appear, so assume that AWS is working on the cluster."]
 
     # Step 3: the verification
 
@@ -245,12 +334,14 @@ class Route(BaseRoute):
         for account in self.source.accounts():
             if account.can_log_in and not self._was_already_migrated:
                 account.forget_login()
-                account.tries_login()  # A failure is reported with the user's keys, and by the final check.
+                account.attempt_login()  # A failure is reported with the user's keys, and by the final check.
 
     def _verify_keys(self, owner: str, rows: Sequence[Row]) -> None:
         account = self.source.account(owner)
-        # kmsuser can't log in while its key store is connected, and after the change there is nothing left to guard.
-        may_skip_login = bool(self.options.overrides) or (self._was_already_migrated and owner == KMS_USER)
+        # kmsuser can't log in while its key store is connected. If AWS migrated the cluster before this run,
+        # disconnecting the key store wouldn't prevent any loss, so the run doesn't require an override.
+        may_skip_login = (override_for(owner) in self.options.overrides
+                          or self._was_already_migrated and owner == KMS_USER)
         if owner not in self._keys_before and may_skip_login:
             labels = self._list_as_admin(account)
             self.results.each(rows, lambda row: self._verify_label(row, labels, account))
@@ -287,3 +378,11 @@ class Route(BaseRoute):
     def check_final_state(self) -> None:
         self.source_check.check_users_after_migration()
         self.source_check.check_quorum_values()
+        try:
+            self._describe_with_retries()
+        except Failure as failure:
+            self.report.fail(f"Can't confirm the cluster's final state. {failure} Run the same command again.")
+            return
+        if self.source.description.state != "ACTIVE" or not self.source_check.is_migrated:
+            self.report.fail("The cluster's state changed while its keys were being verified, so someone may have "
+                             f"started a rollback. {self._describe_state()}")

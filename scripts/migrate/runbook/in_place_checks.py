@@ -21,6 +21,11 @@ from .text import listing
 KEEP_INVENTORY = "Don't overwrite the old inventory, which records the cluster before the migration."
 
 
+def override_for(username: str) -> str:
+    """Returns the option that allows a migration although this user can't log in."""
+    return "--allow-connected-key-store" if username == KMS_USER else "--allow-missing-passwords"
+
+
 class InPlaceSourceCheck(SourceCheck):
     def __init__(self, source: Cluster, plan: Plan, results: Results, client: Client, report: Report,
                  options: Options) -> None:
@@ -46,13 +51,15 @@ class InPlaceSourceCheck(SourceCheck):
                 "difference instead, repeat your 'localhsm plan' command with the old inventory, and add --leave-key "
                 f"or --leave-user. {KEEP_INVENTORY}")
 
-    def is_excused(self, username: str) -> bool:
-        return super().is_excused(username) or username not in self.plan.users
+    def can_skip_user(self, username: str) -> bool:
+        return super().can_skip_user(username) or username not in self.plan.users
 
     def report_login_problem(self, account: Account, failure: Failure) -> None:
         if account.was_rejected:
             super().report_login_problem(account, failure)
-        elif account.name not in self.plan.excluded_users or self.plan.has_keys_to_migrate(account.name):
+            if "--allow-warnings" not in self._overrides:
+                return  # That warning already stops the run.
+        if account.name not in self.plan.excluded_users or self.plan.has_keys_to_migrate(account.name):
             self._report_unlisted_keys(account.name, str(failure))
 
     def report_new_user(self, name: str) -> None:
@@ -73,13 +80,15 @@ class InPlaceSourceCheck(SourceCheck):
 
     def _report_unlisted_keys(self, username: str, reason: str) -> None:
         """AWS also migrates the keys that nobody has listed, but their loss would go unnoticed."""
-        option = "--allow-connected-key-store" if username == KMS_USER else "--allow-missing-passwords"
+        option = override_for(username)
         if option in self._overrides:
             self.report.override(option, f"The keys of {username} are not fully checked.")
-        else:
-            self.report.finding(Level.NOT_CHECKED, "The keys of these users weren't listed, so losing one in the "
-                                f"migration could go unnoticed. Fix the cause, or pass {option} to accept that risk.",
-                                reason)
+            return
+        # This risk has its own option, so --allow-warnings must not override it.
+        is_stop = "--allow-warnings" in self._overrides and not self.is_migrated
+        self.report.finding(Level.STOP if is_stop else Level.NOT_CHECKED,
+                            "The keys of these users weren't listed, so losing one in the migration could go "
+                            f"unnoticed. Fix the cause, or pass {option} to accept that risk.", reason)
 
     # Before the change
 
@@ -90,11 +99,26 @@ class InPlaceSourceCheck(SourceCheck):
             if gap == "-":
                 self.report.finding(Level.WARNING, "The plan is incomplete, or requires a repair first. Follow the "
                                     f"steps that the plan lists under 'Do first'. {REPLAN}")
-            elif not self.is_excused(gap):
+            elif not self.can_skip_user(gap):
                 self._report_unlisted_keys(gap, f"The plan's inventory is missing the key list of {gap}.")
 
+    def check_admin_can_log_in(self) -> None:
+        try:
+            self.source.admin()
+        except Failure as failure:
+            if "--allow-missing-passwords" in self._overrides:
+                self.report.override("--allow-missing-passwords", "No admin's login is tested.")
+            else:
+                self.report.finding(Level.STOP, f"{failure} Without an admin's password, the script can't confirm that "
+                                    "you can manage the cluster before and after the migration. Add one to the "
+                                    "credentials file, or pass --allow-missing-passwords to accept that risk.")
+
     def warn_about_passwords(self) -> None:
-        """No list shows a password. Only a key that its owner sees on every HSM shows that all accepted the login."""
+        """Names the users whose passwords might differ between the HSMs.
+
+        A login can succeed although one HSM rejects the password. If a user's own key is then listed on every HSM, all
+        HSMs must have accepted the login. There is no such evidence for admins, or for users without keys.
+        """
         names = [account.name for account in self.source.accounts() if account.user.role == ADMIN or not account.keys]
         if names:
             self.report.say(f"The passwords of these users can't be compared between the HSMs: {listing(names)}. If an "
@@ -106,7 +130,7 @@ class InPlaceSourceCheck(SourceCheck):
     def check_users_after_migration(self) -> None:
         admin_listed_unseen_keys = any(planned.is_unseen for planned in self.plan.keys.values())
         for name, planned in self.plan.users.items():
-            if self.is_excused(name):
+            if self.can_skip_user(name):
                 continue
             if planned.is_unlisted and not (name == KMS_USER and admin_listed_unseen_keys):
                 self.report.fail("The plan doesn't list the keys of these users, so the script can't tell whether any "

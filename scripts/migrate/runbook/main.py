@@ -28,7 +28,7 @@ from .report import STDERR, STDOUT, Report, write_line
 from .route import BaseRoute, Setup
 from .signing import Signer
 from .state import locked
-from .summary import Ending, describe_aws_activity, is_complete, print_summary
+from .summary import Ending, is_complete, print_summary
 from .text import printable, shell_command
 from .waiting import Waiter
 
@@ -36,6 +36,7 @@ EXIT_COMPLETE, EXIT_INCOMPLETE, EXIT_USAGE, EXIT_INTERRUPTED = 0, 1, 2, 130
 # The module for each type of destination. A runbook directory contains only the module that its plan needs.
 ROUTE_MODULES = {"in-place": "in_place", "clone": "to_clone", "new-clone": "to_clone", "cluster": "to_cluster",
                  "new-cluster": "to_cluster", "kms": "to_kms"}
+CHECKSUM_LINE = re.compile(rb"^# SHA-256 of this file without this line: ([0-9a-f]{64})\n", re.MULTILINE)
 
 
 def main(launcher: str, arguments: Sequence[str]) -> int:
@@ -105,6 +106,7 @@ def prepare(launcher: Path, arguments: Sequence[str], options: Options, report: 
         report.open_log(launcher.parent, options.mode)
         log_inputs(launcher, arguments, report)
         log_versions(host, programs.cli, aws, report)
+    report_edited_files(launcher, report)
     caller_arn = guard_account(aws, plan.source.region, report) if options.mode == "real" else ""
     aws.extend_old_api_model(plan.source.region)
     waiter = Waiter(host, options, report)
@@ -124,13 +126,33 @@ def load_route(plan: Plan) -> type[BaseRoute]:
     return route_class
 
 
-def log_inputs(launcher: Path, arguments: Sequence[str], report: Report) -> None:
-    user, directory = os.environ.get("USER") or f"user {os.getuid()}", launcher.parent
-    report.log(f"Started by {user} on {platform.node()}: {shell_command(['bash', str(launcher), *arguments])}")
+def code_files(launcher: Path) -> dict[str, Path]:
     modules = sorted(Path(__file__).parent.glob("*.py"))  # There are none if the launcher contains the modules.
-    files = {launcher.name: launcher, **{f"runbook/{path.name}": path for path in modules},
-             "collect": directory / "collect", "plan.json": directory / "plan.json"}
-    for name, path in files.items():
+    return {launcher.name: launcher, **{f"runbook/{path.name}": path for path in modules},
+            "collect": launcher.parent / "collect"}
+
+
+def has_expected_checksum(path: Path, launcher: Path) -> bool:
+    """The launcher contains the checksum of collect. Every other file has a line with its own checksum."""
+    data = path.read_bytes()
+    if path.name == "collect":
+        return f"# SHA-256 of collect: {hashlib.sha256(data).hexdigest()}\n".encode() in launcher.read_bytes()
+    line = CHECKSUM_LINE.search(data)
+    return line is not None and hashlib.sha256(data[:line.start()] + data[line.end():]).hexdigest() == line[1].decode()
+
+
+def report_edited_files(launcher: Path, report: Report) -> None:
+    """Detects edits and damage, but not someone who also updates the checksum. The log has the actual checksums."""
+    for name, path in code_files(launcher).items():
+        if path.is_file() and not has_expected_checksum(path, launcher):
+            report.announce(f"Warning: {name} has been edited, or is from another version of localhsm. It has access "
+                            "to your passwords, so make sure that you have reviewed it.")
+
+
+def log_inputs(launcher: Path, arguments: Sequence[str], report: Report) -> None:
+    user = os.environ.get("USER") or f"user {os.getuid()}"
+    report.log(f"Started by {user} on {platform.node()}: {shell_command(['bash', str(launcher), *arguments])}")
+    for name, path in {**code_files(launcher), "plan.json": launcher.parent / "plan.json"}.items():
         if path.is_file():
             report.log(f"SHA-256 of {name}: {hashlib.sha256(path.read_bytes()).hexdigest()}")
 
@@ -150,7 +172,7 @@ def run_preflight(route: BaseRoute) -> None:
     except (Fatal, Interrupted):
         # The preflight waits for an operation that an earlier run started.
         if route.waiter.unfinished_wait:
-            for sentence in describe_aws_activity([route.source], route.waiter.unfinished_wait):
+            for sentence in route.aws_activity():
                 route.report.say(sentence)
         raise
     route.judge_preflight()
@@ -198,7 +220,7 @@ def conclude(route: BaseRoute, ending: Ending, has_finished: bool) -> int:
             report.fail("The cleanup didn't finish, because of the error above this summary.")
     report.print_findings(STDERR)
     has_ended_early = ending is not Ending.FINISHED and not options.dry_run
-    activity = describe_aws_activity(route.clusters(), route.waiter.unfinished_wait) if has_ended_early else []
+    activity = route.aws_activity() if has_ended_early else []
     inventory = route.inventory.directory if route.inventory and ending is Ending.FINISHED else None
     print_summary(ending, activity, route.results, report, options, route.plan.path, inventory)
     if ending is Ending.INTERRUPTED:

@@ -10,7 +10,7 @@ from typing import Sequence
 from .aws import Aws
 from .cluster import Cluster
 from .errors import Failure, Fatal, UsageError
-from .files import read_remains, write_durably
+from .files import read_possibly_truncated, write_durably
 from .host import Host
 from .keys import TAG
 from .options import Options
@@ -61,7 +61,7 @@ class Quotas:
 def record_cluster_id(cluster: Cluster, plan: Plan, options: Options) -> None:
     """Writes destination-MODE.txt for the operator's scripts, unless that file has other contents."""
     path = plan.path.parent / f"destination-{options.mode}.txt"
-    contents = read_remains(path).strip()
+    contents = read_possibly_truncated(path).strip()
     if not options.dry_run and ("cluster-".startswith(contents) or re.fullmatch("cluster-[a-z0-9]+", contents)):
         write_durably(path, f"{cluster.id}\n")
 

@@ -34,8 +34,9 @@ Migrates the users and keys of an AWS CloudHSM cluster as plan.json in the same 
 
 For an in-place migration, these options override checks that AWS doesn't require. Each use is logged:
   --allow-connected-key-store     Continue if kmsuser can't log in. Its keys are checked only by reference and label
-  --allow-missing-passwords       Continue if other crypto users can't log in, with the same limitation
-  --allow-warnings                Continue after preflight findings other than Stop
+  --allow-missing-passwords       Continue if other crypto users can't log in, or if no admin can
+  --allow-rolled-back             Migrate again although an earlier migration of this cluster was rolled back
+  --allow-warnings                Continue after other warnings, such as a key that has changed since the plan
 
 If the plan creates a cluster:
   --destination-cluster-id ID     Use this active cluster instead of creating one
@@ -50,7 +51,8 @@ Passphrases of private keys are read from SIGNING_KEY_PASS_PHRASE, one per line,
 The exit status is 0 if the migration is complete, 2 for a usage error, 130 after a signal, and 1 otherwise. After a
 failure or an interruption, run the same command again. It finds its earlier work and creates nothing twice."""
 
-IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords", "--allow-warnings")
+IN_PLACE_OVERRIDES = ("--allow-connected-key-store", "--allow-missing-passwords", "--allow-rolled-back",
+                      "--allow-warnings")
 FLAGS = ("--rehearsal", "--real", "--preflight", "--dry-run", "--allow-new-keys", "--skip-iam-check",
          "--single-commands", *IN_PLACE_OVERRIDES)
 PATH_OPTIONS = ("--credentials", "--destination-credentials", "--signing-keys", "--ca-cert", "--ca-key")

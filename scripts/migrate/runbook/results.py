@@ -10,14 +10,18 @@ from pathlib import Path
 from typing import Callable, Sequence
 
 from .errors import Failure, Fatal
-from .files import read_remains, write_durably
+from .files import read_possibly_truncated, write_durably
 from .options import Options
 from .plan import Plan, PlannedKey
 from .report import Report
 from .text import plural, quoted
 
 # The values of the CSV file's "result" column.
-PENDING, MIGRATED, FAILED, UNVERIFIED, LEFT = "pending", "moved", "failed", "unproved", "left"
+PENDING = "pending"  # The run hasn't finished the key.
+MIGRATED = "moved"  # The key is on the destination, and was verified.
+FAILED = "failed"  # The key is missing from the destination, or differs there.
+UNVERIFIED = "unproved"  # The key is on the destination, but its verification failed or wasn't possible.
+LEFT = "left"  # The key is excluded, can't be migrated, or is not in the plan.
 
 # The values of its "proof" column, and how messages explain them.
 CHECK_VALUE = "check value"
@@ -158,7 +162,7 @@ class Results:
     def would_overwrite_other_file(self) -> bool:
         """Returns true if the CSV file's path has a file that isn't a results file, or what a crash left of one."""
         try:
-            first_line = read_remains(self.path).partition("\n")[0]
+            first_line = read_possibly_truncated(self.path).partition("\n")[0]
         except OSError:
             return True
         return "old-reference" not in first_line and not CSV_HEADER.startswith(first_line)

@@ -32,6 +32,7 @@ from .results import EARLIER_RUN, MIGRATED, PENDING, Results, Row
 from .signing import Signer
 from .source_checks import SourceCheck
 from .state import Progress, RejectedPasswords
+from .summary import describe_aws_activity
 from .text import listing, plural
 from .waiting import Waiter
 
@@ -113,6 +114,10 @@ class BaseRoute(abc.ABC):
         """Returns the options that only some routes accept and that this route does."""
         return ()
 
+    def aws_activity(self) -> list[str]:
+        """Returns sentences that say whether AWS is still working, for a run that ended early."""
+        return describe_aws_activity(self.clusters(), self.waiter.unfinished_wait)
+
     def clean_up(self, has_finished: bool) -> None:
         """Runs before the summary, however the migration ended. has_finished is true if migrate returned."""
 
@@ -139,6 +144,7 @@ class BaseRoute(abc.ABC):
             self.check_source_cluster()
             self.source_check.compares_material = check_source_identity(self.source, self.options.mode, self.report)
         check_source_is_configured(self.source, self.client, self.report)
+        self.await_source()
         check_sessions(self.source, self.client, self.report, self.options.single_commands)
         self.source_check.check()
         self.check_planned_work()
@@ -151,6 +157,9 @@ class BaseRoute(abc.ABC):
         check_is_ready(self.source, self.report)
         check_type_and_mode(self.source, self.report)
         self.check_hsm_count()
+
+    def await_source(self) -> None:
+        """Runs before the first cloudhsm-cli check, for a route whose source can be briefly unreachable."""
 
     def check_hsm_count(self) -> None:
         count = len(self.source.description.hsms)
@@ -196,8 +205,8 @@ class BaseRoute(abc.ABC):
     def require_owner_login(self) -> None:
         owners = self.plan.owners
         if owners and not any(self.source.account(owner).can_log_in for owner in owners):
-            raise Fatal(f"None of the users who own keys ({listing(owners)}) can log in to the source. Correct the "
-                        "credentials file.")
+            raise Fatal(f"None of the users who own keys ({listing(owners)}) can log in to the source. The "
+                        "findings above give the reasons.")
 
     def finish_preflight(self) -> None:
         """Runs the checks that require a change to this host. It is skipped with --preflight."""
@@ -234,7 +243,7 @@ class BaseRoute(abc.ABC):
         self.client.close_sessions()
         self.inventory = FinalInventory(choose_directory(self.directory / f"lists-{self.options.mode}"),
                                         self.directory / "collect", self.host, self.signer, self.report,
-                                        self.source_check.is_excused)
+                                        self.source_check.can_skip_user)
         self.report.say(f"Saving the final inventory in {self.inventory.directory}.")
         for cluster in self.clusters():
             self.inventory.save(cluster, self.collect_options(), needs_key_store_keys=self.keeps_references)

@@ -34,6 +34,7 @@ class Session:
         self._supports_quotes = supports_quotes
         self._lines: collections.deque[str] = collections.deque()
         self._partial_line = b""
+        self._sent_password = False
 
     def ask(self, words: Sequence[str], seconds: float = TIME_LIMIT) -> Json:
         self.send(words)
@@ -43,6 +44,8 @@ class Session:
         if not is_plain(*words) and not (self._supports_quotes and is_quotable(*words)):
             raise Failure("A label, path, or password contains characters that an interactive cloudhsm-cli session "
                           "can't accept.")
+        if words:  # An empty line continues the previous command.
+            self._sent_password = any(word.startswith("--password") for word in words)
         self.send_line(" ".join(word if is_plain(word) else shlex.quote(word) for word in words))
 
     def send_line(self, line: str) -> None:
@@ -56,9 +59,12 @@ class Session:
         self.remarks = []
         try:
             return read_response(self._read_lines(seconds), self.remarks)
-        except NoResponse:
+        except NoResponse as failure:
             # The response might still arrive, and would be mistaken for the response to the next command.
             self.close(seconds=0.1)
+            if self._sent_password and not isinstance(failure, Silence):  # A usage error can quote any part of a line.
+                raise NoResponse("cloudhsm-cli rejected the command. Its message isn't shown, because it may contain "
+                                 "part of a password.") from None
             raise
 
     def _read_lines(self, seconds: float) -> Iterator[str]:

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import base64
-import contextlib
 import os
-import select
-import termios
 from pathlib import Path
 
 from .errors import Failure
 from .host import Host
+from .terminal import prompt
 from .text import printable
 from .values import Json
 
@@ -20,22 +18,6 @@ def decode_base64(value: Json) -> bytes:
         return base64.b64decode(value.text())
     except ValueError:
         raise Failure("A response contains invalid base64 data.") from None
-
-
-def prompt_for_secret(prompt: str, seconds: int) -> str | None:
-    """Reads a line from the terminal without echo. Unlike getpass, returns None if nobody responds in time."""
-    with contextlib.suppress(OSError, termios.error), open("/dev/tty", "r+b", buffering=0) as terminal:
-        normal, silent = termios.tcgetattr(terminal), termios.tcgetattr(terminal)
-        silent[3] &= ~termios.ECHO  # Item 3 contains the local modes.
-        termios.tcsetattr(terminal, termios.TCSANOW, silent)
-        try:
-            terminal.write(os.fsencode(prompt))
-            line = terminal.readline() if select.select([terminal], [], [], seconds)[0] else b""
-            terminal.write(b"\n")
-        finally:
-            termios.tcsetattr(terminal, termios.TCSANOW, normal)
-        return os.fsdecode(line).rstrip("\n") if line else None
-    return None
 
 
 class Signer:
@@ -84,7 +66,7 @@ class Signer:
             if decrypts(known):
                 return known
         for _ in range(3):
-            typed = prompt_for_secret(f"Passphrase for {printable(str(key))}: ", self._prompt_seconds)
+            typed = prompt(f"Passphrase for {printable(str(key))}: ", self._prompt_seconds, is_secret=True)
             if typed is None:
                 break
             if decrypts(typed):

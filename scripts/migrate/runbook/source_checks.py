@@ -57,8 +57,8 @@ class SourceCheck:
         """The next step after the source has changed."""
         return REPLAN
 
-    def is_excused(self, username: str) -> bool:
-        """Returns true if the migration can be complete without this user's key list."""
+    def can_skip_user(self, username: str) -> bool:
+        """Returns true if the migration can be complete although this user's keys can't be listed."""
         return username in self.plan.excluded_users
 
     def is_own_temporary_key(self, key: Key) -> bool:
@@ -79,7 +79,7 @@ class SourceCheck:
     def report_new_key(self, row: Row) -> None:
         user = self.plan.users.get(row.owner)
         level, advice = Level.STOP, "To continue without these keys, pass --allow-new-keys."
-        if user and user.is_unlisted and user.name != KMS_USER and not self.is_excused(user.name):
+        if user and user.is_unlisted and user.name != KMS_USER and not self.can_skip_user(user.name):
             advice = f"Include the password of {user.name}, whose keys were missing from the plan's inventory."
         elif self.allow_new_keys:
             level, advice = Level.WARNING, "A later run can then migrate these keys."

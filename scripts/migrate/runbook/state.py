@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import errno
 import hashlib
 import os
 import re
@@ -18,7 +19,7 @@ from pathlib import Path
 from typing import Iterator
 
 from .errors import Fatal
-from .files import flush, make_directory, read_remains, remove, write_durably
+from .files import flush, make_directory, read_possibly_truncated, remove, write_durably
 from .host import Host
 from .options import Options
 from .plan import Plan
@@ -42,7 +43,10 @@ def is_only_run(own_lock: Path, scratch: Path) -> bool:
         try:
             os.close(os.open(lock, os.O_WRONLY | os.O_NONBLOCK))
             return False
-        except OSError:
+        except OSError as error:
+            if error.errno not in (errno.ENXIO, errno.ENOENT):  # ENXIO means that no process has the FIFO open.
+                raise Fatal(f"Can't tell whether another run holds the lock {lock}: {error.strerror}. If no other run "
+                            "is in progress, delete that file.") from None
             abandoned = scratch.with_suffix(lock.suffix)
             with contextlib.suppress(OSError):
                 if abandoned.lstat().st_uid == os.getuid():
@@ -119,7 +123,7 @@ class Progress:
 
     def lines(self, name: str) -> list[str]:
         """Returns the complete lines of a record."""
-        return read_remains(self.directory / name).split("\n")[:-1]
+        return read_possibly_truncated(self.directory / name).split("\n")[:-1]
 
     def read(self, name: str) -> str | None:
         """Returns a one-line record, or None if it is missing or truncated."""
@@ -193,7 +197,7 @@ class RejectedPasswords:
         return digest(encode_certificate(certificate), username, password, suffix=key)[:3]
 
     def contains(self, cluster_id: str, username: str, fingerprint: str) -> bool:
-        return read_remains(self.path(cluster_id, username)).strip() == fingerprint
+        return read_possibly_truncated(self.path(cluster_id, username)).strip() == fingerprint
 
     def add(self, cluster_id: str, username: str, fingerprint: str) -> None:
         make_directory(self._directory)

@@ -38,7 +38,8 @@ def describe_aws_activity(clusters: Sequence[Cluster], unfinished_wait: str) -> 
             sentences.append(f"AWS is still working on {cluster.id} ({listing(operations)}), and will continue without "
                              "this script.")
         else:
-            sentences.append(f"AWS has no operation in progress on {cluster.id}, which is {cluster.description.state}.")
+            sentences.append(f"AWS shows no operation in progress on {cluster.id}, which is "
+                             f"{cluster.description.state}.")
     if unfinished_wait:
         sentences.append(f"The script was waiting until {unfinished_wait}. Ending the script doesn't cancel anything "
                          "that AWS has started.")
@@ -65,7 +66,8 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
     if ending is Ending.INTERRUPTED:
         return f"{subject} interrupted by a signal. To continue, run the same command again."
     if ending is Ending.STOPPED:
-        return f"{subject} stopped by the error above. After you fix the cause, run the same command again."
+        return (f"{subject} stopped by the error above. Unless that error says otherwise, fix the cause and run the "
+                "same command again.")
     if dry_run:
         return "Dry run finished."
     if is_complete(ending, results, report, dry_run):
@@ -96,7 +98,7 @@ def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results,
         report.say(sentence)
     report.say(key_counts(results, options.dry_run))
     if not options.dry_run:
-        report.say(f"Results for each key: {results.path}")
+        report.say(f"Results for each key: {results.path} (explained in localhsm-runbook(7))")
         report.say(f"Log: {report.log_path}")
     report.print_notes()
     if inventory:

@@ -9,16 +9,17 @@ from typing import Callable, Sequence
 
 from .accounts import Account, run_as
 from .approvals import Approvals
-from .client import Client, Login
+from .client import Client
 from .cluster import Cluster
 from .connection import ADMIN
 from .errors import Failure
-from .host import has_terminal
+from .password_commands import PasswordCommands
 from .plan import Plan, PlannedUser
 from .report import Report
 from .session import is_plain
 from .signing import Signer
 from .state import Progress
+from .terminal import has_terminal
 from .text import listing, shell_command
 from .waiting import Waiter
 
@@ -35,6 +36,7 @@ class Users:
     destination: Cluster
     plan: Plan
     client: Client
+    password_commands: PasswordCommands
     approvals: Approvals
     signer: Signer
     progress: Progress
@@ -92,20 +94,9 @@ class Users:
     # Changes
 
     def run_with_new_password(self, admin: Account | None, words: Sequence[str], password: str) -> None:
-        """Runs a command that sets a password on the destination. The password never becomes a process argument."""
-        def send(logins: Sequence[Login]) -> None:
-            capabilities, selector = self.client.capabilities, self.destination.selector
-            if self.dry_run or capabilities.has_sessions:
-                self.client.change(selector, logins, [*words, f"--password={password}"])
-            elif capabilities.accepts_piped_input and is_plain(password, *(login.password for login in logins)):
-                self.client.change_in_one_piece(selector, logins, [*words, f"--password={password}"])
-                self.report.log("The response to this change was not read. The next user list shows the result.")
-            else:
-                self.report.say(f"'cloudhsm-cli {' '.join(words)}' will now prompt for the new password. Type the one "
-                                "from the credentials file.")
-                self.client.change_on_terminal(selector, logins, words)
-
-        run_as([admin] if admin else [], send)
+        """Runs a command that sets a password on the destination."""
+        run_as([admin] if admin else [],
+               lambda logins: self.password_commands.run(self.destination.selector, logins, words, password))
 
     def add(self, user: PlannedUser) -> None:
         admin, words = self.destination.admin(), ["user", "create", *user_options(user)]

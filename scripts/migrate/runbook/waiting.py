@@ -9,10 +9,13 @@ from .errors import Failure, Fatal, PermanentFailure, Throttled
 from .host import Host
 from .options import Options
 from .report import Report
+from .text import plural
 
 T = TypeVar("T")
 BACKOFF_SECONDS = (1, 2, 4, 8, 16)
-AWS_POLLS = 60
+MIN_AWS_POLLS = 60
+MAX_POLL_SECONDS = 60
+STATUS_SECONDS = 600
 
 
 def is_throttled(failure: Failure) -> bool:
@@ -48,27 +51,38 @@ class Waiter:
             self.pause(seconds)
         return action()
 
-    def for_aws(self, goal: str, minutes: int, is_reached: Callable[[], bool]) -> None:
-        """Polls AWS until is_reached returns true. A failed poll doesn't end the wait, because AWS keeps working."""
+    def for_aws(self, goal: str, minutes: int, is_reached: Callable[[], bool],
+                describe_state: Callable[[], str] = lambda: "") -> None:
+        """Polls AWS until is_reached returns true. A failed poll doesn't end the wait, because AWS keeps working.
+
+        It prints the state or the error whenever that changes, and at least every ten minutes.
+        """
         if self._options.dry_run:
             self._report.say(f"Wait until {goal}.")
             return
         self.unfinished_wait = goal
-        last_error = ""
-        for poll in range(AWS_POLLS):
+        interval = minutes * 60 // MIN_AWS_POLLS
+        if self._options.mode == "real":  # A rehearsal skips the time between polls, so it needs no more of them.
+            interval = min(interval, MAX_POLL_SECONDS)
+        shown, shown_at, error = "", 0, ""
+        for elapsed in range(0, minutes * 60, interval):
             try:
                 if is_reached():
                     self.unfinished_wait = ""
                     return
-                last_error = ""
+                error = ""
             except Failure as failure:
-                if not last_error:
-                    self._report.warn(f"A status check failed, and will be retried. {failure}")
-                last_error = f" The last status check failed. {failure}"
-            if poll == 0:
-                self._report.say(f"Waiting until {goal}.")
-            self.pause(minutes * 60 // AWS_POLLS)
-        raise Fatal(f"Timed out after waiting {minutes} minutes until {goal}.{last_error} "
+                error = f" The last status check failed. {failure}"
+            state = error or describe_state()
+            if elapsed == 0 or state != shown or elapsed - shown_at >= STATUS_SECONDS:
+                shown, shown_at = state, elapsed
+                waiting = f"Waiting until {goal} ({plural(elapsed // 60, 'minute')} so far)."
+                if error:
+                    self._report.warn(f"{waiting}{error} The check will be retried.")
+                else:
+                    self._report.say(f"{waiting} {state}".strip())
+            self.pause(interval)
+        raise Fatal(f"Timed out after waiting {minutes} minutes until {goal}.{error} "
                     "To keep waiting, run the same command again.")
 
     def for_hsms(self, goal: str, check: Callable[[], object]) -> None:

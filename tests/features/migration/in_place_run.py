@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 """The runbook's in-place migration: rollback, lost keys, and failures of AWS calls while it waits."""
 
+import json
 import os
+import pty
 import random
 import re
 
 import lab
 import lists
+from lab import PASSWORD
 from runbook_case import REGION, SOURCE, Inventory, RunbookTest, login
 
 ROLLBACK = f"aws cloudhsmv2 modify-cluster --cluster-id {SOURCE} --hsm-type hsm1.medium --region {REGION}"
@@ -49,21 +52,104 @@ class InPlaceTest(RunbookTest):
         os.chmod(self.estate.write("shims/aws", FAILING_AWS), 0o700)
         return self.migrate(status=status, env=variables)
 
-    def test_the_printed_rollback_works_and_the_next_run_notices_it(self):
+    def test_the_printed_rollback_works_and_the_next_run_does_not_undo_it(self):
         self.estate.lab_command("set", "lag", "realistic")
         output = self.migrate().stdout
         log, = self.book.glob("*.log")
         before, after = log.read_text().split("Change 1:")
         self.assertRegex(before, rf"24 hours .* until about \d{{4}}-.*\n.*{ROLLBACK}")
         self.assertIn(ROLLBACK, after.partition("Waiting until")[0])
+        self.assertRegex(after, rf"\(30 minutes so far\). {SOURCE} is MODIFY_IN_PROGRESS")
         summary = output.partition("Migration complete.")[2]
         self.assertIn(f"The rollback deadline is {self.cluster()['HsmTypeRollbackExpiration'][:19]}", summary)
         self.estate.shell(re.search(f"localhsm run -- {ROLLBACK}", summary)[0])
         self.estate.lab_command("clock", "advance", "--by", "3h")
         self.assertEqual(self.cluster()["HsmType"], "hsm1.medium")
-        self.assertIn("The cluster was rolled back", self.migrate("--preflight").stdout)
-        self.assertIn("- The cluster was rolled back", self.migrate().stdout)
+        self.assertIn("Stop: The cluster was rolled back", self.migrate("--preflight", status=1).stdout)
+        self.forget_progress()
+        self.assertIn("pass --allow-rolled-back", self.migrate("--allow-warnings", status=1).stderr)
+        self.assertEqual(self.cluster()["HsmType"], "hsm1.medium")
+        self.assertIn("- Overridden with --allow-rolled-back", self.migrate("--allow-rolled-back").stdout)
         self.assertEqual(self.cluster()["HsmType"], "hsm2m.medium")
+
+    def test_a_rehearsal_can_be_repeated_from_a_snapshot(self):
+        self.estate.lab_command("snapshot", "save", "before")
+        self.migrate()
+        self.estate.lab_command("snapshot", "load", "--replace", "before")
+        self.migrate()
+
+    def test_an_admin_must_be_able_to_log_in(self):
+        without_admin = f"crypto-user user0:{PASSWORD}\n"
+        self.assertIn("Stop: No admin can log in", self.migrate(status=1, credentials=without_admin).stderr)
+        self.migrate("--preflight", "--allow-missing-passwords", credentials=without_admin)
+
+    def test_each_override_covers_only_its_own_risk(self):
+        for password in "", "crypto-user user0:Wr0ng-pass\n":
+            result = self.migrate("--allow-warnings", "--allow-connected-key-store", status=1,
+                                  credentials=f"admin admin:{PASSWORD}\n{password}")
+            self.assertRegex(result.stderr, "Stop: .*pass --allow-missing-passwords")
+        self.assertEqual(self.cluster()["HsmType"], "hsm1.medium")
+
+    def test_a_real_run_on_a_terminal_needs_confirmation(self):
+        self.edit_module("in_place", 'self.options.mode != "real" or ', "")
+        self.estate.write("people", self.credentials)
+        for reply, status, hsm_type in ("no", 1, "hsm1.medium"), ("yes", 0, "hsm2m.medium"):
+            ours, theirs = pty.openpty()
+            self.addCleanup(os.close, ours)
+            self.addCleanup(os.close, theirs)
+            os.write(ours, f"{reply}\n".encode())
+            result = self.estate.run("localhsm", "run", "--", "sh", "-c", 'setsid -w -c bash "$0" --rehearsal '
+                                     f"--credentials people <{os.ttyname(theirs)}", str(self.book / "migrate.sh"))
+            self.assertEqual((result.status, self.cluster()["HsmType"]), (status, hsm_type), str(result))
+
+    def test_a_plan_cannot_reverse_the_direction(self):
+        self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
+        self.plan["source"]["hsm-type"], self.plan["destination"]["hsm-type"] = "hsm2m.medium", "hsm1.medium"
+        (self.book / "plan.json").write_text(json.dumps(self.plan))
+        self.assertIn("migrates only from hsm1.medium to hsm2m.medium", self.migrate(status=1).stderr)
+
+    def test_a_concurrent_change_is_noticed_before_the_request_and_at_the_end(self):
+        modify = f"localhsm cloudhsmv2 modify-cluster --cluster-id {SOURCE} --region {REGION} --hsm-type"
+        result = self.migrate(status=1, env={"HOOK_PATTERN": "describe-backups --query",
+                                             "BEFORE": f"{modify} hsm2m.medium"})
+        self.assertIn("changed during the preflight", result.stderr)
+        self.assertEqual(self.count_calls("modify-cluster --cluster-id"), 0)
+        result = self.migrate(status=1, env={"HOOK_PATTERN": "describe-custom-key-stores",
+                                             "BEFORE": f"{modify} hsm1.medium"})
+        self.assertIn("someone may have started a rollback", result.stdout)
+
+    def test_a_request_that_aws_does_not_show_yet_is_not_reported_as_idle_or_failed(self):
+        output = self.migrate_with(130, MODIFY='kill -TERM "$RUNBOOK"; echo {}; exit').stdout
+        self.assertRegex(output, f"was sent, but AWS doesn't show the migration yet(?s:.*){ROLLBACK}")
+        self.assertNotIn("no operation in progress", output)
+        self.assertRegex(self.migrate_with(1, MODIFY="exit 255").stderr, "The outcome of the request .* is unknown")
+        self.migrate_with(0)
+
+    def test_a_resumed_run_that_cannot_reach_the_hsms_does_not_blame_a_password(self):
+        self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
+        self.estate.lab_command("fault", "set", "--cluster-id", SOURCE, "--kind", "unreachable")
+        result = self.migrate("--single-commands", status=1)
+        self.assertIn("AWS has migrated the cluster, but cloudhsm-cli can't reach it", result.stderr)
+        self.assertIn(ROLLBACK, result.stdout.partition("Migration stopped")[2])
+        self.assertNotIn("credentials", result.stderr)
+        self.migrate(env={"HOOK_PATTERN": "user list", "AFTER": "localhsm fault clear >&2"})
+
+    def test_edited_code_is_reported(self):
+        self.assertNotIn("has been edited", self.migrate("--preflight").stdout)
+        self.edit_module("gate", "import re\n", "import re  # edited\n")
+        with open(self.book / "collect", "a", encoding="utf-8") as script:
+            script.write("# edited\n")
+        self.assertEqual(re.findall(r"Warning: (\S+) has been edited", self.migrate("--preflight").stdout),
+                         ["runbook/gate.py", "collect"])
+
+    def test_a_lock_that_cannot_be_tested_is_not_removed(self):
+        lock = self.book / "state" / "lock.other"
+        lock.parent.mkdir()
+        os.mkfifo(lock)
+        # File permissions wouldn't stop root, so this causes another error.
+        self.edit_module("state", "os.O_WRONLY | os.O_NONBLOCK", "os.O_DIRECTORY | os.O_NONBLOCK")
+        self.assertIn("Can't tell whether another run holds the lock", self.migrate(status=1).stderr)
+        self.assertTrue(lock.exists())
 
     def test_the_advice_for_a_lost_key_keeps_its_record(self):
         self.aws("cloudhsmv2", "modify-cluster", "--cluster-id", SOURCE, "--hsm-type", "hsm2m.medium")
@@ -102,7 +188,7 @@ class InPlaceTest(RunbookTest):
         fault = f"localhsm fault set --hsm-id {lists.hsm(1)['HsmId']} --kind unreachable >/dev/null"
         result = self.migrate_with(1, MODIFY=f'aws "$@"; {fault}; exit')
         self.assertRegex(result.stderr, "AWS reverted it.*with hsm1.medium HSMs.*an HSM does not answer")
-        self.assertIn("AWS has no operation in progress", result.stdout)
+        self.assertIn("AWS shows no operation in progress", result.stdout)
 
 
 if __name__ == "__main__":

@@ -179,6 +179,18 @@ class SessionTest(Estate):
                      credentials=self.credentials.replace(f"user0:{PASSWORD}", "user0:two words"))
         self.assertEqual(self.single_commands().count("wrap"), 7)
 
+    def test_a_password_with_a_quotation_mark_is_passed_in_the_environment(self):
+        self.estate.ask("user", "change-password", "--username", "user0", "--role", "crypto-user", "--password",
+                        "it's-a-secret", "--cluster-id", SOURCE, as_user=login("admin"))
+        self.migrate("--preflight", credentials=self.credentials.replace(f"user0:{PASSWORD}", "user0:it's-a-secret"))
+        self.assertEqual(self.count_calls("--username user0"), 0)
+
+    def test_a_parser_error_after_a_login_is_not_shown(self):
+        result = self.migrate("--preflight", status=1, env={"HOOK_PATTERN": "login.*user0",
+                                                            "AFTER": "echo \"error: unexpected argument 'w0rd'\""})
+        self.assertIn("may contain part of a password", result.stdout)
+        self.assertNotIn("w0rd", result.stdout + result.stderr)
+
     def test_the_option_keeps_passwords_off_the_pipe(self):
         self.assertIn("on a terminal", self.migrate("--single-commands", status=1, wrapper="setsid -w").stderr)
         self.estate.make_users("user0", cluster=self.other)

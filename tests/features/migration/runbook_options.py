@@ -91,7 +91,7 @@ class RecoveryTest(SmallEstate):
             if [ "$2" = describe-clusters ] && rm fail 2>/dev/null; then echo 'Could not connect' >&2; exit 255; fi
             [ "$2 $3" != 'create-hsm --cluster-id' ] || touch fail
             exec aws "$@" """)
-        self.assertIn("A status check failed, and will be retried", self.migrate().stderr)
+        self.assertIn("The check will be retried", self.migrate().stderr)
         self.new_cluster()
 
     def kill_and_truncate(self, pattern, length, *names):

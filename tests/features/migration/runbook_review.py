@@ -34,10 +34,11 @@ class SourceTest(unittest.TestCase):
         self.assertEqual(modules_matching(r"subprocess|os\.(system|popen|exec|spawn|posix_spawn|fork)|import pty"),
                          {"host"})
 
-    def test_only_two_modules_run_aws_and_cloudhsm_cli_commands(self):
+    def test_few_modules_run_aws_and_cloudhsm_cli_commands(self):
         # guards and main ask for the version, and summary and in_place only print a command.
         self.assertEqual(modules_matching(r'[\[(,] ?"aws", "?[^"]'), {"aws", "guards", "main", "summary", "in_place"})
-        self.assertEqual(modules_matching(r"programs\.cli\b"), {"client", "guards", "main"})
+        self.assertEqual(modules_matching(r"self\._cli\b|\[cli, |\(cli, "),
+                         {"client", "password_commands", "guards", "main"})
 
     def test_only_one_module_deletes_keys_and_one_deletes_hsms(self):
         self.assertEqual(modules_matching(r'"delete"'), {"temporary"})
