@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Checks what the pages point to: files and headings that they link to, man pages that they name, and pages that no
-other page links to. README.md starts a new user on its first screen, and the manual stays short.
+other page links to. It also checks that every mention of a hand-written man page links to its copy in docs/man, that
+the first screen of README.md gets a new user started, and that the manual stays short.
 
 usage: links.py MAN_DIRECTORY
        links.py --installed DOC_DIRECTORY    checks only the links, in an installed manual
@@ -19,6 +20,7 @@ ANCHOR = re.compile(r'<a id="([\w-]+)">')
 MARKUP = re.compile(r"<!--.*?-->|</?a\b[^>]*>", re.DOTALL)
 MAN_PAGE = re.compile(r"\b((?:localhsm|cloudhsm-cli|configure-cli)[a-z0-9-]*)\(([157])\)")
 MAN_COMMAND = re.compile(r"`man (cloudhsm-cli[a-z0-9-]*)`")
+MAN_LINK = re.compile(r"\[[^\[\]]*\]\((?:docs/)?man/[^)\s]+\)")
 SCREEN = 40, 80
 # What the first screen has: it is installed, and there are a cluster and a key.
 START = ("scripts/package --install", "localhsm up", "cloudhsm-cli key generate", "scripts/demo", "scripts/test")
@@ -58,6 +60,23 @@ def man_faults(page, directory):
                 yield f"{page}:{number}: there is no man page {name}({section})"
 
 
+def unlinked_mentions(text):
+    """Yields (line number, name, section) for each mention of a hand-written man page that isn't a link to docs/man."""
+    ignored = [match.span() for pattern in (MAN_LINK, MARKUP) for match in pattern.finditer(text)]
+    for mention in MAN_PAGE.finditer(text):
+        is_hand_written = os.path.exists(os.path.join(markdown.ROOT, "man", f"{mention[1]}.{mention[2]}"))
+        if is_hand_written and not any(start <= mention.start() < end for start, end in ignored):
+            yield text.count("\n", 0, mention.start()) + 1, mention[1], mention[2]
+
+
+def mention_faults(page):
+    lines = dict(markdown.prose(page))
+    text = "\n".join(lines.get(number, "") for number in range(1, max(lines) + 1))
+    folder = os.path.relpath("docs/man", os.path.dirname(page) or ".")
+    for number, name, section in unlinked_mentions(text):
+        yield f"{page}:{number}: link to the man page, as in [{name}({section})]({folder}/{name}.{section}.md)"
+
+
 def screen_faults():
     lines, columns = SCREEN
     screen = markdown.read("README.md").split("\n")[:lines]
@@ -77,7 +96,7 @@ def length_faults():
 
 
 def all_pages():
-    return markdown.pages() + OTHERS + sorted(glob.glob("docs/design/*.md", root_dir=markdown.ROOT))
+    return markdown.pages() + OTHERS + sorted(glob.glob("docs/*/*.md", root_dir=markdown.ROOT))
 
 
 def installed_faults(directory):
@@ -89,6 +108,8 @@ def source_faults(directory):
     for page in all_pages():
         faults += link_faults(page, linked)
         faults += man_faults(page, directory)
+    for page in markdown.pages():
+        faults += mention_faults(page)
     faults += [f"{page}: no page links to it" for page in all_pages() if page not in linked | {"README.md"}]
     tested = markdown.read("tests/docs/meson.build") + markdown.read("tests/postgres/meson.build")
     faults += [f"{page}: tests/docs/meson.build does not run it" for page in markdown.pages()
