@@ -66,3 +66,5 @@ test('count-of-guesses', python, args: [files('guesses.py'), fidelity_page], dep
 
 test('check-pages', python, args: [files('links.py'), meson.project_build_root() / 'man'],
   depends: man_pages, env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'static')
+
+test('check-man-markdown', python, args: files('man_markdown.py'), env: {'PYTHONDONTWRITEBYTECODE': '1'}, suite: 'static')
