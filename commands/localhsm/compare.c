@@ -27,7 +27,7 @@ static const struct option_spec options[] = {
 	    .name = "source-cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "Id or name of the cluster to use as the reference",
+	    .help = "ID or name of the cluster to compare against",
 	    .flags = OPTION_NOT_EMPTY,
 	    .default_text = ONLY_CLUSTER,
 	},
@@ -36,7 +36,7 @@ static const struct option_spec options[] = {
 	    .name = "destination-cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "Id or name of the cluster that should match the source",
+	    .help = "ID or name of the cluster that should match the source",
 	    .flags = OPTION_NOT_EMPTY,
 	    .default_text = ONLY_CLUSTER,
 	},
@@ -51,11 +51,13 @@ static const struct option_spec options[] = {
 	{
 	    .name = "delete",
 	    .type = OPTION_FLAG,
-	    .help = "Also show commands that delete the last copy of a key",
+	    .help =
+	        "Also show commands that delete keys that exist only on the destination. Those "
+	        "commands can destroy the last copy of a key",
 	},
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
-	.help = "Exit with status 1 unless the clusters are equal"},
+	.help = "Exit with status 1 unless the clusters match"},
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
 
@@ -107,8 +109,8 @@ static int compare(struct host *host, struct compare_request *request,
 		return names_both
 			   ? refuse_same(err)
 			   : error_raisef(err, ERR_USAGE,
-				 "%s is the only cluster. To compare it with an earlier state, add "
-				 "--source-snapshot <FILE>",
+				 "%s is the only cluster. To compare it with an earlier state, "
+				 "add --source-snapshot <FILE>",
 				 request->source_id);
 	rc = compare_request_configure(host->estate, request, host->config, err);
 	return rc == 0 ? compare_clusters(host->estate, request, comparison, err) : rc;
@@ -177,58 +179,60 @@ const struct command command_compare = {
     .path = "compare",
     .summary = "Show what differs between two clusters",
     .description =
-	"Compares the quorum values, users and token keys of two clusters, on all HSMs. It "
-	"needs no login, sees the keys of all users, and writes nothing to an audit log. "
-	"Password records and key material are compared, and never shown. HSM types, modes and "
-	"trust anchors are not compared.\n\n"
-	"Keys of clones are paired by reference. Keys of unrelated clusters are "
-	"paired by class and material, which finds keys that were wrapped or imported; of "
-	"several such keys, those with the same type, label and owner are paired first. "
-	"Wrapping always changes the reference, local, always-sensitive and never-extractable, "
-	"so these are then ignored, as are password records. paired-by names the method, and "
-	"paired-keys counts the pairs.\n\n"
-	"Each difference has a kind, the name of the user, key or service, and the values in "
-	"both clusters. Kinds are quorum-value, user-coverage, user, role, locked, password, "
-	"mfa, quorum, key, material, owner, attribute, sharee, key-quorum-value and "
-	"key-coverage; member is the attribute, the sharee or the value. For a pair by "
-	"material, name is the source's reference and destination-key-reference the other.\n\n"
-	"A difference also has the cloudhsm-cli command that is the next step to fix it, or "
-	"the reason why there is none. The command changes the destination, unless the "
-	"source's HSMs disagree or its user is locked. An admin runs it, or the key's owner if "
-	"run-by names one. Quorum values of 2 or more need approvals as usual, and prevent "
-	"user replicate.\n\n"
-	"Run the commands in the listed order. If several differences have the same command, "
-	"run it once. Then compare again, until equal is true or no difference has a command. "
-	"Some commands appear only after others have run: the source is fixed before the "
-	"destination, owners and sharees before keys, and users before the quorum values that "
-	"need them.\n\n"
-	"A command is shown only if the HSMs accept it and have no fault. In a clone, an "
-	"object that cannot be changed in place is deleted, and replicated after the next "
-	"comparison. In an unrelated cluster, a key with a wrong type, owner or quorum value "
-	"must be moved again; localhsm plan shows how keys can move. The last copy of a key is "
-	"deleted only with --delete. A key whose material the source has under another "
-	"reference is never deleted.\n\n"
-	"Some differences cannot be fixed. Two records of one password always differ, which "
-	"does no harm. They are made equal only if the user can be deleted and replicated "
-	"without loss: a crypto user with no keys, no shared keys and no registration. A "
-	"registration is removed if the source has none and the password record differs "
-	"already; only the user can make one. If HSMs of the source have different roles or "
-	"registrations for a user, compare does not know which is right.\n\n"
-	"A twin stands for its real cluster, so only what its lists show counts. Its keys are "
-	"the same if they have one modulus or point, or one check value and also one label or "
-	"reference. What the lists do not settle has the kind unknown, a member that says what "
-	"it is, and a reason; it has no command, and equal is then false. The answer counts "
-	"these in unknown. A key that may be a copy of one in the source is never deleted. If "
-	"the lists have a gap, commands only add users, keys and sharees. Lists show no "
-	"passwords: passwords-compared is false for two twins.\n\n"
-	"With --source-snapshot the source is read from a snapshot, and may be an earlier "
-	"state of the destination. Then no difference has a command. To check a twin, use a "
-	"snapshot of the original's estate. Key material, passwords and public keys of users "
-	"are then not compared, because a twin has new ones.\n\n"
-	"jq -r '.data.differences[].command // empty' prints the commands, for cloudhsm-cli "
-	"interactive, bash or zsh. Labels with line breaks or invisible characters are written "
-	"in $'', which dash and other plain POSIX shells do not support. The exit status is 0 "
-	"if the clusters could be compared, equal or not, unless you give --check.",
+	"Compares the users, registered signing keys, token keys, quorum values, trust "
+	"anchors, and mutual TLS enforcement of two clusters, on every HSM. The command "
+	"doesn't log in or write to the audit log, and it sees the keys of all users. "
+	"Password hashes and key material are compared but never shown. HSM types and cluster "
+	"modes are not compared.\n\n"
+	"If the clusters are clones, keys are matched by key reference. Otherwise, keys are "
+	"matched by class and key material, which finds keys that were wrapped or imported. "
+	"When several keys have the same material, those with the same type, label, and owner "
+	"are matched first. Wrapping changes a key's reference and its 'local', "
+	"'always-sensitive', and 'never-extractable' attributes, so these are ignored for "
+	"clusters that are not clones, as are password hashes. In the JSON output, "
+	"'paired-by' shows the matching method, and 'paired-keys' is the number of matched "
+	"keys.\n\n"
+	"Each difference has a 'kind' field, a 'name' field that identifies the user, key, "
+	"service, or trust anchor, and the value on each cluster. The kinds are quorum-value, "
+	"user-coverage, user, role, locked, password, mfa, quorum, key, material, owner, "
+	"attribute, sharee, key-quorum-value, key-coverage, trust-anchor, and mtls. The "
+	"'member' field names the attribute, shared user, or key quorum value that differs. "
+	"For keys that are matched by material, 'name' is the key reference on the source, "
+	"and 'destination-key-reference' is the reference on the destination.\n\n"
+	"Each difference also has either the cloudhsm-cli command that is the next step "
+	"toward fixing it, or the reason why no command is suggested. The command changes the "
+	"destination, unless the source's HSMs are inconsistent or the user is locked on the "
+	"source. Run the command as an admin, or as the key's owner if the 'run-by' field "
+	"names one. If a quorum value is 2 or more, the affected commands require approvals "
+	"as usual, and 'user replicate' is unavailable.\n\n"
+	"Run the commands in the order shown. If several differences have the same command, "
+	"run it once. Then compare again, until the clusters match or no more commands are "
+	"suggested. Some commands appear only after others have run: the source is repaired "
+	"before the destination, users are created before their keys, and admins are created "
+	"before quorum values are raised.\n\n"
+	"A command is suggested only if the HSMs would accept it and none has an injected "
+	"fault. On a clone, a user or key that can't be changed in place is deleted, and the "
+	"next comparison suggests replicating it from the source. On a cluster that is not a "
+	"clone, a key with the wrong type, owner, or quorum value must be migrated again; see "
+	"'localhsm plan'. No command deletes the last copy of a key unless you specify "
+	"--delete. Even with --delete, no command deletes a key whose material is on the "
+	"source under a different key reference.\n\n"
+	"Some differences can't be fixed with a command. For example, a password that was set "
+	"separately on each cluster has a different hash on each, which is harmless. If a "
+	"cluster is a twin, only the data from its inventory is compared, and anything that "
+	"can't be compared is reported with the kind 'unknown'. For details, see "
+	"localhsm-pairing(7).\n\n"
+	"With --source-snapshot, the source cluster is read from a snapshot, and no commands "
+	"are suggested. The snapshot can contain an earlier state of the destination. To "
+	"check a twin of a simulated cluster, use a snapshot of the estate that contains the "
+	"original. Key material, passwords, signing keys, and mutual TLS enforcement are then "
+	"not compared, because a twin doesn't copy them.\n\n"
+	"To print only the commands, pipe the JSON output to jq -r "
+	"'.data.differences[].command // empty'. The commands are quoted for 'cloudhsm-cli "
+	"interactive', bash, and zsh. Labels that contain line breaks or invisible characters "
+	"use $'...' quoting, which dash and other plain POSIX shells don't support.\n\n"
+	"The exit status is 0 if the clusters could be compared, even if they differ, unless "
+	"you specify --check.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -46,6 +46,9 @@ enum difference_kind {
 				      */
 	DIFFERENCE_KEY_COVERAGE,
 
+	DIFFERENCE_TRUST_ANCHOR, /* name: the certificate reference, on the source if it is there */
+	DIFFERENCE_MTLS,         /* name: "enforcement" */
+
 	/* The lists of a twin do not show it. name: a key, a user or a cluster; member: what */
 	DIFFERENCE_UNKNOWN,
 };
@@ -98,9 +101,9 @@ struct comparison {
 };
 void comparison_done(struct comparison *comparison);
 size_t compare_count_unknown(const struct comparison *comparison);
-/* The verdict in one sentence. */
+/* The result and the remaining risk, for the headline. */
 struct compare_summary {
-	char text[160];
+	char text[256];
 };
 struct compare_summary compare_summary(const struct comparison *comparison);
 

@@ -25,7 +25,8 @@ static void ask_people(const struct compare *compare, enum side to, const struct
 	}
 	if (!missing)
 		return;
-	error_raisef(refusal, ERR_LAB, "%s is not a crypto user on every HSM of the %s", missing,
+	error_raisef(refusal, ERR_LAB,
+	    "%s must first exist as a crypto user on every HSM of the %s", missing,
 	    to == SIDE_SOURCE ? "source" : "destination");
 	refusal->cause = CAUSE_USER_ABSENT;
 }

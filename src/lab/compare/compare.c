@@ -28,6 +28,8 @@ const char *difference_kind_name(enum difference_kind kind)
 	    [DIFFERENCE_SHAREE] = "sharee",
 	    [DIFFERENCE_KEY_QUORUM_VALUE] = "key-quorum-value",
 	    [DIFFERENCE_KEY_COVERAGE] = "key-coverage",
+	    [DIFFERENCE_TRUST_ANCHOR] = "trust-anchor",
+	    [DIFFERENCE_MTLS] = "mtls",
 	    [DIFFERENCE_UNKNOWN] = "unknown",
 	};
 
@@ -84,7 +86,8 @@ static const char *ask_clusters(const struct compare *compare, const struct diff
 	if (!faulty)
 		return NULL;
 	return pool_format(&compare->found->pool,
-	    "%s has a fault, and the command must reach every HSM. 'localhsm fault list' shows it",
+	    "The command must reach every HSM, but %s has an injected fault. Run 'localhsm fault "
+	    "list' to see the fault",
 	    faulty->hsm_id);
 }
 
@@ -148,12 +151,13 @@ static unsigned count_approvers(const struct compare *compare)
 static const char *refuse_value(const struct compare *compare, unsigned value, bool is_raised)
 {
 	if (is_raised && compare->has_more)
-		return "Users come first: with a higher value, commands about them need approvals";
+		return "Fix the differences between users first. After you raise this quorum "
+		       "value, user commands can require approvals";
 	if (value < QUORUM_MIN ||
 	    value <= (is_raised ? compare->approvers : count_approvers(compare)))
 		return NULL;
-	return "The destination has fewer admins than the value who can approve. Register their "
-	       "keys first";
+	return "Too few admins on the destination can approve operations to meet this quorum "
+	       "value. Have more admins register a signing key first";
 }
 
 static void compare_quorum_value(
@@ -173,7 +177,7 @@ static void compare_quorum_value(
 	};
 
 	if (a == b || (a > b) != is_raised || !has_service(compare, service) ||
-	    !compare_knows_quorum(compare))
+	    !compare_knows(compare, SHOWN_QUORUM))
 		return;
 	(void)snprintf(texts[SIDE_SOURCE], sizeof(texts[SIDE_SOURCE]), "%u", a);
 	(void)snprintf(texts[SIDE_DESTINATION], sizeof(texts[SIDE_DESTINATION]), "%u", b);
@@ -208,6 +212,27 @@ static void compare_quorum_values(struct compare *compare, bool is_raised)
 		compare_quorum_value(compare, QUORUM_QUORUM, is_raised);
 }
 
+/* A cluster's value is the highest on its HSMs, so equal values can hide an HSM with a lower one. */
+static void compare_quorum_per_hsm(struct compare *compare, enum quorum_service service)
+{
+	const struct inventory *a = &compare->sides[SIDE_SOURCE].cluster;
+	const struct inventory *b = &compare->sides[SIDE_DESTINATION].cluster;
+	char value[12];
+	const struct difference difference = {
+	    .kind = DIFFERENCE_QUORUM_VALUE,
+	    .name = quorum_service_name(service),
+	    .source = a->quorum_lower_on[service] ? "inconsistent" : value,
+	    .destination = b->quorum_lower_on[service] ? "inconsistent" : value,
+	    .reason = "Some HSMs have a lower quorum value for this service. Run 'localhsm check' to "
+		      "see how to repair the cluster",
+	};
+
+	(void)snprintf(value, sizeof(value), "%u", a->quorum[service]);
+	if (a->quorum[service] == b->quorum[service] &&
+	    (a->quorum_lower_on[service] | b->quorum_lower_on[service]) != 0)
+		compare_add(compare, &difference);
+}
+
 static int compare_all(struct compare *compare, struct error *err)
 {
 	int rc;
@@ -231,7 +256,11 @@ static int compare_all(struct compare *compare, struct error *err)
 		rc = compare_keys(compare, err);
 	if (rc == 0)
 		rc = compare_users(compare, true, err);
+	if (rc == 0)
+		rc = compare_mtls(compare, err);
 	compare_quorum_values(compare, true);
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
+		compare_quorum_per_hsm(compare, i);
 	return rc == 0 ? pool_check(&compare->found->pool, err) : rc;
 }
 
@@ -253,7 +282,7 @@ int compare_clusters(struct estate *estate, const struct compare_request *reques
 	memset(comparison, 0, sizeof(*comparison));
 	if (!compare.is_apart && strcmp(request->source_id, request->destination_id) == 0)
 		return error_raisef(
-		    err, ERR_LAB, "Cluster %s cannot be compared with itself", request->source_id);
+		    err, ERR_LAB, "Cluster %s can't be compared with itself", request->source_id);
 	rc = store_begin_read(store, err);
 	if (rc == 0 && compare.is_apart)
 		rc = store_begin_read(source, err);

@@ -30,7 +30,8 @@ static int open_key(
 static void ask_source(const struct merged_pair *pair, struct error *refusal)
 {
 	if (!is_full(pair, SIDE_SOURCE))
-		error_raisef(refusal, ERR_LAB, "HSMs of the source disagree about the key");
+		error_raisef(refusal, ERR_LAB,
+		    "The key is inconsistent across the source's HSMs. Repair the source first");
 }
 
 static bool has_same_material(const struct key_object *a, const struct key_object *b)
@@ -47,8 +48,8 @@ static void refuse_copy(uint64_t reference, struct error *refusal)
 
 	key_reference_text(reference, name);
 	error_raisef(refusal, ERR_LAB,
-	    "The key is a copy of key %s of the source, under another reference. Delete it "
-	    "yourself if no application uses it",
+	    "This key has the same key material as key %s on the source, but a different key "
+	    "reference. Keep it, because it might be the original and applications might use it",
 	    name);
 }
 
@@ -74,8 +75,8 @@ static int ask_deletion(struct compare *compare, const struct key_object *key,
 		refuse_copy(original->reference, refusal);
 	} else if (!refusal->code && !compare->deletes_last_copies) {
 		error_raisef(refusal, ERR_LAB,
-		    "Only the destination has %s. localhsm compare --delete offers to delete it",
-		    source ? "this key material" : "the key");
+		    "Only the destination has %s, so deleting it would destroy the last copy",
+		    source ? "this key material" : "this key");
 	}
 	return rc;
 }
@@ -179,8 +180,9 @@ static int report_absence(const struct merged_pair *pair, const char *name,
 	ask_source(pair, &refusal);
 	if (!refusal.code && pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
-		    "The clusters are not clones, so the key cannot be replicated. 'localhsm plan "
-		    "--source-cluster-id %s --destination-cluster-id %s' shows whether it can move",
+		    "The key can't be replicated, because the clusters are not clones. To see "
+		    "whether it can be migrated, run 'localhsm plan --source-cluster-id %s "
+		    "--destination-cluster-id %s'",
 		    pair->compare->sides[SIDE_SOURCE].cluster.cluster_id,
 		    pair->compare->sides[SIDE_DESTINATION].cluster.cluster_id);
 	if (!refusal.code && !pair->compare->is_apart)
@@ -244,22 +246,21 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 
 	if (pair->merged[side]->differs)
 		error_raisef(&refusal, ERR_LAB,
-		    "HSMs of the %s have the key with other attributes or sharees: set these once "
-		    "more, "
-		    "for all HSMs",
+		    "The key's attributes or shared users differ across the %s's HSMs. Set the "
+		    "attributes or share the key again while every HSM is available",
 		    side == SIDE_SOURCE ? "source" : "destination");
 	else if (pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
-		    "Some HSMs lack the key. The cluster copies it to those that know its "
-		    "owner and sharees");
+		    "Some HSMs are missing the key. The cluster synchronizes it automatically to "
+		    "each HSM that has the key's owner and shared users");
 	else if (!pair->merged[1 - side] || !is_full(pair, 1 - side))
-		error_raisef(&refusal, ERR_LAB, "No cluster has the key on every HSM");
+		error_raisef(&refusal, ERR_LAB,
+		    "The key can't be replicated, because neither cluster has it on every HSM");
 	else
 		rc = compare_ask_copy(pair->compare, side, other, false, &refusal, err);
 	if (refusal.code == ERR_KEY_EXISTS)
 		error_raisef(&refusal, ERR_LAB,
-		    "The other differences of the key must be fixed first, so that it can be "
-		    "replicated");
+		    "Fix the key's other differences first. Until then, it can't be replicated");
 	if (rc == 0 && !refusal.code)
 		count_copy(pair->compare, side, &other->view);
 	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
@@ -275,14 +276,17 @@ static void refuse_exchange(const struct merged_pair *pair, struct key_exchange 
 	if (pair->merged[SIDE_SOURCE]->differs)
 		ask_source(pair, refusal);
 	else if (!is_full(pair, SIDE_DESTINATION))
-		error_raisef(refusal, ERR_LAB, "HSMs of the destination disagree about the key");
+		error_raisef(refusal, ERR_LAB,
+		    "The key is inconsistent across the destination's HSMs. Repair the "
+		    "destination first");
 	else if (side->cluster.n_partitions < 2 && !side->takes_one_hsm)
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
 	exchange->is_held = refusal->code != ERR_OK;
 	if (!exchange->is_held)
 		error_raisef(refusal, ERR_LAB,
-		    "The destination's key cannot be changed in this way. Unwrap or import it "
-		    "again with the source's owner, attributes and quorum values");
+		    "This property can't be changed on an existing key. Keep the destination's "
+		    "key, and if the source's key can still be exported, migrate it again with "
+		    "the correct owner, attributes, and quorum values");
 }
 
 /* Whether the destination's can be deleted, for the source's to be replicated. */
@@ -298,7 +302,8 @@ static int plan_exchange(const struct merged_pair *pair, const struct key_object
 	if (exchange->doubt.reason || exchange->doubt.is_partial) {
 		exchange->is_held = true;
 		error_raisef(&exchange->refusal, ERR_LAB,
-		    "Part of the key is unknown, so it is neither changed nor deleted");
+		    "The inventory is missing data about this key, so it isn't safe to change or "
+		    "delete the key");
 		return 0;
 	}
 	if (pair->compare->by_material) {
@@ -313,8 +318,8 @@ static int plan_exchange(const struct merged_pair *pair, const struct key_object
 		rc = ask_deletions(pair, source, &exchange->refusal, err);
 	if (exchange->refusal.code && is_full(pair, SIDE_SOURCE))
 		(void)error_raisef(&exchange->refusal, ERR_LAB,
-		    "The key would have to be deleted and replicated again, which does not work: "
-		    "%s",
+		    "This difference can't be fixed in place, and the key can't safely be "
+		    "replaced with a replica from the source. %s",
 		    compare_reason(&exchange->refusal));
 	return rc;
 }

@@ -135,10 +135,11 @@ static const char *explain_moved(const struct object_pair *pair, enum key_attrib
 	const struct key_view *source = &pair->a->view;
 
 	if (attribute == ATTR_LABEL && source->label[0] == '\0')
-		return "cloudhsm-cli cannot set an empty label";
+		return "The source's key has an empty label, which cloudhsm-cli can't set";
 	if ((attribute == ATTR_DESTROYABLE || attribute == ATTR_MODIFIABLE) && !pair->is_dry &&
 	    pair->must_go && !key_view_flag(source, attribute))
-		return "Fix the other differences of the key first: this would make them permanent";
+		return "Fix the key's other differences first, because setting this attribute to "
+		       "false would make them permanent";
 	return NULL;
 }
 
@@ -156,8 +157,9 @@ static void tell_attribute(
 	if (!pair->compare->is_apart && !difference.reason)
 		difference.fix = find_fix(pair, attribute);
 	if (pair->compare->by_material && attribute == ATTR_KEY_TYPE)
-		difference.reason = "The key was unwrapped as another type. Unwrap it again with "
-				    "the source's type as --key-type-class";
+		difference.reason =
+		    "The key was unwrapped as a different key type. Unwrap it again, and set "
+		    "--key-type-class to the type of the source's key";
 	tell(pair, &difference);
 }
 
@@ -212,11 +214,14 @@ static int share(struct object_pair *pair, struct key_difference *difference, st
 
 	if (!compare_is_ready(pair->compare, SIDE_DESTINATION, difference->member)) {
 		difference->reason =
-		    "The user is not a crypto user on every HSM of the destination";
+		    "To share the key, this user must first exist as a crypto user on every HSM "
+		    "of the destination";
 		return 0;
 	}
 	if (strcmp(difference->member, pair->b->view.owner) == 0) {
-		difference->reason = "The user owns the key in the destination";
+		difference->reason =
+		    "The key can't be shared with this user, because the user owns it on the "
+		    "destination";
 		return 0;
 	}
 	rc = partition_apply_share(&pair->changed, difference->member, err);
@@ -239,7 +244,8 @@ static int unshare(struct object_pair *pair, struct key_difference *difference, 
 		return 0;
 	}
 	difference->reason =
-	    "The key's quorum values need the user. Share the key with others first";
+	    "Without this user, too few users could approve operations to meet the key's quorum "
+	    "values. Share the key with another user first";
 	return key_object_add_sharee(&pair->changed, difference->member, err);
 }
 

@@ -9,6 +9,7 @@ sources = files(
   'key-pair.c',
   'keys.c',
   'material.c',
+  'mtls.c',
   'page.c',
   'request.c',
   'step.c',

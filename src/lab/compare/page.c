@@ -5,19 +5,76 @@
 #include "lab/document/page.h"
 
 #include <stdio.h>
+#include <string.h>
+
+/* A heading consists of the subject, its name, and a description of the difference. */
+static const struct heading {
+	const char *subject, *text;
+} headings[] = {
+    [DIFFERENCE_QUORUM_VALUE] = {"Service", "the quorum values differ"},
+    [DIFFERENCE_USER_COVERAGE] = {"User", "inconsistent across a cluster's HSMs"},
+    [DIFFERENCE_USER] = {"User", "exists on only one cluster"},
+    [DIFFERENCE_ROLE] = {"User", "the roles differ"},
+    [DIFFERENCE_LOCKED] = {"User", "the lock status differs"},
+    [DIFFERENCE_PASSWORD] = {"User", "the password hashes differ"},
+    [DIFFERENCE_MFA] = {"User", "the MFA settings differ"},
+    [DIFFERENCE_QUORUM] = {"User", "the registered quorum signing keys differ"},
+    [DIFFERENCE_KEY] = {"Key", "exists on only one cluster"},
+    [DIFFERENCE_MATERIAL] = {"Key", "the key material differs"},
+    [DIFFERENCE_OWNER] = {"Key", "the owners differ"},
+    [DIFFERENCE_ATTRIBUTE] = {"Key", "an attribute differs"},
+    [DIFFERENCE_SHAREE] = {"Key", "shared with a user on only one cluster"},
+    [DIFFERENCE_KEY_QUORUM_VALUE] = {"Key", "the quorum values differ"},
+    [DIFFERENCE_KEY_COVERAGE] = {"Key", "inconsistent across a cluster's HSMs"},
+    [DIFFERENCE_TRUST_ANCHOR] = {"Trust anchor", "not registered on every HSM of both clusters"},
+    [DIFFERENCE_MTLS] = {"Mutual TLS", "the levels differ"},
+};
+
+static struct heading heading_of(const struct difference *difference)
+{
+	static const char *const about_users[] = {"user", "mfa", "quorum"};
+	struct heading heading = {difference->label ? "Key" : "Cluster", "can't be fully compared"};
+
+	if (difference->kind != DIFFERENCE_UNKNOWN)
+		return headings[difference->kind];
+	for (size_t i = 0; i < ARRAY_LENGTH(about_users); i++) {
+		if (strcmp(difference->member, about_users[i]) == 0)
+			heading.subject = "User";
+	}
+	return heading;
+}
+
+static size_t count_source_only_keys(const struct comparison *comparison)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < comparison->count; i++)
+		count += comparison->differences[i].kind == DIFFERENCE_KEY &&
+			 strcmp(comparison->differences[i].destination, "absent") == 0;
+	return count;
+}
 
 struct compare_summary compare_summary(const struct comparison *comparison)
 {
-	const size_t unknown = compare_count_unknown(comparison);
-	struct compare_summary summary = {"The clusters are equal."};
+	const size_t unknown = compare_count_unknown(comparison),
+		     known = comparison->count - unknown;
+	const size_t source_only = count_source_only_keys(comparison);
+	struct compare_summary summary = {"The clusters match."};
+	size_t len;
 
 	if (unknown > 0)
 		(void)snprintf(summary.text, sizeof(summary.text),
-		    "The clusters have %zu known %s, and the lists leave %zu %s open.",
-		    COUNTED(comparison->count - unknown, "difference"), COUNTED(unknown, "point"));
-	else if (comparison->count > 0)
+		    "The clusters have %zu known %s, and the inventory has too little data to "
+		    "compare %zu other %s.",
+		    COUNTED(known, "difference"), COUNTED(unknown, "item"));
+	else if (known > 0)
 		(void)snprintf(summary.text, sizeof(summary.text), "The clusters have %zu %s.",
-		    COUNTED(comparison->count, "difference"));
+		    COUNTED(known, "difference"));
+	len = strlen(summary.text);
+	if (source_only > 0)
+		(void)snprintf(summary.text + len, sizeof(summary.text) - len,
+		    " %zu %s only on the source.", source_only,
+		    plural(source_only, "key exists", "keys exist"));
 	return summary;
 }
 
@@ -29,31 +86,56 @@ static void put_fact(struct page *page, const char *term, const char *text)
 	page_fact(page, term);
 }
 
+static void put_heading(struct page *page, const struct difference *difference)
+{
+	const struct heading heading = heading_of(difference);
+
+	page_say(page, "%s ", heading.subject);
+	page_quote(page, difference->name);
+	if (difference->label && difference->label[0] != '\0') {
+		page_say(page, " (");
+		page_quote(page, difference->label);
+		page_say(page, ")");
+	}
+	page_say(page, ": %s", heading.text);
+	if (difference->member && difference->kind != DIFFERENCE_UNKNOWN) {
+		page_say(page, " (");
+		page_quote(page, difference->member);
+		page_say(page, ")");
+	}
+	page_end_block(page, PAGE_SUBHEADING);
+}
+
 static void put_difference(
     struct page *page, const struct difference *difference, const struct compare_request *request)
 {
 	struct bytes command = BYTES_INIT;
 
-	page_say(page, "%s: ", difference_kind_name(difference->kind));
-	page_quote(page, difference->name);
-	page_say(page, "%s", difference->label && *difference->label != '\0' ? " " : "");
-	page_quote(page, difference->label ? difference->label : "");
-	page_say(page, "%s", difference->member ? ", " : "");
-	page_quote(page, difference->member ? difference->member : "");
-	page_end_block(page, PAGE_SUBHEADING);
+	put_heading(page, difference);
 	put_fact(page, "Source", difference->source);
 	put_fact(page, "Destination", difference->destination);
-	put_fact(page, "Paired with", difference->destination_reference);
-	put_fact(page, "No command", difference->reason);
+	put_fact(page, "Matched to", difference->destination_reference);
+	put_fact(page, "Note", difference->reason);
 	if (difference->fix == FIX_NONE)
 		return;
 	put_fact(page, "Run as", difference->owner ? difference->owner : "an admin");
 	bytes_append_text(&command, "cloudhsm-cli");
 	compare_fix_line(difference, request->source_id, request->destination_id, &command);
 	page_quote_command(page, bytes_text(&command));
-	page_fact(page, "Command");
+	page_fact(page, "Fix");
 	page->out->failed = page->out->failed || command.failed;
 	bytes_done(&command);
+}
+
+static bool suggests(const struct comparison *comparison, bool only_key_deletion)
+{
+	for (size_t i = 0; i < comparison->count; i++) {
+		const enum fix fix = comparison->differences[i].fix;
+
+		if (only_key_deletion ? fix == FIX_KEY_DELETE : fix != FIX_NONE)
+			return true;
+	}
+	return false;
 }
 
 static void put_banner(
@@ -66,12 +148,20 @@ static void put_banner(
 	page_say(page, "The source is ");
 	page_quote(page, request->source_id);
 	page_say(
-	    page, "%s, and the destination is ", request->source_estate ? " of the snapshot" : "");
+	    page, "%s, and the destination is ", request->source_estate ? " in the snapshot" : "");
 	page_quote(page, request->destination_id);
-	page_put(page, PAGE_PARAGRAPH, ". %zu %s paired by %s.%s", comparison->paired_keys,
-	    plural(comparison->paired_keys, "key was", "keys were"),
-	    comparison->by_material ? "material" : "reference",
-	    comparison->has_passwords ? "" : " Passwords were not compared.");
+	page_say(page, ". %zu %s found on both clusters, matched by key %s.",
+	    comparison->paired_keys, plural(comparison->paired_keys, "key was", "keys were"),
+	    comparison->by_material ? "material" : "reference");
+	if (!comparison->has_passwords)
+		page_say(page, " Passwords were not compared.");
+	if (suggests(comparison, false))
+		page_say(page, " To fix the differences, run the commands in the order shown, and "
+			       "then compare again.");
+	if (request->deletes_last_copies && suggests(comparison, true))
+		page_say(page, " Warning: Because you specified --delete, a 'key delete' command "
+			       "might destroy the last copy of a key.");
+	page_end_block(page, PAGE_PARAGRAPH);
 	page_end_banner(page);
 }
 
@@ -80,7 +170,7 @@ void compare_write_page(struct bytes *out, const struct comparison *comparison,
 {
 	struct page page;
 
-	page_begin(&page, medium, "Comparison of clusters", out);
+	page_begin(&page, medium, "Cluster comparison", out);
 	/* A document is read from its top, and a terminal shows the end. */
 	if (!page.is_screen)
 		put_banner(&page, comparison, request);

@@ -85,7 +85,8 @@ MUST_CHECK int compare_open_twins(struct compare *compare, struct error *err);
 void compare_tell_gaps(struct compare *compare);
 /* Whether the side may have users and keys that its twin lacks. */
 bool compare_has_gaps(const struct compare *compare, enum side side);
-bool compare_knows_quorum(const struct compare *compare);
+/* True if the setting is known on both sides, or if one side inherited the other's assumption. */
+bool compare_knows(const struct compare *compare, enum shown_fact setting);
 /* One is a twin, and the other a clone that was made of it here: they presume the same. */
 bool compare_has_rehearsed_clone(const struct compare *compare);
 /* Why the command would rest on a presumption about the clusters; or NULL. */
@@ -117,6 +118,9 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 /* Fills refusal if the destination's key may be one of the source, or is partly presumed. */
 void compare_doubt_deletion(
     const struct compare *compare, const struct key_record *key, struct error *refusal);
+
+/* mtls.c: compares the trust anchors by certificate, and the mutual TLS enforcement level. */
+MUST_CHECK int compare_mtls(struct compare *compare, struct error *err);
 
 /* users.c */
 void compare_count_missing_users(struct compare *compare);

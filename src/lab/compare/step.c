@@ -147,8 +147,8 @@ static void step_in_source(const struct user_pair *pair, struct user_step *step)
 	step->role = a->row.role;
 	if (a->other_role != ROLE_NONE || a->registration_differs) {
 		step->reason =
-		    "HSMs of the source have different roles or keys of the user, and only "
-		    "you know which is right";
+		    "The source's HSMs have different roles or signing keys for this user. Decide "
+		    "which is correct, and repair the source first";
 		return;
 	}
 	step->has_more = true;
@@ -204,8 +204,9 @@ static void step_to_role(const struct user_pair *pair, bool has_keys, struct use
 		take(step, FIX_USER_DELETE, ALL_KINDS);
 	else
 		step->reason =
-		    "In the destination the user owns keys, or keys are shared with the user. "
-		    "Delete or unshare them first";
+		    "Changing the role requires deleting the user, but this user owns keys or has "
+		    "access to shared keys on the destination. Deleting the user would also "
+		    "delete the user's keys";
 }
 
 /* What user change-password makes of the registration; a second factor takes it away. */
@@ -284,7 +285,7 @@ static void step_to_other(const struct user_pair *pair, bool has_keys, struct us
 	bool is_full = user_pair_is_full(pair, SIDE_DESTINATION);
 	bool is_loose =
 	    pair->is_copyable[SIDE_SOURCE] && b->row.role == ROLE_CRYPTO_USER && !has_keys &&
-	    pair->compare->has_passwords && compare_knows_quorum(pair->compare);
+	    pair->compare->has_passwords && compare_knows(pair->compare, SHOWN_QUORUM);
 
 	if (is_full && is_alike(pair))
 		return;
@@ -312,7 +313,9 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 
 	for (size_t i = 0; i < compare->n_keepers; i++) {
 		if (strcmp(compare->keepers[i], pair->name) == 0) {
-			step->reason = "The user owns keys that stay in the destination";
+			step->reason =
+			    "This user owns keys that are kept on the destination, and deleting "
+			    "the user would delete those keys";
 			return;
 		}
 	}

@@ -10,9 +10,10 @@ static const char *doubt_listing(const struct key_record *key)
 	if (key->provenance != PROVENANCE_LISTED || !key->listed)
 		return NULL;
 	if (key->listed->has_conflict)
-		return "The lists disagree about the key";
+		return "The inventory files disagree about this key";
 	return key->listed->is_inconsistent
-		   ? "The real HSMs disagree about the key, and the lists do not show what each has"
+		   ? "The key is inconsistent across the real cluster's HSMs, and the inventory "
+		     "doesn't show each HSM's version"
 		   : NULL;
 }
 
@@ -81,7 +82,7 @@ static void tell_presumed(
 	const uint64_t presumed = doubt->presumed[SIDE_SOURCE] | doubt->presumed[SIDE_DESTINATION];
 	const char *texts[SIDES];
 	struct bytes reason = BYTES_INIT;
-	const char *separator = "The lists do not show ";
+	const char *separator = "The inventory doesn't show these key attributes: ";
 
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
 		if (!(presumed & ATTRIBUTE_BIT(i)))
@@ -139,8 +140,8 @@ static bool find_lookalike(const struct compare *compare, enum side side,
 	if (!other)
 		return false;
 	key_reference_text(other->reference, name);
-	error_raisef(reason, ERR_LAB, "It is unknown whether key %s of the %s is the same. %s",
-	    name, side == SIDE_SOURCE ? "source" : "destination", why);
+	error_raisef(reason, ERR_LAB, "Key %s on the %s might be the same key. %s", name,
+	    side == SIDE_SOURCE ? "source" : "destination", why);
 	return true;
 }
 
@@ -159,7 +160,8 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 	if (!compare_has_gaps(compare, lacks) ||
 	    (key->provenance == PROVENANCE_OWN && key->is_generated))
 		return false;
-	error_raisef(reason, ERR_LAB, "The lists of the %s have gaps, and may lack the key",
+	error_raisef(reason, ERR_LAB,
+	    "The inventory of the %s is missing data, so that cluster might have this key too",
 	    lacks == SIDE_SOURCE ? "source" : "destination");
 	return true;
 }
@@ -171,6 +173,6 @@ void compare_doubt_deletion(
 		error_raisef(refusal, ERR_LAB, "%s", doubt_listing(key));
 	else if (!find_lookalike(compare, SIDE_SOURCE, key, refusal) && presumed_of(key) != 0)
 		error_raisef(refusal, ERR_LAB,
-		    "The lists lack attributes of the key, so it is unknown whether it may be "
-		    "deleted");
+		    "The inventory is missing some of the key's attributes, so it might not be "
+		    "safe to delete the key");
 }

@@ -59,9 +59,9 @@ bool compare_has_rehearsed_clone(const struct compare *compare)
 	       !record_of(compare, SIDE_SOURCE) != !record_of(compare, SIDE_DESTINATION);
 }
 
-bool compare_knows_quorum(const struct compare *compare)
+bool compare_knows(const struct compare *compare, enum shown_fact setting)
 {
-	return is_shown(compare, SHOWN_QUORUM) || compare_has_rehearsed_clone(compare);
+	return is_shown(compare, setting) || compare_has_rehearsed_clone(compare);
 }
 
 static bool presumes_clones(const struct compare *compare)
@@ -82,15 +82,15 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix)
 	if (only_adds(fix))
 		return NULL;
 	if (lacks_facts(compare, SIDE_SOURCE) || lacks_facts(compare, SIDE_DESTINATION))
-		return "It is unknown what the twin presumed, so nothing is deleted or changed. "
-		       "Make "
-		       "the twin again";
+		return "An earlier version of localhsm created the twin and didn't record its "
+		       "assumptions, so it isn't safe to change or delete anything. Create the "
+		       "twin again";
 	if (compare_has_gaps(compare, SIDE_SOURCE) || compare_has_gaps(compare, SIDE_DESTINATION))
-		return "It is unknown what the lists lack, so nothing is deleted or changed. Close "
-		       "their gaps, and make the twin again";
+		return "The inventory is missing data, so it isn't safe to change or delete "
+		       "anything. Collect a complete inventory, and create the twin again";
 	if (presumes_clones(compare))
-		return "It is unknown whether the clusters are clones, so nothing is deleted or "
-		       "changed";
+		return "The inventory doesn't show whether the clusters are clones, so it isn't "
+		       "safe to change or delete anything";
 	return NULL;
 }
 
@@ -103,12 +103,15 @@ const char *compare_doubt_user(const struct compare *compare, enum side side, co
 		return NULL;
 	if (!user)
 		return record->gaps > 0 && !twin_record_shows(record, SHOWN_USERS)
-			   ? "The lists of one cluster may lack users"
+			   ? "One cluster's inventory is incomplete, so that cluster might have "
+			     "this user too"
 			   : NULL;
 	if (user->is_disputed)
-		return "The real HSMs disagree about the user, and the lists do not show what each "
-		       "has";
-	return user->is_presumed ? "The lists do not show the user's role, lock or registration"
+		return "The user is inconsistent across the real cluster's HSMs, and the "
+		       "inventory doesn't show each HSM's version";
+	return user->is_presumed ? "The inventory doesn't show the user's role, lock status, MFA "
+				   "status, or quorum "
+				   "registration"
 				 : NULL;
 }
 
@@ -130,30 +133,44 @@ static void tell(
 		compare_add(compare, &difference);
 }
 
+/* A twin without a record of its inventory is reported once, instead of once per setting. */
+static void tell_unknown_setting(
+    struct compare *compare, enum shown_fact setting, enum difference_kind kind, const char *reason)
+{
+	bool is_unknown[SIDES];
+
+	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
+		is_unknown[i] = !compare_knows(compare, setting) && !lacks_facts(compare, i) &&
+				!twin_record_shows(record_of(compare, i), setting);
+	tell(compare, is_unknown, difference_kind_name(kind), reason);
+}
+
 void compare_tell_gaps(struct compare *compare)
 {
-	bool old[SIDES], gaps[SIDES], clones[SIDES], quorum[SIDES];
+	bool old[SIDES], gaps[SIDES], clones[SIDES];
 
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
-		const struct twin_record *record = record_of(compare, i);
-
 		old[i] = lacks_facts(compare, i);
 		gaps[i] = compare_has_gaps(compare, i);
 		clones[i] = !old[i] && presumes_clones(compare);
-		quorum[i] =
-		    !compare_knows_quorum(compare) && !twin_record_shows(record, SHOWN_QUORUM);
 	}
 	tell(compare, old, "facts",
-	    "An earlier version made the twin, and did not keep what its lists showed. Make the "
-	    "twin again");
+	    "An earlier version of localhsm created the twin and didn't record what the inventory "
+	    "showed. Create the twin again");
 	tell(compare, gaps, "lists",
-	    "The lists have gaps, so the real cluster may have more users and keys. "
-	    "'localhsm twin' names the gaps");
+	    "The inventory is missing data, so the real cluster might have more users and keys. "
+	    "The output of 'localhsm twin' lists the missing data");
 	tell(compare, clones, "clones",
-	    "Only an equal key suggests that the clusters are clones. Save the whole "
-	    "answer "
-	    "of 'describe-clusters', which has their certificates");
-	tell(compare, quorum, difference_kind_name(DIFFERENCE_QUORUM_VALUE),
-	    "The twin has no record of the real quorum values. Save the answer of 'quorum "
-	    "token-sign list-quorum-values'");
+	    "The clusters are assumed to be clones only because they have a key in common. Add the "
+	    "complete 'describe-clusters' output, which includes the cluster certificates, to the "
+	    "inventory");
+	tell_unknown_setting(compare, SHOWN_QUORUM, DIFFERENCE_QUORUM_VALUE,
+	    "The inventory doesn't show the real cluster's quorum values. Add the output of "
+	    "'quorum token-sign list-quorum-values' to the inventory");
+	tell_unknown_setting(compare, SHOWN_ANCHORS, DIFFERENCE_TRUST_ANCHOR,
+	    "The inventory doesn't show the real cluster's trust anchors. Add the output of "
+	    "'cluster mtls list-trust-anchors' to the inventory");
+	tell_unknown_setting(compare, SHOWN_MTLS, DIFFERENCE_MTLS,
+	    "The inventory doesn't show whether the real cluster enforces mutual TLS. Add the "
+	    "output of 'cluster mtls get-enforcement' to the inventory");
 }

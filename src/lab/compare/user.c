@@ -11,19 +11,20 @@ static const char *reason_of(const struct user_step *step, enum difference_kind 
 	if (step->reason)
 		return step->reason;
 	if (step->fix != FIX_NONE && kind != DIFFERENCE_PASSWORD)
-		return "The command of another difference of this user comes first";
+		return "Run the command for this user's other difference first, and then compare "
+		       "again";
 	switch ((int)kind) {
 	case DIFFERENCE_PASSWORD:
-		return "A password record is only copied with its user, who would lose something "
-		       "by being "
-		       "deleted. If the passwords are the same, the difference does no harm";
+		return "The stored password hashes differ, which is harmless if the user has the "
+		       "same password on both clusters. Copying the hash would require deleting "
+		       "and replicating the user, which isn't safe for this user";
 	case DIFFERENCE_MFA:
 	case DIFFERENCE_QUORUM:
-		return "Only the user can register a key, and a key is deregistered only with a "
-		       "new password";
+		return "Only the user can register a signing key. An admin can deregister one "
+		       "only by changing the user's password";
 	default:
-		return "HSMs of the destination have different keys of the user: register one "
-		       "again";
+		return "The destination's HSMs have different signing keys for this user. Have "
+		       "the user register one key again";
 	}
 }
 
@@ -134,7 +135,8 @@ static void compare_registration(const struct user_pair *pair, const struct user
 
 	if (in_a && in_b && pair->compare->by_lists && !compare_has_rehearsed_clone(pair->compare))
 		tell_unknown(pair, kind, (const char *[]){"enabled", "enabled"},
-		    "The lists do not show whether the user has registered the same key");
+		    "An inventory doesn't show whether the user registered the same signing key "
+		    "on both clusters");
 	else if (in_a != in_b)
 		tell(pair, step, kind, in_a ? "enabled" : "none", in_b ? "enabled" : "none");
 	else if (in_a && !pair->compare->has_other_keys && !user_pair_has_same_key(pair))

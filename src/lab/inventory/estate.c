@@ -107,16 +107,16 @@ int inventory_open_active(struct pool *pool, struct estate *estate, const char *
 	if (rc != 0)
 		return rc;
 	if (inventory->state == CLUSTER_DELETED && in_snapshot)
-		return error_raisef(err, ERR_LAB, "There is no cluster %s in the snapshot", id);
+		return error_raisef(err, ERR_LAB, "The snapshot doesn't contain cluster %s", id);
 	if (inventory->state == CLUSTER_DELETED)
 		return cluster_refuse_unknown(id, err);
 	if (inventory->state != CLUSTER_ACTIVE)
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s cannot be %s: it is %s, and not ACTIVE", id, purpose,
-		    cluster_state_name(inventory->state));
+		    "Cluster %s can't be %s because its state is %s. The cluster must be ACTIVE",
+		    id, purpose, cluster_state_name(inventory->state));
 	if (inventory->n_partitions == 0)
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s cannot be %s: it has no HSM. Run 'localhsm cloudhsmv2 "
+		    "Cluster %s can't be %s because it has no HSMs. Run 'localhsm cloudhsmv2 "
 		    "create-hsm' first",
 		    id, purpose);
 	return count_keys(inventory, err);

@@ -107,29 +107,35 @@ static enum key_match match_by_lists(
 			return MATCH_DIFFERENT;
 		if (one.is_public || x->reference == y->reference || strcmp(x->name, y->name) == 0)
 			return MATCH_SAME;
-		return unknown(
-		    reason, "The lists show only an equal check value, which has 24 bits");
+		return unknown(reason,
+		    "The key check values match, but 24 bits are too few to identify a key");
 	}
 	if (were_generated_apart(a, b))
 		return MATCH_DIFFERENT;
 	if (x->spec.type == KEY_GENERIC_SECRET || y->spec.type == KEY_GENERIC_SECRET)
-		return unknown(reason, "The lists show nothing of a generic secret's material");
-	return unknown(reason, "The lists show too little of the key's material");
+		return unknown(reason,
+		    "An inventory has no key check value for a generic secret, so the key "
+		    "material can't be compared");
+	return unknown(reason,
+	    "The inventory has no key check value or public key that can be used to compare the "
+	    "key material");
 }
 
 enum key_match key_same_material(
     const struct key_record *a, const struct key_record *b, const char **reason)
 {
 	if (!key_knows(key_real(a), KIND_FACTS) || !key_knows(key_real(b), KIND_FACTS))
-		return unknown(reason, "The lists do not show the key's type and material");
+		return unknown(reason,
+		    "The inventory doesn't show the key's type or anything that identifies its "
+		    "key material");
 	if (!may_fit(a, b))
 		return MATCH_DIFFERENT;
 	if (fingerprints_prove(a, b))
 		return MATCH_SAME;
 	if (a->provenance == PROVENANCE_UNRECORDED || b->provenance == PROVENANCE_UNRECORDED)
 		return unknown(reason,
-		    "An earlier version made the twin, and kept nothing of the real material. Make "
-		    "the twin again");
+		    "An earlier version of localhsm created the twin and didn't record the real "
+		    "key check values or public keys. Create the twin again");
 	if (a->provenance == PROVENANCE_OWN && b->provenance == PROVENANCE_OWN)
 		return MATCH_DIFFERENT;
 	return match_by_lists(a, b, reason);

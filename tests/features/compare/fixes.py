@@ -173,6 +173,44 @@ class ClientEntryTest(LabTest):
             self.assertEqual("command" in key, takes_one_hsm, key)
 
 
+class ValuesTest(LabTest):
+    """Settings that look the same when they are only counted."""
+
+    def clone(self, recipe):
+        self.estate = self.lab.estate(recipe)
+        self.estate.lab_command("clock", "advance", "--by", "24h")
+        self.estate.up("destination", "--source-backup-id", self.estate.newest_backup())
+        self.source, self.destination = (self.estate.clusters[name] for name in ("source", "destination"))
+        self.assertEqual(self.differences(), [])
+
+    def differences(self):
+        found = self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+                                        self.destination).data["differences"]
+        return [(each["kind"], each["name"], each["source"], each["destination"]) for each in found]
+
+    def on_source(self, line):
+        self.estate.ask(*line.split(), "--cluster-id", self.source, as_user=lab.ADMIN)
+
+    def test_a_trust_anchor_is_replaced_under_the_same_reference(self):
+        self.clone("mtls")
+        self.estate.shell("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout new.key "
+                          "-out new.crt -subj /CN=new -days 3650")
+        self.on_source("cluster mtls set-enforcement --level cluster")
+        self.assertEqual(self.differences(), [("mtls", "enforcement", "cluster", "none")])
+        self.on_source("cluster mtls set-enforcement --level none")
+        self.on_source("cluster mtls deregister-trust-anchor --certificate-reference 0x01")
+        self.on_source("cluster mtls register-trust-anchor --path new.crt")
+        self.assertEqual(self.differences(), [("trust-anchor", "0x01", "present", "absent"),
+                                              ("trust-anchor", "0x01", "absent", "present")])
+
+    def test_a_signing_key_is_replaced(self):
+        self.clone("quorum")
+        self.estate.shell("cp alice.key bob.key && cp alice.pub bob.pub")
+        with Registering(self.estate, self.source) as users:
+            users.quorum("bob", "crypto-user")
+        self.assertEqual(self.differences(), [("quorum", "bob", "enabled", "enabled with another key")])
+
+
 class QuorumOrderTest(LabTest):
     def test_the_value_of_user_never_exceeds_that_of_quorum(self):
         estate = self.lab.estate("quorum")

@@ -141,7 +141,15 @@ class UnrelatedTest(MovingTest):
         found = self.fix()
         self.assertEqual({(each["kind"], each["name"]) for each in found}, {("key", name) for name in extra})
         for each in found:
-            self.assertIn(f"a copy of key {old}", each["reason"])
+            self.assertIn(f"same key material as key {old}", each["reason"])
+        # Without --delete, a key that only the destination has gets a warning instead of a command.
+        self.make(f"{AES} unique")
+        self.source, self.destination = self.destination, self.source
+        reversed_ = self.estate.lab_command("compare", "--source-cluster-id", self.source, "--destination-cluster-id",
+                                            self.destination).data["differences"]
+        unique, = (each for each in reversed_ if each.get("label") == "unique")
+        self.assertNotIn("command", unique)
+        self.assertIn("would destroy the last copy", unique["reason"])
 
 
 class ClonesTest(MovingTest):
@@ -154,7 +162,7 @@ class ClonesTest(MovingTest):
         self.assertEqual(set(found), {old, new})
         self.assertIn("key replicate", found[old]["command"])
         self.assertNotIn("command", found[new])
-        self.assertIn(f"a copy of key {old}", found[new]["reason"])
+        self.assertIn(f"same key material as key {old}", found[new]["reason"])
 
 
 if __name__ == "__main__":

@@ -688,9 +688,9 @@ START_TEST(last_copies_are_only_deleted_when_that_is_asked_for)
 	request.deletes_last_copies = false;
 	succeed(compare_clusters(estate, &request, &found, &err));
 	expect_count(3);
-	expect_reason(0, "Only the destination has the key");
+	expect_reason(0, "Only the destination has this key,");
 	expect_reason(1, "Only the destination has this key material");
-	expect_reason(2, "owns keys that stay");
+	expect_reason(2, "owns keys that are kept");
 	compare();
 	expect(0, DIFFERENCE_KEY, KEY_1, "absent", "present", FIX_KEY_DELETE);
 	expect(1, DIFFERENCE_MATERIAL, KEY_2, "not shown", "not shown", FIX_KEY_DELETE);
@@ -728,7 +728,7 @@ START_TEST(sharees_whom_a_quorum_needs_go_after_those_who_come)
 	put_key_in_source(&key);
 	compare();
 	expect_count(2);
-	expect_reason(0, "quorum values need the user");
+	expect_reason(0, "too few users could approve");
 	expect(1, DIFFERENCE_SHAREE, KEY_1, "shared", "not shared", FIX_KEY_SHARE);
 	key_object_done(&key);
 }
@@ -928,7 +928,7 @@ START_TEST(clusters_that_cannot_be_compared_are_refused)
 	refuse_with(source.cluster_id, source.cluster_id, "compared with itself");
 	refuse_with(source.cluster_id, "cluster-aaaaaaaaaaa", "There is no cluster cluster-aaa");
 	refuse_with("", source.cluster_id, "There is no cluster");
-	refuse_with(source.cluster_id, fresh, "and not ACTIVE");
+	refuse_with(source.cluster_id, fresh, "must be ACTIVE");
 	succeed(delete_hsm(destination.cluster_id, destination.hsm_id));
 	refuse_with(destination.cluster_id, source.cluster_id, "it has no HSM");
 }
