@@ -29,7 +29,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "all",
 	    .type = OPTION_FLAG,
-	    .help = "List every command, and the old and new reference of each moved key",
+	    .help = "List every command, and the old and new key references of each migrated key",
 	},
     [OPT_PRICE] =
 	{
@@ -47,13 +47,13 @@ static const struct option_spec options[] = {
 	    .min = 1,
 	    .max = CALLS_A_SECOND_MAX,
 	    .default_text = "1",
-	    .help = "Number of commands and calls that AWS handles per second",
+	    .help = "Number of commands and API calls per second to assume for the time estimate",
 	},
 };
 
 static const struct example examples[] = {
-    {"Show the verdict on a rehearsal", "report"},
-    {"Write it for a change board, with the costs of the HSMs",
+    {"Show the result of a rehearsal", "report"},
+    {"Create an HTML report for a change review, with a cost estimate",
 	"report --output html --price 1.45"},
 };
 
@@ -81,8 +81,8 @@ static int check(const struct args *args, struct error *err)
 
 	return !price || read_price(price, &value)
 		   ? 0
-		   : error_raisef(
-			 err, ERR_USAGE, "--price takes a number such as 1.45, without a currency");
+		   : error_raisef(err, ERR_USAGE,
+			 "--price must be a number such as 1.45, without a currency symbol");
 }
 
 static void show(const struct rehearsal *rehearsal, const struct args *args, struct reply *reply)
@@ -118,29 +118,40 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_report = {
     .path = "report",
-    .summary = "Show what a rehearsal moved and left, and what to check on AWS",
+    .summary = "Show which keys a rehearsal migrated, and what to confirm on AWS",
     .description =
-	"Reports on the rehearsal since the journal began. Page one is for a change board. It "
-	"has the verdict, the keys that moved, were left behind or were deleted, the "
-	"protection that was lowered, the time and cost on AWS, and the way back. The report "
-	"follows the key material, so it does not matter which program moved the keys.\n\n"
-	"The details list every key, the guesses about AWS that the rehearsal relied on, and "
-	"the refusals. The log of commands comes last. A long log is summed up by kind, unless "
-	"you give --all. The counts and the log leave out the commands of localhsm that AWS does "
-	"not have and that changed nothing, such as status. JSON has each command "
-	"with its answer, and those with counted false.\n\n"
-	"Each failed call to the PKCS #11, JCE, or OpenSSL library counts as a refused command "
-	"of the program 'library'. Reading an attribute that a key doesn't have or doesn't reveal "
-	"is not counted.\n\n"
-	"In strict mode a backup, a new HSM and a migration in place copy one HSM. If the HSMs "
-	"disagreed, lost names what that one lacked.\n\n"
-	"A twin has made-up key material, so check values and public keys in the log are not "
-	"the real ones. Keys that two twins had already are paired by their lists. Where those "
-	"do not tell, the outcome is unknown. twins names what else the lists did not show.\n\n"
-	"Times are estimates. Operations of the control plane take as long as with set lag "
-	"realistic, one after the other. Any other request to HSMs or to a service takes a "
-	"second, unless you give --calls-per-second. The time that people need is not counted.\n\n"
-	"To start the journal, run twin or set journal on.",
+	"Reports on a rehearsal, which is a practice migration in the simulator. The report "
+	"covers everything that happened since the journal (the command history) was started. "
+	"'localhsm twin' starts the journal. To start it yourself, run 'localhsm set journal "
+	"on'.\n\n"
+	"The first page is a summary for a change review. It shows which keys were migrated, "
+	"which exist only on the source, and which were deleted. It also shows any reduced "
+	"protection, the estimated time and cost on AWS, and how to roll back. The report "
+	"tracks key material, so you can migrate the keys with any program.\n\n"
+	"The details list every key, the assumptions about AWS that the rehearsal relied on, "
+	"the failed commands, and the command log. A long log is summarized by command unless "
+	"you specify --all. The counts and the log omit localhsm commands that have no AWS "
+	"equivalent and changed nothing, such as 'localhsm status'. The JSON output includes "
+	"every command with its output, and sets the 'counted' field to false for the omitted "
+	"commands.\n\n"
+	"The report also lists each failed call to the PKCS #11, JCE, or OpenSSL library, "
+	"with its cause, its return code, and any suggested fix. In the JSON output, these "
+	"calls appear as failed commands of the program 'library'. If no keys were migrated, "
+	"the headline counts the failures instead of the keys. Reading an attribute that a "
+	"key doesn't have or doesn't reveal doesn't count as a failure.\n\n"
+	"In strict mode, a backup, a new HSM, or an in-place migration copies a single HSM. "
+	"If the cluster's HSMs were inconsistent, the report lists the users, keys, and "
+	"changes that the copied HSM was missing.\n\n"
+	"A twin has dummy keys, so the key check values and public keys in the log differ "
+	"from the real ones. If a key was already on two twins, the report uses their "
+	"inventories to match the copies. If the inventories don't have enough data, the "
+	"key's outcome is 'unknown'. The report warns you if the rehearsal signed with a "
+	"twin's dummy signing keys, because users must sign with their own private keys in "
+	"the real migration.\n\n"
+	"The time is an estimate. It assumes that AWS API operations run one after another, "
+	"and that each takes as long as it does after 'localhsm set lag realistic'. Every "
+	"other request counts as one second, unless you specify --calls-per-second. The "
+	"estimate doesn't include manual steps.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

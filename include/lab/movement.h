@@ -55,16 +55,16 @@ struct way_back {
 
 /* What the lists of a twin did not show, and the report depends on. X(constant, name, text) */
 #define EACH_PRESUMPTION(X)                                                                        \
-	X(PRESUMED_ALL, "facts", "what an earlier version presumed")                               \
+	X(PRESUMED_ALL, "facts", "what an earlier localhsm version assumed")                       \
 	X(PRESUMED_TYPE, "hsm-type", "the HSM type")                                               \
-	X(PRESUMED_MODE, "mode", "the mode")                                                       \
-	X(PRESUMED_REGION, "region", "the region")                                                 \
+	X(PRESUMED_MODE, "mode", "the cluster mode")                                               \
+	X(PRESUMED_REGION, "region", "the Region")                                                 \
 	X(PRESUMED_QUORUM, "quorum-values", "quorum values")                                       \
-	X(PRESUMED_MTLS, "mtls", "mTLS enforcement")                                               \
-	X(PRESUMED_USERS, "users", "users' registrations")                                         \
-	X(PRESUMED_COVERAGE, "coverage", "what each HSM has")                                      \
-	X(PRESUMED_ATTRIBUTES, "attributes", "some attributes of keys")                            \
-	X(PRESUMED_TEMPLATES, "templates", "templates of wrapping keys")
+	X(PRESUMED_MTLS, "mtls", "mutual TLS enforcement")                                         \
+	X(PRESUMED_USERS, "users", "users' MFA and signing keys")                                  \
+	X(PRESUMED_COVERAGE, "coverage", "the contents of each HSM")                               \
+	X(PRESUMED_ATTRIBUTES, "attributes", "some key attributes")                                \
+	X(PRESUMED_TEMPLATES, "templates", "wrap and unwrap templates")
 enum presumption { EACH_PRESUMPTION(KEY_ROW_CONSTANT) PRESUMPTIONS };
 
 #define SITE_ID_SIZE (sizeof("KMS in ") + REGION_MAX)
@@ -118,22 +118,23 @@ struct movement_flow {
 
 /* X(constant, name, what it is about, text) */
 #define EACH_DOWNGRADE(X)                                                                          \
-	X(DOWNGRADE_FIPS, "fips", "key", "FIPS mode lost")                                         \
-	X(DOWNGRADE_KMS, "kms", "key", "multi-tenant KMS in place of an HSM")                      \
-	X(DOWNGRADE_KEY_QUORUM, "key-quorum", "key", "key quorum dropped or lowered")              \
-	X(DOWNGRADE_WRAP_WITH_TRUSTED, "wrap-with-trusted", "key", "wrap-with-trusted dropped")    \
-	X(DOWNGRADE_EXTRACTABLE, "extractable", "key", "made extractable")                         \
-	X(DOWNGRADE_MODIFIABLE, "modifiable", "key", "made modifiable")                            \
-	X(DOWNGRADE_DESTROYABLE, "destroyable", "key", "made destroyable")                         \
-	X(DOWNGRADE_USAGE, "usage", "key", "usages turned on")                                     \
-	X(DOWNGRADE_RESTRICTION, "restriction", "key", "other restrictions dropped")               \
+	X(DOWNGRADE_FIPS, "fips", "key", "no longer in FIPS mode")                                 \
+	X(DOWNGRADE_KMS, "kms", "key", "in multi-tenant KMS instead of a dedicated HSM")           \
+	X(DOWNGRADE_KEY_QUORUM, "key-quorum", "key", "key quorum reduced or removed")              \
+	X(DOWNGRADE_WRAP_WITH_TRUSTED, "wrap-with-trusted", "key",                                 \
+	    "'wrap-with-trusted' turned off")                                                      \
+	X(DOWNGRADE_EXTRACTABLE, "extractable", "key", "now extractable")                          \
+	X(DOWNGRADE_MODIFIABLE, "modifiable", "key", "now modifiable")                             \
+	X(DOWNGRADE_DESTROYABLE, "destroyable", "key", "now destroyable")                          \
+	X(DOWNGRADE_USAGE, "usage", "key", "more operations allowed")                              \
+	X(DOWNGRADE_RESTRICTION, "restriction", "key", "other restrictions removed")               \
 	X(DOWNGRADE_SHAREES, "sharees", "key", "shared with more users")                           \
-	X(DOWNGRADE_OWNER, "owner", "key", "another owner")                                        \
-	X(DOWNGRADE_TRUSTED, "trusted", "key", "left trusted")                                     \
-	X(DOWNGRADE_MFA, "mfa", "user", "MFA lost")                                                \
-	X(DOWNGRADE_REGISTRATION, "registration", "user", "quorum registration lost")              \
-	X(DOWNGRADE_SERVICE_QUORUM, "service-quorum", "cluster", "service quorum lowered")         \
-	X(DOWNGRADE_MTLS, "mtls", "cluster", "mTLS not enforced")
+	X(DOWNGRADE_OWNER, "owner", "key", "owner changed")                                        \
+	X(DOWNGRADE_TRUSTED, "trusted", "key", "marked as trusted")                                \
+	X(DOWNGRADE_MFA, "mfa", "user", "MFA not enabled")                                         \
+	X(DOWNGRADE_REGISTRATION, "registration", "user", "quorum signing key not registered")     \
+	X(DOWNGRADE_SERVICE_QUORUM, "service-quorum", "cluster", "service quorum reduced")         \
+	X(DOWNGRADE_MTLS, "mtls", "cluster", "mutual TLS not enforced")
 enum downgrade_kind { EACH_DOWNGRADE(KEY_ROW_CONSTANT) DOWNGRADE_KINDS };
 
 struct downgrade {
@@ -142,7 +143,7 @@ struct downgrade {
 	size_t count;                     /* of keys, for FIPS and KMS; otherwise 1 */
 	const char *label;                /* of the key; NULL if this is not about one key */
 	uint64_t reference;
-	const char *detail; /* "manage 2 to 0", a username; "" */
+	const char *detail; /* The change, such as "user: from 2 to none", or a username. */
 };
 
 /* Something that a copy of one HSM lacked, in strict mode. */
@@ -173,8 +174,10 @@ struct movement {
 	size_t gaps; /* of the twins that took part: the verdict is incomplete unless this is 0 */
 	unsigned presumed; /* of those twins */
 	size_t counts[OUTCOMES];
-	size_t n_temporary; /* keys that were made and deleted again, and moved nowhere */
-	size_t n_undone;    /* copies that were made and are gone */
+	size_t n_temporary;         /* keys that were made and deleted again, and moved nowhere */
+	size_t n_undone;            /* copies that were made and are gone */
+	size_t n_elsewhere;         /* Keys with OUTCOME_LEFT that are no longer on their source. */
+	bool signed_with_twin_keys; /* Set by movement_find_twin_signatures(). */
 	struct movement_site *sites;
 	size_t n_sites;
 	struct movement_key *keys; /* by outcome, site and label */
@@ -192,6 +195,11 @@ struct movement {
 MUST_CHECK int movement_read(
     struct estate *estate, int64_t began, struct movement *movement, struct error *err);
 void movement_done(struct movement *movement);
+
+struct journal_report;
+/* Determines whether the journal's commands approved, registered, or logged in with a twin's key.
+ */
+void movement_find_twin_signatures(struct movement *movement, const struct journal_report *journal);
 
 /* For estate_journal_start. From then on the HSMs add a trace for what happens to each key. */
 MUST_CHECK int movement_begin(struct estate *estate, struct error *err);

@@ -50,8 +50,9 @@ struct rehearsal {
 	struct movement movement;
 	struct log_gap gap;
 	struct met_list guesses, leniencies;
-	size_t n_refused;
-	double cost; /* of the HSM hours */
+	size_t n_refused;       /* Failed commands, including failed library calls. */
+	size_t n_library_calls; /* The journal records a library call only if it fails. */
+	double cost;            /* of the HSM hours */
 };
 /* The caller calls rehearsal_done, also on failure. Errors as estate_journal_read. */
 MUST_CHECK int rehearsal_read(struct estate *estate, const struct rehearsal_options *options,

@@ -50,23 +50,26 @@ static bool can_write_journal(const struct application *application, enum error_
 	       !crypto_context_is_gone();
 }
 
-static void add_to_journal(
-    struct application *application, const char *call, const struct error *err)
+/* The entry's output has the return code on its first line, and any fix on its second line. */
+static void add_to_journal(struct application *application, const char *call,
+    const struct diagnostic *diagnostic, const struct error *err)
 {
-	char line[CALL_TEXT_SIZE];
+	char line[CALL_TEXT_SIZE], output[CALL_TEXT_SIZE + sizeof("\nFix: ") + sizeof(err->hint)];
 	/* ERR_LAB keeps reports from listing the cause as a guessed message of cloudhsm-cli. */
 	const struct journal_entry entry = {.program = JOURNAL_LIBRARY,
 	    .line = line,
 	    .status = 1,
 	    .error = ERR_LAB,
 	    .refusal = err->text,
-	    .answer = ""};
+	    .answer = output};
 	struct error failure = ERROR_INIT;
 
 	if (!can_write_journal(application, err->code) ||
 	    !estate_journal_is_on(application->host.estate))
 		return;
 	(void)snprintf(line, sizeof(line), "%s %s", application->host.program, call);
+	(void)snprintf(output, sizeof(output), "%s%s%s", diagnostic->failure,
+	    diagnostic->fix[0] != '\0' ? "\nFix: " : "", diagnostic->fix);
 	if (estate_journal_add(application->host.estate, &entry, &failure) != 0)
 		ports_log(&application->host.ports, LOG_LEVEL_WARN, "journal",
 		    "The failure of %s could not be recorded in the journal: %s", call,
@@ -77,19 +80,19 @@ void application_report_error(
     struct application *application, const struct failed_call *call, const struct error *err)
 {
 	char failure[CALL_TEXT_SIZE] = "An operation failed";
+	const struct diagnostic diagnostic = {
+	    .kind = call->is_secondary ? DIAGNOSTIC_SECONDARY_ERROR : DIAGNOSTIC_ERROR,
+	    .failure = failure,
+	    .cause = err->text,
+	    .fix = err->code == ERR_STRICT ? STRICT_FIX : err->hint};
 
 	if (call->result)
 		(void)snprintf(
 		    failure, sizeof(failure), "%s returned %s", call->name, call->result);
 	else if (call->name)
 		(void)snprintf(failure, sizeof(failure), "The '%s' operation failed", call->name);
-	tell_run(application,
-	    (struct diagnostic){
-		.kind = call->is_secondary ? DIAGNOSTIC_SECONDARY_ERROR : DIAGNOSTIC_ERROR,
-		.failure = failure,
-		.cause = err->text,
-		.fix = err->code == ERR_STRICT ? STRICT_FIX : err->hint});
-	add_to_journal(application, call->name ? call->name : "request", err);
+	tell_run(application, diagnostic);
+	add_to_journal(application, call->name ? call->name : "request", &diagnostic, err);
 }
 
 /* Returns false if the message was seen before, or if the limit on warnings has been reached. */

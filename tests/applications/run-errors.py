@@ -134,7 +134,8 @@ for pin in "Secret-one", "Secret-one:alice", "alice:Secret-one":
         self.estate.run(*self.application(NOT_PRIVATE * 2 + "with rejected: session.get(aes({}), ck.VALUE)"))
         self.assertEqual(2, self.estate.lab_command("report").data["refused"])
         self.assertRegex(self.estate.lab_command("report", "--output", "text").stdout,
-                         r"(?s)2 refused.*pkcs11 C_GenerateKey.*CKA_PRIVATE")
+                         r"(?s)\n2 library calls failed\..*pkcs11 C_GenerateKey.*CKA_PRIVATE"
+                         r".*C_GenerateKey returned CKR_")
 
 
 if __name__ == "__main__":

@@ -99,8 +99,9 @@ static void say_markdown_words(struct page *page, char *rest)
 
 	for (const char *word; (word = strsep(&rest, " ")) != NULL;) {
 		const char *tail = word + strspn(word, plain);
-		/* At the start of a block, "-" and "1." would begin a list. */
-		const bool may_lead = page->block.len > 0 || isalpha((unsigned char)*word);
+		/* At the start of a block, "-" and "1." would begin a list, but "1" would not. */
+		const bool may_lead = page->block.len > 0 || isalpha((unsigned char)*word) ||
+				      word[strspn(word, "0123456789")] == '\0';
 
 		if (may_lead && tail[strspn(tail, ".:,)")] == '\0')
 			bytes_append_text(&page->block, word);

@@ -41,6 +41,11 @@ static bool sets_value(const char *line)
 	return value && !starts_with(value, " --output");
 }
 
+bool rehearsal_is_library_call(const struct journal_command *command)
+{
+	return strcmp(command->program, JOURNAL_LIBRARY) == 0 && command->status != 0;
+}
+
 bool rehearsal_counts(const struct journal_command *command)
 {
 	if (strcmp(command->program, "localhsm") != 0 || command->n_changes > 0 ||

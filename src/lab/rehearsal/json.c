@@ -117,6 +117,7 @@ static bool is_complete(const struct movement *movement)
 	X(NUMBER, "temporary", all->n_temporary)                                                   \
 	IF(movement_has_twins(all), LIST, "twins", EACH_IF(all->n_sites, all->sites[i].is_twin),   \
 	    put_twin, &all->sites[i])                                                              \
+	IF(all->signed_with_twin_keys, BOOL, "signed-with-twin-keys", true)                        \
 	IF(all->n_losses > 0, LIST, "lost", EACH(all->n_losses), put_loss, &all->losses[i])        \
 	X(LIST, "flows", EACH(all->n_flows), put_flow, &all->flows[i])                             \
 	X(LIST, "lowered", EACH(all->n_downgrades), put_downgrade, &all->downgrades[i])            \

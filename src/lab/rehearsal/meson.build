@@ -12,6 +12,7 @@ sources = files(
   'movement/outcome.c',
   'movement/protection.c',
   'movement/record.c',
+  'movement/signing.c',
   'movement/sites.c',
   'movement/twins.c',
   'movement/way-back.c',

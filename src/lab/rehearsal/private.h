@@ -23,7 +23,7 @@ extern const struct downgrade_words {
 	const char *name, *subject, *text;
 } downgrade_words[DOWNGRADE_KINDS];
 
-/* The verdict in one sentence. */
+/* Appends the result and the remaining risks. The text can contain a username. */
 void movement_headline(const struct movement *movement, struct bytes *out);
 /* The keys of all sources, and those that were deleted elsewhere. */
 size_t movement_total(const struct movement *movement);
@@ -40,7 +40,6 @@ enum way {
 };
 enum way movement_way_back(const struct movement_site *site);
 
-/* json-movement.c: the member "migration". */
 /* The height of the picture: a row for each flow, and one for each source. */
 size_t rehearsal_flow_rows(const struct movement *movement);
 
@@ -48,7 +47,7 @@ size_t rehearsal_flow_rows(const struct movement *movement);
  * The parts of the document. Those for page one are bounded in length. With in_details, a part adds
  * what did not fit there, if anything.
  */
-void rehearsal_put_verdict(struct page *page, const struct movement *movement);
+void rehearsal_put_verdict(struct page *page, const struct rehearsal *rehearsal);
 void rehearsal_put_flow(struct page *page, const struct movement *movement, bool in_details);
 void rehearsal_put_way_back(struct page *page, const struct movement *movement, bool in_details);
 void rehearsal_put_key_facts(struct page *page, const struct movement *movement);
@@ -59,6 +58,7 @@ void rehearsal_put_log(struct page *page, const struct rehearsal *rehearsal);
 
 /* counted.c: false for a command of localhsm's own that has changed nothing. */
 bool rehearsal_counts(const struct journal_command *command);
+bool rehearsal_is_library_call(const struct journal_command *command);
 
 /* guesses.c: one of the guesses and leniencies of a command. */
 struct journal_line {

@@ -59,7 +59,7 @@ static void add_guesses(
 		add_met(pool, list, true, &refusal);
 }
 
-static void summarise(struct rehearsal *rehearsal)
+static void summarize(struct rehearsal *rehearsal)
 {
 	struct journal_report *counted = &rehearsal->journal;
 
@@ -74,6 +74,7 @@ static void summarise(struct rehearsal *rehearsal)
 			*POOL_ADD(&rehearsal->pool, counted->commands, counted->n_commands) =
 			    *command;
 			rehearsal->n_refused += command->status != 0;
+			rehearsal->n_library_calls += rehearsal_is_library_call(command);
 		}
 		add_guesses(&rehearsal->pool, &rehearsal->guesses, command);
 		add_leniencies(&rehearsal->pool, &rehearsal->leniencies, command->guesses);
@@ -102,6 +103,7 @@ int rehearsal_read(struct estate *estate, const struct rehearsal_options *option
 	rehearsal->cost = options->price * rehearsal->whole.hsm_hours;
 	if (rc != 0)
 		return rc;
-	summarise(rehearsal);
+	summarize(rehearsal);
+	movement_find_twin_signatures(&rehearsal->movement, &rehearsal->whole);
 	return pool_check(&rehearsal->pool, err);
 }

@@ -4,10 +4,10 @@
 
 const struct words outcome_words[OUTCOMES] = {
     [OUTCOME_DELETED] = {"deleted", "Deleted"},
-    [OUTCOME_LEFT] = {"left", "Left behind"},
-    [OUTCOME_MOVED] = {"moved", "Moved"},
-    [OUTCOME_ARRIVED] = {"arrived", "Arrived"},
-    [OUTCOME_LEFT_OVER] = {"left-over", "Left over"},
+    [OUTCOME_LEFT] = {"left", "Not migrated"},
+    [OUTCOME_MOVED] = {"moved", "Migrated"},
+    [OUTCOME_ARRIVED] = {"arrived", "Imported"},
+    [OUTCOME_LEFT_OVER] = {"left-over", "Leftover"},
     [OUTCOME_UNKNOWN] = {"unknown", "Unknown"},
 };
 
@@ -18,16 +18,16 @@ const struct words route_words[MOVEMENT_ROUTES] = {
     [MOVED_BY_WRAP] = {"wrap", "wrapped and unwrapped"},
     [MOVED_BY_IMPORT] = {"pem", "imported as public keys"},
     [MOVED_TO_KMS] = {"kms", "imported into KMS"},
-    [MOVED_EARLIER] = {"already-there", "there before the rehearsal"},
+    [MOVED_EARLIER] = {"already-there", "already on the destination"},
     [MOVED_UNTRACED] = {"unknown", "copied while the journal was off"},
 };
 
-/* The id of a cluster continues the text. */
+/* Each text is followed by a cluster ID. */
 const struct words copy_words[COPY_KINDS] = {
-    [COPY_MIGRATION] = {"in-place", "The migration in place of"},
+    [COPY_MIGRATION] = {"in-place", "The in-place migration of"},
     [COPY_ROLLBACK] = {"rollback", "The rollback of"},
-    [COPY_CLONE] = {"restore", "The restore of"},
-    [COPY_NEW_HSM] = {"new-hsm", "A new HSM of"},
+    [COPY_CLONE] = {"restore", "The restore that created"},
+    [COPY_NEW_HSM] = {"new-hsm", "A new HSM in"},
     [COPY_BACKUP] = {"backup", "A backup of"},
 };
 
@@ -60,86 +60,95 @@ bool movement_has_twins(const struct movement *movement)
 	return false;
 }
 
-static void write_result(const struct movement *movement, struct bytes *out)
+/* The runbook and 'localhsm verify' report the same counts in the same words. */
+static void write_counts(const struct movement *movement, struct bytes *out)
 {
-	size_t total = movement_total(movement), left = movement->counts[OUTCOME_LEFT];
-	size_t deleted = movement->counts[OUTCOME_DELETED];
+	const size_t total = movement_total(movement), migrated = movement->counts[OUTCOME_MOVED];
+	const size_t source_only = movement->counts[OUTCOME_LEFT] - movement->n_elsewhere;
 
-	if (deleted > 0)
-		bytes_append_format(out, "%zu of %zu %s %s deleted without a copy", deleted, total,
-		    plural(total, "key", "keys"), plural(deleted, "was", "were"));
-	if (deleted > 0 && left > 0)
-		bytes_append_format(
-		    out, ", and %zu %s left behind", left, plural(left, "was", "were"));
-	else if (left > 0)
-		bytes_append_format(out, "%zu of %zu %s %s left behind", left, total,
-		    plural(total, "key", "keys"), plural(left, "was", "were"));
-	else if (deleted == 0 && total > 1)
-		bytes_append_format(out, "All %zu keys moved", total);
-	else if (deleted == 0)
-		bytes_append_text(
-		    out, total == 1 ? "The only key moved" : "There were no keys to move");
+	if (total == 0) {
+		bytes_append_text(out, "The source had no keys to migrate.");
+		return;
+	}
+	bytes_append_format(out, "%zu of %zu %s %s migrated", migrated, COUNTED(total, "key"),
+	    migrated == 1 || total == 1 ? "was" : "were");
+	if (source_only > 0)
+		bytes_append_format(out, ", and %zu %s only on the source", source_only,
+		    plural(source_only, "exists", "exist"));
+	bytes_append_char(out, '.');
 }
 
-static void write_lost(const struct movement *movement, struct bytes *out)
+static void write_result(const struct movement *movement, struct bytes *out)
+{
+	const size_t imported = movement->counts[OUTCOME_ARRIVED];
+
+	switch (movement->verdict) {
+	case VERDICT_UNKNOWN:
+		bytes_append_text(
+		    out, "The result is unknown, because the journal has no record of the keys.");
+		break;
+	case VERDICT_NO_MIGRATION:
+		if (imported > 0)
+			bytes_append_format(out,
+			    "%zu %s imported from outside the simulated account.", imported,
+			    plural(imported, "key was", "keys were"));
+		else
+			bytes_append_text(out, "No keys were migrated.");
+		break;
+	case VERDICT_ROLLED_BACK:
+		bytes_append_text(out, "The in-place migration was rolled back.");
+		break;
+	case VERDICT_RUNNING:
+		bytes_append_text(out, "An in-place migration or its rollback is still running.");
+		break;
+	case VERDICT_ALL_MOVED:
+	case VERDICT_KEYS_UNKNOWN:
+	case VERDICT_KEYS_LEFT:
+	case VERDICT_KEYS_DELETED:
+	case VERDICT_LOST:
+		write_counts(movement, out);
+		break;
+	}
+}
+
+/* Appends the sentence that fits the count, which is its first word. Appends nothing for 0. */
+static void write_risk(size_t count, const char *one, const char *many, struct bytes *out)
+{
+	if (count > 0)
+		bytes_append_format(out, " %zu %s", count, plural(count, one, many));
+}
+
+static void write_losses(const struct movement *movement, struct bytes *out)
 {
 	const struct movement_loss *first = movement->losses;
 
 	while (!first->affects_verdict)
 		first++;
-	bytes_append_text(out, "The migration ");
+	bytes_append_text(out, " The migration ");
 	lack_write(&first->lack, LACK_AS_OUTCOME, out);
-	if (movement->n_lost > 1)
-		bytes_append_format(out, ", and lost %zu more %s", movement->n_lost - 1,
-		    plural(movement->n_lost - 1, "thing", "things"));
-}
-
-static void write_headline(const struct movement *movement, struct bytes *out)
-{
-	size_t arrived = movement->counts[OUTCOME_ARRIVED];
-	size_t deleted = movement->counts[OUTCOME_DELETED];
-
-	switch (movement->verdict) {
-	case VERDICT_UNKNOWN:
-		bytes_append_text(out, "No verdict: this journal has no record of the keys");
-		break;
-	case VERDICT_NO_MIGRATION:
-		if (arrived > 0)
-			bytes_append_format(out, "%zu %s arrived from outside", arrived,
-			    plural(arrived, "key", "keys"));
-		else
-			bytes_append_text(out, "No keys were migrated");
-		break;
-	case VERDICT_ROLLED_BACK:
-		bytes_append_text(out, "The migration in place was rolled back");
-		break;
-	case VERDICT_RUNNING:
-		bytes_append_text(out, "A migration in place, or its rollback, is still running");
-		break;
-	case VERDICT_KEYS_UNKNOWN:
-		bytes_append_format(out, "It is unknown whether a destination has %zu of %zu %s",
-		    movement->counts[OUTCOME_UNKNOWN], movement_total(movement),
-		    plural(movement_total(movement), "key", "keys"));
-		return;
-	case VERDICT_LOST:
-		write_lost(movement, out);
-		return;
-	case VERDICT_ALL_MOVED:
-	case VERDICT_KEYS_LEFT:
-	case VERDICT_KEYS_DELETED:
-		write_result(movement, out);
-		return;
-	}
-	if (deleted > 0)
-		bytes_append_format(
-		    out, "; %zu %s deleted", deleted, plural(deleted, "key was", "keys were"));
+	bytes_append_char(out, '.');
+	write_risk(movement->n_lost - 1, "other item or change was also lost.",
+	    "other items or changes were also lost.", out);
 }
 
 void movement_headline(const struct movement *movement, struct bytes *out)
 {
-	bytes_append_text(out, movement->gaps > 0 ? "Incomplete verdict: " : "");
-	write_headline(movement, out);
-	bytes_append_char(out, '.');
+	const size_t *counts = movement->counts;
+
+	write_result(movement, out);
+	write_risk(counts[OUTCOME_DELETED], "key was deleted without being migrated.",
+	    "keys were deleted without being migrated.", out);
+	write_risk(movement->n_elsewhere, "key is on neither the source nor the destination.",
+	    "keys are on neither the source nor the destination.", out);
+	write_risk(counts[OUTCOME_UNKNOWN], "key might exist only on the source.",
+	    "keys might exist only on the source.", out);
+	if (movement->n_lost > 0)
+		write_losses(movement, out);
+	if (movement->n_downgrades > 0)
+		bytes_append_text(out, " Some security protections were reduced.");
+	if (movement->gaps > 0)
+		bytes_append_text(
+		    out, " The result is incomplete, because the inventory is missing data.");
 }
 
 enum way movement_way_back(const struct movement_site *site)

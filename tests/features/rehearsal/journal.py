@@ -88,7 +88,7 @@ class Statements(LabTest):
         refused = sum(each["status"] != 0 for each in report["commands"][:len(counted)])
         self.assertEqual(report["refused"], refused)
         page = " ".join(self.estate.lab_command("report", "--output", "text", "--all").stdout.split())
-        self.assertIn(f"{len(counted)} commands, {refused} refused", page)
+        self.assertIn(f"{len(counted)} commands, {refused} failed", page)
         self.assertNotIn("fault list", page)
 
     def test_hsm_hours(self):
@@ -114,9 +114,9 @@ class Statements(LabTest):
     def test_changes_on_a_luna_are_not_followed(self):
         self.begin("luna")
         page = "localhsm", "report", "--output", "text"
-        self.assertNotIn("does not follow", self.estate.run(*page).stdout)
+        self.assertNotIn("doesn't track", self.estate.run(*page).stdout)
         self.estate.run("lunash", "hsm", "show", check=True)
-        self.assertIn("does not follow what lunash", self.estate.run(*page).stdout)
+        self.assertIn("doesn't track the changes that lunash", self.estate.run(*page).stdout)
 
     def test_a_bystander_changes_nothing(self):
         """What falls due is carried out by whichever command comes next."""

@@ -110,8 +110,8 @@ class Rehearsal(LabTest):
 
     def test_page_of_2000_commands_is_short(self):
         page = self.estate.run("localhsm", "report", "--output", "text", check=True).stdout
-        self.assertLess(len(page.split("\nRefused\n")[1].splitlines()), 400)
-        self.assertIn(f"All {KEYS + 1} keys moved.", page)
+        self.assertLess(len(page.split("\nFailed commands\n")[1].splitlines()), 400)
+        self.assertIn(f"{KEYS + 1} of {KEYS + 1} keys were migrated.", page)
         self.assertRegex(page, rf"cloudhsm-cli key delete +{KEYS + 2} +1 +{KEYS + 1}\n")
         self.assertNotIn(PASSWORD, page + self.estate.run("localhsm", "report", check=True).stdout)
 

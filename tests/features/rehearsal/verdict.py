@@ -99,14 +99,16 @@ class Wrapping(Rehearsal):
         self.wrap("old", "new")
         self.assertOutcome("keys-left", moved="old new", left="dropped fixed late brief",
                            left_over="t-pub t-pub t-priv")
-        self.assertSays("4 of 6 keys were left behind.", "3 transport keys are left over.", "not extractable",
-                        f"Point the clients at {self.source} again")
+        self.assertSays("2 of 6 keys were migrated, and 4 exist only on the source.", "not extractable",
+                        "3 temporary transport keys were not deleted.",
+                        f"Point your clients back at {self.source}")
 
         self.remove_transport()
         self.delete(self.source, "old", "new", "dropped", "brief")
         report = self.assertOutcome("keys-deleted", moved="old new", left="fixed late", deleted="dropped brief")
         self.assertEqual((report["temporary"], report["lowered"]), (3, []))
-        self.assertSays("2 of 6 keys were deleted without a copy, and 2 were left behind.")
+        self.assertSays("2 of 6 keys were migrated, and 2 exist only on the source. "
+                        "2 keys were deleted without being migrated.")
 
     def test_undone(self):
         self.use("empty_strangers")
@@ -120,7 +122,7 @@ class Wrapping(Rehearsal):
         self.assertIn('class="verdict good"', self.page("html"))
         self.delete(self.destination, "a")
         self.assertOutcome("no-migration")
-        self.assertSays("1 copy of a key was made and later removed.")
+        self.assertSays("1 copy of a key was created and later deleted.")
 
     def test_transport_key_from_before_does_not_reverse_the_flow(self):
         self.use("empty_strangers")
@@ -141,7 +143,7 @@ class Wrapping(Rehearsal):
         self.wrap("a", kind="generic-secret")
         self.remove_transport()
         self.assertOutcome("keys-left", left="a")
-        self.assertSays("unwrapped as another type")
+        self.assertSays("unwrapped as a different key type")
 
     def test_an_older_clone_is_no_destination(self):
         self.use("empty_strangers")
@@ -153,6 +155,8 @@ class Wrapping(Rehearsal):
         self.remove_transport()
         report = self.assertOutcome("keys-left", moved="a", left="b")
         self.assertEqual({flow["source"] for flow in report["flows"]}, {self.source})
+        self.delete(self.source, "b")
+        self.assertSays("1 of 2 keys was migrated. 1 key is on neither the source nor the destination.")
 
     def backup(self):
         self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", self.estate.zone())
@@ -172,12 +176,14 @@ class Wrapping(Rehearsal):
                         "--cluster-id", self.source, as_user=ADMIN)
         self.wrap("strict", more="--share-crypto-users bob")
         self.assertEqual(self.lowered(), {
-            ("fips", None, f"from {self.source}"), ("wrap-with-trusted", "strict", "wrap-with-trusted=false"),
+            ("fips", None, f"migrated from {self.source}"),
+            ("wrap-with-trusted", "strict", "wrap-with-trusted=false"),
             ("destroyable", "strict", "destroyable=true"), ("usage", "strict", "sign=true"),
-            ("sharees", "strict", "bob"), ("trusted", "t-pub", "a transport key"),
-            ("service-quorum", None, "user 2 to none"), *(("registration", None, name)
-                                                          for name in ("admin", "alice", "bob"))})
-        self.assertSays("FIPS mode lost (1 key)", "quorum registration lost (3 users)", "needs approvals")
+            ("sharees", "strict", "bob"), ("trusted", "t-pub", "temporary transport key"),
+            ("service-quorum", None, "user: from 2 to none"),
+            *(("registration", None, name) for name in ("admin", "alice", "bob"))})
+        self.assertSays("Some security protections were reduced.", "no longer in FIPS mode (1 key)",
+                        "quorum signing key not registered (3 users)", "requires quorum approval")
 
     def test_copy_is_weaker_than_a_guarded_key(self):
         """The copy comes from a file that was wrapped before the key got its guards."""
@@ -198,7 +204,8 @@ class Wrapping(Rehearsal):
         self.do(self.destination,
                 f"key unwrap rsa-aes --filter attr.label=t-priv {OAEP} --data-path q --key-type-class aes --label q")
         self.assertEqual({each for each in self.lowered() if each[1]}, {
-            ("key-quorum", "q", "manage 2 to none, use 2 to none"), ("extractable", "q", "extractable=true"),
+            ("key-quorum", "q", "manage-key-quorum-value: from 2 to none, use-key-quorum-value: from 2 to none"),
+            ("extractable", "q", "extractable=true"),
             ("modifiable", "q", "modifiable=true")})
 
     def test_another_owner(self):
@@ -215,8 +222,8 @@ class Wrapping(Rehearsal):
                 f"key wrap rsa-aes --payload-filter attr.label=a --wrapping-filter attr.label=t-pub {OAEP} --path a")
         self.estate.ask(*f"key unwrap rsa-aes --filter attr.label=t-priv {OAEP} --data-path a --key-type-class aes "
                         "--label a".split(), *bob[0], as_user=bob[1])
-        self.assertEqual(self.lowered(), {("owner", "a", "alice to bob")})
-        self.assertSays("another owner (1 key)")
+        self.assertEqual(self.lowered(), {("owner", "a", "from alice to bob")})
+        self.assertSays("owner changed (1 key)")
 
     def test_second_factor_and_mtls_stay_behind(self):
         self.use("mtls")
@@ -231,8 +238,8 @@ class Wrapping(Rehearsal):
         self.make_transport()
         self.wrap("a")
         self.assertEqual(self.lowered(), {("mfa", None, "bob"), ("registration", None, "bob"),
-                                          ("mtls", None, "cluster to none")})
-        self.assertSays("MFA lost (1 user)", "mTLS not enforced")
+                                          ("mtls", None, "enforcement level: from cluster to none")})
+        self.assertSays("MFA not enabled (1 user)", "mutual TLS not enforced")
 
     def test_from_outside(self):
         self.use("empty_strangers")
@@ -244,7 +251,7 @@ class Wrapping(Rehearsal):
         self.do(self.destination, f"key unwrap rsa-oaep --filter attr.label=t-priv {OAEP} --data-path secret.bin "
                 "--key-type-class aes --label foreign")
         self.assertOutcome("no-migration", arrived="foreign", left_over="t-pub t-priv")
-        self.assertSays("1 key arrived from outside.")
+        self.assertSays("1 key was imported from outside")
 
 
 class Library(Rehearsal):
@@ -336,7 +343,7 @@ class Kms(Rehearsal):
         report = self.assertOutcome("keys-left", moved="secret pub priv", left="other")
         self.assertEqual({key["label"]: copy["kms-key-id"] for key in report["keys"] for copy in key["copies"]},
                          {"secret": secret, "pub": pair, "priv": pair})
-        self.assertSays("multi-tenant KMS in place of an HSM (3 keys)")
+        self.assertSays("multi-tenant KMS instead of a dedicated HSM (3 keys)")
         self.estate.lab_command("kms", "delete-imported-key-material", "--key-id", secret)
         self.assertOutcome("keys-left", moved="pub priv", left="secret other")
 
@@ -359,7 +366,7 @@ class Clones(Rehearsal):
         self.aws("delete-cluster", "--cluster-id", self.source)
         way, = self.assertOutcome("keys-deleted", moved="early follows", deleted="late")["rollback"]
         self.assertEqual((way["way"], way["keys-in-backups"], way.get("deadline")), ("backup", 3, None))
-        self.assertSays(f"a new cluster from {way['backup-id']}, which is kept until you delete it")
+        self.assertSays(f"create a cluster from {way['backup-id']}, which is kept until you delete it")
 
         for backup in self.aws("describe-backups", "--filters", f"clusterIds={self.source}")["Backups"]:
             self.aws("delete-backup", "--backup-id", backup["BackupId"])
@@ -388,7 +395,7 @@ class InPlace(Rehearsal):
         self.migrate()
         way, = self.assertOutcome("all-moved", moved="a b")["rollback"]
         self.assertEqual(way["way"], "in-place")
-        self.assertSays("All 2 keys moved.", "24 hours", way["deadline"][:16].replace("T", " "))
+        self.assertSays("2 of 2 keys were migrated.", "24 hours", way["deadline"][:16].replace("T", " "))
         self.estate.lab_command("clock", "advance", "--by", "1d")
         self.assertEqual(self.report()["rollback"][0]["way"], "expired")
 
@@ -420,13 +427,20 @@ class Pages(Rehearsal):
         self.estate.lab_command("cloudhsmv2", "modify-cluster", "--region", "eu-west-1", "--cluster-id", lists.CLUSTER,
                                 "--hsm-type", "hsm2m.medium")
         report = self.report()
-        self.assertEqual((report["complete"], report["summary"]), (False, "Incomplete verdict: All 300 keys moved."))
+        self.assertEqual((report["complete"], report["summary"]), (
+            False, "300 of 300 keys were migrated. The result is incomplete, because the inventory is missing data."))
 
         first, details = self.page("html").split("<hr>")
         self.assertIn('class="verdict warning"', first)
         self.assertEqual(first.count("<code>") + int(re.search(r" and (\d+) more", first)[1]), 300)
         self.assertLess(first.count("<code>"), 60)
         self.assertEqual(len(re.findall("<code>&lt;b&gt;", details)), 300)
+
+    def test_a_username_is_not_markup(self):
+        self.use("hsm2m")
+        self.begin()
+        self.estate.make_users("_x_")
+        self.assertNotIn("_x_", re.sub("`[^`]*`", "", self.page("markdown")))
 
     def test_long_log_is_summed_up(self):
         self.use("hsm2m")
@@ -437,7 +451,7 @@ class Pages(Rehearsal):
         self.assertLess(len(page.splitlines()), 50)
         self.assertRegex(page, r"localhsm cloudhsmv2 describe-clusters +1 +0 +0\n")
         self.assertRegex(page, r"cloudhsm-cli key delete +60 +60 +0\n")
-        self.assertIn("and 59 more of this kind", page)
+        self.assertIn("This error occurred 60 times.", page)
         self.assertEqual(self.estate.lab_command("report", "--output", "text", "--all").stdout.count("user list\n"), 60)
         self.assertEqual(self.page("html").split("<details>")[1].count("user list"), 60)
 
@@ -445,7 +459,7 @@ class Pages(Rehearsal):
         self.use("rehearsed")
         self.estate.sql("DELETE FROM setting WHERE name LIKE 'trace%'")
         self.assertEqual([self.report()[name] for name in ("verdict", "complete")], ["unknown", False])
-        self.assertSays("No verdict")
+        self.assertSays("The result is unknown")
 
 
 if __name__ == "__main__":

@@ -121,7 +121,8 @@ class Strict(CopyTest):
         self.assertEqual([self.coverage(name) for name in ("carol", "dave", "erin")], ["full", None, None])
         migration = self.report()["migration"]
         self.assertEqual((migration["verdict"], migration["summary"]),
-                         ("lost", "The migration lost the user dave, and lost 1 more thing."))
+                         ("lost", "The source had no keys to migrate. The migration lost the user dave. "
+                                  "1 other item or change was also lost."))
         self.modify("hsm1.medium")
         self.advance("2h")
         self.assertEqual([self.coverage(name) for name in ("carol", "dave")], ["full", None])

@@ -166,7 +166,7 @@ static void sum_up(struct movement *movement)
 	sum_up_twins(movement);
 }
 
-static int analyse(struct survey *survey, int64_t began, struct error *err)
+static int analyze(struct survey *survey, int64_t began, struct error *err)
 {
 	int rc = survey_estate(survey, TRACE_PRESENT, err);
 
@@ -199,7 +199,7 @@ int movement_read(
 		rc = store_begin_read(estate->store, err);
 	if (rc != 0)
 		return rc;
-	rc = analyse(movement->survey, began, err);
+	rc = analyze(movement->survey, began, err);
 	store_end_read(estate->store);
 	return rc == 0 ? pool_check(&movement->pool, err) : rc;
 }

@@ -168,19 +168,21 @@ static const char *explain(
 
 		if (at->is_present && !site_of(survey, at)->is_kms &&
 		    at->last->type != key->last->type)
-			return "its material was unwrapped as another type of key";
+			return "The key was unwrapped as a different key type.";
 	}
 	if (!key->is_present && exists_anywhere(survey, material, key))
-		return "deleted, but a copy is outside the destinations";
+		return "The key was deleted from the source, but a cluster that is not a "
+		       "destination still has a copy.";
 	if (key->was_exported)
-		return "exported, but no destination has it";
+		return "The key was exported, but no destination has it.";
 	if (!key->is_present || key->last->class == KEY_CLASS_PUBLIC)
 		return "";
 	if (!trace_flag(key->last, ATTR_EXTRACTABLE))
-		return "not extractable";
+		return "The key is not extractable.";
 	if (trace_flag(key->last, ATTR_WRAP_WITH_TRUSTED))
-		return "needs a trusted wrapping key";
-	return key->last->manage_quorum > QUORUM_OFF ? "needs approvals" : "";
+		return "The key can be wrapped only with a trusted wrapping key.";
+	return key->last->manage_quorum > QUORUM_OFF ? "Wrapping the key requires quorum approval."
+						     : "";
 }
 
 static void add_unmoved(struct survey *survey, const struct material *material,
@@ -190,10 +192,12 @@ static void add_unmoved(struct survey *survey, const struct material *material,
 	const char *note = explain(survey, material, key);
 
 	if (outcome == OUTCOME_UNKNOWN)
-		note = "a destination had a key that may be the same; the lists do not tell";
+		note = "A destination has a similar key, but the inventory doesn't show whether it "
+		       "is the same key.";
 	else if (outcome == OUTCOME_DELETED && may_have_copy(survey, key, true))
-		note = "another cluster has a key that may be the same";
+		note = "Another cluster has a key that might be the same key.";
 	add_own_key(survey, key, outcome)->note = note;
+	survey->movement->n_elsewhere += outcome == OUTCOME_LEFT && !key->is_present;
 	count_flow(survey->movement, &flow);
 }
 

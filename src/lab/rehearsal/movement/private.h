@@ -16,6 +16,7 @@ struct protections {
 	unsigned quorum[QUORUM_VALUES];
 	bool enforces_mtls;
 	const char *users, *with_mfa, *registered;
+	const char *signing_keys; /* Public keys in hexadecimal. The journal doesn't record them. */
 };
 
 /* What the analysis knows about a site, beside struct movement_site. */

@@ -69,7 +69,7 @@ static void describe_quorum(
 
 	if (was <= QUORUM_OFF || now >= was)
 		return;
-	bytes_append_format(out, "%s%s %u to ", comma(out), name, was);
+	bytes_append_format(out, "%s%s: from %u to ", comma(out), name, was);
 	if (now > QUORUM_OFF)
 		bytes_append_format(out, "%u", now);
 	else
@@ -97,7 +97,7 @@ static void describe_attributes(
 			bytes_append_format(out, "%s%s=%s%s", comma(out),
 			    key_attribute_name(attribute), value ? "true" : "false",
 			    key->listed && !key_knows(key->listed, FACT(attribute))
-				? " from unknown"
+				? " (original value unknown)"
 				: "");
 	}
 }
@@ -108,13 +108,13 @@ static void describe(enum downgrade_kind kind, const struct versions *key, struc
 	char word[USERNAME_MAX + 3];
 
 	if (kind == DOWNGRADE_KEY_QUORUM) {
-		describe_quorum("manage", key->first->manage_quorum, key->last->manage_quorum,
-		    key->now->manage_quorum, out);
-		describe_quorum("use", key->first->use_quorum, key->last->use_quorum,
-		    key->now->use_quorum, out);
+		describe_quorum("manage-key-quorum-value", key->first->manage_quorum,
+		    key->last->manage_quorum, key->now->manage_quorum, out);
+		describe_quorum("use-key-quorum-value", key->first->use_quorum,
+		    key->last->use_quorum, key->now->use_quorum, out);
 	}
 	if (kind == DOWNGRADE_OWNER && strcmp(key->last->owner, key->now->owner) != 0)
-		bytes_append_format(out, "%s to %s", key->last->owner, key->now->owner);
+		bytes_append_format(out, "from %s to %s", key->last->owner, key->now->owner);
 	while (kind == DOWNGRADE_SHAREES && next_name(&sharees, word)) {
 		if (!strstr(key->first->sharees, word) || !strstr(key->last->sharees, word))
 			append_name(word, out);
@@ -128,7 +128,7 @@ static void check_transport(struct survey *survey, const struct key_copy *key)
 	struct bytes detail = BYTES_INIT;
 
 	if (trace_flag(key->last, ATTR_TRUSTED))
-		bytes_append_text(&detail, "a transport key");
+		bytes_append_text(&detail, "temporary transport key");
 	add(survey, DOWNGRADE_TRUSTED, key->site, key->last, &detail);
 }
 
@@ -199,7 +199,8 @@ static void mark_presumed(
     const struct movement_site *site, enum presumption what, struct bytes *detail)
 {
 	if (detail->len > 0 && (site->presumed & (1U << what | 1U << PRESUMED_ALL)))
-		bytes_append_text(detail, "; presumed, the real value is unknown");
+		bytes_append_text(
+		    detail, " (assumed, because the inventory doesn't show the real value)");
 }
 
 static void compare_protections(struct survey *survey, size_t site, const struct baseline *baseline)
@@ -213,7 +214,7 @@ static void compare_protections(struct survey *survey, size_t site, const struct
 	mark_presumed(&survey->movement->sites[site], PRESUMED_QUORUM, &detail);
 	add(survey, DOWNGRADE_SERVICE_QUORUM, site, NULL, &detail);
 	if (baseline->enforces_mtls && !now->enforces_mtls) {
-		bytes_append_text(&detail, "cluster to none");
+		bytes_append_text(&detail, "enforcement level: from cluster to none");
 		mark_presumed(&survey->movement->sites[site], PRESUMED_MTLS, &detail);
 		add(survey, DOWNGRADE_MTLS, site, NULL, &detail);
 	}
@@ -257,9 +258,9 @@ static void compare_sites(struct survey *survey, size_t source, size_t site)
 	}
 	if (count == 0)
 		return;
-	bytes_append_format(&detail, "from %s", from->id);
+	bytes_append_format(&detail, "migrated from %s", from->id);
 	if (!to->is_kms && (from->presumed & 1U << PRESUMED_MODE))
-		bytes_append_text(&detail, ", whose real mode is unknown");
+		bytes_append_text(&detail, ", assuming that the real cluster is in FIPS mode");
 	add(survey, to->is_kms ? DOWNGRADE_KMS : DOWNGRADE_FIPS, site, NULL, &detail);
 	if (!movement->pool.failed)
 		movement->downgrades[movement->n_downgrades - 1].count = count;

@@ -123,6 +123,7 @@ static int read_protections(struct pool *pool, const struct partitions *contents
     struct protections *protections, struct error *err)
 {
 	struct bytes users = BYTES_INIT, with_mfa = BYTES_INIT, registered = BYTES_INIT;
+	struct bytes signing_keys = BYTES_INIT;
 	struct merged_users merged = {NULL, 0};
 	int rc = merged_users_list(contents->hsms, contents->count, &merged, err);
 
@@ -139,11 +140,16 @@ static int read_protections(struct pool *pool, const struct partitions *contents
 			bytes_append_format(&with_mfa, "%s ", user->name);
 		if (user->quorum)
 			bytes_append_format(&registered, "%s ", user->name);
+		if (user->mfa || user->quorum) {
+			bytes_append_hex(&signing_keys, user->public_key, user->public_key_len);
+			bytes_append_char(&signing_keys, ' ');
+		}
 	}
 	merged_users_done(&merged);
 	protections->users = pool_take(pool, &users);
 	protections->with_mfa = pool_take(pool, &with_mfa);
 	protections->registered = pool_take(pool, &registered);
+	protections->signing_keys = pool_take(pool, &signing_keys);
 	return rc == 0 ? pool_check(pool, err) : rc;
 }
 

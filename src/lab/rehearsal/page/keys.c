@@ -167,7 +167,7 @@ static void put_protection_fact(struct page *page, const struct movement *moveme
 {
 	size_t counts[DOWNGRADE_KINDS] = {0}, places[DOWNGRADE_KINDS] = {0};
 	bool has_numbers = count_kinds(movement) <= COUNTED_KINDS_MAX;
-	const char *separator = "Lowered: ";
+	const char *separator = "Reduced: ";
 
 	for (size_t i = 0; i < movement->n_downgrades; i++) {
 		const struct downgrade *at = &movement->downgrades[i];
@@ -185,14 +185,15 @@ static void put_protection_fact(struct page *page, const struct movement *moveme
 		page_say(page, " (");
 		say_count(page, kind, counts[kind]);
 		if (kind < DOWNGRADE_SERVICE_QUORUM && places[kind] > 1)
-			page_say(page, " in %zu places", places[kind]);
+			page_say(page, " in %zu locations", places[kind]);
 		page_say(page, ")");
 	}
 	if (movement->n_downgrades == 0 && movement->n_lost > 0)
-		page_say(page, "What was lost may have lowered it");
+		page_say(page, "The lost items or changes might have reduced protection");
 	else if (movement->n_downgrades == 0)
-		page_say(page, "Not lowered%s", movement->presumed ? ", as far as is known" : "");
-	separator = ". Unknown: ";
+		page_say(page, "No protection was reduced%s",
+		    movement->presumed ? ", as far as the inventory shows" : "");
+	separator = ". The inventory doesn't show: ";
 	for (enum presumption what = 0; what < PRESUMPTIONS; what++) {
 		if (!(movement->presumed & 1U << what))
 			continue;
@@ -221,16 +222,17 @@ void rehearsal_put_key_facts(struct page *page, const struct movement *movement)
 
 static void say_remark(struct page *page, const struct movement_key *key)
 {
-	const char *separator = key->note[0] != '\0' ? "; " : "";
+	const char *separator = key->note[0] != '\0' ? " " : "";
 
 	page_say(page, "%s", key->note);
-	if (key->outcome == OUTCOME_DELETED && key->backup_id[0] != '\0')
-		page_say(page, "%s%s in %s", separator,
-		    key->is_backup_presumed ? "perhaps" : "still", key->backup_id);
+	if (key->outcome == OUTCOME_DELETED && key->backup_id[0] == '\0')
+		page_say(page, "%sNo backup contains the key.", separator);
+	else if (key->outcome == OUTCOME_DELETED && key->is_backup_presumed)
+		page_say(page, "%sThe key might still be in %s.", separator, key->backup_id);
 	else if (key->outcome == OUTCOME_DELETED)
-		page_say(page, "%sin no backup", separator);
+		page_say(page, "%sThe key is still in %s.", separator, key->backup_id);
 	for (size_t i = 0; i < key->n_copies; i++) {
-		page_say(page, "%sin %s as ", i > 0 ? "; " : "", key->copies[i].site->id);
+		page_say(page, "%s %s as ", i > 0 ? "; in" : "Now in", key->copies[i].site->id);
 		if (key->copies[i].kms_key_id)
 			page_quote(page, key->copies[i].kms_key_id);
 		else
@@ -259,7 +261,7 @@ static void put_row(struct page *page, const struct movement_key *key)
 static void put_site(
     struct page *page, const struct movement_key *keys, size_t count, bool as_table)
 {
-	static const char *const heads[] = {"Reference", "Label", "Owner", "Type", "Remark"};
+	static const char *const heads[] = {"Reference", "Label", "Owner", "Type", "Notes"};
 
 	page_put(page, PAGE_SUBHEADING, "%s %s: %zu %s",
 	    keys->outcome == OUTCOME_MOVED ? "From" : "In", keys->site->id, count,
@@ -281,12 +283,13 @@ static void put_site(
 static void put_outcome(struct page *page, const struct movement *movement,
     enum movement_outcome outcome, bool shows_all)
 {
-	static const char *const headings[] = {[OUTCOME_DELETED] = "Keys deleted without a copy",
-	    [OUTCOME_LEFT] = "Keys left behind",
-	    [OUTCOME_MOVED] = "Keys moved",
-	    [OUTCOME_ARRIVED] = "Keys that arrived from outside",
-	    [OUTCOME_LEFT_OVER] = "Transport keys left over",
-	    [OUTCOME_UNKNOWN] = "Keys that a destination may have had already"};
+	static const char *const headings[] = {
+	    [OUTCOME_DELETED] = "Keys that were deleted without being migrated",
+	    [OUTCOME_LEFT] = "Keys that were not migrated",
+	    [OUTCOME_MOVED] = "Migrated keys",
+	    [OUTCOME_ARRIVED] = "Keys imported from an external source",
+	    [OUTCOME_LEFT_OVER] = "Temporary transport keys that were not deleted",
+	    [OUTCOME_UNKNOWN] = "Keys that might already be on a destination"};
 	bool is_well = outcome == OUTCOME_MOVED || outcome == OUTCOME_ARRIVED;
 	size_t count = movement->counts[outcome];
 	const struct movement_key *keys;
@@ -337,7 +340,7 @@ static void put_protection(struct page *page, const struct movement *movement)
 	const struct downgrade *all = movement->downgrades;
 
 	if (movement->n_downgrades > 0)
-		page_put(page, PAGE_HEADING, "Protection that was lowered");
+		page_put(page, PAGE_HEADING, "Reduced protection");
 	for (size_t from = 0, to = 0; from < movement->n_downgrades; from = to) {
 		while (to < movement->n_downgrades && is_alike(&all[from], &all[to]))
 			to++;
@@ -356,6 +359,7 @@ void rehearsal_put_keys(struct page *page, const struct movement *movement, bool
 	put_outcome(page, movement, OUTCOME_ARRIVED, shows_all);
 	if (movement->n_temporary > 0)
 		page_put(page, PAGE_NOTE,
-		    "Not counted: %zu temporary %s that the rehearsal made and deleted.",
+		    "The totals don't include %zu temporary %s that the rehearsal created and "
+		    "then deleted.",
 		    movement->n_temporary, plural(movement->n_temporary, "key", "keys"));
 }

@@ -44,6 +44,11 @@ static void put_line(struct page *page, const struct journal_command *command)
 {
 	struct bytes line = BYTES_INIT;
 
+	if (rehearsal_is_library_call(command)) {
+		page_say(page, "Library call: ");
+		page_quote(page, command->line);
+		return;
+	}
 	bytes_append_format(
 	    &line, "%s%s%s", command->program, command->line[0] ? " " : "", command->line);
 	page_quote(page, bytes_text(&line));
@@ -51,12 +56,35 @@ static void put_line(struct page *page, const struct journal_command *command)
 	bytes_done(&line);
 }
 
+/* The names of changes are enumerated values in JSON, so only the page can use clearer ones. */
+static const char *describe_change(const char *name)
+{
+	static const struct words clearer[] = {
+	    {"quorum token made", "quorum token created"},
+	    {"approval used", "quorum approval used"},
+	    {"key of a pair generated", "public or private key generated"},
+	    {"attributes of a key changed", "key attributes changed"},
+	    {"sharing of a key changed", "key shared or unshared"},
+	    {"public key registered", "signing key registered"},
+	    {"enforcement of mutual TLS changed", "mutual TLS enforcement changed"},
+	    {"second factor registered", "MFA enabled"},
+	    {"second factor deregistered", "MFA disabled"},
+	    {"key imported in clear", "plaintext key imported"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(clearer); i++) {
+		if (strcmp(name, clearer[i].name) == 0)
+			return clearer[i].text;
+	}
+	return name;
+}
+
 static void put_change(
     struct page *page, const struct journal_change *change, enum page_block block)
 {
-	page_say(page, "%s", change->what);
+	page_say(page, "%s", describe_change(change->what));
 	if (change->name[0] != '\0') {
-		page_say(page, " ");
+		page_say(page, ": ");
 		page_quote(page, change->name);
 	}
 	if (change->label[0] != '\0') {
@@ -66,7 +94,7 @@ static void put_change(
 	if (change->cluster_id[0] != '\0' && strcmp(change->cluster_id, change->name) != 0)
 		page_say(page, " in %s", change->cluster_id);
 	if (change->hsms == 1)
-		page_say(page, ", on one HSM only");
+		page_say(page, ", on only one HSM");
 	page_end_block(page, block);
 }
 
@@ -91,7 +119,7 @@ static void put_sums(
 				for (size_t l = 0; l < commands[k].n_changes; l++)
 					sum += strcmp(commands[k].changes[l].what, what) == 0;
 			}
-			page_say(page, "%s: %zu", what, sum);
+			page_say(page, "%s: %zu %s", describe_change(what), COUNTED(sum, "time"));
 			page_end_block(page, block);
 		}
 	}
@@ -103,7 +131,7 @@ static void put_command(
 	put_line(page, command);
 	page_end_block(page, PAGE_ITEM);
 	if (command->status != 0) {
-		page_say(page, "refused");
+		page_say(page, "failed");
 		page_end_block(page, PAGE_DETAIL);
 	}
 	if (command->n_changes > CHANGES_MAX && !rehearsal->options.shows_all) {
@@ -119,7 +147,7 @@ static void put_alike(struct page *page, const struct journal_command *commands,
 {
 	put_line(page, commands);
 	page_end_block(page, PAGE_ITEM);
-	page_say(page, "and %zu more such commands, up to ", count - 1);
+	page_say(page, "followed by %zu similar commands, ending with ", count - 1);
 	put_line(page, &commands[count - 1]);
 	page_end_block(page, PAGE_DETAIL);
 	put_sums(page, commands, count, PAGE_DETAIL);
@@ -249,7 +277,7 @@ static void put_kind(struct page *page, const struct alike_commands *group)
 
 static void put_by_kind(struct page *page, const struct journal_report *report)
 {
-	static const char *const heads[] = {"Command", "Runs", "Refused", "Changes"};
+	static const char *const heads[] = {"Command", "Runs", "Failed", "Changes"};
 	size_t count = 0;
 	struct alike_commands *groups = make_groups(report, is_same_kind, &count);
 
@@ -281,31 +309,50 @@ static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 
 	page_put(page, PAGE_HEADING, "Commands");
 	if (report->n_commands == 0) {
-		page_put(page, PAGE_PARAGRAPH, "None yet.");
+		page_put(page, PAGE_PARAGRAPH, "No commands have been recorded yet.");
 		return;
 	}
 	if (has_luna_commands(report))
 		page_put(page, PAGE_NOTE,
-		    "The report does not follow what lunash, ckdemo, cmu and cloudhsm change on a "
-		    "Luna.");
+		    "This report doesn't track the changes that lunash, ckdemo, cmu, and cloudhsm "
+		    "make on a Luna appliance.");
 	if (movement_has_twins(&rehearsal->movement))
 		page_put(page, PAGE_NOTE,
-		    "The twin made up its key material. Check values and public keys in these "
-		    "commands are not the real ones.");
+		    "The twin has dummy keys, so the key check values and public keys in these "
+		    "commands differ from those on the real cluster.");
 	if (is_summed)
 		put_by_kind(page, report);
 	if (page->form == PAGE_HTML) {
-		page_say(page, "The log: %zu %s in order", report->n_commands,
+		page_say(page, "Full log (%zu %s)", report->n_commands,
 		    plural(report->n_commands, "command", "commands"));
 		page_fold(page);
 		put_in_order(page, rehearsal);
 		page_end_fold(page);
 	} else if (is_summed && !rehearsal->options.shows_all) {
-		page_put(
-		    page, PAGE_NOTE, "--all lists the %zu commands in order.", report->n_commands);
+		page_put(page, PAGE_NOTE,
+		    "To list all %zu commands in order, run the report with --all.",
+		    report->n_commands);
 	} else {
 		put_in_order(page, rehearsal);
 	}
+}
+
+/* Shows the return code and the suggested fix, which earlier versions didn't record. */
+static void put_library_output(struct page *page, const char *output)
+{
+	struct bytes line = BYTES_INIT;
+
+	while (*output != '\0') {
+		const size_t len = strcspn(output, "\n");
+
+		bytes_clear(&line);
+		bytes_append(&line, output, len);
+		page_say_visible(page, bytes_text(&line));
+		page->block.failed = page->block.failed || bytes_failed(&line);
+		page_end_block(page, PAGE_DETAIL);
+		output += len + (output[len] == '\n');
+	}
+	bytes_done(&line);
 }
 
 static void put_refusal(struct page *page, const struct journal_command *command, size_t count)
@@ -314,8 +361,10 @@ static void put_refusal(struct page *page, const struct journal_command *command
 	page_end_block(page, PAGE_ITEM);
 	page_quote(page, command->refusal);
 	page_end_block(page, PAGE_DETAIL);
+	if (rehearsal_is_library_call(command))
+		put_library_output(page, command->answer);
 	if (count > 1)
-		page_put(page, PAGE_DETAIL, "and %zu more of this kind", count - 1);
+		page_put(page, PAGE_DETAIL, "This error occurred %zu times.", count);
 }
 
 static void put_refusals_by_kind(struct page *page, const struct rehearsal *rehearsal)
@@ -332,7 +381,9 @@ static void put_refusals_by_kind(struct page *page, const struct rehearsal *rehe
 		shown++;
 	}
 	if (rest > 0)
-		page_put(page, PAGE_NOTE, "--all lists the other %zu.", rest);
+		page_put(page, PAGE_NOTE,
+		    "To list the remaining failed commands (%zu), run the report with --all.",
+		    rest);
 	free(groups);
 }
 
@@ -342,7 +393,9 @@ static void put_refusals(struct page *page, const struct rehearsal *rehearsal)
 
 	if (rehearsal->n_refused == 0)
 		return;
-	page_put(page, PAGE_HEADING, "Refused");
+	page_put(page, PAGE_HEADING, "%s",
+	    rehearsal->n_library_calls > 0 ? "Failed commands and library calls"
+					   : "Failed commands");
 	if (rehearsal->n_refused > REFUSALS_MAX && !rehearsal->options.shows_all) {
 		put_refusals_by_kind(page, rehearsal);
 		return;
@@ -361,9 +414,11 @@ static void put_others(struct page *page, const struct rehearsal *rehearsal)
 
 	if (report->n_others == 0)
 		return;
-	page_say(page, "Changes without a command");
+	page_say(page, "Other changes");
 	page_end_block(page, PAGE_HEADING);
-	page_say(page, "By programs that were ended, by libraries, and by the service itself.");
+	page_say(page,
+	    "These changes have no recorded command. They were made by client libraries, by "
+	    "interrupted programs, or by the CloudHSM service itself.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	if (report->n_others > CHANGES_MAX && !rehearsal->options.shows_all) {
 		put_sums(page, &all, 1, PAGE_ITEM);
@@ -377,25 +432,28 @@ static void put_difference(struct page *page, const struct journal_difference *d
 {
 	page_say(page, "%s", difference->cluster_id);
 	page_end_block(page, PAGE_CELL);
-	page_say(page, "%s", difference->username[0] ? difference->username : "-");
+	if (difference->username[0] != '\0')
+		page_quote(page, difference->username);
+	else
+		page_say(page, "-");
 	page_end_block(page, PAGE_CELL);
 	page_say(page, "%s", difference->kind);
 	page_end_block(page, PAGE_CELL);
 	page_say(page, "%" PRIu64, difference->before);
 	page_end_block(page, PAGE_CELL);
 	page_say(page, "%" PRIu64 "%s", difference->after,
-	    difference->after == difference->before ? ", not all the same" : "");
+	    difference->after == difference->before ? " (some were replaced)" : "");
 	page_end_block(page, PAGE_CELL);
 }
 
 static void put_differences(struct page *page, const struct journal_report *report)
 {
-	static const char *const heads[] = {"Cluster", "User", "What", "Before", "Now"};
+	static const char *const heads[] = {"Cluster", "User", "Resource", "Before", "After"};
 
-	page_say(page, "Differences");
+	page_say(page, "Resources before and after the rehearsal");
 	page_end_block(page, PAGE_HEADING);
 	if (report->n_differences == 0) {
-		page_say(page, "The clusters have what they had before.");
+		page_say(page, "The clusters have the same resources as before the rehearsal.");
 		page_end_block(page, PAGE_PARAGRAPH);
 		return;
 	}

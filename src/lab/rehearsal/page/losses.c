@@ -35,15 +35,15 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 
 	if (movement->n_losses == 0)
 		return;
-	page_say(page, "%s %s copied one HSM, which lacked ", copy_words[losses->copy].text,
-	    losses->cluster_id);
+	page_say(page, "%s %s copied a single HSM, which was missing ",
+	    copy_words[losses->copy].text, losses->cluster_id);
 	for (; named < movement->n_losses && named < NAMED_MAX; named++) {
 		if (!is_same_copy(losses, &losses[named]))
 			break;
 		page_say(page, "%s", named > 0 ? ", " : "");
 		say_lack(page, &losses[named].lack, false);
 	}
-	page_say(page, ".%s", named < movement->n_losses ? " The details have more." : "");
+	page_say(page, ".%s", named < movement->n_losses ? " The details list more losses." : "");
 	page_fact(page, "Lost");
 }
 
@@ -51,11 +51,12 @@ void rehearsal_put_losses(struct page *page, const struct movement *movement)
 {
 	if (movement->n_losses == 0)
 		return;
-	page_put(page, PAGE_HEADING, "Lost in a copy of one HSM");
+	page_put(page, PAGE_HEADING, "Data lost by copying a single HSM");
 	page_put(page, PAGE_PARAGRAPH,
-	    "AWS copies one HSM of a cluster. These HSMs disagreed, so strict mode chose one that "
-	    "lacked something. 'localhsm status' shows how to repair a cluster before it is "
-	    "copied.");
+	    "To create a backup or a new HSM, AWS copies a single HSM of the cluster. This "
+	    "cluster's HSMs were inconsistent, so strict mode simulated the worst case and copied "
+	    "an HSM that was missing the items below. Run 'localhsm check' to see how to repair "
+	    "a cluster before you copy it.");
 	for (size_t i = 0; i < movement->n_losses; i++) {
 		const struct movement_loss *loss = &movement->losses[i];
 
@@ -63,7 +64,7 @@ void rehearsal_put_losses(struct page *page, const struct movement *movement)
 			page_put(page, PAGE_SUBHEADING, "%s %s", copy_words[loss->copy].text,
 			    loss->cluster_id);
 		say_lack(page, &loss->lack, true);
-		page_say(page, ", which %s lacked", loss->hsm_id);
+		page_say(page, " (missing on %s)", loss->hsm_id);
 		page_end_block(page, PAGE_ITEM);
 	}
 }

@@ -13,16 +13,18 @@ static void put_leniencies(struct page *page, const struct met_list *leniencies)
 {
 	if (leniencies->count == 0)
 		return;
-	page_put(page, PAGE_HEADING, "Accepted here, but perhaps not on AWS");
-	page_put(
-	    page, PAGE_PARAGRAPH, "After 'localhsm set strict on', localhsm refuses these too:");
+	page_put(page, PAGE_HEADING, "Behavior that AWS rejects or might reject");
+	page_put(page, PAGE_PARAGRAPH,
+	    "The rehearsal relied on the following behavior. To make localhsm as strict as "
+	    "AWS, run 'localhsm set strict on'.");
 	for (size_t i = 0; i < leniencies->count; i++) {
 		const struct met_guess *met = &leniencies->at[i];
 
 		page_say(page, "%s", met->text);
 		/* Earlier releases stored a phrase instead of a sentence. */
 		if (met->leniency)
-			page_say(page, "%s %s", strcmp(met->text, met->leniency->what) == 0 ? "" : ".",
+			page_say(page, "%s %s",
+			    strcmp(met->text, met->leniency->what) == 0 ? "" : ".",
 			    met->leniency->aws);
 		if (met->count > 0)
 			page_say(page, " (%zu %s)", COUNTED(met->count, "command"));
@@ -32,10 +34,11 @@ static void put_leniencies(struct page *page, const struct met_list *leniencies)
 
 static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 {
-	page_say(page, "To check on the real service");
+	page_say(page, "Assumptions to confirm on AWS");
 	page_end_block(page, PAGE_HEADING);
 	if (rehearsal->guesses.count == 0) {
-		page_say(page, "The commands met no guess of localhsm.");
+		page_say(
+		    page, "The commands didn't rely on any unconfirmed assumptions about AWS.");
 		page_end_block(page, PAGE_PARAGRAPH);
 		return;
 	}
@@ -43,7 +46,7 @@ static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 	page_end_block(page, PAGE_PARAGRAPH);
 	for (size_t i = 0; i < rehearsal->guesses.count; i++) {
 		if (rehearsal->guesses.at[i].is_refusal) {
-			page_say(page, "localhsm guesses the wording of this error: ");
+			page_say(page, "AWS might word this error message differently: ");
 			page_quote(page, rehearsal->guesses.at[i].text);
 		} else {
 			page_say(page, "%s", rehearsal->guesses.at[i].text);
@@ -68,12 +71,18 @@ static void format_span(int64_t microseconds, char text[SPAN_MAX])
 static void put_subtitle(struct page *page, const struct rehearsal *rehearsal)
 {
 	const struct journal_report *report = &rehearsal->journal;
+	const size_t calls = rehearsal->n_library_calls;
 
 	page_say(page, "Simulated with localhsm since ");
 	say_time(page, report->began);
-	page_put(page, PAGE_NOTE, ": %zu %s, %zu refused.%s",
-	    COUNTED(report->n_commands, "command"), rehearsal->n_refused,
-	    report->is_on ? "" : " The journal is off, but keys are shown where they are now.");
+	page_say(page, ": %zu %s, %zu failed.", COUNTED(report->n_commands - calls, "command"),
+	    rehearsal->n_refused - calls);
+	if (calls > 0)
+		page_say(page, " %zu library %s failed.", COUNTED(calls, "call"));
+	if (!report->is_on)
+		page_say(page, " The journal is now turned off, so later commands are not listed, "
+			       "but the key locations are current.");
+	page_end_block(page, PAGE_NOTE);
 }
 
 static void put_estimates(struct page *page, const struct rehearsal *rehearsal)
@@ -82,13 +91,15 @@ static void put_estimates(struct page *page, const struct rehearsal *rehearsal)
 	char span[SPAN_MAX];
 
 	format_span(report->lasts, span);
-	page_say(page, "About %s on AWS, without the time that people need.", span);
+	page_say(page, "About %s on AWS, not including manual steps.", span);
 	page_fact(page, "Time");
 	if (rehearsal->options.has_price)
-		page_say(page, "%.2f for %.2f HSM hours at %g an hour, while the commands run.",
+		page_say(page,
+		    "%.2f for the %.2f HSM-hours used while the commands run, at %g per HSM-hour.",
 		    rehearsal->cost, report->hsm_hours, rehearsal->options.price);
 	else
-		page_say(page, "%.2f HSM hours while the commands run.", report->hsm_hours);
+		page_say(
+		    page, "%.2f HSM-hours are used while the commands run.", report->hsm_hours);
 	page_fact(page, "Cost");
 }
 
@@ -99,7 +110,7 @@ static void put_log_gap(struct page *page, const struct log_gap *gap)
 	if (!gap->exists)
 		return;
 	log_gap_describe(gap, "Session keys and read-only calls", &text);
-	page_say(page, "%s The journal has all commands.", bytes_text(&text));
+	page_say(page, "%s The journal still records every command.", bytes_text(&text));
 	page_fact(page, "Logs");
 	bytes_done(&text);
 }
@@ -110,16 +121,15 @@ static void put_doubts(struct page *page, const struct rehearsal *rehearsal)
 
 	if (leniencies > 0) {
 		page_say(page,
-		    "localhsm accepted %zu %s that AWS refuses or may refuse, listed in the "
-		    "details.",
-		    COUNTED(leniencies, "thing"));
-		page_fact(page, "Lenient");
+		    "localhsm allowed %zu %s that AWS rejects or might reject. See the details.",
+		    leniencies, plural(leniencies, "type of operation", "types of operations"));
+		page_fact(page, "Might fail");
 	}
 	if (rehearsal->guesses.count == 0)
 		return;
-	page_say(page, "The rehearsal relied on %zu %s about AWS, listed in the details.",
-	    rehearsal->guesses.count, plural(rehearsal->guesses.count, "guess", "guesses"));
-	page_fact(page, "To check");
+	page_say(page, "The rehearsal relied on %zu unconfirmed %s about AWS. See the details.",
+	    COUNTED(rehearsal->guesses.count, "assumption"));
+	page_fact(page, "Assumptions");
 }
 
 void rehearsal_write_page(
@@ -128,9 +138,9 @@ void rehearsal_write_page(
 	const struct movement *movement = &rehearsal->movement;
 	struct page page;
 
-	page_begin(&page, medium, "Report of the rehearsal", out);
+	page_begin(&page, medium, "Rehearsal report", out);
 	put_subtitle(&page, rehearsal);
-	rehearsal_put_verdict(&page, movement);
+	rehearsal_put_verdict(&page, rehearsal);
 	rehearsal_put_flow(&page, movement, false);
 	rehearsal_put_loss_fact(&page, movement);
 	rehearsal_put_key_facts(&page, movement);

@@ -34,7 +34,8 @@ static enum page_tone find_tone(const struct movement *movement)
 {
 	bool is_clean = movement->gaps == 0 && movement->presumed == 0 &&
 			movement->n_downgrades == 0 && movement->counts[OUTCOME_LEFT_OVER] == 0 &&
-			movement->n_losses == 0 && !find_shortfall(movement).to;
+			movement->n_losses == 0 && !movement->signed_with_twin_keys &&
+			!find_shortfall(movement).to;
 
 	switch (movement->verdict) {
 	case VERDICT_KEYS_LEFT:
@@ -55,51 +56,61 @@ static enum page_tone find_tone(const struct movement *movement)
 									       : PAGE_NEUTRAL;
 }
 
+/* Sentences share one paragraph, so each but the first needs a space in front of it. */
+static struct page *next_sentence(struct page *page)
+{
+	page_say(page, "%s", page->block.len > 0 ? " " : "");
+	return page;
+}
+
 static void say_result(struct page *page, const struct movement *movement)
 {
-	size_t moved = movement->counts[OUTCOME_MOVED], left = movement->counts[OUTCOME_LEFT];
-	size_t left_over = movement->counts[OUTCOME_LEFT_OVER];
-	size_t unknown = movement->counts[OUTCOME_UNKNOWN];
-	struct shortfall shortfall = find_shortfall(movement);
+	const size_t source_only = movement->counts[OUTCOME_LEFT] - movement->n_elsewhere;
+	const size_t unknown = movement->counts[OUTCOME_UNKNOWN];
+	const struct shortfall shortfall = find_shortfall(movement);
 
 	if (movement->verdict == VERDICT_ALL_MOVED)
-		page_say(page, "No key was left behind or lost.");
-	else
-		page_say(page, "%zu %s moved.", moved, plural(moved, "key", "keys"));
-	if (left > 0)
-		page_say(page,
-		    " Do not retire the source while applications need the %s left there.",
-		    plural(left, "key", "keys"));
+		page_say(page, "No keys were lost, and none exists only on the source.");
+	if (movement->counts[OUTCOME_DELETED] > 0)
+		page_say(next_sentence(page),
+		    "A deleted key can be recovered only if a backup still contains it.");
+	if (source_only > 0)
+		page_say(next_sentence(page), "%s",
+		    plural(source_only,
+			"Don't delete the source cluster while you still need the key that wasn't "
+			"migrated.",
+			"Don't delete the source cluster while you still need the keys that "
+			"weren't migrated."));
 	if (unknown > 0)
-		page_say(page, " The lists do not show whether a destination had %zu %s already.",
-		    unknown, plural(unknown, "key", "keys"));
+		page_say(next_sentence(page),
+		    "For %zu %s, the inventory doesn't show whether the destination already has a "
+		    "copy.",
+		    COUNTED(unknown, "key"));
 	if (shortfall.to)
-		page_say(page, " The destinations differ: %s has only %zu of the %zu keys of %s.",
+		page_say(next_sentence(page),
+		    "The destinations don't all have the same keys: %s has only %zu of the %zu "
+		    "keys from %s.",
 		    shortfall.to->id, shortfall.has, shortfall.from->n_keys, shortfall.from->id);
-	if (movement->n_downgrades > 0)
-		page_say(page, " Protection was lowered.");
-	if (left_over > 0)
-		page_say(page, " %zu transport %s left over.", left_over,
-		    plural(left_over, "key is", "keys are"));
 }
 
 static void say_explanation(struct page *page, const struct movement *movement)
 {
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
-		page_say(page, "An earlier release began it. Run 'localhsm set journal off' and "
-			       "'localhsm set journal on', then rehearse again.");
-		return;
+		page_say(page, "An earlier version of localhsm started this journal. Run 'localhsm "
+			       "set journal off' and "
+			       "'localhsm set journal on', and then repeat the rehearsal.");
+		break;
 	case VERDICT_NO_MIGRATION:
 		page_say(page, "%s",
 		    movement->counts[OUTCOME_ARRIVED] > 0
-			? "No key moved from a cluster. The report cannot see which keys stayed "
-			  "outside."
-			: "No key has a new copy in another cluster or in KMS, and no cluster has "
-			  "a new HSM type.");
+			? "No keys were migrated from a cluster. This report can't tell whether "
+			  "the external source has other keys."
+			: "The journal shows no migration: no key was copied to another cluster "
+			  "or to KMS, and no cluster changed its HSM type.");
 		break;
 	case VERDICT_ROLLED_BACK:
-		page_say(page, "The cluster has its old HSM type again.");
+		page_say(page, "The cluster is back on its original HSM type.");
 		break;
 	case VERDICT_RUNNING:
 		page_say(page, "Run the report again when the cluster is ACTIVE.");
@@ -112,43 +123,87 @@ static void say_explanation(struct page *page, const struct movement *movement)
 		say_result(page, movement);
 		break;
 	}
-	if (movement->n_undone > 0)
-		page_say(page, " %zu %s made and later removed.", movement->n_undone,
-		    plural(movement->n_undone, "copy of a key was", "copies of keys were"));
 }
 
-void rehearsal_put_verdict(struct page *page, const struct movement *movement)
+static void say_caveats(struct page *page, const struct movement *movement)
 {
+	const size_t leftover = movement->counts[OUTCOME_LEFT_OVER];
+
+	if (leftover > 0)
+		page_say(next_sentence(page), "%zu temporary transport %s not deleted.", leftover,
+		    plural(leftover, "key was", "keys were"));
+	if (movement->n_undone > 0)
+		page_say(next_sentence(page), "%zu %s created and later deleted.",
+		    movement->n_undone,
+		    plural(movement->n_undone, "copy of a key was", "copies of keys were"));
+	if (movement->gaps > 0)
+		page_say(next_sentence(page),
+		    "The inventory has %zu %s with missing data, so the real cluster might have "
+		    "keys that this report doesn't count.",
+		    COUNTED(movement->gaps, "item"));
+	if (movement->presumed & 1U << PRESUMED_COVERAGE)
+		page_say(next_sentence(page), "Some users or keys are inconsistent across the real "
+					      "cluster's HSMs, which the twin doesn't reproduce. "
+					      "The real migration might lose those users or keys.");
+	if (movement->signed_with_twin_keys)
+		page_say(next_sentence(page), "This rehearsal signed with the twin's dummy signing "
+					      "keys. In the real migration, users must sign with "
+					      "their own private keys to approve operations, log "
+					      "in with MFA, or register a signing key.");
+}
+
+/* True if there is nothing to say about keys, as when the journal recorded an application's tests.
+ */
+static bool is_without_migration(const struct movement *movement)
+{
+	return movement->verdict == VERDICT_NO_MIGRATION && movement->n_keys == 0 &&
+	       movement->n_undone == 0 && movement->n_downgrades == 0 && movement->n_losses == 0;
+}
+
+static void write_failures(const struct rehearsal *rehearsal, struct bytes *out)
+{
+	const size_t calls = rehearsal->n_library_calls, commands = rehearsal->n_refused - calls;
+
+	if (commands > 0 && calls > 0)
+		bytes_append_format(out, "%zu %s and %zu library %s failed.",
+		    COUNTED(commands, "command"), COUNTED(calls, "call"));
+	else if (calls > 0)
+		bytes_append_format(out, "%zu library %s failed.", COUNTED(calls, "call"));
+	else if (commands > 0)
+		bytes_append_format(out, "%zu %s failed.", COUNTED(commands, "command"));
+	else
+		bytes_append_text(out, "No commands or library calls failed.");
+}
+
+void rehearsal_put_verdict(struct page *page, const struct rehearsal *rehearsal)
+{
+	const struct movement *movement = &rehearsal->movement;
 	struct bytes headline = BYTES_INIT;
 
-	movement_headline(movement, &headline);
-	page_say(page, "%s", bytes_text(&headline));
+	if (is_without_migration(movement))
+		write_failures(rehearsal, &headline);
+	else
+		movement_headline(movement, &headline);
+	page_say_visible(page, bytes_text(&headline));
 	page->block.failed = page->block.failed || bytes_failed(&headline);
 	bytes_done(&headline);
 	page_banner(page, find_tone(movement));
 	say_explanation(page, movement);
-	if (movement->gaps > 0)
-		page_say(page,
-		    " The twin has %zu %s, so the real cluster may have keys that this report does "
-		    "not count.",
-		    movement->gaps, plural(movement->gaps, "gap", "gaps"));
-	if (movement->presumed & 1U << PRESUMED_COVERAGE)
-		page_say(page,
-		    " The real HSMs disagree about users or keys, and the twin's do not. "
-		    "On AWS, these may be lost.");
-	page_end_block(page, PAGE_PARAGRAPH);
+	say_caveats(page, movement);
+	if (page->block.len > 0 || page->block.failed)
+		page_end_block(page, PAGE_PARAGRAPH);
 	page_end_banner(page);
 }
 
 /* The picture */
 
 static const struct page_flow_edge outcome_edges[] = {
-    [OUTCOME_DELETED] = {.label = "deleted", .to = "no copy in a cluster or KMS", .tone = PAGE_BAD},
-    [OUTCOME_LEFT] = {.label = "left behind", .to = "in no destination", .tone = PAGE_BAD},
-    [OUTCOME_MOVED] = {.label = "moved", .to = "see the details", .tone = PAGE_GOOD},
-    [OUTCOME_ARRIVED] = {.label = "arrived", .to = "see the details", .tone = PAGE_GOOD},
+    [OUTCOME_DELETED] = {.label = "deleted", .to = "no remaining copy", .tone = PAGE_BAD},
+    [OUTCOME_LEFT] = {.label = "not migrated", .to = "no destination", .tone = PAGE_BAD},
+    [OUTCOME_MOVED] = {.label = "migrated", .to = "see the details", .tone = PAGE_GOOD},
+    [OUTCOME_ARRIVED] = {.label = "imported", .to = "see the details", .tone = PAGE_GOOD},
     [OUTCOME_UNKNOWN] = {.label = "unknown",
-	.to = "perhaps in a destination",
+	.to = "possibly on a destination",
 	.tone = PAGE_WARNING},
 };
 
@@ -159,7 +214,7 @@ static void describe(const struct movement_site *site, enum hsm_type type, char 
 		    site->presumed & 1U << PRESUMED_TYPE ? "type unknown" : hsm_type_name(type),
 		    site->presumed & 1U << PRESUMED_MODE ? "mode unknown"
 							 : cluster_mode_name(site->mode),
-		    site->presumed & 1U << PRESUMED_REGION ? "region unknown" : site->region,
+		    site->presumed & 1U << PRESUMED_REGION ? "Region unknown" : site->region,
 		    site->is_deleted ? ", deleted" : "");
 }
 
@@ -173,7 +228,7 @@ static struct page_flow_edge make_edge(
 	struct page_flow_edge edge = outcome_edges[flow->outcome];
 
 	edge.count = flow->count;
-	edge.from = flow->from ? flow->from->id : "outside";
+	edge.from = flow->from ? flow->from->id : "external source";
 	edge.from_note = notes->from;
 	edge.to_note = notes->to;
 	if (flow->from) {
@@ -220,7 +275,7 @@ static void put_sums(struct page *page, const struct movement *movement)
 	    from, sizeof(from), "%zu %s", n_sources, plural(n_sources, "cluster", "clusters"));
 	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
 		edges[i] = outcome_edges[order[i]];
-		edges[i].from = order[i] == OUTCOME_ARRIVED ? "outside" : from;
+		edges[i].from = order[i] == OUTCOME_ARRIVED ? "external source" : from;
 		edges[i].count = movement->counts[order[i]];
 	}
 	page_flow(page, edges, ARRAY_LENGTH(order) - (movement->counts[OUTCOME_UNKNOWN] == 0));
@@ -240,7 +295,7 @@ void rehearsal_put_flow(struct page *page, const struct movement *movement, bool
 	bool fits = rehearsal_flow_rows(movement) <= FLOW_ROWS_MAX;
 
 	if (in_details && !fits)
-		page_put(page, PAGE_HEADING, "Flow of keys");
+		page_put(page, PAGE_HEADING, "Where the keys went");
 	if (in_details != fits)
 		put_all_flows(page, movement);
 	else if (!in_details)

@@ -10,30 +10,33 @@ static void say_backups(struct page *page, const struct movement_site *site)
 	size_t lost = way->n_gone - way->n_in_backups;
 
 	if (site->is_deleted)
-		page_say(page, "%s is deleted.", site->id);
+		page_say(page, "%s was deleted.", site->id);
 	else
 		page_say(page, "%s no longer has %zu of its keys.", site->id, way->n_gone);
 	if (way->n_in_backups == 0) {
-		page_say(page, " No backup has %s.",
-		    site->is_deleted ? "its keys" : plural(lost, "it", "them"));
+		page_say(page, " No backup contains the deleted %s.", plural(lost, "key", "keys"));
 		return;
 	}
-	page_say(page, " The way back is a new cluster from %s, ", way->backup_id);
 	if (way->backup_until != 0) {
-		page_say(page, "which is kept until ");
+		page_say(page,
+		    " To roll back, create a cluster from %s before that backup expires at ",
+		    way->backup_id);
 		say_time(page, way->backup_until);
+		page_say(page, ".");
 	} else {
-		page_say(page, "which is kept until you delete it");
+		page_say(page,
+		    " To roll back, create a cluster from %s, which is kept until you delete it.",
+		    way->backup_id);
 	}
-	page_say(page, ".");
 	if (way->presumes_contents)
-		page_say(page, " It is unknown which keys the real backup holds.");
+		page_say(page, " The inventory doesn't show which keys the real backup contains.");
 	if (way->presumes_retention)
-		page_say(page, " Its real retention is unknown.");
+		page_say(page, " The expiration time assumes the default backup retention period.");
 	if (way->n_backups > 1)
-		page_say(page, " Some of the keys are only in other backups.");
+		page_say(page, " Some of the deleted keys are only in other backups.");
 	if (lost > 0)
-		page_say(page, " %zu %s in no backup.", lost, plural(lost, "key is", "keys are"));
+		page_say(
+		    page, " %zu %s not in any backup.", lost, plural(lost, "key is", "keys are"));
 }
 
 static void say_way(struct page *page, const struct movement_site *site)
@@ -44,25 +47,25 @@ static void say_way(struct page *page, const struct movement_site *site)
 		break;
 	case WAY_IN_PLACE:
 		page_say(page,
-		    "The rollback deadline of %s is 24 hours after its migration begins (here ",
+		    "You can roll back %s for 24 hours after its migration starts (in this "
+		    "rehearsal, until ",
 		    site->id);
 		say_time(page, site->way_back.rollback_until);
-		page_say(page, "). A rollback loses the changes made since the migration.");
+		page_say(page, "). A rollback discards all changes made since the migration.");
 		break;
 	case WAY_EXPIRED:
 		page_say(page,
-		    "%s can no longer be rolled back: that needs the backup from before its "
-		    "migration, "
-		    "and a request within 24 hours (here by ",
+		    "%s can no longer be rolled back. A rollback requires the pre-migration "
+		    "backup and must start within 24 hours (in this rehearsal, by ",
 		    site->id);
 		say_time(page, site->way_back.rollback_until);
 		page_say(page, ").");
 		break;
 	case WAY_SOURCE:
 		page_say(page,
-		    "Point the clients at %s again. There is no deadline while it keeps its keys. "
-		    "Keys "
-		    "made later in a destination are not there.",
+		    "Point your clients back at %s. You can do this at any time while that "
+		    "cluster still has its keys. It won't have keys that you create on a "
+		    "destination.",
 		    site->id);
 		break;
 	case WAY_BACKUP:
@@ -81,7 +84,7 @@ static void say_site(struct page *page, const struct movement_site *site)
 	page_say(page, "%s", movement_way_back(site) < WAY_BACKUP ? " " : "");
 	say_backups(page, site);
 	if (site->is_source && !site->is_deleted && site->way_back.n_gone < site->n_keys)
-		page_say(page, " It still serves its other keys.");
+		page_say(page, " Its other keys are still usable.");
 }
 
 void rehearsal_put_way_back(struct page *page, const struct movement *movement, bool in_details)
@@ -103,7 +106,7 @@ void rehearsal_put_way_back(struct page *page, const struct movement *movement, 
 			page_end_block(page, PAGE_ITEM);
 	}
 	if (shown < count)
-		page_say(page, " The details have %zu more %s.", count - shown,
+		page_say(page, " The details cover %zu more %s.", count - shown,
 		    plural(count - shown, "cluster", "clusters"));
 	if (!in_details)
 		page_fact(page, "Rollback");

@@ -1,0 +1,82 @@
+/*
+ * Detects whether a rehearsal signed with the dummy signing keys of a twin. Those keys are all in
+ * one directory, so the rehearsal could approve and register unattended. The real migration can't.
+ */
+#include "base/text.h"
+#include "lab/rehearsal/movement/private.h"
+#include "localhsm/journal.h"
+#include "partition/audit-names.h"
+
+#include <string.h>
+
+static bool needs_signature(const struct journal_change *change)
+{
+	static const int opcodes[] = {
+	    AUDIT_APPROVE_TOKEN, AUDIT_REGISTER_PUBLIC_KEY, AUDIT_REGISTER_MFA};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(opcodes); i++) {
+		if (strcmp(change->what, audit_opcode_change(opcodes[i])) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool has_signed_change(
+    const struct journal_change *changes, size_t count, const char *cluster_id)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(changes[i].cluster_id, cluster_id) == 0 && needs_signature(&changes[i]))
+			return true;
+	}
+	return false;
+}
+
+/* A login changes nothing, so only its command line shows that it used MFA. */
+static bool is_mfa_login(const struct journal_command *command)
+{
+	return command->status == 0 && starts_with(command->line, "login ") &&
+	       strstr(command->line, " mfa-token-sign");
+}
+
+static bool signed_on(const struct journal_report *journal, const char *cluster_id)
+{
+	for (size_t i = 0; i < journal->n_commands; i++) {
+		const struct journal_command *command = &journal->commands[i];
+
+		if (is_mfa_login(command) ||
+		    has_signed_change(command->changes, command->n_changes, cluster_id))
+			return true;
+	}
+	return has_signed_change(journal->others, journal->n_others, cluster_id);
+}
+
+/* Both lists have a space after each key, and may be NULL. */
+static bool share_a_key(const char *keys, const char *others)
+{
+	for (const char *end; keys && others && (end = strchr(keys, ' ')); keys = end + 1) {
+		if (memmem(others, strlen(others), keys, (size_t)(end - keys)))
+			return true;
+	}
+	return false;
+}
+
+/* True for a twin with signing keys, and for a cluster where a user has registered one of them. */
+static bool has_twin_key(const struct movement *movement, size_t site)
+{
+	const struct site_facts *facts = movement->survey->facts;
+
+	for (size_t i = 0; i < movement->n_sites; i++) {
+		if (facts[i].twin &&
+		    share_a_key(facts[i].last.signing_keys, facts[site].last.signing_keys))
+			return true;
+	}
+	return false;
+}
+
+void movement_find_twin_signatures(struct movement *movement, const struct journal_report *journal)
+{
+	for (size_t i = 0; i < movement->n_sites; i++) {
+		if (has_twin_key(movement, i) && signed_on(journal, movement->sites[i].id))
+			movement->signed_with_twin_keys = true;
+	}
+}
