@@ -33,15 +33,15 @@ static const struct option_spec options[] = {
 	{
 	    .type = OPTION_PATH,
 	    .metavar = "DIRECTORY",
-	    .help = "Directory with the lists, as written by the collect script",
+	    .help = "Directory that contains the inventory, as saved by the collect script",
 	    .flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	},
     [OPT_PASSWORD] =
 	{
 	    .name = "password",
 	    .type = OPTION_SECRET,
-	    .help = "Password for users who are not listed in --credentials. The default is "
-		    "LOCALHSM_ADMIN_PASSWORD",
+	    .help = "Password for users who are not in the --credentials file. The default is the "
+		    "value of LOCALHSM_ADMIN_PASSWORD",
 	},
     [OPT_CREDENTIALS] =
 	{
@@ -55,7 +55,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Copy the clusters whose lists are saved in a directory", "twin lists --password Passw0rd!"},
+    {"Create twins of the clusters in a saved inventory", "twin lists --password Passw0rd!"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -143,9 +143,10 @@ static void warn_of_gaps(struct command_context *context, const struct lists *tw
 	if (gaps == 0)
 		return;
 	(void)snprintf(text, sizeof(text),
-	    "The twin is incomplete: it has %zu %s. A rehearsal may pass here and fail on the real "
-	    "clusters. See \"%s\" in the answer",
-	    COUNTED(gaps, "gap"), is_text ? "Gaps" : "differences");
+	    "The twin is incomplete, because the inventory has %zu %s with missing data. A "
+	    "rehearsal might pass on the twin but fail on the real cluster. For details, see "
+	    "\"%s\" in the output",
+	    COUNTED(gaps, "item"), is_text ? "Missing data" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
 		const struct lists_note *note = &twin->notes[i];
@@ -211,7 +212,7 @@ static void start_journal(struct command_context *context, struct estate *estate
 	if (estate_journal_start(estate, movement_begin, &err) == 0)
 		return;
 	error_after_change(&err);
-	error_prefix(&err, "The estate has no journal");
+	error_prefix(&err, "The twin was created, but the journal couldn't be started");
 	context_warn(context, err.text);
 }
 
@@ -233,7 +234,7 @@ static int make(struct command_context *context, const struct args *args, struct
 		rc = twin_write(&lab, twin, err);
 	}
 	if (rc == ERR_INTERRUPTED)
-		rc = error_raise(err, ERR_LAB, "Interrupted. No cluster was made");
+		rc = error_raise(err, ERR_LAB, "Interrupted. No clusters were created");
 	if (rc == 0) {
 		warn_of_gaps(context, twin, output_is_text(args));
 		start_journal(context, app->host.estate);
@@ -268,41 +269,46 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_twin = {
     .path = "twin",
-    .summary = "Create local copies of real clusters from their user and key lists",
+    .summary = "Create local replicas of real clusters, with dummy keys, from an inventory",
     .description =
-	"Reads lists that were saved from real clusters, and creates local clusters with the same "
-	"HSM type and mode, HSMs with their ids and addresses, users with their roles, keys with "
-	"their references, attributes, owners and sharees, quorum values, trust anchors for "
-	"clients, and backups. Key material and passwords are new. Scripts and runbooks for the "
-	"real clusters run here unchanged.\n\n"
-	"The script collect in the directory share/localhsm of the installation writes such lists "
-	"on a real client host, with read-only commands. To make them by hand, save the answers "
-	"of 'aws cloudhsmv2 describe-clusters' and 'describe-backups' in a directory. In a "
-	"subdirectory named after the cluster id, save those of 'user list', 'cluster hsm-info', "
-	"'quorum token-sign list-quorum-values' and, for hsm2m.medium, 'cluster mtls "
-	"list-trust-anchors'. Then run 'key list --verbose --max-items 20000' as each crypto "
-	"user, and save it there as <username>.json. Without --max-items the answer has only 10 "
-	"keys.\n\n"
-	"A file may have several answers with other text between them. twin reads logs of "
-	"terminals and CI jobs, answers of SSM and Ansible, text and YAML of AWS CLI, and UTF-16. "
-	"From Client SDK 3 it reads listUsers, findAllKeys, findKey, getKeyInfo, getAttribute and "
-	"getMValue: save the commands with their answers, or name each file after the key's "
-	"handle.\n\n"
-	"The answer begins with complete. It is false, and a warning says so, if there is a gap: a "
-	"list with fewer keys than its total_key_count, a crypto user without a list, a file "
-	"without usable data, a key that the HSMs refuse. The clusters are still created. "
-	"differences lists the gaps first, and then what was presumed or skipped, each with its "
-	"reason. No list shows what a backup holds: here it has the users and keys of its "
-	"cluster.\n\n"
-	"The estate keeps what the lists showed, so that compare, plan and report can tell it from "
-	"what the twin made up. That includes the enforcement of mutual TLS and the key stores of "
-	"KMS, which the twin itself does not have.\n\n"
-	"Real clusters with one certificate, or made from one another's backups, are clones here "
-	"too. "
-	"Users who are registered for a second factor or a quorum get new RSA keys: user-keys is "
-	"the directory of the private keys, <cluster id>/<username>.pem.\n\n"
-	"From then on the estate has a journal, which report shows after a rehearsal.\n\n"
-	"If a step fails, no cluster is made, and the configuration stays as it is.",
+	"Reads an inventory of real clusters and creates a twin of each: a local replica with "
+	"dummy keys. A twin has the same HSM type, mode, HSM IDs, IP addresses, users, quorum "
+	"values, trust anchors, and backups as the real cluster. Its keys have the same "
+	"references, attributes, owners, and shared users. Only the key material and the "
+	"passwords are new, so scripts that were written for the real cluster run unchanged "
+	"on the twin.\n\n"
+	"To save an inventory, run the collect script on a client host of the real cluster. "
+	"The script is installed in share/localhsm and uses only read-only commands; see "
+	"localhsm-lists(7). To save an inventory manually, put the output of 'aws cloudhsmv2 "
+	"describe-clusters' and 'describe-backups' in a directory. In a subdirectory named "
+	"after the cluster ID, put the output of 'user list', 'cluster hsm-info', and 'quorum "
+	"token-sign list-quorum-values'. For hsm2m.medium, add the output of 'cluster mtls "
+	"list-trust-anchors' and 'cluster mtls get-enforcement'. Then run 'key list --verbose "
+	"--max-items 20000' as each crypto user, and save the output in the same subdirectory "
+	"as <username>.json. Without --max-items, 'key list' returns only 10 keys.\n\n"
+	"A file can contain the output of several commands, mixed with other text. The twin "
+	"command reads terminal and CI logs, SSM and Ansible output, the AWS CLI's text and "
+	"YAML formats, and UTF-16 files. It also reads the output of the Client SDK 3 "
+	"commands listUsers, findAllKeys, findKey, getKeyInfo, getAttribute, and getMValue. "
+	"Save each of those commands together with its output, or name each file after the "
+	"key handle.\n\n"
+	"If the inventory is missing data, the clusters are still created, but the command "
+	"prints a warning and sets the 'complete' field to false. For example, data is "
+	"missing if a key list is shorter than its total_key_count, a crypto user's keys "
+	"weren't listed, a file can't be parsed, or the simulated HSMs reject a key. The "
+	"'differences' field lists the missing data first, followed by everything that was "
+	"assumed or skipped. An inventory doesn't show the contents of a backup, so each of "
+	"the twin's backups contains the cluster's current users and keys.\n\n"
+	"localhsm records what the inventory showed, so that the compare, plan, and report "
+	"commands can distinguish real values from assumed ones. The record includes mutual "
+	"TLS enforcement and KMS custom key stores, which the twin doesn't reproduce.\n\n"
+	"If two real clusters have the same cluster certificate, or one was restored from the "
+	"other's backup, their twins are clones too. Each user who has registered a key for "
+	"MFA or quorum approval gets a dummy RSA signing key. The private keys are saved as "
+	"<cluster-id>/<username>.pem in the directory that the 'user-keys' field shows.\n\n"
+	"This command also starts the journal, which records later commands for 'localhsm "
+	"report'. If any step fails, no clusters are created and the client configuration is "
+	"unchanged.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,
@@ -310,7 +316,7 @@ const struct command command_twin = {
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
-    .progress = "Reading the lists",
+    .progress = "Reading the inventory",
     /* Needs nothing beforehand: the lists are read before anything is opened. */
     .run = run,
 };

@@ -64,7 +64,8 @@ const char *lists_name_clusters(const struct lists *lists, struct bytes *ids)
 	for (size_t i = 0; i < lists->n_clusters && i < LISTED_MAX; i++) {
 		const char *id = lists->clusters[i].cluster_id;
 
-		bytes_append_format(ids, "%s%s", i > 0 ? ", " : "", *id ? id : "one without an id");
+		bytes_append_format(
+		    ids, "%s%s", i > 0 ? ", " : "", *id ? id : "a cluster without an ID");
 	}
 	bytes_append_text(ids, lists->n_clusters > LISTED_MAX ? " and more" : "");
 	return bytes_text(ids);
@@ -109,11 +110,12 @@ static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const 
 
 	if (strcmp(state, hsm_state_name(HSM_DELETE_IN_PROGRESS)) == 0 ||
 	    strcmp(state, hsm_state_name(HSM_DELETED)) == 0) {
-		lists_note(lists, cluster, id, "it is %s, and was left out", state);
+		lists_note(lists, cluster, id, "the HSM's state is %s, so it was skipped", state);
 		return;
 	}
 	if (state[0] != '\0' && strcmp(state, hsm_state_name(HSM_ACTIVE)) != 0)
-		lists_note(lists, cluster, id, "it is %s; here it is ACTIVE", state);
+		lists_note(lists, cluster, id,
+		    "the HSM's state is %s, but it is ACTIVE in the twin", state);
 	hsm = POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 	hsm->state = strcmp(state, hsm_state_name(HSM_CREATE_IN_PROGRESS)) == 0
 			 ? HSM_CREATE_IN_PROGRESS
@@ -200,13 +202,16 @@ static void note_members(
 	}
 	if (cluster->created == 0)
 		lists_note(lists, cluster, "CreateTimestamp",
-		    "no list shows it; the present time is presumed");
+		    "the inventory doesn't show when the cluster was created, so localhsm assumes "
+		    "the current time");
 	if (cluster->retention_days == 0)
 		lists_note(lists, cluster, "BackupRetentionPolicy",
-		    "no list shows it; the default is presumed");
+		    "the inventory doesn't show the backup retention period, so localhsm assumes "
+		    "the default");
 	if (json_member(object, "State") &&
 	    strcmp(json_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
-		lists_note(lists, cluster, "State", "the cluster is %s; here it is ACTIVE",
+		lists_note(lists, cluster, "State",
+		    "the cluster's state is %s, but the twin is ACTIVE",
 		    json_text(object, "State"));
 }
 
@@ -220,7 +225,8 @@ static void take_network_type(
 	cluster->evidence->has_network_type = cluster->is_dual_stack || strcmp(type, "IPV4") == 0;
 	if (*type && !cluster->evidence->has_network_type)
 		lists_note(lists, cluster, "NetworkType",
-		    "this version does not know its value; here the cluster has only IPv4");
+		    "this version of localhsm doesn't recognize the cluster's network type, so "
+		    "the twin uses only IPv4");
 }
 
 static void fill_cluster(
@@ -280,7 +286,7 @@ void lists_take_cluster(struct lists *lists, const struct json *object)
 			    "localhsm used the first description");
 	} else if (!is_serving(state)) {
 		lists_note(
-		    lists, NULL, id, "it is %s: the twin has only clusters that serve", state);
+		    lists, NULL, id, "the cluster was skipped because its state is %s", state);
 		if (strcmp(state, cluster_state_name(CLUSTER_DELETED)) != 0)
 			lists_add_text(lists, &lists->idle, &lists->n_idle, id);
 		else
@@ -341,10 +347,13 @@ static void add_backup(
 	*backup = read_backup(lists, cluster, object);
 	if (backup->created == 0)
 		lists_note(lists, cluster, id,
-		    "the list does not show when it was made; the present time is presumed");
+		    "the inventory doesn't show when the backup was created, so localhsm assumes "
+		    "the current time");
 	if (type[0] != '\0' && strcmp(type, hsm_type_name(cluster->type)) != 0)
 		lists_note(lists, cluster, id,
-		    "it is a backup of %s; here it has the cluster's type", type);
+		    "the backup is for HSM type %s, but in the twin it has the cluster's current "
+		    "HSM type",
+		    type);
 }
 
 void lists_take_backup(struct lists *lists, const struct json *object)
@@ -357,11 +366,12 @@ void lists_take_backup(struct lists *lists, const struct json *object)
 		lists_gap(lists, cluster, id[0] != '\0' ? id : "a backup",
 		    "the backup was ignored because its ID or state can't be parsed");
 	else if (strcmp(state, backup_state_name(BACKUP_READY)) != 0)
-		lists_note(lists, cluster, id, "it is %s: the twin has only backups that are READY",
-		    state);
+		lists_note(lists, cluster, id,
+		    "the backup was skipped because its state is %s, not READY", state);
 	else if (!cluster)
 		lists_note(lists, NULL, id,
-		    "it is a backup of the cluster %s, of which there is no list", cluster_id);
+		    "the backup was skipped because its cluster, %s, is not in the inventory",
+		    cluster_id);
 	else
 		add_backup(lists, cluster, id, object);
 	if (cluster && is_id(id))

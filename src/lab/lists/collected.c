@@ -24,12 +24,19 @@ void lists_take_origin(struct lists_source *source, const struct json *origin)
 		cluster->listed_at = date;
 }
 
-/* collect has worded these alike in all releases. Any other reason is a failure. */
+/*
+ * Classifies an entry of gaps.json by its wording. Saved inventories come from every released
+ * version of collect, so phrases can be added here but never removed. Any other reason is a
+ * failure.
+ */
 static enum gap_cause cause_of(const char *reason)
 {
-	static const char *const choices[] = {"because the credentials have no line for that user",
-	    "and --signing-keys has no key for it", "KMS has changed the password",
-	    "KMS may have changed the password"};
+	static const char *const choices[] = {"no credentials were specified for this user",
+	    "the --signing-keys directory has no private key", "KMS has changed the password",
+	    "KMS may have changed the password",
+	    /* Version 0.4.0 and earlier */
+	    "because the credentials have no line for that user",
+	    "and --signing-keys has no key for it"};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(choices); i++) {
 		if (strstr(reason, choices[i]))

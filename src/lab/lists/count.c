@@ -325,26 +325,29 @@ static void check_user(
 	if (census->is_admin_whole) {
 		census->cluster->evidence->relies_on_admin = true;
 		lists_note(census->lists, census->cluster, name,
-		    "no list is known to be this user's, who is presumed to own no other keys: an "
-		    "admin's list has just the keys that the crypto users listed, secret or "
-		    "private ones among them");
+		    "this user's keys weren't listed. localhsm assumes that the user owns no "
+		    "other keys, because an admin's key list shows exactly the keys that the "
+		    "other crypto users listed, including secret or private keys");
 		return;
 	}
 	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
 	if (!user->is_unlisted) {
 		lists_note(census->lists, census->cluster, name,
-		    "%zu lists of keys fit several users; one is presumed to be this user's",
+		    "%zu key lists could each belong to more than one user, so localhsm assumes "
+		    "that one of them is this user's list",
 		    tally->candidates);
 		return;
 	}
 	if (strcmp(user->name, KMS_USER) == 0)
 		lists_gap(census->lists, census->cluster, name,
-		    "no list counts all keys of this user, so some may be missing. While a key "
-		    "store is connected, only KMS has its password");
+		    "the inventory has no complete key list for this user, so some keys might be "
+		    "missing. While a custom key store is connected, only KMS knows this user's "
+		    "password");
 	else
 		lists_gap(census->lists, census->cluster, name,
-		    "no list counts all keys of this user, so some may be missing. Save the whole "
-		    "answer of the user's 'key list --verbose', without --filter, as %s.json",
+		    "the inventory has no complete key list for this user, so some keys might be "
+		    "missing. Run 'key list --verbose' as this user, without --filter, and save "
+		    "the complete output as %s.json",
 		    user->name);
 	lists_mark_keys_of(census->lists, user->name);
 	lists_mark_cause(census->lists, GAP_UNCOLLECTED);

@@ -87,7 +87,8 @@ static int load_entry(
 		    "The directory contains more than 200000 files or 2 GiB of data. Specify a "
 		    "directory that contains only the inventory");
 	else if (entry[0] == '.')
-		lists_note(loader->lists, NULL, name, "it is hidden, and was not read");
+		lists_note(
+		    loader->lists, NULL, name, "this entry was skipped because it is hidden");
 	else if (stat(path, &folder.status) != 0)
 		rc = report_unreadable(loader->lists, path, name, err);
 	else if (S_ISREG(folder.status.st_mode))

@@ -25,18 +25,23 @@ static const struct {
 				  "the file to a directory named after the cluster ID, and save "
 				  "the 'describe-clusters' output for the cluster's Region"},
     [FINDING_SHORT_LIST] = {true,
-	"a list has fewer entries than its header says. Save the output again"},
-    [FINDING_UNKNOWN_JSON] = {false, "JSON that is no known list was skipped"},
+	"the output has fewer entries than its header reports. Save the output again"},
+    [FINDING_UNKNOWN_JSON] = {false,
+	"the file contains JSON that localhsm doesn't recognize, which was skipped"},
     [FINDING_UNEVEN_WRAP] = {true,
 	"some strings were split across lines of different widths. localhsm joined the lines, but "
 	"the strings might have lost spaces or gained extra text"},
-    [FINDING_WRAPPED_VALUE] = {false, "a value has several lines; a terminal is presumed to have "
-				      "wrapped it, and they were joined"},
-    [FINDING_MASKED] = {false, "a label has ***, [MASKED] or U+FFFD, so a log may have replaced a "
-			       "part of it; it was taken as it is"},
-    [FINDING_WINDOWS_1252] = {false, "it has text that is not Unicode; Windows-1252 is presumed"},
+    [FINDING_WRAPPED_VALUE] = {false,
+	"a value spans several lines. localhsm assumes that a terminal wrapped the value, and "
+	"joined the lines"},
+    [FINDING_MASKED] = {false,
+	"a key label contains ***, [MASKED], or U+FFFD, so a logging system might have replaced "
+	"part of it. localhsm used the label unchanged"},
+    [FINDING_WINDOWS_1252] = {false,
+	"the file is not valid Unicode, so localhsm assumes that it is encoded in Windows-1252"},
     [FINDING_ZONE] = {false,
-	"text output does not show the zone of a subnet without an HSM; the next zone is presumed"},
+	"the AWS CLI's text format doesn't show the Availability Zone of a subnet that has no "
+	"HSM, so localhsm assumes the next zone"},
 };
 
 static const struct {

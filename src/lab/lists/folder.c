@@ -114,8 +114,8 @@ static void presume_folder(struct lists_reader *reader, const char *path)
 	folder->path = path;
 	memcpy(folder->cluster_id, cluster->cluster_id, sizeof(folder->cluster_id));
 	lists_note(reader->lists, cluster, "cluster",
-	    "the directory %.*s has no id; its lists are presumed to be of this cluster, the only "
-	    "one without others",
+	    "the name of the directory %.*s has no cluster ID. localhsm assumes that its files "
+	    "belong to this cluster, because every other cluster has its own files",
 	    (int)file_directory_length(path), path);
 }
 

@@ -89,7 +89,7 @@ static bool check_key(
 		return false;
 	}
 	if (!key_view_flag(&key->view, ATTR_TOKEN)) {
-		lists_note(lists, cluster, name, "it is a session key, and was left out");
+		lists_note(lists, cluster, name, "the key was skipped because it is a session key");
 		return false;
 	}
 	if (key->has_conflict)
@@ -97,11 +97,14 @@ static bool check_key(
 		    "the inventory files disagree about this key, so localhsm used only one of its "
 		    "descriptions. Remove outdated files and files from other clusters");
 	if (key->is_inconsistent)
-		lists_note(lists, cluster, name, "HSMs disagree about it; here they all have it");
+		lists_note(lists, cluster, name,
+		    "the key is inconsistent across the real cluster's HSMs, but every HSM in the "
+		    "twin has the same copy");
 	else if (strcmp(key->view.label, "inconsistent") == 0)
 		lists_note(lists, cluster, name,
-		    "its label is taken to be 'inconsistent'. If 'key list --filter "
-		    "attr.label=inconsistent' does not find it, the HSMs disagree about its label");
+		    "localhsm assumes that the key's label is literally 'inconsistent'. If 'key "
+		    "list --filter attr.label=inconsistent' doesn't find the key, its label "
+		    "differs across the HSMs");
 	return true;
 }
 
@@ -119,8 +122,8 @@ static void note_absent(
 		return;
 	(OPTIONAL_ATTRIBUTES & ATTRIBUTE_BIT(attribute) ? lists_note : lists_gap)(lists, cluster,
 	    key_attribute_name(attribute),
-	    "the lists have no value of this attribute for %zu of %zu keys, first for %s; "
-	    "the default of a new key is presumed",
+	    "the inventory is missing this attribute for %zu of %zu keys, starting with %s, so "
+	    "localhsm assumes the default value for a new key",
 	    count, cluster->n_keys, first);
 	lists_mark_cause(lists, GAP_PRESUMED);
 }

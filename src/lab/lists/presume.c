@@ -18,13 +18,14 @@ static void presume_user(struct lists *lists, struct listed_cluster *cluster, co
 static void presume_users(struct lists *lists, struct listed_cluster *cluster)
 {
 	static const char has_keys[] =
-	    "no list shows this user, who has keys here; it was made as a crypto user";
+	    "this user owns or shares keys but is missing from the user list, so localhsm assumes "
+	    "a crypto user";
 	bool has_admin = false;
 
 	if (!cluster->evidence->has_users)
 		lists_gap_presumed(lists, cluster, "users",
-		    "no file has the whole answer of 'user list', so users and their keys may be "
-		    "missing");
+		    "the inventory doesn't have the complete 'user list' output, so some users "
+		    "and their keys might be missing");
 	for (size_t i = 0; i < cluster->n_users; i++)
 		has_admin = has_admin || cluster->users[i].role == ROLE_ADMIN;
 	for (size_t i = 0; i < cluster->n_keys; i++) {
@@ -37,7 +38,8 @@ static void presume_users(struct lists *lists, struct listed_cluster *cluster)
 	}
 	if (!has_admin)
 		presume_user(lists, cluster, "admin", ROLE_ADMIN,
-		    "no list shows an admin; this one was made");
+		    "the inventory doesn't show any admins, so localhsm assumes that this admin "
+		    "exists");
 }
 
 static void presume_hardware(struct lists *lists, struct listed_cluster *cluster)
@@ -46,16 +48,17 @@ static void presume_hardware(struct lists *lists, struct listed_cluster *cluster
 
 	if (!evidence->is_described)
 		lists_gap_presumed(lists, cluster, "cluster",
-		    "no answer of 'describe-clusters' shows it; its HSMs get new ids and "
-		    "addresses");
+		    "the cluster is missing from the 'describe-clusters' output, so the twin's "
+		    "HSMs get new IDs and IP addresses");
 	if (!evidence->has_type)
 		lists_gap_presumed(lists, cluster, "HSM type",
-		    "no list shows one that this version knows; %s is presumed",
+		    "the inventory doesn't show an HSM type that localhsm recognizes, so localhsm "
+		    "assumes %s",
 		    hsm_type_name(cluster->type));
 	if (!evidence->has_mode && hsm_type_has_mode(cluster->type, CLUSTER_MODE_NON_FIPS))
 		lists_gap_presumed(lists, cluster, "mode",
-		    "no list shows one that this version knows; %s is presumed. Save the answer of "
-		    "'cluster hsm-info'",
+		    "the inventory doesn't show a cluster mode that localhsm recognizes, so "
+		    "localhsm assumes %s. Add the output of 'cluster hsm-info' to the inventory",
 		    cluster_mode_name(cluster->mode));
 	if (cluster->n_hsms > 0) {
 		if (evidence->n_serials > cluster->n_hsms)
@@ -66,10 +69,12 @@ static void presume_hardware(struct lists *lists, struct listed_cluster *cluster
 		return;
 	}
 	if (evidence->n_serials == 0)
-		lists_gap_presumed(lists, cluster, "HSMs", "the lists show none; one was made");
+		lists_gap_presumed(lists, cluster, "HSMs",
+		    "the inventory doesn't show any HSMs, so the twin has one HSM with a new ID");
 	else if (evidence->is_described)
 		lists_gap_presumed(lists, cluster, "HSMs",
-		    "only 'cluster hsm-info' shows them; they get new ids and addresses");
+		    "the HSMs appear only in the 'cluster hsm-info' output, so the twin's HSMs "
+		    "get new IDs and IP addresses");
 	for (size_t i = 0; i == 0 || i < evidence->n_serials; i++)
 		POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 }
@@ -88,7 +93,9 @@ static void find_region(struct lists *lists, struct listed_cluster *cluster)
 		return;
 	}
 	lists_copy(estate_region_at(0), cluster->region, sizeof(cluster->region));
-	lists_note(lists, cluster, "region", "no list shows it; %s is presumed", cluster->region);
+	lists_note(lists, cluster, "region",
+	    "the inventory doesn't show the cluster's Region, so localhsm assumes %s",
+	    cluster->region);
 }
 
 static void presume_policies(struct lists *lists, const struct listed_cluster *cluster)
@@ -100,14 +107,15 @@ static void presume_policies(struct lists *lists, const struct listed_cluster *c
 		approvers += cluster->users[i].role == ROLE_ADMIN && cluster->users[i].quorum;
 	if ((cluster->evidence->quorum_services & needed) != needed) {
 		(approvers >= QUORUM_MIN ? lists_gap : lists_note)(lists, cluster, "quorum values",
-		    "no file has the answer of 'quorum token-sign list-quorum-values', or of "
-		    "getMValue 3 and 4; a missing quorum is presumed to be off");
+		    "the inventory is missing the output of 'quorum token-sign "
+		    "list-quorum-values' (or getMValue 3 and 4 in Client SDK 3), so localhsm "
+		    "assumes that the missing quorums are turned off");
 		lists_mark_cause(lists, GAP_PRESUMED);
 	}
 	if (!cluster->evidence->has_anchors && cluster->type != HSM_TYPE_HSM1_MEDIUM)
 		lists_note(lists, cluster, "trust anchors",
-		    "no file has the answer of 'cluster mtls list-trust-anchors'; none are "
-		    "presumed");
+		    "the inventory is missing the output of 'cluster mtls list-trust-anchors', so "
+		    "localhsm assumes that there are no trust anchors");
 }
 
 /* The twin leaves these out, so that a rehearsal needs no real certificate and no key store. */
@@ -115,16 +123,21 @@ static void note_bindings(struct lists *lists, const struct listed_cluster *clus
 {
 	if (!(cluster->shown & SHOWN_MTLS))
 		lists_note(lists, cluster, "mutual TLS",
-		    "no file has the answer of 'cluster mtls get-enforcement', so it is unknown "
-		    "whether the cluster enforces it");
+		    "the inventory is missing the output of 'cluster mtls get-enforcement', so "
+		    "localhsm can't tell whether the cluster enforces mutual TLS");
 	else if (cluster->mtls_level != MTLS_NONE)
-		lists_note(lists, cluster, "mutual TLS",
-		    "%s it; the twin takes clients without a certificate",
-		    cluster->mtls_level == MTLS_CLUSTER ? "the cluster enforces"
-							: "some HSMs enforce");
+		lists_note(lists, cluster, "mutual TLS", "%s",
+		    cluster->mtls_level == MTLS_CLUSTER
+			? "the real cluster enforces mutual TLS, but the twin accepts clients "
+			  "without a certificate"
+			: "some of the real cluster's HSMs "
+			  "enforce mutual TLS, but the twin "
+			  "accepts clients without a "
+			  "certificate");
 	for (size_t i = 0; i < cluster->n_key_stores; i++)
 		lists_note(lists, cluster, cluster->key_stores[i].id,
-		    "this key store of KMS is bound to the cluster; the twin has no key stores");
+		    "this KMS custom key store uses the real cluster, but the twin doesn't "
+		    "include key stores");
 }
 
 static bool shows_quorum(const struct listed_cluster *cluster)
@@ -178,14 +191,14 @@ void lists_presume(struct lists *lists, struct listed_cluster *cluster)
 	note_bindings(lists, cluster);
 	if (cluster->n_backups > 0)
 		lists_note_backups(lists, cluster,
-		    "no list shows what a backup holds; each is presumed to hold the users and "
-		    "keys that the cluster has now");
+		    "an inventory doesn't show the contents of backups, so localhsm assumes that "
+		    "each backup contains the cluster's current users and keys");
 	for (size_t i = 0; i < cluster->evidence->n_folders; i++) {
 		const char *folder = cluster->evidence->folders[i];
 
 		if (!lists_user_of_path(cluster, folder))
 			lists_note(lists, cluster, folder,
-			    "this directory is not named after a cluster; its lists are presumed "
-			    "to be of the only one");
+			    "this directory is not named after a cluster ID, so localhsm assumes "
+			    "that its files belong to the only cluster in the inventory");
 	}
 }

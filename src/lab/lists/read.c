@@ -17,7 +17,8 @@ static void check_paging(
 		    command);
 	else if (paging->continued)
 		lists_note(lists, NULL, paging->continued,
-		    "it has a NextToken; all pages of '%s' up to the last are presumed to be there",
+		    "the output has a NextToken, so localhsm assumes that the inventory includes "
+		    "every page of the '%s' output",
 		    command);
 }
 
@@ -42,8 +43,9 @@ static void finish(const struct lists_reader *reader)
 	lists->has_backups =
 	    reader->backups.has_last || (backups > 0 && !reader->backups.continued);
 	if (lists->n_clusters > 0 && backups == 0 && !reader->backups.has_last)
-		lists_note_backups(
-		    lists, NULL, "no file has the answer of 'describe-backups'; none are presumed");
+		lists_note_backups(lists, NULL,
+		    "the inventory is missing the output of 'describe-backups', so localhsm "
+		    "assumes that there are no backups");
 	lists_find_orphaned_stores(reader);
 	lists_find_clones(lists);
 }

@@ -323,8 +323,8 @@ void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)
 	each_group(lists, cluster, by_file, resolve_file);
 	if (cluster->evidence->numbered_file)
 		lists_note(lists, cluster, cluster->evidence->numbered_file,
-		    "it shows no command; the number in the name of such a file is presumed to be "
-		    "the key's handle, or the user's id");
+		    "the file doesn't include the command that produced it, so localhsm assumes "
+		    "that the number in the file name is the key handle or user ID");
 	for (size_t i = 0; i < count; i++) {
 		const struct sdk3_answer *answer = &cluster->evidence->answers[i];
 

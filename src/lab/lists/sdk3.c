@@ -132,7 +132,8 @@ static void end_users(
 
 	if (evidence->sdk3_users > 0 && evidence->sdk3_users != count)
 		lists_note(lists, cluster, "users",
-		    "HSMs disagree about their number; here each HSM has all of them");
+		    "the real cluster's HSMs have different numbers of users, but every HSM in "
+		    "the twin has all of the users");
 	evidence->sdk3_users = count;
 	evidence->has_users = true;
 	/* A list that is cut off does not show that its HSM lacks a user. */

@@ -122,13 +122,16 @@ static void note_user(struct lists *lists, const struct listed_cluster *cluster,
 {
 	if (lacks_members(object))
 		lists_note(lists, cluster, what,
-		    "the list lacks 'locked' or 'mfa'; what is missing is presumed to be off");
+		    "the 'user list' output is missing this user's 'locked' or 'mfa' field, so "
+		    "localhsm assumes that the missing setting is off");
 	if (is_inconsistent(object))
 		lists_note(lists, cluster, what,
-		    "HSMs disagree about it; here they all have it, and it is not locked");
+		    "the user is inconsistent across the real cluster's HSMs, but in the twin, "
+		    "the user is on every HSM and is not locked");
 	if (has_inconsistent_registration(object))
 		lists_note(lists, cluster, what,
-		    "HSMs disagree about its registration for MFA or quorum; here that is off");
+		    "the user's MFA or quorum registration differs across the real cluster's "
+		    "HSMs, so that registration is turned off in the twin");
 }
 
 void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
@@ -154,8 +157,8 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 		lists_gap(lists, cluster, what,
 		    "this version of localhsm doesn't recognize the role %s", role);
 	} else if (user.role == ROLE_NONE) {
-		lists_gap_presumed(
-		    lists, cluster, what, "the twin has no users of the role %s", role);
+		lists_gap_presumed(lists, cluster, what,
+		    "the user's role is reported as '%s', which a twin can't reproduce", role);
 		if (lists_copy_username(name, kept))
 			lists_add_text(lists, &cluster->evidence->two_roles,
 			    &cluster->evidence->n_two_roles, kept);
@@ -174,8 +177,9 @@ void lists_take_anchor(
 		lists, &cluster->anchors, &cluster->n_anchors, json_text(object, "certificate")) ||
 	    strcmp(json_text(object, "cluster-coverage"), inconsistent) != 0)
 		return;
-	lists_note(
-	    lists, cluster, "a trust anchor", "HSMs disagree about it; here they all have it");
+	lists_note(lists, cluster, "a trust anchor",
+	    "the trust anchor is missing from some of the real cluster's HSMs, but every HSM in "
+	    "the twin has it");
 	if (cluster->n_anchors <= 64)
 		cluster->evidence->torn_anchors |= UINT64_C(1) << (cluster->n_anchors - 1);
 }

@@ -24,7 +24,9 @@ static void put_notes(struct page *page, const struct lists *twin, bool gaps)
 		if (note->is_gap != gaps)
 			continue;
 		if (count++ == 0)
-			page_put(page, PAGE_HEADING, "%s", gaps ? "Gaps" : "Presumed or skipped");
+			page_put(page, PAGE_HEADING, "%s",
+			    gaps ? "Missing data"
+				 : "Assumptions and differences from the real cluster");
 		if (twin->n_clusters > 1 && note->cluster_id[0] != '\0') {
 			page_quote(page, note->cluster_id);
 			page_say(page, ": ");
@@ -42,18 +44,24 @@ void twin_write_page(struct bytes *out, const struct lists *twin, const char *us
 	const size_t gaps = lists_count_gaps(twin, NULL);
 	struct page page;
 
-	page_begin(&page, medium, "Twin", out);
+	page_begin(&page, medium, "Cluster twin", out);
 	if (gaps == 0)
-		page_say(&page, "The twin is complete.");
+		page_say(&page, "The twin was created from a complete inventory.");
 	else
-		page_say(&page, "The twin is incomplete: it has %zu %s.", COUNTED(gaps, "gap"));
+		page_say(&page,
+		    "The twin was created, but it is incomplete: the inventory has %zu %s with "
+		    "missing data.",
+		    COUNTED(gaps, "item"));
 	page_banner(&page, gaps == 0 ? PAGE_GOOD : PAGE_WARNING);
+	page_put(&page, PAGE_PARAGRAPH,
+	    "The twin has the real cluster's IDs, users, and key attributes, but its key material "
+	    "and passwords are new.");
 	page_end_banner(&page);
 	for (size_t i = 0; i < twin->n_clusters; i++)
 		put_cluster(&page, &twin->clusters[i]);
 	if (user_keys) {
 		page_quote(&page, user_keys);
-		page_fact(&page, "Users' keys");
+		page_fact(&page, "Signing keys");
 	}
 	page_quote(&page, config);
 	page_fact(&page, "Config file");

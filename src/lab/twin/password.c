@@ -48,7 +48,8 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
 		return 0;
 	known = find_person(passwords, role, person.username);
 	if (known && strcmp(secret_text(&known->password), password) != 0)
-		return error_raise(err, ERR_LAB, "It gives a user a second password");
+		return error_raise(
+		    err, ERR_LAB, "The user already has a different password on an earlier line");
 	if (known)
 		return 0;
 	items = array_add(passwords->items, &passwords->count, sizeof(*items));
@@ -72,7 +73,7 @@ static int read_person(struct twin_passwords *passwords, char *line, struct erro
 	role = user_role_from_name(line);
 	if ((role != ROLE_ADMIN && role != ROLE_CRYPTO_USER) || colon == name || colon[0] != ':' ||
 	    colon[1] == '\0' || strchr(colon, '\r'))
-		return error_raise(err, ERR_LAB, "It is not of the form 'ROLE USERNAME:PASSWORD'");
+		return error_raise(err, ERR_LAB, "Expected the format 'ROLE USERNAME:PASSWORD'");
 	*colon = '\0';
 	return add_person(passwords, role, name, colon + 1, err);
 }
@@ -96,8 +97,9 @@ static int read_line(struct twin_passwords *passwords, char *line, bool is_utf16
 	if (*line == '\0' || *line == '#')
 		return 0;
 	if (is_utf16 && !is_ascii(line))
-		return error_raise(
-		    err, ERR_LAB, "It has characters beyond ASCII. Save the file as UTF-8");
+		return error_raise(err, ERR_LAB,
+		    "A UTF-16 credentials file can contain only ASCII characters. Save the "
+		    "file as UTF-8");
 	return read_person(passwords, line, err);
 }
 
@@ -175,14 +177,13 @@ static int give_passwords(
 		user->password = find_password(passwords, user);
 		if (!user->password)
 			return error_raisef(err, ERR_LAB,
-			    "There is no password for the user %s. Add the user to the file of "
-			    "--credentials, or "
-			    "give --password for all others",
+			    "No password was specified for user %s. Add the user to the "
+			    "--credentials file, or use --password to set a default for all users",
 			    user->name);
 		rc = user_password_check(user->password, err);
 		if (rc != 0)
-			return error_raisef(
-			    err, ERR_LAB, "The password of %s: %s", user->name, err->text);
+			return error_raisef(err, ERR_LAB,
+			    "The password for user %s is not valid: %s", user->name, err->text);
 	}
 	return rc;
 }
@@ -197,8 +198,8 @@ int twin_give_passwords(
 		(void)snprintf(name, sizeof(name), "user %s", passwords->items[i].username);
 		if (looks_decorated(&passwords->items[i].password))
 			lists_note(twin, NULL, name,
-			    "its line of the credentials has blanks, quotes or a comment that "
-			    "count as part of the password");
+			    "this user's line in the credentials file has spaces, quotes, or a "
+			    "comment, which are treated as part of the password");
 	}
 	for (size_t i = 0; rc == 0 && i < twin->n_clusters; i++)
 		rc = give_passwords(&twin->clusters[i], passwords, err);

@@ -108,11 +108,12 @@ class CollectTest(Case):
         refusal = """{ echo '{"error_code": 1, "data": "No \\"HSM\\""}'; exit 0; }"""
         for program, script, gap in (
                 ("cloudhsm-cli", f'[ "$1" != quorum ] || {refusal}', "list-quorum-values' failed: No"),
-                ("cloudhsm-cli", '[ "$1" != key ] || { cloudhsm-cli "$@" | head -n 20; exit; }', "alice failed"),
-                ("cloudhsm-cli", "exit 1", "the cluster did not answer"),
+                ("cloudhsm-cli", '[ "$1" != key ] || { cloudhsm-cli "$@" | head -n 20; exit; }',
+                 "alice: the command failed"),
+                ("cloudhsm-cli", "exit 1", "the cluster did not respond"),
                 ("cloudhsm-cli", "kill -KILL $COLLECT_PID", "did not finish"),
                 ("cp", 'case $1 in */keys.json) head -c 9 "$1" >"$2"; exit 1; esac', "did not finish"),
-                ("aws", "export AWS_REGION=eu-west-1", "check --region"),
+                ("aws", "export AWS_REGION=eu-west-1", "Check --region"),
                 ("aws", "echo expired >&2; exit 255", "backups.json: describe-backups failed: expired")):
             with self.subTest(script=script):
                 self.estate.restore()
@@ -124,25 +125,25 @@ class CollectTest(Case):
         first = self.keys()["matched_keys"][0]["key-reference"]
         self.wrap("cloudhsm-cli", SMALL_PAGES + f"""case $* in *--verbose*--starting-token*)
             cloudhsm-cli key delete --filter key-reference={first} >&2; cloudhsm-cli {GENERATE} late >&2; esac""")
-        self.assertGap(self.collect("new"), "alice changed while it was read", "new")
+        self.assertGap(self.collect("new"), "alice: the key list changed", "new")
         self.assertEqual(self.keys("new")["listed_by"], ["bob"])
 
     def test_token_that_repeats(self):
         self.wrap("cloudhsm-cli", '[ "$1" != key ] || set -- key list --verbose --max-items 1')
-        self.assertGap(self.collect("new"), "fewer keys than it counts", "new")
+        self.assertGap(self.collect("new"), "fewer keys than its reported total", "new")
         self.assertEqual((self.keys("new")["returned_key_count"], self.keys("new")["total_key_count"]), (2, 3))
 
     def test_a_line_for_an_unknown_user_is_a_gap_only_if_it_may_be_a_slip(self):
         stale = f"admin officer:{PASSWORD}\n"
-        self.assertGap(self.collect("new", people=ALICE + BOB + stale), "the credentials name an unknown admin", "new")
+        self.assertGap(self.collect("new", people=ALICE + BOB + stale), "(admin) that doesn't exist", "new")
         self.assertWhole(self.collect("new", people=ALICE + BOB + ADMIN + stale), "new")
 
     def test_missing_user(self):
         self.assertGap(self.collect(people=ALICE + ADMIN), "only an admin saw 1 of the keys")
         self.assertEqual(self.files(), self.before)
-        self.assertGap(self.collect("new", ALICE), "bob is missing", "new")
+        self.assertGap(self.collect("new", ALICE), "bob: no credentials", "new")
         self.estate.ask("key", "delete", "--filter", "attr.label=payroll0", as_user=lab.ALICE)
-        self.assertGap(self.collect("new", ALICE), "bob is missing", "new")
+        self.assertGap(self.collect("new", ALICE), "bob: no credentials", "new")
         self.assertEqual(len(self.keys("new")["matched_keys"]), 2)
 
     def test_an_admins_list_stands_in_if_it_shows_its_width(self):
@@ -151,15 +152,15 @@ class CollectTest(Case):
                         .split(), as_user=lab.ALICE)
         result = self.collect(people=ALICE + BOB + ADMIN)
         self.assertWhole(result)
-        self.assertIn("note: carol has no line", result.stderr)
+        self.assertIn("note: no credentials were specified for carol", result.stderr)
         twin = self.twin()
         self.assertTrue(twin["complete"])
-        self.assertEqual([each["what"] for each in twin["differences"] if "an admin's list" in each["reason"]],
+        self.assertEqual([each["what"] for each in twin["differences"] if "admin's key list" in each["reason"]],
                          ["user carol"])
         for number, (lister, only) in enumerate((("admin", "class=public-key"), ("admin", "class=secret-key"),
                                                  ("*", "class=public-key"), ("*", "label=none"))):
             self.wrap("cloudhsm-cli", f'case $CLOUDHSM_ROLE-$1 in {lister}-key) set -- "$@" --filter attr.{only}; esac')
-            self.assertGap(self.collect(f"new{number}", ADMIN + ALICE + BOB), "carol is missing", f"new{number}")
+            self.assertGap(self.collect(f"new{number}", ADMIN + ALICE + BOB), "carol: no credentials", f"new{number}")
             self.assertEqual(self.marks(f"new{number}"), ["carol"])
             self.assertIs(self.keys(f"new{number}")["admin_list_is_whole"], False)
 
@@ -182,8 +183,8 @@ class CollectTest(Case):
         self.estate.run("lose-hsm", "--mend", check=True)
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         result = self.collect("new", ALICE + BOB + "crypto-user carol:mistaken\n")
-        self.assertGap(result, "carol failed, and user list shows that some HSMs lack the user", "new")
-        self.assertGap(result, "bob was not asked for, because the user is locked", "new")
+        self.assertGap(result, "carol: the command failed, and the user is missing", "new")
+        self.assertGap(result, "bob: the user is locked", "new")
         self.assertNotIn("check the password", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice", b"carol"])
 
@@ -192,7 +193,7 @@ class CollectTest(Case):
         self.wrap("aws", NO_KMS)
         result = self.collect()
         self.assertWhole(result)
-        self.assertIn("The key stores of KMS are unknown", result.stderr)
+        self.assertIn("won't include KMS custom key stores", result.stderr)
         self.assertFalse(os.path.exists(self.estate.path("lists/key-stores.json")))
 
     def test_kmsuser_without_a_key_store_logs_in_each_time(self):
@@ -205,7 +206,7 @@ class CollectTest(Case):
         self.estate.write("state", "")
         result = self.collect(people=people)
         self.assertWhole(result)
-        self.assertIn("would try kmsuser again", result.stderr)
+        self.assertIn("might log in as kmsuser again", result.stderr)
 
     def test_two_regions(self):
         other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
@@ -244,7 +245,7 @@ class CollectTest(Case):
             twin = self.twin("run")
             self.assertEqual({each["cluster-id"]: (each["keys"], each["complete"]) for each in twin["clusters"]},
                              {self.cluster: (4, True), other: (0, True)})
-            self.assertEqual("source/cluster/ has no id" in str(twin["differences"]), is_presumed)
+            self.assertEqual("source/cluster/ has no cluster ID" in str(twin["differences"]), is_presumed)
             self.estate.write("run/source/cluster/origin.json", '{"collect-origin": {}}')
 
     def test_kms_keys(self):
@@ -279,9 +280,9 @@ class CollectTest(Case):
         self.assertIn(f"({32 * 'a'}): {dict(zip(*labels))['payroll1']}", str(self.load("masked/kms-keys.json")))
         for message in ("AccessDeniedException in DescribeKey", "no route"):
             self.wrap("aws", f'[ "$2" != describe-key ] || {{ echo {message} >&2; exit 255; }}')
-            self.assertGap(self.collect("--kms eu-west-1 lists"), "kms-keys.json: not all keys could be read")
+            self.assertGap(self.collect("--kms eu-west-1 lists"), "kms-keys.json: some KMS keys could not")
         self.assertEqual(self.load("lists/kms-keys.json")["kms-keys"], saved)
-        self.assertGap(self.collect(), "kms-keys.json: not all keys could be read")
+        self.assertGap(self.collect(), "kms-keys.json: some KMS keys could not")
 
     def test_twin_reads_credentials_alike(self):
         both = "# ours\r\n\r\n  " + ALICE.replace(" ", " \t") + ALICE.replace("alice", "ALICE") + BOB.rstrip()
@@ -304,10 +305,10 @@ class CollectTest(Case):
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         result = self.collect(f"--cluster-id {self.cluster} --cluster-id {other} new",
                               2 * "crypto-user alice:mistaken\n" + BOB)
-        self.assertGap(result, "alice failed: Incorrect authentication credentials", "new")
+        self.assertGap(result, "alice: the command failed: Incorrect authentication credentials", "new")
         self.assertIn("lock the user out", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
-        self.assertGap(self.collect(f"--cluster-id {self.cluster} new"), "alice was not asked for", "new")
+        self.assertGap(self.collect(f"--cluster-id {self.cluster} new"), "alice: the login was skipped", "new")
         self.assertEqual([gap["cluster-id"] for gap in self.load("new/gaps.json")["collect-gaps"]], [other])
 
     def test_a_nightly_job_does_not_repeat_a_rejected_login(self):
@@ -345,7 +346,7 @@ class CollectTest(Case):
             with self.subTest(script=script):
                 self.estate.shell("rm -f down")
                 self.wrap("cloudhsm-cli", script)
-                self.assertGap(self.collect(people=ALICE), "alice failed")
+                self.assertGap(self.collect(people=ALICE), "alice: the command failed")
                 self.assertEqual(os.path.exists(self.estate.path("state")), is_remembered)
 
     def test_log_lines_in_local_time(self):
@@ -365,7 +366,7 @@ class CollectTest(Case):
         for line in (PASSWORD, "crypto-user alice:another", "crypto-user bob:", (BOB + ADMIN).replace("\n", "\r")):
             result = self.collect(people=ALICE + line)
             self.assertEqual(result.status, 1)
-            self.assertIn("line 2 of the credentials", result.stderr)
+            self.assertIn("credentials, line 2", result.stderr)
             self.assertNotIn(PASSWORD, result.stderr)
         self.assertFalse(os.path.exists(self.estate.path("logins")))
 
@@ -374,7 +375,7 @@ class CollectTest(Case):
         self.wrap("aws", f"""env >new/environment; cp -r tmp new
             aws "$@" | sed 's/"BackupPolicy"/"PreCoPassword": "{PASSWORD}", &/'; exit""")
         result = self.collect("new", shell="sh -ax")
-        self.assertGap(result, "bob failed: the message contains the password", "new")
+        self.assertGap(result, "bob: the command failed: the error message is hidden", "new")
         self.assertNotIn(PASSWORD, result.stderr + "".join(self.files("new").values()))
 
     def test_mask(self):
@@ -382,8 +383,8 @@ class CollectTest(Case):
                                 "--tag-list", "Key=payroll,Value=alice")
         self.estate.newest_backup()
         result = self.collect("--mask new", ALICE)
-        self.assertGap(result, "user0002 is missing", "new")
-        self.assertIn("--mask leaves", result.stderr)
+        self.assertGap(result, "user0002: no credentials", "new")
+        self.assertIn("--mask doesn't hide", result.stderr)
         self.assertEqual(self.estate.shell("grep -rE 'alice|bob|payroll' new", check=False).stdout, "")
         self.assertEqual(self.keys("new")["listed_by"], ["user0001"])
         cluster, = self.load("new/clusters.json")["Clusters"]
@@ -402,20 +403,20 @@ class KeyStore(Case):
         self.estate.lab_command("apply", recipes.DECLARED_KMS)
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         for people in (ADMIN, ADMIN + KMS_USER):
-            self.assertGap(self.collect(people=people), "kmsuser was not asked for, because KMS has changed")
+            self.assertGap(self.collect(people=people), "kmsuser: KMS has changed")
             self.assertEqual(self.marks(), 2 * ["kmsuser"])
         self.assertEqual(self.load("lists/key-stores.json")["CustomKeyStores"][0]["CustomKeyStoreName"], "store")
-        self.assertIn("only KMS has its password", str(self.twin()["differences"]))
+        self.assertIn("only KMS knows", str(self.twin()["differences"]))
         self.assertNotIn(b"kmsuser", self.estate.read("logins"))
         self.wrap("aws", NO_KMS)
         for number, directory in enumerate(("lists", "lists", "other")):
             result = self.collect(directory, ADMIN + KMS_USER)
-            self.assertGap(result, "kmsuser failed", directory)
+            self.assertGap(result, "kmsuser: the command failed", directory)
             self.assertEqual(self.marks(directory), 2 * ["kmsuser"])
-            self.assertEqual("lock KMS out" in result.stderr.partition("kmsuser failed")[0], number == 0)
+            self.assertEqual("lock KMS out" in result.stderr.partition("kmsuser: the command failed")[0], number == 0)
         shutil.rmtree(self.estate.path("state"))
         self.wrap("aws", "export AWS_REGION=eu-west-1")
-        self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser failed in an earlier run")
+        self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser: the command failed in an earlier run")
         self.assertEqual(self.estate.read("logins").count(b"kmsuser"), 1)
 
 
@@ -446,7 +447,7 @@ class SecondFactor(Case):
         self.wrap("cloudhsm-cli", 'echo "$*" >>logins')
         self.wrap("openssl", 'echo "$*" >>logins; cat tmp/*/session/* >>logins; env >>logins')
         result = self.collect("--signing-keys keys lists", self.ALICE, shell="sh -ax")
-        self.assertGap(result, "bob is missing")
+        self.assertGap(result, "bob: no credentials")
         self.assertEqual((self.keys()["listed_by"], self.keys()["total_key_count"]), (["alice"], 1))
         self.assertEqual(self.load("lists/cluster/mtls-enforcement.json")["data"], {"mtls-enforcement-level": "none"})
         self.assertNotIn("$x", result.stderr + self.estate.read("logins").decode(errors="replace"))
@@ -458,11 +459,12 @@ class SecondFactor(Case):
 
     def test_failures(self):
         self.estate.shell("mkdir -p wrong broken && cp bob.key wrong/alice.pem && cp bob.pub broken/alice.pem")
-        for words, gap in (("", "--signing-keys has no key"), ("--signing-keys broken", "openssl cannot sign"),
-                           ("--signing-keys wrong", "alice failed: Incorrect authentication credentials")):
+        for words, gap in (("", "directory has no private key"), ("--signing-keys broken", "openssl cannot sign"),
+                           ("--signing-keys wrong", "alice: the command failed: Incorrect authentication credentials")):
             self.assertGap(self.collect(f"{words} lists", self.ALICE + BOB), gap)
         self.wrap("sleep", "exit 0")
-        for script, gap in ((f"exec {shutil.which('sleep')} 600", "wrote no token file"), ("exit 1", "alice failed")):
+        for script, gap in ((f"exec {shutil.which('sleep')} 600", "did not write an MFA token file"),
+                            ("exit 1", "alice: the command failed")):
             self.wrap("cloudhsm-cli", f'[ "$1" != interactive ] || {script}')
             self.assertGap(self.collect("--signing-keys keys lists", self.ALICE + BOB), gap)
 

@@ -111,7 +111,7 @@ class RoundTrip(LabTest):
         collected = self.collect(estate, "lists")
         twin, _ = self.twin_of(collected, "hsm2m-twin")
         refused = twin.run("localhsm", "twin", collected, "--password", PASSWORD)
-        self.assertRefused(refused, re.compile("There is a cluster .* in this estate already"))
+        self.assertRefused(refused, re.compile("already exists in this estate"))
 
 
 class EarlierKeys(LabTest):
@@ -149,7 +149,7 @@ class EarlierKeys(LabTest):
     def test_a_twin_that_fails_leaves_them_as_they_were(self):
         self.twin("other", check=True)
         self.estate.shell("mkdir both && mv second both/a && mv other both/b")
-        self.assertRefused(self.twin("both"), re.compile(f"There is a cluster {lists.NEW_CLUSTER}"))
+        self.assertRefused(self.twin("both"), re.compile(f"{lists.NEW_CLUSTER} already exists"))
         self.assertEqual(self.kept(), self.before)
 
 
@@ -216,7 +216,7 @@ class Forms(LabTest):
     def test_refusals(self):
         self.estate.write("people", "alice\n")
         self.assertRefused(self.twin("--credentials", "people"), re.compile("people: line 1: "))
-        self.assertRefused(self.estate.run("localhsm", "twin", "lists"), re.compile("There is no password for"))
+        self.assertRefused(self.estate.run("localhsm", "twin", "lists"), re.compile("No password was specified"))
         os.remove(self.estate.path("lists", "clusters.json"))
         self.assertRefused(self.twin(), re.compile("lists doesn't describe any clusters"))
         if self.estate.schema:

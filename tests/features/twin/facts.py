@@ -5,6 +5,7 @@ import base64
 
 import lab
 import lists
+import recipes
 from lab import ADMIN, ALICE, PASSWORD, LabTest
 
 BLUE, GREEN = "cluster-bbbbbbbbbbb", "cluster-ggggggggggg"
@@ -46,7 +47,7 @@ def cluster_files(cluster_id, keys, certificate=None, users=(), **files):
             "ClusterCertificate": f"-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n"}
     people = [lists.user("admin", "admin"), lists.user("alice", "crypto-user"), *users]
     files = {
-        "cluster": {"Clusters": [cluster]}, "users": answer(users=people),
+        "cluster": {"Clusters": [cluster]}, "users": answer(users=people), "anchors": answer(trust_anchors=[]),
         "values": answer(user=1, quorum=1, cluster=1), "enforcement": answer(**{"mtls-enforcement-level": "none"}),
         **{user["username"]: answer(matched_keys=[], total_key_count=0) for user in users},
         "alice": answer(matched_keys=keys, total_key_count=len(keys)), **files}
@@ -109,8 +110,12 @@ class Compare(TwinTest):
             # A generic secret of its length may be this key, unwrapped as another type.
             ("swapped", "unknown", "key", ""), ("swapped", "unknown", "key", ""),
             ("twice", "key", None, ""), ("imported", "unknown", "key", ""), ("short", "key", None, "key delete")])
-        for words in ("24 bits", "generic secret", "is a copy of key 0x0000000000000004"):
+        for words in ("24 bits", "generic secret", "same key material as key 0x0000000000000004"):
             self.assertIn(words, self.reasons())
+
+    def test_unlisted_mutual_tls_settings_are_unknown(self):
+        self.twin({**cluster_files(BLUE, []), **cluster_files(GREEN, [], anchors=None, enforcement=None)})
+        self.assertEqual(self.compare(), [(GREEN, "unknown", "trust-anchor", ""), (GREEN, "unknown", "mtls", "")])
 
     def test_generated_secrets_are_different_keys(self):
         self.pair([generic(1, "hmac", local=True), aes(2, "data", local=True)],
@@ -152,7 +157,7 @@ class Compare(TwinTest):
         self.assertEqual(self.compare(), [
             ("less", "unknown", "attribute", ""), ("less", "attribute", "sign", ""),
             ("none", "unknown", "material", ""), ("old client", "unknown", "attribute", ""), ("own", "key", None, "")])
-        self.assertIn("do not show derive, trusted", self.reasons())
+        self.assertIn("these key attributes: derive, trusted", self.reasons())
 
     def test_incomplete_lists_delete_nothing(self):
         short = answer(matched_keys=[aes(1, "both"), aes(2, "new")], total_key_count=3)
@@ -179,8 +184,8 @@ class Compare(TwinTest):
         self.pair([aes(1, "renamed")], [aes(11, "new name", 1), aes(12, "short", **{"key-length-bytes": 16})])
         self.forget_facts()
         self.assertEqual(self.compare(), [
-            (BLUE, "unknown", "facts", ""), (BLUE, "unknown", "quorum-value", ""), ("renamed", "unknown", "key", ""),
-            ("new name", "unknown", "key", ""), ("short", "key", None, "")])
+            (BLUE, "unknown", "facts", ""), ("renamed", "unknown", "key", ""), ("new name", "unknown", "key", ""),
+            ("short", "key", None, "")])
 
     def test_a_rehearsals_copies_are_the_same(self):
         self.twin(cluster_files(BLUE, [generic(1, "hmac"), aes(2, "less", derive=None)], values=None))
@@ -224,8 +229,8 @@ class Report(TwinTest):
         self.assertEqual([self.migration[name] for name in ("verdict", "complete", "unknown", "temporary")],
                          ["unknown", False, 1, 3])
         self.assertEqual([each["label"] for each in self.migration["lowered"]], ["alpha", "zulu"])
-        self.assertIn("It is unknown whether a destination has 1 of 4 keys", self.text)
-        self.assertIn("The twin made up its key material", self.text)
+        self.assertIn("3 of 4 keys were migrated. 1 key might exist only on the source.", self.text)
+        self.assertIn("The twin has dummy keys", self.text)
 
     def test_equal_references_of_clones_prove_no_generic_secret(self):
         self.pair([aes(1, "new"), generic(2, "hmac"), aes(3, "left", local=True)], [generic(2, "hmac", local=True)],
@@ -236,21 +241,39 @@ class Report(TwinTest):
         self.assertIn(("hmac", "unknown"), self.report())
         self.assertEqual([each["unknown"] for each in self.migration["twins"]], [["facts"]] * 2)
 
+    def test_signing_with_a_dummy_key_is_reported(self):
+        bob = lists.user("bob", "crypto-user")
+        registered = {**bob, "quorum": [{"strategy": "token-sign", "status": "enabled"}]}
+        self.twin(cluster_files(BLUE, [], users=[registered]))
+        other = self.estate.up("destination")["cluster-id"]
+        self.estate.make_users("bob", cluster=other)
+        recipes.make_user_keys(self.estate, "bob")
+        for is_dummy in False, True:
+            if is_dummy:
+                self.estate.shell(f"cp {self.estate.home}/user-keys/{BLUE}/bob.pem bob.key && "
+                                  "openssl pkey -in bob.key -pubout -out bob.pub")
+            with recipes.Registering(self.estate, other) as users:
+                users.quorum("bob", "crypto-user")
+            self.report()
+            self.assertEqual(self.migration.get("signed-with-twin-keys", False), is_dummy)
+            self.assertEqual("signed with the twin's dummy signing keys" in self.text, is_dummy)
+
     def test_presumed_protection_is_unknown(self):
         enforced = answer(**{"mtls-enforcement-level": "cluster"})
         made = self.twin({**cluster_files(BLUE, [aes(1, "kek", wrap=True, derive=None)], enforcement=enforced),
-                          **cluster_files(GREEN, [], enforcement=None, values=None)})
+                          **cluster_files(GREEN, [], anchors=None, enforcement=None, values=None)})
         self.assertEqual([each["cluster-id"] for each in made["differences"] if each["what"] == "mutual TLS"],
                          [BLUE, GREEN])
         self.estate.ask("user", "list", "--cluster-id", BLUE, as_user=ADMIN)
         self.move("kek")
         self.report()
         self.assertEqual({each["kind"]: each["detail"] for each in self.migration["lowered"]}, {
-            "usage": "sign=true, verify=true, derive=true from unknown",
-            "mtls": "cluster to none; presumed, the real value is unknown"})
+            "usage": "sign=true, verify=true, derive=true (original value unknown)",
+            "mtls": "enforcement level: from cluster to none "
+                    "(assumed, because the inventory doesn't show the real value)"})
         self.assertEqual({each["cluster-id"]: each["unknown"] for each in self.migration["twins"]},
                          {BLUE: ["attributes", "templates"], GREEN: ["quorum-values", "mtls"]})
-        self.assertIn("Unknown: quorum values; mTLS enforcement; some attributes of keys", self.text)
+        self.assertIn("show: quorum values; mutual TLS enforcement; some key attributes", self.text)
 
     def test_backups_and_hsms_may_lack_what_the_twin_has(self):
         backups = {"Backups": [{"BackupId": "backup-aaaaaaaaaaa", "BackupState": "READY", "ClusterId": BLUE}]}
@@ -259,8 +282,8 @@ class Report(TwinTest):
         self.estate.ask("key", "delete", "--filter", "attr.label=gone", as_user=ALICE)
         self.assertEqual(self.report(), [("gone", "deleted")])
         self.assertTrue(self.migration["keys"][0]["backup-presumed"])
-        self.assertIn("It is unknown which keys the real backup holds", self.text)
-        self.assertIn("The real HSMs disagree", self.text)
+        self.assertIn("doesn't show which keys the real backup contains", self.text)
+        self.assertIn("inconsistent across the real cluster's HSMs", self.text)
 
 
 if __name__ == "__main__":

@@ -119,14 +119,14 @@ class Lists(LabTest):
         }, {
             "first-page": (log(page[0]), "only 2 of the 5 keys"),
             "middle-page": (log(page[0], page[0], page[4]), "only 3 of the 5 keys"),
-            "one-user": (log(self.alice, self.alice), "user bob: no list counts"),
+            "one-user": (log(self.alice, self.alice), "user bob: the inventory has no complete key list"),
             "admin-sees-more": (log(self.alice, self.admin), "as the key's owner"),
             "admin-lacks-keys": (log(uncounted, narrow), "user bob"),
             "admin-first-page": (log(uncounted, admin_pages[0]), "user bob"),
             "collect-narrow": (log(merged(listed_by=["admin", "alice"], admin_list_is_whole=False)), "user bob"),
             "collect-admin": (log(merged(listed_by=["admin", "alice"])), "user bob"),
             "not-verbose": (log(listed(), self.bob), "key list --verbose"),
-            "filtered": (log(filtered, self.bob), "user alice: no list counts"),
+            "filtered": (log(filtered, self.bob), "user alice: the inventory has no complete key list"),
             "filter-shown": (log("$ cloudhsm-cli key list -v \\\n> --filter attr.key-type=aes\n", filtered),
                              "user alice"),
             "no-users": ({"log": self.alice + self.bob}, "'user list'"),
@@ -259,7 +259,7 @@ class Lists(LabTest):
                                f"{id_of('b')}.log": self.text.replace('"2 [FIPS', '"0 [non-FIPS')})
         self.assertEqual([each["mode"] for each in result.data["clusters"]], ["NON_FIPS", "FIPS"])
         self.assertEqual(gaps_of(result.data, "b"), "")
-        self.assertIn("FIPS is presumed", gaps_of(result.data, "c"))
+        self.assertIn("localhsm assumes FIPS", gaps_of(result.data, "c"))
         self.assertIn("clusters: the output ends with a NextToken", result.stderr)
         self.assertIn("stray/keys: localhsm can't tell which cluster", result.stderr)
 
@@ -289,7 +289,7 @@ class Lists(LabTest):
 
     def test_masked_label(self):
         _, result = self.twin({"log": self.text.replace('"lent"', '"***"')})
-        self.assertIn("a log may have replaced a part of it", result.stdout)
+        self.assertIn("might have replaced part of it", result.stdout)
 
     def test_des3_keys_have_parity(self):
         estate, _ = self.twin({"clusters": lists.clusters(), "keys": [

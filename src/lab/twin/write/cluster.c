@@ -274,7 +274,8 @@ static int keep_address(
 
 	if (rc == 0 && taken)
 		making->refusals->refuse(making->refusals->to, making->shape, ip,
-		    "another HSM of the estate has this address; the HSM got another one");
+		    "another HSM in this estate already uses this IP address, so the twin's HSM "
+		    "has a different address");
 	else if (rc == 0)
 		memcpy(row->ip, ip, sizeof(row->ip));
 	return rc;
@@ -327,7 +328,7 @@ static int add_hsms(struct cluster_making *making, struct error *err)
 	    making->estate->store, making->row.cluster_id, &subnets, &count, err);
 
 	if (rc == 0 && count == 0)
-		rc = error_raise(err, ERR_INTERNAL, "a cluster without subnets");
+		rc = error_raise(err, ERR_INTERNAL, "the cluster has no subnets");
 	for (size_t i = 0; rc == 0 && i < shape->n_hsms; i++)
 		rc = add_hsm(making, i, choose_subnet(subnets, count, shape->hsms[i].zone, i), err);
 	free(subnets);
@@ -400,7 +401,7 @@ static int inherit(
 	if (rc != 0)
 		return rc;
 	if (!found)
-		return error_raise(err, ERR_INTERNAL, "a clone of a cluster that is not there");
+		return error_raise(err, ERR_INTERNAL, "the cluster to be cloned doesn't exist");
 	rc = estate_inherit(&source, row, err);
 	cluster_row_done(&source);
 	return rc;
@@ -467,7 +468,9 @@ static int add(struct cluster_making *making, const char *clone_of, struct hsm_i
 
 	if (rc == 0 && found) {
 		cluster_row_done(&standing);
-		return error_raisef(err, ERR_LAB, "There is a cluster %s in this estate already",
+		return error_raisef(err, ERR_LAB,
+		    "Cluster %s already exists in this estate. To create the twin in a separate "
+		    "estate, set LOCALHSM_HOME and LOCALHSM_CLIENT to new directories",
 		    making->shape->cluster_id);
 	}
 	if (rc == 0)

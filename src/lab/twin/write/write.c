@@ -78,7 +78,7 @@ static void replace_unknown_region(struct lists *twin, struct listed_cluster *cl
 	if (estate_is_region(cluster->region))
 		return;
 	lists_note(twin, cluster, cluster->region,
-	    "this version does not know this region; the cluster is in %s", other);
+	    "this version of localhsm doesn't recognize this Region, so the twin is in %s", other);
 	memcpy(cluster->region, other, strlen(other) + 1);
 	cluster->shown &= ~(unsigned)SHOWN_REGION;
 }
@@ -179,9 +179,9 @@ static int make_at_once(struct making *making, struct error *err)
 	if (rc == 0 && file_draft_place(config, err) != 0) {
 		error_after_change(err);
 		rc = error_raisef(err, ERR_LAB,
-		    "%s. The clusters were made, and this client host is not configured for them. "
-		    "Run "
-		    "'configure-cli add-cluster' for each that 'localhsm status' shows",
+		    "%s. The clusters were created, but the client is not configured to use them. "
+		    "Run 'configure-cli add-cluster' for each cluster that 'localhsm status' "
+		    "shows",
 		    err->text);
 	} else if (rc != 0) {
 		file_draft_drop(config);
