@@ -174,13 +174,13 @@ class TableTest(Case):
 class LackTest(Case):
     def test_no_password_goes_to_a_history(self):
         self.become(Host("history"))
-        self.assertRegex(self.collect(status=1), r"user1 was not asked for.*\.cloudhsm_history")
+        self.assertRegex(self.collect(status=1), r"user1: MFA requires an interactive session.*\.cloudhsm_history")
         self.assertRegex(self.run_runbook("--preflight", status=1), r"would save the passwords .*\.cloudhsm_history")
         self.assertNotIn(b"login", self.estate.read(".cloudhsm_history"))
 
     def test_a_missing_pass_phrase_costs_no_login(self):
         self.become(Host(variables={"SIGNING_KEY_PASS_PHRASE": "wrong"}))
-        self.assertIn("user1 was not asked for, because its signing key needs a pass phrase", self.collect(status=1))
+        self.assertIn("user1: the user's private key requires a passphrase", self.collect(status=1))
         output = self.run_runbook("--preflight", status=1)
         self.assertRegex(output, r"user1 can't log in to the source. \S+user1.pem requires a passphrase")
         self.assertRegex(output, r"can't sign approvals with these keys.\n.*user0.pem requires a passphrase")
