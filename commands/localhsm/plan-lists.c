@@ -1,4 +1,4 @@
-/* Plans in a throw-away twin. */
+/* Plans from an inventory, by building a temporary twin of its clusters. */
 #include "commands/localhsm/plan-lists.h"
 
 #include "base/bytes.h"
@@ -17,14 +17,14 @@
 
 /* Nobody logs in. */
 #define PASSWORD "Thrown-away-1"
-/* More would not fit in an error. */
 
 int plan_check_clusters(const char *source, const char *destination, struct error *err)
 {
 	if (source && destination && strcmp(source, destination) == 0)
 		return error_raisef(err, ERR_USAGE,
 		    "--source-cluster-id and --destination-cluster-id name the same cluster. To "
-		    "change its HSM type in place, use --to cluster");
+		    "change a cluster's HSM type in place, use '--to cluster' instead of "
+		    "--destination-cluster-id");
 	return 0;
 }
 
@@ -53,12 +53,14 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 	}
 	if (count == 0)
 		rc = error_raisef(err, ERR_PLAN,
-		    "The lists show no users or keys of a source. Run collect for it, with "
-		    "--cluster-id. They name %s",
+		    "The inventory has no users or keys for a source cluster. Run the collect "
+		    "script with the source's ID in --cluster-id. The inventory mentions these "
+		    "clusters: %s",
 		    lists_name_clusters(lists, &ids));
 	else if (count > 1)
 		rc = error_raisef(err, ERR_USAGE,
-		    "the lists show %zu clusters, so --source-cluster-id must name one: %s",
+		    "the inventory contains %zu clusters, so you must specify one with "
+		    "--source-cluster-id: %s",
 		    lists->n_clusters, lists_name_clusters(lists, &ids));
 	bytes_done(&ids);
 	return rc;

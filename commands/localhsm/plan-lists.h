@@ -1,4 +1,4 @@
-/* plan --lists: a plan from lists of real clusters, without the user's estate. */
+/* plan --inventory: plans for real clusters, without using the user's estate. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
 

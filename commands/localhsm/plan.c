@@ -1,4 +1,4 @@
-/* plan: which keys and users of a cluster can move to a destination, and by which route. */
+/* The plan command: shows which keys and users can be migrated to a destination, and how. */
 #include "lab/plan.h"
 
 #include "base/guess.h"
@@ -12,6 +12,7 @@
 #include "commands/common/complete.h"
 #include "commands/localhsm/app.h"
 #include "commands/localhsm/cluster-choice.h"
+#include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
 #include "commands/localhsm/plan-lists.h"
 #include "commands/localhsm/plan-runbook.h"
@@ -22,11 +23,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A page with more rows has pushed its verdict off the terminal. */
-#define ROWS_IN_SIGHT 10
 #define WARNED_GAPS_MAX 5
 
 enum option {
+	OPT_INVENTORY,
 	OPT_LISTS,
 	OPT_SOURCE_CLUSTER_ID,
 	OPT_DESTINATION_CLUSTER_ID,
@@ -47,8 +47,8 @@ enum option {
 enum plan_target { TO_CLUSTER, TO_KMS };
 
 static const struct option_choice targets[] = {
-    [TO_CLUSTER] = {"cluster", "A new cluster, or the source with another HSM type"},
-    [TO_KMS] = {"kms", "KMS keys with imported material"},
+    [TO_CLUSTER] = {"cluster", "A new cluster, or the source cluster upgraded to another HSM type"},
+    [TO_KMS] = {"kms", "KMS keys with imported key material"},
 };
 static const struct option_choice types[] = {
     [HSM_TYPE_HSM1_MEDIUM] = {"hsm1.medium"}, [HSM_TYPE_HSM2M_MEDIUM] = {"hsm2m.medium"}};
@@ -62,81 +62,86 @@ static const struct option_choice hashes[] = {{"sha224"}, {"sha256"}, {"sha384"}
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV};
 
 static const struct option_spec options[] = {
-    [OPT_LISTS] = {.name = "lists",
-	.type = OPTION_PATH,
-	.metavar = "DIR",
-	.help = "Plan for the real clusters whose lists collect has saved in this directory, "
-		"without an estate"},
+    INVENTORY_OPTIONS(OPT_INVENTORY, 0,
+	"Plan for real clusters, using the inventory that the collect script saved in this "
+	"directory"),
     [OPT_SOURCE_CLUSTER_ID] = {.name = "source-cluster-id",
 	.type = OPTION_STRING,
-	.help = "Id or name of the cluster that has the keys",
+	.help = "The ID or name of the cluster to migrate from",
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = ONLY_CLUSTER,
 	.complete = complete_cluster_names},
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
 	.type = OPTION_STRING,
-	.help = "Id or name of the existing cluster to move them to",
+	.help = "The ID or name of an existing cluster to migrate to",
 	.flags = OPTION_NOT_EMPTY,
 	.one_of = 1,
 	.complete = complete_cluster_names},
     [OPT_TO] = {.name = "to",
 	CHOICES(targets),
-	.help = "Destination that does not exist yet",
+	.help = "The type of destination to create",
 	.one_of = 1},
     [OPT_HSM_TYPE] = {.name = "hsm-type",
 	CHOICES(types),
 	.default_text = "hsm2m.medium",
-	.help = "With --to cluster: type of its HSMs"},
+	.help = "The HSM type of the destination. This option requires --to cluster"},
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
-	.default_text = "that of the source",
-	.help = "With --to cluster: its mode"},
+	.default_text = "the source's mode",
+	.help = "The mode of the new cluster. This option requires --to cluster"},
     [OPT_UNRELATED] = {.name = "unrelated",
 	.type = OPTION_FLAG,
-	.help = "With --to cluster: make no clone, so that it gets a certificate of its own"},
+	.help = "Create an empty cluster with its own certificate instead of restoring a backup of "
+		"the source. This option requires --to cluster"},
     [OPT_REGION] = {.name = "region",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "that of the source",
-	.help = "With --to: region of the destination"},
+	.default_text = "the source's Region",
+	.help = "The Region of the destination. This option requires --to"},
     [OPT_KEY_USAGE] = {.name = "key-usage",
 	CHOICES(usages),
-	.help = "With --to kms: usage of private keys whose attributes allow several, or none"},
+	.help = "The KMS key usage for private keys whose attributes allow several usages, or "
+		"none. This option requires --to kms"},
     [OPT_HMAC_HASH] = {.name = "hmac-hash",
 	CHOICES(hashes),
-	.default_text = "sha256 is presumed",
-	.help = "With --to kms: hash with which generic secrets are used"},
+	.default_text = "sha256",
+	.help = "The hash function that your applications use with HMAC keys (generic secrets). "
+		"This option requires --to kms"},
     [OPT_FILTER] = {.name = "filter",
 	.type = OPTION_LIST,
-	.help = "Selects keys as in key list: by key-reference=0x<HEX>, or by one or more "
-		"attr.<KEY_ATTRIBUTE>=<VALUE> that must all match"},
+	.help = "Migrate only the keys that match this filter. As in 'cloudhsm-cli key list', "
+		"specify key-reference=0x<HEX>, or one or more attr.<KEY_ATTRIBUTE>=<VALUE> "
+		"conditions that must all match"},
     [OPT_LEAVE_KEY] = {.name = "leave-key",
 	.type = OPTION_LIST,
 	.metavar = "KEY",
-	.help = "References or labels of keys without which the migration is complete"},
+	.help = "Exclude the keys with these references or labels from the migration"},
     [OPT_LEAVE_USER] = {.name = "leave-user",
 	.type = OPTION_LIST,
 	.metavar = "USERNAME",
-	.help = "Users without whom it is complete, such as an admin whom you make by hand"},
+	.help = "Exclude these users from the migration, such as an admin that you will create "
+		"yourself"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
-	.help = "Exit with status 1 if a key cannot move, the plan is incomplete or needs a repair "
-		"first, or the filter selects nothing"},
+	.help = "Exit with status 1 if a key that you didn't exclude can't be migrated, if the "
+		"inventory is missing data, if the source needs a repair, or if the filter matches "
+		"no keys"},
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
-	.help = "Also write the runbook to this directory: " RUNBOOK_PLAN ", " RUNBOOK_SCRIPT
-		" with its Python modules, and " RUNBOOK_COLLECT},
+	.help = "Also write the migration script (" RUNBOOK_SCRIPT
+		"), the plan that it follows (" RUNBOOK_PLAN "), and the " RUNBOOK_COLLECT
+		" script to this directory"},
 };
 
 static const struct example examples[] = {
-    {"See which keys KMS can take", "plan --source-cluster-id <CLUSTER_ID> --to kms"},
-    {"Plan for a real cluster, from the lists that collect has saved",
-	"plan --lists lists --to cluster"},
-    {"Plan a clone in another region, and write its runbook",
+    {"Show which keys can be migrated to KMS", "plan --source-cluster-id <CLUSTER_ID> --to kms"},
+    {"Plan the migration of a real cluster, using the inventory in the directory 'lists'",
+	"plan --inventory lists --to cluster"},
+    {"Plan a clone in another Region, and write the migration script",
 	"plan --source-cluster-id <CLUSTER_ID> --to cluster --region eu-west-1 --runbook runbook"},
-    {"Check that all AES keys can move to an existing cluster",
+    {"Check that all AES keys can be migrated to an existing cluster",
 	"plan --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
 	"<DESTINATION_CLUSTER_ID> --filter attr.key-type=aes --check"},
 };
@@ -160,12 +165,13 @@ static int check_target(const struct args *args, struct error *err)
 	for (size_t i = 0; i < ARRAY_LENGTH(needs); i++) {
 		if (args_has(args, needs[i].option) &&
 		    args_choice(args, OPT_TO) != (int)needs[i].target)
-			return error_raisef(err, ERR_USAGE, "--%s needs --to %s",
+			return error_raisef(err, ERR_USAGE, "--%s requires --to %s",
 			    options[needs[i].option].name, targets[needs[i].target].value);
 	}
 	if (args_has(args, OPT_REGION) && !args_has(args, OPT_TO))
 		return error_raisef(err, ERR_USAGE,
-		    "--region needs --to: existing clusters are found in any region");
+		    "--region requires --to. You don't need to specify the Region of an existing "
+		    "cluster");
 	return 0;
 }
 
@@ -175,6 +181,8 @@ static int check(const struct args *args, struct error *err)
 	int rc = read_filter(args, &filter, err);
 
 	key_filter_done(&filter);
+	if (rc == 0)
+		rc = inventory_option_check(args, OPT_INVENTORY, err);
 	if (rc == 0)
 		rc = plan_check_clusters(args_text(args, OPT_SOURCE_CLUSTER_ID),
 		    args_text(args, OPT_DESTINATION_CLUSTER_ID), err);
@@ -227,9 +235,9 @@ static void advise_rehearsal(
 	bytes_append_text(&hint, " --rehearsal --credentials FILE");
 	if (!bytes_failed(&script) && !bytes_failed(&hint))
 		context_hint_lines_after(context,
-		    plan->is_from_lists
-			? "Run 'localhsm twin' on the lists, and then rehearse it with:"
-			: "Rehearse it with:",
+		    plan->is_from_lists ? "To rehearse the migration, create a local replica by "
+					  "running 'localhsm twin' on the inventory, and then run:"
+					: "To rehearse the migration, run:",
 		    bytes_text(&hint));
 	bytes_done(&script);
 	bytes_done(&hint);
@@ -281,7 +289,7 @@ static void conclude(
 
 	if (fails || plan_is_doubtful(plan))
 		context_warn_after(context, plan->summary);
-	else if (plan->n_keys + plan->n_users > ROWS_IN_SIGHT)
+	else /* The headline has scrolled off the terminal by now. */
 		context_hint_after(context, plan->summary);
 	warn_of_gaps(context, plan);
 	if (args_has(args, OPT_RUNBOOK))
@@ -319,6 +327,7 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
+	const char *inventory = inventory_option_path(args, OPT_INVENTORY);
 	struct plan_request request = request_of(args);
 	struct key_filter filter = KEY_FILTER_INIT;
 	struct lists lists = LISTS_INIT;
@@ -326,11 +335,11 @@ static int run(struct command_context *context, const struct args *args, struct 
 	int rc = read_filter(args, &filter, err);
 
 	request.filter = &filter;
+	request.filter_words = args_list(args, OPT_FILTER, &request.n_filter_words);
 	request.left_keys = args_list(args, OPT_LEAVE_KEY, &request.n_left_keys);
 	request.left_users = args_list(args, OPT_LEAVE_USER, &request.n_left_users);
-	if (rc == 0 && args_has(args, OPT_LISTS))
-		rc = plan_from_lists(
-		    args_text(args, OPT_LISTS), &request, &app->host.ports, &lists, &plan, err);
+	if (rc == 0 && inventory)
+		rc = plan_from_lists(inventory, &request, &app->host.ports, &lists, &plan, err);
 	else if (rc == 0)
 		rc = plan_in_estate(&app->host, request, &plan, err);
 	if (rc == 0 && args_has(args, OPT_RUNBOOK))
@@ -347,31 +356,38 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_plan = {
     .path = "plan",
-    .summary = "Show which keys can move to another cluster or to KMS, and how",
+    .summary = "Plan a migration to another cluster or to KMS",
     .description =
-	"Gives each key and user of a cluster a route to the destination, or the reason why there "
-	"is none. The verdict comes first: how many keys move, which do not, what to do first, "
-	"which findings of check remain, who "
-	"must be present, what is lost, the downtime and the way back. The cut-over list and the "
-	"IAM actions of the run follow. Of an existing destination it shows the labels that are "
-	"taken, and the users and keys that only it has. plan needs no login and changes "
-	"nothing.\n\n"
-	"To plan for a real cluster, give --lists the directory that collect has written. plan "
-	"then works in a temporary twin, and reports the gaps in the lists. To catch up after a "
-	"migration, collect both clusters again, and add --destination-cluster-id. What the lists "
-	"do not show is called presumed or unknown.\n\n"
-	"Keys move by the routes in-place, restore (with a backup), replicate, wrap, trusted-wrap "
-	"(an admin trusts the wrapping key), pem (public keys) and kms. A key with the route "
-	"rotate must be replaced by a new one, and one with stays has no place on the destination. "
-	"A key is undecided until you repair or choose what its reason names.\n\n"
-	"--to cluster takes the route that carries most. A change of the HSM type alone is done in "
-	"place, unless you give --region. Otherwise the new cluster is a clone, if a backup can be "
-	"restored to it. If not, or with --unrelated, it is an unrelated cluster.\n\n"
-	"With --runbook, plan also writes a script that carries out the plan and verifies each "
-	"key. The script needs Python 3.7 or later. Rehearse it with 'localhsm run -- bash "
-	"DIR/migrate.sh --rehearsal --credentials FILE'. It has run only against this simulation, "
-	"never against AWS. If a migration has already made changes, plan first saves the "
-	"directory's earlier plan as plan-DATE.json.",
+	"Shows which keys and users of a cluster can be migrated to a destination, and how. The "
+	"plan begins with the result, and names the keys that will exist only on the source. It "
+	"then lists what to do before you start, who must attend, what changes, the downtime, the "
+	"cutover steps, how to roll back, and the required IAM permissions. The command doesn't "
+	"log in or change any cluster.\n\nTo plan for a real cluster, run the collect script on "
+	"one of its client hosts, and pass the resulting directory with --inventory. The plan "
+	"reports any data that is missing from the inventory, and says what it assumed instead. To "
+	"migrate keys that were created after an earlier migration, collect both clusters again, "
+	"and plan with --destination-cluster-id. Without --inventory, the command plans for a "
+	"simulated cluster.\n\nWith '--to cluster', the command chooses the method that preserves "
+	"the most. If only the HSM type changes and you don't specify --region, AWS upgrades the "
+	"source cluster in place. Otherwise, the destination is a clone, which is a new cluster "
+	"that is restored from a backup of the source. If the backup can't be restored, or if you "
+	"specify --unrelated, the destination is an empty cluster, and each key is copied "
+	"separately. Only an in-place migration or a clone preserves keys that aren't "
+	"extractable.\n\nThe plan assigns a migration method to each key. The methods 'in-place', "
+	"'restore' (from a backup), and 'replicate' preserve the key's reference. The methods "
+	"'wrap' and 'trusted-wrap' transfer the key under a temporary wrapping key, which an admin "
+	"must mark as trusted for 'trusted-wrap'. The method 'pem' exports and imports a public "
+	"key, and the method 'kms' imports a key into KMS.\n\nA key that isn't migrated has one of "
+	"three methods. The method 'rotate' means that you must replace the key with a new one. "
+	"The method 'stays' means that the destination doesn't support the key. In JSON and CSV "
+	"output, keys that you exclude with --leave-key also have the method 'stays'. The method "
+	"'undecided' means that you must first fix the problem that the plan reports for the "
+	"key.\n\nWith --runbook, the command also writes migrate.sh, a script that performs the "
+	"migration and verifies each key. The script requires Python 3.7 or later. To rehearse the "
+	"migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal --credentials FILE'. The "
+	"script has been tested only against localhsm, never against AWS. If the directory's "
+	"script has already made changes, the earlier plan is saved as plan-DATE.json before the "
+	"new plan is written.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

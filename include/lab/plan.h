@@ -97,6 +97,8 @@ struct plan_request {
 	const char *destination_id; /* NULL: a new cluster, or KMS */
 	const char *region;         /* of these two. NULL: the source's, and it may be in place */
 	const struct key_filter *filter;
+	const char *const *filter_words; /* the filter as the user typed it */
+	size_t n_filter_words;
 	const char *const *left_users, *const *left_keys; /* names; references or labels */
 	size_t n_left_users, n_left_keys;
 	const struct config *config; /* of the client host; may be NULL */
@@ -120,6 +122,17 @@ struct plan_decision {
 	const char *reason; /* sentences */
 	const char *guess;  /* on which it rests, from guess_text; or NULL */
 	size_t n_keys;
+	bool is_exclusion; /* True if the user excluded these keys with --leave-key. */
+};
+
+/* What the migration does with a key of the source. */
+enum key_outcome {
+	OUTCOME_MIGRATED,
+	OUTCOME_IMPOSSIBLE,
+	OUTCOME_EXCLUDED,
+	OUTCOME_UNDECIDED,
+	OUTCOME_UNKNOWN, /* The inventory has too little data about the key. */
+	OUTCOMES
 };
 
 struct plan_user {
@@ -159,7 +172,7 @@ struct plan_keys {
 	size_t count;
 };
 
-/* The statements of a verdict, in the order in which they are shown. */
+/* The topics of a plan's notes. */
 enum note_kind {
 	NOTE_METHOD,
 	NOTE_DESTINATION,
@@ -181,7 +194,8 @@ enum note_kind {
 };
 struct plan_note {
 	enum note_kind kind;
-	const char *text; /* sentences, with no text of users other than plain names */
+	const char
+	    *text; /* Complete sentences. They can contain names and labels, so escape them. */
 };
 
 /* The findings of one rule of check, and of one severity, that the route keeps. */
@@ -193,14 +207,15 @@ struct plan_finding {
 	const char *subjects; /* the first few users or keys, or their number; "" for a cluster */
 	const char *details;  /* sentences, each after a blank */
 	unsigned ended_by;    /* a bit for each enum destination_kind */
-	const char *way_out;  /* a sentence */
+	const char *way_out;  /* How to avoid the finding with other options, or "". */
 };
 
 /* A member of the source's description by DescribeClusters. */
 struct plan_member {
 	const char *name; /* "NetworkType" */
 	enum member_fate { MEMBER_CARRIED, MEMBER_LOST, MEMBER_UNKNOWN } fate;
-	const char *what; /* as the verdict calls it; NULL if it is carried over */
+	const char
+	    *what; /* Describes the change or the unknown setting. NULL if it is carried over. */
 };
 
 struct plan_place {
@@ -237,6 +252,7 @@ struct plan {
 	size_t gaps;       /* of the twins that it is about; 0: the plan is complete */
 	size_t total_keys; /* of the source, selected or not */
 	size_t by_route[ROUTES], n_moving, n_waived;
+	size_t by_outcome[OUTCOMES], n_source_only; /* These count every key of the source. */
 	size_t n_labels_taken;
 	bool needs_repair; /* it is in place, and the HSMs disagree */
 
@@ -257,7 +273,10 @@ struct plan {
 	size_t n_findings;
 	struct plan_member *members;
 	size_t n_members;
-	const char *summary; /* the verdict in brief: "329 of 394 keys can move. 65 cannot." */
+	const char *filter;   /* as the user typed it, or "" */
+	const char *headline; /* "3 of 4 keys can be migrated" */
+	const char *risks;   /* Sentences about what remains to be done or is left behind, or "". */
+	const char *summary; /* The headline and the risks together. */
 	/* What the lists of the request lack or presume. They own the texts. */
 	bool is_from_lists;
 	struct lists_note *differences;

@@ -1,10 +1,11 @@
-# The planner: which key and user can take which route, and what that costs.
+# The planner chooses a migration method for each key and user, and describes the consequences.
 
 sources = files(
   'names.c',
   'place.c',
   'plan.c',
   'side.c',
+  'summary.c',
   'users.c',
   'waivers.c',
   'words.c',
@@ -20,11 +21,15 @@ sources = files(
   'output/json.c',
   'output/page.c',
   'output/page-details.c',
+  'output/page-keys.c',
   'verdict/cut-over.c',
   'verdict/doubts.c',
   'verdict/findings.c',
   'verdict/first.c',
+  'verdict/losses.c',
   'verdict/members.c',
+  'verdict/people.c',
+  'verdict/registrations.c',
   'verdict/verdict.c',
 )
 plan = static_library('plan', sources, kwargs: layer)

@@ -1,12 +1,15 @@
-/* The first few of many names, for a sentence of the verdict. */
+/* Lists of user and key names for use in sentences, such as "alice, bob, and 7 more". */
 #include "lab/plan/private.h"
+
+#include "base/bytes.h"
+#include "base/visible.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define PLAIN "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-."
-#define PLAIN_MAX 40   /* characters */
-#define NAMES_WIDTH 64 /* characters, after which a list takes no more */
+#define PLAIN_MAX 40 /* characters */
+#define LABEL_MAX 64 /* bytes */
 
 bool name_is_plain(const char *name)
 {
@@ -15,12 +18,24 @@ bool name_is_plain(const char *name)
 	return len > 0 && len <= PLAIN_MAX && name[len] == '\0';
 }
 
+/* True if the label is short, printable, and can't be confused with the sentence around it. */
+static bool is_quotable(const char *label)
+{
+	struct bytes visible = BYTES_INIT;
+	bool is_unchanged;
+
+	if (*label == '\0' || strlen(label) > LABEL_MAX || strpbrk(label, "\"<>&`\\"))
+		return false;
+	visible_append_line(&visible, label);
+	is_unchanged = strcmp(bytes_text(&visible), label) == 0;
+	bytes_done(&visible);
+	return is_unchanged;
+}
+
 static bool has_name(const struct name_list *list, const char *name)
 {
-	const size_t len = strlen(name);
-
-	for (const char *at = list->text; at < list->text + list->len; at += strcspn(at, ",") + 2) {
-		if (strcspn(at, ",") == len && strncmp(at, name, len) == 0)
+	for (const char *at = list->names; at < list->names + list->len; at += strlen(at) + 1) {
+		if (strcmp(at, name) == 0)
 			return true;
 	}
 	return false;
@@ -28,31 +43,71 @@ static bool has_name(const struct name_list *list, const char *name)
 
 void name_list_add(struct name_list *list, const char *name)
 {
+	const size_t size = strlen(name) + 1;
+
 	list->count++;
 	if (has_name(list, name)) {
 		list->named++;
+	} else if (list->stored < NAME_LIST_MAX && size <= sizeof(list->names) - list->len) {
+		memcpy(list->names + list->len, name, size);
+		list->len += size;
+		list->stored++;
+		list->named++;
+	}
+}
+
+void name_list_add_label(struct name_list *list, const char *label, const char *fallback)
+{
+	char quoted[LABEL_MAX + sizeof("\"\"")];
+
+	if (!label || !is_quotable(label)) {
+		name_list_add(list, fallback);
 		return;
 	}
-	if (list->len >= NAMES_WIDTH)
-		return;
-	(void)snprintf(list->text + list->len, sizeof(list->text) - list->len, "%s%s",
-	    list->len > 0 ? ", " : "", name);
-	list->len = strlen(list->text);
-	list->named++;
+	(void)snprintf(quoted, sizeof(quoted), "\"%s\"", label);
+	name_list_add(list, quoted);
 }
 
 void name_list_add_key(struct name_list *list, const struct plan_key *key)
 {
 	char reference[KEY_REFERENCE_SIZE];
 
-	name_list_add(list, name_is_plain(key->record->label)
-				? key->record->label
-				: key_reference_text(key->record->reference, reference));
+	name_list_add_label(list, key->has_inexact_label ? NULL : key->record->label,
+	    key_reference_text(key->record->reference, reference));
 }
 
-const char *name_list_text(struct name_list *list)
+void name_list_add_key_and_reference(struct name_list *list, const struct plan_key *key)
 {
-	(void)snprintf(list->text + list->len, sizeof(list->text) - list->len, "%s",
-	    and_more(list->count, list->named).text);
-	return list->text;
+	char reference[KEY_REFERENCE_SIZE],
+	    both[LABEL_MAX + sizeof("\"\" ()") + KEY_REFERENCE_SIZE];
+
+	if (key->has_inexact_label || !is_quotable(key->record->label)) {
+		name_list_add_key(list, key);
+		return;
+	}
+	(void)snprintf(both, sizeof(both), "\"%s\" (%s)", key->record->label,
+	    key_reference_text(key->record->reference, reference));
+	name_list_add(list, both);
+}
+
+static const char *separator(size_t index, size_t count)
+{
+	if (index == 0)
+		return "";
+	if (index + 1 < count)
+		return ", ";
+	return count == 2 ? " and " : ", and ";
+}
+
+const char *name_list_text(struct planner *planner, const struct name_list *list)
+{
+	const size_t omitted = list->count - list->named, parts = list->stored + (omitted > 0);
+	struct bytes text = BYTES_INIT;
+	const char *name = list->names;
+
+	for (size_t i = 0; i < list->stored; i++, name += strlen(name) + 1)
+		bytes_append_format(&text, "%s%s", separator(i, parts), name);
+	if (omitted > 0)
+		bytes_append_format(&text, "%s%zu more", separator(list->stored, parts), omitted);
+	return pool_take(&planner->plan->pool, &text);
 }

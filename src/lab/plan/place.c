@@ -16,7 +16,7 @@ static void add_key_store(struct plan_side *side, const char *id, const char *na
 	char text[96];
 
 	if (!name_is_plain(id))
-		id = "of an unknown id";
+		id = "(unknown ID)";
 	(void)snprintf(text, sizeof(text), "%.40s (%.40s)", id, name);
 	name_list_add(&side->key_stores, name_is_plain(name) ? text : id);
 }

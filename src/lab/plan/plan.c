@@ -1,7 +1,7 @@
 /* The steps of making a plan, and its lists of decisions and notes. */
 #include "lab/plan/private.h"
 
-#include "lab/plan/words.h"
+#include "base/bytes.h"
 #include "store/store.h"
 
 #include <stdarg.h>
@@ -70,7 +70,7 @@ bool plan_moves_all(const struct plan *plan)
 
 bool plan_is_doubtful(const struct plan *plan)
 {
-	return plan->gaps > 0 || plan->needs_repair || (plan->n_keys == 0 && plan->total_keys > 0);
+	return plan->gaps > 0 || plan->needs_repair || plan_filter_matches_nothing(plan);
 }
 
 bool plan_passes(const struct plan *plan)
@@ -144,6 +144,7 @@ static void count_routes(struct plan *plan)
 		struct plan_decision *decision = &plan->decisions[plan->keys[i].decision];
 
 		decision->n_keys++;
+		decision->is_exclusion = plan->keys[i].waiver == WAIVER_USER;
 		plan->by_route[decision->route]++;
 		plan->n_moving += route_moves(decision->route);
 		plan->n_waived += plan->keys[i].waiver == WAIVER_USER;
@@ -169,9 +170,18 @@ static void take_differences(struct plan *plan, const struct lists *lists)
 	}
 }
 
+static void save_filter(struct planner *planner)
+{
+	const struct plan_request *request = planner->request;
+	struct bytes text = BYTES_INIT;
+
+	for (size_t i = 0; i < request->n_filter_words; i++)
+		bytes_append_format(&text, "%s%s", i > 0 ? " " : "", request->filter_words[i]);
+	planner->plan->filter = pool_take(&planner->plan->pool, &text);
+}
+
 static int decide_all(struct planner *planner, struct error *err)
 {
-	struct bytes summary = BYTES_INIT;
 	int rc = plan_open_sides(planner, err);
 
 	/* Decision 0 stands in for those that memory did not suffice for. */
@@ -195,10 +205,10 @@ static int decide_all(struct planner *planner, struct error *err)
 	plan_find_clashes(planner);
 	plan_drop_unneeded_users(planner);
 	count_routes(planner->plan);
+	plan_count_outcomes(planner->plan);
 	plan_write_verdict(planner);
-	plan_note_obligations(planner);
-	plan_write_summary(&summary, planner->plan);
-	planner->plan->summary = pool_take(&planner->plan->pool, &summary);
+	plan_write_summary(planner->plan);
+	save_filter(planner);
 	return pool_check(&planner->plan->pool, err);
 }
 

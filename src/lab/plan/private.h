@@ -8,14 +8,18 @@
 #include "lab/check.h"
 #include "lab/inventory/inventory.h"
 #include "lab/plan.h"
+#include "lab/plan/words.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* "alice, bob and 7 more" */
+#define NAME_LIST_MAX 12
+
+/* Collects the first few names for a sentence, and counts the rest. */
 struct name_list {
-	char text[192];
-	size_t len, named, count;
+	char names[640]; /* The distinct names, each followed by a NUL. */
+	size_t len, stored;
+	size_t named, count; /* Calls that added a name that is stored, and all calls. */
 };
 #define NAME_LIST_INIT                                                                             \
 	{                                                                                          \
@@ -37,8 +41,9 @@ struct plan_tally {
 	size_t needs_trust, trusted, templates, trusted_templates, quorum, shared;
 	size_t remade, unlabelled; /* by wrapping or PEM */
 	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage; /* in KMS */
-	size_t left_by_split;                    /* of all selected keys */
-	size_t refused_by_clone, indestructible; /* of all keys of the source; of those refused */
+	size_t left_by_split;    /* Selected keys that even a clone would leave behind. */
+	size_t refused_by_clone; /* Keys of the source that prevent a clone. */
+	size_t unremovable;      /* Those among them that can't be copied, or can't be deleted. */
 	size_t tags_left, present;
 	size_t with_quorum, ed25519; /* on any route */
 };
@@ -71,12 +76,20 @@ struct planner {
 
 /* names.c */
 
-/* Whether a text of users can stand in a sentence as it is, in any format. */
+/* True if the name is short and consists of letters, digits, '_', '-', and '.'. */
 bool name_is_plain(const char *name);
 void name_list_add(struct name_list *list, const char *name);
-/* By its label if that is plain, otherwise by its reference. */
+/* Adds the label in quotes. Adds fallback instead if the label is NULL or unfit for a sentence. */
+void name_list_add_label(struct name_list *list, const char *label, const char *fallback);
 void name_list_add_key(struct name_list *list, const struct plan_key *key);
-const char *name_list_text(struct name_list *list);
+void name_list_add_key_and_reference(struct name_list *list, const struct plan_key *key);
+/* Returns text such as "alice, bob, and 7 more", which belongs to the plan. */
+const char *name_list_text(struct planner *planner, const struct name_list *list);
+
+/* summary.c */
+
+void plan_count_outcomes(struct plan *plan);
+void plan_write_summary(struct plan *plan);
 
 /* plan.c */
 
@@ -121,6 +134,11 @@ void plan_drop_unneeded_users(struct planner *planner);
 /* NULL if the side has no such user. The plan has the source's users in the same order. */
 const struct merged_user *plan_find_user(const struct plan_side *side, const char *name);
 bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user);
+enum route plan_user_route(const struct plan *plan, const struct plan_user *user);
+size_t plan_count_users(const struct plan *plan, enum route route);
+typedef bool plan_user_test(const struct planner *planner, const struct plan_user *user);
+/* Returns the names of the source's users who pass the test. */
+struct name_list plan_name_users(const struct planner *planner, plan_user_test *test);
 /* Whether an admin can log in. A cluster that is yet to be made will have one. */
 bool plan_has_admin(const struct plan_side *side);
 
@@ -159,8 +177,7 @@ MUST_CHECK int plan_run_steps(
 MUST_CHECK int plan_waive_users(struct planner *planner, struct error *err);
 MUST_CHECK int plan_find_left_keys(struct planner *planner, struct error *err);
 enum waiver plan_find_waiver(const struct candidate *candidate);
-/* The notes on what a complete migration needs, and what it does not. */
-void plan_note_obligations(struct planner *planner);
+void plan_note_exclusions(struct planner *planner);
 
 /* keys/copies.c */
 
@@ -203,6 +220,12 @@ void plan_note_first(struct planner *planner);
 void plan_note_findings(struct planner *planner);
 void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *side);
 void plan_note_members(struct planner *planner);
+void plan_note_losses(struct planner *planner);
+void plan_note_people(struct planner *planner);
+void plan_note_registrations(struct planner *planner);
+/* These are true if the user has this protection on the source, but won't on the destination. */
+bool plan_user_loses_mfa(const struct planner *planner, const struct plan_user *user);
+bool plan_user_loses_signing_key(const struct planner *planner, const struct plan_user *user);
 void plan_note_cut_over(struct planner *planner);
 void plan_note_doubts(struct planner *planner);
 

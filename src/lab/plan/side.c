@@ -51,24 +51,31 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 
 	if (!*obstacle && faulty)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
-		    "%s has a fault, and the commands must reach every HSM. 'localhsm fault list' "
-		    "shows it.",
+		    "HSM %s has an injected fault, but the migration must reach every HSM. To see "
+		    "the fault, run 'localhsm fault list'.",
 		    faulty->hsm_id);
 	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) && entry->is_known &&
 	    !entry->takes_one_hsm)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
-		    "%s has one HSM, and the client uses only keys that are on two. Add an HSM, or "
-		    "%s.",
-		    cluster->cluster_id,
-		    has_several ? "set disable_key_availability_check in the configuration file"
-				: "run configure-cli with --disable-key-availability-check");
+		    has_several
+			? "Cluster %s has only one HSM, but the client uses a key only if two HSMs "
+			  "have it. Add an HSM, or set 'disable_key_availability_check' in the "
+			  "client's configuration file."
+			: "Cluster %s has only one HSM, but the client uses a key only if two HSMs "
+			  "have it. Add an HSM, or run configure-cli with "
+			  "--disable-key-availability-check.",
+		    cluster->cluster_id);
 	if (!*obstacle && entry->is_known && !entry->has_certificate &&
 	    partition_admit(side->cluster.partitions, NULL, &is_mutual, NULL) != 0)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
-		    "%s enforces mutual TLS, and the client has no certificate for it. Run "
-		    "configure-cli %swith --client-cert-hsm-tls-file and "
-		    "--client-key-hsm-tls-file.",
-		    cluster->cluster_id, has_several ? "remove-cluster, then add-cluster " : "");
+		    has_several ? "Cluster %s enforces mutual TLS, but no client certificate is "
+				  "configured. Run 'configure-cli remove-cluster', and then run "
+				  "'configure-cli add-cluster' with --client-cert-hsm-tls-file and "
+				  "--client-key-hsm-tls-file."
+				: "Cluster %s enforces mutual TLS, but no client certificate is "
+				  "configured. Run configure-cli with --client-cert-hsm-tls-file "
+				  "and --client-key-hsm-tls-file.",
+		    cluster->cluster_id);
 }
 
 /* The plan keeps the records of the keys. */
@@ -188,7 +195,7 @@ static int check_kind(const struct planner *planner, struct error *err)
 	if (rc != ERR_API_INVALID_REQUEST)
 		return plan_fault(rc, &refusal, err);
 	return error_raisef(err, ERR_PLAN,
-	    "There can be no new %s cluster in %s mode: %s Choose another --hsm-type or --mode",
+	    "Can't create an %s cluster in %s mode. %s Specify a different --hsm-type or --mode",
 	    hsm_type_name(to->type), cluster_mode_name(to->mode), refusal.text);
 }
 

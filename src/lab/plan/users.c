@@ -24,6 +24,32 @@ bool plan_user_is_consistent(const struct plan_side *side, const struct merged_u
 	       !user->lock_differs && !inventory_user(&side->cluster, user->row.name)->is_disputed;
 }
 
+enum route plan_user_route(const struct plan *plan, const struct plan_user *user)
+{
+	return plan->decisions[user->decision].route;
+}
+
+size_t plan_count_users(const struct plan *plan, enum route route)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < plan->n_users; i++)
+		count += plan_user_route(plan, &plan->users[i]) == route;
+	return count;
+}
+
+struct name_list plan_name_users(const struct planner *planner, plan_user_test *test)
+{
+	const struct plan *plan = planner->plan;
+	struct name_list names = NAME_LIST_INIT;
+
+	for (size_t i = 0; i < plan->n_users; i++) {
+		if (test(planner, &plan->users[i]))
+			name_list_add(&names, plan->users[i].name);
+	}
+	return names;
+}
+
 bool plan_has_admin(const struct plan_side *side)
 {
 	return !side->has_no_admin;
@@ -36,14 +62,18 @@ static size_t decide_existing(
 
 	if (!plan_user_is_consistent(&planner->destination, there))
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The HSMs of the destination disagree about the user. Repair that first.");
+		    "The user is inconsistent across the destination's HSMs. Repair the user, and "
+		    "then run the plan again.");
 	if (there->row.role != user->row.role)
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The destination has this name with another role. Delete that user first.");
+		    "The destination has a user with the same name but a different role. Resolve "
+		    "the conflict on the destination, or exclude the user with --leave-user. Be "
+		    "aware that deleting a crypto user also deletes that user's keys.");
 	if (planner->plan->kind == DESTINATION_CLONE && partition_user_equal(&ours, &theirs))
-		return plan_decide(planner, ROUTE_RESTORE, NULL, "The clone has the user already.");
+		return plan_decide(planner, ROUTE_RESTORE, NULL, "The clone already has the user.");
 	return plan_decide(planner, ROUTE_EXISTS, NULL,
-	    "The destination has a user of this name and role, and keeps its password.");
+	    "The destination already has a user with this name and role. That user's password is "
+	    "unchanged.");
 }
 
 /* Leaves the error in refusal if the destination takes no copy. */
@@ -86,13 +116,15 @@ static int decide_missing(
 	planner->new_users++;
 	if (is_clone && refusal.code == ERR_OK && !user->differs)
 		*decision = plan_decide(planner, ROUTE_REPLICATE, NULL,
-		    "user replicate copies the user, with password and registrations.");
+		    "The user is copied with 'user replicate', including the password and any "
+		    "registered signing key.");
 	else
 		*decision = plan_decide(planner, ROUTE_CREATE,
 		    refusal.code == ERR_QUORUM_REQUIRED ? guess_text(GUESS_REPLICATE_USER_QUORUM)
 							: NULL,
-		    "%sThe user is created anew, without second factor or registration.",
-		    is_clone ? "The clone takes no copy of this user. " : "");
+		    is_clone ? "The user can't be replicated to the clone, and is instead "
+			       "re-created without MFA or a registered signing key."
+			     : "The user is re-created without MFA or a registered signing key.");
 	return rc;
 }
 
@@ -104,37 +136,41 @@ static int decide(
 
 	if (kind == DESTINATION_KMS)
 		*decision = plan_decide(planner, ROUTE_STAYS, NULL,
-		    "KMS has no users. Key policies and IAM grant access.");
+		    "The user isn't migrated, because KMS controls access with key policies and "
+		    "IAM instead of HSM users.");
 	else if (kind != DESTINATION_CLONE && kind != DESTINATION_NEW_CLONE &&
 		 kind != DESTINATION_IN_PLACE && strcmp(user->row.name, KMS_USER) == 0)
-		*decision = plan_decide(
-		    planner, ROUTE_STAYS, NULL, "A key store of KMS can move only to a clone.");
+		*decision = plan_decide(planner, ROUTE_STAYS, NULL,
+		    "The user isn't migrated. It belongs to a KMS key store, which can be moved "
+		    "only to a clone.");
 	else if (!plan_user_is_consistent(&planner->source, user))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The HSMs of the source disagree about the user. Repair that first.");
+		    "The user is inconsistent across the source's HSMs. Repair the user, and then "
+		    "run the plan again.");
 	else if (kind == DESTINATION_IN_PLACE)
-		*decision = plan_decide(planner, ROUTE_IN_PLACE, NULL, "The user stays as it is.");
+		*decision = plan_decide(planner, ROUTE_IN_PLACE, NULL, "The user is unchanged.");
 	else if (kind == DESTINATION_NEW_CLONE)
 		*decision = plan_decide(planner, ROUTE_RESTORE, NULL,
-		    "The backup carries the user, with password and registrations.");
+		    "The user is restored from the backup, including the password and any "
+		    "registered signing key.");
 	else if (kind == DESTINATION_NEW_CLUSTER && strcmp(user->row.name, FIRST_ADMIN) == 0 &&
 		 user->row.role == ROLE_ADMIN)
-		*decision = plan_decide(
-		    planner, ROUTE_EXISTS, NULL, "Activating the new cluster makes this user.");
+		*decision = plan_decide(planner, ROUTE_EXISTS, NULL,
+		    "The user is created when the new cluster is activated.");
 	else if (there)
 		*decision = decide_existing(planner, user, there);
 	else if (!plan_has_admin(&planner->destination))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "Only an admin can add the user, and all admins of the destination are "
+		    "Only an admin can create the user, but all admins of the destination are "
 		    "locked.");
 	else if (!can_approve_users(&planner->destination))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "New users of the destination need approvals, and too few of its admins have "
-		    "registered a public key.");
+		    "Creating a user on the destination requires quorum approval, but too few of "
+		    "the destination's admins have registered a signing key.");
 	else if (kind == DESTINATION_CLONE && !plan_has_admin(&planner->source))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "Only an admin can replicate the user, and all admins of the source are "
-		    "locked. Create the user on the clone.");
+		    "Only an admin can replicate the user, but all admins of the source are "
+		    "locked. Create the user on the clone yourself.");
 	else
 		return decide_missing(planner, user, decision, err);
 	return 0;
@@ -192,6 +228,7 @@ void plan_drop_unneeded_users(struct planner *planner)
 
 		if (!planner->is_needed[i] && (route == ROUTE_CREATE || route == ROUTE_REPLICATE))
 			plan->users[i].decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "The user neither owns nor shares a selected key that moves.");
+			    "The user isn't migrated, because no migrated key is owned by or "
+			    "shared with this user.");
 	}
 }

@@ -1,8 +1,7 @@
-/* What the user leaves behind by choice, and whose passwords the rest needs. */
+/* Finds the keys and users that --filter, --leave-key, and --leave-user exclude. */
 #include "lab/plan/private.h"
 
 #include "base/array.h"
-#include "localhsm/api-kms.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -49,8 +48,8 @@ int plan_waive_users(struct planner *planner, struct error *err)
 
 		if (!find_user(&planner->source, word) && !find_user(&planner->destination, word))
 			return error_raisef(err, ERR_PLAN,
-			    "--leave-user names '%s', and the plan has no such user. Plan without "
-			    "the option to see all users",
+			    "Can't exclude the user '%s', because no such user exists. To list all "
+			    "users, run the plan without --leave-user",
 			    word);
 	}
 	for (size_t i = 0; i < plan->n_destination_users; i++)
@@ -64,9 +63,9 @@ int plan_waive_users(struct planner *planner, struct error *err)
 		if (user->is_waived &&
 		    (route == ROUTE_CREATE || route == ROUTE_REPLICATE || route == ROUTE_UNDECIDED))
 			user->decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "The user is waived with --leave-user, so the run does not make it. "
-			    "Its "
-			    "keys, and those that it shares, need --leave-key.");
+			    "You excluded the user with --leave-user, so migrate.sh doesn't create "
+			    "the user. Also use --leave-key to exclude any keys that are owned by "
+			    "or shared with this user.");
 	}
 	return 0;
 }
@@ -119,8 +118,9 @@ int plan_find_left_keys(struct planner *planner, struct error *err)
 	for (size_t i = 0; i < count; i++) {
 		if (!names[i].is_used)
 			return error_raisef(err, ERR_PLAN,
-			    "--leave-key names '%s', and the source has no key with that reference "
-			    "or label. Plan without the option to see all keys",
+			    "Can't exclude the key '%s', because the source has no key with that "
+			    "reference or label. To list all keys, run the plan without "
+			    "--leave-key",
 			    names[i].text);
 	}
 	return pool_check(pool, err);
@@ -159,9 +159,7 @@ enum waiver plan_find_waiver(const struct candidate *candidate)
 	return WAIVER_FILTER;
 }
 
-/* The verdict */
-
-static void note_waivers(struct planner *planner)
+void plan_note_exclusions(struct planner *planner)
 {
 	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT;
 	const struct plan *plan = planner->plan;
@@ -174,84 +172,14 @@ static void note_waivers(struct planner *planner)
 		if (user->is_waived)
 			name_list_add(&users, user->name);
 	}
-	for (size_t i = 0; i < plan->n_keys + plan->other_keys.count; i++) {
-		const struct plan_key *key =
-		    i < plan->n_keys ? &plan->keys[i] : &plan->other_keys.rows[i - plan->n_keys];
-
-		if (key->waiver == WAIVER_USER)
-			name_list_add_key(&keys, key);
+	for (size_t i = 0; i < plan_count_source_keys(plan); i++) {
+		if (plan_source_key(plan, i)->waiver == WAIVER_USER)
+			name_list_add_key(&keys, plan_source_key(plan, i));
 	}
+	if (keys.count > 0)
+		plan_note(planner, NOTE_WAIVED, "You excluded %zu %s with --leave-key: %s.",
+		    COUNTED(keys.count, "key"), name_list_text(planner, &keys));
 	if (users.count > 0)
-		plan_note(planner, NOTE_WAIVED, "The migration can be complete without %zu %s: %s.",
-		    COUNTED(users.count, "user"), name_list_text(&users));
-	if (keys.count > 0)
-		plan_note(planner, NOTE_WAIVED, "The migration can be complete without %zu %s: %s.",
-		    COUNTED(keys.count, "key"), name_list_text(&keys));
-}
-
-static void note_unseen_keys(struct planner *planner)
-{
-	struct name_list keys = NAME_LIST_INIT;
-	const struct plan *plan = planner->plan;
-
-	for (size_t i = 0; plan->kind == DESTINATION_CLONE && i < plan->other_keys.count; i++) {
-		const struct plan_key *key = &plan->other_keys.rows[i];
-
-		if (key->waiver == WAIVER_NONE && key->copy == 0 && key->possible_copy == 0)
-			name_list_add_key(&keys, key);
-	}
-	if (keys.count > 0)
-		plan_note(planner, NOTE_FIRST,
-		    "Have an admin copy %zu %s (%s) with key replicate. The clone lacks them, and "
-		    "the lists show too little of them for the run, as of the keys of a key store.",
-		    COUNTED(keys.count, "key"), name_list_text(&keys));
-}
-
-/* Without the list of each crypto user, nothing shows that no key is missing. */
-static bool lists_keys(const struct plan_user *user)
-{
-	return user->role == ROLE_CRYPTO_USER && !user->is_waived &&
-	       strcmp(user->name, KMS_USER) != 0;
-}
-
-static void note_passwords(struct planner *planner)
-{
-	struct name_list listers = NAME_LIST_INIT, theirs = listers, admins = listers;
-	struct plan *plan = planner->plan;
-	const bool is_new = plan->kind == DESTINATION_NEW_CLUSTER;
-
-	for (size_t at = 0; at < plan->n_users; at++) {
-		struct plan_user *user = &plan->users[at];
-		const enum route route = plan->decisions[user->decision].route;
-
-		user->needs_password = lists_keys(user) || route == ROUTE_CREATE;
-		if (user->needs_password)
-			name_list_add(lists_keys(user) ? &listers : &admins, user->name);
-		/* Activating a new cluster sets the password of its first admin. */
-		user->needs_password |= route == ROUTE_EXISTS && is_new;
-	}
-	for (size_t i = 0; i < plan->n_destination_users; i++) {
-		if (lists_keys(&plan->destination_users[i]))
-			name_list_add(&theirs, plan->destination_users[i].name);
-	}
-	plan_note(planner, NOTE_PASSWORDS, "A complete migration needs those of %s%s%s.",
-	    is_new ? "the user admin" : "an admin",
-	    listers.count > 0 ? ", and of each crypto user: " : "", name_list_text(&listers));
-	if (admins.count > 0)
-		plan_note(planner, NOTE_PASSWORDS,
-		    "The run also needs one for each admin that it makes: %s. --leave-user "
-		    "waives a user whom you make by hand.",
-		    name_list_text(&admins));
-	if (theirs.count > 0)
-		plan_note(planner, NOTE_PASSWORDS,
-		    "The lists of the destination need those of its own crypto users: %s. "
-		    "--leave-user waives that.",
-		    name_list_text(&theirs));
-}
-
-void plan_note_obligations(struct planner *planner)
-{
-	note_unseen_keys(planner);
-	note_waivers(planner);
-	note_passwords(planner);
+		plan_note(planner, NOTE_WAIVED, "You excluded %zu %s with --leave-user: %s.",
+		    COUNTED(users.count, "user"), name_list_text(planner, &users));
 }

@@ -4,13 +4,21 @@
 
 #include "lab/plan.h"
 
-/* What each kind of note is called on a page. */
-extern const char *const plan_note_terms[NOTE_KINDS];
+/* Selects one of two complete format strings, which the compiler can still check. */
+#define BY_COUNT(count, one, many) ((count) == 1 ? (one) : (many))
 
-/* For plan->summary. */
-void plan_write_summary(struct bytes *out, const struct plan *plan);
+/* summary.c */
 
-/* What the lists of a twin may lack, in JSON and in a sentence. The last has no member. */
+/* True if a backup or an in-place migration also carries the keys that the user excluded. */
+bool plan_carries_all_keys(const struct plan *plan);
+bool plan_filter_matches_nothing(const struct plan *plan);
+/* These functions index the selected keys first, followed by the other keys of the source. */
+size_t plan_count_source_keys(const struct plan *plan);
+const struct plan_key *plan_source_key(const struct plan *plan, size_t index);
+enum key_outcome plan_key_outcome(const struct plan *plan, size_t index);
+bool plan_key_is_source_only(const struct plan *plan, size_t index);
+
+/* The JSON name and the prose name of each setting. The array ends with a NULL member. */
 extern const struct fact_name {
 	unsigned shown; /* enum shown_fact */
 	const char *member, *words;

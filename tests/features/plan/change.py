@@ -79,8 +79,8 @@ class Description(ChangeCase):
         for form in "text", "markdown", "html":
             page = self.run_plan(self.estate, "--to", "cluster", "--region", "eu-west-1", "--output", form).stdout
             page = " ".join((" ".join(Texts(page).texts) if form == "html" else page).split())
-            for words in ("3 HSMs", "retention is 365 days", "pay ments", zone, "cloudhsm:CopyBackupToRegion",
-                          "Cut-over", "Client versions", plan["date"][:4]):
+            for words in ("3 HSMs", "retained for 365 days", "pay ments", zone, "cloudhsm:CopyBackupToRegion",
+                          "Cutover", "Client SDK 5.9", plan["date"][:4]):
                 self.assertIn(words, page, form)
         self.assertNotIn("extra-hsm", self.to("cluster", "--mode", "NON_FIPS"))
 
@@ -103,8 +103,8 @@ class Description(ChangeCase):
         self.estate.lab_command("set", "quota-hsms", "--number", "2")
         self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", "us-east-1b")
         first = said(self.to("cluster", "--region", "eu-west-1"), "first")
-        self.assertIn("quotas of us-east-1 for the source's extra HSM", first)
-        self.assertNotIn("quotas of eu-west-1", first)
+        self.assertIn("quotas in us-east-1 to allow for the source's temporary HSM", first)
+        self.assertNotIn("quotas in eu-west-1", first)
 
     def test_a_long_plan_is_whole(self):
         self.start()
@@ -128,14 +128,14 @@ class Destination(ChangeCase):
         taken = {key["label"]: key for key in plan["keys"] if "label-taken-by" in key}
         self.assertEqual(sorted(taken), ["<b>\x7f", "lent", "master", "open"])
         self.assertEqual(taken["master"]["label-taken-by"], [master["key"]["key-reference"]])
-        self.assertIn("label is taken", taken["master"]["reason"])
-        self.assertIn("4 labels are taken", plan["verdict"]["summary"])
-        self.assertRegex(said(plan, "first"), r"label of 4 keys \(.*master.*\) is taken.*Java's KeyStore")
+        self.assertIn("different key with the same label", taken["master"]["reason"])
+        self.assertIn("already uses 4 labels", plan["verdict"]["summary"])
+        self.assertRegex(said(plan, "first"), r"label conflict for 4 keys: .*master.*Java's KeyStore")
         self.assertNotIn("<b>", json.dumps(plan["verdict"]))
-        self.assertRegex(said(plan, "cut-over"), r"label of 2 keys \(twice\) is not unique.*Java's KeyStore")
-        self.assertEqual(sorted(key["label"] for key in plan["keys"] if "has its id" in key["reason"]),
+        self.assertRegex(said(plan, "cut-over"), '2 keys will have a duplicate label.*"twice".*KeyStore')
+        self.assertEqual(sorted(key["label"] for key in plan["keys"] if "same 'id'" in key["reason"]),
                          ["one", "three", "two"])
-        self.assertIn("ids must be unique", said(plan, "first"))
+        self.assertIn("IDs must be unique", said(plan, "first"))
         self.assertEqual(plan["destination"]["other-users"], [{"username": "carol", "role": "crypto-user"}])
         self.assertEqual(len(plan["destination"]["other-keys"]), 6)
         self.assertNotIn("unique", json.dumps(self.to("--destination-cluster-id", other, "--filter",
@@ -154,7 +154,7 @@ class Destination(ChangeCase):
         self.assertEqual(routes(plan), {"kept": "restore", "renewed": "replicate", "new-name": "undecided"})
         old, = plan["destination"]["other-keys"]
         self.assertEqual(by_label(plan["keys"])["renewed"]["label-taken-by"], [old["key-reference"]])
-        self.assertRegex(said(plan, "destination"), "lacks: bob.*lacks: renewed.*return with an older backup")
+        self.assertRegex(said(plan, "destination"), "have: bob.*have: .renewed.*deleted from the source after")
         self.assertIn("older backup", said(self.to("cluster"), "method"))
 
 
@@ -168,26 +168,26 @@ class Situations(ChangeCase):
                  "unrelated": self.to("cluster", "--mode", "NON_FIPS"), "kms": self.to("kms")}
         for part, words, expected in (
                 ("first", "source's CA certificate", ["clone"]),
-                ("cut-over", "keep the source's CA certificate", ["clone"]),
+                ("cut-over", "Keep the source's CA certificate", ["clone"]),
                 ("cut-over", "the destination's CA certificate", ["unrelated"]),
                 ("first", "security group", ["clone", "unrelated"]),
                 ("first", "subnets in eu-west-1, and a network route", ["clone"]),
-                ("cut-over", "Security group: attach", ["clone", "unrelated"]),
-                ("cut-over", "Client files: ", ["clone", "unrelated"]),
-                ("first", r"connected in the last 7 days.*SDK 5\.9.*5\.13 if they verify ECDSA", ["in place"]),
-                ("cut-over", r"needs SDK 5\.9", ["in place", "clone", "unrelated"]),
+                ("cut-over", "Attach the destination's security group", ["clone", "unrelated"]),
+                ("cut-over", "Point each client library", ["clone", "unrelated"]),
+                ("first", r"connected in the last 7 days.*SDK 5\.9.*5\.13 or later to verify ECDSA", ["in place"]),
+                ("cut-over", r"use Client SDK 5\.9", ["in place", "clone", "unrelated"]),
                 ("downtime", "can fail while .*backup", ["in place", "clone"]),
                 ("downtime", "usable on the source", ["unrelated", "kms"]),
-                ("downtime", "no new token keys.*--allow-new-keys", ["clone", "unrelated", "kms"]),
-                ("downtime", "must not change, unless .*--allow-new-keys", ["in place"]),
+                ("first", "Don't create token.*--allow-new-keys", ["clone", "unrelated", "kms"]),
+                ("first", "Don't change users.*--allow-new-keys", ["in place"]),
                 ("downtime", "key store", []),
                 ("first", "Terraform may replace a cluster", ["in place"]),
-                ("cut-over", r"Known issues of hsm2m.*slower.*5\.12\.0.*5\.16\.2", ["in place", "clone", "unrelated"]),
-                ("way-back", "Users cannot be replicated back", ["clone"]),
-                ("first", "DeleteHsm, which AWS's power-user policy lacks", ["clone"]),
-                ("cut-over", r"reference files of Windows \(KSP\) again", ["in place", "clone", "unrelated"]),
+                ("cut-over", r"slower on hsm2m.*5\.12\.0.*5\.16\.2", ["in place", "clone", "unrelated"]),
+                ("way-back", "Users can't be replicated back", ["clone"]),
+                ("first", "DeleteHsm permission, which AWS's power-user policy", ["clone"]),
+                ("cut-over", "egenerate .* KSP key reference files", ["in place", "clone", "unrelated"]),
                 ("way-back", "deleted users and keys return", ["in place"]),
-                ("way-back", "KMS exports none", ["kms"]),
+                ("way-back", "can't export keys from KMS", ["kms"]),
                 ("cut-over", "key store", []),
                 ("first", "disagree", [])):
             for name, plan in plans.items():
@@ -203,13 +203,13 @@ class Situations(ChangeCase):
         })).data["clusters"][0]["cluster-id"]
         plan = self.to("cluster")
         self.assertIn("disconnect it", said(plan, "first"))
-        self.assertRegex(said(plan, "downtime"), "key store cannot be used.*--allow-connected-key-store")
-        self.assertRegex(said(plan, "present"), "Every crypto user logs in.*--allow-missing-passwords")
-        self.assertIn("connect it again", said(plan, "cut-over"))
+        self.assertRegex(said(plan, "downtime"), "key store are unavailable.*--allow-connected-key-store")
+        self.assertRegex(said(plan, "present"), "crypto users to log in.*--allow-missing-passwords")
+        self.assertIn("reconnect the key store", said(plan, "cut-over"))
         plan = self.to("cluster", "--region", "eu-west-1")
-        self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) is bound to the source.*disconnect")
-        self.assertIn("key store cannot be used", said(plan, "downtime"))
-        self.assertIn("only KMS has the password of kmsuser", said(plan, "not-checked"))
+        self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) uses the source cluster.*disconnect")
+        self.assertIn("key store are unavailable", said(plan, "downtime"))
+        self.assertIn("only KMS knows the password for kmsuser", said(plan, "not-checked"))
         self.assertIn("only to a clone", said(self.to("cluster", "--mode", "NON_FIPS"), "cut-over"))
 
     def test_hsms_that_disagree_outside_the_filter(self):
@@ -225,9 +225,9 @@ class Situations(ChangeCase):
         self.estate.lab_command("fault", "clear", *hsm)
         result = self.run_plan(self.estate, *words)
         self.assertEqual((result.status, result.data["all-keys-move"]), (1, False))
-        self.assertIn("Repair first", result.stderr)
-        self.assertIn("disagree about 1 user (bob) and 1 key, so repair first", said(result.data, "first"))
-        self.assertIn("The backup is of one HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
+        self.assertIn("repair the source first", result.stderr)
+        self.assertIn("disagree about 1 user (bob) and 1 key.", said(result.data, "first"))
+        self.assertIn("data of a single HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
 
     def test_a_client_that_knows_one_hsm_by_its_address_uses_no_key(self):
         estate = self.lab.estate("single")

@@ -6,6 +6,7 @@ import csv
 import html.parser
 import io
 import os
+import re
 
 import lab
 import lists
@@ -135,8 +136,8 @@ class Routes(PlanCase):
             "ed25519": "ECC_NIST_EDWARDS25519 SIGN_VERIFY", "decrypts": "RSA_2048 ENCRYPT_DECRYPT"})
         rows = {key["label"]: key for key in plan["keys"]}
         self.assertEqual(rows["signer-public"]["private-key"], rows["signer"]["key-reference"])
-        self.assertIn("KMS cannot read the old ciphertexts of 2 AES keys", said(plan, "lost"))
-        self.assertIn("The HMAC hash of 2 keys", said(plan, "presumed"))
+        self.assertIn("This affects 2 AES keys", said(plan, "lost"))
+        self.assertIn("The hash function of 2 HMAC keys is assumed", said(plan, "presumed"))
         self.assertIn("Ed25519", said(plan, "guesses"))
 
         plan, found = kinds("--hmac-hash", "sha512", "--key-usage", "KEY_AGREEMENT")
@@ -146,27 +147,41 @@ class Routes(PlanCase):
         self.assertEqual(plan["verdict"]["presumed"], [])
 
     def test_3des_keys_prevent_a_clone_and_suggest_a_split(self):
-        estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed", "des3", "sealed-des3")}))
-        for words, left in ((["--mode", "FIPS"], 3), (["--mode", "NON_FIPS"], 2)):
+        estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed", "des3")}))
+        for words, gained in ((["--mode", "FIPS"], "2 more keys"), (["--mode", "NON_FIPS"], "1 more key")):
             plan = self.plan(estate, "--to", "cluster", *words)
             self.assertEqual(plan["destination"]["kind"], "new-cluster")
-            self.assertIn(f"A split would leave 1 key behind instead of {left}", said(plan, "split"))
+            self.assertIn(f"migrate {gained} by splitting", said(plan, "split"))
             self.assertIn("reject 3DES keys", said(plan, "guesses"))
-            self.assertEqual("FIPS mode" in said(plan, "lost"), words[1] == "NON_FIPS")
+            self.assertEqual("from FIPS to NON_FIPS" in said(plan, "lost"), words[1] == "NON_FIPS")
 
     def test_better_plans_reckon_with_keys_outside_the_filter(self):
         words = "--to", "cluster", "--mode", "NON_FIPS", "--filter", "attr.key-type=aes"
         estate = self.twin(keys_of({label: TABLE[label] for label in ("sealed", "des3")}))
-        self.assertIn("A split would leave 0 keys behind instead of 1", said(self.plan(estate, *words), "split"))
+        self.assertIn("migrate 1 more key by splitting", said(self.plan(estate, *words), "split"))
         forever = secret("des3", 24, destroyable=False, modifiable=False)
-        estate = self.twin(keys_of({"sealed": TABLE["sealed"], "des3": (forever,)}))
-        self.assertEqual(said(self.plan(estate, *words), "split"), "")
+        # A split would require deleting a key that can't be deleted, or the only copy of a key.
+        for des3 in (forever,), TABLE["sealed-des3"]:
+            estate = self.twin(keys_of({"sealed": TABLE["sealed"], "des3": des3}))
+            self.assertEqual(said(self.plan(estate, *words), "split"), "")
+
+    def test_advice_names_the_options_that_prevent_a_clone(self):
+        estate = self.twin(keys_of({"sealed": TABLE["sealed"]}), hsm_type="hsm2m.medium")
+        for words, advice in ((["--to", "cluster", "--mode", "NON_FIPS"], "without --mode."),
+                              (["--to", "cluster", "--mode", "FIPS", "--unrelated"], "without --unrelated."),
+                              (["--to", "cluster", "--hsm-type", "hsm1.medium", "--region", "us-gov-west-1"],
+                               "without --hsm-type and --region."),
+                              (["--destination-cluster-id", estate.up("other")["cluster-id"]],
+                               "instead of --destination-cluster-id.")):
+            self.assertIn(advice, said(self.plan(estate, *words), "split"))
+        excluded = self.plan(estate, "--to", "cluster", "--unrelated", "--leave-key", "sealed")
+        self.assertEqual(said(excluded, "split"), "")
 
     def test_no_backup_reaches_another_partition(self):
         estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed")}))
         plan = self.plan(estate, "--to", "cluster", "--region", "us-gov-west-1")
         self.assertEqual(routes(plan), {"aes": "wrap", "sealed": "rotate"})
-        self.assertIn("a backup stays in its partition", said(plan, "method"))
+        self.assertIn("another AWS partition", said(plan, "method"))
 
     def test_what_an_existing_destination_lacks_is_lost(self):
         estate = self.lab.estate("quorum")
@@ -174,23 +189,27 @@ class Routes(PlanCase):
         estate.ask("quorum", "token-sign", "set-quorum-value", "--service", "user", "--value", "2", "--cluster-id",
                    estate.clusters["source"], as_user=ADMIN)
         for other, is_clone in (clone, True), (estate.up("other")["cluster-id"], False):
-            lost = said(self.plan(estate, "--destination-cluster-id", other), "lost")
-            self.assertIn("The quorum of 2 for the service user.", lost)
-            self.assertEqual("registrations of admin," in lost, not is_clone)
+            plan = self.plan(estate, "--destination-cluster-id", other)
+            lost, cutover = said(plan, "lost"), said(plan, "cut-over")
+            self.assertIn("set-quorum-value --service user --value 2", cutover)
+            self.assertEqual("of these admins register a signing key" in cutover, not is_clone)
+            self.assertIn("The quorum value of 2 for the 'user' service", lost)
+            self.assertEqual("signing keys aren't copied for admin" in lost, not is_clone)
 
     def test_in_place_unless_sdk3_was_used(self):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}))
         plan = self.plan(estate, "--to", "cluster")
         self.assertEqual((routes(plan), plan["verdict"]["lost"]), ({"sealed": "in-place"}, [
-            "Of the source: the type hsm1.medium; the ids of the HSMs.", "Access by Client SDK 3."]))
+            "The HSM type changes from hsm1.medium to hsm2m.medium. The HSMs get new IDs.",
+            "Applications can no longer use Client SDK 3."]))
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "eu-west-1")), {"sealed": "restore"})
-        self.assertIn("A clone in FIPS mode would leave 0 keys behind instead of 1",
+        self.assertIn("To migrate 1 more key, run the plan again without --mode.",
                       said(self.plan(estate, "--to", "cluster", "--mode", "NON_FIPS"), "split"))
         estate.run("key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s", "alice", "-p", PASSWORD, "findKey",
                    check=True)
         plan = self.plan(estate, "--to", "cluster")
         self.assertEqual(routes(plan), {"sealed": "restore"})
-        self.assertRegex(said(plan, "method"), "cannot be done in place.*SDK")
+        self.assertRegex(said(plan, "method"), "can't be migrated in place.*SDK")
 
     def test_an_existing_clone(self):
         estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed")}))
@@ -204,7 +223,7 @@ class Routes(PlanCase):
         plan = self.plan(estate, "--destination-cluster-id", clone["cluster-id"])
         self.assertEqual(routes(plan), {"aes": "undecided", "sealed": "restore", "late": "replicate"})
         self.assertEqual(user_routes(plan), {"admin": "restore", "alice": "restore", "carol": "replicate"})
-        self.assertEqual(plan["verdict"]["present"], ["An admin of each cluster."])
+        self.assertRegex(said(plan, "present"), "An admin of each cluster.*No quorum approvals")
 
     @staticmethod
     def backup(estate):
@@ -237,8 +256,8 @@ class Obstacles(PlanCase):
         result = self.run_plan(estate, "--destination-cluster-id", other)
         plan = result.data
         rows = {key["label"]: key for key in plan["keys"]}
-        for label, reason in {"torn": "disagree about the key", "locked": "bob is locked", "unapproved": "register",
-                              "lent": "key list of the owner erin", "clashes": "sharee frank"}.items():
+        for label, reason in {"torn": "key is inconsistent", "locked": "bob, is locked", "unapproved": "register",
+                              "lent": "key list of the key's owner, erin", "clashes": "shared with frank"}.items():
             self.assertEqual(rows[label]["route"], "undecided", label)
             self.assertIn(reason, rows[label]["reason"])
         self.assertEqual([rows[label]["route"] for label in ("fine", "approved", "of-kms")], ["wrap", "wrap", "stays"])
@@ -246,12 +265,13 @@ class Obstacles(PlanCase):
         self.assertEqual(rows[""]["new-label"], rows[""]["key-reference"])
         self.assertEqual([user_routes(plan)[name] for name in ("admin", "alice", "frank", "kmsuser")],
                          ["exists", "create", "undecided", "stays"])
-        self.assertRegex(said(plan, "first"), "Repair the source.*quorum can't be met: unapproved.*missing: locked")
-        self.assertIn("Owners who log in: alice, carol.", plan["verdict"]["present"])
-        self.assertIn("Approvers, for each key with a quorum: carol, dave.", plan["verdict"]["present"])
+        self.assertRegex(said(plan, "first"), "Repair the source.*quorum can't be met.*unapproved.*missing.*locked")
+        self.assertRegex(said(plan, "present"), r"keys are exported[^.]*: alice and carol\.")
+        self.assertRegex(said(plan, "present"), r'"approved" requires 2 quorum approvals.*: carol and dave\.')
+        self.assertRegex(said(plan, "cut-over"), r'"approved", have at least 2 [^.]* register [^.]*: carol and dave\.')
 
         self.assertFalse(plan["complete"])
-        self.assertIn("Incomplete", result.stderr)
+        self.assertIn("plan is incomplete", result.stderr)
         fine = self.run_plan(estate, "--destination-cluster-id", other, "--filter", "attr.label=fine", "--check")
         self.assertEqual((fine.status, routes(fine.data)), (1, {"fine": "wrap"}))
         self.assertEqual([name for name, route in user_routes(fine.data).items() if route == "create"], ["alice"])
@@ -270,14 +290,14 @@ class Obstacles(PlanCase):
         estate = self.twin([lists.key(f"0x{number + 1:016x}", "k") for number in range(3300)], hsm_type="hsm2m.medium")
         plan = self.plan(estate, "--to", "cluster", "--hsm-type", "hsm1.medium")
         self.assertEqual(plan["routes"], [{"route": "wrap", "keys": 3297}, {"route": "undecided", "keys": 3}])
-        self.assertIn("holds 3300 keys", plan["verdict"]["left"][0]["reason"])
+        self.assertIn("at most 3300 keys", plan["verdict"]["left"][0]["reason"])
         full = self.twin([lists.key(f"0x{number + 1:016x}", "k") for number in range(3300)])
-        self.assertIn("The source has no room", self.plan(full, "--to", "kms")["keys"][0]["reason"])
+        self.assertIn("doesn't have enough capacity", self.plan(full, "--to", "kms")["keys"][0]["reason"])
 
     def test_a_fault_stops_clients_but_no_backup(self):
         estate = self.twin(keys_of({"aes": TABLE["aes"]}))
         estate.lab_command("fault", "set", "--hsm-id", lists.hsm(0)["HsmId"], "--kind", "unreachable")
-        self.assertIn("has a fault", self.plan(estate, "--to", "kms")["keys"][0]["reason"])
+        self.assertIn("has an injected fault", self.plan(estate, "--to", "kms")["keys"][0]["reason"])
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "us-west-2")), {"aes": "restore"})
 
     def test_locked_admins_add_nothing(self):
@@ -347,6 +367,29 @@ class Output(PlanCase):
         for form in ("text", "markdown", "html"):
             self.assertNotIn("\x1b", self.document(form))
         self.assertIn("`` `a\\|b` ``", self.document("markdown"))
+
+    def test_labels_in_sentences_stay_text(self):
+        labels = ["www.example.com", "_root_", "[a](b) *c* @d"]
+        self.estate = self.twin([lists.key(f"0x{number + 1:016x}", label, extractable=False)
+                                 for number, label in enumerate(labels)])
+        markdown = self.document("markdown")
+        self.assertIn("`_root_`", markdown.split("## Cutover")[1])
+        self.assertNotRegex(re.sub("`[^`]*`", "", markdown), r"www|_root|\[a\]|\*c|@d")
+
+    def test_the_headline_and_the_cutover_steps_name_what_stays_on_the_source(self):
+        estate = self.twin(keys_of({label: TABLE[label] for label in ("aes", "sealed", "guarded", "signer")}))
+        words = "--to", "cluster", "--unrelated", "--filter", "attr.key-type=aes", "--leave-key", "guarded"
+        plan = self.plan(estate, *words)
+        self.assertEqual(plan["verdict"]["summary"],
+                         "1 of 4 keys can be migrated. 1 key can't be migrated. You excluded 2 keys. "
+                         "As a result, 3 keys will exist only on the source.")
+        self.assertRegex(said(plan, "cut-over"), r'Replace the key "sealed".*you excluded[^.]*"guarded"[^.]*"signer"')
+        for options, tone, text in ((["--unrelated", "--leave-key", "sealed"], "warning", "only on the source"),
+                                    (["--filter", "attr.label=typo"], "bad", "filter doesn't match any key"),
+                                    (["--filter", "attr.label=aes"], "good", "4 of 4 keys can be migrated")):
+            page = self.run_plan(estate, "--to", "cluster", *options, "--output", "html").stdout
+            self.assertIn(f'class="verdict {tone}"', page)
+            self.assertIn(text, page.split("<dl>")[0])
 
     def test_plan_changes_nothing(self):
         def contents():

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""localhsm plan --lists, and that no plan states as a fact what a twin has made up."""
+"""localhsm plan --inventory, and that no plan states as a fact what a twin has made up."""
 
 import copy
 import json
@@ -67,7 +67,7 @@ class ListsCase(LabTest):
         return f"lists{self.count}"
 
     def run_plan(self, files, *words):
-        result = self.estate.run("localhsm", "plan", "--lists", self.save(files), *words,
+        result = self.estate.run("localhsm", "plan", "--inventory", self.save(files), *words,
                                  env={"TMPDIR": self.temporary})
         self.assertEqual(os.listdir(self.temporary), [])
         return result
@@ -93,7 +93,7 @@ class ThrowAway(ListsCase):
         self.assertUsage(self.run_plan(both, "--to", "kms"), "--source-cluster-id", CLUSTER, OTHER)
         self.assertIn(f"cluster {OTHER}. It contains only {CLUSTER}",
                       self.run_plan(cluster_files([]), "--destination-cluster-id", OTHER).data)
-        self.assertIn("no users or keys of a source",
+        self.assertIn("no users or keys for a source",
                       self.run_plan(cluster_files([]), "--destination-cluster-id", CLUSTER).data)
         self.assertIn("mars-1", self.run_plan(cluster_files([]), "--to", "kms", "--region", "mars-1").data)
 
@@ -111,6 +111,12 @@ class ThrowAway(ListsCase):
                          CLUSTER, OTHER)
         checked = self.estate.run("localhsm", "check", "--lists", self.save(files), "--cluster-id", "green").data
         self.assertEqual([cluster["cluster-id"] for cluster in checked["clusters"]], [OTHER])
+
+    def test_lists_is_a_synonym_for_inventory(self):
+        saved = self.save(cluster_files([key(1, "k")]))
+        self.assertEqual(routes(self.estate.lab_command("plan", "--lists", saved, "--to", "kms").data), {"k": "kms"})
+        for words in ["plan", "--to", "kms"], ["check"]:
+            self.assertUsage(self.estate.run("localhsm", *words, "--inventory", saved, "--lists", saved), "only one")
 
     def test_ctrl_c_leaves_nothing(self):
         many = [key(number, f"k{number}") for number in range(1, 3000)]
@@ -134,7 +140,7 @@ class ThrowAway(ListsCase):
         self.assertIn("user bob", [gap["what"] for gap in result.data["gaps"]])
         self.assertIn("user bob", result.stderr)
         self.assertRegex(self.run_plan(files, "--to", "kms", "--output", "text").stdout,
-                         r"(?s)Gaps in the lists.*user bob")
+                         r"(?s)Data missing from the inventory.*user bob")
 
 
 class Facts(ListsCase):
@@ -149,8 +155,9 @@ class Facts(ListsCase):
             self.assertEqual({**row["attributes"], **{name: row[name] for name in ("label", "key-type", "class")}},
                              listed["attributes"])
         self.assertEqual(["use-quorum" in rows[label] for label in ("aes", "vague")], [True, False])
-        self.assertIn("The route is presumed: the lists do not show extractable", rows["vague"]["reason"])
-        self.assertRegex(said(plan, "unknown"), "attributes of 1 key, so defaults are presumed: extractable")
+        self.assertIn("doesn't show the key's 'extractable' attribute", rows["vague"]["reason"])
+        self.assertRegex(said(plan, "unknown"), "attributes of 1 key, so the plan assumes .*extractable")
+        self.assertIn("assumes that no quorum approvals", said(plan, "present"))
         self.assertEqual((plan["source"]["twin"], plan["source"]["presumed"]), (True, []))
         self.assertEqual(list(routes(self.plan(cluster_files(keys), "--to", "kms", "--filter",
                                                "attr.check-value=0x000001"))), ["aes"])
@@ -165,9 +172,9 @@ class Facts(ListsCase):
                          ["hsms", "backup-retention-days", "quorum-values", "mtls-enforcement", "key-stores"])
         self.assertNotIn("backup-retention-days", plan["destination"])
         self.assertNotIn("certificate-sha256", plan["source"])
-        self.assertIn("the enforcement of mutual TLS", said(plan, "unknown"))
-        self.assertIn("whether a KMS key store is bound to the source is unknown", said(plan, "cut-over"))
-        self.assertNotIn("has one HSM", said(plan, "first"))
+        self.assertIn("the mutual TLS enforcement level", said(plan, "unknown"))
+        self.assertIn("doesn't show whether a KMS key store uses the source", said(plan, "cut-over"))
+        self.assertNotIn("has only one HSM", said(plan, "first"))
 
     def test_what_the_lists_show_is_planned_for(self):
         files = cluster_files([key(1, "k", trusted=True, wrap=True)], Hsms=[lists.hsm(0)])
@@ -177,16 +184,16 @@ class Facts(ListsCase):
             "CloudHsmClusterId": CLUSTER}]}
         plan = self.plan(files, "--to", "cluster", "--mode", "NON_FIPS")
         self.assertEqual(routes(plan), {"k": "wrap"})
-        self.assertRegex(said(plan, "first"), "source has one HSM.*source enforces mutual TLS")
-        self.assertRegex(said(plan, "lost"), "Any unwrap template of 1 trusted key.*enforcement of mutual TLS")
-        self.assertIn("key store cks-1234567890abcdef0 is bound", said(plan, "cut-over"))
+        self.assertRegex(said(plan, "first"), "Add an HSM to the source.*source, which enforces mutual TLS")
+        self.assertRegex(said(plan, "lost"), "1 copied key as trusted.*doesn't enforce mutual TLS")
+        self.assertIn("key store cks-1234567890abcdef0 uses the source", said(plan, "cut-over"))
 
     def test_quotas_are_not_those_of_the_twin(self):
         hsms = [{**lists.hsm(0), "HsmId": f"hsm-{letter * 11}", "EniIp": f"172.31.0.{ord(letter)}"}
                 for letter in "abcdefg"]
         plan = self.plan(cluster_files([], Hsms=hsms), "--to", "cluster", "--region", "us-west-2")
         self.assertRegex(said(plan, "first"),
-                         "us-west-2 has room.*eu-west-1 has room for the source's extra HSM.*unknown")
+                         "us-west-2 allow for.*eu-west-1 allow for the source's temporary HSM.*doesn't show")
 
 
 class CatchingUp(ListsCase):
@@ -205,13 +212,13 @@ class CatchingUp(ListsCase):
 
     def check(self, plan):
         rows = by_label(plan["keys"])
-        self.assertEqual({label for label, row in rows.items() if "has the key already" in row["reason"]},
+        self.assertEqual({label for label, row in rows.items() if "already has the key" in row["reason"]},
                          {"moved", "ec"})
         self.assertEqual(rows["moved"]["destination-reference"], "0x0000000000000101")
         self.assertEqual({label for label, row in rows.items() if "label-taken-by" in row}, {"taken", "own-hmac"})
         self.assertEqual({label for label, row in rows.items() if "is unknown" in row["reason"]}, {"hmac", "unseen"})
         self.assertEqual({label for label, row in rows.items() if row["route"] != "wrap"}, {"weakened"})
-        self.assertIn("Whether the destination has 2 keys already (hmac, unseen) is unknown", said(plan, "unknown"))
+        self.assertIn('may already have 2 keys: "hmac" and "unseen"', said(plan, "unknown"))
         self.assertEqual(sorted(by_label(plan["destination"]["other-keys"])), ["hmac", "own-hmac", "taken", "unseen"])
 
     def test_keys_are_paired_by_what_the_lists_show(self):
@@ -228,7 +235,18 @@ class CatchingUp(ListsCase):
         plan = self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data
         row, = plan["keys"]
         self.assertEqual((row["attributes"], row["may-be-same-as"]), ({}, "0x0000000000000002"))
-        self.assertIn("An earlier version made the twin of the source", said(plan, "unknown"))
+        self.assertIn("An earlier version of localhsm created the twin of the source", said(plan, "unknown"))
+
+    def test_the_copy_of_a_key_that_can_no_longer_be_exported_must_be_kept(self):
+        source = cluster_files([key(1, "k", extractable=False)])
+        for extractable, route in (True, "undecided"), (False, "rotate"):
+            copied = key(2, "k", extractable=extractable, **{"check-value": "0x000001"})
+            plan = self.plan({**source, **cluster_files([copied], OTHER)}, "--destination-cluster-id", OTHER)
+            row, = plan["keys"]
+            self.assertEqual(row["route"], route)
+            self.assertIn("Keep that copy", row["reason"])
+            self.assertNotIn("delete", row["reason"].lower())
+            self.assertNotIn("only on the source", plan["verdict"]["summary"])
 
     def test_a_wrapped_copy_takes_the_label_of_a_replica(self):
         source = cluster_files([key(1, "k")])

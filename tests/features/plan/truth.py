@@ -102,7 +102,7 @@ class Runs(ChangeCase):
     def test_in_place(self):
         self.make_neglected_source("--hsm-type", "hsm1.medium")
         plan = self.assertComesTrue("in-place", "cluster")
-        self.assertRegex(said(plan, "remains"), r"certificate expires on \d{4}-.*Only an unrelated cluster or KMS")
+        self.assertRegex(said(plan, "remains"), r"certificate expires on \d{4}-.*again with --unrelated")
         self.assertEqual({finding["rule"]: finding["ended-by"] for finding in plan["findings"]}["certificate-expiry"],
                          ["cluster", "new-cluster", "kms"])
 
@@ -120,7 +120,7 @@ class Runs(ChangeCase):
                         as_user=ADMIN)
         self.estate.write("people", self.estate.read("people").decode() + f"admin second:{PASSWORD}\n")
         plan = self.assertComesTrue("cluster", "--destination-cluster-id", self.estate.up("other")["cluster-id"])
-        self.assertRegex(said(plan, "lost"), r"retention of 7 days; 1 tag \(team\).*1 of 3 HSMs")
+        self.assertRegex(said(plan, "lost"), r"from 7 to 90 days.*1 tag of the source: team.*from 3 to 2")
 
     def test_kms(self):
         self.make_neglected_source()
@@ -139,7 +139,7 @@ class Runs(ChangeCase):
         self.assertIn("DUALSTACK", said(self.to("cluster", "--hsm-type", "hsm1.medium"), "lost"))
         lists.write(self.estate.path("old"), cluster_files([], NetworkType=None))
         plan = self.to("cluster", "--lists", "old", "--runbook", "book")
-        self.assertIn("source's network type, which the lists do not show", said(plan, "destination"))
+        self.assertIn("same network type as the source", said(plan, "destination"))
         self.migrate()
         self.assertEqual(self.aws("describe-clusters", "--region", "eu-west-1", "--query", "Clusters[].NetworkType"),
                          ["DUALSTACK"] * 2)
@@ -162,11 +162,11 @@ class Runs(ChangeCase):
         self.estate.run("pkcs11-tool", "--module", os.environ["LOCALHSM_TEST_PKCS11"], "--login", "--pin",
                         f"alice:{PASSWORD}", "--keygen", "--key-type", "aes:32", "--label", "caf\udce9", "--private",
                         "--sensitive", "--extractable")
-        for words, fate in (["cluster"], "keep their labels"), (["cluster", "--unrelated"], "does not find it"):
+        for words, fate in (["cluster"], "keep their labels"), (["cluster", "--unrelated"], "won't find the key"):
             plan = self.to(*words)
             self.assertEqual({row["label"]: row.get("label-inexact") for row in plan["keys"]},
                              {"real\ufffd": None, "caf\ufffd": True})
-            self.assertRegex(said(plan, "first"), rf"label of 1 key \(0x\w+\): lists show U\+FFFD.*{fate}")
+            self.assertRegex(said(plan, "first"), rf"label of 1 key: 0x\w+\. .*U\+FFFD.*{fate}")
 
 
 class Lists(ListsCase):
@@ -190,7 +190,7 @@ class Lists(ListsCase):
         plan = self.run_plan(files, "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data
         self.assertEqual({name for name, fate in fates(plan).items() if fate == "unknown"},
                          {"NetworkType", "BackupRetentionPolicy"})
-        self.assertIn("whether these are lost: the network type; the backup retention", said(plan, "unknown"))
+        self.assertIn("preserves the network type and the backup retention period", said(plan, "unknown"))
         self.assertNotIn("DUALSTACK", json.dumps(plan["verdict"]["lost"]))
 
 

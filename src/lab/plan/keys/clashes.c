@@ -135,7 +135,7 @@ static void note_taken(struct planner *planner, struct plan_key *key, const stru
 		*POOL_ADD(&planner->plan->pool, key->label_taken_by, key->n_label_taken_by) =
 		    matches->references[i];
 	planner->plan->n_labels_taken++;
-	plan_add_reason(planner, key, "Its label is taken there by another key.");
+	plan_add_reason(planner, key, "The destination has a different key with the same label.");
 }
 
 static bool is_made(const struct plan *plan, const struct plan_key *key)
@@ -164,7 +164,8 @@ static void check_key(struct planner *planner, struct plan_key *key, const struc
 		find(ids, id_of(key), ANYBODY, key, &same_id);
 	key->shares_id = same_id.count > 0;
 	if (key->shares_id)
-		plan_add_reason(planner, key, "Another key has its id, which AWS may refuse.");
+		plan_add_reason(planner, key,
+		    "Another key has the same 'id' attribute, so AWS may reject this key.");
 }
 
 static bool arrives(const struct plan *plan, const struct plan_key *key)
@@ -176,8 +177,7 @@ void plan_find_clashes(struct planner *planner)
 {
 	struct index theirs = {&planner->scratch}, ours = theirs, ids = theirs;
 	struct plan *plan = planner->plan;
-	const bool takes_all =
-	    plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_IN_PLACE;
+	const bool takes_all = plan_carries_all_keys(plan);
 
 	if (plan->kind == DESTINATION_KMS)
 		return;

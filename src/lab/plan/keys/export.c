@@ -18,17 +18,21 @@ int step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
 
 	if (!owner || owner->row.role != ROLE_CRYPTO_USER)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The owner %s is no crypto user of the source.", name);
+		    "The key's owner, %s, is not a crypto user on the source.", name);
 	if (!plan_user_is_consistent(source, owner))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The HSMs of the source disagree about the owner %s. Repair that first.", name);
+		    "The key's owner, %s, is inconsistent across the source's HSMs. Repair the "
+		    "user, and then run the plan again.",
+		    name);
 	if (partition_user_is_locked(&owner->row))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The owner %s is locked. An admin has to run user change-password first.",
+		    "The key's owner, %s, is locked. Have an admin unlock the user with 'user "
+		    "change-password', and then run the plan again.",
 		    name);
 	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The twin lacks the key list of the owner %s. Collect it, and plan again.",
+		    "The inventory is missing the key list of the key's owner, %s. Run the collect "
+		    "script with that user's password, and then run the plan again.",
 		    name);
 	return 0;
 }
@@ -54,8 +58,10 @@ int step_wrappable(struct candidate *candidate, struct error *err)
 		return rc;
 	if (rc == ERR_KEY_NOT_EXTRACTABLE)
 		return DECIDE(candidate, ROUTE_ROTATE, NULL,
-		    "The key is not extractable, so only a clone can hold it.");
-	return DECIDE(candidate, ROUTE_ROTATE, NULL, "%s.", refusal.text);
+		    "The key is not extractable, so it can be copied only to a clone. You must "
+		    "replace it with a new key.");
+	return DECIDE(candidate, ROUTE_ROTATE, NULL,
+	    "The source can't wrap the key: %s. You must replace it with a new key.", refusal.text);
 }
 
 int plan_ask_room(
@@ -81,11 +87,13 @@ int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 
 	if (plan_ask_room(source, &transport, &refusal) != 0)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The source has no room for the keys that carry it. %s",
+		    "The source doesn't have enough capacity for the temporary keys that the "
+		    "migration needs. %s",
 		    error_advice(&refusal).text);
 	if (candidate->needs_trust && !plan_has_admin(source))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "An admin has to trust the wrapping key, and all admins are locked.");
+		    "An admin must mark the temporary wrapping key as trusted, but all admins of "
+		    "the source are locked.");
 	return 0;
 }
 
@@ -104,7 +112,8 @@ int step_approvers(struct candidate *candidate, struct error *err UNUSED)
 	if (approvers >= needed)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "Wrapping takes %u approvals, and too few of its owner and sharees have registered a "
-	    "public key. They have to register first.",
+	    "Wrapping the key requires %u approvals, but too few of its users have registered a "
+	    "signing key on the source. Have the owner and the shared users register signing keys, "
+	    "and then run the plan again.",
 	    needed);
 }

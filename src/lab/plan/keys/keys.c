@@ -19,22 +19,33 @@ static int step_waived(struct candidate *candidate, struct error *err UNUSED)
 {
 	if (candidate->row->waiver != WAIVER_USER)
 		return 0;
+	if (plan_carries_all_keys(candidate->planner->plan))
+		return DECIDE(candidate, ROUTE_STAYS, NULL,
+		    "You excluded the key with --leave-key, so migrate.sh doesn't verify it. This "
+		    "migration method still carries the key to the destination.");
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "The key is waived with --leave-key, so the run neither copies nor checks it.");
+	    "You excluded the key with --leave-key, so migrate.sh doesn't copy or verify it.");
 }
 
-/* A key that cannot move any more may have moved before. */
+/* A key that can't be migrated now may have been migrated earlier. That copy is irreplaceable. */
 static void check_earlier_copy(struct candidate *candidate)
 {
-	const enum route route =
-	    candidate->planner->plan->decisions[candidate->row->decision].route;
+	struct planner *planner = candidate->planner;
+	struct plan_key *key = candidate->row;
+	const enum route route = planner->plan->decisions[key->decision].route;
 
-	if (candidate->row->waiver == WAIVER_NONE &&
-	    (route == ROUTE_ROTATE || route == ROUTE_STAYS) &&
-	    (candidate->copy == COPY_DIFFERENT || candidate->copy == COPY_UNFINISHED))
-		candidate->row->decision = plan_decide(candidate->planner, ROUTE_UNDECIDED, NULL,
-		    "The key cannot move, but the destination has a copy with other attributes, "
-		    "sharees or quorum values. Change or delete it there, or give --leave-key.");
+	if (key->waiver != WAIVER_NONE || (route != ROUTE_ROTATE && route != ROUTE_STAYS))
+		return;
+	if (candidate->copy == COPY_EQUAL)
+		key->decision = plan_decide(planner, route, NULL,
+		    "The key can no longer be copied, but the destination already has a copy. Keep "
+		    "that copy, because it can't be re-created.");
+	else if (candidate->copy >= COPY_DIFFERENT)
+		key->decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
+		    "The key can no longer be copied, and its existing copy on the destination has "
+		    "different attributes, shared users, or quorum values. Keep that copy, because "
+		    "it can't be re-created. Change the copy to match the original, or accept the "
+		    "difference by excluding the key with --leave-key.");
 }
 
 static int step_consistent(struct candidate *candidate, struct error *err UNUSED)
@@ -42,7 +53,8 @@ static int step_consistent(struct candidate *candidate, struct error *err UNUSED
 	if (!candidate->row->record->is_inconsistent)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The HSMs of the source disagree about the key. Repair that first.");
+	    "The key is inconsistent across the source's HSMs. Repair the key, and then run the "
+	    "plan again.");
 }
 
 static void note_people(const struct candidate *candidate, bool by_owner)
@@ -135,15 +147,18 @@ static void add_doubts(struct candidate *candidate)
 		while (!(decisive & ATTRIBUTE_BIT(presumed)))
 			presumed++;
 		(void)snprintf(sentence, sizeof(sentence),
-		    "The route is presumed: the lists do not show %s.",
+		    "The migration method is assumed, because the inventory doesn't show the key's "
+		    "'%s' attribute.",
 		    key_attribute_name(presumed));
 		plan_add_reason(planner, candidate->row, sentence);
 	}
 	if (candidate->copy == COPY_NONE || !candidate->doubt)
 		return;
-	(void)snprintf(sentence, sizeof(sentence), "Whether %s is unknown. %s.",
-	    candidate->copy == COPY_POSSIBLE ? "the destination's key of this label is a copy"
-					     : "its material is the same there",
+	(void)snprintf(sentence, sizeof(sentence),
+	    candidate->copy == COPY_POSSIBLE
+		? "The destination has a key with the same label, but it is unknown whether that "
+		  "key is a copy. %s."
+		: "It is unknown whether the key on the destination has the same key material. %s.",
 	    candidate->doubt);
 	plan_add_reason(planner, candidate->row, sentence);
 }
@@ -157,7 +172,8 @@ static void check_label(struct candidate *candidate)
 						    !strstr(key->record->label, "\xef\xbf\xbd")))
 		return;
 	key->has_inexact_label = true;
-	plan_add_reason(candidate->planner, key, "Lists cannot show its label exactly.");
+	plan_add_reason(candidate->planner, key,
+	    "The key's label may contain bytes that an inventory can't represent.");
 }
 
 static int decide_key(struct candidate *candidate, struct error *err)

@@ -20,7 +20,7 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
 		return 0;
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "The key belongs to a key store of KMS, which can move only to a clone.");
+	    "The key belongs to a KMS key store, which can be moved only to a clone.");
 }
 
 /* Asks the reader of key import pem, once for each type: parsing is slow. */
@@ -56,7 +56,8 @@ static int step_can_leave(struct candidate *candidate, struct error *err)
 	if (rc != 0 || *imports > 0)
 		return rc;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
-	    "key import pem takes no public key of the type %s.",
+	    "The 'key import pem' command doesn't accept %s public keys. You must replace the key "
+	    "pair.",
 	    key_type_name(candidate->key->view.type));
 }
 
@@ -71,13 +72,16 @@ static int step_destination_takes_it(struct candidate *candidate, struct error *
 		return rc;
 	if (rc == ERR_SHARE_LIMIT || rc == ERR_QUORUM_VALUE)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "A new key cannot have these sharees and quorum values: %s.", refusal.text);
+		    "The destination can't create a key with the same shared users and quorum "
+		    "values: %s.",
+		    refusal.text);
 	/* A new 3DES key would be refused too, so there is nothing to rotate to. */
 	if (rc == ERR_POLICY && view->type == KEY_DES3)
-		return DECIDE(
-		    candidate, ROUTE_STAYS, guess_text(GUESS_DES3_IN_FIPS), "%s.", refusal.text);
-	return DECIDE(
-	    candidate, ROUTE_ROTATE, NULL, "The destination refuses it: %s.", refusal.text);
+		return DECIDE(candidate, ROUTE_STAYS, guess_text(GUESS_DES3_IN_FIPS),
+		    "The destination doesn't accept 3DES keys: %s.", refusal.text);
+	return DECIDE(candidate, ROUTE_ROTATE, NULL,
+	    "The destination rejects the key: %s. You must replace it with a new key.",
+	    refusal.text);
 }
 
 static bool user_arrives(const struct planner *planner, const char *name)
@@ -92,10 +96,14 @@ static bool user_arrives(const struct planner *planner, const char *name)
 		       .route);
 }
 
-static int refuse_for_user(struct candidate *candidate, const char *relation, const char *name)
+static int refuse_for_user(struct candidate *candidate, const char *name, bool is_owner)
 {
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The key needs its %s %s, who does not move. The user's row says why.", relation, name);
+	    is_owner ? "The key's owner, %s, isn't migrated. Include that user in the migration, "
+		       "or exclude the key with --leave-key."
+		     : "The key is shared with %s, who isn't migrated. Include that user in the "
+		       "migration, or exclude the key with --leave-key.",
+	    name);
 }
 
 static int step_users_arrive(struct candidate *candidate, struct error *err UNUSED)
@@ -103,10 +111,10 @@ static int step_users_arrive(struct candidate *candidate, struct error *err UNUS
 	const struct key_view *view = &candidate->key->view;
 
 	if (!user_arrives(candidate->planner, view->owner))
-		return refuse_for_user(candidate, "owner", view->owner);
+		return refuse_for_user(candidate, view->owner, true);
 	for (size_t i = 0; i < view->n_sharees; i++) {
 		if (!user_arrives(candidate->planner, view->sharees[i].username))
-			return refuse_for_user(candidate, "sharee", view->sharees[i].username);
+			return refuse_for_user(candidate, view->sharees[i].username, false);
 	}
 	return 0;
 }
@@ -119,8 +127,8 @@ static int step_owner_logs_in_there(struct candidate *candidate, struct error *e
 	if (!there || !partition_user_is_locked(&there->row))
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The owner %s is locked on the destination. An admin has to run user change-password "
-	    "first.",
+	    "The key's owner, %s, is locked on the destination. Have an admin unlock the user with "
+	    "'user change-password', and then run the plan again.",
 	    name);
 }
 
@@ -136,7 +144,8 @@ static int take_room(struct candidate *candidate, const struct key_counts *besid
 	struct error refusal = ERROR_INIT;
 
 	if (plan_ask_room(&candidate->planner->destination, &more, &refusal) != 0)
-		return DECIDE(candidate, ROUTE_UNDECIDED, NULL, "The destination would be full. %s",
+		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
+		    "The destination doesn't have enough capacity for the key. %s",
 		    error_advice(&refusal).text);
 	arrivals->total++;
 	arrivals->asymmetric += is_asymmetric;
@@ -147,25 +156,28 @@ static int step_room(struct candidate *candidate, struct error *err UNUSED)
 {
 	if (candidate->copy == COPY_DIFFERENT)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The destination has the key, but with other attributes, sharees or quorum "
-		    "values. Change or delete it there.");
+		    "The destination has a copy of the key with different attributes, shared "
+		    "users, or quorum values. Change the copy to match the original, or accept the "
+		    "difference by excluding the key with --leave-key.");
 	candidate->is_present = candidate->copy > COPY_DIFFERENT;
 	return candidate->is_present ? 0 : take_room(candidate, &transport_keys);
 }
 
 static int step_remake(struct candidate *candidate, struct error *err UNUSED)
 {
-	const char *present = candidate->is_present ? " The destination has the key already." : "";
+	const char *present = candidate->is_present ? " The destination already has the key." : "";
 
 	if (is_public(candidate))
 		return DECIDE(candidate, ROUTE_PEM, NULL,
-		    "The owner exports the public key to a file, and imports it.%s", present);
+		    "The owner exports and imports the public key as a PEM file.%s", present);
 	if (candidate->needs_trust)
 		return DECIDE(candidate, ROUTE_TRUSTED_WRAP, guess_text(GUESS_TRUSTED_RSA),
-		    "The key has wrap-with-trusted, so an admin trusts the wrapping key first.%s",
+		    "The owner wraps the key with a temporary key from the destination. An admin "
+		    "must first mark the temporary key as trusted, because this key has the "
+		    "'wrap-with-trusted' attribute.%s",
 		    present);
 	return DECIDE(candidate, ROUTE_WRAP, NULL,
-	    "The owner wraps the key under a transport key of the destination.%s", present);
+	    "The owner wraps the key with a temporary key from the destination.%s", present);
 }
 
 static int step_can_be_wrapped_now(struct candidate *candidate, struct error *err)
@@ -232,16 +244,16 @@ static int step_replica(struct candidate *candidate, struct error *err)
 		return rc;
 	if (rc == ERR_KEY_EXISTS)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The clone has another state of the key, and refuses a replica. 'localhsm "
-		    "compare' shows the difference, and how to fix it.");
+		    "The clone has a different version of the key, which replication can't "
+		    "overwrite. To see the difference and how to fix it, run 'localhsm compare'.");
 	if (rc != 0)
 		return remake(candidate, err);
 	candidate->is_present = there != NULL;
 	if (there && there->holders == clone->n_partitions &&
 	    (there->differs || !replica->is_inconsistent))
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
-		    candidate->doubt ? "The clone has a key of this reference and these attributes."
-				     : "The clone has the key already.");
+		    candidate->doubt ? "The clone has a key with the same reference and attributes."
+				     : "The clone already has the key.");
 	return 0;
 }
 
@@ -252,7 +264,8 @@ static int step_admins_log_in(struct candidate *candidate, struct error *err UNU
 	if (has_source && plan_has_admin(&candidate->planner->destination))
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "All admins of the %s are locked, so only the owner can run key replicate.",
+	    "All admins of the %s are locked, so migrate.sh can't replicate the key. The key's "
+	    "owner can still run 'key replicate' manually.",
 	    has_source ? "destination" : "source");
 }
 
@@ -263,7 +276,7 @@ static int step_replicate(struct candidate *candidate, struct error *err UNUSED)
 	if (candidate->is_decided)
 		return rc;
 	return DECIDE(candidate, ROUTE_REPLICATE, NULL,
-	    "key replicate copies the whole key, with its reference.");
+	    "The key is copied with 'key replicate', and keeps its reference and attributes.");
 }
 
 int plan_to_cluster(struct candidate *candidate, struct error *err)
@@ -274,10 +287,10 @@ int plan_to_cluster(struct candidate *candidate, struct error *err)
 
 	if (kind == DESTINATION_IN_PLACE)
 		return DECIDE(candidate, ROUTE_IN_PLACE, NULL,
-		    "AWS replaces the HSMs, and the key stays as it is.");
+		    "The key remains in the cluster, unchanged, while AWS replaces the HSMs.");
 	if (kind == DESTINATION_NEW_CLONE)
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
-		    "The backup carries the whole key, with its reference.");
+		    "The key is restored from the backup, and keeps its reference and attributes.");
 	return kind == DESTINATION_CLONE ? plan_run_steps(candidate, to_clone, err)
 					 : remake(candidate, err);
 }
@@ -302,18 +315,17 @@ int plan_count_split(const struct candidate *candidate, struct error *err)
 	hsm = plan_new_hsm(planner, HSM_TYPE_HSM2M_MEDIUM, plan->source.mode);
 	rc = ask_replica(&hsm, 1, candidate->key, true, &refusal);
 	if (rc == 0 || plan_fault(rc, &refusal, err) != 0) {
-		planner->tally.left_by_split +=
-		    candidate->is_selected && candidate->row->record->is_inconsistent;
+		planner->tally.left_by_split += candidate->is_selected &&
+						candidate->row->waiver == WAIVER_NONE &&
+						candidate->row->record->is_inconsistent;
 		return rc;
 	}
 	planner->tally.refused_by_clone++;
-	planner->tally.indestructible += is_indestructible(candidate->key);
-	if (!candidate->is_selected)
-		return 0;
 	hsm.row.mode = CLUSTER_MODE_NON_FIPS;
 	rc = plan_ask_wrap(candidate, true, &refusal);
 	if (rc == 0)
 		rc = partition_check_remake(&hsm, &candidate->key->view, &refusal);
-	planner->tally.left_by_split += rc != 0 || candidate->row->record->is_inconsistent;
+	planner->tally.unremovable +=
+	    rc != 0 || candidate->row->record->is_inconsistent || is_indestructible(candidate->key);
 	return plan_fault(rc, &refusal, err);
 }

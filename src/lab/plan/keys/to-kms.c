@@ -29,7 +29,8 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
 		return 0;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
-	    "The key belongs to a key store of KMS. Re-encrypt its data under another KMS key.");
+	    "The key belongs to a KMS key store, and can't be exported. Re-encrypt its data with "
+	    "another KMS key.");
 }
 
 /* plan_pair_public_keys looks at it again. */
@@ -46,7 +47,8 @@ static int step_public(struct candidate *candidate, struct error *err)
 	if (plan_ask_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
 		return step_wrappable(candidate, err);
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "KMS takes a public key only with its private key, and that does not move.");
+	    "KMS imports a public key only as part of its private key, and this plan doesn't "
+	    "migrate that private key.");
 }
 
 static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUSED)
@@ -57,10 +59,12 @@ static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUS
 	if (list_imports(spec).count > 0)
 		return 0;
 	if (spec->type == KEY_EC)
-		return DECIDE(candidate, ROUTE_STAYS, NULL, "KMS imports no keys on the curve %s.",
-		    key_curve_name(spec->curve));
-	return DECIDE(candidate, ROUTE_STAYS, NULL, "KMS imports no %s keys of %u %s.", type,
-	    (unsigned)spec->size, key_type_rows[spec->type].is_pair ? "bits" : "bytes");
+		return DECIDE(candidate, ROUTE_STAYS, NULL,
+		    "KMS can't import keys that use the %s curve.", key_curve_name(spec->curve));
+	return DECIDE(candidate, ROUTE_STAYS, NULL,
+	    key_type_rows[spec->type].is_pair ? "KMS can't import %u-bit keys of the type '%s'."
+					      : "KMS can't import %u-byte keys of the type '%s'.",
+	    (unsigned)spec->size, type);
 }
 
 static int choose(struct candidate *candidate, const struct kms_import *import, const char *remark)
@@ -73,9 +77,11 @@ static int choose(struct candidate *candidate, const struct kms_import *import, 
 	candidate->row->kms_spec = import->spec;
 	candidate->row->kms_usage = import->usage;
 	return DECIDE(candidate, ROUTE_KMS, guess,
-	    "The owner wraps the key%s for a KMS key %s, %s.%s",
-	    candidate->needs_trust ? ", under a key that an admin trusts," : "", import->spec,
-	    import->usage, remark);
+	    "The owner wraps the key, and KMS imports it with the key spec %s and the key usage "
+	    "%s.%s%s",
+	    import->spec, import->usage,
+	    candidate->needs_trust ? " An admin must first mark the wrapping key as trusted." : "",
+	    remark);
 }
 
 /* No list shows with which hash a secret is used, and a KMS key has one. */
@@ -91,10 +97,11 @@ static int choose_hmac(struct candidate *candidate, const struct imports *import
 	}
 	if (!chosen)
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
-		    "The secret is too short for a KMS key with the hash %s.",
+		    "The generic secret is too short for a KMS HMAC key that uses %s.",
 		    hash_function_name(hash));
 	candidate->planner->tally.presumed_hash += !request->has_hmac_hash;
-	return choose(candidate, chosen, request->has_hmac_hash ? "" : " The hash is presumed.");
+	return choose(
+	    candidate, chosen, request->has_hmac_hash ? "" : " The hash function is assumed.");
 }
 
 /* A KMS key has one usage. The attributes say which, if they allow exactly one. */
@@ -115,8 +122,11 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 	}
 	if (n_used > 1 && !chosen)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The key can serve for %s and for %s, and a KMS key has one usage. Choose with "
-		    "--key-usage.",
+		    wanted ? "The key allows both %s and %s, but a KMS key has only one usage. The "
+			     "--key-usage that you specified is neither of these, so select this "
+			     "key with --filter in a separate plan."
+			   : "The key allows both %s and %s, but a KMS key has only one usage. "
+			     "Choose one with --key-usage.",
 		    used[0]->usage, used[1]->usage);
 	tally->narrowed += n_used > 1;
 	tally->presumed_usage += n_used == 0 && !chosen;
@@ -124,7 +134,7 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 		chosen = used[0];
 	tally->decrypting += chosen && ((chosen->attributes >> ATTR_DECRYPT) & 1U);
 	return chosen ? choose(candidate, chosen, "")
-		      : choose(candidate, signing, " The usage is presumed.");
+		      : choose(candidate, signing, " The key usage is assumed.");
 }
 
 static int step_choose(struct candidate *candidate, struct error *err UNUSED)
@@ -136,7 +146,8 @@ static int step_choose(struct candidate *candidate, struct error *err UNUSED)
 	if (candidate->key->view.type == KEY_GENERIC_SECRET)
 		return choose_hmac(candidate, &imports);
 	candidate->planner->tally.symmetric++;
-	return choose(candidate, imports.items, " KMS cannot read its old ciphertexts.");
+	return choose(candidate, imports.items,
+	    " KMS can't decrypt data that CloudHSM encrypted with this key.");
 }
 
 int plan_to_kms(struct candidate *candidate, struct error *err)
@@ -155,10 +166,11 @@ static void follow(struct planner *planner, struct plan_key *public, const struc
 	if (decision->route == ROUTE_KMS) {
 		public->private_key = private->record->reference;
 		public->decision = plan_decide(planner, ROUTE_KMS, decision->guess,
-		    "The public key comes with its private key.");
+		    "KMS derives the public key from the imported private key.");
 	} else if (decision->route == ROUTE_UNDECIDED) {
 		public->decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The public key comes with its private key, which is undecided.");
+		    "KMS derives the public key from the private key, so fix the problem with the "
+		    "private key first.");
 	}
 }
 

@@ -1,4 +1,4 @@
-/* What the files of a plan's document share. */
+/* Functions shared by the files that write a plan as text, Markdown, or HTML. */
 #ifndef LOCALHSM_LAB_PLAN_OUTPUT_PAGE_H
 #define LOCALHSM_LAB_PLAN_OUTPUT_PAGE_H
 
@@ -7,16 +7,24 @@
 
 /* page.c */
 
-/* The notes of a kind as a list under a heading, if there are any. */
-void plan_put_note_list(
-    struct page *page, const struct plan *plan, enum note_kind kind, enum page_block heading);
-void plan_put_type_cell(struct page *page, const struct plan_key *key);
+/* Adds sentences that can contain names and labels, which are escaped for the page's format. */
+void plan_say(struct page *page, const char *text);
+
+/* page-keys.c */
+
+/* Explains which keys aren't migrated and why, in a few paragraphs. */
+void plan_put_unmigrated_keys(struct page *page, const struct plan *plan);
+void plan_put_keys(struct page *page, const struct plan *plan);
+/* Lists the keys that only the destination has. */
+void plan_put_destination_keys(struct page *page, const struct plan *plan);
 
 /* page-details.c */
 
-/* Gaps, the cut-over, IAM actions and tags. */
-void plan_put_details(struct page *page, const struct plan *plan);
-/* The users and keys that only the destination has. */
-void plan_put_destination(struct page *page, const struct plan *plan);
+void plan_put_users(struct page *page, const struct plan *plan);
+void plan_put_destination_users(struct page *page, const struct plan *plan);
+void plan_put_tags(struct page *page, const struct plan *plan);
+/* Lists the inventory's missing data if gaps is true, and otherwise its other remarks. */
+void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool gaps);
+void plan_put_permissions(struct page *page, const struct plan *plan);
 
 #endif

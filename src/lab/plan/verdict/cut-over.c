@@ -1,88 +1,56 @@
-/* What the user must do after a run, before applications use the destination. */
+/* Lists the steps that follow migrate.sh, in the order in which the user performs them. */
 #include "lab/plan/private.h"
 
 #include "localhsm/api-kms.h"
 #include "localhsm/hsm-rules.h"
 
-static void note_key_stores(struct planner *planner)
+static struct name_list name_source_only_keys(const struct plan *plan, enum key_outcome outcome)
+{
+	struct name_list keys = NAME_LIST_INIT;
+
+	for (size_t i = 0; i < plan_count_source_keys(plan); i++) {
+		if (plan_key_is_source_only(plan, i) && plan_key_outcome(plan, i) == outcome)
+			name_list_add_key_and_reference(&keys, plan_source_key(plan, i));
+	}
+	return keys;
+}
+
+static void note_source_only_keys(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
-	struct plan_side *source = &planner->source;
-	const char *fate = "It can move only to a clone. Keep the source as long as its keys are "
-			   "in use, or re-encrypt their data.";
+	struct name_list keys = name_source_only_keys(plan, OUTCOME_IMPOSSIBLE);
 
-	if (plan->kind == DESTINATION_IN_PLACE)
-		fate = "If you have disconnected it, give it the password of " KMS_USER
-		       " with 'aws kms update-custom-key-store', and connect it again.";
-	else if (!plan_is_unrelated(plan) && plan->kind != DESTINATION_KMS)
-		fate =
-		    "It stays there until you disconnect it, give it the clone's id with 'aws kms "
-		    "update-custom-key-store', and connect it again.";
-	if (source->key_stores.count > 0)
+	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Key stores: the KMS key store %s is bound to the source. %s",
-		    name_list_text(&source->key_stores), fate);
-	else if (plan_may_have_key_store(source))
+		    BY_COUNT(keys.count,
+			"Replace the key %s, which can't be migrated and exists only on the "
+			"source. Don't delete the source cluster while you still need this key.",
+			"Replace the keys that can't be migrated and exist only on the source: %s. "
+			"Don't delete the source cluster while you still need any of these keys."),
+		    name_list_text(planner, &keys));
+	keys = name_source_only_keys(plan, OUTCOME_EXCLUDED);
+	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Key stores: whether a KMS key store is bound to the source is unknown. If "
-		    "'aws "
-		    "kms describe-custom-key-stores' shows one, plan for it. %s",
-		    fate);
-}
-
-static void note_clients(struct planner *planner)
-{
-	const struct inventory *to = &planner->destination.cluster;
-	const bool is_known =
-	    inventory_shows(to, SHOWN_SECURITY_GROUP) && name_is_plain(to->security_group);
-	const char *group = is_known ? to->security_group : "";
-
-	plan_note(planner, NOTE_CUT_OVER,
-	    "Security group: attach %s to the instance of each client. Across VPCs or regions, "
-	    "add a route, and admit the clients on the ports 2223 to 2225.",
-	    *group ? group : "that of the destination");
-	plan_note(planner, NOTE_CUT_OVER,
-	    "Client files: each library has its own configuration. Give it the destination with "
-	    "configure-cli, configure-pkcs11, configure-jce or the like, and restart the "
-	    "application.");
-}
-
-static void note_certificates(struct planner *planner)
-{
-	const bool is_unrelated = plan_is_unrelated(planner->plan);
-	const bool uses_mtls = planner->source.cluster.mtls_level != MTLS_NONE;
-
-	plan_note(planner, NOTE_CUT_OVER, "Certificates: %s%s",
-	    is_unrelated ? "give each client the destination's CA certificate as customerCA.crt."
-			 : "clients keep the source's CA certificate, customerCA.crt.",
-	    is_unrelated && uses_mtls ? " Register the trust anchors for mutual TLS there, and "
-					"then set its enforcement."
-				      : "");
-}
-
-static void note_reference_files(struct planner *planner)
-{
-	static const char files[] = "OpenSSL's reference PEM files and the key reference files of "
-				    "Windows (KSP)";
-	const struct plan *plan = planner->plan;
-
-	if (plan->kind == DESTINATION_KMS)
-		plan_note(
-		    planner, NOTE_CUT_OVER, "Reference files: %s do not work with KMS.", files);
-	else if (planner->tally.remade > 0)
+		    BY_COUNT(keys.count,
+			"Decide what to do with the key %s, which you excluded and which exists "
+			"only on the source. Don't delete the source cluster while you still need "
+			"this key.",
+			"Decide what to do with the keys that you excluded, which exist only on "
+			"the source: %s. Don't delete the source cluster while you still need any "
+			"of these keys."),
+		    name_list_text(planner, &keys));
+	keys = name_source_only_keys(plan, OUTCOME_UNDECIDED);
+	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Reference files: make %s again, and change settings that name a key by its "
-		    "reference. The run's CSV has the new references.",
-		    files);
-	else if (hsm_type_takes_sdk3(plan->source.type))
+		    "Keep the source cluster until you have also migrated each undecided key, "
+		    "which exists only on the source until then: %s.",
+		    name_list_text(planner, &keys));
+	keys = name_source_only_keys(plan, OUTCOME_UNKNOWN);
+	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Reference files: keys keep their references. A client that moves from SDK 3 "
-		    "to "
-		    "SDK 5 must still make %s again.",
-		    files);
-	else
-		plan_note(planner, NOTE_CUT_OVER,
-		    "Reference files: they stay valid, because keys keep their references.");
+		    "Keep the source cluster until you have also migrated each key that the "
+		    "inventory doesn't fully describe, which may exist only on the source: %s.",
+		    name_list_text(planner, &keys));
 }
 
 static void note_versions(struct planner *planner)
@@ -90,17 +58,67 @@ static void note_versions(struct planner *planner)
 	const struct plan *plan = planner->plan;
 	const bool is_old = hsm_type_takes_sdk3(plan->destination.type);
 
-	plan_note(planner, NOTE_CUT_OVER, "Client versions: %s%s%s%s",
-	    is_old ? "hsm1.medium takes SDK 3 and SDK 5."
-		   : "hsm2m.medium needs SDK 5.9 or later, and 5.13 to verify ECDSA signatures.",
-	    planner->source.cluster.mtls_level != MTLS_NONE ? " Mutual TLS needs 5.13." : "",
-	    planner->tally.with_quorum > 0 ? " Keys with a quorum need 5.14." : "",
-	    planner->tally.ed25519 > 0 ? " Ed25519 keys need 5.17." : "");
+	plan_note(planner, NOTE_CUT_OVER, "%s%s%s%s",
+	    is_old ? "Check that all clients use Client SDK 3 or Client SDK 5."
+		   : "Make sure that all clients use Client SDK 5.9 or later (5.13 or later to "
+		     "verify ECDSA signatures).",
+	    planner->source.cluster.mtls_level != MTLS_NONE
+		? " Mutual TLS requires Client SDK 5.13 or later."
+		: "",
+	    planner->tally.with_quorum > 0
+		? " Keys that have a quorum require Client SDK 5.14 or later."
+		: "",
+	    planner->tally.ed25519 > 0 ? " Ed25519 keys require Client SDK 5.17 or later." : "");
 	if (!is_old && hsm_type_takes_sdk3(plan->source.type))
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Known issues of hsm2m.medium: logins and searches for keys are slower, so "
-		    "test under load. SDK 5.12.0 cannot read attributes. Before 5.16.2, clients do "
-		    "not retry some throttled calls.");
+		    "Test your applications under load, because logins and key searches are slower "
+		    "on hsm2m.medium. Avoid Client SDK 5.12.0, which can't read key attributes on "
+		    "this HSM type. Client SDK versions before 5.16.2 don't retry some throttled "
+		    "calls.");
+}
+
+static void note_security_group(struct planner *planner)
+{
+	const struct inventory *to = &planner->destination.cluster;
+	const bool is_known =
+	    inventory_shows(to, SHOWN_SECURITY_GROUP) && name_is_plain(to->security_group);
+
+	plan_note(planner, NOTE_CUT_OVER,
+	    "Attach the destination's security group%s to each client instance. For clients in "
+	    "another VPC or Region, add a route and allow ports 2223-2225.",
+	    is_known ? pool_format(&planner->plan->pool, " (%s)", to->security_group) : "");
+}
+
+static void note_certificates(struct planner *planner)
+{
+	if (!plan_is_unrelated(planner->plan)) {
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Keep the source's CA certificate (customerCA.crt) on each client, because the "
+		    "clone uses the same CA.");
+		return;
+	}
+	plan_note(planner, NOTE_CUT_OVER,
+	    "Install the destination's CA certificate on each client as customerCA.crt. Save the "
+	    "old certificate and the client's configuration files for a rollback.");
+	if (planner->source.cluster.mtls_level != MTLS_NONE)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Register your mutual TLS trust anchors on the destination with 'cluster mtls "
+		    "register-trust-anchor'. After your clients can connect with their "
+		    "certificates, run 'cluster mtls set-enforcement'.");
+}
+
+static void note_reference_files(struct planner *planner)
+{
+	if (planner->tally.remade > 0)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Regenerate any OpenSSL reference PEM files and Windows KSP key reference "
+		    "files. Update settings that contain key references. The results CSV file from "
+		    "migrate.sh lists the new references.");
+	else if (hsm_type_takes_sdk3(planner->plan->source.type))
+		plan_note(planner, NOTE_CUT_OVER,
+		    "If you upgraded a client from Client SDK 3 to Client SDK 5, regenerate its "
+		    "OpenSSL reference PEM files and Windows KSP key reference files. The key "
+		    "references themselves don't change.");
 }
 
 static void note_labels(struct planner *planner)
@@ -114,31 +132,86 @@ static void note_labels(struct planner *planner)
 	}
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Labels: the label of %zu %s (%s) is not unique on the source, and will not be "
-		    "on the destination. Java's KeyStore fails if two keys have the label that it "
-		    "looks up.",
-		    COUNTED(keys.count, "key"), name_list_text(&keys));
+		    "Check any applications that find keys by label, because %zu %s will have a "
+		    "duplicate label on the destination, as on the source: %s. Java's KeyStore "
+		    "fails if a label matches more than one key.",
+		    COUNTED(keys.count, "key"), name_list_text(planner, &keys));
+}
+
+static void note_key_stores(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct plan_side *source = &planner->source;
+	const char *step =
+	    "A key store can be moved only to a clone, so keep the source cluster until you have "
+	    "re-encrypted the data that depends on the key store's keys.";
+
+	if (plan->kind == DESTINATION_IN_PLACE)
+		step = "If you disconnected the key store, set the new " KMS_USER
+		       " password with 'aws kms update-custom-key-store', and then reconnect the "
+		       "key store.";
+	else if (!plan_is_unrelated(plan) && plan->kind != DESTINATION_KMS)
+		step = "To move the key store, disconnect it, set the clone's cluster ID with 'aws "
+		       "kms update-custom-key-store', and then reconnect it.";
+	if (source->key_stores.count > 0)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "The KMS key store %s uses the source cluster. %s",
+		    name_list_text(planner, &source->key_stores), step);
+	else if (plan_may_have_key_store(source))
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Run 'aws kms describe-custom-key-stores', because the inventory doesn't show "
+		    "whether a KMS key store uses the source cluster. %s",
+		    step);
+}
+
+static void note_kms_applications(struct planner *planner)
+{
+	if (planner->plan->n_moving == 0)
+		return;
+	plan_note(planner, NOTE_CUT_OVER,
+	    "Grant your applications access to the new KMS keys with key policies or IAM "
+	    "policies.");
+	plan_note(planner, NOTE_CUT_OVER,
+	    "Change your applications to call KMS with the key ARNs in the results CSV file from "
+	    "migrate.sh. OpenSSL reference PEM files and Windows KSP key reference files don't "
+	    "work with KMS.");
+	if (planner->tally.symmetric > 0)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Decrypt existing AES-encrypted data with the source cluster, and encrypt it "
+		    "again with KMS. Keep the source cluster until you have finished, because KMS "
+		    "can't decrypt that data.");
+}
+
+static void note_clients(struct planner *planner)
+{
+	const bool is_in_place = planner->plan->kind == DESTINATION_IN_PLACE;
+
+	note_versions(planner);
+	if (!is_in_place) {
+		note_security_group(planner);
+		note_certificates(planner);
+	}
+	note_reference_files(planner);
+	note_labels(planner);
+	plan_note(planner, NOTE_CUT_OVER,
+	    is_in_place
+		? "Confirm that your applications work while you can still roll back. You don't "
+		  "need to change the security group, the client configuration, or the "
+		  "certificates."
+		: "Point each client library at the destination (with configure-cli, "
+		  "configure-pkcs11, configure-jce, and so on), and restart your applications.");
 }
 
 void plan_note_cut_over(struct planner *planner)
 {
-	const enum destination_kind kind = planner->plan->kind;
-
-	note_key_stores(planner);
-	if (kind == DESTINATION_KMS) {
-		plan_note(planner, NOTE_CUT_OVER,
-		    "Applications: they call KMS with the ARNs in the run's CSV, and need a key "
-		    "policy or an IAM policy that allows it. They need no security group, client "
-		    "files or certificates of CloudHSM for that.");
-	} else if (kind == DESTINATION_IN_PLACE) {
-		plan_note(planner, NOTE_CUT_OVER,
-		    "Security group, client files and certificates: they stay as they are.");
-	} else {
+	plan_note(planner, NOTE_CUT_OVER,
+	    "Run the 'localhsm verify' command that migrate.sh prints when it finishes, and read "
+	    "the result.");
+	note_source_only_keys(planner);
+	plan_note_registrations(planner);
+	if (planner->plan->kind == DESTINATION_KMS)
+		note_kms_applications(planner);
+	else
 		note_clients(planner);
-		note_certificates(planner);
-	}
-	note_reference_files(planner);
-	if (kind != DESTINATION_KMS)
-		note_versions(planner);
-	note_labels(planner);
+	note_key_stores(planner);
 }

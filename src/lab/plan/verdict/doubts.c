@@ -1,8 +1,7 @@
-/* What a plan presumes, does not know, guesses of AWS, and has not checked. */
+/* Describes what a plan assumes, and what it could not check. */
 #include "lab/plan/private.h"
 
 #include "base/guess.h"
-#include "lab/plan/words.h"
 #include "localhsm/api-kms.h"
 
 static void note_presumed(struct planner *planner)
@@ -11,12 +10,15 @@ static void note_presumed(struct planner *planner)
 
 	if (tally->presumed_hash > 0)
 		plan_note(planner, NOTE_PRESUMED,
-		    "The HMAC hash of %zu %s: which one do your applications use? Give "
+		    "The hash function of %zu HMAC %s is assumed, because CloudHSM doesn't record "
+		    "it. Find out which hash function your applications use, and specify it with "
 		    "--hmac-hash.",
 		    COUNTED(tally->presumed_hash, "key"));
 	if (tally->presumed_usage > 0)
 		plan_note(planner, NOTE_PRESUMED,
-		    "Signing, for %zu %s whose attributes allow no usage of KMS. Give --key-usage.",
+		    "The key usage SIGN_VERIFY is assumed for %zu %s whose attributes don't allow "
+		    "any KMS key usage. To choose another usage that the key type supports, "
+		    "specify it with --key-usage.",
 		    COUNTED(tally->presumed_usage, "key"));
 }
 
@@ -25,24 +27,25 @@ static void note_presumed(struct planner *planner)
 static void note_unknown_facts(
     struct planner *planner, const struct plan_side *side, const struct plan_place *place)
 {
-	struct bytes facts = BYTES_INIT;
+	struct name_list facts = NAME_LIST_INIT;
 
 	if (side->cluster.twin && !side->cluster.twin->has_facts) {
 		plan_note(planner, NOTE_UNKNOWN,
-		    "An earlier version made the twin of the %s, and kept no record of what its "
-		    "lists showed. Its attributes, HSMs, retention, quorum values, mutual TLS and "
-		    "key stores are presumed. Plan with --lists instead.",
+		    "An earlier version of localhsm created the twin of the %s, and didn't record "
+		    "what the inventory showed. The key attributes, HSMs, backup retention, quorum "
+		    "values, mutual TLS settings, and key stores are therefore assumed. To avoid "
+		    "these assumptions, run the plan with --inventory.",
 		    plan_side_name(planner, side));
 		return;
 	}
 	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++) {
 		if (place->presumed & fact->shown)
-			bytes_append_format(&facts, "%s%s", facts.len > 0 ? ", " : "", fact->words);
+			name_list_add(&facts, fact->words);
 	}
-	if (facts.len > 0 || bytes_failed(&facts))
+	if (facts.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The lists of the %s do not show these, so defaults are presumed: %s.",
-		    plan_side_name(planner, side), pool_take(&planner->plan->pool, &facts));
+		    "The %s's inventory is missing %s, so the plan assumes the defaults.",
+		    plan_side_name(planner, side), name_list_text(planner, &facts));
 }
 
 static void note_unknown_of_keys(struct planner *planner)
@@ -64,22 +67,25 @@ static void note_unknown_of_keys(struct planner *planner)
 	}
 	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
 		if (presumed & ATTRIBUTE_BIT(attribute))
-			name_list_add(&attributes, key_attribute_name(attribute));
+			name_list_add_label(&attributes, key_attribute_name(attribute), "");
 	}
 	if (lacking > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The lists lack attributes of %zu %s, so defaults are presumed: %s.",
-		    COUNTED(lacking, "key"), name_list_text(&attributes));
+		    "The inventory is missing attributes of %zu %s, so the plan assumes default "
+		    "values for %s.",
+		    COUNTED(lacking, "key"), name_list_text(planner, &attributes));
 	if (without_quorum > 0 && record && record->has_facts)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The lists show no quorum values of %zu %s, so none are presumed.",
+		    "The inventory doesn't show quorum values for %zu %s, so the plan assumes that "
+		    "no approvals are required.",
 		    COUNTED(without_quorum, "key"));
 	if (possible.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "Whether the destination has %zu %s already (%s) is unknown: it has a key of "
-		    "that label, and the lists cannot tell them apart. The run compares them. If "
-		    "they differ, the label is taken.",
-		    COUNTED(possible.count, "key"), name_list_text(&possible));
+		    "The destination may already have %zu %s: %s. It has a key with the same "
+		    "label, but the inventory doesn't show whether the key material matches. "
+		    "migrate.sh compares the two keys. If they differ, the label will be a "
+		    "duplicate.",
+		    COUNTED(possible.count, "key"), name_list_text(planner, &possible));
 }
 
 static void note_unknown(struct planner *planner)
@@ -92,12 +98,13 @@ static void note_unknown(struct planner *planner)
 	    plan->destination.is_twin &&
 	    (!*plan->source.certificate_sha256 || !*plan->destination.certificate_sha256))
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The lists lack a cluster certificate, so it is presumed that the destination "
-		    "is no clone.");
+		    "The inventory is missing a cluster certificate, so the plan assumes that the "
+		    "destination is not a clone.");
 	note_unknown_of_keys(planner);
 	if (plan->source.is_twin && plan_makes_cluster(plan))
 		plan_note(planner, NOTE_UNKNOWN,
-		    "No list shows the account's quotas, or clusters that were not collected.");
+		    "The inventory doesn't show your account's quotas, or clusters that you didn't "
+		    "collect.");
 }
 
 /* Guesses */
@@ -131,15 +138,16 @@ static void note_guesses(struct planner *planner)
 static void note_unchecked(struct planner *planner)
 {
 	plan_note(planner, NOTE_UNCHECKED,
-	    "Session keys and certificate objects are not planned. %s",
+	    "This plan doesn't cover session keys or certificate objects. %s",
 	    planner->source.cluster.twin
-		? "Lists show no templates, client versions or mechanisms in use."
-		: "The mechanisms that applications use are not checked.");
+		? "The inventory doesn't show wrap templates, client versions, or the mechanisms "
+		  "that your applications use."
+		: "The plan doesn't check which mechanisms your applications use.");
 	if (plan_find_user(&planner->source, KMS_USER))
 		plan_note(planner, NOTE_UNCHECKED,
-		    "While a key store is connected, only KMS has the password of " KMS_USER
-		    ". Its keys then cannot be listed in full or proved, and leave a gap in a "
-		    "twin.");
+		    "While a KMS key store is connected, only KMS knows the password for " KMS_USER
+		    ". The key store's keys then can't be fully listed or verified, and they are "
+		    "reported as missing data.");
 	plan_note_unapplied_rules(planner, &planner->source);
 	plan_note_unapplied_rules(planner, &planner->destination);
 }

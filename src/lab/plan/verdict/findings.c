@@ -105,28 +105,26 @@ static enum bearer bearer_of(enum rule_id rule)
 #define EXISTING (KIND(CLONE) | KIND(CLUSTER))
 #define ALL_KINDS (LIKE_SOURCE | EXISTING | KIND(KMS))
 
-#define REPAIR "See 'localhsm check' for a repair."
-
 /* The masks have a bit for each enum destination_kind. */
 static const struct {
 	unsigned kept_by, ended_by;
 	const char *way_out;
 } bearers[BEARERS] = {
-    [OF_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE), "A new cluster ends that: plan with --region."},
-    [OF_DISAGREEMENT] = {KIND(IN_PLACE), 0, "No route ends that without a loss. " REPAIR},
-    [OF_SHAPE] = {LIKE_SOURCE, ~LIKE_SOURCE,
-	"An existing cluster or KMS ends that, but no new cluster."},
-    [OF_TYPE] = {LIKE_SOURCE, ALL_KINDS, "Each route to another --hsm-type ends that."},
+    [OF_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE),
+	" To avoid this issue, create a new cluster by running the plan again with --region."},
+    [OF_DISAGREEMENT] = {KIND(IN_PLACE), 0,
+	" Repair this issue first, because any migration method could lose data."},
+    [OF_SHAPE] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},
+    [OF_TYPE] = {LIKE_SOURCE, ALL_KINDS,
+	" To avoid this issue, run the plan again without --hsm-type."},
     [OF_CERTIFICATE] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
-	"Only an unrelated cluster or KMS ends that: plan with --to cluster --unrelated."},
-    [OF_CONTENTS] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
-	"An unrelated cluster or KMS ends that. " REPAIR},
-    [OF_KEY_COUNT] = {LIKE_SOURCE, ~BY_BACKUP,
-	"A larger --hsm-type, or --unrelated with --filter, ends that."},
-    [OF_USERS] = {~KIND(KMS), KIND(KMS), "Every route to a cluster keeps that. " REPAIR},
-    [OF_KEY] = {~KIND(KMS), KIND(KMS), "Every route to a cluster keeps that. " REPAIR},
-    [OF_KEY_STORE] = {ALL_KINDS, 0, "Every route keeps that. " REPAIR},
-    [OF_DESTINATION] = {ALL_KINDS, 0, "The run does not change that. " REPAIR},
+	" To get a new cluster certificate, run the plan again with --unrelated."},
+    [OF_CONTENTS] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)), ""},
+    [OF_KEY_COUNT] = {LIKE_SOURCE, ~BY_BACKUP, ""},
+    [OF_USERS] = {~KIND(KMS), KIND(KMS), ""},
+    [OF_KEY] = {~KIND(KMS), KIND(KMS), ""},
+    [OF_KEY_STORE] = {ALL_KINDS, 0, ""},
+    [OF_DESTINATION] = {ALL_KINDS, 0, " This issue already exists on the destination."},
 };
 
 /* Which findings remain */
@@ -227,11 +225,10 @@ static bool is_counted(const struct check_finding *found)
 
 static void add_finding(struct remainder *remainder, const struct check_finding *found)
 {
-	const char *name = found->label && name_is_plain(found->label) ? found->label : found->name;
-
 	remainder->row.count++;
 	if (!is_counted(found) && strcmp(found->name, found->cluster_id) != 0)
-		name_list_add(&remainder->subjects, name_is_plain(name) ? name : "?");
+		name_list_add_label(&remainder->subjects, found->label ? found->label : found->name,
+		    name_is_plain(found->name) ? found->name : "?");
 	/* Other messages can have the users' own text. */
 	if (found->rule == RULE_CERTIFICATE_EXPIRY)
 		bytes_append_format(&remainder->dates, " %s", found->message);
@@ -253,10 +250,9 @@ static void add_group(struct planner *planner, const struct check_group *group, 
 	remainder.row.title = check_rules[first->rule].title;
 	remainder.row.severity = first->severity;
 	remainder.row.is_of_destination = bearer == OF_DESTINATION;
-	remainder.row.subjects =
-	    is_counted(first)
-		? pool_format(&plan->pool, "%zu %s", COUNTED(remainder.row.count, "key"))
-		: pool_text(&plan->pool, name_list_text(&remainder.subjects));
+	remainder.row.subjects = is_counted(first) ? pool_format(&plan->pool, "%zu %s",
+							 COUNTED(remainder.row.count, "key"))
+						   : name_list_text(planner, &remainder.subjects);
 	remainder.row.details = pool_take(&plan->pool, &remainder.dates);
 	remainder.row.ended_by = bearers[bearer].ended_by;
 	remainder.row.way_out = bearers[bearer].way_out;
@@ -285,64 +281,25 @@ static void take_findings(struct planner *planner, const struct plan_side *side)
 
 /* Sentences */
 
-static void say_rule(struct bytes *out, const struct plan_finding *finding)
-{
-	bytes_append_text(out, finding->rule);
-	if (*finding->subjects)
-		bytes_append_format(out, " (%s)", finding->subjects);
-}
-
 static void note_finding(struct planner *planner, const struct plan_finding *finding)
 {
-	struct bytes rule = BYTES_INIT;
+	const char *subjects =
+	    *finding->subjects != '\0'
+		? pool_format(&planner->plan->pool, " This affects %s.", finding->subjects)
+		: "";
 
-	say_rule(&rule, finding);
-	plan_note(planner, NOTE_REMAINS, "%s%s%s: %s.%s %s",
-	    finding->severity == SEVERITY_CRITICAL ? "Critical: " : "", finding->title,
-	    finding->is_of_destination ? ", on the destination" : "",
-	    pool_take(&planner->scratch, &rule), finding->details, finding->way_out);
-}
-
-static bool is_advice_like(const struct plan_finding *finding, const struct plan_finding *other)
-{
-	return finding->severity == SEVERITY_ADVICE &&
-	       strcmp(finding->way_out, other->way_out) == 0;
-}
-
-/* The first advice that has a way out names all that have the same. */
-static void note_advice(struct planner *planner, const struct plan_finding *first)
-{
-	const struct plan *plan = planner->plan;
-	struct bytes rules = BYTES_INIT;
-
-	for (const struct plan_finding *at = plan->findings; at < first; at++) {
-		if (is_advice_like(at, first))
-			return;
-	}
-	for (const struct plan_finding *at = first; at < plan->findings + plan->n_findings; at++) {
-		if (!is_advice_like(at, first))
-			continue;
-		bytes_append_text(&rules, at > first ? ", " : "");
-		say_rule(&rules, at);
-	}
-	plan_note(planner, NOTE_REMAINS, "Advice%s: %s. %s",
-	    first->is_of_destination ? " for the destination" : "",
-	    pool_take(&planner->scratch, &rules), first->way_out);
+	plan_note(planner, NOTE_REMAINS, "%s: %s.%s%s%s [%s]", severity_name(finding->severity),
+	    finding->title, subjects, finding->details, finding->way_out, finding->rule);
 }
 
 void plan_note_findings(struct planner *planner)
 {
-	struct plan *plan = planner->plan;
+	const struct plan *plan = planner->plan;
 
 	take_findings(planner, &planner->source);
 	take_findings(planner, &planner->destination);
-	for (size_t i = 0; i < plan->n_findings; i++) {
-		if (plan->findings[i].severity == SEVERITY_ADVICE)
-			note_advice(planner, &plan->findings[i]);
-		else
-			note_finding(planner, &plan->findings[i]);
-	}
-	plan->pool.failed |= planner->scratch.failed;
+	for (size_t i = 0; i < plan->n_findings; i++)
+		note_finding(planner, &plan->findings[i]);
 }
 
 void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *side)
@@ -361,6 +318,7 @@ void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *
 	}
 	if (rules.count > 0)
 		plan_note(planner, NOTE_UNCHECKED,
-		    "The lists of the %s do not show all that these rules of check need: %s.",
-		    plan_side_name(planner, side), name_list_text(&rules));
+		    "The %s's inventory has too little data for these rules of 'localhsm check': "
+		    "%s.",
+		    plan_side_name(planner, side), name_list_text(planner, &rules));
 }

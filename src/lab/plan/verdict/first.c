@@ -1,4 +1,4 @@
-/* What the user must do before a run. */
+/* Lists the steps that the user must perform before running migrate.sh. */
 #include "lab/plan/private.h"
 
 #include "localhsm/api-kms.h"
@@ -14,10 +14,44 @@ static void note_gaps(struct planner *planner)
 
 	if (plan->gaps > 0)
 		plan_note(planner, NOTE_FIRST,
-		    "Close the gaps %s (%zu), and plan again: keys or users may be missing from "
-		    "this plan.",
-		    plan->is_from_lists ? "in the lists" : "that 'localhsm twin' reported",
-		    plan->gaps);
+		    plan->is_from_lists
+			? "Collect the data that the inventory is missing (%zu %s), and then run "
+			  "the plan again. Until then, this plan may omit keys or users."
+			: "Collect the data that 'localhsm twin' reported as missing (%zu %s), "
+			  "re-create the twin, and then run the plan again. Until then, this plan "
+			  "may omit keys or users.",
+		    COUNTED(plan->gaps, "item"));
+}
+
+static void note_keys(struct planner *planner)
+{
+	struct name_list undecided = NAME_LIST_INIT, unseen = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan_count_source_keys(plan); i++) {
+		const struct plan_key *key = plan_source_key(plan, i);
+		const enum key_outcome outcome = plan_key_outcome(plan, i);
+
+		if (outcome == OUTCOME_UNDECIDED)
+			name_list_add_key(&undecided, key);
+		if (outcome == OUTCOME_UNKNOWN && key->copy == 0 && key->possible_copy == 0)
+			name_list_add_key(&unseen, key);
+	}
+	if (plan_filter_matches_nothing(plan))
+		plan_note(planner, NOTE_FIRST,
+		    "Correct or remove --filter, and then run the plan again. A key is selected "
+		    "only if it matches every condition of the filter.");
+	if (undecided.count > 0)
+		plan_note(planner, NOTE_FIRST,
+		    "Fix the problem that this plan reports for each undecided key, and then run "
+		    "the plan again: %s.",
+		    name_list_text(planner, &undecided));
+	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
+		plan_note(planner, NOTE_FIRST,
+		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. migrate.sh "
+		    "can't copy a key that the inventory doesn't fully describe, such as a key in "
+		    "a KMS key store.",
+		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
 /* What the rules of check have found */
@@ -33,8 +67,7 @@ static void add_subjects(
 		    (rule == RULE_INCONSISTENT_PASSWORD &&
 			check_find(&side->checks, RULE_INCONSISTENT_USER, found->name)))
 			continue;
-		name_list_add(
-		    list, found->label && name_is_plain(found->label) ? found->label : found->name);
+		name_list_add_label(list, found->label, found->name);
 	}
 }
 
@@ -49,17 +82,18 @@ static void note_lock_outs(struct planner *planner, const struct plan_side *side
 		add_subjects(side, rules[i], SEVERITY_CRITICAL, &names);
 		if (names.count > 0)
 			plan_note(planner, NOTE_FIRST,
-			    "Repair the %s, as 'localhsm check' advises. %s: %s.",
+			    "Repair the %s as 'localhsm check' advises. %s. This affects %s.",
 			    plan_side_name(planner, side), check_rules[rules[i]].title,
-			    name_list_text(&names));
+			    name_list_text(planner, &names));
 	}
 }
 
-/* "1 user (carol) and 2 keys", of all that the cluster has. Nothing if its HSMs agree. */
-static void say_disagreement(const struct plan_side *side, struct bytes *out)
+static void note_disagreement(struct planner *planner, const struct plan_side *side)
 {
-	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT;
+	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT, parts = NAME_LIST_INIT;
 	const struct inventory *cluster = &side->cluster;
+	struct plan *plan = planner->plan;
+	const char *why = "AWS eventually synchronizes keys, but never users or policies.";
 
 	add_subjects(side, RULE_INCONSISTENT_USER, SEVERITY_WARNING, &users);
 	add_subjects(side, RULE_INCONSISTENT_PASSWORD, SEVERITY_WARNING, &users);
@@ -67,36 +101,28 @@ static void say_disagreement(const struct plan_side *side, struct bytes *out)
 	for (size_t i = 0; i < cluster->n_omitted; i++)
 		keys.count += cluster->keys[cluster->n_keys + i].is_inconsistent;
 	if (users.count > 0)
-		bytes_append_format(
-		    out, "%zu %s (%s)", COUNTED(users.count, "user"), name_list_text(&users));
+		name_list_add(
+		    &parts, pool_format(&plan->pool, "%zu %s (%s)", COUNTED(users.count, "user"),
+				name_list_text(planner, &users)));
 	if (keys.count > 0)
-		bytes_append_format(
-		    out, "%s%zu %s", out->len > 0 ? " and " : "", COUNTED(keys.count, "key"));
+		name_list_add(
+		    &parts, pool_format(&plan->pool, "%zu %s", COUNTED(keys.count, "key")));
 	if (check_find(&side->checks, RULE_INCONSISTENT_POLICY, NULL))
-		bytes_append_format(
-		    out, "%squorum values or mutual TLS", out->len > 0 ? ", and about " : "");
-}
-
-static void note_disagreement(struct planner *planner, const struct plan_side *side)
-{
-	struct plan *plan = planner->plan;
-	struct bytes what = BYTES_INIT;
-	const char *why = "AWS synchronizes keys later, but never users or policies.";
-
-	say_disagreement(side, &what);
+		name_list_add(&parts, "the quorum or mutual TLS settings");
+	if (parts.count == 0)
+		return;
 	if (plan->kind == DESTINATION_IN_PLACE) {
-		why = "AWS fills each new HSM from the backup of one, and can lose what that one "
-		      "lacks. The run will not start.";
-		plan->needs_repair = what.len > 0;
+		why = "AWS restores each new HSM from the backup of a single HSM, so anything that "
+		      "is missing from that HSM can be lost. migrate.sh won't start until the HSMs "
+		      "are consistent.";
+		plan->needs_repair = true;
 	} else if (plan->kind == DESTINATION_NEW_CLONE) {
-		why = "The backup is of one HSM, and the clone gets only what that one has.";
+		why = "A backup contains the data of a single HSM, so the clone won't have "
+		      "anything that is missing from that HSM.";
 	}
-	if (what.len > 0)
-		plan_note(planner, NOTE_FIRST,
-		    "The HSMs of the %s disagree about %s, so repair first. %s",
-		    plan_side_name(planner, side), bytes_text(&what), why);
-	plan->pool.failed |= bytes_failed(&what);
-	bytes_done(&what);
+	plan_note(planner, NOTE_FIRST,
+	    "Repair the %s as 'localhsm check' advises, because its HSMs disagree about %s. %s",
+	    plan_side_name(planner, side), name_list_text(planner, &parts), why);
 }
 
 /* Labels and ids */
@@ -114,27 +140,29 @@ static void note_clashes(struct planner *planner)
 	}
 	if (taken.count > 0)
 		plan_note(planner, NOTE_FIRST,
-		    "The label of %zu %s (%s) is taken on the destination. Rename one key of each "
-		    "such label: a look-up by label will find two, and Java's KeyStore then fails.",
-		    COUNTED(taken.count, "key"), name_list_text(&taken));
+		    "Resolve the label conflict for %zu %s: %s. The destination has a different "
+		    "key with the same label, so rename one of the two keys. Otherwise, a search "
+		    "by label finds both keys, and Java's KeyStore fails.",
+		    COUNTED(taken.count, "key"), name_list_text(planner, &taken));
 	if (same_id.count > 0)
 		plan_note(planner, NOTE_FIRST,
-		    "The id of %zu %s (%s) is not unique. AWS says that ids must be unique, and "
-		    "may "
-		    "refuse the second key; that is unknown for hsm2m.medium and for the halves of "
-		    "a pair. Change the ids, or try one such key first.",
-		    COUNTED(same_id.count, "key"), name_list_text(&same_id));
+		    "Check the 'id' attribute of %zu %s, because it is not unique: %s. AWS "
+		    "documents that IDs must be unique, and may reject the second key. It is "
+		    "unknown whether this applies to hsm2m.medium or within a key pair. Change the "
+		    "IDs, or migrate one such key first as a test.",
+		    COUNTED(same_id.count, "key"), name_list_text(planner, &same_id));
 }
 
 static const char *fate_of_label(const struct plan *plan, size_t remade)
 {
 	if (plan->kind == DESTINATION_KMS)
-		return "The description of the KMS key gets that too.";
+		return "The KMS key's description will contain the replacement character too.";
 	if (remade > 0)
-		return "A key that is wrapped or imported gets that too, and an application that "
-		       "searches for the old bytes does not find it. Rename the keys, here and in "
-		       "the application.";
-	return "The keys keep their labels, but neither the run nor verify can prove that.";
+		return "The label of the copy will contain the replacement character, so an "
+		       "application that searches for the original label won't find the key. "
+		       "Rename the key on the source and in the application.";
+	return "The keys keep their labels, but neither migrate.sh nor 'localhsm verify' can "
+	       "confirm that.";
 }
 
 static void note_inexact_labels(struct planner *planner)
@@ -153,9 +181,10 @@ static void note_inexact_labels(struct planner *planner)
 	}
 	if (keys.count > 0)
 		plan_note(planner, NOTE_FIRST,
-		    "Check the label of %zu %s (%s): lists show U+FFFD in the place of bytes that "
-		    "are not UTF-8. %s",
-		    COUNTED(keys.count, "key"), name_list_text(&keys), fate_of_label(plan, remade));
+		    "Check the label of %zu %s: %s. An inventory shows the replacement character "
+		    "U+FFFD for bytes that aren't valid UTF-8. %s",
+		    COUNTED(keys.count, "key"), name_list_text(planner, &keys),
+		    fate_of_label(plan, remade));
 }
 
 /* The host that runs the script */
@@ -167,14 +196,14 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 		return;
 	if (check_find(&side->checks, RULE_ONE_HSM, NULL))
 		plan_note(planner, NOTE_FIRST,
-		    "The %s has one HSM, and the client uses only keys that are on two. Add an "
-		    "HSM, "
-		    "or make sure that the client has --disable-key-availability-check.",
+		    "Add an HSM to the %s, or configure the client with "
+		    "--disable-key-availability-check. The cluster has only one HSM, but by "
+		    "default the client uses a key only if two HSMs have it.",
 		    plan_side_name(planner, side));
 	if (side->cluster.mtls_level == MTLS_CLUSTER)
 		plan_note(planner, NOTE_FIRST,
-		    "The %s enforces mutual TLS. Make sure that the client has a certificate for "
-		    "it.",
+		    "Make sure that the host that runs migrate.sh has a client certificate for the "
+		    "%s, which enforces mutual TLS.",
 		    plan_side_name(planner, side));
 }
 
@@ -183,18 +212,20 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 static void note_in_place(struct planner *planner)
 {
 	plan_note(planner, NOTE_FIRST,
-	    "Make sure that a client has connected in the last 7 days, and that all that did have "
-	    "SDK 5.9 or later; 5.13 if they verify ECDSA signatures. None may use a deprecated "
-	    "mechanism. Otherwise AWS may refuse or revert the migration.");
+	    "Make sure that a client has connected in the last 7 days, and that every client in "
+	    "that period used Client SDK 5.9 or later (5.13 or later to verify ECDSA signatures). "
+	    "No client may use a deprecated mechanism. Otherwise, AWS may reject or roll back the "
+	    "migration.");
 	plan_note(planner, NOTE_FIRST,
-	    "If Terraform manages the cluster, give it prevent_destroy, and apply nothing until "
-	    "hsm_type has the new value. Terraform may replace a cluster whose type differs, which "
-	    "deletes it with its keys.");
+	    "If Terraform manages the cluster, set 'prevent_destroy', and don't run 'terraform "
+	    "apply' until you have updated 'hsm_type'. Terraform may replace a cluster whose HSM "
+	    "type differs from the configuration, which deletes the cluster and its keys.");
 	if (plan_may_have_key_store(&planner->source))
 		plan_note(planner, NOTE_FIRST,
-		    "If a KMS key store is connected, disconnect it, and have an admin set the "
-		    "password of " KMS_USER ", so that the run can check its keys. AWS does not "
-		    "ask for that: see Downtime.");
+		    "If a KMS key store is connected to the cluster, disconnect it, and have an "
+		    "admin set a new password for " KMS_USER
+		    ". AWS doesn't require this, but migrate.sh otherwise can't check the key "
+		    "store's keys.");
 }
 
 /* A new cluster */
@@ -210,25 +241,25 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
     const char *region, unsigned clusters, size_t hsms)
 {
 	const uint64_t most_clusters = limit_of(planner, quotas->clusters, DEFAULT_CLUSTERS);
-	const char *what = clusters > 0 ? "one more cluster and" : "the source's extra HSM:";
-	const char *unit = plural(hsms, "HSM", "HSMs");
+	const char *need = clusters > 0
+			       ? pool_format(&planner->plan->pool,
+				     "one more cluster and %zu more %s", COUNTED(hsms, "HSM"))
+			       : "the source's temporary HSM";
 
 	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
 	    quotas->hsms_used + hsms <= limit_of(planner, quotas->hsms, DEFAULT_HSMS))
 		return;
 	if (!planner->source.cluster.twin)
 		plan_note(planner, NOTE_FIRST,
-		    "Raise the quotas of %s for %s %zu more %s: here with %s'localhsm set "
-		    "quota-hsms', on AWS with Service Quotas.",
-		    region, what, hsms, unit,
-		    clusters > 0 ? "'localhsm set quota-clusters' and " : "");
+		    "Raise the quotas in %s to allow for %s. On AWS, use Service Quotas. In the "
+		    "simulator, use %s'localhsm set quota-hsms'.",
+		    region, need, clusters > 0 ? "'localhsm set quota-clusters' and " : "");
 	else
 		plan_note(planner, NOTE_FIRST,
-		    "Check in Service Quotas that %s has room for %s %zu more %s. The real quotas "
-		    "are unknown; AWS's defaults are %d clusters and %d HSMs. For a rehearsal, "
-		    "raise "
-		    "those of the twin with 'localhsm set'.",
-		    region, what, hsms, unit, DEFAULT_CLUSTERS, DEFAULT_HSMS);
+		    "Check in Service Quotas that your quotas in %s allow for %s. The inventory "
+		    "doesn't show your quotas, and AWS's defaults are %d clusters and %d HSMs. For "
+		    "a rehearsal, raise the simulated quotas with 'localhsm set'.",
+		    region, need, DEFAULT_CLUSTERS, DEFAULT_HSMS);
 }
 
 static void note_quotas(struct planner *planner)
@@ -244,9 +275,11 @@ static void note_quotas(struct planner *planner)
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);
 	if (most > planner->quotas.hsms_per_cluster)
 		plan_note(planner, NOTE_FIRST,
-		    "The quota of HSMs in a cluster leaves no room for %zu. %s", most,
-		    has_extra_hsm ? "Give the run a recent backup with --backup-id."
-				  : "Raise it with 'localhsm set quota-hsms-per-cluster'.");
+		    "The migration needs %zu HSMs in one cluster, which exceeds the quota. %s",
+		    most,
+		    has_extra_hsm ? "To avoid adding a temporary HSM, pass a recent backup to "
+				    "migrate.sh with --backup-id."
+				  : "Raise the quota with 'localhsm set quota-hsms-per-cluster'.");
 }
 
 static void note_new_cluster(struct planner *planner)
@@ -256,25 +289,41 @@ static void note_new_cluster(struct planner *planner)
 	note_quotas(planner);
 	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
 		plan_note(planner, NOTE_FIRST,
-		    "Choose another type for the real migration: AWS creates no more %s clusters.",
+		    "For a real migration, run the plan again without --hsm-type, because you can "
+		    "no longer create %s clusters on AWS.",
 		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
 	if (plan->kind == DESTINATION_NEW_CLONE) {
 		plan_note(planner, NOTE_FIRST,
-		    "Get the right to cloudhsm:DeleteHsm, which AWS's power-user policy lacks. "
-		    "Without it the extra HSM stays, and is billed.");
+		    "Get the cloudhsm:DeleteHsm permission, which AWS's power-user policy doesn't "
+		    "include. Without it, the temporary HSM remains in the source cluster, and you "
+		    "are billed for it.");
 		plan_note(planner, NOTE_FIRST,
-		    "Keep the source's CA certificate (customerCA.crt) at hand: the clone works "
-		    "with no other.");
+		    "Have the source's CA certificate (customerCA.crt) ready, because clients need "
+		    "it to connect to the clone.");
 	}
 	if (plan_changes_region(plan))
 		plan_note(planner, NOTE_FIRST,
 		    "Prepare subnets in %s, and a network route to them from the host that runs "
-		    "the script. The new cluster's security group must admit that host.",
+		    "migrate.sh. The new cluster's security group must allow traffic from that "
+		    "host.",
 		    plan->destination.region);
 	else
 		plan_note(planner, NOTE_FIRST,
-		    "Be ready to attach the new cluster's security group to the host that runs the "
-		    "script. Until then the network does not let it reach the new HSMs.");
+		    "Be ready to attach the new cluster's security group to the host that runs "
+		    "migrate.sh. The script can't reach the new HSMs until you do.");
+}
+
+/* migrate.sh enforces this freeze. AWS doesn't. */
+static void note_freeze(struct planner *planner)
+{
+	plan_note(planner, NOTE_FIRST,
+	    planner->plan->kind == DESTINATION_IN_PLACE
+		? "Don't change users or token (persistent) keys until the migration ends. If they "
+		  "no longer match this plan, you must run the plan again, or pass "
+		  "--allow-new-keys and --allow-warnings to migrate.sh."
+		: "Don't create token (persistent) keys on the source until cutover. If the source "
+		  "has keys that aren't in this plan, you must run the plan again, or pass "
+		  "--allow-new-keys to migrate.sh and migrate those keys separately.");
 }
 
 void plan_note_first(struct planner *planner)
@@ -287,6 +336,7 @@ void plan_note_first(struct planner *planner)
 	note_lock_outs(planner, &planner->source);
 	note_lock_outs(planner, &planner->destination);
 	note_gaps(planner);
+	note_keys(planner);
 	note_clashes(planner);
 	note_inexact_labels(planner);
 	note_client(planner, &planner->source);
@@ -296,5 +346,7 @@ void plan_note_first(struct planner *planner)
 	if (plan_makes_cluster(plan))
 		note_new_cluster(planner);
 	plan_note(planner, NOTE_FIRST,
-	    "Make sure that the host that runs migrate.sh has Python 3.7 or later.");
+	    "Make sure that the host that runs migrate.sh has Python 3.7 or later, and AWS "
+	    "credentials with the required IAM permissions.");
+	note_freeze(planner);
 }

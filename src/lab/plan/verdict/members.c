@@ -1,11 +1,11 @@
-/* What becomes of each member of the source's description, as DescribeClusters has them. */
+/* Determines whether the destination keeps each field of the source's DescribeClusters output. */
 #include "lab/plan/private.h"
 
 #include "base/bytes.h"
 
 #include <string.h>
 
-/* Each returns what the destination will lack of a member, or NULL if it will have all of it. */
+/* Returns a sentence that describes how a field changes, or NULL if the field is preserved. */
 typedef const char *loss_fn(struct planner *planner);
 
 static bool is_in_place(const struct planner *planner)
@@ -20,17 +20,19 @@ static const char *no_loss(struct planner *planner UNUSED)
 
 static const char *lost_id(struct planner *planner)
 {
-	return is_in_place(planner) ? NULL : "the cluster id";
+	return is_in_place(planner) ? NULL : "The destination has a different cluster ID.";
 }
 
 static const char *lost_history(struct planner *planner)
 {
-	return is_in_place(planner) ? NULL : "the cluster's history";
+	return is_in_place(planner) ? NULL : "The cluster's history isn't copied.";
 }
 
 static const char *lost_security_group(struct planner *planner)
 {
-	return is_in_place(planner) ? NULL : "the security group and its rules";
+	return is_in_place(planner) ? NULL
+				    : "The destination has its own security group, and the "
+				      "source's rules aren't copied.";
 }
 
 static const char *lost_hsms(struct planner *planner)
@@ -38,12 +40,14 @@ static const char *lost_hsms(struct planner *planner)
 	const struct plan *plan = planner->plan;
 
 	if (is_in_place(planner))
-		return "the ids of the HSMs";
+		return "The HSMs get new IDs.";
 	if (plan->destination.n_hsms >= plan->source.n_hsms ||
 	    ((plan->source.presumed | plan->destination.presumed) & SHOWN_HSMS))
-		return "the HSMs' ids and addresses";
-	return pool_format(&planner->plan->pool, "the HSMs' ids and addresses, and %zu of %zu HSMs",
-	    plan->source.n_hsms - plan->destination.n_hsms, plan->source.n_hsms);
+		return "The HSMs have different IDs and IP addresses.";
+	return pool_format(&planner->plan->pool,
+	    "The number of HSMs drops from %zu to %zu, and they have different IDs and IP "
+	    "addresses.",
+	    plan->source.n_hsms, plan->destination.n_hsms);
 }
 
 static const char *lost_type(struct planner *planner)
@@ -52,8 +56,8 @@ static const char *lost_type(struct planner *planner)
 
 	return plan->destination.type == plan->source.type
 		   ? NULL
-		   : pool_format(
-			 &planner->plan->pool, "the type %s", hsm_type_name(plan->source.type));
+		   : pool_format(&planner->plan->pool, "The HSM type changes from %s to %s.",
+			 hsm_type_name(plan->source.type), hsm_type_name(plan->destination.type));
 }
 
 static const char *lost_mode(struct planner *planner)
@@ -62,13 +66,15 @@ static const char *lost_mode(struct planner *planner)
 
 	return plan->destination.mode == plan->source.mode
 		   ? NULL
-		   : pool_format(
-			 &planner->plan->pool, "%s mode", cluster_mode_name(plan->source.mode));
+		   : pool_format(&planner->plan->pool, "The mode changes from %s to %s.",
+			 cluster_mode_name(plan->source.mode),
+			 cluster_mode_name(plan->destination.mode));
 }
 
 static const char *lost_certificates(struct planner *planner)
 {
-	return plan_is_unrelated(planner->plan) ? "the certificates" : NULL;
+	return plan_is_unrelated(planner->plan) ? "The destination has different certificates."
+						: NULL;
 }
 
 static bool has_subnets_of(const struct inventory *cluster, const struct inventory *other)
@@ -90,7 +96,7 @@ static const char *lost_subnets(struct planner *planner)
 	    (!plan_has_cluster(planner->plan) ||
 		has_subnets_of(&planner->destination.cluster, &planner->source.cluster));
 
-	return keeps ? NULL : "the subnets";
+	return keeps ? NULL : "The destination uses different subnets.";
 }
 
 static const char *lost_vpc(struct planner *planner)
@@ -100,7 +106,7 @@ static const char *lost_vpc(struct planner *planner)
 	    (!plan_has_cluster(planner->plan) ||
 		strcmp(planner->destination.cluster.vpc_id, planner->source.cluster.vpc_id) == 0);
 
-	return keeps ? NULL : "the VPC";
+	return keeps ? NULL : "The destination is in a different VPC.";
 }
 
 static const char *lost_network_type(struct planner *planner)
@@ -108,7 +114,8 @@ static const char *lost_network_type(struct planner *planner)
 	const struct plan *plan = planner->plan;
 
 	return plan->source.is_dual_stack && !plan->destination.is_dual_stack
-		   ? "the network type DUALSTACK with its IPv6 addresses"
+		   ? "The destination doesn't use the DUALSTACK network type, so its HSMs have no "
+		     "IPv6 addresses."
 		   : NULL;
 }
 
@@ -118,7 +125,9 @@ static const char *lost_retention(struct planner *planner)
 
 	if (!plan_has_cluster(planner->plan) || planner->destination.cluster.retention_days == days)
 		return NULL;
-	return pool_format(&planner->plan->pool, "the backup retention of %u days", days);
+	return pool_format(&planner->plan->pool,
+	    "The backup retention period changes from %u to %u days.", days,
+	    planner->destination.cluster.retention_days);
 }
 
 static bool has_tag(const struct tag *tags, size_t count, const struct tag *tag)
@@ -150,9 +159,12 @@ static const char *lost_tags(struct planner *planner)
 	}
 	if (keys.count == 0)
 		return NULL;
-	return keys.named == 0 ? pool_format(&plan->pool, "%zu %s", COUNTED(keys.count, "tag"))
-			       : pool_format(&plan->pool, "%zu %s (%s)", COUNTED(keys.count, "tag"),
-				     name_list_text(&keys));
+	return keys.named == 0
+		   ? pool_format(&plan->pool, "The destination is missing %zu %s of the source.",
+			 COUNTED(keys.count, "tag"))
+		   : pool_format(&plan->pool,
+			 "The destination is missing %zu %s of the source: %s.",
+			 COUNTED(keys.count, "tag"), name_list_text(planner, &keys));
 }
 
 /* In the order of the sentence. */
@@ -164,7 +176,7 @@ static const struct member {
 } members[] = {
     {"Mode", lost_mode, SHOWN_MODE, "the mode"}, {"HsmType", lost_type, SHOWN_TYPE, "the HSM type"},
     {"NetworkType", lost_network_type, SHOWN_NETWORK_TYPE, "the network type"},
-    {"BackupRetentionPolicy", lost_retention, SHOWN_RETENTION, "the backup retention"},
+    {"BackupRetentionPolicy", lost_retention, SHOWN_RETENTION, "the backup retention period"},
     {"TagList", lost_tags, SHOWN_TAGS, "the tags"}, {"Certificates", lost_certificates},
     {"ClusterId", lost_id}, {"Hsms", lost_hsms}, {"SecurityGroup", lost_security_group},
     {"SubnetMapping", lost_subnets, SHOWN_SUBNETS, "the subnets"},
@@ -200,16 +212,15 @@ static struct plan_member judge(struct planner *planner, const struct member *me
 
 	if (planner->plan->kind == DESTINATION_KMS)
 		return (struct plan_member){member->name, MEMBER_LOST,
-		    "the cluster, with its settings, network, certificates and tags"};
+		    "KMS doesn't use the cluster's settings, network, certificates, or tags."};
 	if (is_unknown(planner, member))
 		return (struct plan_member){member->name, MEMBER_UNKNOWN, member->words};
 	loss = member->loss(planner);
 	return (struct plan_member){member->name, loss ? MEMBER_LOST : MEMBER_CARRIED, loss};
 }
 
-/* Members that have the same words follow one another. */
-static void note_members(
-    struct planner *planner, enum member_fate fate, enum note_kind kind, const char *before)
+/* Fields that share a sentence are adjacent in the table, so the sentence is used only once. */
+static void note_changes(struct planner *planner)
 {
 	struct plan *plan = planner->plan;
 	struct bytes text = BYTES_INIT;
@@ -218,25 +229,30 @@ static void note_members(
 	for (size_t i = 0; i < plan->n_members; i++) {
 		const struct plan_member *member = &plan->members[i];
 
-		if (member->fate != fate || strcmp(member->what, last) == 0)
+		if (member->fate != MEMBER_LOST || strcmp(member->what, last) == 0)
 			continue;
-		bytes_append_format(&text, "%s%s", *last ? "; " : "", member->what);
+		bytes_append_format(&text, "%s%s", *last ? " " : "", member->what);
 		last = member->what;
 	}
 	if (*last)
-		plan_note(planner, kind, "%s: %s.", before, pool_take(&plan->pool, &text));
+		plan_note(planner, NOTE_LOST, "%s", pool_take(&plan->pool, &text));
 }
 
 void plan_note_members(struct planner *planner)
 {
+	struct name_list unknown = NAME_LIST_INIT;
 	struct plan *plan = planner->plan;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
 		const struct plan_member member = judge(planner, &members[i]);
 
 		*POOL_ADD(&plan->pool, plan->members, plan->n_members) = member;
+		if (member.fate == MEMBER_UNKNOWN)
+			name_list_add(&unknown, member.what);
 	}
-	note_members(planner, MEMBER_LOST, NOTE_LOST, "Of the source");
-	note_members(
-	    planner, MEMBER_UNKNOWN, NOTE_UNKNOWN, "The lists do not show whether these are lost");
+	note_changes(planner);
+	if (unknown.count > 0)
+		plan_note(planner, NOTE_UNKNOWN,
+		    "The inventory doesn't show whether the migration preserves %s.",
+		    name_list_text(planner, &unknown));
 }

@@ -1,0 +1,142 @@
+/* Describes the properties of keys, users, and policies that the migration doesn't preserve. */
+#include "lab/plan/private.h"
+
+#include "localhsm/hsm-rules.h"
+#include "localhsm/quorum.h"
+
+static void note_policies(struct planner *planner)
+{
+	const struct inventory *from = &planner->source.cluster,
+			       *to = &planner->destination.cluster;
+
+	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
+		if (from->quorum[i] >= QUORUM_MIN && from->quorum[i] > to->quorum[i])
+			plan_note(planner, NOTE_LOST,
+			    "The quorum value of %u for the '%s' service isn't copied.",
+			    from->quorum[i], quorum_service_name(i));
+	}
+	if (from->mtls_level == MTLS_CLUSTER && to->mtls_level != MTLS_CLUSTER)
+		plan_note(planner, NOTE_LOST,
+		    "The destination doesn't enforce mutual TLS, and the source's trust anchors "
+		    "aren't copied.");
+	else if (from->n_anchors > to->n_anchors)
+		plan_note(planner, NOTE_LOST, "The destination is missing %zu mutual TLS %s.",
+		    COUNTED(from->n_anchors - to->n_anchors, "trust anchor"));
+}
+
+static void note_keys(struct planner *planner)
+{
+	const struct plan_tally *tally = &planner->tally;
+
+	if (tally->remade > 0)
+		plan_note(planner, NOTE_LOST,
+		    BY_COUNT(tally->remade,
+			"%zu migrated key gets a new key reference. Its 'local' and "
+			"'always-sensitive' attributes are false on the destination.",
+			"%zu migrated keys get new key references. Their 'local' and "
+			"'always-sensitive' attributes are false on the destination."),
+		    tally->remade);
+	if (tally->templates > 0)
+		plan_note(planner, NOTE_LOST,
+		    "The wrap and unwrap templates of %zu %s aren't copied.",
+		    COUNTED(tally->templates, "key"));
+	if (tally->trusted_templates > 0)
+		plan_note(planner, NOTE_LOST,
+		    "migrate.sh marks %zu copied %s as trusted, but without the unwrap template "
+		    "that restricts the original.",
+		    COUNTED(tally->trusted_templates, "key"));
+	else if (tally->trusted > 0 && planner->plan->source.is_twin)
+		plan_note(planner, NOTE_LOST,
+		    "migrate.sh marks %zu copied %s as trusted, without an unwrap template. The "
+		    "inventory doesn't show whether such a template restricts the original.",
+		    COUNTED(tally->trusted, "key"));
+	if (tally->unlabelled > 0)
+		plan_note(planner, NOTE_LOST,
+		    "The source has %zu %s without a label. On the destination, each such key is "
+		    "labeled with its old key reference.",
+		    COUNTED(tally->unlabelled, "key"));
+}
+
+static bool is_created(const struct planner *planner, const struct plan_user *user)
+{
+	return plan_user_route(planner->plan, user) == ROUTE_CREATE;
+}
+
+static void note_users(struct planner *planner)
+{
+	const struct name_list created = plan_name_users(planner, is_created);
+	const struct name_list signers = plan_name_users(planner, plan_user_loses_signing_key);
+	const struct name_list with_mfa = plan_name_users(planner, plan_user_loses_mfa);
+
+	if (created.count > 0)
+		plan_note(planner, NOTE_LOST,
+		    "Passwords aren't copied. migrate.sh sets them again from the credentials file "
+		    "for %s.",
+		    name_list_text(planner, &created));
+	if (signers.count > 0)
+		plan_note(planner, NOTE_LOST, "Registered signing keys aren't copied for %s.",
+		    name_list_text(planner, &signers));
+	if (with_mfa.count > 0)
+		plan_note(planner, NOTE_LOST, "MFA is not enabled on the destination for %s.",
+		    name_list_text(planner, &with_mfa));
+}
+
+static void note_cluster_losses(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+
+	if (hsm_type_takes_sdk3(plan->source.type) && !hsm_type_takes_sdk3(plan->destination.type))
+		plan_note(planner, NOTE_LOST, "Applications can no longer use Client SDK 3.");
+	if (plan->kind == DESTINATION_NEW_CLONE)
+		plan_note(planner, NOTE_LOST,
+		    "Changes that you make on the source after the backup don't reach the clone "
+		    "unless you replicate them.");
+	note_keys(planner);
+	note_users(planner);
+	/* An existing clone is missing any policy that was set after its backup. */
+	if (!plan_carries_all_keys(plan))
+		note_policies(planner);
+}
+
+static void note_kms_losses(struct planner *planner)
+{
+	const struct plan_tally *tally = &planner->tally;
+
+	if (planner->plan->n_moving == 0)
+		return;
+	if (tally->symmetric > 0)
+		plan_note(planner, NOTE_LOST,
+		    "KMS can't decrypt data that CloudHSM encrypted, even with the same key. This "
+		    "affects %zu AES %s.",
+		    COUNTED(tally->symmetric, "key"));
+	plan_note(planner, NOTE_LOST,
+	    "The keys are no longer in dedicated HSMs. HSM users, passwords, key references, and "
+	    "key attributes don't exist in KMS.");
+	if (tally->quorum > 0)
+		plan_note(planner, NOTE_LOST,
+		    "KMS has no quorum approvals, so %zu %s will lose that protection.",
+		    COUNTED(tally->quorum, "key"));
+	if (tally->shared > 0)
+		plan_note(planner, NOTE_LOST,
+		    "The shared users of %zu %s aren't copied. Grant access with key policies "
+		    "instead.",
+		    COUNTED(tally->shared, "key"));
+	if (tally->narrowed > 0)
+		plan_note(planner, NOTE_LOST,
+		    "A KMS key has only one usage, so %zu %s will be limited to the usage that you "
+		    "chose with --key-usage.",
+		    COUNTED(tally->narrowed, "key"));
+	if (tally->decrypting > 0)
+		plan_note(planner, NOTE_LOST,
+		    "KMS supports only OAEP padding for RSA decryption. This affects %zu %s.",
+		    COUNTED(tally->decrypting, "key"));
+}
+
+void plan_note_losses(struct planner *planner)
+{
+	plan_note_members(planner);
+	if (planner->plan->kind == DESTINATION_KMS)
+		note_kms_losses(planner);
+	else
+		note_cluster_losses(planner);
+}

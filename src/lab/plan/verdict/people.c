@@ -1,0 +1,181 @@
+/* Determines who must attend the migration, and whose passwords migrate.sh needs. */
+#include "lab/plan/private.h"
+
+#include "localhsm/api-kms.h"
+#include "localhsm/quorum.h"
+
+/* Only a key's owner sees all of its attributes, so every crypto user has to list keys. */
+static bool lists_keys(const struct planner *planner UNUSED, const struct plan_user *user)
+{
+	return user->role == ROLE_CRYPTO_USER && !user->is_waived &&
+	       strcmp(user->name, KMS_USER) != 0;
+}
+
+static bool exports_keys(const struct planner *planner UNUSED, const struct plan_user *user)
+{
+	return user->logs_in;
+}
+
+static bool only_lists_keys(const struct planner *planner, const struct plan_user *user)
+{
+	return lists_keys(planner, user) && !user->logs_in;
+}
+
+static bool approves(const struct planner *planner UNUSED, const struct plan_user *user)
+{
+	return user->approves;
+}
+
+static bool logs_in_with_mfa(const struct planner *planner, const struct plan_user *user)
+{
+	return user->mfa && (lists_keys(planner, user) || user->role == ROLE_ADMIN);
+}
+
+static bool is_new_admin(const struct planner *planner, const struct plan_user *user)
+{
+	return !lists_keys(planner, user) && plan_user_route(planner->plan, user) == ROUTE_CREATE;
+}
+
+static void note_logins(struct planner *planner)
+{
+	const struct name_list owners = plan_name_users(planner, exports_keys);
+	const struct name_list others = plan_name_users(planner, only_lists_keys);
+	const struct name_list with_mfa = plan_name_users(planner, logs_in_with_mfa);
+
+	plan_note(planner, NOTE_PRESENT,
+	    plan_has_cluster(planner->plan)
+		? "An admin of each cluster must attend, or provide a password in advance."
+		: "An admin of the source must attend, or provide a password in advance.");
+	if (owners.count > 0)
+		plan_note(planner, NOTE_PRESENT,
+		    "Each user whose keys are exported must attend, or provide a password in "
+		    "advance: %s.",
+		    name_list_text(planner, &owners));
+	if (others.count > 0)
+		plan_note(planner, NOTE_PRESENT,
+		    "Each crypto user whose keys are only listed or verified must also attend, or "
+		    "provide a password in advance: %s.",
+		    name_list_text(planner, &others));
+	if (planner->plan->kind == DESTINATION_IN_PLACE)
+		plan_note(planner, NOTE_PRESENT,
+		    "AWS doesn't require crypto users to log in for an in-place migration. To "
+		    "continue without checking their keys, pass --allow-missing-passwords to "
+		    "migrate.sh.");
+	if (with_mfa.count > 0)
+		plan_note(planner, NOTE_PRESENT,
+		    "If migrate.sh logs in as a user who has MFA, that user must be available to "
+		    "sign the login token. MFA is enabled for %s.",
+		    name_list_text(planner, &with_mfa));
+}
+
+static bool has_unknown_quorum(const struct plan *plan)
+{
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		const enum route route = plan->decisions[plan->keys[i].decision].route;
+
+		if ((route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP || route == ROUTE_KMS) &&
+		    !key_knows(plan->keys[i].record, QUORUM_FACTS))
+			return true;
+	}
+	return plan_count_users(plan, ROUTE_CREATE) > 0 &&
+	       (plan->destination.presumed & SHOWN_QUORUM) != 0;
+}
+
+static void note_approvals(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct name_list approvers = plan_name_users(planner, approves);
+	const unsigned admins =
+	    plan_count_users(plan, ROUTE_CREATE) > 0 ? plan->destination.quorum[QUORUM_USER] : 0;
+	struct name_list keys = NAME_LIST_INIT;
+	unsigned most = 0;
+
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		const struct plan_key *key = &plan->keys[i];
+
+		if (key->approvals == 0)
+			continue;
+		name_list_add_key(&keys, key);
+		most = key->approvals > most ? key->approvals : most;
+	}
+	if (keys.count > 0)
+		plan_note(planner, NOTE_PRESENT,
+		    BY_COUNT(keys.count,
+			"Exporting the key %s requires %u quorum approvals. That many of these "
+			"users must attend with their private signing keys: %s.",
+			"Exporting the keys %s requires up to %u quorum approvals for each key. "
+			"The approvers must attend with their private signing keys. These users "
+			"can approve: %s."),
+		    name_list_text(planner, &keys), most, name_list_text(planner, &approvers));
+	if (admins >= QUORUM_MIN)
+		plan_note(planner, NOTE_PRESENT,
+		    "%u admins of the destination must attend with their private signing keys, to "
+		    "approve the creation of each user.",
+		    admins);
+	else if (keys.count == 0 && has_unknown_quorum(plan))
+		plan_note(planner, NOTE_PRESENT,
+		    "The inventory is missing some quorum values. The plan assumes that no quorum "
+		    "approvals are required.");
+	else if (keys.count == 0)
+		plan_note(planner, NOTE_PRESENT, "No quorum approvals are required.");
+}
+
+static void mark_passwords(struct planner *planner)
+{
+	struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_users; i++) {
+		struct plan_user *user = &plan->users[i];
+		const enum route route = plan_user_route(plan, user);
+
+		/* Activating a new cluster sets the password of its first admin. */
+		user->needs_password =
+		    lists_keys(planner, user) || route == ROUTE_CREATE ||
+		    (route == ROUTE_EXISTS && plan->kind == DESTINATION_NEW_CLUSTER);
+	}
+}
+
+static void note_passwords(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	const struct name_list listers = plan_name_users(planner, lists_keys);
+	const struct name_list admins = plan_name_users(planner, is_new_admin);
+	struct name_list theirs = NAME_LIST_INIT;
+	const char *admin = plan->kind == DESTINATION_NEW_CLUSTER ? "the user 'admin'"
+			    : plan_has_cluster(plan)              ? "an admin of each cluster"
+								  : "an admin";
+
+	for (size_t i = 0; i < plan->n_destination_users; i++) {
+		if (lists_keys(planner, &plan->destination_users[i]))
+			name_list_add(&theirs, plan->destination_users[i].name);
+	}
+	if (listers.count > 0)
+		plan_note(planner, NOTE_PASSWORDS,
+		    "Get the passwords for %s and for each crypto user (%s), and put them in the "
+		    "credentials file for migrate.sh. The script logs in as each of these users.",
+		    admin, name_list_text(planner, &listers));
+	else
+		plan_note(planner, NOTE_PASSWORDS,
+		    "Get the password for %s, and put it in the credentials file for migrate.sh.",
+		    admin);
+	if (admins.count > 0)
+		plan_note(planner, NOTE_PASSWORDS,
+		    "Add a password to the credentials file for each admin that migrate.sh "
+		    "creates: %s. If you prefer to create an admin yourself, exclude that admin "
+		    "with --leave-user.",
+		    name_list_text(planner, &admins));
+	if (theirs.count > 0)
+		plan_note(planner, NOTE_PASSWORDS,
+		    "Get the password for each crypto user who exists only on the destination, so "
+		    "that migrate.sh can list that user's keys: %s. To skip a user, exclude the "
+		    "user with --leave-user.",
+		    name_list_text(planner, &theirs));
+}
+
+void plan_note_people(struct planner *planner)
+{
+	note_logins(planner);
+	note_approvals(planner);
+	mark_passwords(planner);
+	note_passwords(planner);
+}

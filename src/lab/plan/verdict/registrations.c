@@ -1,0 +1,214 @@
+/* Cutover steps that restore signing keys, quorums, and MFA on the destination. */
+#include "lab/plan/private.h"
+
+#include "localhsm/quorum.h"
+
+#define GROUPS_MAX 8
+
+static bool is_copied(const struct planner *planner, const struct plan_user *user)
+{
+	const enum route route = plan_user_route(planner->plan, user);
+
+	return route == ROUTE_IN_PLACE || route == ROUTE_RESTORE || route == ROUTE_REPLICATE;
+}
+
+static bool arrives(const struct planner *planner, const struct plan_user *user)
+{
+	return route_moves(plan_user_route(planner->plan, user));
+}
+
+static bool arrives_registered(const struct planner *planner, const struct plan_user *user)
+{
+	const struct merged_user *there = plan_find_user(&planner->destination, user->name);
+
+	return there ? there->row.quorum : user->quorum && is_copied(planner, user);
+}
+
+bool plan_user_loses_mfa(const struct planner *planner, const struct plan_user *user)
+{
+	const struct merged_user *there = plan_find_user(&planner->destination, user->name);
+
+	return user->mfa && arrives(planner, user) &&
+	       !(there ? there->row.mfa : is_copied(planner, user));
+}
+
+bool plan_user_loses_signing_key(const struct planner *planner, const struct plan_user *user)
+{
+	return user->quorum && arrives(planner, user) && !arrives_registered(planner, user);
+}
+
+static void note_users(struct planner *planner)
+{
+	const struct name_list signers = plan_name_users(planner, plan_user_loses_signing_key);
+	const struct name_list with_mfa = plan_name_users(planner, plan_user_loses_mfa);
+
+	if (signers.count > 0)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Have %s register a signing key on the destination with 'user change-quorum "
+		    "token-sign register'. migrate.sh does this only for users whose private keys "
+		    "you provide with --signing-keys.",
+		    name_list_text(planner, &signers));
+	if (with_mfa.count > 0)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Have %s set up MFA on the destination with 'user change-mfa token-sign'.",
+		    name_list_text(planner, &with_mfa));
+}
+
+/* The users who could approve an operation on the destination. */
+struct approvers {
+	unsigned registered;
+	struct name_list unregistered;
+};
+
+static void add_approver(
+    const struct planner *planner, const char *name, struct approvers *approvers)
+{
+	const struct inventory *source = &planner->source.cluster;
+	const struct inventory_user *user = inventory_user(source, name);
+
+	if (user && arrives_registered(planner, &planner->plan->users[user - source->users]))
+		approvers->registered++;
+	else
+		name_list_add(&approvers->unregistered, name);
+}
+
+/* Keys that need the same number of additional registrations from the same users. */
+struct key_group {
+	unsigned missing;
+	struct name_list users, keys;
+};
+
+/* Returns false if the key's quorum can be met on the destination without more registrations. */
+static bool find_shortfall(
+    const struct planner *planner, const struct key_record *key, struct key_group *group)
+{
+	const unsigned needed =
+	    key->manage_quorum > key->use_quorum ? key->manage_quorum : key->use_quorum;
+	struct approvers approvers = {0};
+
+	if (needed < QUORUM_MIN)
+		return false;
+	add_approver(planner, key->owner, &approvers);
+	for (const char *const *name = key->sharees; *name; name++)
+		add_approver(planner, *name, &approvers);
+	if (approvers.registered >= needed)
+		return false;
+	*group = (struct key_group){needed - approvers.registered, approvers.unregistered};
+	return true;
+}
+
+static bool is_same_group(const struct key_group *a, const struct key_group *b)
+{
+	return a->missing == b->missing && a->users.count == b->users.count &&
+	       a->users.len == b->users.len &&
+	       memcmp(a->users.names, b->users.names, a->users.len) == 0;
+}
+
+static void note_key_group(struct planner *planner, const struct key_group *group)
+{
+	plan_note(planner, NOTE_CUT_OVER,
+	    BY_COUNT(group->keys.count,
+		"Before you use the key %s, have at least %u of these users register a signing key "
+		"on the destination, if they haven't already: %s. Until then, the key's quorum "
+		"can't be met.",
+		"Before you use the keys %s, have at least %u of these users register a signing "
+		"key on the destination, if they haven't already: %s. Until then, the keys' "
+		"quorums can't be met."),
+	    name_list_text(planner, &group->keys), group->missing,
+	    name_list_text(planner, &group->users));
+}
+
+static void note_keys(struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	struct key_group groups[GROUPS_MAX], found;
+	struct name_list others = NAME_LIST_INIT;
+	size_t n_groups = 0;
+
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		size_t at = 0;
+
+		if (plan_key_outcome(plan, i) != OUTCOME_MIGRATED ||
+		    !find_shortfall(planner, plan->keys[i].record, &found))
+			continue;
+		while (at < n_groups && !is_same_group(&groups[at], &found))
+			at++;
+		if (at == n_groups && n_groups < GROUPS_MAX)
+			groups[n_groups++] = found;
+		name_list_add_key(at < n_groups ? &groups[at].keys : &others, &plan->keys[i]);
+	}
+	for (size_t i = 0; i < n_groups; i++)
+		note_key_group(planner, &groups[i]);
+	if (others.count > 0)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Have the owners and shared users of these other quorum keys register signing "
+		    "keys on the destination too: %s.",
+		    name_list_text(planner, &others));
+}
+
+static struct approvers find_admins(const struct planner *planner)
+{
+	const struct plan *plan = planner->plan;
+	struct approvers admins = {0};
+
+	for (size_t i = 0; i < plan->n_users; i++) {
+		const struct plan_user *user = &plan->users[i];
+
+		if (user->role == ROLE_ADMIN && (arrives(planner, user) || user->is_waived))
+			add_approver(planner, user->name, &admins);
+	}
+	for (size_t i = 0; i < plan->n_destination_users; i++) {
+		const struct plan_user *user = &plan->destination_users[i];
+		const struct merged_user *there = plan_find_user(&planner->destination, user->name);
+
+		if (user->role == ROLE_ADMIN && there && there->row.quorum)
+			admins.registered++;
+		else if (user->role == ROLE_ADMIN)
+			name_list_add(&admins.unregistered, user->name);
+	}
+	return admins;
+}
+
+static void note_service(
+    struct planner *planner, enum quorum_service service, const struct approvers *admins)
+{
+	const unsigned wanted = planner->source.cluster.quorum[service];
+	const unsigned current = planner->destination.cluster.quorum[service];
+	const unsigned needed = wanted > current ? wanted : current;
+	const char *name = quorum_service_name(service);
+
+	if (needed < QUORUM_MIN)
+		return;
+	if (admins->registered + admins->unregistered.count < needed)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Create more admins on the destination, and have them register signing keys. "
+		    "The quorum for the '%s' service requires %u registered admins.",
+		    name, needed);
+	else if (admins->registered < needed)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "For the quorum of the '%s' service, have at least %u of these admins register "
+		    "a signing key on the destination, if they haven't already: %s.",
+		    name, needed - admins->registered,
+		    name_list_text(planner, &admins->unregistered));
+	if (wanted > current)
+		plan_note(planner, NOTE_CUT_OVER,
+		    "After enough admins have registered, restore the quorum on the destination "
+		    "with 'quorum token-sign set-quorum-value --service %s --value %u'. If you set "
+		    "the value earlier, the admins can be locked out.",
+		    name, wanted);
+}
+
+void plan_note_registrations(struct planner *planner)
+{
+	/* The 'quorum' service is last, because setting the other values then needs approvals. */
+	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
+	struct approvers admins;
+
+	if (planner->plan->kind == DESTINATION_KMS || plan_carries_all_keys(planner->plan))
+		return;
+	note_users(planner);
+	note_keys(planner);
+	admins = find_admins(planner);
+	for (size_t i = 0; i < ARRAY_LENGTH(services); i++)
+		note_service(planner, services[i], &admins);
+}
