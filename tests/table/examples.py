@@ -195,7 +195,7 @@ class ExampleTest(LabTest):
                     if NEEDS_DATABASE.match(example["command"]):
                         continue
                     with self.subTest(example=f"{name} {example['command']}"):
-                        is_listed = example["command"].startswith("plan --lists")
+                        is_listed = example["command"].startswith("plan --inventory")
                         estate = self.lab.estate("listed") if is_listed else self.estate_of(command)
                         text = f"{name} {substitute(estate, example['command'])}"
                         # Only root can give files to a group of which it is no member.

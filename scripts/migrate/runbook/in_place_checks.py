@@ -98,7 +98,7 @@ class InPlaceSourceCheck(SourceCheck):
         for gap in self.plan.gaps or ["-"]:
             if gap == "-":
                 self.report.finding(Level.WARNING, "The plan is incomplete, or requires a repair first. Follow the "
-                                    f"steps that the plan lists under 'Do first'. {REPLAN}")
+                                    f"steps that the plan lists under 'Before you start'. {REPLAN}")
             elif not self.can_skip_user(gap):
                 self._report_unlisted_keys(gap, f"The plan's inventory is missing the key list of {gap}.")
 

@@ -146,7 +146,7 @@ class ResumeTest(SmallEstate):
         self.plan_to_other("data")
         self.migrate()
         self.plan_to_other("data")
-        self.assertIn("has the key already", self.plan["keys"][0]["reason"])
+        self.assertIn("already has the key", self.plan["keys"][0]["reason"])
         self.on_other("user0", "key", "set-attribute", "--filter", "attr.label=data", "--name", "label", "--value", "x")
         self.plan_to_other("data")
         self.assertNotIn("already", self.plan["keys"][0]["reason"])
