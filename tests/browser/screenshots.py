@@ -1,10 +1,11 @@
 """screenshots.py DIRECTORY [KEYS]: takes pictures of the page of an empty, a small and a full estate.
 
-It also takes the documents of a migration, 500 pixels wide. The manual uses two of the pictures: docs/status.png is
-full-top.png, and docs/migration.png is migration.png.
+It also captures a drill's report, and the documents of a migration at a width of 500 pixels. The manual uses three of
+the pictures: full-top.png (as docs/status.png), drill.png, and migration.png.
 """
 
 import contextlib
+import json
 import os
 import sys
 
@@ -46,17 +47,43 @@ def write_rehearsal_report(estate):
     return estate.write("report.html", estate.run("localhsm", "report", "--output", "html").stdout)
 
 
+def write_drill_report(estate):
+    """Drills the failing script of docs/drill.md, and returns the path of its HTML report."""
+    alice = {"username": "alice", "role": "crypto-user", "password": "Passw0rd!"}
+    cluster = {"name": "blue", "hsms": 3, "admin-password": "Adm1n-pass!", "users": [alice]}
+    estate.write("lab.json", json.dumps({"clusters": [cluster]}))
+    estate.write("key.sh", "export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN='alice:Passw0rd!'\n"
+                           "cloudhsm-cli key generate-symmetric aes --label orders --key-length-bytes 32\n")
+    drill = estate.run("localhsm", "drill", "--apply", "lab.json", "--output", "html", "--", "sh", "key.sh")
+    return estate.write("drill.html", drill.stdout)
+
+
+def capture_drill(place, browser, directory):
+    """Saves drill.png, which shows the drill's report down to the legend of its grid."""
+    browser.emulate(860)
+    browser.open("file://" + write_drill_report(lab.Estate(place, "drill")))
+    legend = ".table + p + dl"
+    browser.value(f"document.querySelectorAll('{legend} ~ *').forEach(element => element.remove())")
+    browser.screenshot(os.path.join(directory, "drill.png"), legend)
+
+
+def capture_status(place, browser, directory, keys):
+    """Saves pictures of the live status page as an estate grows."""
+    estate = lab.Estate(place, "estate")
+    with serve(estate) as server:
+        for size, grow in {"empty": id, "small": grow_small, "full": lambda it: grow_full(it, keys)}.items():
+            grow(estate)
+            browser.open(server.page)
+            for look, width, scheme in ("narrow", 360, "light"), ("dark", 940, "dark"), ("light", 940, "light"):
+                browser.emulate(width, scheme)
+                browser.screenshot(os.path.join(directory, f"{size}-{look}.png"))
+        browser.screenshot(os.path.join(directory, "full-top.png"), "#map")
+
+
 def main(directory, keys="60"):
     with lab.Lab() as place, contextlib.closing(Chromium()) as browser:
-        estate = lab.Estate(place, "estate")
-        with serve(estate) as server:
-            for size, grow in {"empty": id, "small": grow_small, "full": lambda it: grow_full(it, int(keys))}.items():
-                grow(estate)
-                browser.open(server.page)
-                for look, width, scheme in ("narrow", 360, "light"), ("dark", 940, "dark"), ("light", 940, "light"):
-                    browser.emulate(width, scheme)
-                    browser.screenshot(os.path.join(directory, f"{size}-{look}.png"))
-            browser.screenshot(os.path.join(directory, "full-top.png"), "#map")
+        capture_status(place, browser, directory, int(keys))
+        capture_drill(place, browser, directory)
         estate = lab.Estate(place, "migration")
         estate.up("source")
         estate.make_users("alice")
