@@ -7,16 +7,19 @@
 #include <stdio.h>
 
 static const char *const classes[] = {
-    [CLASS_USAGE] = "The command line is invalid. The message goes to standard error, and the "
-		    "exit status is 2, or 252 for the commands of localhsm cloudhsmv2.",
-    [CLASS_START] = "The command cannot start. It writes one line that begins with Error: to "
-		    "standard error, and exits with status 1.",
-    [CLASS_ANSWER] = "The command writes JSON to standard output, with error_code 1 and the "
-		     "message as data, and exits with status 1.",
-    [CLASS_API] = "The control plane raises an exception. It goes to standard error in the format "
-		  "of AWS CLI, and the exit status is 254. Each exception has many messages. A "
-		  "message is a guess unless a public source has it from AWS, and "
-		  "localhsm report quotes the guessed ones that a rehearsal met.",
+    [CLASS_USAGE] = "These errors mean that the command line is invalid. The message is printed on "
+		    "standard error. The exit status is 252 for 'localhsm cloudhsmv2' commands, "
+		    "and 2 for other commands.",
+    [CLASS_START] = "These errors prevent a command from starting. The program prints one line "
+		    "that begins with 'Error:' on standard error, and exits with status 1.",
+    [CLASS_ANSWER] = "When one of these errors occurs, the command prints a JSON object on "
+		     "standard output and exits with status 1. The 'error_code' field is 1, and "
+		     "the 'data' field contains the message.",
+    [CLASS_API] = "These errors are exceptions from the simulated AWS API. They are printed on "
+		  "standard error in the same format as in the AWS CLI, and the exit status is "
+		  "254. Each exception can have many different messages. The wording of a message "
+		  "is a guess unless it appears in a public record of AWS's output. To see which "
+		  "guessed messages your commands received, run 'localhsm report'.",
 };
 
 /* Text for a page: what the text would name is shown as dots. */
@@ -45,7 +48,7 @@ static void print_class(enum error_class class, const char *title, struct bytes 
 		bytes_append_format(out, ".It %d %s\n", (int)code, error_name(code));
 		put(error_text(code), out);
 		if (error_is_guess(code))
-			bytes_append_text(out, "(A guess.)\n");
+			bytes_append_text(out, "(The wording is a guess.)\n");
 		if (*error_hint(code)) {
 			bytes_append_text(out, ".Pp\n");
 			put(error_hint(code), out);
@@ -61,18 +64,28 @@ int main(void)
 	int rc;
 
 	bytes_append_text(&page,
-	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-ERRORS 7\n.Os\n.Sh NAME\n.Nm localhsm-errors\n"
-	    ".Nd errors of cloudhsm-cli, configure-cli and localhsm\n.Sh DESCRIPTION\n"
-	    "Every error has a number and a name that never change.\nScripts see them when\n"
+	    ".Dd " MAN_DATE "\n"
+	    ".Dt LOCALHSM-ERRORS 7\n"
+	    ".Os\n"
+	    ".Sh NAME\n"
+	    ".Nm localhsm-errors\n"
+	    ".Nd error messages of cloudhsm-cli, configure-cli, and localhsm\n"
+	    ".Sh DESCRIPTION\n"
+	    "Every error has a number and a name that never change.\n"
+	    "To use them in a script, set\n"
 	    ".Ev LOCALHSM_ERROR_DETAIL\n"
-	    "is 1: the answer then has a third key, error, with code, name and hint.\n"
-	    "An error without such an answer is followed by them on standard error.\n"
-	    "Dots stand for the variable parts of a message.\n"
-	    "A guess is a message whose wording on AWS is unknown.\n");
-	print_class(CLASS_ANSWER, "Answers", &page);
-	print_class(CLASS_START, "Before a command can run", &page);
-	print_class(CLASS_USAGE, "On the command line", &page);
-	print_class(CLASS_API, "From the control plane", &page);
+	    "to 1.\n"
+	    "The JSON output then includes an 'error' object with the fields 'code',\n\\&'name', "
+	    "and 'hint'.\n"
+	    "For errors that have no JSON output, these details are printed on standard\n"
+	    "error after the message.\n"
+	    ".Pp\n"
+	    "In the messages below, an ellipsis represents a part that varies.\n"
+	    "A message is marked as a guess if the wording that AWS uses is unknown.\n");
+	print_class(CLASS_ANSWER, "Command errors", &page);
+	print_class(CLASS_START, "Startup errors", &page);
+	print_class(CLASS_USAGE, "Usage errors", &page);
+	print_class(CLASS_API, "API errors", &page);
 	bytes_append_text(&page, ".Sh SEE ALSO\n");
 	for (size_t i = 0; i < ARRAY_LENGTH(programs); i++) {
 		man_reference(programs[i], &page);

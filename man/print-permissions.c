@@ -11,15 +11,17 @@
 #include <string.h>
 
 static const char *const subjects[] = {
-    [ABOUT_HSM] = "of the HSM",
-    [ABOUT_USER] = "of users",
-    [ABOUT_KEY] = "of keys",
+    [ABOUT_HSM] = "HSM",
+    [ABOUT_USER] = "User",
+    [ABOUT_KEY] = "Key",
 };
 
 static const char *const limits[] = {
     [READS] = "",
-    [WRITES] = ";\nnot in limited\\-write mode",
-    [WRITES_TOKEN_KEYS] = ";\ntoken keys not in limited\\-write mode",
+    [WRITES] = ";\n"
+	       "not allowed in limited\\-write mode",
+    [WRITES_TOKEN_KEYS] = ";\n"
+			  "not allowed for token keys in limited\\-write mode",
 };
 
 /* Callers whom the predicate holds for, divided by commas; "nobody else" is left to the reader. */
@@ -53,11 +55,12 @@ static void put_rule(const struct permission_rule *rule, struct bytes *out)
 		bytes_append_text(out, " :\n");
 	}
 	if (allows_everybody(rule))
-		bytes_append_text(out, "everybody");
+		bytes_append_text(out, "anyone");
 	else
 		put_callers(rule, rule->who, out);
 	if (rule->guarded) {
-		bytes_append_text(out, "; quorum ");
+		bytes_append_text(out, ";\n"
+				       "subject to the quorum for ");
 		man_escape(quorum_service_name(rule->service), out);
 		if ((rule->guarded & rule->who) != rule->who) {
 			bytes_append_text(out, " for ");
@@ -103,7 +106,10 @@ static void put_command(const char *path, struct bytes *out)
 
 static void print_about(enum permission_subject about, struct bytes *out)
 {
-	bytes_append_format(out, ".Ss Commands %s\n.Bl -tag -width Ds\n", subjects[about]);
+	bytes_append_format(out,
+	    ".Ss %s commands\n"
+	    ".Bl -tag -width Ds\n",
+	    subjects[about]);
 	for (size_t i = 0; i < PROGRAM.n_commands; i++) {
 		const char *path = PROGRAM.commands[i]->path;
 		enum permission rules[PERMISSIONS];
@@ -120,36 +126,44 @@ int main(void)
 	struct bytes page = BYTES_INIT;
 	int rc;
 
-	bytes_append_text(&page,
-	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-PERMISSIONS 7\n.Os\n.Sh NAME\n"
-	    ".Nm localhsm-permissions\n.Nd who may do what in an HSM\n.Sh DESCRIPTION\n");
-	man_sentences(
-	    "Each HSM checks who may run a command, whichever program sends it. cloudhsm-cli also "
-	    "checks the role of the user first, to give a clearer message.",
+	bytes_append_text(&page, ".Dd " MAN_DATE "\n"
+				 ".Dt LOCALHSM-PERMISSIONS 7\n"
+				 ".Os\n"
+				 ".Sh NAME\n"
+				 ".Nm localhsm-permissions\n"
+				 ".Nd which HSM users can run each command\n"
+				 ".Sh DESCRIPTION\n");
+	man_sentences("Each HSM checks whether the caller is allowed to run a command, regardless "
+		      "of which program sent it. To provide a clearer error message, cloudhsm-cli "
+		      "also checks the user's role before it sends the command.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "The lists name these callers: nobody (not logged in), an unactivated admin (the same, "
-	    "before cluster activate), an admin, the user admin (the admin of that name, who is "
-	    "made by the activation), and a crypto user. In user commands, the caller can also be "
-	    "the affected user. In key commands, a crypto user is the owner of the key, a sharee "
-	    "(with whom it is shared), a reader of a public key (which every crypto user sees), "
-	    "or a stranger, for whom the key does not exist.",
+	    "This page lists the callers who can run each command. In the lists, 'nobody' is a "
+	    "caller who isn't logged in, and 'unactivated admin' is such a caller on a cluster "
+	    "that hasn't been activated yet. The term 'admin' means any user with the admin role, "
+	    "while 'the user admin' means the user named admin that is created when the cluster is "
+	    "activated. For user commands, 'the affected user' is the user whose account the "
+	    "command changes. For key commands, a crypto user can be the key's 'owner', a 'shared "
+	    "user' with whom the owner has shared the key, or a 'reader of a public key', because "
+	    "public keys are visible to all crypto users. To any 'other crypto user', the key "
+	    "appears not to exist.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "If a quorum is named and the value of its service is above 1, the command needs the "
-	    "approval of that many users. quorum token-sign list-quorum-values shows the values of "
-	    "user, quorum and cluster, key list --verbose those of keys. Admins approve what "
-	    "admins do; the owner and the sharees of a key approve what is done with it. Each of "
-	    "them counts once, and must have registered a public key.",
+	    "If an entry names a quorum service whose quorum value is greater than 1, the command "
+	    "requires approval from that many users. To see the values for the 'user', 'quorum', "
+	    "and 'cluster' services, run 'cloudhsm-cli quorum token-sign list-quorum-values'. To "
+	    "see the values for a key, run 'cloudhsm-cli key list --verbose'. Admin operations are "
+	    "approved by admins, and key operations are approved by the key's owner and shared "
+	    "users. Each approver counts once, and must have registered a signing key.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
-	man_sentences(
-	    "While a cluster is migrated to another HSM type, its HSMs are in limited-write mode: "
-	    "they refuse all changes of users, token keys, quorums and trust anchors. Logins, "
-	    "lists, session keys and the use of keys still work. A caller who may not run the "
-	    "command anyway gets that error instead.",
+	man_sentences("While a cluster is being migrated to another HSM type, its HSMs are in "
+		      "limited-write mode. In this mode, they reject all changes to users, token "
+		      "keys, quorum settings, and trust anchors. You can still log in, list users "
+		      "and keys, use keys, and create session keys. A caller who isn't allowed to "
+		      "run the command at all gets the usual permission error instead.",
 	    &page);
 	for (enum permission_subject about = ABOUT_HSM; about <= ABOUT_KEY; about++)
 		print_about(about, &page);

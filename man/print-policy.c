@@ -24,20 +24,23 @@ static const struct {
 	const char *title, *text;
 } groups[POLICY_GROUPS] = {
     [POLICY_KEYS] = {"Keys",
-	"Which keys can be generated, unwrapped, imported or replicated. cloudhsm-cli can unwrap "
-	"3DES keys, but cannot generate them or encrypt with them. Clusters in FIPS mode have "
-	"refused both since 2024-01-01. EC keys are on the curves of the table below, ML-DSA keys "
-	"are ML-DSA-44, ML-DSA-65 or ML-DSA-87."},
+	"This table shows which key types you can generate, unwrap, import, or replicate. With "
+	"cloudhsm-cli, you can unwrap 3DES keys, but you can't generate them or encrypt with them. "
+	"Since 2024-01-01, clusters in FIPS mode have rejected 3DES key generation and encryption "
+	"from any client. The supported EC curves are listed later on this page. The supported "
+	"ML-DSA parameter sets are ML-DSA-44, ML-DSA-65, and ML-DSA-87."},
     [POLICY_WRAPPING] = {"Wrapping and unwrapping",
-	"Which mechanisms key wrap and key unwrap support."},
+	"This table shows which mechanisms the 'key wrap' and 'key unwrap' commands support."},
     [POLICY_SIGNING] = {"Signing and verifying",
-	"Which mechanisms crypto sign and crypto verify support. A weak hash matters for crypto "
-	"sign only: see below."},
+	"This table shows which mechanisms the 'crypto sign' and 'crypto verify' commands support. "
+	"The restriction on weak hash functions, which is described below, applies only to "
+	"signing."},
     [POLICY_CHANGES] = {"Changing attributes",
-	"Which attributes key set-attribute can change where HSM types differ. extractable can "
-	"only become false."},
-    [POLICY_CLUSTER] = {"Policies of the cluster",
-	"What cluster mtls and the cluster service of quorum token-sign can do."},
+	"This table shows the attributes that 'key set-attribute' can change on only some HSM "
+	"types. You can change the 'extractable' attribute only from true to false."},
+    [POLICY_CLUSTER] = {"Cluster policies",
+	"This table shows which clusters support mutual TLS, the 'cluster' quorum service, and "
+	"certificate storage."},
 };
 
 static void put_date(const char *prefix, int64_t second, struct bytes *out)
@@ -107,11 +110,12 @@ static const char *weakest_hash(enum key_curve curve)
 static void print_weak_hashes(struct bytes *out)
 {
 	bytes_append_text(out, ".Ss Weak hashes in ECDSA\n");
-	man_sentences(
-	    "A hash function is weak for a key if its security strength (SP 800-57 part 1) is less "
-	    "than that of the key's curve. Where the policy does not allow it, crypto sign ecdsa "
-	    "is refused, and the client log says why; the client has done so since version 5.16 "
-	    "of 2025-05-01. configure-cli --enable-ecdsa-with-weak-hash-function allows it anyway.",
+	man_sentences("A hash function is too weak for a key if its security strength, as defined "
+		      "in NIST SP 800-57 Part 1, is lower than the strength of the key's curve. If "
+		      "the cluster doesn't allow weak hash functions, 'crypto sign ecdsa' fails, "
+		      "and the client log explains why. AWS's client has enforced this rule since "
+		      "version 5.16, which was released on 2025-05-01. To turn off the check, run "
+		      "'configure-cli --enable-ecdsa-with-weak-hash-function'.",
 	    out);
 	bytes_append_text(out, ".Bl -column \"secp224r1\" \"strength\" \"weakest hash\"\n"
 			       ".It Em curve Ta Em strength Ta Em weakest hash\n");
@@ -154,19 +158,19 @@ static void print_limits(struct bytes *out)
 
 	bytes_append_text(out, ".Ss Limits\n");
 	man_sentences(
-	    "The capacity of one HSM, and the key sizes that it accepts. A pair counts as two "
-	    "keys. Token keys are on every HSM of a cluster. A session key is on one HSM, the "
-	    "first that has room for it, and counts there until its login ends. The public "
-	    "exponent of an RSA key is odd: a key with an even exponent, or one below the "
-	    "minimum, is refused with error 606, PUBLIC_EXPONENT, and a key of another size with "
-	    "error 523, KEY_SIZE. If unwrapping yields no key at all, the error is 601, "
-	    "UNWRAP_FAILED.",
+	    "This table shows the capacity of one HSM and the key sizes that it accepts. A key "
+	    "pair counts as two keys. Token keys are stored on every HSM in the cluster. A session "
+	    "key is stored on the first HSM that has space for it, and counts toward that HSM's "
+	    "limit until the user logs out. An RSA key whose public exponent is even or below the "
+	    "minimum is rejected with error 606 (PUBLIC_EXPONENT). A key with an unsupported size "
+	    "is rejected with error 523 (KEY_SIZE). If the unwrapped data isn't a valid key, "
+	    "unwrapping fails with error 601 (UNWRAP_FAILED).",
 	    out);
 	bytes_append_text(out, ".Bl -column \"smallest public exponent\""
 			       " \"2048 to 4096 by 256\" \"2048 to 4096 by 256\"\n"
 			       ".It \\& Ta Em hsm1.medium Ta Em hsm2m.medium\n");
 	put_number("keys", old->keys, new->keys, out);
-	put_number("of them asymmetric", old->asymmetric_keys, new->asymmetric_keys, out);
+	put_number("asymmetric keys", old->asymmetric_keys, new->asymmetric_keys, out);
 	put_number("users", old->users, new->users, out);
 	put_size_row("AES key, bytes", &old->aes, &new->aes, out);
 	put_size_row("3DES key, bytes", &old->des3, &new->des3, out);
@@ -182,26 +186,32 @@ int main(void)
 	int rc;
 
 	bytes_append_text(&page,
-	    ".Dd " MAN_DATE "\n.Dt LOCALHSM-POLICY 7\n.Os\n.Sh NAME\n.Nm localhsm-policy\n"
-	    ".Nd what HSM types and modes allow, and since when\n.Sh DESCRIPTION\n");
+	    ".Dd " MAN_DATE "\n"
+	    ".Dt LOCALHSM-POLICY 7\n"
+	    ".Os\n"
+	    ".Sh NAME\n"
+	    ".Nm localhsm-policy\n"
+	    ".Nd keys, mechanisms, and limits for each HSM type and cluster mode\n"
+	    ".Sh DESCRIPTION\n");
 	man_sentences(
-	    "An HSM is of type hsm1.medium or hsm2m.medium, and its cluster runs in FIPS mode or, "
-	    "with hsm2m.medium only, in NON_FIPS mode. The tables say what each of these allows. "
-	    "Dates are days of the estate's clock, in UTC, and include the named day. What is not "
-	    "allowed is refused, in most cases with error 522, POLICY.",
+	    "The HSM type is either hsm1.medium or hsm2m.medium. Both types support FIPS mode, and "
+	    "hsm2m.medium also supports NON_FIPS mode. The tables on this page show what each "
+	    "combination allows. Dates are inclusive, and are compared with the estate's clock in "
+	    "UTC. An operation that isn't allowed usually fails with error 522 (POLICY).",
+	    &page);
+	bytes_append_text(&page, ".Pp\n");
+	man_sentences("AWS stopped creating hsm1.medium clusters in April 2025, and retired that "
+		      "HSM type on 2026-03-31. You can still create these clusters in localhsm, so "
+		      "that you can rehearse a migration.",
 	    &page);
 	bytes_append_text(&page, ".Pp\n");
 	man_sentences(
-	    "AWS stopped creating hsm1.medium clusters in April 2025, and retired the type on "
-	    "2026-03-31. localhsm still creates them, so that you can rehearse migrating from "
-	    "them.",
-	    &page);
-	bytes_append_text(&page, ".Pp\n");
-	man_sentences(
-	    "Three entries are guesses: that 3DES keys can still be unwrapped on hsm1.medium, that "
-	    "hsm2m.medium refuses them in FIPS mode, and that it keeps DSA keys. In FIPS mode, "
-	    "hsm2m.medium is known to refuse a generic secret of 1 byte, and to make one of 16; "
-	    "strict mode refuses fewer than 16. AWS documents the rest.",
+	    "Three entries in the tables are unconfirmed. localhsm assumes that hsm1.medium can "
+	    "still unwrap 3DES keys, that hsm2m.medium rejects 3DES keys in FIPS mode, and that "
+	    "hsm2m.medium can store DSA keys. The minimum size of a generic secret on hsm2m.medium "
+	    "in FIPS mode is also uncertain: AWS is known to reject 1 byte and to accept 16 bytes. "
+	    "Strict mode therefore rejects sizes below 16 bytes. All other entries come from AWS's "
+	    "documentation.",
 	    &page);
 	for (enum policy_group group = 0; group < POLICY_GROUPS; group++)
 		print_group(group, &page);

@@ -58,7 +58,7 @@ static const struct option_spec options[] = {
 	    .name = "event-name",
 	    .type = OPTION_STRING,
 	    .complete = complete_names,
-	    .help = "Print only calls of this operation, such as CreateHsm",
+	    .help = "Print only calls to this operation, such as CreateHsm",
 	},
     [OPT_SINCE] = SINCE_OPTION("calls"),
     [OPT_LIMIT] =
@@ -68,7 +68,7 @@ static const struct option_spec options[] = {
 	    .metavar = "NUMBER",
 	    .min = 1,
 	    .max = UINT32_MAX,
-	    .help = "Print at most this many calls, the newest ones",
+	    .help = "Print only this number of the most recent calls",
 	},
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
@@ -76,7 +76,7 @@ static const struct option_spec options[] = {
 static const struct example examples[] = {
     {"Print all recorded calls", "api-log"},
     {"Print the last call that deleted an HSM", "api-log --event-name DeleteHsm --limit 1"},
-    {"Print a line for each call of the last ten minutes", "api-log --since 10m --output text"},
+    {"Print one line for each call in the last 10 minutes", "api-log --since 10m --output text"},
 };
 
 static const struct reply_node identity_fields[] = {
@@ -247,26 +247,29 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_api_log = {
     .path = "api-log",
-    .summary = "Print the log of API calls",
+    .summary = "Print the log of AWS API calls in CloudTrail format",
     .description =
-	"Prints the API calls of all services in all regions as AWS CloudTrail records them, "
-	"oldest first. Calls that were refused are printed, too, and so are the events DeleteKey "
-	"and DeleteExpiredKeyMaterial of KMS. Certificates and policies are shown as they were "
-	"given. jq .data turns the answer into a CloudTrail log file. As text, each call is one line.\n\n"
-	"Some calls are not recorded: those that the program refuses before they reach the "
-	"service, and those that failed because the estate is damaged. Each page that is "
-	"fetched counts as one call. up makes its cluster without such calls, and leaves no "
-	"record. Credentials do not say who calls: each record names the user admin, or the "
-	"caller of 'localhsm set caller'.\n\n"
-	"A call is recorded after it has ended. If the record cannot be written, the call "
-	"succeeds without one: for example, when the estate is read-only, or when other "
-	"processes block a read-only call for a second. A power failure can lose the newest "
-	"records of calls that changed nothing. Records are kept for 90 days of the estate's "
-	"clock.\n\n"
-	"The record has a cap of 100000 calls, and then drops the oldest, 100 at a time. "
-	"dropped-before says up to which time. After 'localhsm set logs changes', read-only calls "
-	"are not recorded. The answer then has the member logs, and logs-until once the setting "
-	"is full again.",
+	"Prints the API calls to all simulated services in all Regions, oldest first, in the "
+	"format that AWS CloudTrail uses. The log includes rejected calls and the KMS events "
+	"DeleteKey and DeleteExpiredKeyMaterial. Certificates and policies appear exactly as they "
+	"were submitted. To convert the output to a CloudTrail log file, pipe it through 'jq "
+	".data'. With --output text, each call is printed on one line.\n\n"
+	"Calls aren't logged if the client rejects them before they reach the service, or if they "
+	"fail because the estate is damaged. Each page of a paginated result counts as one call. "
+	"Clusters that you create with 'localhsm up' don't appear in the log, because that command "
+	"doesn't use the API. Regardless of the credentials that a client uses, every record names "
+	"the IAM user 'admin', or the identity that you chose with 'localhsm set caller'.\n\n"
+	"A call is logged after it completes, and the call still succeeds if its record can't be "
+	"written. This can happen if the estate is read-only, or if other processes keep the "
+	"estate locked for a second during a read-only call. After a power failure, the most "
+	"recent records of calls that changed nothing may be missing. Records are kept for 90 "
+	"days, as measured by the estate's clock.\n\n"
+	"The log stores up to 100000 calls. When it is full, the oldest records are deleted in "
+	"batches of 100, and the 'dropped-before' output field shows the time up to which records "
+	"were deleted.\n\n"
+	"After you run 'localhsm set logs changes', read-only calls aren't logged, and the output "
+	"includes a 'logs' field to indicate this. If you later restore full logging, the "
+	"'logs-until' field shows when you did so.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -23,13 +23,13 @@ static const struct option_spec options[] = {
 	{
 	    .type = OPTION_PATH,
 	    .metavar = "FILE",
-	    .help = "JSON file that declares the estate, or - for standard input",
+	    .help = "The JSON file that describes the estate, or - for standard input",
 	    .flags = OPTION_POSITIONAL | OPTION_REQUIRED,
 	},
 };
 
 static const struct example examples[] = {
-    {"Create the missing parts of a declared estate", "apply estate.json"},
+    {"Create everything in estate.json that doesn't exist yet", "apply estate.json"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -233,50 +233,59 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_apply = {
     .path = "apply",
-    .summary = "Create clusters, users and keys from a JSON file",
+    .summary = "Create clusters, users, and keys from a JSON file",
     .description =
-	"Creates the clusters, users and keys that a JSON file declares, if they do not exist "
-	"yet: a second run changes nothing. Anything that the file does not mention is left "
-	"alone. The answer says for each item whether it was created, changed or unchanged.\n\n"
-	"A cluster is identified by its Name tag, a user by the username, a key by its label, "
-	"class and owner.\n\n"
-	"A new cluster is created as by localhsm up, with hsm-type, mode, hsms and "
-	"admin-password. If it names another cluster of the file as its source, it is made "
-	"from the newest backup of that cluster. Users and keys that the file declares for "
-	"both are then replicated, and the keys get the attributes that the file gives them "
-	"here. A key that cannot be a copy of the source's key is refused. quorum-values are "
-	"set after everything else, the value that guards the others last.\n\n"
-	"To import a known key instead of generating one, specify its material, material-env, or "
-	"material-file. To let PKCS #11 applications store certificates in a cluster, set "
-	"certificate-storage to true. See localhsm-estate(5).\n\n"
-	"If quorum is true, a user is registered to approve. mfa, or admin-mfa, adds a second "
-	"factor. Raising a quorum value registers the admins. Their keys are kept as by up. A "
-	"change that needs approval is refused. See quorum.example.json.\n\n"
-	"These are changed in place: the password of a user (a login tests the old one), "
-	"attributes of a key, and quorum values. HSMs are added, and keys are shared. HSM "
-	"type, mode, role, key type and key size cannot be changed, and leaving a user out "
-	"does not unshare a key. The password of a user with a second factor is tested only "
-	"if its key is kept. Otherwise the answer says untried, which counts as unchanged.\n\n"
-	"If a cluster of that name exists but was never activated, it is deleted and made "
-	"again: the answer says remade, and counts it as created. A cluster that this client "
-	"host's configuration lacks is added there, which counts as changed.\n\n"
-	"The networks field declares the VPCs, subnets, and security groups that new clusters use. "
-	"The kms field declares KMS keys and key stores, and the output includes their IDs. A file "
-	"with either field doesn't need any clusters. localhsm-estate(5) describes both fields, and "
-	"network.example.json and kms.example.json are examples.\n\n"
-	"A mistake in the file stops the command before it changes anything, and the error gives "
-	"the line and member: line 12, clusters[0].users[2].role. The same goes for differences "
-	"that cannot be changed, more clusters or HSMs than the quotas allow, and more users or "
-	"keys than an HSM holds. If an HSM refuses something later, the earlier changes are kept, "
-	"and the error counts them. If you interrupt the command, it stops after the current step. "
-	"Run it again to finish.\n\n"
-	"The directory share/localhsm of the installation has an example, estate.example.json, and "
-	"a JSON Schema (draft 2020-12) for editors and validators, estate.schema.json. Members "
-	"have the names that cloudhsm-cli prints. Instead of a password, the file can name the "
-	"environment variable that holds it, with password-env or admin-password-env. The file can "
-	"be up to 1 MiB, in UTF-8 or UTF-16, and can be a pipe. With - as FILE it is read from "
-	"standard input, which must not be a terminal. Paths in it are always relative to the "
-	"working directory.",
+	"Creates the clusters, users, and keys that a JSON file declares, unless they already "
+	"exist. Running the command again changes nothing, and resources that aren't in the file "
+	"are left alone. The output shows whether each item was created, changed, or unchanged.\n\n"
+	"Clusters are identified by their Name tag, users by their username, and keys by their "
+	"label, class, and owner.\n\n"
+	"A new cluster is created in the same way as with 'localhsm up', using the 'hsm-type', "
+	"'mode', 'hsms', and 'admin-password' fields. If the 'source' field names another cluster "
+	"in the file, the new cluster is created from that cluster's newest backup. Users and keys "
+	"that the file declares for both clusters are then replicated, and the replicated keys get "
+	"the attributes that are declared for the new cluster. The command rejects a key whose "
+	"declaration is incompatible with the source cluster's key. Quorum values are set after "
+	"everything else, ending with the value that controls changes to the other quorum "
+	"values.\n\n"
+	"To import a known key instead of generating one, specify the 'material', 'material-env', "
+	"or 'material-file' field. To let PKCS #11 applications store certificates in a cluster, "
+	"set 'certificate-storage' to true. For details, see localhsm-estate(5).\n\n"
+	"To register a quorum signing key for a user, set the user's 'quorum' field to true. To "
+	"enable multi-factor authentication (MFA), set 'mfa' for a user or 'admin-mfa' for the "
+	"first admin. If you raise a quorum value, signing keys are also registered for the "
+	"admins. The private keys are saved in the same directory that 'localhsm up' uses. The "
+	"command rejects any change that would require quorum approval. For an example, see "
+	"quorum.example.json.\n\n"
+	"The command can update existing passwords, key attributes, and quorum values. It can also "
+	"add HSMs and share keys, but it doesn't unshare a key when you remove a user from the "
+	"key's list. You can't change an HSM type, cluster mode, user role, key type, or key "
+	"size.\n\n"
+	"To find out whether a password has changed, the command tries to log in as the user. For "
+	"a user with MFA, this is possible only if localhsm has the user's private key. Otherwise, "
+	"the user is reported as 'untried' and counted as unchanged.\n\n"
+	"If a cluster with the declared name exists but was never activated, the command deletes "
+	"it and creates it again. That cluster is reported as 'remade' and counted as created. If "
+	"an existing cluster is missing from this host's client configuration, the command adds it "
+	"and counts it as changed.\n\n"
+	"The 'networks' field declares the VPCs, subnets, and security groups that new clusters "
+	"use. The 'kms' field declares KMS keys and key stores, and the output includes their IDs. "
+	"A file with either field doesn't need any clusters. Both fields are described in "
+	"localhsm-estate(5). For examples, see network.example.json and kms.example.json.\n\n"
+	"If the file contains an error, the command stops before it changes anything, and reports "
+	"the line and field, such as 'line 12, clusters[0].users[2].role'. It also stops early if "
+	"the file asks for an unsupported change, exceeds the cluster or HSM quotas, or declares "
+	"more users or keys than an HSM can store. If an HSM rejects a request later, the earlier "
+	"changes are kept, and the error message says how many there were. If you interrupt the "
+	"command, it stops after the current step. Run the command again to finish.\n\n"
+	"The share/localhsm directory of your installation contains an example, "
+	"estate.example.json, and a JSON Schema (draft 2020-12) for editors and validators, "
+	"estate.schema.json. The field names match those in the output of cloudhsm-cli. To keep a "
+	"password out of the file, specify the name of an environment variable in 'password-env' "
+	"or 'admin-password-env'.\n\n"
+	"The file must be encoded in UTF-8 or UTF-16, and can be up to 1 MiB in size. It can also "
+	"be a pipe. If FILE is -, the command reads standard input, which must not be a terminal. "
+	"Relative paths in the file are always resolved from the current directory.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

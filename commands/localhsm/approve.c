@@ -15,22 +15,23 @@ enum option { OPT_FILE, OPT_AS, OPT_KEY, OPT_CLUSTER_ID };
 static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Token file that cloudhsm-cli wrote",
+	.help = "The token file that cloudhsm-cli generated",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED},
     [OPT_AS] = {.name = "as",
 	.type = OPTION_LIST,
 	.metavar = "NAME",
 	.flags = OPTION_REPEATS,
-	.help = "Sign as this user. Repeat it for several users"},
+	.help = "Sign as this user. Repeat the option to sign as several users"},
     [OPT_KEY] = {.name = "key",
 	.type = OPTION_PATH,
 	.metavar = "PEM",
-	.help = "Sign with this private key, and not with the keys that localhsm keeps"},
+	.help = "Sign with this private key instead of the keys that localhsm has saved"},
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Id or name of an MFA token's cluster, if several have a user of that name",
+	.help = "The ID or name of the cluster that an MFA token is for. Required if several "
+		"clusters have a user with the same name",
 	.complete = complete_cluster_names},
 };
 
@@ -82,18 +83,24 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_approve = {
     .path = "approve",
-    .summary = "Sign a quorum, registration or MFA token",
+    .summary = "Sign a quorum, registration, or MFA token",
     .description =
-	"Signs a token file of cloudhsm-cli in place, and fails if it signs nothing. Run it in a "
-	"second terminal: a quorum token ends with the login that made it.\n\n"
-	"A quorum token gets as many signatures as it still needs, from registered, unlocked "
-	"users who may approve it. Signatures that are there stay. approve uses the keys that up, "
-	"apply and twin keep in user-keys/<cluster id>/<username>.pem of the estate. With --key "
-	"and without --as, it signs as the user who has registered that key.\n\n"
-	"One user signs a registration or MFA token. An MFA token names no user, so it needs --as "
-	"or --key unless only one user has a second factor. These two options replace a "
-	"signature of another key. signed-by has the key's path if its user is unknown.\n\n"
-	"Client SDK 3 keeps signatures in separate files: see approveToken of its tools.",
+	"Adds signatures to a token file that cloudhsm-cli generated. The command fails if it "
+	"can't add any signature. A quorum token is valid only while the user who generated it "
+	"stays logged in, so keep that session open and run this command in a second terminal.\n\n"
+	"For a quorum token, the command keeps any existing signatures and adds as many as are "
+	"still required. It signs as users who are allowed to approve the operation, have "
+	"registered a signing key, and aren't locked out. By default, it uses the private keys "
+	"that 'localhsm up', 'localhsm apply', and 'localhsm twin' save in the estate directory as "
+	"user-keys/CLUSTER_ID/USERNAME.pem. If you specify --key without --as, the command signs "
+	"as the user who registered that key.\n\n"
+	"A registration token or MFA token is signed by a single user. An MFA token doesn't "
+	"identify its user, so you must specify --as or --key unless only one user has MFA "
+	"enabled. With either option, the new signature replaces a signature that was made with a "
+	"different key. If the key doesn't belong to a known user, the 'signed-by' output field "
+	"shows the path of the key file.\n\n"
+	"Client SDK 3 stores signatures in separate files, which this command doesn't create. See "
+	"the approveToken command of the Client SDK 3 tools.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

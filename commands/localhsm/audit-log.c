@@ -32,7 +32,7 @@ static const struct option_spec options[] = {
 	    .name = "cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "Id or name of the cluster whose audit logs to print",
+	    .help = "The ID or name of the cluster whose audit logs you want to print",
 	    .flags = OPTION_NOT_EMPTY,
 	    .default_text = ONLY_CLUSTER,
 	},
@@ -41,8 +41,8 @@ static const struct option_spec options[] = {
 	    .name = "hsm-id",
 	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
-	    .help = "Print only the log of this HSM. By default, all current and deleted HSMs of "
-		    "the cluster are included",
+	    .help = "Print only the log of this HSM. By default, the output includes all of the "
+		    "cluster's HSMs, even deleted ones",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_SINCE] = SINCE_OPTION("events"),
@@ -51,14 +51,14 @@ static const struct option_spec options[] = {
 	.metavar = "NUMBER",
 	.min = 1,
 	.max = UINT32_MAX,
-	.help = "Print at most this many events, the newest ones"},
+	.help = "Print only this number of the most recent events"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Print the logs of all HSMs of the only cluster", "audit-log"},
+    {"Print the logs of all HSMs when there is only one cluster", "audit-log"},
     {"Print the log of one HSM", "audit-log --cluster-id <CLUSTER_ID> --hsm-id <HSM_ID>"},
-    {"Print the newest 20 events of the last hour", "audit-log --since 1h --limit 20"},
+    {"Print the 20 most recent events from the last hour", "audit-log --since 1h --limit 20"},
 };
 
 static const struct reply_node event_fields[] = {
@@ -242,35 +242,37 @@ const struct command command_audit_log = {
     .path = "audit-log",
     .summary = "Print the audit log of a cluster's HSMs",
     .description =
-	"Prints the management commands that the HSMs of a cluster carried out, as CloudHSM "
-	"sends them to CloudWatch Logs: successful and failed logins, logouts, and commands "
-	"for users, keys, quorum and mutual TLS. The log of an HSM is kept after the HSM is "
-	"deleted.\n\n"
-	"On a terminal each event is one line, below its date: the time, the HSM, the user who gave "
-	"the command, what happened, the user or key that it happened to, and the result.\n\n"
-	"In JSON each event has the time in milliseconds since 1970, the HSM, and the message in AWS's "
-	"format. jq -r '.data.events[].message' prints the messages. The sequence numbers of an "
-	"HSM start at 0x0 and have no gaps. Times follow the estate's clock, in UTC. The log "
-	"contains no secrets. An event names the affected user; the user who ran the command is in "
-	"the CN_LOGIN event with the same session handle. A command that sets a second factor also "
-	"sets the password, and leaves an event for each.\n\n"
-	"Each user whose signature approved a command has a CN_APPROVE_TOKEN event, in the "
-	"session of the user who gave the command. A refused approval has such an event, too, "
-	"with the response RET_MXN_AUTH_FAILED and the user whose signature was wrong, or else "
-	"the user who gave the command. An HSM logs at most 16 refusals in a row. Lines that "
-	"begin with LOCALHSM_ show the quorum service, the value that was set, and the key "
-	"that a token is for.\n\n"
-	"The HSM of which a backup is taken logs CN_BACKUP_BEGIN and CN_BACKUP_END. The log of an "
-	"HSM that is filled from a backup begins with CN_RESTORE_BEGIN and CN_RESTORE_END.\n\n"
-	"A change and its event are written together: there is never one without the other. A "
-	"power failure can lose the newest events of commands that changed nothing on disk, "
-	"such as logins and key wrap. A single command ends without a logout; its "
-	"CN_CLOSE_SESSION is written at the next login. When a key is made, one HSM logs the "
-	"command and the others log CN_INSERT_MASKED_OBJECT_USER. If the number of an opcode "
-	"is not known, only its name is shown. If the name that AWS uses is unknown, ours begins "
-	"with LOCALHSM_.\n\n"
-	"After 'localhsm set logs changes', session keys are not logged. The answer then has the "
-	"member logs, and logs-until once the setting is full again.",
+	"Prints the audit log that AWS CloudHSM would send to CloudWatch Logs. The log records "
+	"successful and failed logins, logouts, and commands that manage users, keys, quorum "
+	"authentication, and mutual TLS. It never contains secrets. An HSM's log is kept after the "
+	"HSM is deleted.\n\n"
+	"On a terminal, events are grouped by date. Each line shows the time, the HSM, the user "
+	"who ran the command, the action, the affected user or key, and the result.\n\n"
+	"In JSON output, each event has a timestamp in milliseconds since the Unix epoch, an HSM "
+	"ID, and a message in AWS's format. To print only the messages, pipe the output through jq "
+	"-r '.data.events[].message'. Each HSM numbers its events consecutively, starting at 0x0. "
+	"Times are in UTC and come from the estate's clock. A message names the affected user. To "
+	"find out who ran the command, look for the CN_LOGIN event with the same session handle. A "
+	"command that sets up MFA also sets the password, so it logs two events.\n\n"
+	"When a command uses quorum approval, the HSM logs a CN_APPROVE_TOKEN event for each "
+	"approver, in the session of the user who ran the command. A rejected approval logs the "
+	"same event with the response RET_MXN_AUTH_FAILED. That event names the user whose "
+	"signature was invalid or, for other failures, the user who ran the command. An HSM logs "
+	"at most 16 consecutive rejections. Additional lines that begin with LOCALHSM_ show the "
+	"quorum service, the new quorum value, and the key that a token applies to.\n\n"
+	"An HSM logs CN_BACKUP_BEGIN and CN_BACKUP_END when it is backed up. If an HSM is restored "
+	"from a backup, its log begins with CN_RESTORE_BEGIN and CN_RESTORE_END. When you create a "
+	"key, one HSM logs the command, and the other HSMs log CN_INSERT_MASKED_OBJECT_USER. "
+	"Outside an interactive session, cloudhsm-cli exits without logging out, so its "
+	"CN_CLOSE_SESSION event is written at the next login.\n\n"
+	"Each change is saved in the same transaction as its event, so the log can't miss a "
+	"change. After a power failure, the most recent events for commands that saved nothing, "
+	"such as logins and key wrapping, may be missing. If localhsm doesn't know the number that "
+	"AWS uses for an opcode, the log shows only the opcode's name. If the name is also "
+	"unknown, localhsm uses its own name, which begins with LOCALHSM_.\n\n"
+	"After you run 'localhsm set logs changes', session keys aren't logged, and the output "
+	"includes a 'logs' field to indicate this. If you later restore full logging, the "
+	"'logs-until' field shows when you did so.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

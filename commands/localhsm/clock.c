@@ -24,7 +24,8 @@ static const struct option_spec set_options[] = {
 	{
 	    .name = "time",
 	    .type = OPTION_STRING,
-	    .help = "Time in UTC, like 2026-12-01T09:30:00Z; a date alone means 00:00:00",
+	    .help = "The new time in UTC, such as 2026-12-01T09:30:00Z. A date without a time "
+		    "means midnight",
 	    .flags = OPTION_REQUIRED,
 	},
 };
@@ -37,7 +38,8 @@ static const struct option_spec advance_options[] = {
 	    .name = "by",
 	    .type = OPTION_STRING,
 	    .metavar = "SPAN",
-	    .help = "Amount of time, like 90s, 10m, 23h59m or 7d; units are w, d, h, m, s and ms",
+	    .help = "How far to advance the clock, such as 90s, 10m, 23h59m, or 7d. The units are "
+		    "w, d, h, m, s, and ms",
 	    .flags = OPTION_REQUIRED,
 	},
 };
@@ -47,15 +49,15 @@ static const struct example show_examples[] = {
 };
 
 static const struct example set_examples[] = {
-    {"Set it to the beginning of a day", "clock set --time 2026-12-01"},
+    {"Set the clock to midnight on December 1, 2026", "clock set --time 2026-12-01"},
 };
 
 static const struct example advance_examples[] = {
-    {"Let quorum tokens expire", "clock advance --by 10m"},
+    {"Skip 10 minutes so that quorum tokens expire", "clock advance --by 10m"},
 };
 
 static const struct example reset_examples[] = {
-    {"Go back to the machine's time", "clock reset"},
+    {"Return to the system time", "clock reset"},
 };
 
 /* Every one of them answers how the clock stands. */
@@ -138,15 +140,16 @@ static int run_reset(struct command_context *context, const struct args *args UN
 }
 
 #define WHAT_IT_RULES                                                                              \
-	"Everything in the estate uses this clock: quorum tokens, certificates, the states of "    \
-	"clusters, HSMs and backups, the retention of backups, and the times in audit logs. The "  \
-	"machine's own clock and the client logs do not change. seconds-ahead is how far the "     \
-	"estate is ahead of the machine; a negative number means that it is behind."
+	"The estate's clock determines when quorum tokens, certificates, and backups expire, and " \
+	"when clusters, HSMs, and backups change state. It also supplies the timestamps in audit " \
+	"logs. It doesn't affect the system clock or the timestamps in client logs. The "          \
+	"'seconds-ahead' output field shows how far the estate's clock is ahead of the system "    \
+	"clock, and is negative if the estate's clock is behind."
 
 const struct command command_clock_show = {
     .path = "clock show",
-    .summary = "Show the clock of the estate",
-    .description = "Shows the clock of the estate, in UTC.\n\n" WHAT_IT_RULES,
+    .summary = "Show the current time on the estate's clock",
+    .description = "Shows the current simulated time, in UTC.\n\n" WHAT_IT_RULES,
     .examples = show_examples,
     .n_examples = ARRAY_LENGTH(show_examples),
     .reply = &answer,
@@ -157,14 +160,15 @@ const struct command command_clock_show = {
 
 const struct command command_clock_set = {
     .path = "clock set",
-    .summary = "Set the clock of the estate",
-    .description =
-	"Sets the clock of the estate, which keeps running from that time. The next command runs "
-	"the tasks that are now due. Setting the clock back undoes nothing and extends no "
-	"lifetime: whatever is in progress keeps the time that it has left, and backups keep "
-	"their age. Dates that were shown stay as they are, so a deletion can come before its "
-	"date. The same applies if the machine's clock is set back. Only certificates depend on "
-	"the date alone: one that has expired is valid again on an earlier day.\n\n" WHAT_IT_RULES,
+    .summary = "Set the estate's clock to a specific time",
+    .description = "Sets the estate's clock, which then continues to run from the new time. Any "
+		   "scheduled tasks that are now due run during the next command.\n\n"
+		   "Setting the clock back doesn't undo anything or extend any lifetime. "
+		   "Operations in progress keep their remaining time, and backups keep their age. "
+		   "Dates that were already reported don't change, so a resource can be deleted "
+		   "before its reported deletion date. The same is true if the system clock is set "
+		   "back. Certificates are the exception: an expired certificate becomes valid "
+		   "again if you set the clock to a date before it expired.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -178,10 +182,10 @@ const struct command command_clock_set = {
 
 const struct command command_clock_advance = {
     .path = "clock advance",
-    .summary = "Move the clock of the estate forward",
-    .description =
-	"Moves the clock of the estate forward. The next command runs the tasks that are now "
-	"due.\n\n" WHAT_IT_RULES,
+    .summary = "Move the estate's clock forward",
+    .description = "Moves the estate's clock forward, so that you don't have to wait for a delay "
+		   "or an expiration. Any scheduled tasks that are now due run during the next "
+		   "command.\n\n" WHAT_IT_RULES,
     .options = advance_options,
     .n_options = ARRAY_LENGTH(advance_options),
     .examples = advance_examples,
@@ -195,11 +199,10 @@ const struct command command_clock_advance = {
 
 const struct command command_clock_reset = {
     .path = "clock reset",
-    .summary = "Reset the clock to the machine's time",
-    .description =
-	"Sets the clock of the estate to the machine's time, as in a new estate. If the estate "
-	"was ahead, its time goes back. That undoes nothing: whatever is in progress keeps the "
-	"time that it has left, and dates that were shown stay as they are.\n\n" WHAT_IT_RULES,
+    .summary = "Reset the estate's clock to the system time",
+    .description = "Sets the estate's clock to the system time, as in a new estate. If this moves "
+		   "the clock back, nothing is undone. Operations in progress keep their remaining "
+		   "time, and dates that were already reported don't change.\n\n" WHAT_IT_RULES,
     .examples = reset_examples,
     .n_examples = ARRAY_LENGTH(reset_examples),
     .reply = &answer,

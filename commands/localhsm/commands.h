@@ -11,7 +11,7 @@
 #undef HEADING
 
 /* Sections of the manual page that no table can tell. */
-#define MANUAL_SECTIONS 6
+#define MANUAL_SECTIONS 7
 extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 
 #endif

@@ -16,16 +16,18 @@ enum option { OPT_YES, OPT_NAME };
 static const struct option_spec options[] = {
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
-	.help = "Confirm the removal: without it, nothing is removed",
+	.help =
+	    "Confirm that you want to delete the estate. Nothing is deleted without this option",
 	.flags = OPTION_IN_USAGE},
     [OPT_NAME] = {.name = "name",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Confirm the name of a shared estate, which is removed for all hosts"},
+	.help =
+	    "The name of the shared estate, to confirm that you want to delete it for all hosts"},
 };
 
 static const struct example examples[] = {
-    {"Remove the estate and everything in it", "destroy --yes"},
+    {"Delete the estate and everything in it", "destroy --yes"},
 };
 
 static int confirm_local(const struct args *args, const char *home, struct error *err)
@@ -81,26 +83,27 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_destroy = {
     .path = "destroy",
-    .summary = "Remove the estate and everything in it",
+    .summary = "Delete the estate and everything in it",
     .description =
-	"Removes the files of the estate: estate.db and the files whose names begin with it, "
-	"estate.key and estate.lock. All clusters, users, keys, backups and audit logs are "
-	"lost. Other files in the directory stay, and so does the directory. Sessions that "
-	"have the estate open get an error at their next command. An estate that cannot be "
-	"opened any more can be removed, too.\n\n"
+	"Permanently deletes all clusters, users, keys, backups, and audit logs in the estate. The "
+	"command removes estate.key, estate.lock, and all files whose names begin with estate.db. "
+	"It keeps the directory and any other files in it. Sessions that are still using the "
+	"estate get an error on their next command. You can also use this command to delete an "
+	"estate that is too damaged to open.\n\n"
 	"The unencrypted signing keys that localhsm created for users in the user-keys directory "
-	"are not removed, because snapshots don't contain them. The output lists these files in "
-	"kept-user-keys. Delete them when you no longer need them.\n\n"
-	"A shared estate is removed from its database, for all hosts, and so needs --name, too. "
-	"The other hosts then run leave. To take only this host out of it, run leave instead. "
-	"Snapshots stay, also the one that share has saved.\n\n"
-	"The clusters are also removed from the configuration of cloudhsm-cli. Other "
-	"clusters in that configuration stay, and so do CA files, logs and the history. A "
-	"server that was set by its address alone stays, too: configure-cli -a sets "
-	"another.\n\n"
-	"After that, localhsm up begins with an empty estate. Its cluster takes over "
-	"customerCA.crt and the configurations of the libraries and of Client SDK 3, unless "
-	"the CA certificate is your own.",
+	"aren't deleted, because snapshots don't contain them. The 'kept-user-keys' output field "
+	"lists these files. Delete them when you no longer need them.\n\n"
+	"A shared estate is deleted from its database, which affects all hosts, so you must also "
+	"specify --name. Afterward, run 'localhsm leave' on each of the other hosts. To disconnect "
+	"only this host, run 'localhsm leave' instead of this command. Snapshot files are kept, "
+	"including the snapshot that 'localhsm share' saved.\n\n"
+	"The estate's clusters are also removed from the cloudhsm-cli configuration. Other "
+	"clusters in the configuration are kept, as are CA certificate files, logs, and the "
+	"command history. An HSM that was configured only by its IP address also remains in the "
+	"configuration. To replace it, run 'configure-cli -a'.\n\n"
+	"The next 'localhsm up' command starts with an empty estate. Unless you supplied your own "
+	"CA certificate, that command replaces customerCA.crt, and configures the libraries and "
+	"Client SDK 3 for the new cluster.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -26,14 +26,14 @@ static const struct option_spec options[] = {
 	.flags = OPTION_NOT_EMPTY,
 	.complete = complete_cluster_names,
 	.default_text = ONLY_CLUSTER,
-	.help = "Id or name of the cluster to remove, in any region"},
+	.help = "The ID or name of the cluster to delete, in any Region"},
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
-	.help = "Do not ask. Needed when there is no terminal"},
+	.help = "Don't ask for confirmation. Required if standard input is not a terminal"},
 };
 
 static const struct example examples[] = {
-    {"Remove a cluster without a question", "down --cluster-id <CLUSTER_ID> --yes"},
+    {"Delete a cluster without asking for confirmation", "down --cluster-id <CLUSTER_ID> --yes"},
 };
 
 static const struct reply_node text_node = {.name = "", .type = REPLY_STRING};
@@ -170,20 +170,23 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_down = {
     .path = "down",
-    .summary = "Remove one cluster and its configuration",
+    .summary = "Delete a cluster and its client configuration",
     .description =
-	"Deletes a cluster and its HSMs, and removes it from the configurations of cloudhsm-cli, "
-	"the libraries and Client SDK 3 on this client host. It asks first. If a step fails, "
-	"nothing is removed. To remove the whole estate, use destroy.\n\n"
-	"The cluster's CA file is removed, too, unless it is your own or another cluster needs it. "
-	"A library that has a configuration of its own, with only this cluster, then has none: run "
-	"its configure program to give it another.\n\n"
-	"As on AWS, an active HSM is backed up when it is deleted, and the backups stay until they "
-	"expire. up --source-backup-id makes a new cluster from one. Audit logs stay, too.\n\n"
-	"A cluster cannot be removed while a key store of KMS is connected to it, or while it is "
-	"changing its HSM type.\n\n"
-	"In a shared estate, all hosts lose the cluster. For a cluster that is already deleted, "
-	"down removes only what this client host still has of it.",
+	"Deletes a cluster and its HSMs, and removes the cluster from this host's configuration "
+	"files for cloudhsm-cli, the libraries, and Client SDK 3. The command asks for "
+	"confirmation first. If a step fails, nothing is removed. To delete the whole estate, use "
+	"'localhsm destroy'.\n\n"
+	"The cluster's CA certificate file is also deleted, unless you supplied the file yourself "
+	"or another cluster uses it. If a library has its own configuration file and that file "
+	"listed only this cluster, the library is left without a cluster. Run the library's "
+	"configure tool to add one.\n\n"
+	"As on AWS, an active HSM is backed up when it is deleted, and backups are kept until they "
+	"expire. To create a new cluster from a backup, use 'localhsm up --source-backup-id'. "
+	"Audit logs are also kept.\n\n"
+	"You can't delete a cluster while a KMS custom key store is connected to it, or while it "
+	"is being migrated to another HSM type.\n\n"
+	"In a shared estate, the cluster is deleted for all hosts. If the cluster has already been "
+	"deleted, the command only cleans up this host's configuration and CA file.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

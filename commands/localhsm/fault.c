@@ -24,13 +24,15 @@ enum option { OPT_HSM_ID, OPT_KIND, OPT_CLUSTER_ID, OPT_REQUESTS, OPT_DELAY };
 #define DELAY_MAX 3600000 /* an hour */
 
 static const struct option_choice kinds[] = {
-    [FAULT_UNREACHABLE] = {"unreachable", "It does not answer", NULL},
-    [FAULT_LOST_WRITE] = {"lost-write", "It confirms changes, but does not store them", NULL},
-    [FAULT_SLOW] = {"slow", "It answers late", NULL},
-    [FAULT_TAMPER] = {"tamper", "It has erased itself permanently", NULL},
-    [FAULT_THROTTLED] = {"throttled", "It is busy, and refuses requests", NULL},
-    [FAULT_LOST_ANSWER] = {"lost-answer", "It stores changes, but the client gets an error", NULL},
-    [FAULT_REFUSES] = {"refuses", "It refuses changes, which the other HSMs keep", NULL},
+    [FAULT_UNREACHABLE] = {"unreachable", "The HSM doesn't respond", NULL},
+    [FAULT_LOST_WRITE] = {"lost-write", "The HSM acknowledges changes but doesn't store them",
+	NULL},
+    [FAULT_SLOW] = {"slow", "The HSM responds slowly", NULL},
+    [FAULT_TAMPER] = {"tamper", "The HSM permanently erases its users and keys", NULL},
+    [FAULT_THROTTLED] = {"throttled", "The HSM is busy and rejects requests", NULL},
+    [FAULT_LOST_ANSWER] = {"lost-answer", "The HSM stores changes, but the client gets an error",
+	NULL},
+    [FAULT_REFUSES] = {"refuses", "The HSM rejects changes that the other HSMs store", NULL},
 };
 
 static const struct option_spec set_options[] = {
@@ -39,16 +41,17 @@ static const struct option_spec set_options[] = {
 	    .name = "hsm-id",
 	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
-	    .help = "HSM that gets the fault. For slow, throttled and lost-answer, the default is "
-		    "all HSMs. For unreachable, lost-write and refuses, it is those of the only "
-		    "cluster",
+	    .help = "The HSM to inject the fault into. By default, the 'slow', 'throttled', and "
+		    "'lost-answer' faults affect all HSMs in the estate. If there is only one "
+		    "cluster, the 'unreachable', 'lost-write', and 'refuses' faults affect all of "
+		    "its HSMs by default",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_KIND] =
 	{
 	    .name = "kind",
 	    CHOICES(kinds),
-	    .help = "Kind of fault",
+	    .help = "The type of fault",
 	    .flags = OPTION_REQUIRED,
 	},
     [OPT_CLUSTER_ID] =
@@ -56,7 +59,7 @@ static const struct option_spec set_options[] = {
 	    .name = "cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "Id or name of the cluster whose HSMs all get the fault",
+	    .help = "Inject the fault into all HSMs in the cluster with this ID or name",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_REQUESTS] =
@@ -64,8 +67,8 @@ static const struct option_spec set_options[] = {
 	    .name = "requests",
 	    .type = OPTION_U64,
 	    .metavar = "COUNT",
-	    .help = "Number of requests after which throttled, lost-answer or refuses ends. By "
-		    "default it lasts until it is cleared",
+	    .help = "Clear a 'throttled', 'lost-answer', or 'refuses' fault automatically after "
+		    "this many requests. By default, the fault lasts until you clear it",
 	    .min = 1,
 	    .max = FAULT_AMOUNT_MAX,
 	},
@@ -74,7 +77,7 @@ static const struct option_spec set_options[] = {
 	    .name = "delay",
 	    .type = OPTION_STRING,
 	    .metavar = "SPAN",
-	    .help = "How late a slow HSM answers, like 250ms, 5s or 2m. The default is 1s",
+	    .help = "The delay for a 'slow' fault, such as 250ms, 5s, or 2m. The default is 1s",
 	},
 };
 
@@ -84,33 +87,33 @@ static const struct option_spec clear_options[] = {
 	    .name = "hsm-id",
 	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
-	    .help = "HSM whose faults to clear. The default is all HSMs",
+	    .help = "Clear only the faults of this HSM. By default, faults are cleared on all HSMs",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_KIND] =
 	{
 	    .name = "kind",
 	    CHOICES(kinds),
-	    .help = "Kind of fault to clear. The default is all kinds",
+	    .help = "Clear only faults of this type. By default, all types are cleared",
 	},
     [OPT_CLUSTER_ID] =
 	{
 	    .name = "cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "Clear only the faults of the cluster with this id or name",
+	    .help = "Clear only the faults in the cluster with this ID or name",
 	    .flags = OPTION_NOT_EMPTY,
 	},
 };
 
 static const struct example set_examples[] = {
-    {"Take an HSM off the network", "fault set --hsm-id <HSM_ID> --kind unreachable"},
-    {"Open its case", "fault set --hsm-id <HSM_ID> --kind tamper"},
-    {"Refuse one request and its three retries", "fault set --kind throttled --requests 4"},
-    {"Lose the answer to the next change", "fault set --kind lost-answer --requests 1"},
-    {"Let the next change fail on one HSM",
+    {"Disconnect an HSM from the network", "fault set --hsm-id <HSM_ID> --kind unreachable"},
+    {"Simulate physical tampering with an HSM", "fault set --hsm-id <HSM_ID> --kind tamper"},
+    {"Throttle one request and its three retries", "fault set --kind throttled --requests 4"},
+    {"Drop the response to the next change", "fault set --kind lost-answer --requests 1"},
+    {"Make the next change fail on one HSM",
 	"fault set --hsm-id <HSM_ID> --kind refuses --requests 1"},
-    {"Make every answer a quarter of a second late", "fault set --kind slow --delay 250ms"},
+    {"Delay every response by 250 milliseconds", "fault set --kind slow --delay 250ms"},
 };
 
 static const struct example list_examples[] = {
@@ -309,37 +312,42 @@ static int run_clear(struct command_context *context, const struct args *args, s
 
 const struct command command_fault_set = {
     .path = "fault set",
-    .summary = "Give an HSM a fault",
+    .summary = "Inject a fault into one or more HSMs",
     .description =
-	"Gives one or more HSMs a fault. It lasts until it is cleared, or until the count of "
-	"--requests is used up. Open sessions notice it at their next command.\n\n"
-	"unreachable: the HSM does not answer. Its logins and session keys are lost. It misses "
-	"all changes that the other HSMs get meanwhile: those users and keys are inconsistent "
-	"afterwards, until they are created again or replicated.\n\n"
-	"lost-write: the HSM confirms changes to users, keys and policies, but does not store "
+	"Injects a fault into one or more HSMs, so that you can test how scripts and applications "
+	"handle failures. The fault lasts until you clear it, or until it has affected the number "
+	"of requests that you specify with --requests. Sessions that are already open are affected "
+	"from their next command.\n\n"
+	"unreachable: The HSM doesn't respond, and it loses its logins and session keys. It also "
+	"misses any changes that the other HSMs receive in the meantime. The affected users and "
+	"keys remain inconsistent until they are created again or replicated.\n\n"
+	"lost-write: The HSM acknowledges changes to users, keys, and policies, but doesn't store "
 	"them.\n\n"
-	"slow: the cluster answers late, by --delay. With several slow HSMs, the slowest one "
-	"counts.\n\n"
-	"throttled: the cluster refuses requests, and they change nothing. A request is a command "
-	"or a library call that goes to the HSMs, except connecting, login and logout. Each retry "
-	"is a request too: by default a client survives 3 refusals and fails at the fourth, and "
-	"with --default-retry-mode off it fails at the first.\n\n"
-	"lost-answer: the cluster stores a change to users, token keys or policies, but the client "
-	"gets an error. Only such changes count as requests. The client does not retry.\n\n"
-	"refuses: the HSM refuses changes to users, token keys and policies. The other HSMs keep "
-	"the change, and the command fails, in strict mode and outside it. AWS documents that for "
-	"users and policies. A new key of Client SDK 3 succeeds if it reaches its minimum of HSMs, "
-	"and is otherwise removed. Only such changes count as requests.\n\n"
-	"Each cluster has one count of --requests, which all processes share, however many of its "
-	"HSMs have the fault.\n\n"
-	"tamper: the HSM has noticed that its case was opened, and has wiped itself. Its users "
-	"and keys are gone, and it does not answer any more. It is in the state DEGRADED, and "
-	"this fault cannot be cleared. After 15 minutes of the estate's clock, another HSM "
-	"replaces it, with the content of the other HSMs.\n\n"
-	"The control plane does not notice the other faults: describe-clusters still shows the "
-	"HSM as ACTIVE. When an HSM is deleted, its faults are deleted, too.\n\n"
-	"For a Luna appliance, --hsm-id is its serial number, address or label. It can be "
-	"unreachable, or tampered with: then it is zeroized, and answers again after ten minutes.",
+	"slow: The cluster's responses are delayed by the time that you specify with --delay. If "
+	"several HSMs are slow, the longest delay applies.\n\n"
+	"throttled: The cluster rejects requests without changing anything. A request is any "
+	"command or library call that reaches the HSMs, except for connecting, logging in, and "
+	"logging out. Each retry counts as another request. By default, a client retries three "
+	"times and fails on the fourth rejection. A client that is configured with "
+	"--default-retry-mode off fails on the first rejection.\n\n"
+	"lost-answer: The cluster stores a change to users, token keys, or policies, but the "
+	"client gets an error and doesn't retry. Only these changes count toward --requests.\n\n"
+	"refuses: The HSM rejects changes to users, token keys, and policies. The other HSMs keep "
+	"the change, and the command fails whether or not strict mode is on. AWS documents this "
+	"behavior for users and policies. With Client SDK 3, creating a key succeeds if the "
+	"required minimum number of HSMs store it. Otherwise, the new key is removed. Only these "
+	"changes count toward --requests.\n\n"
+	"tamper: The HSM detects that its enclosure was opened, erases its users and keys, and "
+	"stops responding. Its state changes to DEGRADED, and you can't clear the fault. After 15 "
+	"minutes on the estate's clock, the HSM is replaced with a new HSM that has the same "
+	"contents as the rest of the cluster.\n\n"
+	"The --requests counter is shared by all processes and all affected HSMs in a cluster.\n\n"
+	"The control plane detects only the 'tamper' fault. For all other faults, "
+	"describe-clusters continues to report the HSM as ACTIVE. Deleting an HSM also removes its "
+	"faults.\n\n"
+	"For a Luna appliance, pass its serial number, IP address, or label to --hsm-id. "
+	"Appliances support only the 'unreachable' and 'tamper' faults. After a 'tamper' fault, "
+	"the appliance is zeroized, and it responds again after 10 minutes.",
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -354,8 +362,9 @@ const struct command command_fault_set = {
 const struct command command_fault_list = {
     .path = "fault list",
     .summary = "List the faults of all HSMs",
-    .description = "Lists the faults of all HSMs of the estate, the oldest HSM first. A fault that "
-		   "ends by itself shows how many requests are left.",
+    .description =
+	"Lists the active faults of all HSMs in the estate, starting with the oldest HSM. If a "
+	"fault was set with --requests, the output shows how many requests remain.",
     .examples = list_examples,
     .n_examples = ARRAY_LENGTH(list_examples),
     .reply = &list_answer,
@@ -366,12 +375,11 @@ const struct command command_fault_list = {
 
 const struct command command_fault_clear = {
     .path = "fault clear",
-    .summary = "Clear the faults of an HSM",
-    .description =
-	"Clears the faults of one HSM, of one cluster or of all, of one kind or of all, and "
-	"prints how many there were. "
-	"Changes that an HSM missed are not restored. An HSM that was tampered with "
-	"cannot be repaired: that fault stays, and --kind tamper is refused.",
+    .summary = "Clear injected faults",
+    .description = "Clears injected faults, and prints how many were cleared. By default, the "
+		   "command clears all faults. Use the options to select an HSM, a cluster, or a "
+		   "fault type. Clearing a fault doesn't apply the changes that the HSM missed. "
+		   "You can't clear a 'tamper' fault, because the HSM has erased its contents.",
     .options = clear_options,
     .n_options = ARRAY_LENGTH(clear_options),
     .examples = clear_examples,

@@ -27,20 +27,21 @@ static const struct option_spec options[] = {
     [OPT_INVITATION] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_IN_USAGE,
-	.help = "Invitation that localhsm share has written, or - for standard input"},
+	.help = "The invitation (connection file) that 'localhsm share' wrote, or - for standard "
+		"input"},
     [OPT_DATABASE] = DATABASE_OPTION(
-	"Address by which this host reaches the database. Without it, " DATABASE_VARIABLE
-	" or the address in the invitation"),
+	"The connection string that this host uses for the database. The default is the value "
+	"of " DATABASE_VARIABLE ", or the connection string in the invitation"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.complete = complete_cluster_names,
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = "all clusters",
-	.help = "Id or name of the cluster to configure, in any region"},
+	.help = "The ID or name of the cluster to configure, in any Region"},
 };
 
 static const struct example examples[] = {
-    {"Configure this host for all clusters of the estate", "join"},
+    {"Configure this host for all clusters in the estate", "join"},
     {"Use an estate that another host has shared", "join team.json"},
 };
 
@@ -353,25 +354,29 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_join = {
     .path = "join",
-    .summary = "Configure this host for the clusters of an existing estate",
+    .summary = "Configure this host to use the clusters in an existing estate",
     .description =
-	"Writes the configuration and the CA files of this client host from the estate in "
-	"LOCALHSM_HOME, as up does for a new cluster. After that, cloudhsm-cli and the libraries "
-	"can use the clusters, also in strict mode. Use it in a container or on a second client "
-	"host that shares an estate. It skips clusters that are not initialized or have no HSM.\n\n"
-	"With an invitation, join first points LOCALHSM_HOME to the shared estate in the database. "
-	"The directory must not have another estate. The host keeps the key and the address, and "
-	"does not need the file again. The estate may be without clusters. Run join again, with or "
-	"without the file, after another host has made one. With the file, it also takes a new "
-	"address or password.\n\n"
-	"If the host is configured already, join adds the clusters that are missing. It also "
-	"replaces a CA file that is missing, a wrong one of a standard name, and addresses that no "
-	"longer lead to the cluster. Other settings stay. If there is nothing to do, nothing is "
-	"written, and changed is false. If it fails, the configuration stays as it is, and the "
-	"host has not joined.\n\n"
-	"A configuration that up or join wrote for another estate is replaced. Any other that "
-	"names a cluster outside this estate is refused, and so is the directory of AWS's Client "
-	"SDK.",
+	"Writes this host's client configuration and CA certificate files for the clusters in the "
+	"estate that LOCALHSM_HOME points to. Afterward, cloudhsm-cli and the libraries can use "
+	"those clusters, even in strict mode. Use this command in a container or on an additional "
+	"host that shares an estate. Clusters that aren't initialized or have no HSMs are "
+	"skipped.\n\n"
+	"If you specify an invitation file, the command first connects the LOCALHSM_HOME directory "
+	"to the shared estate in PostgreSQL. The directory must not contain a different estate. "
+	"The host saves the estate's encryption key and connection string, so it doesn't need the "
+	"invitation again. You can join an estate that has no clusters yet. After another host "
+	"creates a cluster, run this command again, with or without the invitation. To change the "
+	"database address or password, run the command again with the invitation.\n\n"
+	"If the host is already configured, the command adds any missing clusters. It also "
+	"restores missing CA files, replaces incorrect CA files that have the default file names, "
+	"and updates IP addresses that no longer belong to the cluster. Other settings are kept. "
+	"If nothing needs to change, no files are written and the 'changed' output field is false. "
+	"If the command fails, the configuration is unchanged and the host doesn't join the "
+	"estate.\n\n"
+	"If 'localhsm up' or 'localhsm join' wrote the existing configuration for a different "
+	"estate, this command replaces it. The command won't overwrite any other configuration "
+	"that refers to a cluster outside this estate, and it won't write to the directory of a "
+	"real AWS Client SDK installation.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

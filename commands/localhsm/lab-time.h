@@ -20,8 +20,9 @@ MUST_CHECK int lab_timeout_read(const char *text, unsigned *seconds, struct erro
 	{                                                                                          \
 		.name = "since", .type = OPTION_STRING, .metavar = "TIME",                         \
 		.flags = OPTION_NOT_EMPTY,                                                         \
-		.help = "Print only " things " since then, by the estate's clock: a duration "     \
-			"such as 10m, or a time in UTC such as 2026-12-01 or 2026-12-01T09:30:00Z" \
+		.help = "Print only " things                                                       \
+			" since this time on the estate's clock. Specify a duration such as 10m, " \
+			"or a UTC time such as 2026-12-01 or 2026-12-01T09:30:00Z"                 \
 	}
 /* The value of that option: a time, or a span before now. ERR_USAGE. */
 MUST_CHECK int lab_since_read(const char *text, int64_t now, int64_t *since, struct error *err);

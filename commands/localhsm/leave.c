@@ -12,7 +12,7 @@ enum option { OPT_YES };
 static const struct option_spec options[] = {
     [OPT_YES] = {.name = "yes",
 	.type = OPTION_FLAG,
-	.help = "Confirm that this host gives up the estate's key",
+	.help = "Confirm that you want to delete this host's copy of the estate's encryption key",
 	.flags = OPTION_IN_USAGE},
 };
 
@@ -50,13 +50,16 @@ const struct command command_leave = {
     .path = "leave",
     .summary = "Stop using a shared estate on this host",
     .description =
-	"Removes estate.key and estate.shared from this host. The estate stays in the database, "
-	"and the other hosts go on. To come back, you need the invitation: if this is the last "
-	"host, keep it, or run destroy instead.\n\n"
-	"The estate's clusters are also removed from the configuration of cloudhsm-cli, as by "
-	"destroy. If the database cannot be reached, the host leaves all the same, and the "
-	"configuration stays. Snapshots and invitations on this host stay, too.\n\n"
-	"To go on with a local copy, run snapshot save before, and snapshot load after.",
+	"Disconnects this host from a shared estate by deleting its estate.key and estate.shared "
+	"files. The estate remains in the database, and other hosts can continue to use it. You "
+	"need the invitation (the connection file that 'localhsm share' wrote) to join the estate "
+	"again. If this is the last host, either keep the invitation or run 'localhsm destroy' "
+	"instead.\n\n"
+	"The estate's clusters are also removed from the cloudhsm-cli configuration. If the "
+	"database is unreachable, the host is still disconnected, but its configuration isn't "
+	"changed. Snapshots and invitations on this host are kept.\n\n"
+	"To continue with a local copy of the estate, run 'localhsm snapshot save' before you "
+	"leave, and 'localhsm snapshot load' afterward.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

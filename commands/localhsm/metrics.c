@@ -26,12 +26,13 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 
 const struct command command_metrics = {
     .path = "metrics",
-    .summary = "Print HSM metrics in a format for Prometheus",
+    .summary = "Print HSM metrics for Prometheus",
     .description =
-	"Prints the Amazon CloudWatch metrics of the HSMs in all regions, in the OpenMetrics text "
-	"format: keys, sessions, users and health. Temperature and traffic are not simulated, and "
-	"are 0.\n\n"
-	"While serve runs, they are also available at /metrics.",
+	"Prints the Amazon CloudWatch metrics for the HSMs in all Regions, in the OpenMetrics text "
+	"format. The metrics cover keys, sessions, users, and HSM health. Temperature and network "
+	"traffic aren't simulated, so those metrics are always 0.\n\n"
+	"While 'localhsm serve' is running, you can also read the metrics from its /metrics "
+	"endpoint.",
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .style = ANSWER_TEXT,

@@ -43,27 +43,29 @@ static const struct option_spec options[] = {
 	.min = 0,
 	.max = 65535,
 	.default_text = "4577",
-	.help = "Port to listen on; 0 chooses a free one"},
+	.help = "The port to listen on. Specify 0 to choose a free port"},
     [OPT_LISTEN] = {.name = "listen",
 	.type = OPTION_LIST,
 	.metavar = "ADDRESS",
-	.help = "IP addresses to listen on, with or without a port, in place of 127.0.0.1 and ::1"},
+	.help = "The IP addresses to listen on instead of 127.0.0.1 and ::1. Each address can "
+		"include a port"},
     [OPT_SECRET_FILE] = {.name = "secret-file",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "File with the secret access key that clients must sign with, in place "
-		"of " SECRET_VARIABLE},
+	.help = "A file that contains the secret access key with which clients must sign requests. "
+		"Overrides " SECRET_VARIABLE},
     [OPT_NO_AUTH] = {.name = "no-auth",
 	.type = OPTION_FLAG,
-	.help = "Accept any credentials, also beyond loopback"},
+	.help = "Accept any credentials, even on addresses other than loopback"},
     [OPT_ALLOW_HOST] = {.name = "allow-host",
 	.type = OPTION_LIST,
 	.metavar = "NAME",
-	.help = "Host names that unsigned requests may use, besides localhost"},
+	.help = "Host names other than localhost that unsigned requests can use"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Create what this JSON file declares before listening; - is standard input"},
+	.help = "Before listening, create the resources in this JSON file, as 'localhsm apply' "
+		"does. Specify - for standard input"},
     [OPT_PRINT_ENV] = {.name = "print-env",
 	.type = OPTION_FLAG,
 	.help = "Print the client settings for the endpoint, and exit"},
@@ -71,7 +73,7 @@ static const struct option_spec options[] = {
 
 static const struct example examples[] = {
     {"Print the client settings as shell commands", "serve --print-env"},
-    {"Print them for another port", "serve --print-env --port 8080"},
+    {"Print the client settings for a server on another port", "serve --print-env --port 8080"},
 };
 
 /* Options */
@@ -360,28 +362,35 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_serve = {
     .path = "serve",
-    .summary = "Serve AWS CLI, SDKs and Terraform",
+    .summary = "Run a local endpoint for the AWS CLI, SDKs, and Terraform",
     .description =
-	"Answers the requests of AWS clients for cloudhsmv2, kms and cloudhsm (Classic), over "
-	"HTTP. The clusters and KMS keys are stored in the estate, and the cryptography is real. "
-	"Commands can change the estate at the same time. Of STS it answers GetCallerIdentity. "
-	"If AWS_ENDPOINT_URL_EC2 or AWS_ENDPOINT_URL names an emulator such as moto, the server "
-	"asks "
-	"it for the zones and the VPC of a new cluster's subnets.\n\n"
-	"The server prints its address when it is ready. On Ctrl-C or SIGTERM it finishes the "
-	"current requests and exits. The estate is created if it does not exist.\n\n"
-	"By default it listens on 127.0.0.1 and ::1, and any credentials work. If " SECRET_VARIABLE
-	" is set or --secret-file is given, each request must be signed with that secret access "
-	"key (Signature Version 4). An address beyond loopback needs a secret, or --no-auth. There "
-	"is no TLS, and key policies are not enforced. The region is taken from the request.\n\n"
-	"A browser can show the estate, as status --output html does, and keeps it current. The "
-	"address of that page is printed on standard error. It has a random token, which is new at "
-	"each start and takes the place of a signature. The page only reads.\n\n"
-	"GET /health answers 200 while the estate can be read, and 503 otherwise; it needs no "
-	"signature. GET /metrics answers as localhsm metrics does. Requests from other web pages "
-	"are refused. So are requests without the header Authorization that name a host other than "
-	"localhost, an IP address or one of --allow-host, except for /health. Without a secret, "
-	"/metrics refuses such a host even with that header.",
+	"Runs an HTTP server that handles requests from AWS clients for the cloudhsmv2, kms, and "
+	"cloudhsm (Classic) services. The clusters and KMS keys are stored in the estate, and "
+	"cryptographic operations are real. Other commands can change the estate while the server "
+	"is running. The server also supports the STS GetCallerIdentity operation. If "
+	"AWS_ENDPOINT_URL_EC2 or AWS_ENDPOINT_URL points to an EC2 emulator such as moto, the "
+	"server queries that emulator for the Availability Zones and VPC of a new cluster's "
+	"subnets.\n\n"
+	"The server creates the estate if it doesn't exist, and prints its URL when it is ready. "
+	"When you press Ctrl-C or send SIGTERM, the server finishes the current requests and "
+	"exits.\n\n"
+	"By default, the server listens on 127.0.0.1 and ::1, and accepts any credentials. If you "
+	"set " SECRET_VARIABLE
+	" or specify --secret-file, every request must be signed with that secret access key, "
+	"using Signature Version 4. To listen on an address other than loopback, you must either "
+	"set a secret or specify --no-auth. The server doesn't support TLS or enforce key "
+	"policies. It determines the Region from each request.\n\n"
+	"The server also provides a read-only status page, which shows the same information as "
+	"'localhsm status --output html' and refreshes automatically. The page's URL is printed on "
+	"standard error. Instead of a signature, the page requires the random token in that URL, "
+	"which changes each time the server starts.\n\n"
+	"GET /health returns status 200 if the estate is readable and 503 if it isn't, and doesn't "
+	"require a signature. GET /metrics returns the same output as 'localhsm metrics'.\n\n"
+	"The server rejects cross-origin requests from web pages. It also rejects requests without "
+	"an Authorization header unless the Host header is localhost, an IP address, or a name "
+	"that you specified with --allow-host. This host check doesn't apply to /health. If no "
+	"secret is set, the host check applies to /metrics even when the request has an "
+	"Authorization header.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

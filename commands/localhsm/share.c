@@ -14,26 +14,27 @@
 enum option { OPT_DATABASE, OPT_INVITATION, OPT_NAME, OPT_REPLACE };
 
 static const struct option_spec options[] = {
-    [OPT_DATABASE] = DATABASE_OPTION(
-	"Address of the database, in any form that psql takes. Without it, " DATABASE_VARIABLE),
+    [OPT_DATABASE] = DATABASE_OPTION("The PostgreSQL connection string, in any format that psql "
+				     "accepts. The default is the value of " DATABASE_VARIABLE),
     [OPT_INVITATION] = {.name = "invitation",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_REQUIRED,
-	.help = "File to write for localhsm join"},
+	.help = "Where to write the invitation, which other hosts pass to 'localhsm join'"},
     [OPT_NAME] = {.name = "name",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = SHARE_DEFAULT_NAME,
-	.help = "Name of the estate in the database: up to 48 letters, digits, '-', '_' and '.'"},
+	.help = "A name for the estate in the database. It can contain up to 48 letters, digits, "
+		"hyphens, underscores, and periods"},
     [OPT_REPLACE] = {.name = "replace",
 	.type = OPTION_FLAG,
-	.help = "Replace an existing file with the invitation"},
+	.help = "Overwrite the invitation file if it already exists"},
 };
 
 static const struct example examples[] = {
     {"Share the estate", "share --database postgresql://db/lab --invitation team.json"},
-    {"Write the invitation of a shared estate again", "share --invitation copy.json"},
+    {"Write another copy of the invitation for a shared estate", "share --invitation copy.json"},
 };
 
 static const struct reply_node members[] = {
@@ -121,20 +122,23 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_share = {
     .path = "share",
-    .summary = "Move the estate to PostgreSQL, for several hosts",
+    .summary = "Move the estate to PostgreSQL so that other hosts can use it",
     .description =
-	"Checks the estate, moves it to a PostgreSQL database, and writes an invitation. With that "
-	"file, localhsm join lets other hosts use the same clusters, users and keys. Without an "
-	"estate, share makes an empty one. The database must exist, and the role must be allowed "
-	"to create a schema in it.\n\n"
-	"The invitation has the address as you gave it, and the estate's key. A host that has it "
-	"can read every key. Its mode is 0600, and it appears only after the estate has moved. An "
-	"existing file is kept, unless it is the same invitation or --replace is given. To keep "
-	"the password out of the invitation, put it in ~/.pgpass on each host.\n\n"
-	"The move is atomic. If the command is killed, run it again. A "
-	"snapshot of the local estate stays in the estate's directory, and the answer names it. "
-	"Sessions that have the local estate open get an error at their next command.\n\n"
-	"For an estate that is shared already, share only writes the invitation.",
+	"Validates the estate, moves it to a PostgreSQL database, and writes a connection file "
+	"called an invitation. Other hosts can pass that file to 'localhsm join' to use the same "
+	"clusters, users, and keys. If you don't have an estate yet, the command creates an empty "
+	"one. The database must already exist, and your database role must have permission to "
+	"create a schema in it.\n\n"
+	"The invitation contains the connection string that you specified and the estate's "
+	"encryption key. Anyone who has the invitation and can connect to the database can read "
+	"every key in the estate. The file is created with mode 0600, and only after the estate "
+	"has been moved. If a different file with that name exists, it is overwritten only if you "
+	"specify --replace. To keep the database password out of the invitation, store it in "
+	"~/.pgpass on each host.\n\n"
+	"The move is atomic, so if the command is killed, you can run it again. The command saves "
+	"a snapshot of the local estate in the estate directory, and prints the snapshot's path. "
+	"Sessions that are still using the local estate get an error on their next command.\n\n"
+	"If the estate is already shared, the command only writes the invitation.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

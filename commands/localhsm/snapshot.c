@@ -18,15 +18,17 @@ enum option { OPT_FILE, OPT_REPLACE };
 static const struct option_spec save_options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "File to write",
+	.help = "The snapshot file to create",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED},
-    [OPT_REPLACE] = {.name = "replace", .type = OPTION_FLAG, .help = "Replace an existing file"},
+    [OPT_REPLACE] = {.name = "replace",
+	.type = OPTION_FLAG,
+	.help = "Overwrite the file if it already exists"},
 };
 
 static const struct option_spec load_options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Snapshot file to load",
+	.help = "The snapshot file to load",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED},
     [OPT_REPLACE] = {.name = "replace",
 	.type = OPTION_FLAG,
@@ -35,7 +37,8 @@ static const struct option_spec load_options[] = {
 
 static const struct example save_examples[] = {
     {"Save the estate", "snapshot save lab.snapshot"},
-    {"Save it again, and replace the earlier file", "snapshot save lab.snapshot --replace"},
+    {"Save the estate again, overwriting the earlier snapshot",
+	"snapshot save lab.snapshot --replace"},
 };
 
 static const struct example load_examples[] = {
@@ -147,20 +150,20 @@ static int run_load(struct command_context *context, const struct args *args, st
 
 const struct command command_snapshot_save = {
     .path = "snapshot save",
-    .summary = "Write the whole estate to one file",
+    .summary = "Save the whole estate to a file",
     .description =
-	"Writes the estate to a file as it is at this moment, even while other processes "
-	"change it: clusters, HSMs with their users, keys and audit logs, backups, settings "
-	"and the clock. snapshot load turns the file into an estate again, here or on another "
-	"machine.\n\n"
-	"The file contains the key of the estate, because the estate could not be opened "
-	"without it. A user who can read the file has every key and secret of all the HSMs. "
-	"Only its owner can read the file (mode 0600): keep it that way.\n\n"
-	"An existing file is kept, unless --replace is given. If saving fails, no file is "
-	"left.\n\n"
-	"The configurations of client hosts, their CA files and their logs are not in the "
-	"file. snapshot load configures a client host that has no configuration yet. To keep "
-	"the settings of this client host, copy its etc directory, too.",
+	"Saves a consistent copy of the estate to a file, even while other processes are changing "
+	"the estate. The snapshot includes clusters, HSMs, users, keys, audit logs, backups, "
+	"settings, and the clock. To restore the snapshot on this machine or another one, use "
+	"'localhsm snapshot load'.\n\n"
+	"The snapshot includes the estate's encryption key, so anyone who can read the file can "
+	"read every key and secret in the simulated HSMs. The file is created with mode 0600. "
+	"Don't make it readable by other users.\n\n"
+	"An existing file is overwritten only if you specify --replace. If the command fails, it "
+	"doesn't leave a partial file.\n\n"
+	"A snapshot doesn't include client configuration files, CA certificate files, or client "
+	"logs. When you load it on a host that has no configuration, a default configuration is "
+	"created. To preserve this host's client settings, also copy its etc directory.",
     .options = save_options,
     .n_options = ARRAY_LENGTH(save_options),
     .examples = save_examples,
@@ -176,20 +179,24 @@ const struct command command_snapshot_load = {
     .path = "snapshot load",
     .summary = "Load an estate from a snapshot file",
     .description =
-	"Reads a file that snapshot save has written, and checks all of it before anything is "
-	"changed: that it is complete and unchanged, that its key belongs to its estate, and "
-	"that every row and every key was written by an HSM. Files of older versions of "
-	"localhsm are converted; those of newer versions are refused.\n\n"
-	"An existing estate is kept, unless --replace is given. The replacement is atomic, even "
-	"if the power fails or the command is interrupted. Sessions that have the old estate open "
-	"get an error at their next command. Nothing of the old estate is left: save it first.\n\n"
-	"A shared estate is replaced in its database, for all hosts. Their invitations stay valid. "
-	"To load the file only on this host, run leave first.\n\n"
-	"The file has no client configuration. If this client host has none yet, it is configured "
-	"for the clusters of the file, as localhsm up would do it, and the answer has the path as "
-	"config. The same happens if the configured clusters have the same ids as those in the "
-	"file but different CAs, as twins do. Any other configuration is not changed; if it does "
-	"not match the clusters in the file, a warning prints the commands that update it.",
+	"Restores the estate from a file that 'localhsm snapshot save' created. Before it changes "
+	"anything, the command verifies that the file is complete and unmodified, that its "
+	"encryption key matches its data, and that every record and key passes an integrity check. "
+	"Snapshots from older versions of localhsm are converted automatically, but snapshots from "
+	"newer versions are rejected.\n\n"
+	"An existing estate is replaced only if you specify --replace. All of its contents are "
+	"then lost, so save a snapshot first if you might need them. The replacement is atomic, "
+	"even if the power fails or you interrupt the command. Sessions that are still using the "
+	"old estate get an error on their next command.\n\n"
+	"If the estate is shared, it is replaced in the database for all hosts, and existing "
+	"invitations remain valid. To load the snapshot only on this host, run 'localhsm leave' "
+	"first.\n\n"
+	"A snapshot doesn't include the client configuration. If this host has no configuration, "
+	"the command creates one for the clusters in the snapshot, and shows its path in the "
+	"'config' output field. The command also rewrites the configuration if it lists the same "
+	"cluster IDs as the snapshot but different CA certificates, which can happen with clusters "
+	"created by 'localhsm twin'. In all other cases, the configuration isn't changed. If it "
+	"doesn't match the restored clusters, a warning shows the commands that update it.",
     .options = load_options,
     .n_options = ARRAY_LENGTH(load_options),
     .examples = load_examples,

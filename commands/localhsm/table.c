@@ -22,29 +22,30 @@ static const struct command_heading headings[] = {
 };
 
 static const struct command_group groups[] = {
-    {"snapshot", "Save the estate to a file, and load it again"},
-    {"clock", "Show and set the time of the estate"},
-    {"fault", "Give HSMs faults, and clear them"},
-    {"set", "Show or change a setting of the estate"},
+    {"snapshot", "Save the estate to a file, or restore it from one"},
+    {"clock", "Show or change the simulated time"},
+    {"fault", "Inject faults into HSMs, and list or clear them"},
+    {"set", "Show or change the estate's settings"},
 };
 
 static const struct example start[] = {
-    {"Make a cluster, ready for use", "localhsm up"},
-    {"Log in to it, and make users and keys", "cloudhsm-cli interactive"},
+    {"Create a ready-to-use cluster", "localhsm up"},
+    {"Log in, and create users and keys", "cloudhsm-cli interactive"},
     {"Show clusters and HSMs", "localhsm status"},
 };
 
-static const char nothing_runs[] = "fault set --kind unreachable; it takes an HSM offline. There "
-				   "is no daemon to stop, and down deletes a cluster";
+static const char nothing_runs[] = "fault set --kind unreachable; it takes an HSM offline. "
+				   "localhsm has no daemon to stop, and 'down' deletes a cluster";
 
-static const char removes_cluster[] = "down; it deletes one cluster, with its keys";
+static const char removes_cluster[] = "down; it deletes one cluster and its keys";
 
-static const char logs[] = "audit-log, api-log; the first is of the HSMs, the second of AWS's APIs";
+static const char logs[] =
+    "audit-log, api-log; the first shows HSM events, and the second shows AWS API calls";
 
 static const char backups[] = "snapshot save, cloudhsmv2 describe-backups; the first saves the "
-			      "estate, the second lists the backups that AWS makes of clusters";
+			      "whole estate, and the second lists cluster backups";
 
-static const char one_cluster[] = "--cluster-id <CLUSTER_ID>; it takes an id or a name";
+static const char one_cluster[] = "--cluster-id <CLUSTER_ID>; it accepts a cluster ID or name";
 
 static const struct mistake mistakes[] = {
     {"log", logs},
@@ -53,7 +54,7 @@ static const struct mistake mistakes[] = {
     {"backup", backups},
     {"backups", backups},
     {"export", "snapshot save"},
-    {"import", "snapshot load, twin; twin reads the lists of a real cluster"},
+    {"import", "snapshot load, twin; 'twin' reads the inventory of a real cluster"},
     {"snapshot create", "snapshot save"},
     {"snapshot restore", "snapshot load"},
     {"fault add", "fault set"},
@@ -63,7 +64,7 @@ static const struct mistake mistakes[] = {
     {"info", "status"},
     {"inspect", "status"},
     {"clusters", "status"},
-    {"health", "doctor, check; the first examines this host, the second the clusters"},
+    {"health", "doctor, check; the first examines this host, and the second examines the clusters"},
     {"test", "run, drill"},
     {"setup", "up"},
     {"audit-log *", one_cluster},
@@ -86,7 +87,7 @@ static const struct mistake mistakes[] = {
     {"time", "clock show"},
     {"save", "snapshot save"},
     {"restore", "snapshot load, up --source-backup-id <BACKUP_ID>"},
-    {"reset", "destroy; it deletes the whole estate, with all keys"},
+    {"reset", "destroy; it deletes the whole estate, including all keys"},
     {"delete", removes_cluster},
     {"remove", removes_cluster},
     {"rm", removes_cluster},
@@ -137,7 +138,7 @@ static const struct mistake mistakes[] = {
 const struct program localhsm = {
     .name = "localhsm",
     .version = "localhsm " LOCALHSM_VERSION,
-    .about = "An AWS CloudHSM estate on this machine",
+    .about = "Simulate AWS CloudHSM locally to test applications, scripts, and migrations",
     .start = start,
     .n_start = ARRAY_LENGTH(start),
     .commands = commands,

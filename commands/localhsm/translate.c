@@ -22,19 +22,20 @@ static const struct option_spec options[] = {
     [OPT_LINE] = {.type = OPTION_LIST,
 	.metavar = "LINE",
 	.flags = OPTION_POSITIONAL | OPTION_REST | OPTION_IN_USAGE,
-	.help = "One command, as one argument or as several, or the file of a script. Without it, "
-		"or with -, a script is read from standard input"},
+	.help = "The command to translate, as one or more arguments, or the path of a script. If "
+		"you omit this argument or specify -, a script is read from standard input"},
     [OPT_USERS] = {.name = "users",
 	.type = OPTION_STRING,
 	.metavar = "NAMES",
-	.help = "The names for user ids, as listUsers shows them: 3=alice,4=bob"},
+	.help = "The usernames that correspond to the user IDs shown by listUsers, such as "
+		"3=alice,4=bob"},
     [OPT_TABLE] = {.name = "table",
-	.help = "Print all commands and their translations, in Markdown"},
+	.help = "Print a Markdown table of all commands and their translations"},
 };
 
 static const struct example examples[] = {
-    {"Translate a command of key_mgmt_util", "translate genSymKey -t 31 -s 32 -l data"},
-    {"Translate a cloudhsm_mgmt_util command that has a user id",
+    {"Translate a key_mgmt_util command", "translate genSymKey -t 31 -s 32 -l data"},
+    {"Translate a cloudhsm_mgmt_util command that refers to a user ID",
 	"translate --users 4=bob shareKey 6 4 1"},
 };
 
@@ -134,16 +135,16 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_translate = {
     .path = "translate",
-    .summary = "Translate Client SDK 3 commands for cloudhsm-cli",
+    .summary = "Translate Client SDK 3 commands to cloudhsm-cli commands",
     .description =
-	"Takes a key_mgmt_util or cloudhsm_mgmt_util command, and prints the equivalent "
-	"cloudhsm-cli command. It runs nothing, and needs no estate.\n\n"
-	"A file or standard input may hold the lines of a session, or a shell script. In a script, "
-	"calls of "
-	"singlecmd and sessions in here-documents are replaced. Variables and all other lines "
-	"stay.\n\n"
-	"Differences are reported on standard error. The exit status is 1 if you must finish the "
-	"result by hand. A command that has no equivalent stays in the script as it is.",
+	"Prints the cloudhsm-cli equivalent of a key_mgmt_util or cloudhsm_mgmt_util command. The "
+	"command isn't run, and you don't need a cluster.\n\n"
+	"You can also translate a shell script or a list of interactive commands, from a file or "
+	"standard input. In a shell script, calls that use singlecmd and sessions in "
+	"here-documents are translated. Variables and all other lines are left unchanged.\n\n"
+	"Differences in behavior between the old and new commands are reported on standard error. "
+	"The exit status is 1 if you must complete the translation by hand. A command that has no "
+	"equivalent is left unchanged in the script.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -45,94 +45,99 @@ enum option {
 
 /* Of the enumerations in estate.h, in their order; luna is no type of a cluster. */
 static const struct option_choice types[] = {
-    {.value = "hsm1.medium", .help = "The older type, FIPS 140-2 level 3"},
-    {.value = "hsm2m.medium", .help = "The current type, FIPS 140-3 level 3"},
-    {.value = "luna", .help = "Appliances of CloudHSM Classic, not a cluster"},
+    {.value = "hsm1.medium", .help = "The older HSM type (FIPS 140-2 Level 3)"},
+    {.value = "hsm2m.medium", .help = "The current HSM type (FIPS 140-3 Level 3)"},
+    {.value = "luna", .help = "CloudHSM Classic appliances instead of a cluster"},
 };
 static const struct option_choice modes[] = {
-    {.value = "FIPS", .help = "Only FIPS-validated algorithms"},
-    {.value = "NON_FIPS", .help = "All algorithms of the service; not for hsm1.medium"},
+    {.value = "FIPS", .help = "Allow only FIPS-validated algorithms"},
+    {.value = "NON_FIPS", .help = "Allow all algorithms (not available on hsm1.medium)"},
 };
 
 static const struct option_spec options[] = {
     [OPT_NAME] = {.name = "name",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.help = "Name of the cluster, which localhsm's own commands take in place of its id"},
+	.help = "A name for the cluster, which you can use instead of the cluster ID in localhsm's "
+		"own commands"},
     [OPT_HSM_TYPE] = {.name = "hsm-type",
 	CHOICES(types),
 	.default_text = "hsm2m.medium",
-	.help = "Type of the HSMs"},
+	.help = "The HSM type"},
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
 	.default_text = "FIPS, or the mode of the backup",
-	.help = "Mode of the cluster"},
+	.help = "The cluster mode"},
     [OPT_HSMS] = {.name = "hsms",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
 	.min = 1,
 	.max = CLUSTER_HSMS_MAX,
 	.default_text = DIGITS_OF(LAB_HSMS_DEFAULT),
-	.help = "Number of HSMs, spread over the availability zones"},
+	.help = "The number of HSMs, which are distributed across Availability Zones"},
     [OPT_SOURCE_BACKUP_ID] = {.name = "source-backup-id",
 	.complete = complete_backups,
 	.type = OPTION_STRING,
-	.help = "Id or ARN of a backup to create the cluster from, with its users and keys"},
+	.help = "Create the cluster from the backup with this ID or ARN, including the backup's "
+		"users and keys"},
     [OPT_REGION] = {.name = "region",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "as in AWS CLI",
-	.help = "Region of the cluster"},
+	.default_text = "the Region that the AWS CLI would use",
+	.help = "The Region in which to create the cluster"},
     [OPT_ADMIN_PASSWORD] = {.name = "admin-password",
 	.type = OPTION_SECRET,
 	.metavar = "PASSWORD",
-	.help = "Password of the first admin. The default is LOCALHSM_ADMIN_PASSWORD, or a "
-		"prompt. Not needed with a backup"},
+	.help = "The password for the first admin. If you omit this option, the command uses "
+		"LOCALHSM_ADMIN_PASSWORD or prompts you. You don't need a password to create a "
+		"cluster from a backup"},
     [OPT_CRYPTO_USER] = {.name = "crypto-user",
 	.type = OPTION_SECRET,
 	.flags = OPTION_REPEATS,
 	.metavar = "NAME:PASSWORD",
-	.help = "Create this crypto user, too. Repeat the option for more users"},
+	.help = "Also create a crypto user with this name and password. Repeat the option to "
+		"create more users"},
     [OPT_ADMINS] = {.name = "admins",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
 	.min = 1,
 	.max = 32,
-	.help = "Make this many admins with one password, and register a key for each"},
+	.help = "Create this many admins, all with the same password, and register a signing key "
+		"for each admin"},
     [OPT_QUORUM] = {.name = "quorum",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
 	.min = QUORUM_OFF,
 	.max = QUORUM_MAX,
-	.help = "Number of admins who must approve a change. Needs --admins"},
+	.help = "The number of admins who must approve a change. Requires --admins"},
     [OPT_PARTITIONS] = {.name = "partitions",
 	.type = OPTION_U64,
 	.metavar = "NUMBER",
 	.max = LUNA_PARTITIONS_MAX,
 	.default_text = "1",
-	.help = "Number of partitions on each Luna appliance"},
+	.help = "The number of partitions on each Luna appliance"},
     [OPT_PARTITION_PASSWORD] = {.name = "partition-password",
 	.type = OPTION_SECRET,
 	.metavar = "PASSWORD",
-	.default_text = "the admin's",
-	.help = "PIN of the Luna partitions"},
+	.default_text = "the admin password",
+	.help = "The password (PIN) for the Luna partitions"},
     [OPT_DOMAIN] = {.name = "domain",
 	.type = OPTION_SECRET,
 	.default_text = UP_LUNA_DOMAIN,
-	.help = "Cloning domain of the Luna partitions"},
+	.help = "The cloning domain for the Luna partitions"},
 };
 
 static const struct example examples[] = {
-    {"Make an hsm2m.medium cluster of two HSMs in FIPS mode", "up --admin-password Passw0rd!"},
-    {"Make a cluster that has a name", "up --admin-password Passw0rd! --name staging"},
-    {"Make a cluster with a crypto user",
+    {"Create a FIPS-mode cluster with two hsm2m.medium HSMs", "up --admin-password Passw0rd!"},
+    {"Create a cluster named staging", "up --admin-password Passw0rd! --name staging"},
+    {"Create a cluster with a crypto user",
 	"up --admin-password Passw0rd! --crypto-user alice:Passw0rd!"},
-    {"Make a cluster where two of three admins must approve changes",
+    {"Create a cluster in which two of three admins must approve changes",
 	"up --admin-password Passw0rd! --admins 3 --quorum 2"},
-    {"Make an hsm1.medium cluster, to rehearse migrating from it",
+    {"Create an hsm1.medium cluster to use as the source of a practice migration",
 	"up --hsm-type hsm1.medium --admin-password Passw0rd!"},
-    {"Make a clone of a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
-    {"Make a Luna appliance with one partition", "up --hsm-type luna --admin-password Passw0rd!"},
+    {"Clone a cluster from one of its backups", "up --source-backup-id <BACKUP_ID>"},
+    {"Create a Luna appliance with one partition", "up --hsm-type luna --admin-password Passw0rd!"},
 };
 
 /* Either a cluster and its configuration, or appliances. */
@@ -308,29 +313,35 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_up = {
     .path = "up",
-    .summary = "Make a cluster that is ready for use",
+    .summary = "Create a cluster that is ready to use",
     .description =
-	"Creates a cluster and its HSMs, makes a CA and signs the cluster's certificate with it, "
-	"initializes the cluster, activates it with the password of its first admin, who is named "
-	"admin, and adds it to the configuration of the client host. After that, cloudhsm-cli can "
-	"use the cluster. The estate is created if it does not exist. If a step fails, or the "
-	"command is interrupted, there is no cluster, and the configuration stays as it is.\n\n"
-	"--crypto-user has the form of CLOUDHSM_PIN. The admin creates these users in the same "
-	"step. It cannot be used with a backup or with Luna appliances.\n\n"
-	"--admins makes admin, admin2 and so on. --quorum sets the values of all services. The "
-	"admins' keys, with which localhsm approve signs, are <cluster id>/<username>.pem in the "
-	"directory user-keys of the answer. They are not encrypted, and are in no snapshot or "
-	"shared estate. down and destroy keep them for clusters from backups and snapshots.\n\n"
-	"If the configuration has several clusters, cloudhsm-cli commands need the option "
-	"--cluster-id: a warning on standard error lists the ids.\n\n"
-	"A cluster that is made from a backup is not initialized or activated: it has the users, "
-	"the keys and the CA of the cluster that was backed up.\n\n"
-	"Each cluster has its own CA file in the etc directory of the client host. The private "
-	"key of the CA is not kept. If you need one, make the cluster with cloudhsmv2 and openssl "
-	"instead.\n\n"
-	"With --hsm-type luna it makes appliances of CloudHSM Classic: one by default, in NON_FIPS "
-	"mode. Each is initialized with the admin's password, and has partitions named partition1, "
-	"partition2 and so on, which ckdemo and cmu see as slots.",
+	"Creates a simulated cluster that you can use immediately with cloudhsm-cli. The command "
+	"creates the cluster and its HSMs, generates a certificate authority (CA), and signs the "
+	"cluster certificate. It then initializes the cluster, activates it with a first admin "
+	"named 'admin', and adds it to the client configuration. If you don't have an estate (a "
+	"simulated AWS account) yet, the command creates one. If a step fails or you interrupt the "
+	"command, no cluster is created and the configuration is unchanged.\n\n"
+	"To create crypto users at the same time, use --crypto-user. Its value has the same format "
+	"as the CLOUDHSM_PIN environment variable. You can't use this option with a backup or with "
+	"Luna appliances.\n\n"
+	"The --admins option creates admins named admin, admin2, and so on. The --quorum option "
+	"sets the same quorum value for all quorum services. The admins' signing keys are saved as "
+	"CLUSTER_ID/USERNAME.pem in the directory shown in the 'user-keys' output field, where "
+	"'localhsm approve' finds them. These key files aren't encrypted, and they aren't included "
+	"in snapshots or shared estates. 'localhsm down' and 'localhsm destroy' keep the files, "
+	"because you need them for a cluster that you restore from a backup or snapshot.\n\n"
+	"If the configuration contains more than one cluster, you must pass --cluster-id to "
+	"cloudhsm-cli commands. In that case, this command prints a warning that lists the cluster "
+	"IDs.\n\n"
+	"A cluster that you create from a backup doesn't need to be initialized or activated, "
+	"because it has the same users, keys, and CA as the original cluster.\n\n"
+	"Each cluster's CA certificate is saved in the etc directory of the client host. The CA's "
+	"private key is discarded. If you need that key, create the cluster with 'localhsm "
+	"cloudhsmv2' and openssl instead.\n\n"
+	"With --hsm-type luna, the command creates CloudHSM Classic appliances instead of a "
+	"cluster. By default, it creates one appliance in NON_FIPS mode. Each appliance is "
+	"initialized with the admin password. Its partitions are named partition1, partition2, and "
+	"so on, and appear as slots in the ckdemo and cmu tools.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

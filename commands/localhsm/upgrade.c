@@ -55,16 +55,18 @@ static int run(struct command_context *context, const struct args *args UNUSED, 
 
 const struct command command_upgrade = {
     .path = "upgrade",
-    .summary = "Bring a shared estate to the schema of this version",
-    .description =
-	"All hosts of a shared estate need a version of localhsm with the estate's schema. No "
-	"other command changes that schema, so one host that installs a new version does not lock "
-	"out the others. Run upgrade once, on any host that has the new version. Hosts with an "
-	"older schema get an error from then on.\n\n"
-	"The upgrade is atomic, and other hosts wait for it. There is no "
-	"downgrade: save a snapshot with the old version first. It also repairs the owners and "
-	"the replica identities of the tables.\n\n"
-	"A local estate needs no such step. It is upgraded whenever a newer version opens it.",
+    .summary = "Upgrade a shared estate's database schema to this version",
+    .description = "Upgrades the database schema of a shared estate to the schema that this "
+		   "version of localhsm uses. Every host must run a version of localhsm that uses "
+		   "the same schema as the estate. No other command changes the schema, so "
+		   "installing a new version on one host doesn't lock out the other hosts. Run "
+		   "this command once, on any host that has the new version. Afterward, hosts "
+		   "whose version uses an older schema get an error until you update them.\n\n"
+		   "The upgrade is atomic, and other hosts wait until it finishes. You can't undo "
+		   "it, so first save a snapshot with the old version. The command also repairs "
+		   "the ownership and replica identity settings of the PostgreSQL tables.\n\n"
+		   "You don't need this command for a local estate, which is upgraded "
+		   "automatically when a newer version opens it.",
     .examples = examples,
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,

@@ -29,10 +29,10 @@ ROLES = {
     "the user admin": tables.BY_ADMIN,
     "crypto user": tables.BY_CRYPTO_USER,
     "owner": tables.BY_CRYPTO_USER,
-    "sharee": tables.BY_CRYPTO_USER,
+    "shared user": tables.BY_CRYPTO_USER,
     "reader of a public key": tables.BY_CRYPTO_USER,
-    "stranger": tables.BY_CRYPTO_USER,
-    "the user themself": tables.BY_ADMIN | tables.BY_CRYPTO_USER,
+    "other crypto user": tables.BY_CRYPTO_USER,
+    "the affected user": tables.BY_ADMIN | tables.BY_CRYPTO_USER,
     "nobody": 0,
     "unactivated admin": 0,
 }
@@ -102,7 +102,7 @@ ELSEWHERE = ("logout", "user change-quorum token-sign register", "user replicate
 # How each caller can be had: alice owns the keys, "lent" is shared with bob, bob is a stranger to the others.
 HSM_CALLERS = {"nobody": NOBODY, "admin": OFFICER, "the user admin": ADMIN, "crypto user": ALICE}
 KEY_CALLERS = {"nobody": NOBODY, "admin": OFFICER, "the user admin": ADMIN,
-               "owner": (ALICE, "lent"), "sharee": (BOB, "lent"), "stranger": (BOB, "own"),
+               "owner": (ALICE, "lent"), "shared user": (BOB, "lent"), "other crypto user": (BOB, "own"),
                "reader of a public key": (BOB, "public")}
 SIGN = "--hash-function sha256 --data AA=="
 # A command for each rule about keys: {key} is a filter of the caller's key. Its answer need not be good: a refusal by

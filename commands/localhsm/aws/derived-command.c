@@ -17,10 +17,10 @@
 
 static const struct option_spec paging_options[] = {AUTOMATIC_PAGING_OPTIONS};
 static const struct option_spec one_page_options[] = {
-    PAGING_NUMBER_OPTION(
-	"max-results", "Number of items in one page of results. Only that page is shown"),
-    PAGING_TOKEN_OPTION(
-	"next-token", "The NextToken of an earlier page. Only the page after it is shown"),
+    PAGING_NUMBER_OPTION("max-results",
+	"The maximum number of items in a page of results. Only one page is printed"),
+    PAGING_TOKEN_OPTION("next-token",
+	"The NextToken value from a previous response. Only the next page is printed"),
 };
 static const struct option_spec global_options[] = {AWS_GLOBAL_OPTIONS};
 static const struct option_choice binary_formats[] = {
@@ -29,8 +29,8 @@ static const struct option_spec binary_format = {
     .name = "cli-binary-format",
     CHOICES(binary_formats),
     .flags = OPTION_ANYWHERE,
-    .help = "Format of binary values that do not come from fileb://",
-    .default_text = "the profile's cli_binary_format, base64",
+    .help = "The format of binary input values, except those that are read with fileb://",
+    .default_text = "the profile's cli_binary_format, or base64",
 };
 
 struct option_texts {
@@ -82,7 +82,7 @@ struct form {
 static struct form form_of(const struct api_shape *shape, bool is_negation)
 {
 	if (shape->flags & API_BLOB)
-		return (struct form){"BLOB", "bytes in base64, or fileb:// and the path of a file"};
+		return (struct form){"BLOB", "base64 data, or fileb://PATH for a binary file"};
 	if (shape->flags & API_TIME)
 		return (struct form){
 		    "TIME", "a time such as 2030-01-31T12:00:00Z, or seconds since 1970"};

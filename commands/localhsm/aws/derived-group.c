@@ -12,7 +12,7 @@
 
 static const struct command_group cloudhsmv2 = {
     .path = "cloudhsmv2",
-    .summary = "Run operations of the AWS CloudHSM control plane, as AWS CLI does",
+    .summary = "Call the AWS CloudHSM API, using AWS CLI syntax",
 };
 
 static const struct member_completion cloudhsmv2_completions[] = {
@@ -29,55 +29,61 @@ static const struct member_completion cloudhsmv2_completions[] = {
 
 static const struct command_group kms = {
     .path = "kms",
-    .summary = "Run operations of AWS KMS, as AWS CLI does",
+    .summary = "Call the AWS KMS API, using AWS CLI syntax",
     .description =
-	"Runs an operation of AWS KMS on the keys of the estate, with the options, answers and "
-	"exit statuses of AWS CLI v2. It needs no server, and shares its keys with localhsm serve. "
-	"The section AWS CLI of localhsm(1) describes shorthand, --query and --output. Give --help "
-	"after an operation to see the values of its options.\n\n"
-	"A BLOB is base64, or file:// and the path of a file of base64, or fileb:// and the path "
-	"of a file of bytes. With --cli-binary-format raw-in-base64-out, the first two are the "
-	"bytes themselves. Answers always have base64.\n\n"
-	"A TIME is ISO 8601, RFC 822, or seconds since 1970. A time without a zone is in UTC, as "
-	"are the times of answers.\n\n"
-	"All pages of a list are fetched, unless --no-paginate, --limit or --marker asks for "
-	"one.\n\n"
-	"The journal keeps no plaintexts, messages or passwords, and no answers of cryptographic "
-	"operations.",
+	"Runs an AWS KMS operation on the keys in the estate, with the same options, output, and "
+	"exit statuses as AWS CLI version 2. The command doesn't need a server, but it uses the "
+	"same keys as 'localhsm serve'. For the shorthand syntax, --query, and --output, see the "
+	"AWS CLI section of localhsm(1). To see the values that an operation's options accept, add "
+	"--help after the operation name.\n\n"
+	"Specify a BLOB value as base64 text, as file://PATH for a file that contains base64 text, "
+	"or as fileb://PATH for a binary file. With --cli-binary-format raw-in-base64-out, the "
+	"first two forms are treated as raw bytes instead of base64. Binary values in the output "
+	"are always base64-encoded.\n\n"
+	"Specify a TIME value in ISO 8601 or RFC 822 format, or as seconds since the Unix epoch. A "
+	"time without a time zone is interpreted as UTC. Times in the output are also in UTC.\n\n"
+	"List operations return all pages of results, unless you request a single page with "
+	"--no-paginate, --limit, or --marker.\n\n"
+	"The command history (the journal) doesn't record plaintexts, messages, passwords, or the "
+	"results of cryptographic operations.",
 };
 
 static const struct command_group cloudhsm = {
     .path = "cloudhsm",
-    .summary = "Run operations of AWS CloudHSM Classic, as AWS CLI does",
-    .description =
-	"Runs an operation of AWS CloudHSM Classic on the Luna appliances of the estate, with the "
-	"options, answers and exit statuses of AWS CLI v2. For clusters, use localhsm cloudhsmv2. "
-	"The section AWS CLI of localhsm(1) describes shorthand, --query and --output.\n\n"
-	"With realistic lag, an HSM is PENDING or UPDATING for 15 minutes, and TERMINATING for 2. "
-	"It is DEGRADED while its appliance does not answer, and so are its HA partition groups. "
-	"modify-hsm and delete-hsm need an HSM that is RUNNING, and delete-hsm one that is "
-	"zeroized.\n\n"
-	"Every subnet id of eight digits exists. Its last digit decides the zone: subnet-0000001b "
-	"is in zone b. Roles, SSH keys and syslog servers are checked for valid syntax and not "
-	"used. There is no HSM quota.\n\n"
-	"CAVEATS in localhsm(1) lists the guesses about this service.",
+    .summary = "Call the AWS CloudHSM Classic API, using AWS CLI syntax",
+    .description = "Runs an AWS CloudHSM Classic operation on the Luna appliances in the estate, "
+		   "with the same options, output, and exit statuses as AWS CLI version 2. To "
+		   "manage clusters, use 'localhsm cloudhsmv2' instead. For the shorthand syntax, "
+		   "--query, and --output, see the AWS CLI section of localhsm(1).\n\n"
+		   "After you run 'localhsm set lag realistic', the PENDING and UPDATING states "
+		   "last 15 minutes, and the TERMINATING state lasts 2 minutes. While an appliance "
+		   "isn't responding, its HSM and its high-availability partition groups are in "
+		   "the DEGRADED state. The modify-hsm and delete-hsm operations require an HSM in "
+		   "the RUNNING state, and delete-hsm also requires that the HSM be zeroized.\n\n"
+		   "You can use any subnet ID that has eight digits. The last digit determines the "
+		   "Availability Zone, so subnet-0000001b is in zone b. IAM roles, SSH keys, and "
+		   "syslog servers are checked for valid syntax, but aren't used. There is no "
+		   "quota on the number of HSMs.\n\n"
+		   "For localhsm's unconfirmed assumptions about this service, see the CAVEATS "
+		   "section of localhsm(1).",
 };
 
 /* The first has a man page for each command, and is always derived. */
 #define SERVICES_WITH_PAGES 1
 static const struct derived_service services[] = {
     {&api_cloudhsmv2, &cloudhsmv2,
-	.region_help = "Region of the service: each has its own clusters, backups, VPC and quotas",
+	.region_help =
+	    "The Region to use. Each Region has its own clusters, backups, VPC, and quotas",
 	.completions = cloudhsmv2_completions, .creates_estate = "CreateCluster",
 	.declares_answers = true, .hides_binary_format = true, .groups_paging = true},
     {&api_kms, &kms,
-	"The options are the parameters of this operation in the AWS KMS API Reference. See also "
-	"localhsm-kms(1).",
-	"Region of the service: each has its own keys"},
+	"The options correspond to this operation's parameters in the AWS KMS API Reference. See "
+	"also localhsm-kms(1).",
+	"The Region to use. Each Region has its own keys"},
     {&api_cloudhsm, &cloudhsm,
-	"The options are the parameters of this operation in the AWS CloudHSM Classic API "
+	"The options correspond to this operation's parameters in the AWS CloudHSM Classic API "
 	"Reference. See also localhsm-cloudhsm(1).",
-	"Region of the service: each has its own HSMs"},
+	"The Region to use. Each Region has its own HSMs"},
 };
 
 static bool begins_command(const struct program *program, const char *word)

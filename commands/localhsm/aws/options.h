@@ -10,35 +10,38 @@
 	{                                                                                          \
 		.name = "region", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                 \
 		.complete = complete_regions,                                                      \
-		.default_text = "AWS_REGION, AWS_DEFAULT_REGION, the profile's, us-east-1",        \
+		.default_text =                                                                    \
+		    "AWS_REGION, AWS_DEFAULT_REGION, the profile's Region, or us-east-1",          \
 	}
 #define PROFILE_OPTION                                                                             \
 	{                                                                                          \
 		.name = "profile", .type = OPTION_STRING, .flags = OPTION_ANYWHERE,                \
-		.help = "Profile of AWS CLI's configuration that sets region and output. "         \
-			"Credentials are ignored: an estate is one account",                       \
+		.help = "The AWS CLI profile that supplies the default Region and output format. " \
+			"The profile's credentials are ignored, because localhsm simulates a "     \
+			"single account",                                                          \
 	}
 #define ENDPOINT_OPTION                                                                            \
 	{                                                                                          \
 		.name = "endpoint-url", .type = OPTION_STRING, .metavar = "URL",                   \
 		.flags = OPTION_ANYWHERE,                                                          \
-		.help =                                                                            \
-		    "Address of the service. Accepted and not used: the call goes to the estate",  \
+		.help = "Accepted for compatibility with the AWS CLI, but ignored. The call "      \
+			"always goes to the simulator",                                            \
 	}
 #define INPUT_OPTION                                                                               \
 	{                                                                                          \
 		.name = "cli-input-json", .type = OPTION_STRING, .metavar = "JSON",                \
 		.flags = OPTION_SUFFICES,                                                          \
-		.help = "Parameters as JSON with their API names, or file:// and the path of "     \
-			"such a file. Options override these parameters",                          \
+		.help =                                                                            \
+		    "The parameters as a JSON object that uses their API names, or file://PATH "   \
+		    "to read the object from a file. Other options override these parameters",     \
 	}
 #define SKELETON_OPTION                                                                            \
 	{                                                                                          \
 		.name = "generate-cli-skeleton", .type = OPTION_ENUM, .choices = aws_skeletons,    \
 		.n_choices = AWS_SKELETONS, .later_choices = aws_later_skeletons,                  \
 		.flags = OPTION_SUFFICES | OPTION_BARE,                                            \
-		.help = "Print a template for --cli-input-json, or a sample answer, instead of "   \
-			"making the call",                                                         \
+		.help = "Instead of making the call, print a template for --cli-input-json or a "  \
+			"sample response",                                                         \
 	}
 
 /* For the end of a command's table. */
@@ -59,7 +62,8 @@
 /* What says how the service is reached, or what is shown of it. */
 #define AWS_IDLE_OPTION(option_name, option_type)                                                  \
 	{                                                                                          \
-		.name = (option_name), .type = (option_type), .help = "Accepted and not used",     \
+		.name = (option_name), .type = (option_type),                                      \
+		.help = "Accepted for compatibility with the AWS CLI, but ignored",                \
 		.flags = OPTION_ANYWHERE | OPTION_HIDDEN,                                          \
 	}
 #define AWS_LATER_OPTION(option_name, option_type, text)                                           \
@@ -79,11 +83,12 @@
 		.name = (option_name), .type = OPTION_STRING, .help = (text),                      \
 	}
 #define AUTOMATIC_PAGING_OPTIONS                                                                   \
-	PAGING_NUMBER_OPTION("max-items",                                                          \
-	    "Maximum number of items to show. If there are more, NextToken is shown too"),         \
-	    PAGING_NUMBER_OPTION(                                                                  \
-		"page-size", "Number of items to request in each call. All items are shown"),      \
-	    PAGING_TOKEN_OPTION(                                                                   \
-		"starting-token", "Where to continue: the NextToken of an earlier answer")
+	PAGING_NUMBER_OPTION("max-items", "The maximum number of items to print. If more items "   \
+					  "are available, the output includes a NextToken value"), \
+	    PAGING_NUMBER_OPTION("page-size",                                                      \
+		"The number of items to request in each API call. This option "                    \
+		"doesn't limit the total number of items printed"),                                \
+	    PAGING_TOKEN_OPTION("starting-token", "The NextToken value from a previous response, " \
+						  "to continue where that response ended")
 
 #endif

@@ -14,10 +14,10 @@ enum option { OPT_GROUP, OPT_OWNER };
 static const struct option_spec options[] = {
     [OPT_GROUP] = {.name = "group",
 	.type = OPTION_STRING,
-	.help = "Name or number of the group whose members may use the estate"},
+	.help = "The name or numeric ID of the group whose members can use the estate"},
     [OPT_OWNER] = {.name = "owner-only",
 	.type = OPTION_FLAG,
-	.help = "Let only the owner use the estate, which is the default"},
+	.help = "Allow only the owner to use the estate (the default)"},
 };
 
 static const struct example examples[] = {
@@ -71,18 +71,19 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_set_access = {
     .path = "set access",
-    .summary = "Choose who on this machine may use the estate",
+    .summary = "Choose which users on this machine can use the estate",
     .description =
-	"An estate belongs to the user who made it, and no other user can read its files. For "
-	"applications that run as another user, such as web servers, open it to a group that both "
-	"users belong to. Members of the group can do everything that the owner can: read and "
-	"change the whole estate. As with chgrp, the group can be a number that has no name, "
-	"as is usual in containers.\n\n"
-	"Members must set LOCALHSM_HOME, and need search permission (x) on every directory above "
-	"the estate. To write to it yourself, you must also be a member.\n\n"
+	"By default, only the user who created an estate can read its files. If an application, "
+	"such as a web server, runs as a different user, grant access to a group that both users "
+	"belong to. Members of that group can read and change everything in the estate. As with "
+	"chgrp, you can specify a numeric group ID that has no name, which is common in "
+	"containers.\n\n"
+	"Group members must set LOCALHSM_HOME, and they need search (x) permission on every parent "
+	"directory of the estate. You must also be a member of the group to continue writing to "
+	"the estate yourself.\n\n"
 	"If the command fails, nothing is changed. If it is killed, the owner can still use the "
-	"estate: run it again.\n\n"
-	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION,
+	"estate, and should run the command again.\n\n"
+	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -12,11 +12,11 @@ enum option { OPT_ID };
 static const struct option_spec options[] = {
     [OPT_ID] = {.name = "id",
 	.type = OPTION_STRING,
-	.help = "The account id: 12 digits. A new estate has " ESTATE_ACCOUNT},
+	.help = "The 12-digit AWS account ID. A new estate uses " ESTATE_ACCOUNT},
 };
 
 static const struct example examples[] = {
-    {"Use the account id that a project's fixtures have", "set account-id --id 123456789012"},
+    {"Use the same account ID as your test fixtures", "set account-id --id 123456789012"},
 };
 
 static const struct reply_node members[] = {{.name = "account-id", .type = REPLY_STRING}};
@@ -44,13 +44,15 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_set_account_id = {
     .path = "set account-id",
-    .summary = "Set the id of the AWS account that owns the estate",
+    .summary = "Set the ID of the simulated AWS account",
     .description =
-	"The id appears in ARNs, default key policies, the record of calls and the answer of "
-	"GetCallerIdentity. An ARN with another account is refused.\n\n"
-	"If the estate already has KMS keys, backups or resources of CloudHSM Classic, ARNs with "
-	"the previous id keep resolving. Resources of CloudHSM Classic keep their ARNs.\n\n"
-	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION,
+	"Sets the account ID that appears in ARNs, default key policies, the API log, and "
+	"GetCallerIdentity responses. Requests that use an ARN from a different account are "
+	"rejected.\n\n"
+	"If the estate already contains KMS keys, backups, or CloudHSM Classic resources, ARNs "
+	"with the previous account ID continue to work. Existing CloudHSM Classic resources keep "
+	"their ARNs.\n\n"
+	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

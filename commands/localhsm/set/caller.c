@@ -13,13 +13,15 @@ enum option { OPT_ARN };
 static const struct option_spec options[] = {
     [OPT_ARN] = {.name = "arn",
 	.type = OPTION_STRING,
-	.help = "The ARN of a user, a role, a role's session or the account's root. A new estate "
-		"has " IDENTITY_DEFAULT},
+	.help = "The ARN of an IAM user, a role, a role session, or the account root user. A new "
+		"estate uses " IDENTITY_DEFAULT},
 };
 
 static const struct example examples[] = {
-    {"Call as the role that deploys", "set caller --arn arn:aws:iam::111122223333:role/deploy"},
-    {"Call as the user of moto", "set caller --arn arn:aws:sts::111122223333:user/moto"},
+    {"Make API calls as a deployment role",
+	"set caller --arn arn:aws:iam::111122223333:role/deploy"},
+    {"Make API calls as moto's default user",
+	"set caller --arn arn:aws:sts::111122223333:user/moto"},
 };
 
 static const struct reply_node members[] = {{.name = "caller", .type = REPLY_STRING}};
@@ -50,15 +52,15 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_set_caller = {
     .path = "set caller",
-    .summary = "Set the IAM user or role that makes the calls",
+    .summary = "Set the IAM user or role that API calls are attributed to",
     .description =
-	"GetCallerIdentity and the record of calls show the caller, whatever credentials a client "
-	"has. In strict mode, KMS refuses a key policy that would lock the caller out. Policies "
-	"are not enforced.\n\n"
-	"A role calls in a session named localhsm, unless the ARN is that of a session. The caller "
-	"belongs to the estate's account, also after 'localhsm set account-id', and to the "
-	"partition of each call.\n\n"
-	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION,
+	"Sets the identity that appears in GetCallerIdentity responses and in the API log, "
+	"regardless of the credentials that a client uses. In strict mode, KMS rejects a key "
+	"policy that would lock out this identity. Policies aren't otherwise enforced.\n\n"
+	"If you specify a role instead of a role session, the session is named 'localhsm'. The "
+	"identity always uses the estate's current account ID, even if you change it with "
+	"'localhsm set account-id'. Its AWS partition matches the Region of each call.\n\n"
+	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -17,7 +17,7 @@ static const struct example on_examples[] = {
 };
 
 static const struct example off_examples[] = {
-    {"End the journal after the rehearsal", "set journal off"},
+    {"Stop recording after the rehearsal", "set journal off"},
 };
 
 static int show(int rc, const char *state, struct reply *reply)
@@ -50,12 +50,14 @@ const struct command command_set_journal_on = {
     .path = "set journal on",
     .summary = "Record commands and the changes that they make",
     .description =
-	"From now on, the estate records each command of every program, and each call of the "
-	"endpoint: its arguments without secrets, its answer, what it changed, and the guesses "
-	"that it relied on. report shows it. twin turns the journal on automatically.\n\n"
-	"If the journal is already on, it continues. If it was turned off, a new one replaces "
-	"it.\n\n"
-	"The estate is created if it does not exist.",
+	"Starts recording a command history, called the journal. The journal includes the commands "
+	"of every localhsm program and the API calls that 'localhsm serve' receives. Each entry "
+	"contains the arguments (without secrets), the output, the resulting changes, and any "
+	"unconfirmed assumptions about AWS that affected the result. To see a summary, run "
+	"'localhsm report'. The 'localhsm twin' command turns on the journal automatically.\n\n"
+	"If the journal is already on, recording continues. Otherwise, a new journal replaces any "
+	"previous one.\n\n"
+	"The estate is created if it doesn't exist.",
     .examples = on_examples,
     .n_examples = ARRAY_LENGTH(on_examples),
     .reply = &answer,
@@ -66,10 +68,10 @@ const struct command command_set_journal_on = {
 
 const struct command command_set_journal_off = {
     .path = "set journal off",
-    .summary = "Stop recording commands, which is the default",
-    .description =
-	"Ends the journal. report still shows it, until set journal on begins another.\n\n"
-	"The estate is created if it does not exist.",
+    .summary = "Stop recording commands (the default)",
+    .description = "Stops recording commands in the journal. You can still view the journal with "
+		   "'localhsm report' until you start a new one with 'localhsm set journal on'.\n\n"
+		   "The estate is created if it doesn't exist.",
     .examples = off_examples,
     .n_examples = ARRAY_LENGTH(off_examples),
     .reply = &answer,

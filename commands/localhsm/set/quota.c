@@ -28,11 +28,12 @@ enum option { OPT_NUMBER };
 	}
 
 static const struct option_spec clusters_options[] =
-    NUMBER_OPTION(1000, "Clusters per region. A new estate allows 4");
+    NUMBER_OPTION(1000, "The maximum number of clusters in each Region. A new estate allows 4");
 static const struct option_spec hsms_options[] =
-    NUMBER_OPTION(1000, "HSMs per region. A new estate allows 6");
-static const struct option_spec per_cluster_options[] = NUMBER_OPTION(CLUSTER_HSMS_MAX,
-    "HSMs per cluster. A new estate allows " DIGITS_OF(CLUSTER_HSMS_MAX) ", which is the maximum");
+    NUMBER_OPTION(1000, "The maximum number of HSMs in each Region. A new estate allows 6");
+static const struct option_spec per_cluster_options[] = NUMBER_OPTION(
+    CLUSTER_HSMS_MAX, "The maximum number of HSMs in each cluster. A new estate allows " DIGITS_OF(
+			  CLUSTER_HSMS_MAX) ", which is the highest possible value");
 
 static const struct example clusters_examples[] = {
     {"Allow ten clusters", "set quota-clusters --number 10"},
@@ -41,7 +42,7 @@ static const struct example hsms_examples[] = {
     {"Allow twelve HSMs", "set quota-hsms --number 12"},
 };
 static const struct example per_cluster_examples[] = {
-    {"Rehearse a cluster that is full with three HSMs", "set quota-hsms-per-cluster --number 3"},
+    {"Limit each cluster to three HSMs", "set quota-hsms-per-cluster --number 3"},
 };
 
 static const struct reply_node members[] = {
@@ -79,14 +80,15 @@ static int run(struct command_context *context, const struct args *args, struct 
 }
 
 #define QUOTA_DESCRIPTION                                                                          \
-	"Existing resources are kept, even above the quota. Once the quota is reached, creating "  \
-	"another fails with CloudHsmResourceLimitExceededException. On the real service, you "     \
-	"ask AWS to raise a quota.\n\n"                                                            \
-	"A change creates the estate if it does not exist. " SHOW_DESCRIPTION
+	"Changes the simulated service quota. When the quota is reached, requests to create "      \
+	"another resource fail with CloudHsmResourceLimitExceededException. Lowering a quota "     \
+	"doesn't delete existing resources. In a real account, you would request a quota "         \
+	"increase from AWS.\n\nChanging this setting creates the estate if it doesn't "            \
+	"exist. " SHOW_DESCRIPTION
 
 const struct command command_set_quota_clusters = {
     .path = "set quota-clusters",
-    .summary = "Set how many clusters the account may have in a region",
+    .summary = "Set the quota for clusters in each Region",
     .description = QUOTA_DESCRIPTION,
     .options = clusters_options,
     .n_options = ARRAY_LENGTH(clusters_options),
@@ -100,7 +102,7 @@ const struct command command_set_quota_clusters = {
 
 const struct command command_set_quota_hsms = {
     .path = "set quota-hsms",
-    .summary = "Set how many HSMs the account may have in a region",
+    .summary = "Set the quota for HSMs in each Region",
     .description = QUOTA_DESCRIPTION,
     .options = hsms_options,
     .n_options = ARRAY_LENGTH(hsms_options),
@@ -114,7 +116,7 @@ const struct command command_set_quota_hsms = {
 
 const struct command command_set_quota_hsms_per_cluster = {
     .path = "set quota-hsms-per-cluster",
-    .summary = "Set how many HSMs a cluster may have",
+    .summary = "Set the quota for HSMs in each cluster",
     .description = QUOTA_DESCRIPTION,
     .options = per_cluster_options,
     .n_options = ARRAY_LENGTH(per_cluster_options),

@@ -55,12 +55,12 @@ static int run(struct command_context *context, const struct args *args, struct 
 const struct command command_set_journal =
     SHOW_COMMAND("journal", "Turn the command journal on or off");
 const struct command command_set_lag =
-    SHOW_COMMAND("lag", "Choose how long the control plane takes");
+    SHOW_COMMAND("lag", "Choose how long control plane operations take");
 const struct command command_set_logs =
-    SHOW_COMMAND("logs", "Choose whether to log what changes nothing");
+    SHOW_COMMAND("logs", "Choose whether to log session keys and read-only API calls");
 const struct command command_set_password_cost =
-    SHOW_COMMAND("password-cost", "Choose how long it takes to check a password");
+    SHOW_COMMAND("password-cost", "Choose between fast and standard password hashing");
 const struct command command_set_sdk3_dialect =
-    SHOW_COMMAND("sdk3-dialect", "Choose which builds of the tools of Client SDK 3 are imitated");
+    SHOW_COMMAND("sdk3-dialect", "Choose which version of the Client SDK 3 tools to imitate");
 const struct command command_set_strict =
-    SHOW_COMMAND("strict", "Choose whether to refuse what only localhsm accepts");
+    SHOW_COMMAND("strict", "Choose whether to reject requests that might fail on AWS");

@@ -5,8 +5,8 @@
 #include "cli/command.h"
 
 #define SHOW_DESCRIPTION                                                                           \
-	"Without a value, the setting is shown and nothing changes. If there is no estate, that "  \
-	"is the value of a new one."
+	"If you don't specify a value, the command prints the current setting. If the estate "     \
+	"doesn't exist yet, it prints the default."
 
 /* Opens the estate. If there is none, that of the host stays NULL. */
 MUST_CHECK int setting_open_estate(struct command_context *context, struct error *err);

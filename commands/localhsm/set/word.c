@@ -44,31 +44,32 @@ static const struct example realistic_examples[] = {
 
 const struct command command_set_lag_none = {
     .path = "set lag none",
-    .summary = "Let the control plane finish at once, which is the default",
-    .description =
-	"From now on, the control plane finishes each operation at once. Operations that are "
-	"already in progress keep their delay; use clock advance to finish them.\n\n"
-	"The estate is created if it does not exist.",
+    .summary = "Complete control plane operations immediately (the default)",
+    .description = "Makes control plane operations, such as creating an HSM, complete immediately. "
+		   "Operations that are already in progress keep their delays. To finish them, use "
+		   "'localhsm clock advance'.\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("lag", "none", none_examples, lag_answer),
 };
 
 const struct command command_set_lag_realistic = {
     .path = "set lag realistic",
-    .summary = "Let the control plane take as long as on the real service",
+    .summary = "Make control plane operations take as long as they do on AWS",
     .description =
-	"From now on, states such as CREATE_IN_PROGRESS last as long as on the real service. "
-	"Delays follow the estate's clock, so clock advance skips them.\n\n"
-	"- Creating a cluster: 30 seconds; initializing it: 180; activating it: 80; deleting it: "
-	"60\n"
-	"- Creating an HSM: 313 seconds, with a snapshot of another HSM after 49; deleting it: "
-	"120\n"
-	"- A backup: 60 seconds\n"
-	"- A migration in place: 30 minutes for each HSM\n"
-	"- Replicating a KMS key, or changing its primary region: 10 seconds\n\n"
-	"Clients wait, too: if a key is on too few HSMs for an operation, they try again for 87 "
-	"seconds before the operation fails. Each HSM serves 10 reads and 1 write of stored "
-	"certificates a second. up and apply always finish at once.\n\n"
-	"The estate is created if it does not exist.",
+	"Makes states such as CREATE_IN_PROGRESS last as long as they do on AWS. The delays are "
+	"measured on the estate's clock, so you can skip them with 'localhsm clock advance'.\n\n"
+	"- Creating a cluster takes 30 seconds, initializing it takes 180 seconds, activating it "
+	"takes 80 seconds, and deleting it takes 60 seconds.\n"
+	"- Creating an HSM takes 313 seconds, and the contents of an existing HSM are copied after "
+	"49 seconds. Deleting an HSM takes 120 seconds.\n"
+	"- Creating a backup takes 60 seconds.\n"
+	"- Changing a cluster's HSM type takes 30 minutes for each HSM.\n"
+	"- Replicating a KMS key or changing its primary Region takes 10 seconds.\n\n"
+	"This setting also affects clients. If a key exists on too few HSMs for an operation, the "
+	"client retries for 87 seconds before the operation fails. For stored certificates, each "
+	"HSM allows 10 reads and 1 write per second. The 'localhsm up' and 'localhsm apply' "
+	"commands are never delayed.\n\n"
+	"The estate is created if it doesn't exist.",
     SET_COMMAND("lag", "realistic", realistic_examples, lag_answer),
 };
 
@@ -80,28 +81,30 @@ static const struct example changes_examples[] = {
 };
 
 static const struct example full_examples[] = {
-    {"Go back to the default", "set logs full"},
+    {"Restore the default setting", "set logs full"},
 };
 
 const struct command command_set_logs_changes = {
     .path = "set logs changes",
-    .summary = "Do not log session keys, or API calls that change nothing",
+    .summary = "Don't log session keys or read-only API calls",
     .description =
-	"From now on, the audit logs leave out session keys, and api-log leaves out read-only "
-	"calls, such as Encrypt and DescribeClusters. Both become faster. This includes "
-	"libraries and servers that are running. Read-only calls are left out even if they "
-	"are refused; refused changes are still logged. The journal is not affected.\n\n"
-	"Logins then reserve room for session keys, so an HSM may be full early: by at most 64 "
-	"keys for each other login.\n\n"
-	"The estate is created if it does not exist.",
+	"Omits session keys from the HSM audit logs, and omits read-only calls, such as Encrypt "
+	"and DescribeClusters, from the API log. This makes those operations faster. The setting "
+	"also applies to applications and servers that are already running. Read-only calls are "
+	"omitted even if they fail, but failed attempts to make a change are still logged. The "
+	"command history (the journal) isn't affected.\n\n"
+	"With this setting, each login reserves HSM capacity for its session keys. As a result, an "
+	"HSM can report that it is full while it still has space for up to 64 keys for each other "
+	"login.\n\n"
+	"The estate is created if it doesn't exist.",
     SET_COMMAND("logs", "changes", changes_examples, logs_answer),
 };
 
 const struct command command_set_logs_full = {
     .path = "set logs full",
-    .summary = "Log all that AWS logs, which is the default",
-    .description = "From now on, session keys and read-only API calls are logged again.\n\n"
-		   "The estate is created if it does not exist.",
+    .summary = "Log everything that AWS logs (the default)",
+    .description = "Resumes logging session keys and read-only API calls.\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("logs", "full", full_examples, logs_answer),
 };
 
@@ -110,29 +113,29 @@ static const struct reply_node password_cost_fields[] = {
 static const struct reply_node password_cost_answer = OBJECT_NODE("", password_cost_fields);
 
 static const struct example fast_examples[] = {
-    {"Let tests log in without waiting", "set password-cost fast"},
+    {"Speed up logins in tests", "set password-cost fast"},
 };
 
 static const struct example standard_examples[] = {
-    {"Go back to the default", "set password-cost standard"},
+    {"Restore the default setting", "set password-cost standard"},
 };
 
 const struct command command_set_password_cost_fast = {
     .path = "set password-cost fast",
-    .summary = "Make passwords quick to check, for continuous integration",
-    .description =
-	"From now on, new passwords use a hash that is quick to check: scrypt with N=2^10, r=8, "
-	"p=1. Use it for estates that you throw away. Existing passwords do not change.\n\n"
-	"The estate is created if it does not exist.",
+    .summary = "Use a fast password hash, for continuous integration",
+    .description = "Hashes new passwords with low-cost scrypt parameters (N=2^10, r=8, p=1), which "
+		   "makes logins faster. Use this setting only for temporary estates. Existing "
+		   "passwords aren't affected.\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("password-cost", "fast", fast_examples, password_cost_answer),
 };
 
 const struct command command_set_password_cost_standard = {
     .path = "set password-cost standard",
-    .summary = "Make passwords slow to guess, which is the default",
-    .description = "From now on, new passwords use a hash that makes guessing slow: scrypt with "
-		   "N=2^14, r=8, p=1. Existing passwords do not change.\n\n"
-		   "The estate is created if it does not exist.",
+    .summary = "Use a password hash that resists guessing (the default)",
+    .description = "Hashes new passwords with scrypt parameters that slow down password guessing "
+		   "(N=2^14, r=8, p=1). Existing passwords aren't affected.\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("password-cost", "standard", standard_examples, password_cost_answer),
 };
 
@@ -141,31 +144,32 @@ static const struct reply_node sdk3_dialect_fields[] = {
 static const struct reply_node sdk3_dialect_answer = OBJECT_NODE("", sdk3_dialect_fields);
 
 static const struct example early_examples[] = {
-    {"Go back to the default", "set sdk3-dialect early"},
+    {"Restore the default setting", "set sdk3-dialect early"},
 };
 
 static const struct example late_examples[] = {
-    {"Run expect scripts that were written for the later tools", "set sdk3-dialect late"},
+    {"Run expect scripts that were written for later versions of the tools",
+	"set sdk3-dialect late"},
 };
 
 const struct command command_set_sdk3_dialect_early = {
     .path = "set sdk3-dialect early",
-    .summary = "Answer as the early tools of Client SDK 3 do, which is the default",
-    .description =
-	"key_mgmt_util and cloudhsm_mgmt_util answer as most examples of AWS's user guide show, "
-	"for example with 'Cluster Error Status'. Sessions that are open keep their dialect.\n\n"
-	"The estate is created if it does not exist.",
+    .summary = "Imitate early Client SDK 3 tools (the default)",
+    .description = "Makes key_mgmt_util and cloudhsm_mgmt_util print the output shown in most "
+		   "examples in the AWS CloudHSM User Guide, such as 'Cluster Error Status'. "
+		   "Sessions that are already open aren't affected.\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "early", early_examples, sdk3_dialect_answer),
 };
 
 const struct command command_set_sdk3_dialect_late = {
     .path = "set sdk3-dialect late",
-    .summary = "Answer as the later tools of Client SDK 3 do",
-    .description =
-	"key_mgmt_util and cloudhsm_mgmt_util answer as their later builds do, for example with "
-	"'Cluster Status:', and -hpswd asks for a new password twice. Most public expect scripts "
-	"wait for these words. Sessions that are open keep their dialect.\n\n"
-	"The estate is created if it does not exist.",
+    .summary = "Imitate later Client SDK 3 tools",
+    .description = "Makes key_mgmt_util and cloudhsm_mgmt_util behave like their later versions. "
+		   "For example, they print 'Cluster Status:', and the -hpswd option prompts for a "
+		   "new password twice. Most published expect scripts wait for this output. "
+		   "Sessions that are already open aren't affected.\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "late", late_examples, sdk3_dialect_answer),
 };
 
@@ -173,30 +177,33 @@ static const struct reply_node strict_fields[] = {{.name = "strict", .type = REP
 static const struct reply_node strict_answer = OBJECT_NODE("", strict_fields);
 
 static const struct example on_examples[] = {
-    {"Let tests fail where they would fail on AWS", "set strict on"},
+    {"Make tests fail if they would fail on AWS", "set strict on"},
 };
 
 static const struct example off_examples[] = {
-    {"Go back to the default", "set strict off"},
+    {"Restore the default setting", "set strict off"},
 };
 
 const struct command command_set_strict_on = {
     .path = "set strict on",
-    .summary = "Refuse what works here but fails on AWS, or may",
-    .description = "localhsm accepts some things that AWS refuses, or that no source says it "
-		   "accepts. From now on they are refused as AWS would, and the client's log names "
-		   "strict mode as the cause. This includes sessions and libraries that are "
-		   "running. A backup, a new HSM and a migration in place copy one HSM, and lose "
-		   "what it lacks. localhsm-fidelity(7) has the list.\n\n"
-		   "The estate is created if it does not exist.",
+    .summary = "Reject requests that would fail or might fail on AWS",
+    .description = "By default, localhsm accepts some requests that AWS rejects, and some that AWS "
+		   "isn't known to accept. In strict mode, these requests fail as they would on "
+		   "AWS, and the client log identifies strict mode as the cause. The setting also "
+		   "applies to sessions and applications that are already running.\n\n"
+		   "In strict mode, backups, new HSMs, and HSM type changes copy the contents of a "
+		   "single HSM, so they omit any users or keys that are missing from that HSM. For "
+		   "everything that strict mode changes, see localhsm-fidelity(7).\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("strict", "on", on_examples, strict_answer),
 };
 
 const struct command command_set_strict_off = {
     .path = "set strict off",
-    .summary = "Accept and log what may fail on AWS, which is the default",
-    .description = "What strict mode refuses works again. The client's log and the report name "
-		   "each such leniency that was used.\n\n"
-		   "The estate is created if it does not exist.",
+    .summary = "Accept and log requests that might fail on AWS (the default)",
+    .description = "Turns off strict mode, so that localhsm accepts some requests that AWS rejects "
+		   "or might reject. The client log and 'localhsm report' show which of these "
+		   "exceptions you relied on.\n\n"
+		   "The estate is created if it doesn't exist.",
     SET_COMMAND("strict", "off", off_examples, strict_answer),
 };

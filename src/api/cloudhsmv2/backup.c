@@ -12,11 +12,13 @@ static const struct api_member describe_backups_members[] = {
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
     {"Filters", &shape_filters, false,
-	"Backups to show: backupIds, sourceBackupIds, clusterIds, states and neverExpires, as in "
-	"clusterIds=ID,ID,states=READY or, in JSON, {\"states\": [\"READY\"]}",
+	"Filter the backups by backupIds, sourceBackupIds, clusterIds, states, or neverExpires. "
+	"For example, specify clusterIds=ID,ID,states=READY or the JSON object {\"states\": "
+	"[\"READY\"]}",
 	.metavar = "NAME=VALUE,..."},
     {"Shared", &shape_flag, false,
-	"Show the backups that other accounts share. There are none: an estate is one account",
+	"Show backups that other accounts have shared with you. The result is always empty, "
+	"because localhsm simulates a single account",
 	.negation_help = "Show the account's own backups, which is the default"},
     {"SortAscending", &shape_flag, false, "Show the oldest backup first",
 	.negation_help = "Show the newest backup first, which is the default"},
@@ -38,15 +40,18 @@ static void description_done(struct describe_backups_request *request)
 static const struct api_help describe_backups_help = {
     .summary = "Show backups",
     .description =
-	"Shows backups, the newest first. A cluster is backed up when it is activated, and then "
-	"every 24 hours by the estate's clock, whenever an HSM is added or deleted, and before a "
-	"migration replaces each HSM. Backups are purged after their cluster's retention period, "
-	"except the last of each cluster, those that never expire, and copies from other regions. "
-	"A purged backup is shown only if you filter by its id or by the state DELETED.\n\n"
-	"All pages are fetched, unless --no-paginate, --max-results or --next-token asks for one.",
-    .examples = {{"Show the backups of a cluster, the newest first",
+	"Shows backups, starting with the newest. A cluster is backed up when it is activated, and "
+	"then every 24 hours on the estate's clock. It is also backed up whenever an HSM is added "
+	"or deleted, and before each HSM is replaced during a change of HSM type.\n\n"
+	"Backups are deleted at the end of their cluster's retention period. The exceptions are "
+	"each cluster's last backup, backups that are set to never expire, and copies from other "
+	"Regions. A deleted backup is shown only if you filter by its ID or by the DELETED "
+	"state.\n\n"
+	"The command returns all pages of results, unless you request a single page with "
+	"--no-paginate, --max-results, or --next-token.",
+    .examples = {{"Show a cluster's backups, starting with the newest",
 		     "cloudhsmv2 describe-backups --filters clusterIds=<CLUSTER_ID>"},
-	{"Print the id of the newest backup of a cluster",
+	{"Print the ID of a cluster's newest backup",
 	    "cloudhsmv2 describe-backups --filters clusterIds=<CLUSTER_ID> --output text --query "
 	    "'sort_by(Backups,&CreateTimestamp)[-1].BackupId'"}},
 };
@@ -92,9 +97,10 @@ static int describe_backups(
 /* CopyBackupToRegion */
 
 static const struct api_member copy_backup_members[] = {
-    {"DestinationRegion", &shape_text, true, "Region that gets the copy"},
-    {"BackupId", &shape_text, true, "Backup to copy"},
-    TAG_LIST_MEMBER(false, "Tags of the copy. The default is the tags of the backup"),
+    {"DestinationRegion", &shape_text, true, "The Region to copy the backup to"},
+    {"BackupId", &shape_text, true, "The ID of the backup to copy"},
+    TAG_LIST_MEMBER(
+	false, "Tags for the copy, which by default gets the tags of the original backup"),
 };
 
 static const struct reply_node copy_fields[] = {
@@ -117,11 +123,12 @@ static void answer_copy(struct json_writer *answer, const struct backup_view *co
 }
 
 static const struct api_help copy_backup_help = {
-    .summary = "Copy a backup to another region",
-    .description = "Copies a backup in state READY to another region, where clusters can be made "
-		   "from it. The copy has its own id, which describe-backups shows there with "
-		   "--region; --filters sourceBackupIds=ID finds it. A copy does not expire.",
-    .examples = {{"Copy a backup to another region",
+    .summary = "Copy a backup to another Region",
+    .description = "Copies a backup to another Region, so that you can create clusters from it "
+		   "there. The backup must be in the READY state. The copy gets a new ID. To find "
+		   "the copy, run describe-backups in the destination Region with --filters "
+		   "sourceBackupIds=ID. The copy doesn't expire.",
+    .examples = {{"Copy a backup to another Region",
 	"cloudhsmv2 copy-backup-to-region --destination-region eu-west-1 --backup-id <BACKUP_ID>"}},
 };
 
@@ -147,11 +154,11 @@ static int copy_backup(
 /* DeleteBackup, RestoreBackup, ModifyBackupAttributes */
 
 static const struct api_member delete_backup_members[] = {
-    {"BackupId", &shape_text, true, "Backup to delete"}};
+    {"BackupId", &shape_text, true, "The ID of the backup to delete"}};
 static const struct api_member restore_backup_members[] = {
-    {"BackupId", &shape_text, true, "Backup to restore"}};
+    {"BackupId", &shape_text, true, "The ID of the backup to restore"}};
 static const struct api_member modify_backup_members[] = {
-    {"BackupId", &shape_text, true, "Backup to change"},
+    {"BackupId", &shape_text, true, "The ID of the backup to modify"},
     {"NeverExpires", &shape_flag, true, "Keep the backup beyond its cluster's retention period",
 	.negation_help = "Keep the backup only for the retention period"},
 };
@@ -167,8 +174,9 @@ static void answer_backup(struct json_writer *answer, struct backup_view *backup
 
 static const struct api_help delete_backup_help = {
     .summary = "Delete a backup",
-    .description = "Deletes a backup in state READY. For seven days it is in state "
-		   "PENDING_DELETION, and restore-backup brings it back; then it is gone.",
+    .description = "Deletes a backup that is in the READY state. The backup remains in the "
+		   "PENDING_DELETION state for seven days, during which you can recover it with "
+		   "restore-backup. After that, it is permanently deleted.",
     .examples = {{"Delete a backup", "cloudhsmv2 delete-backup --backup-id <BACKUP_ID>"}},
 };
 
@@ -184,10 +192,10 @@ static int delete_backup(
 }
 
 static const struct api_help restore_backup_help = {
-    .summary = "Bring back a backup that was deleted",
-    .description = "Brings back a backup in state PENDING_DELETION: it is READY again. To make a "
-		   "cluster from a backup use create-cluster with --source-backup-id.",
-    .examples = {{"Bring back a backup that was deleted",
+    .summary = "Recover a backup that is pending deletion",
+    .description = "Returns a backup from the PENDING_DELETION state to the READY state. To create "
+		   "a cluster from a backup, use create-cluster with --source-backup-id instead.",
+    .examples = {{"Recover a backup that is pending deletion",
 	"cloudhsmv2 restore-backup --backup-id <BACKUP_ID>"}},
 };
 

@@ -31,8 +31,9 @@ extern const struct api_shape shape_mode, shape_network_type;
 #define TAG_LIST_MEMBER(is_required, text)                                                         \
 	{                                                                                          \
 		"TagList", &shape_tags, (is_required),                                             \
-		    text ". Give each tag as one argument, in shorthand or as {\"Key\": \"KEY\", " \
-			 "\"Value\": \"VALUE\"}, or give a JSON array of tags",                    \
+		    text                                                                           \
+		    ". Specify a JSON array of tags, or specify each tag as a separate argument, " \
+		    "in shorthand syntax or as {\"Key\": \"KEY\", \"Value\": \"VALUE\"}",          \
 		    "Key=KEY,Value=VALUE"                                                          \
 	}
 /* TagList; *tags is for the caller to free(), NULL when it is not there. */

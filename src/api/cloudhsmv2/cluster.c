@@ -19,43 +19,46 @@ static void answer_cluster(struct json_writer *answer, struct cluster_view *clus
 
 static const struct api_member create_cluster_members[] = {
     {"BackupRetentionPolicy", &shape_retention, false,
-	"How long backups of the cluster are kept: 7 to 379 days. In JSON, {\"Type\": \"DAYS\", "
-	"\"Value\": \"N\"}",
+	"How long to keep the cluster's backups, from 7 to 379 days. The JSON format is {\"Type\": "
+	"\"DAYS\", \"Value\": \"N\"}",
 	.metavar = "Type=DAYS,Value=N", .default_text = "Type=DAYS,Value=90"},
-    {"HsmType", &shape_text, true, "Type of the HSMs of the cluster: hsm2m.medium or hsm1.medium"},
-    {"SourceBackupId", &shape_text, false, "Id or ARN of the backup that the cluster is made from"},
+    {"HsmType", &shape_text, true, "The HSM type: hsm2m.medium or hsm1.medium"},
+    {"SourceBackupId", &shape_text, false, "The ID or ARN of a backup to create the cluster from"},
     {"SubnetIds", &shape_texts, true,
-	"Subnets for the cluster's HSMs, at most one per zone, as separate arguments or a JSON "
-	"array",
+	"The subnets for the cluster's HSMs, as separate arguments or a JSON array. Specify at "
+	"most one subnet in each Availability Zone",
 	.metavar = "SUBNET_ID"},
     {"NetworkType", &shape_network_type, false,
-	"IPV4, or DUALSTACK for HSMs that have an IPv6 address, too; hsm2m.medium only",
+	"IPV4, or DUALSTACK to also assign an IPv6 address to each HSM. DUALSTACK requires "
+	"hsm2m.medium",
 	.default_text = "IPV4"},
-    TAG_LIST_MEMBER(false, "Tags of the cluster"),
+    TAG_LIST_MEMBER(false, "Tags for the cluster"),
     {"Mode", &shape_mode, false,
-	"FIPS or NON_FIPS; cannot be changed later. Required except for hsm1.medium, which is "
-	"FIPS"},
+	"The cluster mode, FIPS or NON_FIPS, which you can't change later. This option is required "
+	"except for hsm1.medium clusters, which always use FIPS mode"},
 };
 
 static const struct api_help create_cluster_help = {
     .summary = "Create a cluster",
     .description =
-	"Creates a cluster without HSMs. Its mode cannot be changed, and its HSMs are "
-	"in the zones of its subnets. Each region of an estate has a VPC with three "
-	"subnets, the same in every estate; status --region shows them. Those of "
-	"us-east-1 are subnet-0000000000000001a in us-east-1a, subnet-0000000000000001b "
-	"in us-east-1b and subnet-0000000000000001c in us-east-1c. Any other id of 8 to 17 "
-	"hexadecimal digits becomes a subnet, in the first zone that the cluster's other subnets "
-	"leave free, and stays in that zone. localhsm apply declares subnets with their real zones "
-	"and VPC, and the security group. Strict mode then refuses other subnets of that "
-	"region.\n\n"
-	"Add an HSM to a new cluster, then initialize and activate it. A cluster created from a "
-	"backup only needs an HSM: it is a clone, with the users, keys and certificate of the "
-	"original. It must have the backup's mode, and the same or a newer HSM type. A backup with "
-	"3DES keys cannot be restored to hsm2m.medium in FIPS mode.\n\n"
-	"AWS no longer creates hsm1.medium clusters. localhsm allows them, so that you can "
-	"rehearse a migration. The estate is created if it does not exist.",
-    .examples = {{"Create a cluster that can have HSMs in two zones",
+	"Creates a cluster that has no HSMs yet. You can add HSMs only in the Availability Zones "
+	"of the cluster's subnets, and you can't change the cluster's mode later.\n\n"
+	"Each simulated Region has a VPC with three subnets, whose IDs are the same in every "
+	"estate. To list them, run 'localhsm status --region'. In us-east-1, the subnets are "
+	"subnet-0000000000000001a in us-east-1a, subnet-0000000000000001b in us-east-1b, and "
+	"subnet-0000000000000001c in us-east-1c. You can also specify any other subnet ID that has "
+	"8 to 17 hexadecimal digits. localhsm permanently assigns that subnet to the first "
+	"Availability Zone that the cluster's other subnets don't use. To declare your real "
+	"subnets, VPC, and security group, use 'localhsm apply'. Strict mode then rejects any "
+	"undeclared subnet in that Region.\n\n"
+	"After you create a cluster, add an HSM, and then initialize and activate the cluster. If "
+	"you create the cluster from a backup, you only need to add an HSM, because the cluster is "
+	"a clone that has the original's users, keys, and certificate. A clone must have the same "
+	"mode as the backup, and the same or a newer HSM type. A backup that contains 3DES keys "
+	"can't be restored to an hsm2m.medium cluster in FIPS mode.\n\n"
+	"You can no longer create hsm1.medium clusters on AWS, but localhsm allows them so that "
+	"you can rehearse a migration. The estate is created if it doesn't exist.",
+    .examples = {{"Create a cluster that can have HSMs in two Availability Zones",
 		     "cloudhsmv2 create-cluster --hsm-type hsm2m.medium --mode FIPS --subnet-ids "
 		     "subnet-0000000000000001a subnet-0000000000000001b"},
 	{"Create a clone of a cluster from one of its backups",
@@ -94,11 +97,12 @@ static int create_cluster(
 /* InitializeCluster */
 
 static const struct api_member initialize_cluster_members[] = {
-    {"ClusterId", &shape_text, true, "Cluster to initialise"},
+    {"ClusterId", &shape_text, true, "The ID of the cluster to initialize"},
     {"SignedCert", &shape_text, true,
-	"Certificate for the cluster's CSR in PEM, or file:// and the path of one"},
+	"The signed cluster certificate in PEM format, or file://PATH to read it from a file"},
     {"TrustAnchor", &shape_text, true,
-	"Self-signed certificate of the CA that signed it in PEM, or file:// and the path of one"},
+	"The self-signed certificate of the issuing CA in PEM format, or file://PATH to read it "
+	"from a file"},
 };
 
 static const struct reply_node state_members[] = {
@@ -109,12 +113,14 @@ static const struct reply_node state_members[] = {
 static const struct api_help initialize_cluster_help = {
     .summary = "Initialize a cluster with a signed certificate",
     .description =
-	"Claims a new cluster for the CA that has signed its certificate. Once the cluster has an "
-	"HSM, describe-clusters shows the request to sign as ClusterCsr.\n\n"
-	"The certificate must be for the key of that request and signed with SHA-2; the CA's "
-	"certificate must be self-signed: an intermediate CA is refused. Keys are RSA of 2048 to "
-	"4096 bits or EC on P-256, P-384 or P-521. A cluster can be initialized only once. Its CA "
-	"never changes, and clients need the CA's certificate to connect.",
+	"Initializes a new cluster with a certificate that your certificate authority (CA) has "
+	"signed. After you add the first HSM, describe-clusters shows the certificate signing "
+	"request (CSR) in the ClusterCsr field.\n\n"
+	"The certificate must contain the public key from the CSR, and must be signed with a SHA-2 "
+	"hash. The CA certificate must be self-signed, so you can't use an intermediate CA. The "
+	"supported keys are 2048-bit to 4096-bit RSA keys, and EC keys on the P-256, P-384, or "
+	"P-521 curve. You can initialize a cluster only once, and you can't change its CA "
+	"afterward. Clients need the CA certificate to connect.",
     .examples = {{"Initialize a cluster with the certificates in two files",
 	"cloudhsmv2 initialize-cluster --cluster-id <CLUSTER_ID> --signed-cert file://cluster.crt "
 	"--trust-anchor file://customerCA.crt"}},
@@ -140,8 +146,8 @@ static int initialize_cluster(
 
 static const struct api_member describe_clusters_members[] = {
     {"Filters", &shape_filters, false,
-	"Clusters to show: clusterIds, vpcIds and states, as in clusterIds=ID,ID,states=ACTIVE or, "
-	"in JSON, {\"states\": [\"ACTIVE\"]}",
+	"Filter the clusters by clusterIds, vpcIds, or states. For example, specify "
+	"clusterIds=ID,ID,states=ACTIVE or the JSON object {\"states\": [\"ACTIVE\"]}",
 	.metavar = "NAME=VALUE,..."},
     {"NextToken", &shape_text, false},
     {"MaxResults", &shape_max_results, false},
@@ -154,15 +160,16 @@ static const struct reply_node clusters_members[] = {
 
 static const struct api_help describe_clusters_help = {
     .summary = "Show clusters and their HSMs",
-    .description =
-	"Shows clusters with their HSMs and certificates, in the order in which they were created. "
-	"From its first HSM until it is initialized, a cluster shows ClusterCsr, the request to "
-	"sign, and the certificates of that HSM and its manufacturers. After that it shows only "
-	"ClusterCertificate.\n\n"
-	"All pages are fetched, unless --no-paginate, --max-results or --next-token asks for one. "
-	"Clusters that were deleted are shown if --filters names them or the state DELETED.",
+    .description = "Shows clusters with their HSMs and certificates, starting with the oldest "
+		   "cluster. For an uninitialized cluster that has an HSM, the output includes the "
+		   "certificate signing request (ClusterCsr), the HSM's certificate, and the "
+		   "manufacturer certificates. After the cluster is initialized, the output "
+		   "includes only the cluster certificate (ClusterCertificate).\n\n"
+		   "The command returns all pages of results, unless you request a single page "
+		   "with --no-paginate, --max-results, or --next-token. A deleted cluster is shown "
+		   "only if you filter by its ID or by the DELETED state.",
     .examples = {{"Show all clusters", "cloudhsmv2 describe-clusters"},
-	{"Print the certificate signing request of a new cluster, for openssl to sign",
+	{"Print a new cluster's certificate signing request, so that you can sign it with openssl",
 	    "cloudhsmv2 describe-clusters --filters clusterIds=<CLUSTER_ID> --output text --query "
 	    "'Clusters[].Certificates.ClusterCsr'"}},
 };
@@ -205,36 +212,40 @@ static int describe_clusters(
 /* ModifyCluster */
 
 static const struct api_member modify_cluster_members[] = {
-    {"HsmType", &shape_text, false, "New HSM type: hsm2m.medium, or hsm1.medium to roll back"},
+    {"HsmType", &shape_text, false,
+	"The new HSM type. Specify hsm2m.medium to migrate, or hsm1.medium to roll back"},
     {"BackupRetentionPolicy", &shape_retention, false,
-	"How long backups of the cluster are kept from now on: 7 to 379 days. In JSON, {\"Type\": "
-	"\"DAYS\", \"Value\": \"N\"}",
+	"The new retention period for the cluster's backups, from 7 to 379 days. The JSON format "
+	"is {\"Type\": \"DAYS\", \"Value\": \"N\"}",
 	.metavar = "Type=DAYS,Value=N", .is_first_option = true},
-    {"ClusterId", &shape_text, true, "Cluster to change"},
+    {"ClusterId", &shape_text, true, "The ID of the cluster to modify"},
 };
 
 static const struct api_help modify_cluster_help = {
-    .summary = "Change how long backups are kept, or the type of the HSMs",
+    .summary = "Change a cluster's backup retention or HSM type",
     .description =
-	"Changes the retention of a cluster's backups, or the type of its HSMs, from hsm1.medium "
-	"to hsm2m.medium.\n\n"
-	"A cluster can be migrated to hsm2m.medium when its HSMs, at most 27, are all ACTIVE and "
-	"hold no 3DES keys. It is backed up, and its HSMs are replaced one after the other, half "
-	"an hour each with set lag realistic; they keep their addresses. On AWS and in strict "
-	"mode, each new HSM is a copy of the same old one: a user whom that one lacks is lost, "
-	"with that user's keys. Outside strict mode the old HSMs are merged. "
-	"Meanwhile the cluster is in state MODIFY_IN_PROGRESS and in "
-	"limited-write mode: you cannot change users, token keys, quorums or trust anchors, or add "
-	"or remove HSMs. You can still read and use keys, and create session keys. "
-	"localhsm-permissions(7) has the full list.\n\n"
-	"Within 24 hours of the start, until the time that describe-clusters shows as "
-	"HsmTypeRollbackExpiration, --hsm-type hsm1.medium restores the old type, in the state "
-	"ROLLBACK_IN_PROGRESS and the same mode. The HSMs are restored from the first backup: "
-	"users and keys created since then remain only in a backup that the rollback takes "
-	"first.\n\n"
-	"The state becomes PENDING_ROLLBACK, and the rollback starts automatically, if Client SDK "
-	"3 connected to the cluster during the migration or in the 7 days before it, or if an HSM "
-	"breaks or cannot be reached. StateMessage tells why, also after the rollback.",
+	"Changes a cluster's backup retention period, or migrates the cluster from hsm1.medium to "
+	"hsm2m.medium.\n\n"
+	"To be migrated, a cluster must have at most 27 HSMs, all in the ACTIVE state, and must "
+	"not contain 3DES keys. The cluster is backed up, and then its HSMs are replaced one at a "
+	"time. The new HSMs keep the old IP addresses. After you run 'localhsm set lag realistic', "
+	"each replacement takes 30 minutes. On AWS and in strict mode, every new HSM is a copy of "
+	"the same old HSM. If a user is missing from that HSM, the user and the user's keys are "
+	"lost. When strict mode is off, the contents of all old HSMs are merged.\n\n"
+	"During the migration, the cluster is in the MODIFY_IN_PROGRESS state and in limited-write "
+	"mode. You can't add or remove HSMs, or change users, token keys, quorum settings, or "
+	"trust anchors. You can still read and use keys, and create session keys. For the full "
+	"list of restrictions, see localhsm-permissions(7).\n\n"
+	"To roll back, specify --hsm-type hsm1.medium within 24 hours after the migration starts. "
+	"The deadline appears in the HsmTypeRollbackExpiration field of describe-clusters. During "
+	"the rollback, the cluster is in the ROLLBACK_IN_PROGRESS state and in limited-write mode. "
+	"The HSMs are restored from the backup that was taken when the migration started. Users "
+	"and keys that you created later are preserved only in a backup that is taken just before "
+	"the rollback.\n\n"
+	"The cluster enters the PENDING_ROLLBACK state and rolls back automatically if an HSM "
+	"fails or becomes unreachable. It also rolls back if a Client SDK 3 client connected "
+	"during the migration or in the 7 days before it. The StateMessage field shows the reason, "
+	"even after the rollback is complete.",
     .examples = {{"Keep the backups of a cluster for two weeks",
 	"cloudhsmv2 modify-cluster --cluster-id <CLUSTER_ID> --backup-retention-policy "
 	"Type=DAYS,Value=14"}},
@@ -261,13 +272,13 @@ static int modify_cluster(
 /* DeleteCluster */
 
 static const struct api_member delete_cluster_members[] = {
-    {"ClusterId", &shape_text, true, "Cluster to delete"}};
+    {"ClusterId", &shape_text, true, "The ID of the cluster to delete"}};
 
 static const struct api_help delete_cluster_help = {
     .summary = "Delete a cluster",
-    .description = "Deletes a cluster that has no HSMs. Its backups stay, and clusters can be made "
-		   "from them. After that, describe-clusters shows it only if you filter by its id "
-		   "or by the state DELETED.",
+    .description = "Deletes a cluster that has no HSMs. The cluster's backups are kept, and you "
+		   "can create new clusters from them. Afterward, describe-clusters shows the "
+		   "cluster only if you filter by its ID or by the DELETED state.",
     .examples = {{"Delete a cluster after deleting its HSMs",
 	"cloudhsmv2 delete-cluster --cluster-id <CLUSTER_ID>"}},
 };

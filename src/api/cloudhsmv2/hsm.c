@@ -6,11 +6,11 @@
 /* CreateHsm */
 
 static const struct api_member create_hsm_members[] = {
-    {"ClusterId", &shape_text, true, "Cluster to add the HSM to"},
+    {"ClusterId", &shape_text, true, "The ID of the cluster to add the HSM to"},
     {"AvailabilityZone", &shape_text, true,
-	"Zone of the HSM: one in which the cluster has a subnet"},
+	"The Availability Zone for the HSM. The cluster must have a subnet in this zone"},
     {"IpAddress", &shape_text, false,
-	"A free address in the zone's subnet. By default, one is chosen"},
+	"An unused IP address in the subnet. By default, an address is assigned automatically"},
 };
 
 static const struct reply_node hsm_members[] = {{"Hsm", REPLY_OBJECT, 0, hsm_fields, HSM_FIELDS}};
@@ -18,16 +18,18 @@ static const struct reply_node hsm_members[] = {{"Hsm", REPLY_OBJECT, 0, hsm_fie
 static const struct api_help create_hsm_help = {
     .summary = "Add an HSM to a cluster",
     .description =
-	"Adds an HSM to a cluster. The first HSM of a new cluster generates the cluster's key and "
-	"its certificate signing request, which describe-clusters then shows as ClusterCsr. A "
-	"second one is refused until the cluster is active.\n\n"
-	"When an HSM joins an active cluster, the cluster is backed up, and the backup is restored "
-	"to the new HSM. On AWS and in strict mode the backup is of one HSM, and lacks what that "
-	"one lacks. Otherwise the HSMs are merged. If the cluster has no other HSM, its newest "
-	"backup is used. The new HSM "
-	"misses changes made after that snapshot: token keys are copied to it automatically, but "
-	"users and policies are not. With set lag realistic, the snapshot is taken after 49 "
-	"seconds, and the HSM is ACTIVE after 313.",
+	"Adds an HSM to a cluster. The first HSM in a new cluster generates the cluster's key and "
+	"certificate signing request, which describe-clusters shows in the ClusterCsr field. You "
+	"can't add a second HSM until the cluster is active.\n\n"
+	"When you add an HSM to an active cluster, the cluster is backed up, and the backup is "
+	"restored to the new HSM. On AWS and in strict mode, the backup is taken from a single "
+	"HSM, so it omits any users or keys that are missing from that HSM. When strict mode is "
+	"off, the contents of all HSMs are merged. If the cluster has no other HSMs, its newest "
+	"backup is used.\n\n"
+	"The new HSM misses any changes that you make between the backup and the time it becomes "
+	"active. Token keys are later copied to it automatically, but users and policies aren't. "
+	"After you run 'localhsm set lag realistic', the backup is taken after 49 seconds, and the "
+	"HSM becomes active after 313 seconds.",
     .examples = {{"Add an HSM to a cluster",
 	"cloudhsmv2 create-hsm --cluster-id <CLUSTER_ID> --availability-zone us-east-1a"}},
 };
@@ -47,20 +49,20 @@ static int create_hsm(
 /* DeleteHsm */
 
 static const struct api_member delete_hsm_members[] = {
-    {"ClusterId", &shape_text, true, "Cluster to remove the HSM from"},
-    {"HsmId", &shape_text, false, "The HSM, by its id"},
-    {"EniId", &shape_text, false, "The HSM, by the id of its network interface"},
-    {"EniIp", &shape_text, false, "The HSM, by its address"},
+    {"ClusterId", &shape_text, true, "The ID of the cluster that contains the HSM"},
+    {"HsmId", &shape_text, false, "The ID of the HSM to delete"},
+    {"EniId", &shape_text, false, "The ID of the HSM's elastic network interface (ENI)"},
+    {"EniIp", &shape_text, false, "The IP address of the HSM to delete"},
 };
 
 static const struct reply_node hsm_id_members[] = {{.name = "HsmId", .type = REPLY_STRING}};
 
 static const struct api_help delete_hsm_help = {
     .summary = "Delete an HSM",
-    .description = "Deletes one HSM from a cluster. Identify it with exactly one of --hsm-id, "
-		   "--eni-id and --eni-ip. An active cluster is backed up first, so you can delete "
-		   "its last HSM and add a new one later.",
-    .examples = {{"Delete the HSM at an address",
+    .description = "Deletes an HSM from a cluster. To identify the HSM, specify exactly one of "
+		   "--hsm-id, --eni-id, or --eni-ip. An active cluster is backed up first, so you "
+		   "can delete its last HSM and add a new one later.",
+    .examples = {{"Delete the HSM that has a specific IP address",
 	"cloudhsmv2 delete-hsm --cluster-id <CLUSTER_ID> --eni-ip 10.0.2.4"}},
 };
 

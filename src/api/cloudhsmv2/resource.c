@@ -8,7 +8,7 @@
 
 /* Tags */
 
-static const char id_help[] = "Id of a cluster or of a backup";
+static const char id_help[] = "The ID of a cluster or backup";
 static const struct api_member list_tags_members[] = {
     {"ResourceId", &shape_text, true, id_help},
     {"NextToken", &shape_text, false},
@@ -21,7 +21,7 @@ static const struct api_member tag_resource_members[] = {
 static const struct api_member untag_resource_members[] = {
     {"ResourceId", &shape_text, true, id_help},
     {"TagKeyList", &shape_texts, true,
-	"Keys of the tags to remove, as separate arguments or a JSON array", .metavar = "KEY"},
+	"The keys of the tags to remove, as separate arguments or a JSON array", .metavar = "KEY"},
 };
 
 static const struct reply_node tags_members[] = {
@@ -29,9 +29,9 @@ static const struct reply_node tags_members[] = {
 
 static const struct api_help list_tags_help = {
     .summary = "Show the tags of a cluster or a backup",
-    .description =
-	"Shows the tags of a cluster or a backup in the order of their keys.\n\n"
-	"All pages are fetched, unless --no-paginate, --max-results or --next-token asks for one.",
+    .description = "Shows the tags of a cluster or backup, sorted by key.\n\n"
+		   "The command returns all pages of results, unless you request a single page "
+		   "with --no-paginate, --max-results, or --next-token.",
     .examples = {{"Show the tags of a cluster", "cloudhsmv2 list-tags --resource-id <CLUSTER_ID>"}},
 };
 
@@ -59,8 +59,9 @@ static int list_tags(
 
 static const struct api_help tag_resource_help = {
     .summary = "Tag a cluster or a backup",
-    .description = "Adds tags to a cluster or a backup, up to 50 in total. An existing key gets "
-		   "the new value. Nothing is printed.",
+    .description =
+	"Adds tags to a cluster or backup, which can have up to 50 tags. If a tag with the same "
+	"key exists, its value is replaced. The command prints nothing if it succeeds.",
     .examples = {{"Tag a backup",
 	"cloudhsmv2 tag-resource --resource-id <BACKUP_ID> --tag-list Key=Team,Value=payments"}},
 };
@@ -80,8 +81,8 @@ static int tag_resource(struct estate *estate, const struct json *input,
 
 static const struct api_help untag_resource_help = {
     .summary = "Remove tags from a cluster or a backup",
-    .description = "Removes the tags with these keys from a cluster or a backup. Unknown keys are "
-		   "ignored. Nothing is printed.",
+    .description = "Removes the tags with the specified keys from a cluster or backup. Keys that "
+		   "don't exist are ignored. The command prints nothing if it succeeds.",
     .examples = {{"Remove a tag from a cluster",
 	"cloudhsmv2 untag-resource --resource-id <CLUSTER_ID> --tag-key-list Team"}},
 };
@@ -102,12 +103,14 @@ static int untag_resource(struct estate *estate, const struct json *input,
 
 /* Policies: AWS's model requires no member of these three; none of them can do without. */
 
-static const char arn_help[] = "ARN of a backup, which describe-backups shows as BackupArn";
+static const char arn_help[] =
+    "The ARN of the backup, as shown in the BackupArn field of describe-backups";
 static const struct api_member policy_members[] = {{"ResourceArn", &shape_text, true, arn_help}};
 static const struct api_member put_policy_members[] = {
     {"ResourceArn", &shape_text, true, arn_help},
     {"Policy", &shape_filled_text, true,
-	"The policy in JSON, or file:// and the path of one; at most 20,000 characters"},
+	"The policy as a JSON document of up to 20,000 characters, or file://PATH to read it from "
+	"a file"},
 };
 
 static const struct reply_node arn_and_policy[] = {
@@ -124,13 +127,14 @@ static const struct reply_node any_policy[] = {
 static const struct api_help put_resource_policy_help = {
     .summary = "Share a backup with other accounts",
     .description =
-	"Gives a backup a resource policy, replacing any existing one. It says which other "
-	"accounts may see the backup (cloudhsm:DescribeBackups) and make clusters from it "
-	"(cloudhsm:CreateCluster). The backup must be in state READY and be the account's own.\n\n"
-	"An estate is one account, and has no other to share with. The policy is checked, stored "
-	"as given, and shown by get-resource-policy, but it neither allows nor denies anything. It "
-	"is deleted with its backup, and a copy of the backup does not have it.",
-    .examples = {{"Let another account make clusters from a backup",
+	"Attaches a resource policy to a backup, replacing any existing policy. On AWS, the policy "
+	"determines which other accounts can see the backup (cloudhsm:DescribeBackups) and create "
+	"clusters from it (cloudhsm:CreateCluster). The backup must belong to your account and be "
+	"in the READY state.\n\n"
+	"Because localhsm simulates a single account, the policy has no effect on access. It is "
+	"only validated and stored, so that get-resource-policy can return it. The policy is "
+	"deleted along with its backup, and isn't included when you copy the backup.",
+    .examples = {{"Allow another account to create clusters from a backup",
 	"cloudhsmv2 put-resource-policy --resource-arn "
 	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID> --policy '{\"Version\": "
 	"\"2012-10-17\", \"Statement\": [{\"Effect\": \"Allow\", \"Principal\": {\"AWS\": "
@@ -154,9 +158,9 @@ static int put_resource_policy(
 
 static const struct api_help get_resource_policy_help = {
     .summary = "Show the resource policy of a backup",
-    .description = "Shows the resource policy of a backup as it was given. Nothing is printed for "
-		   "a backup that has none.",
-    .examples = {{"Show who may use a backup",
+    .description = "Shows a backup's resource policy exactly as it was submitted. If the backup "
+		   "has no policy, the command prints nothing.",
+    .examples = {{"Show which accounts can use a backup",
 	"cloudhsmv2 get-resource-policy --resource-arn "
 	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID>"}},
 };
@@ -176,9 +180,9 @@ static int get_resource_policy(
 
 static const struct api_help delete_resource_policy_help = {
     .summary = "Stop sharing a backup",
-    .description = "Deletes the resource policy of a backup, and prints the deleted policy. "
-		   "Clusters that were made from the backup stay. If the backup has no policy, "
-		   "nothing changes, and the answer has no Policy.",
+    .description = "Deletes a backup's resource policy, and prints the deleted policy. Clusters "
+		   "that were already created from the backup aren't affected. If the backup has "
+		   "no policy, nothing changes, and the output has no Policy field.",
     .examples = {{"Stop sharing a backup",
 	"cloudhsmv2 delete-resource-policy --resource-arn "
 	"arn:aws:cloudhsm:us-east-1:111122223333:backup/<BACKUP_ID>"}},

@@ -158,11 +158,11 @@ static const struct {
     [CALLER_ADMIN] = {"admin", 7, ADMINS | SELF},
     [CALLER_FIRST_ADMIN] = {"the user admin", 7, ADMINS | SELF},
     [CALLER_CRYPTO_USER] = {"crypto user", 3, CRYPTO_USERS | SELF},
-    [CALLER_SELF] = {"the user themself", 2, LOGGED_IN},
+    [CALLER_SELF] = {"the affected user", 2, LOGGED_IN},
     [CALLER_OWNER] = {"owner", 4, CRYPTO_USERS},
-    [CALLER_SHAREE] = {"sharee", 4, CRYPTO_USERS},
+    [CALLER_SHAREE] = {"shared user", 4, CRYPTO_USERS},
     [CALLER_READER] = {"reader of a public key", 4, CRYPTO_USERS},
-    [CALLER_STRANGER] = {"stranger", 4, CRYPTO_USERS},
+    [CALLER_STRANGER] = {"other crypto user", 4, CRYPTO_USERS},
 };
 
 const char *caller_name(enum caller caller)
