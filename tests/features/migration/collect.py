@@ -196,6 +196,11 @@ class CollectTest(Case):
         self.assertIn("won't include KMS custom key stores", result.stderr)
         self.assertFalse(os.path.exists(self.estate.path("lists/key-stores.json")))
 
+    def test_key_stores_are_requested_again_after_a_connection_failure(self):
+        self.wrap("aws", '[ "$1" != kms ] || [ -e tried ] || { : >tried; echo Could not connect >&2; exit 255; }')
+        self.assertWhole(self.collect("new"), "new")
+        self.assertEqual(self.load("new/key-stores.json"), {"CustomKeyStores": []})
+
     def test_kmsuser_without_a_key_store_logs_in_each_time(self):
         self.estate.make_users("kmsuser")
         self.wrap("aws", NO_KMS)
