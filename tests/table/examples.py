@@ -66,7 +66,7 @@ KEYS_SINCE = {"cloudhsm-cli crypto sign ml-dsa": (3, 5), "cloudhsm-cli crypto ve
 SEVERAL = re.compile(r"\A(Warning: There are \d+ clusters in the configuration now\..*\n(  --cluster-id \S+\n){2,})?\Z")
 # The example lists show only the label of one key.
 ONE_GAP = r"\AWarning: The twin is incomplete, .* 1 item with .*\nWarning: key 0x0000000000040007: .*\n\Z"
-PLANNED_GAP = r"\AWarning: Incomplete, because the lists have gaps\..*\nWarning: key 0x0000000000040007: .*\n\Z"
+PLANNED_GAP = r"\AWarning: .* the inventory is missing data\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 # tests/postgres/commands.py runs these.
 NEEDS_DATABASE = re.compile(r"(share|join|leave) ")
 WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: Old clients ignore AWS_ENDPOINT_URL.*\n\Z"}
