@@ -1,15 +1,17 @@
-/* verify: whether a migration is complete, by its plan and by fresh lists of both sides. */
+/* The verify command, which checks a migration against its plan and a fresh inventory. */
 #include "lab/verify.h"
 
 #include "commands/localhsm/commands.h"
 
 #include "cli/args.h"
 #include "cli/reply.h"
+#include "commands/localhsm/inventory-option.h"
 #include "commands/localhsm/output.h"
 #include "localhsm/host.h"
 
 enum option {
 	OPT_PLAN,
+	OPT_INVENTORY,
 	OPT_LISTS,
 	OPT_RESULTS,
 	OPT_DESTINATION_CLUSTER_ID,
@@ -24,33 +26,30 @@ static const struct option_spec options[] = {
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_REQUIRED,
-	.help = "The plan.json of the runbook"},
-    [OPT_LISTS] = {.name = "lists",
-	.type = OPTION_PATH,
-	.metavar = "DIR",
-	.flags = OPTION_REQUIRED,
-	.help = "Directory with the lists that collect saved of both sides after the run"},
+	.help = "The plan.json file in the runbook directory"},
+    INVENTORY_OPTIONS(
+	OPT_INVENTORY, 1, "The inventory that collect saved for both clusters after the migration"),
     [OPT_RESULTS] = {.name = "results",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.default_text = "result-real.csv or result-rehearsal.csv beside the plan",
-	.help = "The CSV of the run"},
+	.default_text = "result-real.csv or result-rehearsal.csv in the plan's directory",
+	.help = "The results CSV file that migrate.sh created"},
     [OPT_DESTINATION_CLUSTER_ID] = {.name = "destination-cluster-id",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
-	.default_text = "the one that the run made",
-	.help = "If the plan has a new cluster: its id or name"},
+	.default_text = "the cluster that migrate.sh created",
+	.help = "The ID or name of the destination, if the plan creates a new cluster"},
     [OPT_ALLOW_NEW_KEYS] = {.name = "allow-new-keys",
 	.type = OPTION_FLAG,
-	.help = "Waive the keys and users of the source that are newer than the plan"},
+	.help = "Exclude keys and users that were added to the source after the plan"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Check a migration by the lists that its run has saved",
-	"verify --plan runbook/plan.json --lists runbook/lists-real"},
-    {"Write a page for an auditor",
-	"verify --plan runbook/plan.json --lists runbook/lists-real --output html"},
+    {"Verify a migration with the inventory that migrate.sh saved",
+	"verify --plan runbook/plan.json --inventory runbook/lists-real"},
+    {"Create an HTML report for an auditor",
+	"verify --plan runbook/plan.json --inventory runbook/lists-real --output html"},
 };
 
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -58,7 +57,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct verify_request request = {
 	    .plan = args_text(args, OPT_PLAN),
-	    .lists = args_text(args, OPT_LISTS),
+	    .lists = inventory_option_path(args, OPT_INVENTORY),
 	    .results = args_text(args, OPT_RESULTS),
 	    .destination_id = args_text(args, OPT_DESTINATION_CLUSTER_ID),
 	    .allows_new_keys = args_has(args, OPT_ALLOW_NEW_KEYS),
@@ -93,22 +92,22 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_verify = {
     .path = "verify",
-    .summary = "Check by fresh lists whether a migration is complete",
+    .summary = "Verify that a migration is complete",
     .description =
-	"Compares the lists that collect saved of both sides after a migration with its plan. "
-	"verify needs no estate and no login, and changes nothing. After a migration in place, "
-	"the plan stands for the source. For KMS, give collect the option --kms.\n\n"
-	"Each key gets a result. It is the same if its attributes, sharees and quorum values are "
-	"as planned, every HSM has it, and its check value or public key is equal. It is unproved "
-	"if the lists show nothing of its material, as of generic secrets and the keys of "
-	"kmsuser: the answer then has what the run's CSV claims. The other results are differs, "
-	"missing, and extra for a key that the plan lacks.\n\n"
-	"The migration is complete if every key and user of the source is on the destination as "
-	"planned, or is waived: by the filter, because it cannot move, by --leave-key or "
-	"--leave-user of plan, or by --allow-new-keys. Otherwise the exit status is 1. That "
-	"includes a key that the plan left undecided or could not see, a label that finds more "
-	"keys than on the source, a transport key that is left, and lists that are incomplete, "
-	"older than those of the plan or of other clusters.",
+	"Compares the destination of a migration with the source and the plan. The input is an "
+	"inventory: a directory that the collect script saves after the migration. This command "
+	"only reads files, so it doesn't log in or change anything. If the destination is AWS KMS, "
+	"run collect with --kms.\n\n"
+	"A migrated key is verified if every HSM of the destination has it, its attributes match, "
+	"and there is evidence that it has the same key material. The evidence is a public key, a "
+	"key check value, or a comparison that migrate.sh recorded in its results file. Users, "
+	"MFA, registered signing keys, quorum values, and trust anchors for mutual TLS are also "
+	"compared. A destination that is stricter than the source, but usable, gets a note.\n\n"
+	"The exit status is 0 if every key and user of the source was migrated, was excluded, or "
+	"can't be migrated. It is 1 if a key or user is missing, different, or unusable, or if the "
+	"inventory is incomplete or outdated. Even if verification passes, some keys may exist "
+	"only on the source, so read the headline before you delete the source cluster. For all "
+	"rules, see localhsm-verification(7).",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -98,6 +98,11 @@ MUST_CHECK int key_record_view(
 const char *key_value(const struct key_record *key, unsigned fact);
 /* Those of these facts that are known of both keys, and differ. */
 uint64_t key_differences(const struct key_record *a, const struct key_record *b, uint64_t facts);
+/*
+ * Returns the attributes in which a copy has more protection against export, change, or deletion
+ * than the original. Applications can still use such a copy.
+ */
+uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy);
 /* An order by these facts, in which unknown is a value of its own. */
 int key_order(const struct key_record *a, const struct key_record *b, uint64_t facts);
 

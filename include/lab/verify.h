@@ -1,6 +1,6 @@
 /*
- * Judges a migration by its plan and by lists that were saved after it. It needs no estate, and
- * writes nothing.
+ * Verifies a migration against its plan and an inventory that was collected afterward. This
+ * module only reads files, and doesn't need an estate.
  */
 #ifndef LOCALHSM_LAB_VERIFY_H
 #define LOCALHSM_LAB_VERIFY_H
@@ -19,23 +19,23 @@ struct verification;
 
 struct verify_request {
 	const char *plan;           /* the path of plan.json */
-	const char *lists;          /* of a directory with the lists of both sides */
-	const char *results;        /* of the run's CSV; NULL: it is looked for beside the plan */
-	const char *destination_id; /* NULL: the plan, the run or the lists name it */
-	bool allows_new_keys;       /* and users: those that the plan lacks are waived */
+	const char *lists;          /* the inventory directory for both clusters */
+	const char *results;        /* the results CSV, or NULL to look next to the plan */
+	const char *destination_id; /* NULL to determine it from the other inputs */
+	bool allows_new_keys;       /* excludes keys and users that are not in the plan */
 	int64_t now;
 };
 
 /*
- * ERR_FILE_READ; ERR_VERIFY if an input is of another kind. Lists that lack something are no
- * error: the migration is then not complete. The texts of request are borrowed until verify_free.
+ * Returns ERR_FILE_READ, or ERR_VERIFY if an input has the wrong format. Missing data is not an
+ * error, but fails the verification. The request's strings are borrowed until verify_free.
  */
 MUST_CHECK int verify_migration(
     const struct verify_request *request, struct verification **verification, struct error *err);
 void verify_free(struct verification *verification); /* takes NULL */
 
 bool verify_is_complete(const struct verification *verification);
-/* The verdict in a few sentences. */
+/* Returns the headline and the counts, which contain no user-supplied text. */
 const char *verify_summary(const struct verification *verification);
 
 /* Writes the members that verify_reply declares into an open object. */

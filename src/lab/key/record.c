@@ -360,6 +360,15 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
 	return differing;
 }
 
+uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy)
+{
+	const uint64_t if_true = FACT(ATTR_WRAP_WITH_TRUSTED);
+	const uint64_t if_false =
+	    FACT(ATTR_EXTRACTABLE) | FACT(ATTR_DESTROYABLE) | FACT(ATTR_MODIFIABLE);
+
+	return key_differences(original, copy, (copy->flags & if_true) | (~copy->flags & if_false));
+}
+
 int key_order(const struct key_record *a, const struct key_record *b, uint64_t facts)
 {
 	const uint64_t known = facts & a->known, flags = known & FLAG_FACTS;

@@ -1,4 +1,4 @@
-/* Finds both sides in the lists, and checks that they are the clusters of the plan. */
+/* Finds both clusters in the inventory, and checks that they are the planned ones. */
 #include "lab/verify/private.h"
 
 #include "base/error.h"
@@ -20,8 +20,9 @@ static enum identity identify(const struct verify_side *side)
 static void refuse_other_cluster(struct verification *verification, const struct verify_side *side)
 {
 	verify_fail(verification, TOPIC_LISTS,
-	    "%s has another certificate in the lists than in the plan, so they are of another "
-	    "cluster, such as a twin. Run collect on the %s of the plan.",
+	    "The certificate of %s in the inventory is not the one in the plan, so the inventory "
+	    "comes from a different cluster, such as a local replica (twin). Run collect against "
+	    "the plan's %s cluster.",
 	    side->id, side->name);
 }
 
@@ -53,14 +54,15 @@ void verify_find_source(struct verification *verification)
 	    (identity == IDENTITY_UNKNOWN && has_planned_material(verification, source));
 	if (verification->is_rehearsal)
 		verify_unchecked(verification,
-		    "The real clusters, and the material in the plan: the source's lists have "
-		    "another certificate, so they are of a twin.");
+		    "The real clusters weren't checked, because this inventory comes "
+		    "from a rehearsal on a twin (a local replica with dummy keys).");
 	else if (identity == IDENTITY_OTHER)
 		refuse_other_cluster(verification, source);
 	else if (!verification->knows_material && source->cluster)
 		verify_warn(verification, TOPIC_PLAN,
-		    "The lists may be of a twin: no certificate says otherwise, and no key has the "
-		    "material in the plan. So that material was not compared.");
+		    "The inventory may come from a twin (a local replica with dummy keys), because "
+		    "no certificate or key identifies the real source. Key material was therefore "
+		    "not compared with the plan.");
 }
 
 static bool has_runbook_tag(const struct listed_cluster *cluster)
@@ -105,9 +107,9 @@ static void find_new_cluster(struct verification *verification, const char *save
 		side->id = find_only_other(verification, false);
 	if (!side->id)
 		verify_fail(verification, TOPIC_LISTS,
-		    "Nothing says which cluster of the lists is the new one, if any. Save its "
-		    "lists "
-		    "in the same directory with collect, and give --destination-cluster-id.");
+		    "The new cluster can't be identified in the inventory. Run collect against the "
+		    "new cluster with the same output directory, and pass its ID with "
+		    "--destination-cluster-id.");
 }
 
 static int check_given_id(const struct verification *verification, struct error *err)
@@ -119,13 +121,14 @@ static int check_given_id(const struct verification *verification, struct error 
 		return 0;
 	if (planned || verification->plan.kind == DESTINATION_KMS)
 		return error_raisef(err, ERR_VERIFY,
-		    "The destination of this plan is %s. Leave out --destination-cluster-id",
+		    "This plan already specifies the destination (%s), so omit "
+		    "--destination-cluster-id",
 		    planned ? planned : "KMS");
 	if (!is_plain_word(given) || strcmp(given, verification->source.id) == 0)
 		return error_raisef(err, ERR_VERIFY,
-		    "--destination-cluster-id takes the id of the new cluster, which is not the "
-		    "source");
-	/* The lists may lack a real cluster, which is a gap. Any other word is a slip. */
+		    "--destination-cluster-id must be the ID or name of the new cluster, which "
+		    "can't be the source cluster");
+	/* An ID that isn't in the inventory is missing data, but an unknown name is a typo. */
 	if (starts_with(given, "cluster-"))
 		return 0;
 	return lists_require_cluster(&verification->listed, given, ERR_VERIFY, err);
@@ -137,8 +140,28 @@ static void compare_setting(struct verification *verification, enum shown_fact f
 	if (planned && (verification->destination.cluster->shown & fact) &&
 	    strcmp(planned, listed) != 0)
 		verify_fail(verification, TOPIC_CLUSTER,
-		    "The %s of the destination is %s, and the plan has %s.", name,
-		    is_plain_word(listed) ? listed : "another", planned);
+		    "The destination's %s is %s, but the plan specifies %s.", name,
+		    is_plain_word(listed) ? listed : "unrecognized", planned);
+}
+
+static void check_hsm_count(struct verification *verification)
+{
+	const size_t count = verification->destination.cluster->n_hsms;
+	const size_t planned = (size_t)verification->plan.hsms;
+	const size_t before = verify_shows(&verification->source, SHOWN_HSMS)
+				  ? verification->source.cluster->n_hsms
+				  : planned;
+
+	verification->is_on_one_hsm = count == 1 && before > 1;
+	if (verification->is_on_one_hsm)
+		verify_fail(verification, TOPIC_CLUSTER,
+		    "The destination has only one HSM, so its keys are not verified yet. By "
+		    "default, clients use only keys that are on at least two HSMs. Add an HSM, and "
+		    "then run collect again.");
+	else if (count < planned) /* This isn't a failure, because migrate.sh accepts --hsms. */
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "The destination has %zu %s, but the plan specifies %zu.",
+		    COUNTED(count, "HSM"), planned);
 }
 
 static void check_destination(struct verification *verification)
@@ -152,23 +175,22 @@ static void check_destination(struct verification *verification)
 	    cluster->certificate_sha256[0] != '\0' &&
 	    strcmp(source->certificate_sha256, cluster->certificate_sha256) != 0)
 		verify_fail(verification, TOPIC_CLUSTER,
-		    "The destination is no clone of the source: their certificates differ.");
+		    "The plan requires a clone, but the destination is not a clone of the source, "
+		    "because their cluster certificates differ.");
 	compare_setting(
 	    verification, SHOWN_TYPE, "HSM type", side->hsm_type, hsm_type_name(cluster->type));
 	compare_setting(
 	    verification, SHOWN_MODE, "mode", side->mode, cluster_mode_name(cluster->mode));
-	compare_setting(verification, SHOWN_REGION, "region", side->region, cluster->region);
+	compare_setting(verification, SHOWN_REGION, "Region", side->region, cluster->region);
 	if (cluster->lists.is_inactive)
 		verify_fail(verification, TOPIC_CLUSTER,
-		    "The destination is not ACTIVE. Wait until it is, and run collect again.");
-	/* The run has an option for their number. */
-	if ((cluster->shown & SHOWN_HSMS) && cluster->n_hsms < verification->plan.hsms)
-		verify_warn(verification, TOPIC_CLUSTER,
-		    "The destination has %zu %s, and the plan has %zu.",
-		    COUNTED(cluster->n_hsms, "HSM"), (size_t)verification->plan.hsms);
+		    "The destination cluster is not ACTIVE. Wait until it becomes ACTIVE, and then "
+		    "run collect again.");
+	if (verify_shows(side, SHOWN_HSMS))
+		check_hsm_count(verification);
 }
 
-/* The lists are of the cluster after the change, and the plan stands for the one before. */
+/* In place, the inventory shows the cluster after the change, and the plan shows it before. */
 static void take_source_as_destination(struct verification *verification)
 {
 	struct verify_side *source = &verification->source,

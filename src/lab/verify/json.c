@@ -1,9 +1,9 @@
-/* A verification as JSON. */
+/* Writes a verification as JSON. */
 #include "lab/verify/private.h"
 
 #include "lab/document/columns.h"
 
-const char *verify_result_name(enum result result)
+static const char *result_name(enum result result)
 {
 	static const char *const names[RESULTS] = {
 	    [RESULT_MISSING] = "missing",
@@ -33,7 +33,7 @@ const char *verify_topic_name(enum topic topic)
 	return topics[topic];
 }
 
-/* NULL for a row that is no obligation. */
+/* Returns NULL for a row that is not about a key or user of the source. */
 static const char *end_name(enum end end)
 {
 	static const char *const names[ENDS] = {
@@ -57,9 +57,20 @@ static const char *end_name(enum end end)
 	X(NUMBER, "gaps", ends[END_GAP])
 JSON_ROW(put_ends, ENDS_COLUMNS, const size_t *ends)
 
+#define OUTCOMES_COLUMNS(X, IF)                                                                    \
+	X(NUMBER, "verified", verification->key_outcomes[COUNTED_AS_VERIFIED])                     \
+	X(NUMBER, "not-verified", verification->key_outcomes[COUNTED_AS_NOT_VERIFIED])             \
+	X(NUMBER, "excluded", verification->key_outcomes[COUNTED_AS_EXCLUDED])                     \
+	X(NUMBER, "cannot-be-migrated", verification->key_outcomes[COUNTED_AS_UNMOVABLE])          \
+	X(NUMBER, "failed", verification->key_outcomes[COUNTED_AS_FAILED])                         \
+	X(NUMBER, "unknown", verification->key_outcomes[COUNTED_AS_UNKNOWN])                       \
+	X(NUMBER, "only-on-source", verification->keys_only_on_source)
+JSON_ROW(put_outcomes, OUTCOMES_COLUMNS, const struct verification *verification)
+
 #define COUNTS_COLUMNS(X, IF)                                                                      \
 	X(OBJECT, "keys", put_ends, verification->key_ends)                                        \
-	X(OBJECT, "users", put_ends, verification->user_ends)
+	X(OBJECT, "users", put_ends, verification->user_ends)                                      \
+	X(OBJECT, "key-outcomes", put_outcomes, verification)
 JSON_ROW(put_counts, COUNTS_COLUMNS, const struct verification *verification)
 
 #define END_COLUMNS(X)                                                                             \
@@ -107,7 +118,7 @@ JSON_ROW(put_claim, CLAIM_COLUMNS, const struct claim *claim)
 
 #define RESULT_COLUMNS(X, IF)                                                                      \
 	IF(row->route, TEXT, "route", row->route)                                                  \
-	X(TEXT, "result", verify_result_name(row->result))                                         \
+	X(TEXT, "result", result_name(row->result))                                                \
 	X(BOOL, "planned", row->is_planned)                                                        \
 	X(BOOL, "fails", row_fails(row))                                                           \
 	END_COLUMNS(X)

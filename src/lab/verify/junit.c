@@ -1,4 +1,4 @@
-/* A verification as JUnit XML. */
+/* Writes a verification as JUnit XML. */
 #include "lab/verify/private.h"
 
 #include "lab/document/junit.h"
@@ -6,7 +6,7 @@
 static void add_row(struct junit *junit, const struct row *row)
 {
 	bytes_append_text(
-	    &junit->message, row->result == RESULT_SAME ? "" : verify_result_name(row->result));
+	    &junit->message, row->result == RESULT_SAME ? "" : verify_result_label(row));
 	verify_append_outcome(row, &junit->detail);
 	if (row_fails(row))
 		junit_add(junit, JUNIT_FAILED);

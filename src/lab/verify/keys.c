@@ -1,4 +1,4 @@
-/* Gives each key of the plan its row and its end. */
+/* Judges each key of the plan, and adds its row to the verification. */
 #include "lab/verify/private.h"
 
 #include "localhsm/api-kms.h"
@@ -6,7 +6,10 @@
 #include <string.h>
 
 static const char of_kms_user[] =
-    "The key belongs to " KMS_USER ", as whom nobody can log in while its key store is connected.";
+    "The inventory shows few details of this key, because its owner, " KMS_USER
+    ", can't log in while the KMS key store is connected.";
+
+#define DELETED_FROM_SOURCE "This key was deleted from the source after the plan was created."
 
 /* What KMS keeps of a key. */
 #define KMS_FACTS (KIND_FACTS | MATERIAL_FACTS | FACT(ATTR_CURVE) | FACT(ATTR_KEY_LENGTH_BYTES))
@@ -16,11 +19,11 @@ static const char of_kms_user[] =
 
 /* Counts for the findings. */
 struct tally {
-	size_t unshown_keys, doubted, replaced, unfinished, inconsistent, inexact;
+	size_t unshown_keys, uncompared, doubted, replaced, unfinished, inconsistent, inexact;
 	uint64_t unshown; /* facts that a copy should have, and its list lacks */
 };
 
-/* Decides whether the key is owed. */
+/* Decides whether the destination must have the key. */
 static void oblige(const struct migration_plan *plan, struct planned_key *key)
 {
 	const bool keeps_all = is_in_place(plan) || is_clone(plan);
@@ -54,7 +57,7 @@ static bool is_superseded(const struct migration_plan *plan, const struct planne
 	       key_differences(&key->facts, key->on_source, KIND_FACTS | MATERIAL_FACTS) != 0;
 }
 
-/* The plan's word counts. The source's list adds what the plan does not say. */
+/* Builds the expected copy from the plan, and fills in missing attributes from the source. */
 static void prepare(struct verification *verification, struct planned_key *key)
 {
 	const struct verify_side *source = &verification->source;
@@ -94,19 +97,47 @@ void verify_add_differences(struct verification *verification, struct row *row, 
 	}
 }
 
+void verify_compare_copy(struct verification *verification, struct row *row,
+    const struct key_record *expected, const struct key_record *copy)
+{
+	const uint64_t stricter = key_stricter_facts(expected, copy);
+
+	verify_add_differences(verification, row, ALL_FACTS & ~stricter, expected, copy);
+	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
+		if (stricter & FACT(fact))
+			verify_add_detail(verification, row,
+			    pool_format(&verification->pool,
+				"The key is stricter on the destination, where its '%s' attribute "
+				"is %s.",
+				key_fact_name(fact), key_value(copy, fact)));
+	}
+	verification->stricter_keys += stricter != 0;
+	if (copy->is_inconsistent) {
+		verify_add_difference(
+		    verification, row, &(struct mismatch){"coverage", "full", "inconsistent"});
+		verify_add_detail(verification, row,
+		    "The key is not verified yet, because it isn't the same on every HSM of the "
+		    "destination. Wait until AWS has synchronized it, or repeat the change that an "
+		    "HSM missed. Then run collect again.");
+	}
+}
+
 /* If the original has changed, the copy is out of date. */
 static void compare_source(
     struct verification *verification, const struct planned_key *key, struct row *row)
 {
 	const size_t first = row->n_differences;
-	const struct verify_side *source = &verification->source;
 
 	if (key->on_source)
 		verify_add_differences(verification, row,
 		    verification->plan.kind == DESTINATION_KMS ? KMS_FACTS : ALL_FACTS, &key->facts,
 		    key->on_source);
-	else if (!is_in_place(&verification->plan) && verify_would_show(source, row->owner))
-		verify_add_detail(verification, row, "The source's lists no longer have the key.");
+	else if (row->is_deleted)
+		verify_add_detail(verification, row, DELETED_FROM_SOURCE);
+	if (row->n_differences > first)
+		verify_add_detail(verification, row,
+		    "The key changed on the source after the plan was created. Create a new plan "
+		    "from a fresh inventory.");
 	for (size_t i = first; i < row->n_differences; i++)
 		row->differences[i].is_on_source = true;
 }
@@ -127,13 +158,16 @@ static void judge_absent(
 	row->result = would_show(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
 	if (row->result == RESULT_UNPROVED)
 		verify_add_detail(verification, row,
-		    "No list of the destination has its owner's keys, so it may be missing.");
+		    "The inventory doesn't include the owner's key list for the destination, so "
+		    "this key may be missing there.");
 	else if (side->has_gaps)
-		verify_add_detail(
-		    verification, row, "The lists of the destination lack it, but have gaps.");
+		verify_add_detail(verification, row,
+		    "The key isn't in the destination's inventory, but that inventory is "
+		    "incomplete.");
 	else if (key->is_unseen && is_clone(&verification->plan))
 		verify_add_detail(verification, row,
-		    "The plan could not see it. Have an admin copy it with 'key replicate'.");
+		    "The plan's inventory didn't show this key's attributes, so migrate.sh didn't "
+		    "copy it. Have an admin copy it with 'key replicate'.");
 }
 
 static void add_clash(
@@ -146,8 +180,8 @@ static void add_clash(
 		pool_format(pool, "%zu", clash->actual)});
 	verify_add_detail(verification, row,
 	    pool_format(pool,
-		"Under this label, %s also finds %s on the destination. Give that key another "
-		"label, or delete it.",
+		"When user %s searches the destination for this label, key %s also matches, so "
+		"applications may use the wrong key. Change the label of that other key.",
 		clash->user, verify_reference(verification, clash->other)));
 }
 
@@ -161,61 +195,129 @@ static void judge_copy(struct verification *verification, const struct planned_k
 	    copy->reference != key->facts.reference)
 		verify_add_difference(verification, row,
 		    &(struct mismatch){"key-reference", row->old_reference, row->new_reference});
-	verify_add_differences(verification, row, ALL_FACTS, &key->wanted, copy);
-	if (copy->is_inconsistent)
-		verify_add_difference(
-		    verification, row, &(struct mismatch){"coverage", "full", "inconsistent"});
+	verify_compare_copy(verification, row, &key->wanted, copy);
 	verify_prove(verification, row, &key->wanted, copy);
+	if (key->must_arrive)
+		verify_check_approvers(verification, copy, row);
 	if (key->clash.user)
 		add_clash(verification, &key->clash, row);
 	if (!verify_keeps_reference(&verification->plan, key) &&
 	    strstr(key->wanted.label, REPLACEMENT_CHARACTER)) {
-		verify_add_detail(verification, row, "The lists may not show its label exactly.");
+		verify_add_detail(verification, row,
+		    "The inventory may not show this key's exact label, because the label may not "
+		    "be valid UTF-8.");
 		tally->inexact++;
 	}
 	if (!key_value(copy, ATTR_KEY_TYPE)) {
 		verify_add_detail(
-		    verification, row, "The lists show only its reference and its label.");
+		    verification, row, "The inventory shows only this key's reference and label.");
 		return;
 	}
 	tally->unshown |= key->wanted.known & ~copy->known;
 	if (!key_evidence(copy).digits)
-		verify_add_detail(verification, row, "The lists show nothing of its material.");
+		verify_add_detail(verification, row,
+		    "The inventory shows no key check value or public key for this key.");
 	else if (!key_evidence(&key->wanted).digits)
-		verify_add_detail(verification, row, "Nothing shows the material of the original.");
+		verify_add_detail(verification, row,
+		    "The original's key check value or public key isn't known, so it can't be "
+		    "compared with the copy's.");
+}
+
+/* A key can fail after its material was compared, for example until its approvers register. */
+static bool has_compared(const struct claim *claim)
+{
+	return strcmp(claim->result, "moved") == 0 ||
+	       (strcmp(claim->result, "failed") == 0 && *claim->proof != '\0');
+}
+
+/* A plan that was created from a simulated account has compared the key material itself. */
+static bool plan_has_compared(
+    const struct verification *verification, const struct planned_key *key)
+{
+	return key->copy && key->copy->reference == key->earlier_copy && !key->may_be_other &&
+	       !verification->source.is_twin;
 }
 
 /*
- * An unproved key has only the run's word. Of a key that keeps its reference, the run has seen no
- * more than the lists show.
+ * Judges a key that a backup, replication, or an in-place migration carried. Unless the key has a
+ * check value or a public key, migrate.sh has seen no more than the inventory shows.
  */
+static enum end weigh_carried_key(
+    const struct verification *verification, const struct planned_key *key, struct tally *tally)
+{
+	const struct claim *claim = key->claim;
+
+	if (!claim || strcmp(claim->result, "left") == 0)
+		return END_LIMIT;
+	if (strcmp(claim->result, "moved") != 0) {
+		tally->unfinished++;
+		return END_LIMIT;
+	}
+	/* A twin has other material than the plan, but migrate.sh saw it before and after. */
+	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
+		       key_evidence(key->copy).digits && strcmp(claim->proof, "equal lists") == 0
+		   ? END_MET_BY_RUN
+		   : END_LIMIT;
+}
+
+/* Judges a key whose attributes match, but whose material the inventory doesn't show. */
 static enum end weigh_claim(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
 	const struct claim *claim = row->claim;
-	const bool is_whole = verify_keeps_reference(&verification->plan, key);
 
 	if (row->new_reference[0] == '\0') {
 		tally->unshown_keys++;
 		return END_GAP;
 	}
-	if (!claim || strcmp(claim->result, "left") == 0) {
-		if (!claim && !key->is_unseen)
-			verify_add_detail(verification, row, "No CSV of the run has the key.");
-		return END_LIMIT;
-	}
-	if (strcmp(claim->result, "moved") != 0) {
-		++*(is_whole ? &tally->unfinished : &tally->doubted);
-		return is_whole ? END_LIMIT : END_GAP;
-	}
-	if (is_whole)
-		return END_LIMIT;
-	if (strcmp(claim->new_reference, row->new_reference) == 0)
+	if (verify_keeps_reference(&verification->plan, key))
+		return weigh_carried_key(verification, key, tally);
+	if (claim && has_compared(claim) && strcmp(claim->new_reference, row->new_reference) == 0)
 		return END_MET_BY_RUN;
-	verify_add_detail(verification, row, "The run's proof is of another key than this one.");
-	tally->replaced++;
-	/* Only a run gives a KMS key the description by which it was found. */
-	return verification->plan.kind == DESTINATION_KMS ? END_LIMIT : END_GAP;
+	if (plan_has_compared(verification, key)) {
+		verify_add_detail(
+		    verification, row, "The plan found that both keys have the same key material.");
+		return END_MET_BY_RUN;
+	}
+	if (!claim || strcmp(claim->result, "left") == 0) {
+		verify_add_detail(verification, row,
+		    "No results file shows that migrate.sh compared this key with the original, so "
+		    "it may be a different key.");
+		tally->uncompared++;
+	} else if (strcmp(claim->result, "moved") != 0) {
+		tally->doubted++;
+	} else {
+		verify_add_detail(verification, row,
+		    "migrate.sh verified a different copy than the one that the destination has "
+		    "now.");
+		tally->replaced++;
+	}
+	return END_GAP;
+}
+
+/*
+ * A key that the plan doesn't migrate can still reach the destination, in a backup or through an
+ * earlier migration. A key that the plan only suspected to be its copy doesn't count.
+ */
+static void find_other_copy(
+    const struct verification *verification, const struct planned_key *key, struct row *row)
+{
+	const struct verify_side *side = &verification->destination;
+	const struct key_record *copy = key->copy;
+	enum key_match match;
+
+	if (key->kms_key) {
+		row->has_other_copy = true;
+		row->is_other_copy_verified = key_evidence(&key->kms_key->facts).digits != NULL;
+		return;
+	}
+	if (!copy)
+		copy = FIND_REFERENCE(side->keys, side->n_keys, key->earlier_copy);
+	if (!copy || (key->may_be_other && copy->reference != key->facts.reference))
+		return;
+	match = key_same_material(&key->wanted, copy, NULL);
+	row->has_other_copy = match != MATCH_DIFFERENT;
+	row->is_other_copy_verified = match == MATCH_SAME;
 }
 
 static struct row begin_row(struct verification *verification, const struct planned_key *key)
@@ -231,6 +333,7 @@ static struct row begin_row(struct verification *verification, const struct plan
 	    .owner = owner || !key->copy ? owner : key_value(key->copy, FACT_OWNER),
 	    .route = key->route < ROUTES ? route_name(key->route) : NULL,
 	    .is_planned = key->must_arrive,
+	    .is_deleted = !key->on_source && would_show(&verification->source, owner),
 	    .claim = key->claim,
 	};
 }
@@ -252,7 +355,8 @@ void verify_waive_key(struct verification *verification, struct row *row, enum w
 	if (!row->owner || strcmp(row->owner, KMS_USER) != 0)
 		return;
 	row->result = RESULT_UNPROVED;
-	row->detail = "The plan leaves it behind.";
+	row->is_only_on_source = false; /* The row among the left keys already says so. */
+	row->detail = "The plan doesn't migrate this key.";
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
 }
@@ -262,19 +366,21 @@ static const char *reason_of(const struct planned_key *key)
 	if (key->reason)
 		return key->reason;
 	if (key->waiver == WAIVER_NONE)
-		return "The plan could not see the key. Collect with its owner's password.";
-	return key->waiver == WAIVER_USER ? "--leave-key waives the key."
-					  : "The plan does not select the key.";
+		return "The plan's inventory didn't show this key's attributes. Run collect with "
+		       "the password of the key's owner, and create a new plan.";
+	return key->waiver == WAIVER_USER
+		   ? "This key was excluded with --leave-key."
+		   : "This key was excluded, because it doesn't match the plan's filter.";
 }
 
-/* Of a key that the plan left undecided, or could not see. */
+/* Judges a key for which the plan has no migration method, and which wasn't excluded. */
 static void judge_open_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
 	struct row left = *row;
 
-	if (!key->on_source && would_show(&verification->source, row->owner)) {
-		row->detail = "The source no longer has the key.";
+	if (row->is_deleted) {
+		row->detail = DELETED_FROM_SOURCE;
 		verify_waive_key(verification, row, WAIVER_FINAL);
 		return;
 	}
@@ -295,6 +401,7 @@ static void judge_open_key(struct verification *verification, const struct plann
 static void judge_waived_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
+	find_other_copy(verification, key, row);
 	if (!key->copy && !key->kms_key) {
 		row->detail = reason_of(key);
 		verify_waive_key(verification, row, key->waiver);
@@ -304,11 +411,17 @@ static void judge_waived_key(struct verification *verification, const struct pla
 		verify_judge_kms_key(verification, key, row);
 	else
 		judge_copy(verification, key, row, tally);
-	verify_add_detail(
-	    verification, row, "The plan leaves it behind, but the destination has it.");
+	verify_add_detail(verification, row,
+	    row->has_other_copy
+		? "The plan doesn't require this key, but the destination has a copy."
+		: "The plan doesn't migrate this key. The destination has a similar key, but "
+		  "nothing shows that it is a copy.");
 	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL) {
 		row->result = RESULT_DIFFERS;
-		verification->failing[RESULT_DIFFERS]++;
+		verify_add_detail(verification, row,
+		    "Keep the copy, because the key can't be migrated again. Correct the "
+		    "differences on the destination, or exclude the key with 'localhsm plan "
+		    "--leave-key'.");
 		verify_settle_key(verification, row, END_FAILED);
 	} else {
 		row->result = row->n_differences > 0 ? RESULT_EXTRA : row->result;
@@ -337,9 +450,15 @@ static void judge_owed_key(struct verification *verification, const struct plann
 		end = END_MET;
 	else if (row->result == RESULT_UNPROVED)
 		end = weigh_claim(verification, key, row, tally);
+	if (verification->is_on_one_hsm && end != END_FAILED && end != END_GAP) {
+		end = END_GAP;
+		row->result = RESULT_UNPROVED;
+		row->has_finding = true;
+		verify_add_detail(
+		    verification, row, "Only one HSM of the destination has this key.");
+	}
 	tally->inconsistent += key->on_source && key->on_source->is_inconsistent;
 	verify_settle_key(verification, row, end);
-	verification->failing[row->result] += row_fails(row);
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
 }
@@ -363,34 +482,35 @@ static void report_unshown(struct verification *verification, uint64_t unshown)
 
 	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
 		if (unshown & FACT(fact))
-			bytes_append_format(&text, "%s%s",
-			    text.len > 0 ? ", "
-					 : "What the destination's lists lack of some keys: ",
-			    key_fact_name(fact));
+			bytes_append_format(
+			    &text, "%s%s", text.len > 0 ? ", " : "", key_fact_name(fact));
 	}
-	bytes_append_char(&text, '.');
-	verify_unchecked(verification, pool_take(&verification->pool, &text));
+	verify_unchecked(
+	    verification, pool_format(&verification->pool,
+			      "These attributes weren't compared for some keys, because the "
+			      "destination's inventory doesn't show them: %s.",
+			      pool_take(&verification->pool, &text)));
 }
 
 static void report_claims(struct verification *verification, const struct tally *tally)
 {
+	if (tally->uncompared > 0)
+		verify_fail(verification, TOPIC_RESULTS,
+		    "The key material of %zu %s hasn't been compared with the source, and an "
+		    "inventory can't show it. Run migrate.sh, which compares it, or pass the "
+		    "results file of an earlier run with --results.",
+		    COUNTED(tally->uncompared, "key"));
 	if (tally->doubted + tally->unfinished > 0)
-		verify_add_finding(
-		    verification, &(struct verify_finding){TOPIC_RESULTS, tally->doubted > 0,
-				      pool_format(&verification->pool,
-					  "The run's CSV does not claim to have moved and proved "
-					  "%zu unproved %s. "
-					  "Run migrate.sh again.",
-					  COUNTED(tally->doubted + tally->unfinished, "key"))});
+		(tally->doubted > 0 ? verify_fail : verify_warn)(verification, TOPIC_RESULTS,
+		    "According to the results file, migrate.sh didn't finish migrating and "
+		    "verifying %zu %s. Run migrate.sh again.",
+		    COUNTED(tally->doubted + tally->unfinished, "key"));
 	if (tally->replaced > 0)
-		verify_add_finding(verification, &(struct verify_finding){TOPIC_RESULTS,
-						     verification->plan.kind != DESTINATION_KMS,
-						     pool_format(&verification->pool,
-							 "For %zu unproved %s, the run's CSV names "
-							 "another copy than the lists have. "
-							 "The CSV is of another run, or the copy "
-							 "was replaced. Run migrate.sh again.",
-							 COUNTED(tally->replaced, "key"))});
+		verify_fail(verification, TOPIC_RESULTS,
+		    "For %zu %s, the results file names a different copy than the one on the "
+		    "destination. Either the file comes from another run, or the copy was "
+		    "replaced. Run migrate.sh again.",
+		    COUNTED(tally->replaced, "key"));
 }
 
 /* Only an admin's list shows the keys of a key store, and only by reference and label. */
@@ -414,37 +534,59 @@ static void report_unlisted_users(struct verification *verification)
 		if (user->is_unlisted && !user->is_waived &&
 		    (strcmp(user->name, KMS_USER) != 0 || !knows_key_store(plan)))
 			verify_fail(verification, TOPIC_PLAN,
-			    "The plan stands for the source, and lacks the key list of %s. Plan "
-			    "from "
-			    "whole lists of before the migration, or with --leave-user.",
+			    "The plan doesn't list the keys of user %s, so a key that was lost in "
+			    "the in-place migration would go unnoticed. Create the plan again from "
+			    "a complete inventory that was collected before the migration, or "
+			    "exclude the user with --leave-user. Don't overwrite the old "
+			    "inventory.",
 			    user->name);
 	}
+}
+
+static bool has_empty_selection(const struct migration_plan *plan)
+{
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		if (plan->keys[i].waiver != WAIVER_FILTER)
+			return false;
+	}
+	return plan->n_keys > 0;
 }
 
 static void report(struct verification *verification, const struct tally *tally)
 {
 	if (verification->open_keys > 0)
 		verify_fail(verification, TOPIC_PLAN,
-		    "The plan left %zu %s undecided, or could not see %s. Remove the cause, then "
-		    "plan "
-		    "and run again. 'localhsm plan --leave-key' waives a key.",
-		    COUNTED(verification->open_keys, "key"),
-		    plural(verification->open_keys, "it", "them"));
+		    "The plan has no migration method for %zu %s. Fix the problems that the plan "
+		    "reports, or exclude the affected keys with 'localhsm plan --leave-key'. Then "
+		    "create a new plan and run it.",
+		    COUNTED(verification->open_keys, "key"));
+	if (has_empty_selection(&verification->plan))
+		verify_warn(verification, TOPIC_PLAN,
+		    "The plan's filter didn't match any key, so no keys were migrated. Check the "
+		    "--filter option of 'localhsm plan'.");
+	if (verification->stricter_keys > 0)
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "The destination is stricter than the source: it has more restrictions on "
+		    "exporting, changing, or deleting %zu %s. Cryptographic operations are not "
+		    "affected.",
+		    COUNTED(verification->stricter_keys, "key"));
 	report_unlisted_users(verification);
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
-		    "The HSMs of the source disagree about %zu planned %s.",
+		    "The source's HSMs disagree about %zu %s in the plan. Run 'localhsm check' on "
+		    "the source's inventory for details.",
 		    COUNTED(tally->inconsistent, "key"));
 	if (tally->unshown_keys > 0)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The lists do not show whether %zu planned %s arrived.", tally->unshown_keys,
-		    plural(tally->unshown_keys, "key has", "keys have"));
+		    "The inventory has too little data to show whether the destination has %zu "
+		    "planned %s.",
+		    COUNTED(tally->unshown_keys, "key"));
 	report_claims(verification, tally);
 	if (tally->inexact > 0)
 		verify_warn(verification, TOPIC_PLAN,
-		    "The label of %zu copied %s has U+FFFD, which lists show for bytes that are "
-		    "not "
-		    "UTF-8. If the original has such bytes, applications do not find the copy: set "
+		    "The character U+FFFD appears in the label of %zu migrated %s. cloudhsm-cli "
+		    "prints that character in place of bytes that aren't valid UTF-8. If the "
+		    "original label has such bytes, applications won't find the copy until you set "
 		    "its label through PKCS #11.",
 		    COUNTED(tally->inexact, "key"));
 	if (tally->unshown != 0)

@@ -1,4 +1,4 @@
-/* KMS as the destination: what kms-keys.json shows of each planned key. */
+/* Verifies a migration to AWS KMS by finding each planned key in kms-keys.json. */
 #include "lab/verify/private.h"
 
 #include "base/array.h"
@@ -43,7 +43,7 @@ static void take_key(struct verification *verification, const struct json *objec
 		!(bytes_from_base64(&spki, public_key, strlen(public_key)) &&
 		    record_from_public_key(&verification->pool, &spki, &key->facts))))
 		verify_fail(verification, TOPIC_LISTS,
-		    "The KMS key in line %zu of " KMS_LIST " cannot be read. Save the list again.",
+		    "The KMS key on line %zu of " KMS_LIST " can't be parsed. Run collect again.",
 		    json_line(object));
 	bytes_done(&spki);
 }
@@ -57,8 +57,8 @@ void verify_take_kms_keys(struct verification *verification, const struct json *
 		return;
 	if (verification->has_kms_list) {
 		verify_fail(verification, TOPIC_LISTS,
-		    "Several files have the KMS keys, and the first was taken. Remove the old "
-		    "ones.");
+		    "The inventory has more than one " KMS_LIST
+		    " file, and only the first was used. Remove the outdated files.");
 		return;
 	}
 	verification->has_kms_list = true;
@@ -156,9 +156,11 @@ void verify_judge_kms_key(
 
 	row->result = verification->has_kms_list ? RESULT_MISSING : RESULT_UNPROVED;
 	if (!verification->has_kms_list)
-		row->detail = "No list has the keys of KMS, so it may be missing.";
+		row->detail = "The inventory doesn't include the list of KMS keys, so this key may "
+			      "be missing from KMS.";
 	else if (!copy && verification->n_unreadable_kms_keys > 0)
-		row->detail = "It may be among the keys that collect was not allowed to describe.";
+		row->detail = "This key may be one of the KMS keys that collect didn't have "
+			      "permission to describe.";
 	if (!copy)
 		return;
 	row->new_reference = copy->arn;
@@ -176,9 +178,10 @@ void verify_judge_kms_key(
 	key_record_complete(&held, &key->wanted, FACT(ATTR_CLASS));
 	verify_prove(verification, row, &key->wanted, &held);
 	if (!key_evidence(&copy->facts).digits)
-		row->detail = "The list of KMS shows nothing of its material.";
+		row->detail = "KMS shows nothing that identifies the material of a secret key.";
 	else if (!key_evidence(&key->wanted).digits)
-		row->detail = "Nothing shows the material of the original.";
+		row->detail = "The original's public key isn't known, so it can't be compared with "
+			      "the KMS key.";
 }
 
 void verify_add_extra_kms_keys(struct verification *verification)
@@ -193,6 +196,7 @@ void verify_add_extra_kms_keys(struct verification *verification)
 				.new_reference = key->arn,
 				.result = RESULT_EXTRA,
 				.end = END_NONE,
-				.detail = "KMS has this key, and the plan does not put it there."});
+				.detail = "This key exists only in KMS, and is not part of the "
+					  "migration."});
 	}
 }

@@ -1,4 +1,4 @@
-/* Reads the lists and says where they are incomplete or old. */
+/* Reads the inventory, and reports missing or outdated data. */
 #include "lab/verify/private.h"
 
 #include "base/array.h"
@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Of what sha256sum prints for all files, so that an auditor can compute it, too. */
+/* Hashes the output that sha256sum prints for all files, so that an auditor can reproduce it. */
 static const char *digest_files(
     struct verification *verification, struct lists_file *files, size_t count)
 {
@@ -148,9 +148,43 @@ static void check_key_store(struct verification *verification, const struct veri
 	if (user && user->is_unlisted && !side->cluster->lists.has_admin_list &&
 	    (is_clone(&verification->plan) || is_in_place(&verification->plan)))
 		verify_fail(verification, TOPIC_LISTS,
-		    "No list of the %s has the keys of " KMS_USER
-		    ". Run collect again, with a line for an admin.",
+		    "The inventory of the %s doesn't include the keys of " KMS_USER
+		    ", which only an admin can list. Add an admin to the credentials file, and run "
+		    "collect again.",
 		    side->name);
+}
+
+/* True if the note says only that an admin listed a key whose owner is unknown. */
+static bool is_about_ownerless_keys(const struct lists_note *note, const struct verify_side *side)
+{
+	const char *digits = strstr(note->what, "0x");
+	const struct key_record *key = NULL;
+	uint64_t reference = 0;
+
+	if (digits && read_reference(digits, &reference))
+		key = FIND_REFERENCE(side->keys, side->n_keys, reference);
+	return note->cause == GAP_PRESUMED && note->keys_of[0] == '\0' &&
+	       (key ? !key_knows(key, FACT(FACT_OWNER))
+		    : strstr(note->reason, "only an admin saw ") != NULL);
+}
+
+/*
+ * A key with an unknown owner belongs to one of the users whose key lists are missing. Returns true
+ * if there are such users and none of their lists is required. The key itself is still judged.
+ */
+static bool are_owners_excused(const struct migration_plan *plan, const struct verify_side *side)
+{
+	size_t excused = 0;
+
+	for (size_t i = 0; i < side->cluster->n_users; i++) {
+		const struct inventory_user *user = &side->cluster->users[i];
+
+		if (user->is_unlisted && strcmp(user->name, KMS_USER) != 0 &&
+		    !is_excused(plan, user->name))
+			return false;
+		excused += user->is_unlisted;
+	}
+	return excused > 0;
 }
 
 static void report_gaps(struct verification *verification)
@@ -171,26 +205,28 @@ static void report_gaps(struct verification *verification)
 			lacks_kms_user = true;
 			continue;
 		}
-		if (is_excused(&verification->plan, note->keys_of)) {
+		if (is_excused(&verification->plan, note->keys_of) ||
+		    (side && is_about_ownerless_keys(note, side) &&
+			are_owners_excused(&verification->plan, side))) {
 			lacks_other_user = true;
 			continue;
 		}
 		destination->has_gaps = destination->has_gaps || side != &verification->source;
-		verify_add_finding(
-		    verification, &(struct verify_finding){TOPIC_LISTS, true,
-				      side ? pool_format(&verification->pool,
-						 "The lists of the %s have a gap.", side->name)
-					   : "The lists have a gap.",
-				      pool_format(&verification->pool, "%s: %s%s", note->what,
-					  note->reason, ends_sentence(note->reason) ? "" : ".")});
+		verify_add_finding(verification,
+		    &(struct verify_finding){TOPIC_LISTS, true,
+			side ? pool_format(&verification->pool,
+				   "Data is missing from the inventory of the %s.", side->name)
+			     : "Data is missing from the inventory.",
+			pool_format(&verification->pool, "%s: %s%s", note->what, note->reason,
+			    ends_sentence(note->reason) ? "" : ".")});
 	}
 	if (lacks_kms_user)
 		verify_unchecked(verification,
-		    "The keys of " KMS_USER
-		    ", beyond the references and labels that an admin sees.");
+		    "For the keys of " KMS_USER
+		    ", only the references and labels that an admin can see were compared.");
 	if (lacks_other_user)
-		verify_unchecked(verification,
-		    "The keys of users without a list, whom the plan waives or does not have.");
+		verify_unchecked(verification, "The keys of some users weren't fully listed. Those "
+					       "users were excluded or are not in the plan.");
 }
 
 /*
@@ -229,18 +265,24 @@ static void check_age(struct verification *verification, const struct verify_sid
 		verification->lists.date = dated;
 	if (listed < planned)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The lists of the %s are of %s, and older than the plan%s. Run collect again.",
-		    side->name, time_format(listed, TIME_RFC3339, then),
-		    side->listed_at > 0 ? "'s own lists" : "");
+		    "The inventory of the %s was collected at %s, which is earlier than the data "
+		    "in the plan. Run collect again.",
+		    side->name, time_format(listed, TIME_RFC3339, then));
 	else if (is_left_over(verification, side))
 		verify_fail(verification, TOPIC_LISTS,
-		    "The lists of the source are the plan's own. Run collect again.");
-	else if (dated == 0 || planned == 0)
+		    "The source's inventory is the one that the plan was created from, so it "
+		    "doesn't show later changes. Run collect again.");
+	else if (planned == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
-			"Whether the lists of the %s are newer than the plan: %s.", side->name,
-			planned > 0 ? "they have no date"
-				    : "it has no date, or that of an advanced clock"));
+			"The inventory of the %s may be older than the plan. The plan has no date, "
+			"or its date comes from a simulated clock that was advanced.",
+			side->name));
+	else if (dated == 0)
+		verify_unchecked(verification,
+		    pool_format(&verification->pool,
+			"The inventory of the %s has no date, so it may be older than the plan.",
+			side->name));
 }
 
 /* Coverage is "full" if all HSMs have a key that the client has reached. */
@@ -251,14 +293,13 @@ static void check_reach(struct verification *verification, const struct verify_s
 	if (reached == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
-			"Whether the client reached every HSM of the %s: no file has the answer of "
-			"'cluster hsm-info'.",
+			"The client may not have reached every HSM of the %s. The inventory "
+			"doesn't include the output of 'cluster hsm-info', which would show that.",
 			side->name));
 	else if (reached < all)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The lists of the %s are of only %zu of its %zu HSMs. Let the client reach "
-		    "all, "
-		    "and run collect again.",
+		    "The inventory of the %s covers only %zu of its %zu HSMs. Make sure that the "
+		    "client can reach every HSM, and run collect again.",
 		    side->name, reached, all);
 }
 
@@ -269,16 +310,15 @@ static void check_side(struct verification *verification, const struct verify_si
 		check_reach(verification, side);
 		check_key_store(verification, side);
 		if (side->cluster->lists.relies_on_admin)
-			verify_unchecked(
-			    verification, pool_format(&verification->pool,
-					      "Whether users of the %s without a list own keys "
-					      "that an admin does "
-					      "not see. Its list has all keys of the other users.",
-					      side->name));
+			verify_unchecked(verification,
+			    pool_format(&verification->pool,
+				"Some users of the %s didn't list their keys. They are assumed to "
+				"own none, because an admin's key list shows no additional keys.",
+				side->name));
 	} else if (side->id) {
 		verify_fail(verification, TOPIC_LISTS,
-		    "There are no lists of the %s. Save them in the same directory with 'collect "
-		    "--cluster-id %s --region %s'.",
+		    "The inventory doesn't include the %s cluster. Run 'collect --cluster-id %s "
+		    "--region %s' with the same output directory.",
 		    side->name, side->id, side->region);
 	}
 }
@@ -295,8 +335,9 @@ static void check_hsms_differ(struct verification *verification)
 		if (strcmp(from->lists.serials[i], to->lists.serials[0]) != 0)
 			continue;
 		verify_fail(verification, TOPIC_LISTS,
-		    "The lists of both sides have the serial number of one HSM, so they are of one "
-		    "cluster. Run collect again, with --cluster-id.");
+		    "The same HSM serial number appears for both the source and the destination, "
+		    "so one cluster was collected twice. Run collect again, and pass --cluster-id "
+		    "for each cluster.");
 		return;
 	}
 }
@@ -310,7 +351,8 @@ void verify_check_lists(struct verification *verification)
 	check_side(verification, &verification->destination);
 	if (kind == DESTINATION_KMS && !verification->has_kms_list)
 		verify_fail(verification, TOPIC_LISTS,
-		    "There is no " KMS_LIST " of %s. Save it with 'collect --kms %s'.",
+		    "The inventory has no " KMS_LIST
+		    " file for %s. Run 'collect --kms %s' with the same output directory.",
 		    verification->destination.region, verification->destination.region);
 	check_hsms_differ(verification);
 	report_gaps(verification);

@@ -1,4 +1,4 @@
-# Judges a migration by its plan and by fresh lists.
+# Verifies a migration against its plan and a fresh inventory.
 
 sources = files(
   'clusters.c',
@@ -8,12 +8,15 @@ sources = files(
   'kms.c',
   'labels.c',
   'lists.c',
+  'mtls.c',
   'page.c',
   'pair.c',
   'plan.c',
+  'quorum.c',
   'record.c',
   'results.c',
   'store.c',
+  'summary.c',
   'unplanned.c',
   'users.c',
   'verify.c',

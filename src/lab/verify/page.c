@@ -1,95 +1,113 @@
-/* A verification as a document: the verdict on one page, and the rows folded away below it. */
+/* Writes a verification as text, Markdown, or HTML: a one-page result, followed by tables. */
 #include "lab/verify/private.h"
 
 #include "base/time.h"
 #include "lab/document/page.h"
 
+#include <stdarg.h>
 #include <string.h>
 
-/* What the first page has room for. */
+/* The number of items of each type that fit on the first page. */
 #define ROWS_MAX 6
 #define FINDINGS_MAX 6
-/* Of a modulus or a point. JSON has all digits. */
+/* A modulus or an EC point is cut to this length. JSON output has all digits. */
 #define VALUE_WIDTH 24
-
-static void say_value(struct page *page, const char *value)
-{
-	char shortened[VALUE_WIDTH + sizeof("...")] = "";
-
-	if (*value == '\0') {
-		page_say(page, "empty");
-	} else if (strncmp(value, "0x", 2) == 0 && strlen(value) >= sizeof(shortened)) {
-		memcpy(shortened, value, VALUE_WIDTH);
-		memcpy(shortened + VALUE_WIDTH, "...", sizeof("..."));
-		page_quote(page, shortened);
-	} else {
-		page_quote(page, value);
-	}
-}
-
-/* The sentences of another reader. Only Markdown could be changed by the names in them. */
-static void say_foreign(struct page *page, const char *text)
-{
-	if (page->form == PAGE_MARKDOWN)
-		page_quote(page, text);
-	else
-		page_say_visible(page, text);
-}
 
 static void begin_sentence(struct page *page)
 {
 	page_say(page, page->block.len > 0 ? " " : "");
 }
 
+/* Adds sentences that may contain usernames or another program's messages. */
+static void say_sentences(struct page *page, const char *text)
+{
+	begin_sentence(page);
+	page_say_visible(page, text);
+}
+
+/* Adds a sentence whose arguments are users' text. The only conversion in the format is %s. */
+PRINTF_LIKE(2, 3) static void say_quoting(struct page *page, const char *format, ...)
+{
+	va_list values;
+
+	begin_sentence(page);
+	va_start(values, format);
+	for (const char *mark; (mark = strstr(format, "%s")) != NULL;
+	     format = mark + strlen("%s")) {
+		page_say(page, "%.*s", (int)(mark - format), format);
+		page_quote(page, va_arg(values, const char *));
+	}
+	va_end(values);
+	page_say(page, "%s", format);
+}
+
+#define SHORT_VALUE_SIZE (VALUE_WIDTH + sizeof("..."))
+
+static const char *shorten(const char *value, char buffer[SHORT_VALUE_SIZE])
+{
+	if (*value == '\0')
+		return "(empty)";
+	if (strncmp(value, "0x", 2) != 0 || strlen(value) < SHORT_VALUE_SIZE)
+		return value;
+	memcpy(buffer, value, VALUE_WIDTH);
+	memcpy(buffer + VALUE_WIDTH, "...", sizeof("..."));
+	return buffer;
+}
+
+static void say_difference(struct page *page, const struct mismatch *difference)
+{
+	char buffers[2][SHORT_VALUE_SIZE];
+	const char *actual = shorten(difference->actual, buffers[0]);
+	const char *expected = shorten(difference->expected, buffers[1]);
+
+	if (difference->is_on_source)
+		say_quoting(page, "The value of '%s' is now %s on the source, but the plan has %s.",
+		    difference->name, actual, expected);
+	else if (strcmp(difference->name, "registered-approvers") == 0)
+		say_quoting(page,
+		    "The key requires %s approvals, but the number of its users with a registered "
+		    "signing key is %s.",
+		    expected, actual);
+	else if (strcmp(difference->name, "keys-with-label") == 0)
+		say_quoting(page,
+		    "The label matches %s keys on the destination, but only %s on the source.",
+		    actual, expected);
+	else
+		say_quoting(page, "The value of '%s' is %s on the destination, but should be %s.",
+		    difference->name, actual, expected);
+}
+
 static void say_claim(struct page *page, const struct row *row)
 {
 	const struct claim *claim = row->claim;
 
-	begin_sentence(page);
-	page_say(page, "The run claims: ");
-	say_foreign(page, claim->result);
-	if (*claim->new_reference != '\0' &&
-	    strcmp(claim->new_reference, row->new_reference) != 0) {
-		page_say(page, ", as ");
-		page_quote(page, claim->new_reference);
-	}
-	if (*claim->proof != '\0') {
-		page_say(page, ", proved by ");
-		say_foreign(page, claim->proof);
-	}
-	if (*claim->detail != '\0') {
-		page_say(page, " (");
-		say_foreign(page, claim->detail);
-		page_say(page, ")");
-	}
-	page_say(page, ".");
+	if (row->end == END_MET_BY_RUN && strcmp(claim->new_reference, row->new_reference) == 0)
+		say_sentences(
+		    page, "migrate.sh compared the copy's key material with the original's.");
+	else if (strcmp(claim->result, "moved") != 0)
+		say_quoting(
+		    page, "The results file of migrate.sh lists this key as '%s'.", claim->result);
+	else if (strcmp(claim->new_reference, row->new_reference) != 0 ||
+		 row->result == RESULT_MISSING)
+		say_quoting(page,
+		    "According to its results file, migrate.sh migrated this key to %s.",
+		    claim->new_reference);
+	if (*claim->detail != '\0' && row->end != END_MET_BY_RUN)
+		say_sentences(page, claim->detail);
 }
 
 static void say_outcome(struct page *page, const struct row *row)
 {
-	for (size_t i = 0; i < row->n_differences; i++) {
-		const struct mismatch *difference = &row->differences[i];
-
-		begin_sentence(page);
-		page_say(page, "%s%s is ", difference->is_on_source ? "On the source, " : "",
-		    difference->name);
-		say_value(page, difference->actual);
-		page_say(page, ", not ");
-		say_value(page, difference->expected);
-		page_say(page, ".");
-	}
-	if (row->result == RESULT_SAME && row->proof) {
-		begin_sentence(page);
-		page_say(page, "Equal %s.", row->proof);
-	}
-	if (row->detail) {
-		begin_sentence(page);
-		page_say(page, "%s", row->detail);
-	}
-	if (row->reason) {
-		begin_sentence(page);
-		say_foreign(page, row->reason);
-	}
+	for (size_t i = 0; i < row->n_differences; i++)
+		say_difference(page, &row->differences[i]);
+	if (row->result == RESULT_SAME && row->proof)
+		say_sentences(page, strcmp(row->proof, "public key") == 0
+					? "The public keys match."
+					: "The key check values match.");
+	if (row->detail)
+		say_sentences(page, row->detail);
+	if (row->reason)
+		say_sentences(page, row->reason);
 	if (row->claim && (row->result == RESULT_UNPROVED || row->result == RESULT_MISSING) &&
 	    row->is_planned)
 		say_claim(page, row);
@@ -104,41 +122,100 @@ void verify_append_outcome(const struct row *row, struct bytes *out)
 	page_end_plain(&page);
 }
 
-static void say_side(struct page *page, const struct verify_side *side)
+const char *verify_result_label(const struct row *row)
 {
-	page_say(page, "%s (%s)", side->id ? side->id : "a new cluster", side->region);
+	static const char *const labels[RESULTS] = {
+	    [RESULT_MISSING] = "Missing",
+	    [RESULT_DIFFERS] = "Different",
+	    [RESULT_UNPROVED] = "Not verified",
+	    [RESULT_EXTRA] = "Not in the plan",
+	    [RESULT_SAME] = "Verified",
+	};
+
+	if (row->end == END_WAIVED && !row->has_other_copy)
+		return row->waiver == WAIVER_FINAL ? "Can't be migrated" : "Excluded";
+	return labels[row->end == END_MET_BY_RUN ? RESULT_SAME : row->result];
+}
+
+static void say_key_name(struct page *page, const struct row *row)
+{
+	if (*row->name == '\0')
+		say_quoting(page, "Key %s (no label):", row->old_reference);
+	else
+		say_quoting(page, "Key \"%s\" (%s):", row->name, row->old_reference);
 }
 
 static void put_banner(struct page *page, const struct verification *verification)
 {
-	const enum destination_kind kind = verification->plan.kind;
-	enum page_tone tone = verification->n_findings > 0 ? PAGE_WARNING : PAGE_GOOD;
+	const size_t *keys = verification->key_outcomes;
+	const bool has_risk = verification->n_findings + keys[COUNTED_AS_EXCLUDED] +
+				  keys[COUNTED_AS_UNMOVABLE] + keys[COUNTED_AS_NOT_VERIFIED] >
+			      0;
+	const enum page_tone tone = has_risk ? PAGE_WARNING : PAGE_GOOD;
 
 	page_say(page, "%s", verification->headline);
 	page_banner(page, verify_is_complete(verification) ? tone : PAGE_BAD);
-	page_put(page, PAGE_PARAGRAPH, "%s", verification->outcome);
-	page_say(page, kind == DESTINATION_IN_PLACE ? "In place, on " : "From ");
-	say_side(page, &verification->source);
-	if (kind == DESTINATION_KMS) {
-		page_say(page, " to KMS (%s)", verification->destination.region);
-	} else if (kind != DESTINATION_IN_PLACE) {
-		page_say(page, " to ");
-		say_side(page, &verification->destination);
-	}
-	page_put(page, PAGE_PARAGRAPH, "%s.", is_clone(&verification->plan) ? ", a clone" : "");
+	if (*verification->outcome != '\0')
+		page_put(page, PAGE_PARAGRAPH, "%s", verification->outcome);
 	page_end_banner(page);
 }
 
-static const char *failure_words(const struct row *row)
+static void put_clusters(struct page *page, const struct verification *verification)
 {
-	if (row->result == RESULT_DIFFERS)
-		return "differs:";
-	if (row->result == RESULT_UNPROVED && row->is_planned)
-		return "lacks evidence.";
-	return row->result == RESULT_MISSING ? "is missing." : "is not settled.";
+	const struct verify_side *from = &verification->source, *to = &verification->destination;
+
+	page_say(page, "%s (%s)", from->id, from->region);
+	page_fact(page, "Source");
+	if (verification->plan.kind == DESTINATION_KMS)
+		page_say(page, "AWS KMS (%s)", to->region);
+	else if (is_in_place(&verification->plan))
+		page_say(page, "The same cluster, migrated in place");
+	else
+		page_say(page, "%s (%s)%s", to->id ? to->id : "A new cluster", to->region,
+		    is_clone(&verification->plan) ? ", a clone of the source" : "");
+	page_fact(page, "Destination");
 }
 
-static void put_failing_rows(struct page *page, const struct rows *rows, const char *noun)
+static void put_more(struct page *page, size_t count, size_t shown)
+{
+	if (count > shown)
+		page_put(page, PAGE_ITEM, "The sections below list %zu more.", count - shown);
+}
+
+/* Names the keys that pass although they weren't migrated. Failed keys are listed as problems. */
+static size_t put_unmigrated_rows(struct page *page, const struct rows *rows, size_t count)
+{
+	for (size_t i = 0; i < rows->count; i++) {
+		const struct row *row = &rows->at[i];
+
+		if (!row->is_only_on_source || row_fails(row) || count++ >= ROWS_MAX)
+			continue;
+		say_key_name(page, row);
+		say_sentences(page, row->detail);
+		page_end_block(page, PAGE_ITEM);
+	}
+	return count;
+}
+
+static void put_keys_on_source(struct page *page, const struct verification *verification)
+{
+	size_t count;
+
+	if (verification->keys_only_on_source == 0)
+		return;
+	page_put(page, PAGE_SUBHEADING, "Keys that exist only on the source");
+	page_put(page, PAGE_PARAGRAPH,
+	    "Don't delete the source cluster while you still need a key that wasn't migrated.");
+	count = put_unmigrated_rows(page, &verification->left, 0);
+	count = put_unmigrated_rows(page, &verification->keys, count);
+	put_more(page, count, ROWS_MAX);
+	if (count < verification->keys_only_on_source)
+		page_put(page, PAGE_ITEM,
+		    "The migration of %zu %s failed. For details, see the problems below.",
+		    COUNTED(verification->keys_only_on_source - count, "key"));
+}
+
+static void put_failing_rows(struct page *page, const struct rows *rows)
 {
 	size_t count = 0;
 
@@ -147,18 +224,20 @@ static void put_failing_rows(struct page *page, const struct rows *rows, const c
 
 		if (!row_fails(row) || row->has_finding || count++ >= ROWS_MAX)
 			continue;
-		page_say(page, "%s %s%s", noun, row->old_reference ? row->old_reference : "",
-		    row->old_reference && *row->name != '\0' ? " " : "");
-		page_quote(page, row->name);
-		page_say(page, " %s", failure_words(row));
+		if (row->role)
+			say_quoting(page, "User %s:", row->name);
+		else
+			say_key_name(page, row);
+		if (row->result == RESULT_MISSING)
+			say_sentences(page, row->role ? "The destination doesn't have this user."
+						      : "The destination doesn't have this key.");
 		say_outcome(page, row);
 		page_end_block(page, PAGE_ITEM);
 	}
-	if (count > ROWS_MAX)
-		page_put(page, PAGE_ITEM, "%zu more: see the tables below.", count - ROWS_MAX);
+	put_more(page, count, ROWS_MAX);
 }
 
-/* Returns whether there are more than max. */
+/* Returns true if there are more than max findings of this type. */
 static bool put_findings(
     struct page *page, const struct verification *verification, bool failing, size_t max)
 {
@@ -170,57 +249,45 @@ static bool put_findings(
 		if (finding->fails != failing || count++ >= max)
 			continue;
 		if (count == 1 && !failing && max == FINDINGS_MAX)
-			page_put(page, PAGE_SUBHEADING, "Warnings");
-		page_say(page, "%s", finding->text);
-		if (finding->quote) {
-			page_say(page, " ");
-			say_foreign(page, finding->quote);
-		}
+			page_put(page, PAGE_SUBHEADING, "Warnings and notes");
+		say_sentences(page, finding->text);
+		if (finding->quote)
+			say_sentences(page, finding->quote);
 		page_end_block(page, PAGE_ITEM);
 	}
-	if (count > max)
-		page_put(page, PAGE_ITEM, "%zu more: see all findings below.", count - max);
+	put_more(page, count, max);
 	return count > max;
-}
-
-static void say_counts(struct page *page, const struct rows *rows)
-{
-	static const enum result order[RESULTS] = {
-	    RESULT_SAME, RESULT_UNPROVED, RESULT_DIFFERS, RESULT_MISSING, RESULT_EXTRA};
-	size_t counts[RESULTS] = {0};
-
-	for (size_t i = 0; i < rows->count; i++)
-		counts[rows->at[i].result]++;
-	for (size_t i = 0; i < RESULTS; i++)
-		page_say(page, "%s%s: %zu", i > 0 ? ", " : "", verify_result_name(order[i]),
-		    counts[order[i]]);
 }
 
 static void put_scope(struct page *page, const struct verification *verification)
 {
-	const enum destination_kind kind = verification->plan.kind;
+	const size_t *users = verification->user_ends;
 
-	page_put(page, PAGE_SUBHEADING, "What was verified");
-	say_counts(page, &verification->keys);
-	page_fact(page, "Keys");
-	if (kind != DESTINATION_KMS) {
-		say_counts(page, &verification->users);
-		page_fact(page, "Users");
+	page_put(page, PAGE_SUBHEADING, "What was checked");
+	if (verification->plan.kind == DESTINATION_KMS) {
+		page_put(page, PAGE_ITEM,
+		    "The state, key spec, key usage, expiration, and public key of each KMS key "
+		    "were compared with the plan.");
+	} else {
+		page_put(page, PAGE_ITEM,
+		    "Keys were compared by their attributes, owners, shared users, and quorum "
+		    "values, and by their public keys or 24-bit key check values.");
+		page_put(page, PAGE_ITEM,
+		    "Users were compared by role, MFA, and whether they have a registered signing "
+		    "key. The comparison passed for %zu of %zu %s.",
+		    users[END_MET],
+		    COUNTED(users[END_MET] + users[END_WAIVED] + users[END_FAILED] + users[END_GAP],
+			"user"));
 	}
-	page_say(page, "The lists with the plan%s. %s Transport keys were looked for.",
-	    kind == DESTINATION_IN_PLACE ? ", which stands for the source" : ", on both sides",
-	    kind == DESTINATION_KMS
-		? "Of each KMS key: state, key spec, usage, expiry and public key."
-		: "Of keys: attributes, owner, sharees, quorum values, coverage, and the public "
-		  "key "
-		  "or the check value, which has 24 bits. Of users: role, coverage and "
-		  "registrations.");
-	page_fact(page, "Compared");
+	if (is_in_place(&verification->plan))
+		page_put(page, PAGE_ITEM,
+		    "The cluster was compared with the plan, which records its state before the "
+		    "migration.");
+	page_put(page, PAGE_SUBHEADING, "What was not checked");
 	for (size_t i = 0; i < verification->n_unchecked; i++) {
-		begin_sentence(page);
-		page_say(page, "%s", verification->unchecked[i]);
+		say_sentences(page, verification->unchecked[i]);
+		page_end_block(page, PAGE_ITEM);
 	}
-	page_fact(page, "Not checked");
 }
 
 static void put_input(struct page *page, const char *term, const struct input_file *input)
@@ -230,11 +297,11 @@ static void put_input(struct page *page, const char *term, const struct input_fi
 	if (input->path) {
 		page_quote(page, input->path);
 		if (input->date != 0)
-			page_say(page, " of %s", time_format(input->date, TIME_RFC3339, date));
+			page_say(page, " (%s)", time_format(input->date, TIME_RFC3339, date));
 		page_say(page, ", SHA-256 ");
 		page_quote(page, input->sha256);
 	} else {
-		page_say(page, "None was found.");
+		page_say(page, "No results file from migrate.sh was found.");
 	}
 	page_fact(page, term);
 }
@@ -243,30 +310,52 @@ static void put_inputs(struct page *page, const struct verification *verificatio
 {
 	char date[TIME_TEXT_SIZE];
 
+	page_put(page, PAGE_SUBHEADING, "Inputs");
 	put_input(page, "Plan", &verification->plan_file);
-	put_input(page, "Lists", &verification->lists);
-	put_input(page, "Run's CSV", &verification->results);
+	put_input(page, "Inventory", &verification->lists);
+	put_input(page, "Results", &verification->results);
 	page_say(page, "%s", time_format(verification->request.now, TIME_RFC3339, date));
-	page_fact(page, "Verified");
+	page_fact(page, "Checked at");
 }
 
-static void put_keys(struct page *page, const struct rows *rows, enum result result)
+static enum result section_of(const struct row *row)
 {
-	static const char *const heads[] = {
-	    "Old reference", "New reference", "Owner", "Label", "Details"};
+	return row->end == END_MET_BY_RUN ? RESULT_SAME : row->result;
+}
+
+/* A terminal can't fold a section, so text output omits verified keys that have nothing to note. */
+static bool is_shown(const struct page *page, const struct row *row, enum result section)
+{
+	return section_of(row) == section && (page->form != PAGE_TEXT || section != RESULT_SAME ||
+						 (row->result == RESULT_SAME && row->detail));
+}
+
+static void put_keys(struct page *page, const struct rows *rows, enum result section)
+{
+	static const char *const heads[] = {"Source", "Destination", "Owner", "Label", "Details"};
+	static const char *const titles[RESULTS] = {
+	    [RESULT_MISSING] = "Keys that are missing from the destination",
+	    [RESULT_DIFFERS] = "Keys that are different or unusable on the destination",
+	    [RESULT_UNPROVED] = "Keys that are not verified",
+	    [RESULT_EXTRA] = "Keys that are not part of the plan",
+	    [RESULT_SAME] = "Verified keys",
+	};
 	size_t count = 0;
 
 	for (size_t i = 0; i < rows->count; i++)
-		count += rows->at[i].result == result;
+		count += is_shown(page, &rows->at[i], section);
 	if (count == 0)
 		return;
-	page_say(page, "%s: %zu %s", verify_result_name(result), COUNTED(count, "key"));
+	page_say(page, "%s (%zu)",
+	    page->form == PAGE_TEXT && section == RESULT_SAME ? "Verified keys with notes"
+							      : titles[section],
+	    count);
 	page_fold(page);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < rows->count; i++) {
 		const struct row *row = &rows->at[i];
 
-		if (row->result != result)
+		if (!is_shown(page, row, section))
 			continue;
 		page_put_quoted(page, row->old_reference);
 		page_put_quoted(page, row->new_reference);
@@ -285,14 +374,14 @@ static void put_left(struct page *page, const struct rows *rows)
 
 	if (rows->count == 0)
 		return;
-	page_say(page, "left behind: %zu %s", COUNTED(rows->count, "key"));
+	page_say(page, "Keys that the plan doesn't migrate (%zu)", rows->count);
 	page_fold(page);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < rows->count; i++) {
 		page_put_quoted(page, rows->at[i].old_reference);
 		page_put_quoted(page, rows->at[i].owner);
 		page_put_quoted(page, rows->at[i].name);
-		say_foreign(page, rows->at[i].detail);
+		say_sentences(page, rows->at[i].detail);
 		page_end_block(page, PAGE_CELL);
 	}
 	page_end_table(page);
@@ -305,13 +394,13 @@ static void put_users(struct page *page, const struct rows *rows)
 
 	if (rows->count == 0)
 		return;
-	page_say(page, "%zu %s", COUNTED(rows->count, "user"));
+	page_say(page, "Users (%zu)", rows->count);
 	page_fold(page);
 	page_table(page, heads, ARRAY_LENGTH(heads));
 	for (size_t i = 0; i < rows->count; i++) {
 		page_put_quoted(page, rows->at[i].name);
 		page_put(page, PAGE_CELL, "%s", rows->at[i].role);
-		page_put(page, PAGE_CELL, "%s", verify_result_name(rows->at[i].result));
+		page_put(page, PAGE_CELL, "%s", verify_result_label(&rows->at[i]));
 		say_outcome(page, &rows->at[i]);
 		page_end_block(page, PAGE_CELL);
 	}
@@ -325,27 +414,28 @@ void verify_write_page(
 	bool has_more = false;
 	struct page page;
 
-	page_begin(&page, medium, "Verification of a migration", out);
+	page_begin(&page, medium, "Migration verification", out);
 	put_banner(&page, verification);
+	put_clusters(&page, verification);
+	put_keys_on_source(&page, verification);
 	if (!verify_is_complete(verification)) {
-		page_put(&page, PAGE_SUBHEADING, "What fails");
+		page_put(&page, PAGE_SUBHEADING, "Problems");
 		has_more = put_findings(&page, verification, true, FINDINGS_MAX);
-		put_failing_rows(&page, &verification->keys, "Key");
-		put_failing_rows(&page, &verification->users, "User");
+		put_failing_rows(&page, &verification->keys);
+		put_failing_rows(&page, &verification->users);
 	}
 	has_more = put_findings(&page, verification, false, FINDINGS_MAX) || has_more;
 	put_scope(&page, verification);
 	put_inputs(&page, verification);
 	if (has_more) {
-		page_say(&page, "%zu findings", verification->n_findings);
+		page_say(
+		    &page, "All problems, warnings, and notes (%zu)", verification->n_findings);
 		page_fold(&page);
 		put_findings(&page, verification, true, SIZE_MAX);
 		put_findings(&page, verification, false, SIZE_MAX);
 		page_end_fold(&page);
 	}
-	/* A terminal cannot fold, and the keys that are the same would push the others out. */
-	for (enum result result = 0; result < (page.form == PAGE_TEXT ? RESULT_SAME : RESULTS);
-	     result++)
+	for (enum result result = 0; result < RESULTS; result++)
 		put_keys(&page, &verification->keys, result);
 	put_left(&page, &verification->left);
 	put_users(&page, &verification->users);

@@ -87,7 +87,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 
 		pairing->originals[i].key = key->must_arrive ? &key->wanted : NULL;
 		if (copy && verify_keeps_reference(&verification->plan, key) &&
-		    (key->must_arrive || key_differences(&key->wanted, copy->key, ALL_FACTS) == 0))
+		    (key->must_arrive ||
+			key_differences(&key->wanted, copy->key,
+			    ALL_FACTS & ~key_stricter_facts(&key->wanted, copy->key)) == 0))
 			key_pair(&pairing->originals[i], copy);
 	}
 }

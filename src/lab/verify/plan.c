@@ -1,4 +1,4 @@
-/* Reads plan.json, of this version or of an earlier one with fewer members. */
+/* Reads plan.json, including the files of earlier versions, which have fewer fields. */
 #include "lab/verify/private.h"
 
 #include "base/error.h"
@@ -24,8 +24,8 @@ struct reading {
 static int refuse(const struct reading *reading, const struct json *at, const char *member)
 {
 	return error_raisef(reading->err, ERR_VERIFY,
-	    "%s, line %zu: \"%s\" is missing, or is not as in a plan. Give the plan.json that "
-	    "'localhsm plan --runbook' wrote",
+	    "%s, line %zu: the field \"%s\" is missing or invalid. For --plan, specify the "
+	    "plan.json file that 'localhsm plan --runbook' created",
 	    reading->verification->plan_file.path, json_line(at), member);
 }
 
@@ -248,8 +248,9 @@ static int read_keys(struct reading *reading, const struct json *keys, const str
 	for (size_t i = 1; rc == 0 && i < plan->n_keys; i++) {
 		if (plan->keys[i].facts.reference == plan->keys[i - 1].facts.reference)
 			rc = error_raisef(reading->err, ERR_VERIFY,
-			    "%s has the key 0x%016" PRIx64 " twice. Give the plan.json that "
-			    "'localhsm plan --runbook' wrote",
+			    "%s lists key 0x%016" PRIx64
+			    " twice. For --plan, specify the plan.json file that 'localhsm plan "
+			    "--runbook' created",
 			    reading->verification->plan_file.path, plan->keys[i].facts.reference);
 	}
 	return rc;
@@ -473,7 +474,8 @@ int verify_read_plan(struct verification *verification, struct error *err)
 	bytes_done(&text);
 	if (!tree)
 		return error_raisef(err, ERR_VERIFY,
-		    "%s is not JSON: %s. Give the plan.json that 'localhsm plan --runbook' wrote",
+		    "%s is not valid JSON: %s. For --plan, specify the plan.json file that "
+		    "'localhsm plan --runbook' created",
 		    path, reason);
 	/* What `localhsm plan` prints has the plan in an envelope. */
 	answer = json_member(tree, "data");

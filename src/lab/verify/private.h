@@ -1,6 +1,8 @@
 /*
- * What the files of verify share.  All texts and arrays are in the verification's pool. If memory
- * runs out, the steps go on with what there is.
+ * The state of one verification, and the steps that fill it in. verify.c calls the steps in order.
+ *
+ * All strings and arrays are in the verification's pool. If memory runs out, the steps continue
+ * with partial data, and verify.c reports the error at the end.
  */
 #ifndef LOCALHSM_LAB_VERIFY_PRIVATE_H
 #define LOCALHSM_LAB_VERIFY_PRIVATE_H
@@ -24,41 +26,37 @@ struct json;
 
 #define FILE_SIZE_MAX ((size_t)512 << 20)
 #define KMS_LIST "kms-keys.json"
-#define KEY_STORE_STAYS "The key belongs to a key store of KMS, which can move only to a clone."
+#define KEY_STORE_STAYS                                                                            \
+	"This key belongs to an AWS KMS custom key store, which can be migrated only to a clone."
 
-static inline const char *truth(bool value)
-{
-	return value ? "true" : "false";
-}
-
-/* A row of the run's CSV. It helps to find a key, and speaks of what no list shows. */
+/* A row of the results CSV. It names a key's copy, and says how migrate.sh verified it. */
 struct claim {
 	uint64_t reference;
 	const char *new_reference, *result, *proof, *detail;
 };
 
-/* A user finds more keys of one class under a label than on the source. */
+/* A search by label and class that matches more keys on the destination than on the source. */
 struct label_clash {
-	const char *user; /* NULL: nobody does */
+	const char *user; /* The user who searches, or NULL if there is no clash. */
 	size_t expected, actual;
-	uint64_t other; /* the reference of one of them */
+	uint64_t other; /* The reference of one of the additional matches. */
 };
 
 struct planned_key {
 	struct key_record facts;
-	enum route route; /* ROUTES: the plan only knows of the key */
+	enum route route; /* ROUTES if the plan has no migration method for the key. */
 	const char *reason, *new_label, *kms_spec, *kms_usage;
 	uint64_t private_key;
-	uint64_t earlier_copy; /* that the plan found on the destination, or may have; or 0 */
-	bool may_be_other;     /* that is only a key which the plan could not tell from it */
+	uint64_t earlier_copy; /* A copy that the plan found on the destination, or 0. */
+	bool may_be_other;     /* The plan couldn't confirm that earlier_copy is a copy. */
 	enum waiver waiver;
-	bool is_unseen; /* the plan's lists showed too little of it for a route */
-	/* A key that neither must arrive nor is waived is open: the plan has not settled it. */
+	bool is_unseen; /* The plan's inventory didn't show the key's attributes. */
+	/* A key that is neither required nor waived is "open": the plan couldn't decide on it. */
 	bool must_arrive, is_transport_key;
 	struct label_clash clash;
-	struct key_record wanted; /* of its copy */
+	struct key_record wanted; /* The attributes that the copy should have. */
 	const struct claim *claim;
-	const struct key_record *on_source, *copy; /* in the lists, or NULL */
+	const struct key_record *on_source, *copy; /* From the inventory, or NULL. */
 	struct kms_key *kms_key;
 };
 
@@ -68,8 +66,8 @@ struct planned_user {
 	enum route route;
 	bool mfa, quorum;
 	bool is_waived;
-	bool is_unlisted;   /* so the plan may lack keys of the user */
-	bool may_be_locked; /* it was, or the plan is of a version that does not say */
+	bool is_unlisted;   /* The plan's inventory was missing this user's keys. */
+	bool may_be_locked; /* The user was locked, or the plan is too old to say. */
 };
 
 /* The source or the destination. */
@@ -79,18 +77,18 @@ struct verify_side {
 	const char *certificate;                   /* its SHA-256 in the plan, or NULL */
 	bool is_twin;                              /* the plan was made on a twin of it */
 	int64_t listed_at;               /* when the plan's own lists were saved; 0: not known */
-	const struct inventory *cluster; /* NULL: there are no lists of it */
+	const struct inventory *cluster; /* NULL if the inventory doesn't include it. */
 	bool has_gaps;
 	uint64_t quorum[QUORUM_VALUES]; /* of its services, in the plan; 0: not known */
 	const struct key_record *keys;  /* sorted by reference */
-	bool *is_paired;                /* for each of them: a row has it */
+	bool *is_paired;                /* True for each key that has a row. */
 	size_t n_keys;
 };
 
 /* A key that the destination had before. */
 struct foreign_key {
 	struct key_record facts; /* first, for compare_references */
-	bool may_be_copy;        /* the plan could not tell it from a key of the source */
+	bool may_be_copy;        /* The plan couldn't distinguish it from a source key. */
 };
 
 struct migration_plan {
@@ -119,16 +117,28 @@ struct kms_key {
 
 enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RESULT_SAME, RESULTS };
 
-/* How an obligation ends. Each key and each user of the source is one. */
+/* The final state of a key or user of the source. JSON output calls it "end". */
 enum end {
-	END_GAP,        /* the inputs should have shown it, and do not */
-	END_FAILED,     /* they show the opposite */
-	END_MET,        /* by the lists */
-	END_MET_BY_RUN, /* the lists show no difference, and the run has proved the rest */
-	END_LIMIT,      /* they show no difference, and no list could show more */
+	END_GAP,        /* Data that the inputs should have is missing. */
+	END_FAILED,     /* The inputs show a problem. */
+	END_MET,        /* The inventory verifies it. */
+	END_MET_BY_RUN, /* Attributes match, and migrate.sh or the plan compared the material. */
+	END_LIMIT,      /* Attributes match, and no inventory can show the material. */
 	END_WAIVED,
-	END_NONE, /* the row is no obligation */
+	END_NONE, /* The row is not about a key or user of the source. */
 	ENDS
+};
+
+/* How the summary counts a key of the source. */
+enum key_category {
+	COUNTED_AS_VERIFIED,
+	COUNTED_AS_NOT_VERIFIED, /* The key was migrated, but nothing shows that it is the same key.
+				  */
+	COUNTED_AS_EXCLUDED,
+	COUNTED_AS_UNMOVABLE,
+	COUNTED_AS_FAILED,
+	COUNTED_AS_UNKNOWN, /* The inventory doesn't show whether the key was migrated. */
+	KEY_CATEGORIES
 };
 
 struct mismatch {
@@ -136,7 +146,7 @@ struct mismatch {
 	bool is_on_source;
 };
 
-/* Of a key or a user. */
+/* The result for one key or user. */
 struct row {
 	const char *name; /* label or username */
 	const char *old_reference, *new_reference, *owner, *role, *route;
@@ -144,10 +154,14 @@ struct row {
 	enum end end;
 	enum waiver waiver;
 	bool is_planned;
-	bool has_finding; /* that says all of it */
+	bool is_deleted; /* The source no longer has the key. */
+	/* For a key that the plan doesn't migrate: whether the destination has it anyway. */
+	bool has_other_copy, is_other_copy_verified;
+	bool is_only_on_source; /* Set by verify_settle_key. */
+	bool has_finding;       /* A finding already reports this row's problem. */
 	const char *proof;
-	const char *detail; /* our own sentences, or NULL; of a left key, the plan's */
-	const char *reason; /* the plan's, if it has not settled the key; or NULL */
+	const char *detail; /* An explanation, or NULL. It can contain users' text. */
+	const char *reason; /* Why the plan couldn't decide on the key, or NULL. */
 	const struct claim *claim;
 	struct mismatch *differences;
 	size_t n_differences;
@@ -173,13 +187,14 @@ enum topic {
 	TOPIC_MTLS,
 	TOPIC_PLAN,
 	TOPIC_RESULTS,
+	TOPICS
 };
 
 struct verify_finding {
 	enum topic topic;
 	bool fails;
-	const char *text;  /* without users' text */
-	const char *quote; /* what another reader has said, or NULL */
+	const char *text;  /* It can contain usernames. */
+	const char *quote; /* The underlying error message, or NULL. */
 };
 
 struct input_file {
@@ -200,14 +215,14 @@ struct verification {
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
-	bool is_rehearsal;   /* the lists are of a twin of the planned source */
-	bool knows_material; /* what the plan says of material is of the listed source */
+	bool is_rehearsal;   /* The inventory comes from a twin of the planned source. */
+	bool knows_material; /* The plan's key material applies to this inventory. */
 
 	struct rows keys, left, users;
 	size_t key_ends[ENDS], user_ends[ENDS];
-	/* Why keys fail: */
-	size_t failing[RESULTS]; /* those that must arrive, by their result */
-	size_t open_keys, new_keys;
+	size_t key_outcomes[KEY_CATEGORIES], keys_only_on_source;
+	size_t open_keys, new_keys, stricter_keys;
+	bool is_on_one_hsm; /* The destination has one HSM, although the source had more. */
 	struct verify_finding *findings;
 	size_t n_findings;
 	const char **unchecked;
@@ -233,7 +248,7 @@ void verify_add_detail(struct verification *verification, struct row *row, const
 void verify_add_difference(
     struct verification *verification, struct row *row, const struct mismatch *difference);
 void verify_add_row(struct verification *verification, struct rows *rows, const struct row *row);
-/* Each obligation passes through one of these once. */
+/* Each key and user of the source must be passed to one of these exactly once. */
 void verify_settle_key(struct verification *verification, struct row *row, enum end end);
 void verify_settle_user(struct verification *verification, struct row *row, enum end end);
 
@@ -260,7 +275,7 @@ bool is_of_kms_user(const struct key_record *key);
 	array_find(&(const uint64_t){reference}, items, count, sizeof(*(items)), compare_references)
 /* "0x" and hexadecimal digits. Returns the rest of text, or NULL. */
 const char *read_reference(const char *text, uint64_t *reference);
-/* Such as an id or a region, which is safe in a sentence. */
+/* True for a string that needs no quoting in a message, such as an ID or a Region. */
 bool is_plain_word(const char *text);
 
 /* The steps, in their order */
@@ -277,6 +292,16 @@ MUST_CHECK int verify_find_destination(
 void verify_check_lists(struct verification *verification);
 void verify_check_keys(struct verification *verification);
 void verify_check_users(struct verification *verification);
+void verify_check_quorums(struct verification *verification);
+void verify_check_mtls(struct verification *verification);
+void verify_summarize(struct verification *verification);
+
+/* users.c. Returns NULL if the cluster has no such user, or if its users are unknown. */
+const struct inventory_user *verify_listed_user(const struct verify_side *side, const char *name);
+
+/* quorum.c. Adds a difference to the row if too few users can approve operations with the copy. */
+void verify_check_approvers(
+    struct verification *verification, const struct key_record *copy, struct row *row);
 
 /* plan.c. NULL if the source had no such user. */
 struct planned_user *verify_find_user(const struct migration_plan *plan, const char *name);
@@ -294,7 +319,7 @@ const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id);
 /* Reads the cluster of a side, if there are such lists. */
 void verify_load_side(struct verification *verification, struct verify_side *side);
-/* Whether the lists would show a key of this owner, who may be NULL. */
+/* True if the inventory has all keys of this owner, or of every user if owner is NULL. */
 bool verify_would_show(const struct verify_side *side, const char *owner);
 
 /* pair.c */
@@ -315,20 +340,34 @@ void verify_add_extra_kms_keys(struct verification *verification);
 
 /* keys.c */
 
-/* Gives a key that is left behind its rows and its end. */
+/* Records a key that was excluded or can't be migrated. */
 void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver);
-/* Says why the lists show so little of a key of kmsuser. */
+/* If kmsuser owns the key, explains why the inventory shows so little about it. */
 void verify_explain_owner(struct verification *verification, struct row *row);
-/* Adds the facts of which to the row's differences. */
+/* Compares the attributes in the mask "which", and adds each difference to the row. */
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
     const struct key_record *expected, const struct key_record *actual);
 
+/*
+ * Compares a copy with the expected attributes, and checks that the copy is usable. A stricter
+ * attribute is not a difference, and is only noted.
+ */
+void verify_compare_copy(struct verification *verification, struct row *row,
+    const struct key_record *expected, const struct key_record *copy);
+
 /* page.c: the sentences about a key or a user, in plain text. */
 void verify_append_outcome(const struct row *row, struct bytes *out);
+/* page.c: the row's result in a few words, such as "Not verified". */
+const char *verify_result_label(const struct row *row);
 
 /* json.c */
-const char *verify_result_name(enum result result);
 const char *verify_topic_name(enum topic topic);
+
+/* True if the inventory has the cluster, and all of these enum shown_fact values for it. */
+static inline bool verify_shows(const struct verify_side *side, unsigned facts)
+{
+	return side->cluster && inventory_shows(side->cluster, facts);
+}
 
 static inline bool is_clone(const struct migration_plan *plan)
 {

@@ -1,4 +1,4 @@
-/* What the run has left beside the plan: its CSV, and the id of a new cluster. */
+/* Reads what migrate.sh saved next to the plan: the results CSV, and the new cluster's ID. */
 #include "lab/verify/private.h"
 
 #include "base/encoding.h"
@@ -111,8 +111,8 @@ static int read_table(struct verification *verification, const char *path, struc
 	table = (struct table){text.start, text.start + text.len};
 	if (rc == 0 && !read_heads(&table))
 		rc = error_raisef(err, ERR_VERIFY,
-		    "%s lacks the columns old-reference, new-reference and result. Give the CSV "
-		    "that migrate.sh wrote",
+		    "%s doesn't have the columns 'old-reference', 'new-reference', and 'result'. "
+		    "For --results, specify the CSV file that migrate.sh created",
 		    path);
 	while (rc == 0 && table.at < table.end)
 		read_row(verification, &table);
@@ -188,7 +188,8 @@ int verify_read_results(
 		return read_table(verification, verification->request.results, err);
 	if (file_exists(path) && read_table(verification, path, &refusal) != 0)
 		verify_add_finding(verification,
-		    &(struct verify_finding){TOPIC_RESULTS, false, "The run's CSV was not used:",
+		    &(struct verify_finding){TOPIC_RESULTS, false,
+			"The results file of migrate.sh was ignored, because it can't be read.",
 			pool_text(&verification->pool, refusal.text)});
 	return 0;
 }

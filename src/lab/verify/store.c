@@ -1,4 +1,4 @@
-/* A verification in memory: its texts, findings and rows. */
+/* Adds findings and rows to a verification, and counts the results. */
 #include "lab/verify/private.h"
 
 #include "base/error.h"
@@ -75,10 +75,34 @@ void verify_add_row(struct verification *verification, struct rows *rows, const 
 	*POOL_ADD(&verification->pool, rows->at, rows->count) = *row;
 }
 
+static enum key_category category_of(const struct row *row)
+{
+	if (row->end == END_MET || row->end == END_MET_BY_RUN)
+		return COUNTED_AS_VERIFIED;
+	if (row->end == END_LIMIT)
+		return COUNTED_AS_NOT_VERIFIED;
+	if (row->end == END_WAIVED && row->has_other_copy)
+		return row->is_other_copy_verified ? COUNTED_AS_VERIFIED : COUNTED_AS_NOT_VERIFIED;
+	if (row->end == END_WAIVED)
+		return row->waiver == WAIVER_FINAL ? COUNTED_AS_UNMOVABLE : COUNTED_AS_EXCLUDED;
+	if (row->end == END_GAP && row->result == RESULT_UNPROVED && row->is_planned)
+		return *row->new_reference != '\0' ? COUNTED_AS_NOT_VERIFIED : COUNTED_AS_UNKNOWN;
+	return COUNTED_AS_FAILED;
+}
+
 void verify_settle_key(struct verification *verification, struct row *row, enum end end)
 {
+	const bool has_copy =
+	    row->has_other_copy ||
+	    (end != END_WAIVED && *row->new_reference != '\0' && row->result != RESULT_MISSING);
+
 	row->end = end;
+	row->is_only_on_source = !has_copy && !row->is_deleted &&
+				 category_of(row) != COUNTED_AS_UNKNOWN &&
+				 !is_in_place(&verification->plan);
 	verification->key_ends[end]++;
+	verification->key_outcomes[category_of(row)]++;
+	verification->keys_only_on_source += row->is_only_on_source;
 }
 
 void verify_settle_user(struct verification *verification, struct row *row, enum end end)

@@ -1,5 +1,4 @@
-/* The keys that the lists show and the plan lacks: new ones, transport keys, and the destination's.
- */
+/* Judges the keys that are in the inventory but not in the plan. */
 #include "lab/verify/private.h"
 
 static struct row begin_extra_row(const struct key_record *key)
@@ -37,29 +36,41 @@ static void add_transport_keys(struct verification *verification, const struct v
 		row.end = END_FAILED;
 		row.has_finding = true;
 		row.detail = is_certain
-				 ? "It is a transport key of a runbook."
-				 : "It has the label of a transport key, and the plan lacks it.";
+				 ? "This is a temporary wrapping key that migrate.sh created."
+				 : "This key isn't in the plan, and its label is reserved for the "
+				   "temporary wrapping keys of migrate.sh.";
 		verify_add_row(verification, &verification->keys, &row);
 		verify_fail(verification, TOPIC_TRANSPORT_KEY,
-		    "The transport key %s of %s is left on the %s%s. %s", reference, row.owner,
-		    side->name, key->is_inconsistent ? ", on some HSMs" : "",
+		    "The temporary wrapping key %s of user %s still exists on %sthe %s. %s",
+		    reference, row.owner, key->is_inconsistent ? "some HSMs of " : "", side->name,
 		    is_certain
-			? "Run migrate.sh again, or delete the key."
-			: "Its id is not a runbook's: if the key is yours, change its label.");
+			? "Run migrate.sh again to remove the temporary key, or delete it yourself."
+			: "The key has a temporary key's label, but not an ID that migrate.sh "
+			  "assigns. If the key is yours, change its label.");
 	}
 }
 
-/* A backup also carries a key that is newer than the plan. */
-static bool take_from_clone(const struct verification *verification, const struct key_record *key)
+/* A backup can also carry a key that is newer than the plan. Returns its copy, or NULL. */
+static const struct key_record *take_from_clone(
+    const struct verification *verification, const struct key_record *key)
 {
 	const struct verify_side *side = &verification->destination;
 	const struct key_record *copy = FIND_REFERENCE(side->keys, side->n_keys, key->reference);
 
 	if (!is_clone(&verification->plan) || !copy || side->is_paired[copy - side->keys] ||
-	    key_differences(key, copy, ALL_FACTS) != 0)
-		return false;
+	    key_differences(key, copy, KIND_FACTS | MATERIAL_FACTS | FACT(ATTR_LABEL)) != 0)
+		return NULL;
 	side->is_paired[copy - side->keys] = true;
-	return true;
+	return copy;
+}
+
+static void compare_carried_key(struct verification *verification, const struct key_record *key,
+    const struct key_record *copy, struct row *row)
+{
+	row->new_reference = row->old_reference;
+	verify_add_detail(verification, row, "The clone also has this key.");
+	verify_compare_copy(verification, row, key, copy);
+	verify_check_approvers(verification, copy, row);
 }
 
 /* If the plan lacked the owner's list, nothing shows that the key is newer. */
@@ -85,14 +96,16 @@ static void judge_new_key(struct verification *verification, const struct key_re
     struct row *row, bool is_filtered)
 {
 	const bool is_unseen = may_be_old(&verification->plan, key);
+	const struct key_record *copy = take_from_clone(verification, key);
 
-	row->detail = is_unseen ? "The source has this key, and the plan lacked its owner's list."
-				: "The source has this key, and the plan lacks it.";
-	if (take_from_clone(verification, key)) {
-		row->new_reference = row->old_reference;
-		verify_add_detail(verification, row, "The clone has it, too.");
-		verify_settle_key(
-		    verification, row, key_evidence(key).digits ? END_MET : END_LIMIT);
+	row->detail = is_unseen ? "This key is not in the plan, because the plan's inventory was "
+				  "missing the key list of its owner."
+				: "This key exists on the source, but is not in the plan.";
+	if (copy)
+		compare_carried_key(verification, key, copy, row);
+	if (copy && row->n_differences == 0) {
+		verify_settle_key(verification, row,
+		    key_evidence(key).digits && !verification->is_on_one_hsm ? END_MET : END_LIMIT);
 	} else if (is_of_kms_user(key) && !is_clone(&verification->plan)) {
 		row->detail = KEY_STORE_STAYS;
 		verify_waive_key(verification, row, WAIVER_FINAL);
@@ -125,14 +138,14 @@ static void add_new_keys(struct verification *verification)
 	}
 	if (verification->new_keys > 0)
 		verify_fail(verification, TOPIC_NEW_KEYS,
-		    "The source has %zu %s that the plan lacks, and that the run did not move. "
-		    "Plan "
-		    "again from fresh lists and run that plan, or give --allow-new-keys.",
+		    "The source has %zu %s that the plan doesn't include. To migrate the new keys, "
+		    "create a new plan from a fresh inventory and run it. To exclude them, pass "
+		    "--allow-new-keys.",
 		    COUNTED(verification->new_keys, "key"));
 	if (allowed > 0)
 		verify_warn(verification, TOPIC_NEW_KEYS,
-		    "--allow-new-keys waives %zu %s that the plan lacks, and that only the source "
-		    "has.",
+		    "--allow-new-keys excluded %zu %s that the source has but the plan doesn't "
+		    "include.",
 		    COUNTED(allowed, "key"));
 }
 
@@ -145,12 +158,13 @@ static void add_extra_keys(struct verification *verification)
 		if (verification->destination.is_paired[i])
 			continue;
 		row.new_reference = verify_reference(verification, key->reference);
-		row.detail =
-		    verify_was_there(verification, key)
-			? "The destination had this key before the migration."
-			: "The destination has this key, and the plan does not put it there.";
+		row.detail = verify_was_there(verification, key)
+				 ? "The destination already had this key before the migration."
+				 : "This key exists only on the destination, and is not part of "
+				   "the migration.";
 		if (key->is_inconsistent)
-			verify_add_detail(verification, &row, "Its HSMs disagree about it.");
+			verify_add_detail(
+			    verification, &row, "The destination's HSMs disagree about this key.");
 		verify_explain_owner(verification, &row);
 		verify_add_row(verification, &verification->keys, &row);
 	}

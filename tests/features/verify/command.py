@@ -135,6 +135,10 @@ class VerifyTest(LabTest):
         self.rows = [[old, key.get("key-reference") or key["KeyMetadata"]["Arn"], ODD_LABEL, "moved", "witness"]
                      for old, key in self.copies.items()]
 
+    def migrate_without_key_quorum(self, target):
+        self.migrate(target)
+        self.plan["keys"][OLD["shared"]].update({"route": "stays", "waiver": "user"})
+
     def wrapped(self, row):
         """New references have another order than the old ones."""
         key = self.copies[row["key-reference"]]
@@ -194,7 +198,10 @@ class VerifyTest(LabTest):
 
     def assertFails(self, label, *outcome):
         self.verify(1)
-        self.assertEqual(self.failures(), {reference(OLD[label]) if label in OLD else label: outcome})
+        expected = {reference(OLD[label]) if label in OLD else label: outcome}
+        if not self.rows and self.plan["destination"]["kind"].endswith("cluster"):
+            expected = {**{reference(OLD[each]): ("unproved",) for each in ("mac", ODD_LABEL)}, **expected}
+        self.assertEqual(self.failures(), expected)
 
     def assertPaired(self):
         self.assertEqual({row["old-reference"]: row["new-reference"] for row in self.data["keys"] if row["planned"]},
@@ -217,8 +224,9 @@ class VerifyTest(LabTest):
 
     def test_a_good_run_is_complete(self):
         for target in self.each(*CLUSTERS):
-            self.verify(0)
-            self.assertEqual(self.data["findings"], [])
+            is_uncompared = target.endswith("cluster") and not self.rows
+            self.verify(int(is_uncompared))
+            self.assertEqual([each["topic"] for each in self.data["findings"]], ["results"] * is_uncompared)
             self.assertPaired()
             self.assertEqual([row["label"] for row in self.data["keys"] if row["planned"] and row["result"] != "same"],
                              ["mac", ODD_LABEL])
@@ -236,18 +244,19 @@ class VerifyTest(LabTest):
 
     def test_each_changed_attribute_is_named(self):
         flags = [name for name, value in source_keys()[0]["attributes"].items() if isinstance(value, bool)]
-        for name in sorted(set(flags) - {"token"}):
+        for name in sorted(set(flags) - {"token", "extractable", "wrap-with-trusted", "destroyable", "modifiable"}):
             self.migrate("new-clone")
             self.copy_of("same")["attributes"][name] ^= True
             self.assertFails("same", "differs", name)
-        for name, value in (("extractable", False), ("id", "0x01"), ("label", "renamed")):
+        for name, value in (("encrypt", False), ("id", "0x01"), ("label", "renamed")):
             for _ in self.each("cluster"):
                 self.copy_of("copy")["attributes"][name] = value
                 self.assertFails("copy", "differs", name)
 
     def test_sharees_quorum_values_and_coverage_count(self):
         for members, names in (
-                ({"shared-users": []}, ["sharees"]), ({"cluster-coverage": "inconsistent"}, ["coverage"]),
+                ({"shared-users": []}, ["sharees", "registered-approvers"]),
+                ({"cluster-coverage": "inconsistent"}, ["coverage"]),
                 ({"key-quorum-values": {"manage-key-quorum-value": 0, "use-key-quorum-value": 0}},
                  ["manage-quorum", "use-quorum"])):
             for _ in self.each("new-cluster", "in-place"):
@@ -277,26 +286,31 @@ class VerifyTest(LabTest):
     def test_the_proof_of_a_replaced_secret_is_not_taken_for_the_new_one(self):
         self.migrate("cluster")
         self.copy_of("mac")["key-reference"] = reference(700)
-        self.assertFinding(1, "results", "names another copy")
+        self.assertFinding(1, "results", "names a different copy")
         self.assertEqual((self.row("mac")["result"], self.row("mac")["new-reference"]), ("unproved", reference(700)))
 
     def test_a_secret_that_an_earlier_run_has_moved(self):
         for _ in self.each("cluster"):
             earlier = {"key-reference": self.copy_of("mac")["key-reference"], "label": "mac"}
             self.plan["destination"]["other-keys"].append({**earlier, "may-be-same-as": reference(OLD["mac"])})
-            self.verify(0)
-            self.assertPaired()
-            self.assertEqual(self.row("mac")["result"], "unproved")
+            self.verify(0 if self.rows else 1)
+            self.assertEqual((self.row("mac")["result"], self.row("mac")["end"]),
+                             ("unproved", "met" if self.rows else "gap"))
+
+    def test_a_secret_stays_compared_if_the_run_failed_for_another_reason(self):
+        self.migrate("cluster")
+        self.rows = [[*row[:3], "failed", "witness"] for row in self.rows]
+        self.verify(0)
 
     def test_the_summary_counts_the_ends(self):
         for _ in self.each("new-cluster"):
-            self.verify(0)
+            self.verify(0 if self.rows else 1)
             by_run = 2 if self.rows else 0
             self.assertEqual(self.data["counts"]["keys"], {
-                "proved-by-lists": 9, "proved-by-run": by_run, "not-proved": 2 - by_run, "waived": 1, "failed": 0,
-                "gaps": 0})
-            self.assertIn(f"9 proved by the lists, {by_run} proved only by the run, {2 - by_run} not proved, 1 waived",
-                          self.data["summary"])
+                "proved-by-lists": 9, "proved-by-run": by_run, "not-proved": 0, "waived": 1, "failed": 0,
+                "gaps": 2 - by_run})
+            self.assertIn(f"11 of 12 keys were migrated, and 1 exists only on the source; {9 + by_run} migrated keys "
+                          "are verified", self.data["summary"])
         self.migrate("new-clone")
         self.assertEqual(self.verify(0)["counts"]["keys"]["not-proved"], 2)
 
@@ -304,14 +318,14 @@ class VerifyTest(LabTest):
         self.migrate("new-clone")
         self.source.keys += [make_key(50, "restored"), make_key(51, "new")]
         self.destination.keys.append(make_key(50, "restored"))
-        self.assertFinding(1, "new-keys", "1 key that the plan lacks")
-        self.assertIn("1 key of the source is not in the plan.", self.data["summary"])
+        self.assertFinding(1, "new-keys", "1 key that the plan doesn't include")
+        self.assertIn("1 exists only on the source", self.data["summary"])
         self.assertEqual([(row["label"], row["new-reference"], row["result"], row["end"])
                           for row in self.data["keys"][-2:]],
                          [("restored", reference(50), "extra", "met"), ("new", "", "extra", "failed")])
-        self.assertFinding(0, "new-keys", "waives 1 key", "--allow-new-keys")
+        self.assertFinding(0, "new-keys", "excluded 1 key", "--allow-new-keys")
         self.plan["users"][1]["unlisted"] = True
-        self.assertFinding(1, "plan", "could not see it", "--allow-new-keys")
+        self.assertFinding(1, "plan", "no migration method", "--allow-new-keys")
         self.migrate("cluster")
         self.source.users.append(lists.user("officer", "admin"))
         self.assertFails("officer", "extra")
@@ -324,12 +338,12 @@ class VerifyTest(LabTest):
     def test_a_waiver_does_not_cover_another_key_with_that_reference(self):
         self.migrate("new-cluster")
         self.source.keys[OLD["root"]] = make_key(OLD["root"], "new", check_value="0x123456")
-        self.assertFinding(1, "new-keys", "1 key that the plan lacks")
+        self.assertFinding(1, "new-keys", "1 key that the plan doesn't include")
 
     def test_in_place_a_plan_that_saw_no_key_of_a_key_store_fails(self):
         self.migrate("in-place")
         self.plan["users"].append({**self.plan["users"][1], "username": "kmsuser", "unlisted": True})
-        self.assertFinding(1, "plan", "lacks the key list of kmsuser")
+        self.assertFinding(1, "plan", "keys of user kmsuser")
 
     def test_what_the_plan_has_not_settled_fails(self):
         for target in ("new-cluster", "kms"):
@@ -339,7 +353,7 @@ class VerifyTest(LabTest):
             self.assertEqual(self.row("root")["end"], "gap")
             del self.plan["keys"][OLD["root"]]
             self.plan.update({"complete": False, "other-keys": [{"key-reference": reference(8), "label": "root"}]})
-            self.assertFinding(1, "plan", "could not see it", "--allow-new-keys")
+            self.assertFinding(1, "plan", "no migration method", "--allow-new-keys")
             self.plan["other-keys"][0]["waiver"] = "filter"
             self.verify(0)
         self.migrate("new-cluster")
@@ -347,7 +361,7 @@ class VerifyTest(LabTest):
         self.assertFails("admin", "extra")
         self.migrate("in-place")
         self.plan["users"][1]["unlisted"] = True
-        self.assertFinding(1, "plan", "lacks the key list of alice")
+        self.assertFinding(1, "plan", "keys of user alice")
 
     def test_the_users_waivers_count(self):
         self.migrate("waived")
@@ -415,12 +429,12 @@ class VerifyTest(LabTest):
         for target, side in (("cluster", "source"), ("cluster", "destination"), ("kms", "source")):
             self.migrate(target)
             getattr(self, side).keys.append(make_key(901, "localhsm-migrate-alice"))
-            self.assertFinding(1, "transport-key", "if the key is yours")
+            self.assertFinding(1, "transport-key", "If the key is yours")
             known = self.plan if side == "source" else self.plan[side]
             known["other-keys"].append({"key-reference": reference(901), "label": "localhsm-migrate-alice"})
             self.verify(0)
             getattr(self, side).keys.append(transport_key())
-            self.assertFinding(1, "transport-key", f"{reference(900)} of alice is left on the {side}")
+            self.assertFinding(1, "transport-key", f"{reference(900)} of user alice still exists on the {side}")
 
     def test_the_keys_of_kmsuser_are_unproved(self):
         for target in ("new-clone", "in-place", "new-cluster"):
@@ -450,7 +464,7 @@ class VerifyTest(LabTest):
                 self.destination.keys.append(brief(make_key(60, "of KMS")))
                 self.verify(0)
                 self.destination.data["keys"]["listed_by"].remove("admin")
-                self.assertFinding(1, "lists", "with a line for an admin")
+                self.assertFinding(1, "lists", "Add an admin")
             else:
                 self.assertIn(("of KMS", "final"), [(row["label"], row["waiver"]) for row in self.data["left"]])
 
@@ -459,7 +473,7 @@ class VerifyTest(LabTest):
     def test_users_count(self):
         for members, outcome in (({"cluster-coverage": "inconsistent"}, "coverage"), ({"locked": "true"}, "locked"),
                                  ({"quorum": []}, "quorum")):
-            self.migrate("new-clone")
+            self.migrate_without_key_quorum("new-clone")
             self.destination.users[2].update(members)
             self.assertFails("bob", "differs", outcome)
         self.migrate("in-place")
@@ -468,7 +482,7 @@ class VerifyTest(LabTest):
         self.assertEqual(self.data["users"][-1]["result"], "extra")
 
     def test_what_the_plan_lists_as_lost_is_reported_and_does_not_fail(self):
-        self.migrate("new-cluster")
+        self.migrate_without_key_quorum("new-cluster")
         self.destination.users[2]["quorum"] = []
         self.assertFinding(0, "users", "1 user")
         self.assertEqual([row["username"] for row in self.data["users"] if row["result"] == "differs"], ["bob"])
@@ -480,7 +494,7 @@ class VerifyTest(LabTest):
 
     def test_a_second_plan_excuses_nothing_that_a_clone_has_lost(self):
         def plan_again():
-            self.migrate("new-clone")
+            self.migrate_without_key_quorum("new-clone")
             self.plan["destination"].update({"kind": "clone", "cluster-id": OTHER})
             for user in self.plan["users"]:
                 user["route"] = "exists"
@@ -500,9 +514,11 @@ class VerifyTest(LabTest):
         self.assertIn("contain cluster nope. It contains only", result.answer["data"])
 
     def test_the_plan_has_the_quorum_values_from_before(self):
-        for target, sides, status in (("in-place", ["source"], 1), ("new-clone", ["source"], 1),
-                                      ("cluster", ["source"], 0), ("cluster", ["source", "destination"], 1)):
+        for target, sides, status in (("in-place", ["source"], 1), ("cluster", ["source"], 0),
+                                      ("cluster", ["source", "destination"], 1)):
             self.migrate(target)
+            if self.source:
+                self.source.data = {"quorum-values": {"user": 2}}
             for side in sides:
                 self.plan[side]["quorum-values"]["user"] += 1
             self.assertFinding(status, "quorum", "--service user --value 2")
@@ -511,7 +527,7 @@ class VerifyTest(LabTest):
         for target, description, text in (
                 ("in-place", {"HsmType": "hsm1.medium"}, "HSM type"), ("new-cluster", {"Mode": "FIPS"}, "mode"),
                 ("in-place", {"State": "MODIFY_IN_PROGRESS"}, "not ACTIVE"),
-                ("new-clone", {"Certificates": lists.certificate("other")}, "no clone")):
+                ("new-clone", {"Certificates": lists.certificate("other")}, "not a clone")):
             self.migrate(target)
             self.destination.description.update(description)
             self.assertFinding(1, "cluster", text)
@@ -529,6 +545,64 @@ class VerifyTest(LabTest):
         self.files["destination-real.txt"] = third + "\n"
         self.assertEqual(self.verify(1)["destination"]["cluster-id"], third)
 
+    def test_users_are_compared_with_the_fresh_source(self):
+        self.migrate("new-clone")
+        self.source.users[0]["mfa"] = REGISTERED
+        self.assertFails("admin", "differs", "mfa")
+        self.destination.users[0]["mfa"] = REGISTERED
+        self.assertEqual(self.verify(0)["findings"], [])
+        self.plan["users"].append({**self.plan["users"][0], "username": "gone"})
+        self.plan["source"]["quorum-values"]["user"] = 2
+        self.assertEqual(self.verify(0)["findings"], [])
+        self.destination.users.append(lists.user("gone", "admin"))
+        self.assertFinding(0, "users", "User gone was deleted from the source")
+
+    def test_a_stricter_destination_gets_a_note(self):
+        for target in CLUSTERS:
+            self.migrate(target)
+            self.destination.users[0].update(quorum=REGISTERED, mfa=REGISTERED)
+            self.destination.users.append({**lists.user("officer", "admin"), "quorum": REGISTERED})
+            self.destination.data = {"quorum-values": {"user": 2, "quorum": 2}}
+            self.copy_of("same")["attributes"].update(
+                {"extractable": False, "wrap-with-trusted": True, "destroyable": False, "modifiable": False})
+            self.assertEqual({each["topic"] for each in self.verify(0)["findings"] if "stricter" in each["text"]},
+                             {"users", "quorum", "cluster"})
+
+    def test_a_quorum_that_cannot_be_met_fails(self):
+        self.migrate("new-cluster")
+        self.destination.users[2]["quorum"] = []
+        self.assertFails("shared", "differs", "registered-approvers")
+        self.assertRegex(self.row("shared")["detail"], "register': bob")
+        self.migrate("new-cluster")
+        self.destination.data = {"quorum-values": {"user": 2, "quorum": 2}}
+        self.assertFinding(1, "quorum", "'user' service is unusable")
+
+    def test_trust_anchors_are_compared_by_value(self):
+        def anchors(names, coverage="full"):
+            return {"trust-anchors": {"trust_anchors": [
+                {"certificate-reference": "0x01", "certificate": lists.certificate(name)["ClusterCertificate"],
+                 "cluster-coverage": coverage} for name in names]}}
+
+        for target, there, status in (("new-clone", anchors("b"), 1), ("new-clone", anchors(""), 1),
+                                      ("new-clone", anchors("a", "inconsistent"), 1), ("new-clone", anchors("ba"), 0),
+                                      ("cluster", anchors("b"), 1), ("cluster", anchors(""), 0)):
+            self.migrate(target)
+            self.source.data, self.destination.data = anchors("a"), there
+            self.assertFinding(status, "mtls", "mutual TLS")
+
+    def test_a_key_that_only_one_hsm_has_is_not_verified(self):
+        self.migrate("new-clone")
+        self.source.keys.append(make_key(50, "late"))
+        self.destination.keys.append(make_key(50, "late"))
+        self.destination.keys[-1]["key-info"]["cluster-coverage"] = "inconsistent"
+        self.verify(1)
+        self.assertEqual(self.failures(), {reference(50): ("extra", "coverage")})
+        self.migrate("new-clone")
+        self.destination.description["Hsms"] = [lists.hsm(0)]
+        self.destination.data["hsm-info"] = {"hsms": [{"serial-number": "1", "model": ""}]}
+        self.assertFinding(1, "cluster", "only one HSM")
+        self.assertEqual(self.data["counts"]["key-outcomes"]["verified"], 0)
+
     # Lists
 
     def test_incomplete_lists_fail_and_call_no_key_missing(self):
@@ -540,7 +614,7 @@ class VerifyTest(LabTest):
         for side in ("source", "destination"):
             self.migrate("cluster")
             setattr(self, side, None)
-            self.assertFinding(1, "lists", f"no lists of the {side}")
+            self.assertFinding(1, "lists", f"doesn't include the {side}")
         self.migrate("cluster")
         self.destination.data["hsm-info"] = {"hsms": [{"serial-number": "1", "model": ""}]}
         self.assertFinding(1, "lists", "only 1 of its 2 HSMs")
@@ -549,7 +623,7 @@ class VerifyTest(LabTest):
         self.migrate("new-clone")
         self.destination.users.append(lists.user("carol", "crypto-user"))
         self.destination.data["keys"] = {"listed_by": ["admin", "alice", "bob"], "admin_list_is_whole": True}
-        self.assertIn("users of the destination without a list", " ".join(self.verify(0)["not-checked"]))
+        self.assertIn("users of the destination didn't list", " ".join(self.verify(0)["not-checked"]))
         self.destination.data["keys"]["admin_list_is_whole"] = False
         self.assertFinding(1, "lists", "user carol")
 
@@ -564,13 +638,13 @@ class VerifyTest(LabTest):
     def test_old_lists_and_those_of_other_clusters_fail(self):
         self.migrate("new-clone")
         self.source.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
-        self.assertFinding(1, "lists", "older than the plan")
+        self.assertFinding(1, "lists", "earlier than the data in the plan")
         self.migrate("new-clone")
         self.destination.files[f"{OTHER}/hsm-info.json"] = self.source.lists()[f"{SOURCE}/hsm-info.json"]
-        self.assertFinding(1, "lists", "of one cluster")
+        self.assertFinding(1, "lists", "collected twice")
         self.migrate("cluster")
         self.destination.description["Certificates"] = lists.certificate("third")
-        self.assertFinding(1, "lists", "another certificate")
+        self.assertFinding(1, "lists", "is not the one in the plan")
 
     def test_lists_need_only_be_newer_than_those_of_the_plan(self):
         self.migrate("in-place")
@@ -578,7 +652,7 @@ class VerifyTest(LabTest):
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-03T00:00:00Z"}}
         self.verify(0)
         self.plan["source"]["lists-date"] = "2020-01-04T00:00:00Z"
-        self.assertFinding(1, "lists", "older than the plan's own lists")
+        self.assertFinding(1, "lists", "earlier than the data in the plan")
         self.migrate("cluster")
         self.plan["destination"]["lists-date"] = "2020-01-02T00:00:00Z"
         self.destination.files[f"{OTHER}/origin.json"] = {"collect-origin": {"Date": "2020-01-02T00:00:00Z"}}
@@ -589,14 +663,14 @@ class VerifyTest(LabTest):
         self.plan["source"]["lists-date"] = "2020-01-02T00:00:00Z"
         for side, date in (self.source, "2020-01-02T00:00:00Z"), (self.destination, "2020-01-03T00:00:00Z"):
             side.files[f"{side.cluster}/origin.json"] = {"collect-origin": {"Date": date}}
-        self.assertFinding(1, "lists", "the plan's own. Run collect again")
+        self.assertFinding(1, "lists", "that the plan was created from")
 
     def test_a_plan_whose_estate_has_a_clock_that_is_ahead(self):
         self.migrate("in-place")
         self.plan["date"] = "2099-01-01T00:00:00Z"
         del self.plan["source"]["lists-date"]
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
-        self.assertIn("advanced clock", " ".join(self.verify(0)["not-checked"]))
+        self.assertIn("clock that was advanced", " ".join(self.verify(0)["not-checked"]))
 
     def test_old_lists_among_the_new_do_not_hide_a_deletion(self):
         for label, index in (("orders", 0), ("signer", 10)):
@@ -609,12 +683,13 @@ class VerifyTest(LabTest):
     def test_a_rehearsal_has_other_material_than_the_plan(self):
         self.migrate("new-cluster")
         self.source.description["Certificates"] = lists.certificate("twin")
+        self.files = {"result-rehearsal.csv": self.table()}
         for key in (self.source.keys[0], self.copy_of("orders")):
             key["attributes"]["check-value"] = "0xabcdef"
-        self.assertRegex(self.verify(0)["summary"], "^The rehearsal is complete")
+        self.assertRegex(self.verify(0)["summary"], "^Verification of the rehearsal passed")
         self.assertEqual(self.row("orders")["result"], "same")
         self.plan["source"]["twin"] = False
-        self.assertFinding(1, "lists", "another certificate")
+        self.assertFinding(1, "lists", "is not the one in the plan")
 
     def test_without_a_certificate_the_other_keys_show_that_the_lists_are_real(self):
         self.migrate("in-place")
@@ -650,7 +725,7 @@ class VerifyTest(LabTest):
             self.plan["keys"][0][name] = value
             result = self.run_verify()
             self.assertRefused(result)
-            self.assertRegex(result.data, f'^book/plan.json(, line [0-9]+: "({name}|sign)"| has the key .* twice)')
+            self.assertRegex(result.data, f'^book/plan.json(, line [0-9]+: .*"({name}|sign)"| lists key .* twice)')
 
     def test_the_csv_is_only_a_claim(self):
         self.migrate("cluster")
@@ -660,17 +735,17 @@ class VerifyTest(LabTest):
             self.verify(0)
             self.assertEqual((self.row(ODD_LABEL)["claim"]["proof"], self.data["findings"]), ("witness", []))
         self.files = {"result-real.csv": "\0"}
-        self.assertFinding(0, "results", "lacks the columns")
+        self.assertIn("doesn't have the columns", self.verify(1)["findings"][0]["cause"])
         self.files = {}
         self.rows = [[old, self.rows[index - 1][1], "", "failed", ""] for index, (old, *_) in enumerate(self.rows)]
-        self.assertFinding(1, "results", "2 unproved keys")
+        self.assertFinding(1, "results", "verifying 2 keys")
         self.assertPaired()
 
     # KMS
 
     def test_kms(self):
         for _ in self.each("kms"):
-            self.verify(0)
+            self.verify(0 if self.rows else 1)
             self.assertEqual({row["label"] for row in self.data["keys"] if row["result"] != "unproved"}, {"signer"})
             self.assertEqual(self.row("signer")["proof"], "public key")
         for members, outcome in (({"KeyState": "PendingDeletion"}, ("missing", "key-state")),
@@ -686,6 +761,8 @@ class VerifyTest(LabTest):
         good["KeyMetadata"]["Arn"] += "-again"
         self.copies["again"] = good
         self.copy_of("orders")["KeyMetadata"]["Description"] = "renamed"
+        self.assertFinding(1, "results", "names a different copy")
+        self.rows[OLD["mac"]][1] += "-again"
         self.verify(0)
         self.copy_of("signer")["PublicKey"] = new_public_key()[0]
         self.verify(1)
@@ -712,10 +789,21 @@ class VerifyTest(LabTest):
         pages = {form: self.run_verify("--output", form) for form in ("text", "markdown", "html")}
         for page in pages.values():
             self.assertEqual(page.status, 1)
-            self.assertIn("The migration is not complete.", page.stdout)
+            self.assertIn("Verification failed", page.stdout)
             self.assertNotIn("\x1b", page.stdout)
         self.assertNotRegex(pages["html"].stdout, "<[bi]>|<script")
         self.assertIn("&lt;b&gt;", pages["html"].stdout.split("<details>")[0])
+
+    def test_the_page_names_the_keys_that_exist_only_on_the_source(self):
+        self.migrate("waived")
+        self.assertIn("7 of 12 keys were migrated, and 5 exist only on the source", self.verify(0)["summary"])
+        self.assertIn("4 keys were excluded; 1 key can't be migrated", self.data["summary"])
+        first_page = self.run_verify("--output", "html").stdout.split("</style>")[1].split("<details>")[0]
+        self.assertIn("<code>root</code>", first_page)
+        self.assertNotIn("good", first_page)
+        for key in self.plan["keys"]:
+            key.update(route="stays", waiver="filter")
+        self.assertFinding(0, "plan", "filter didn't match any key")
 
     def test_an_auditor_can_compute_the_digests(self):
         self.migrate("cluster")

@@ -34,7 +34,11 @@ static void free_both(void)
 	list_files_done(&destination);
 }
 
-/* Writes plan.json, once for all tests. */
+/* An inventory doesn't show the material of the MAC key, so migrate.sh must have compared it. */
+static const char results[] = "old-reference,new-reference,result,proof\n"
+			      "0x0000000000040001,0x0000000000040101,moved,witness\n";
+
+/* Writes plan.json and the results file, once for all tests. */
 static void prepare(void)
 {
 	const struct plan_request request = {.source_id = CLUSTER_ID("a"),
@@ -56,6 +60,7 @@ static void prepare(void)
 	succeed(file_draft_end(draft, false, &err));
 	plan_done(&plan);
 	close_estate();
+	succeed(file_write("result-real.csv", results, strlen(results), 0600, NULL, &err));
 }
 
 /* As a good run leaves them. */

@@ -1,0 +1,111 @@
+/* Compares the trust anchors and the enforcement level of mutual TLS on the two clusters. */
+#include "lab/verify/private.h"
+
+#include <string.h>
+
+#define WHITE_SPACE " \t\r\n"
+
+/* Compares two PEM certificates, which may have different line breaks. */
+static bool is_same_certificate(const char *a, const char *b)
+{
+	for (;; a++, b++) {
+		a += strspn(a, WHITE_SPACE);
+		b += strspn(b, WHITE_SPACE);
+		if (*a != *b || *a == '\0')
+			return *a == *b;
+	}
+}
+
+/* Counts the trust anchors of one cluster that the other cluster doesn't have. */
+static size_t count_absent(const struct listed_cluster *one, const struct listed_cluster *other)
+{
+	size_t absent = 0;
+
+	for (size_t i = 0; i < one->n_anchors; i++) {
+		size_t at = 0;
+
+		while (at < other->n_anchors &&
+		       !is_same_certificate(one->anchors[i], other->anchors[at]))
+			at++;
+		absent += at == other->n_anchors;
+	}
+	return absent;
+}
+
+static void compare_anchors(struct verification *verification)
+{
+	const struct listed_cluster *from =
+	    verify_find_lists(verification, verification->source.id);
+	const struct listed_cluster *to =
+	    verify_find_lists(verification, verification->destination.id);
+	const size_t missing = count_absent(from, to), added = count_absent(to, from);
+
+	if (missing > 0 && (to->n_anchors > 0 || is_clone(&verification->plan)))
+		verify_fail(verification, TOPIC_MTLS,
+		    "The destination is missing %zu %s that the source has for mutual TLS, so it "
+		    "can't authenticate the source's clients. Register each missing certificate on "
+		    "the destination with 'cluster mtls register-trust-anchor'.",
+		    COUNTED(missing, "trust anchor"));
+	else if (missing > 0)
+		verify_warn(verification, TOPIC_MTLS,
+		    "The source has trust anchors for mutual TLS, which aren't migrated to an "
+		    "unrelated cluster. Register them on the destination with 'cluster mtls "
+		    "register-trust-anchor'.");
+	if (added > 0)
+		verify_warn(verification, TOPIC_MTLS,
+		    "The destination has %zu %s for mutual TLS that the source doesn't have. Check "
+		    "that the destination should trust those clients.",
+		    COUNTED(added, "trust anchor"));
+}
+
+static void compare_enforcement(struct verification *verification)
+{
+	const enum mtls_level from = verification->source.cluster->mtls_level;
+	const enum mtls_level to = verification->destination.cluster->mtls_level;
+
+	if (from == MTLS_CLUSTER && to == MTLS_NONE)
+		(is_clone(&verification->plan) ? verify_fail : verify_warn)(verification,
+		    TOPIC_MTLS,
+		    "The source enforces mutual TLS, but the destination doesn't. Run 'cluster "
+		    "mtls set-enforcement --level cluster' on the destination.");
+	else if (from == MTLS_NONE && to == MTLS_CLUSTER)
+		verify_warn(verification, TOPIC_MTLS,
+		    "The destination is stricter than the source: it enforces mutual TLS. Before "
+		    "cutover, install a trusted client certificate on every client.");
+}
+
+static bool is_inconsistent(const struct inventory *cluster)
+{
+	for (size_t i = 0; i < cluster->n_anchors; i++) {
+		if (cluster->anchors[i].is_inconsistent)
+			return true;
+	}
+	return cluster->mtls_level == MTLS_INCONSISTENT;
+}
+
+void verify_check_mtls(struct verification *verification)
+{
+	const struct verify_side *from = &verification->source, *to = &verification->destination;
+
+	if (to->cluster && is_inconsistent(to->cluster))
+		verify_fail(verification, TOPIC_MTLS,
+		    "The destination's HSMs have different mutual TLS settings, so some of them "
+		    "may reject clients. Repeat the last 'cluster mtls' command on the "
+		    "destination.");
+	if (is_in_place(&verification->plan))
+		return;
+	if (verify_shows(from, SHOWN_ANCHORS) && verify_shows(to, SHOWN_ANCHORS))
+		compare_anchors(verification);
+	if (verify_shows(from, SHOWN_MTLS) && verify_shows(to, SHOWN_MTLS))
+		compare_enforcement(verification);
+	if (from->cluster && from->cluster->n_anchors > 0 && to->cluster &&
+	    !verify_shows(to, SHOWN_ANCHORS))
+		verify_fail(verification, TOPIC_LISTS,
+		    "The source uses mutual TLS, but the inventory doesn't include the "
+		    "destination's trust anchors. Run collect again.");
+	else if (!verify_shows(from, SHOWN_ANCHORS | SHOWN_MTLS) ||
+		 !verify_shows(to, SHOWN_ANCHORS | SHOWN_MTLS))
+		verify_unchecked(verification,
+		    "The mutual TLS settings weren't fully compared, because the "
+		    "inventory doesn't include all of them for both clusters.");
+}

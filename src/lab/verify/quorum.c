@@ -1,0 +1,138 @@
+/*
+ * Compares the quorum values of services, and checks that the destination has enough approvers for
+ * each service and key. A locked user counts as an approver, because signing requires no login.
+ */
+#include "lab/verify/private.h"
+
+#include <inttypes.h>
+
+/* The users who are allowed to approve one service or key. */
+struct approvers {
+	size_t registered;
+	struct bytes unregistered; /* Names, separated by commas. */
+};
+
+static void add_approver(
+    struct approvers *approvers, const struct inventory_user *user, enum user_role role)
+{
+	if (!user || user->role != role)
+		return;
+	if (user->quorum)
+		approvers->registered++;
+	else
+		bytes_append_format(&approvers->unregistered, "%s%s",
+		    approvers->unregistered.len > 0 ? ", " : "", user->name);
+}
+
+/* Returns the next step for a quorum that can't be met, and frees the names. */
+static const char *advise(struct pool *pool, struct approvers *approvers, const char *otherwise)
+{
+	const char *names = pool_take(pool, &approvers->unregistered);
+
+	if (*names == '\0')
+		return otherwise;
+	return pool_format(pool,
+	    "These users can register a signing key on the destination with 'user change-quorum "
+	    "token-sign register': %s.",
+	    names);
+}
+
+void verify_check_approvers(
+    struct verification *verification, const struct key_record *copy, struct row *row)
+{
+	const struct verify_side *side = &verification->destination;
+	const unsigned required =
+	    copy->use_quorum > copy->manage_quorum ? copy->use_quorum : copy->manage_quorum;
+	struct pool *pool = &verification->pool;
+	struct approvers approvers = {0, BYTES_INIT};
+
+	if (!key_knows(copy, QUORUM_FACTS | FACT(FACT_OWNER) | FACT(FACT_SHAREES)) ||
+	    required < QUORUM_MIN || !verify_shows(side, SHOWN_USERS))
+		return;
+	add_approver(&approvers, verify_listed_user(side, copy->owner), ROLE_CRYPTO_USER);
+	for (size_t i = 0; i < copy->n_sharees; i++)
+		add_approver(
+		    &approvers, verify_listed_user(side, copy->sharees[i]), ROLE_CRYPTO_USER);
+	if (approvers.registered < required) {
+		verify_add_difference(verification, row,
+		    &(struct mismatch){"registered-approvers", pool_format(pool, "%u", required),
+			pool_format(pool, "%zu", approvers.registered)});
+		verify_add_detail(verification, row,
+		    "This key is unusable on the destination, because too few of its users can "
+		    "give the approvals that it requires.");
+		verify_add_detail(verification, row,
+		    advise(pool, &approvers,
+			"The key is shared with too few users to ever meet its quorum. If you "
+			"don't need the key, exclude it with 'localhsm plan --leave-key'."));
+	}
+	bytes_done(&approvers.unregistered);
+}
+
+static void check_admins(struct verification *verification, enum quorum_service service)
+{
+	const struct inventory *cluster = verification->destination.cluster;
+	const unsigned required = cluster->quorum[service];
+	struct approvers approvers = {0, BYTES_INIT};
+
+	for (size_t i = 0; i < cluster->n_users; i++)
+		add_approver(&approvers, &cluster->users[i], ROLE_ADMIN);
+	if (required >= QUORUM_MIN && approvers.registered < required)
+		verify_fail(verification, TOPIC_QUORUM,
+		    "The '%s' service is unusable on the destination. It requires %u approvals, "
+		    "but the number of admins with a registered signing key is %zu. %s",
+		    quorum_service_name(service), required, approvers.registered,
+		    advise(&verification->pool, &approvers,
+			"The destination has no other admin who could register a signing key."));
+	bytes_done(&approvers.unregistered);
+}
+
+static void compare_value(
+    struct verification *verification, enum quorum_service service, uint64_t wanted)
+{
+	const struct verify_side *side = &verification->destination;
+	const uint64_t actual = side->cluster->quorum[service];
+	const char *name = quorum_service_name(service);
+	/* An unrelated cluster doesn't inherit the value, so it fails only for lowering its own. */
+	const bool must_match = is_clone(&verification->plan) || is_in_place(&verification->plan) ||
+				actual < side->quorum[service];
+
+	if (actual < wanted)
+		(must_match ? verify_fail : verify_warn)(verification, TOPIC_QUORUM,
+		    "The quorum value of the '%s' service is %" PRIu64
+		    " on the destination, but %" PRIu64
+		    " on the source. Raise it on the destination with 'quorum token-sign "
+		    "set-quorum-value --service %s --value %" PRIu64 "'.",
+		    name, actual, wanted, name, wanted);
+	else if (actual > wanted)
+		verify_warn(verification, TOPIC_QUORUM,
+		    "The destination is stricter than the source: the quorum value of the '%s' "
+		    "service is %" PRIu64 " instead of %" PRIu64 ".",
+		    name, actual, wanted);
+}
+
+void verify_check_quorums(struct verification *verification)
+{
+	const struct verify_side *from = &verification->source, *to = &verification->destination;
+	bool is_compared = verify_shows(to, SHOWN_QUORUM), has_quorum = false;
+
+	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
+		const uint64_t wanted = verify_shows(from, SHOWN_QUORUM)
+					    ? from->cluster->quorum[service]
+					    : from->quorum[service];
+
+		has_quorum = has_quorum || wanted >= QUORUM_MIN;
+		is_compared = is_compared && wanted > 0;
+		if (wanted > 0 && verify_shows(to, SHOWN_QUORUM))
+			compare_value(verification, service, wanted);
+		if (verify_shows(to, SHOWN_QUORUM | SHOWN_USERS))
+			check_admins(verification, service);
+	}
+	if (has_quorum && to->cluster && !verify_shows(to, SHOWN_QUORUM))
+		verify_fail(verification, TOPIC_LISTS,
+		    "The source requires quorum approvals, but the inventory doesn't include the "
+		    "destination's quorum values. Run collect again.");
+	else if (!is_compared)
+		verify_unchecked(verification,
+		    "The quorum values of services weren't compared, because the "
+		    "inventory doesn't include them for both clusters.");
+}

@@ -1,0 +1,108 @@
+/* The headline and the counts. scripts/migrate/runbook/summary.py prints the same sentences. */
+#include "lab/verify/private.h"
+
+static void say_count(struct bytes *out, size_t count, const char *one, const char *several)
+{
+	if (count > 0)
+		bytes_append_format(
+		    out, "%s%zu %s", out->len > 0 ? " " : "", count, plural(count, one, several));
+}
+
+static bool has_failure(const struct verification *verification, enum topic topic)
+{
+	for (size_t i = 0; i < verification->n_findings; i++) {
+		if (verification->findings[i].fails && verification->findings[i].topic == topic)
+			return true;
+	}
+	return false;
+}
+
+static void say_keys(struct bytes *out, const struct verification *verification)
+{
+	const size_t *keys = verification->key_outcomes;
+
+	say_count(out, keys[COUNTED_AS_VERIFIED], "migrated key is verified.",
+	    "migrated keys are verified.");
+	say_count(out, keys[COUNTED_AS_NOT_VERIFIED], "migrated key is not verified.",
+	    "migrated keys are not verified.");
+	say_count(out, keys[COUNTED_AS_EXCLUDED], "key was excluded.", "keys were excluded.");
+	say_count(
+	    out, keys[COUNTED_AS_UNMOVABLE], "key can't be migrated.", "keys can't be migrated.");
+	say_count(out, keys[COUNTED_AS_FAILED], "key failed.", "keys failed.");
+	say_count(out, keys[COUNTED_AS_UNKNOWN], "key couldn't be checked because of missing data.",
+	    "keys couldn't be checked because of missing data.");
+}
+
+static void say_users(struct bytes *out, const struct verification *verification)
+{
+	const size_t *ends = verification->user_ends;
+
+	say_count(out, ends[END_FAILED], "user is missing or different on the destination.",
+	    "users are missing or different on the destination.");
+	say_count(out, ends[END_GAP], "user couldn't be verified.", "users couldn't be verified.");
+}
+
+static void say_findings(struct bytes *out, const struct verification *verification)
+{
+	static const char *const sentences[TOPICS] = {
+	    [TOPIC_LISTS] = "The inventory is incomplete, outdated, or from other clusters.",
+	    [TOPIC_CLUSTER] = "The destination cluster doesn't meet the plan's requirements.",
+	    [TOPIC_TRANSPORT_KEY] = "The migration's temporary keys weren't all deleted.",
+	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
+	    [TOPIC_QUORUM] = "A quorum on the destination is too low or can't be met.",
+	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",
+	    [TOPIC_PLAN] = "The plan doesn't account for every key.",
+	    [TOPIC_RESULTS] =
+		"The key material of some copies hasn't been compared with the originals.",
+	};
+
+	for (enum topic topic = 0; topic < TOPICS; topic++) {
+		if (sentences[topic] && has_failure(verification, topic))
+			bytes_append_format(out, "%s%s", out->len > 0 ? " " : "", sentences[topic]);
+	}
+}
+
+static const char *describe_result(const struct verification *verification)
+{
+	if (verify_is_complete(verification))
+		return verification->is_rehearsal ? "Verification of the rehearsal passed"
+						  : "Verification passed";
+	return verification->is_rehearsal ? "Verification of the rehearsal failed"
+					  : "Verification failed";
+}
+
+static const char *write_headline(struct verification *verification)
+{
+	const size_t *keys = verification->key_outcomes;
+	const size_t migrated = keys[COUNTED_AS_VERIFIED] + keys[COUNTED_AS_NOT_VERIFIED];
+	const size_t left = verification->keys_only_on_source;
+	struct pool *pool = &verification->pool;
+	const char *verb;
+	size_t total = 0;
+
+	for (enum key_category category = 0; category < KEY_CATEGORIES; category++)
+		total += keys[category];
+	verb = migrated == 1 || total == 1 ? "was" : "were";
+	if (total == 0)
+		return pool_format(
+		    pool, "%s: the plan has no keys to migrate.", describe_result(verification));
+	if (left == 0)
+		return pool_format(pool, "%s: %zu of %zu %s %s migrated.",
+		    describe_result(verification), migrated, COUNTED(total, "key"), verb);
+	return pool_format(pool, "%s: %zu of %zu %s %s migrated, and %zu %s only on the source.",
+	    describe_result(verification), migrated, COUNTED(total, "key"), verb, left,
+	    plural(left, "exists", "exist"));
+}
+
+void verify_summarize(struct verification *verification)
+{
+	struct bytes text = BYTES_INIT;
+
+	say_keys(&text, verification);
+	say_users(&text, verification);
+	say_findings(&text, verification);
+	verification->headline = write_headline(verification);
+	verification->outcome = pool_take(&verification->pool, &text);
+	verification->summary = pool_format(&verification->pool, "%s%s%s", verification->headline,
+	    *verification->outcome != '\0' ? " " : "", verification->outcome);
+}
