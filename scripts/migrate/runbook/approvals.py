@@ -12,6 +12,7 @@ from .accounts import Account
 from .client import Client
 from .errors import Failure
 from .files import OWNERSHIP_MARK, choose_directory, remove
+from .host import sleep
 from .options import Options
 from .report import Report
 from .signing import Signer, decode_base64
@@ -128,7 +129,7 @@ class Approvals:
                 "  openssl pkeyutl -sign -inkey PRIVATE_KEY -pkeyopt digest:sha256 "
                 f"-in {shell_word(str(directory / 'token.bin'))} -out {shell_word(str(directory))}/USERNAME.sig")
         while len(signatures) < required and time.monotonic() < deadline:
-            time.sleep(1)
+            sleep(1)
             signatures = self._read_signatures(directory, approvers)
         return signatures
 

@@ -16,7 +16,7 @@ from .answers import read_response
 from .errors import Failure, NoResponse, Silence, Throttled
 from .gate import READ_ONLY_CLI, Gate, require_read_only
 from .guards import Programs
-from .host import Host, Outcome
+from .host import Host, Outcome, sleep
 from .session import Session, is_plain, is_quotable
 from .signing import Signer
 from .values import Json
@@ -240,7 +240,7 @@ class Client:
         session.send([*words, "mfa-token-sign", "--token", str(token)])
         deadline = time.monotonic() + MFA_TOKEN_SECONDS
         while time.monotonic() < deadline:
-            time.sleep(0.1)
+            sleep(0.1)
             if token.exists() and token.stat().st_size > 0:
                 self._signer.sign_token_file(token, login.mfa_key)
                 break

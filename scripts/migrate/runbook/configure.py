@@ -13,7 +13,7 @@ from .errors import Failure, Fatal
 from .files import flush, read_possibly_truncated, write_durably
 from .gate import Gate
 from .guards import Programs
-from .host import Host
+from .host import Host, sleep
 from .options import Options
 from .report import Level, Report
 
@@ -164,7 +164,7 @@ class ClientSetup:
             self._report.say(f"cloudhsm-cli can't reach {self._destination.id}. {problem} {self.network_advice()}\n"
                              f"Waiting for up to {self._options.approval_timeout} seconds.")
         while problem:
-            time.sleep(2)
+            sleep(2)
             problem = self.connection_problem()
             if problem and time.monotonic() >= deadline:
                 raise Fatal(f"cloudhsm-cli still can't reach {self._destination.id}. {problem} AWS charges for that "

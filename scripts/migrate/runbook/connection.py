@@ -11,7 +11,7 @@ from .client import Client
 from .client_config import ConfiguredCluster, read_client_config
 from .errors import Failure
 from .keys import INCONSISTENT
-from .plan import PlannedCluster
+from .plan import QUORUM_SERVICES, PlannedCluster
 from .values import Json
 
 ADMIN, CRYPTO_USER = "admin", "crypto-user"
@@ -118,15 +118,23 @@ class Connection:
             raise Failure(f"The client can reach only {reached} of the {self.description.active_hsms} HSMs of the "
                           f"{self.side}.")
 
-    def quorum_value(self, service: str) -> int:
-        """Returns the number of admins who must approve the operations of a service."""
+    def quorum_values(self) -> dict[str, int]:
+        """Returns the number of admins who must approve the operations of each service."""
         if self.is_assumed:
-            return 1
+            return dict.fromkeys(QUORUM_SERVICES, 1)
         try:
-            value = self.read("quorum", "token-sign", "list-quorum-values")[service].scalar()
+            response = self.read("quorum", "token-sign", "list-quorum-values")
+            values = {service: response[service].scalar() for service in QUORUM_SERVICES}
         except Failure as failure:
             raise Failure(f"Can't read the quorum values of the {self.side}. {failure}") from None
-        return value if isinstance(value, int) else 1
+        return {service: value if isinstance(value, int) else 1 for service, value in values.items()}
 
-    def count_trust_anchors(self) -> int:
-        return self.read("cluster", "mtls", "list-trust-anchors").count("certificate-reference")
+    def quorum_value(self, service: str) -> int:
+        return self.quorum_values()[service]
+
+    def trust_anchors(self) -> set[str]:
+        """Returns the PEM text of each trust anchor for mutual TLS, without white space."""
+        if self.is_assumed or not self.supports_mtls:
+            return set()
+        anchors = self.read("cluster", "mtls", "list-trust-anchors")["trust-anchors"].array_or_empty()
+        return {"".join(anchor["certificate"].text().split()) for anchor in anchors}

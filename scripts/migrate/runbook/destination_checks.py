@@ -21,6 +21,7 @@ from .users import CREATE, Users
 
 TEMPORARY_KEYS = 3  # The transport key pair and the witness key.
 HSM1_CAPACITY, HSM2_CAPACITY = 3300, 16666
+USERS_DIFFER = "These users are not on the destination as planned."
 
 
 def identity(key: Key, default_label: str = "") -> tuple[object, ...]:
@@ -143,28 +144,45 @@ class DestinationCheck:
         return self.destination.user(name).is_on_every_hsm and self.destination.user(name).role == role
 
     def _check_planned_users(self) -> None:
-        text = "These users are not on the destination as planned."
         copied_methods = ("restore", "replicate", "exists") if self.is_clone else ("restore", "replicate")
         for name, planned in self.plan.users.items():
-            user = self.destination.user(name)
-            if planned.method in ("stays", "undecided") or name in self.plan.excluded_users:
+            if name in self.plan.excluded_users:
                 continue
-            if not self._has_user(name, planned.role):
-                self.report.fail(text, f"{name} is missing from one or more HSMs. "
+            if self.source.user(name).role != planned.role:
+                if self.destination.user(name).role == planned.role:
+                    self.report.note("These users were deleted from the source, but still exist on the destination. "
+                                     "Check whether they should still have access.", name)
+            elif planned.method in ("stays", "undecided"):
+                continue
+            elif self._has_user(name, planned.role):
+                self._compare_user(name, is_copied=planned.method in copied_methods)
+            else:
+                self.report.fail(USERS_DIFFER, f"{name} is missing from one or more HSMs. "
                                  f"{self.users.problems.get((CREATE, name), REPLAN)}")
-            elif user.is_locked and self.source.user(name).role and not self.source.user(name).is_locked:
-                self.report.fail(text, f"{name} is locked out. An admin can unlock the user with "
-                                 "'user change-password'.")
-            elif (planned.method in copied_methods
-                  and (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered)):
-                self.report.fail(text, f"{name} has other MFA or quorum signing key settings than on the source.")
+
+    def _compare_user(self, name: str, is_copied: bool) -> None:
+        """Only a copied user must have kept MFA and the signing key. For other users, protection.py adds a note."""
+        original, user = self.source.user(name), self.destination.user(name)
+        if user.is_locked and not original.is_locked:
+            self.report.fail(USERS_DIFFER, f"{name} is locked out. An admin can unlock the user with "
+                             "'user change-password'.")
+        if is_copied and original.has_mfa and not user.has_mfa:
+            self.report.fail(USERS_DIFFER, f"{name} must enable MFA with 'user change-mfa token-sign'.")
+        if is_copied and original.is_registered and not user.is_registered:
+            self.report.fail(USERS_DIFFER, f"{name} must register a signing key with 'user change-quorum token-sign "
+                             "register'.")
+        if user.has_mfa and not original.has_mfa or user.is_registered and not original.is_registered:
+            self.report.note("The destination is stricter than the source: these users have MFA or a registered "
+                             "signing key only on the destination. No action is required.", name)
 
     def _check_new_users(self) -> None:
         for account in self.source.accounts():
             planned, role = self.plan.users.get(account.name), account.user.role
             if planned and planned.role == role or account.name == KMS_USER and not self.is_clone:
                 continue
-            if not self._has_user(account.name, role):
+            if self._has_user(account.name, role):
+                self._compare_user(account.name, is_copied=self.is_clone)
+            else:
                 self.report.fail(f"These users were created after the plan, and were not migrated. {REPLAN} To "
                                  "continue without them, pass --allow-new-keys.", account.name)
 
@@ -175,7 +193,7 @@ class DestinationCheck:
                               "command again.")
         elif differences_from_plan(planned, copy):
             self.results.fail(row, f"The copy {row.new_reference} has changed on the destination "
-                              f"({listing(differences_from_plan(planned, copy))}). Correct or delete that copy, and "
+                              f"({listing(differences_from_plan(planned, copy))}). Correct the copy's attributes, and "
                               "run the same command again.")
 
     def _check_copies_of_unmigrated_keys(self) -> None:
@@ -185,5 +203,6 @@ class DestinationCheck:
             # A key that the destination generated is a replacement with the same label, and not a copy.
             if copy and copy.origin["local"] is not True and differences_from_plan(planned.key, copy):
                 self.report.fail("These keys can't be migrated, and their existing copies on the destination have "
-                                 "different attributes. Correct or delete the copies.",
+                                 "different attributes. Keep the copies, because they can't be created again. Correct "
+                                 "their attributes, or exclude the keys with 'localhsm plan --leave-key'.",
                                  f"{copy} ({listing(differences_from_plan(planned.key, copy))})")

@@ -1,33 +1,60 @@
-"""Saves the final inventory for "localhsm verify", and reports the data that is missing from it."""
+"""Saves the final inventory for "localhsm verify", and reports the data that is missing from it.
+
+The inventory's directory has an ownership mark until the inventory is complete. The next run replaces a marked
+inventory, but never one that is complete or that someone has added files to.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import json
+import shutil
 from pathlib import Path
 from typing import Callable, Sequence
 
 from .cluster import Cluster
-from .connection import KMS_USER
+from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
+from .files import OWNERSHIP_MARK, choose_directory, remove
 from .host import Host
+from .keys import Key, key_from_inventory
+from .plan import OWNERLESS_KEYS
 from .report import Report
 from .signing import Signer
 from .text import printable
 from .values import Json
 
 COLLECT_SECONDS_PER_USER = 3600  # collect has the same limit for one user's key list.
+OWN_ENTRIES = {"source", "destination", "logins.json", OWNERSHIP_MARK}
+
+
+def prepare_directory(wanted: Path) -> Path:
+    """Creates an empty, marked directory for the inventory, and returns its path."""
+    while True:
+        directory = choose_directory(wanted)
+        if not directory.exists() or {path.name for path in directory.iterdir()} <= OWN_ENTRIES:
+            break
+        remove(directory / OWNERSHIP_MARK)
+    for side in "source", "destination":
+        if (directory / side).exists():
+            shutil.rmtree(directory / side)
+    remove(directory / "logins.json")
+    directory.mkdir(exist_ok=True)
+    (directory / OWNERSHIP_MARK).touch()
+    return directory
 
 
 class FinalInventory:
     def __init__(self, directory: Path, collect: Path, host: Host, signer: Signer, report: Report,
                  is_excused: Callable[[str], bool]) -> None:
-        self.directory = directory
+        self.directory = prepare_directory(directory)
+        self._is_complete = True
         self._collect = collect
         self._host = host
         self._signer = signer
         self._report = report
         self._is_excused = is_excused
+        self._keys: dict[str, dict[str, Key] | None] = {}  # By side.
 
     def save(self, cluster: Cluster, options: Sequence[str], needs_key_store_keys: bool) -> None:
         """Runs collect, and passes it only the passwords that have worked."""
@@ -56,7 +83,23 @@ class FinalInventory:
     def keys_file(self, cluster: Cluster) -> Path:
         return self.directory / cluster.side / ("cluster" if cluster.is_default else cluster.id) / "keys.json"
 
+    def keys(self, cluster: Cluster) -> dict[str, Key] | None:
+        """Returns the saved keys by reference, or None if collect didn't save them. That is already reported."""
+        if cluster.side not in self._keys:
+            try:
+                entries = Json.load(self.keys_file(cluster))["data"]["matched_keys"].array()
+                self._keys[cluster.side] = {key.reference: key for key in map(key_from_inventory, entries)}
+            except Failure:
+                self._keys[cluster.side] = None
+        return self._keys[cluster.side]
+
+    def _are_owners_excused(self, cluster: Cluster) -> bool:
+        """A key with an unknown owner belongs to one of the users who couldn't list their keys."""
+        unlisted = [account.name for account in cluster.accounts(CRYPTO_USER) if not account.can_log_in]
+        return bool(unlisted) and all(name == KMS_USER or self._is_excused(name) for name in unlisted)
+
     def _report_gap(self, cluster: Cluster, reason: str) -> None:
+        self._is_complete = False
         self._report.fail(f"The final inventory of the {cluster.side} is incomplete, so the migration can't be "
                           "verified. Fix these problems, and run the same command again.", printable(reason))
 
@@ -70,6 +113,8 @@ class FinalInventory:
                 # While a key store is connected, only an admin can list its keys.
                 if needs_key_store_keys and not cluster.find_admin():
                     self._report_gap(cluster, f"No admin could list the keys of {KMS_USER}.")
+            elif not username and reason.startswith(OWNERLESS_KEYS) and self._are_owners_excused(cluster):
+                continue  # The check of the source has compared each of those keys with the plan.
             elif not username or not self._is_excused(username):
                 self._report_gap(cluster, reason)
 
@@ -84,5 +129,10 @@ class FinalInventory:
                     gaps.append({"cluster-id": cluster.id,
                                  "reason": f"the login of {account.name} failed during the migration"})
         if gaps:
-            self.directory.mkdir(exist_ok=True)
+            self._is_complete = False
             (self.directory / "logins.json").write_text(json.dumps({"collect-gaps": gaps}) + "\n")
+
+    def finish(self) -> None:
+        """Protects a complete inventory from being replaced by the next run."""
+        if self._is_complete:
+            remove(self.directory / OWNERSHIP_MARK)

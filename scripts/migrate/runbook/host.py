@@ -28,6 +28,11 @@ TERMINAL_SIGNALS = (signal.SIGINT, signal.SIGHUP)
 CLIENT_LOG_LINE = re.compile(r"\d{4}-\d\d-\d\dT\S+ |thread .*panicked|note: |Error writing to log")
 
 
+def sleep(seconds: float) -> None:
+    """Replaces time.sleep, which fails with EINVAL in Python 3.11 when faketime has changed the clock."""
+    select.select([], [], [], seconds)
+
+
 @dataclass(frozen=True)
 class Outcome:
     program: str

@@ -357,8 +357,9 @@ class Route(BaseRoute):
         changed = replica_differences(before, key) if before else ""
         if changed:
             raise Failure(f"The key changed during the migration ({changed}). {self.source_check.replan_advice()}")
-        plan_has_attributes = self.plan.keys[key.reference].key.settings["encrypt"] is not None
-        row.new_reference, row.proof = key.reference, EQUAL_LISTS if before or plan_has_attributes else LABEL_ONLY
+        plan_identifies_key = (self.source_check.compares_material
+                               and self.plan.keys[key.reference].key.settings["encrypt"] is not None)
+        row.new_reference, row.proof = key.reference, EQUAL_LISTS if before or plan_identifies_key else LABEL_ONLY
         self.results.succeed(row)
 
     def _list_as_admin(self, owner: Account) -> dict[str, str]:

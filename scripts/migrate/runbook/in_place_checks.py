@@ -54,6 +54,9 @@ class InPlaceSourceCheck(SourceCheck):
     def can_skip_user(self, username: str) -> bool:
         return super().can_skip_user(username) or username not in self.plan.users
 
+    def accepts_stricter(self) -> bool:
+        return self.is_migrated
+
     def report_login_problem(self, account: Account, failure: Failure) -> None:
         if account.was_rejected:
             super().report_login_problem(account, failure)

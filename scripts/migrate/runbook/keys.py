@@ -17,6 +17,8 @@ FLAGS = ("encrypt", "decrypt", "sign", "verify", "wrap", "unwrap", "derive", "ex
          "wrap-with-trusted", "trusted", "destroyable", "modifiable")
 # The Boolean attributes that record a key's history. A clone keeps them, but an unwrapped copy can't.
 ORIGIN_FLAGS = ("local", "always-sensitive", "never-extractable")
+# These values only protect a key from export or change, so a copy that has them still works for applications.
+STRICTER_VALUES = {"extractable": False, "wrap-with-trusted": True, "destroyable": False, "modifiable": False}
 # The length of a public point in bytes.
 POINT_LENGTHS = {"secp224r1": 57, "prime256v1": 65, "secp256k1": 65, "secp384r1": 97, "secp521r1": 133, "ed25519": 32}
 INCONSISTENT = "inconsistent"  # cloudhsm-cli prints this instead of a value that differs between HSMs.
@@ -76,6 +78,16 @@ class Key:
         return "modulus" in self.material or "ec-point" in self.material
 
     @property
+    def has_fingerprint(self) -> bool:
+        """True if a key list shows something that identifies the key material."""
+        return self.has_public_key or self.has_check_value
+
+    @property
+    def highest_quorum(self) -> int:
+        values = self.settings["manage-quorum"], self.settings["use-quorum"]
+        return max(value if isinstance(value, int) else 0 for value in values)
+
+    @property
     def needs_approval(self) -> bool:
         """True if wrapping or changing the key requires quorum approval."""
         return self.settings["manage-quorum"] not in (0, 1)
@@ -103,8 +115,16 @@ def differences(expected: Mapping[str, Value], actual: Mapping[str, Value]) -> l
     return [name for name, value in expected.items() if value is not None and actual.get(name) != value]
 
 
+def stricter_settings(expected: Key, copy: Key) -> list[str]:
+    return [name for name in differences(expected.settings, copy.settings)
+            if name in STRICTER_VALUES and copy.settings[name] is STRICTER_VALUES[name]]
+
+
 def setting_differences(expected: Key, copy: Key) -> list[str]:
-    return differences(expected.settings, copy.settings) + ([] if copy.is_consistent else ["cluster coverage"])
+    """Names the settings that differ, except for those that are stricter on the copy."""
+    stricter = stricter_settings(expected, copy)
+    found = [name for name in differences(expected.settings, copy.settings) if name not in stricter]
+    return found + ([] if copy.is_consistent else ["cluster coverage"])
 
 
 def differences_from_plan(planned: Key, copy: Key) -> list[str]:
@@ -166,6 +186,14 @@ def key_from_list(entry: Json, owner: str) -> Key:
         origin={name: attributes.get(name) for name in ORIGIN_FLAGS},
         is_on_every_hsm=info["cluster-coverage"].scalar() == "full",
         has_conflicts=INCONSISTENT in settings.values() or INCONSISTENT in coverage)
+
+
+def key_from_inventory(entry: Json) -> Key:
+    """Parses an entry that collect saved. If only an admin listed the key, it has just a reference and a label."""
+    if entry["key-info"].exists and entry["attributes"]["key-type"].exists:
+        return key_from_list(entry, next(iter(owners_of(entry)), ""))
+    return Key(read_reference(entry), entry["attributes"]["label"].text_or(""), owner="", key_type="", key_class="",
+               material={}, settings=read_settings({}, None, None, None), origin=dict.fromkeys(ORIGIN_FLAGS))
 
 
 def key_from_plan(entry: Json) -> Key:

@@ -49,4 +49,4 @@ def check_labels(plan: Plan, source_file: Path, destination_file: Path, migrated
                 after[search] > max(before[search], 1)
                 for search in searches(label, key.key_class, [key.owner, *key.shared_users])):
             report.fail("The labels of these keys match more keys on the destination than on the source, so "
-                        "applications may use the wrong key. Rename or delete the other keys.", str(key))
+                        "applications may use the wrong key. Change the labels of the other keys.", str(key))

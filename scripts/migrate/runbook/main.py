@@ -28,7 +28,7 @@ from .report import STDERR, STDOUT, Report, write_line
 from .route import BaseRoute, Setup
 from .signing import Signer
 from .state import locked
-from .summary import Ending, is_complete, print_summary
+from .summary import Ending, is_complete, note_simulated_signatures, print_summary
 from .text import printable, shell_command
 from .waiting import Waiter
 
@@ -222,7 +222,8 @@ def conclude(route: BaseRoute, ending: Ending, has_finished: bool) -> int:
     has_ended_early = ending is not Ending.FINISHED and not options.dry_run
     activity = route.aws_activity() if has_ended_early else []
     inventory = route.inventory.directory if route.inventory and ending is Ending.FINISHED else None
-    print_summary(ending, activity, route.results, report, options, route.plan.path, inventory)
+    note_simulated_signatures(route.signer.used_keys, options, report)
+    print_summary(ending, activity, route.results, route.count_keys(), report, options, route.plan.path, inventory)
     if ending is Ending.INTERRUPTED:
         return EXIT_INTERRUPTED
     return EXIT_COMPLETE if is_complete(ending, route.results, report, options.dry_run) else EXIT_INCOMPLETE

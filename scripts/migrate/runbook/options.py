@@ -150,6 +150,11 @@ def check_values(values: dict[str, str]) -> None:
         raise UsageError("--destination-cluster-id can't be combined with --subnet-ids, --backup-id, or --ca-key.")
 
 
+def simulated_signing_keys() -> Path:
+    """Returns the directory where localhsm stores the signing keys that it generates for a twin's users."""
+    return Path(os.environ.get("LOCALHSM_HOME", "/"), "user-keys")
+
+
 def read_options(arguments: Sequence[str]) -> Options:
     flags, values = split_arguments(arguments)
     mode = choose_mode(flags)
@@ -157,8 +162,7 @@ def read_options(arguments: Sequence[str]) -> Options:
     paths = {name: Path(values[name]) for name in PATH_OPTIONS if name in values}
     is_rehearsal = mode == "rehearsal"
     if is_rehearsal:
-        # localhsm twin stores the signing keys of its users there.
-        paths.setdefault("--signing-keys", Path(os.environ.get("LOCALHSM_HOME", "/"), "user-keys"))
+        paths.setdefault("--signing-keys", simulated_signing_keys())
     return Options(
         mode=mode,
         preflight="--preflight" in flags,

@@ -14,6 +14,7 @@ from .values import Json
 REPLAN = "Run 'collect' and 'localhsm plan --lists' again."
 NOT_MIGRATED = ("rotate", "stays", "undecided")  # The methods that leave a key or a user on the source.
 QUORUM_SERVICES = ("user", "quorum", "cluster")
+OWNERLESS_KEYS = "only an admin saw "  # How collect reports keys whose owners didn't list them.
 
 
 @dataclass(frozen=True)
@@ -53,6 +54,7 @@ class PlannedKey:
     is_excluded: bool  # True if the user excluded the key, as with 'localhsm plan --leave-key'.
     is_unseen: bool  # True if the inventory showed that the key exists, but not its attributes.
     earlier_copy: str  # For a key that can't be migrated, the reference of a copy that the destination already has.
+    known_copy: str  # The reference of any copy that the plan found on the destination.
     kms_spec: str
     kms_usage: str
     private_key: str  # For a public key that is migrated to KMS, the reference of its private key.
@@ -142,6 +144,7 @@ def read_key(entry: Json, is_plan_complete: bool) -> PlannedKey:
         is_excluded=entry["waiver"].scalar() == "user",
         is_unseen=is_unseen and not method and not has_waiver,
         earlier_copy=copy if method in ("rotate", "stays") and not has_waiver else "",
+        known_copy=name(entry["destination-reference"]),
         kms_spec=name(entry["key-spec"]),
         kms_usage=name(entry["key-usage"]),
         private_key=name(entry["private-key"]))
@@ -156,7 +159,12 @@ def read_gaps(root: Json, users: list[PlannedUser]) -> tuple[str, ...]:
             key["route"].scalar() == "undecided" and not key["waiver"].is_set for key in root["keys"].array()):
         return ()
     if root["gaps"].exists:
-        return tuple(sorted({name(gap["keys-of"]).lower() or "-" for gap in root["gaps"].array()}))
+        # A key with an unknown owner belongs to one of the unlisted users, each of whom has a separate gap.
+        ownerless = {f"key {key['key-reference'].text()}" for key in root["other-keys"].array_or_empty()
+                     if not key["owner"].exists}
+        gaps = [gap for gap in root["gaps"].array() if not any(user.is_unlisted for user in users)
+                or gap["what"].text_or("") not in ownerless and OWNERLESS_KEYS not in gap["reason"].text_or("")]
+        return tuple(sorted({name(gap["keys-of"]).lower() or "-" for gap in gaps}))
     return tuple(sorted(user.name for user in users if user.is_unlisted))
 
 

@@ -22,30 +22,45 @@ def report_missing_mfa(source: Cluster, destination: Cluster, plan: Plan, report
 
 def report_lower_quorum_values(source: Cluster, destination: Cluster, report: Report, must_match: bool) -> None:
     """Unless must_match is true, a value fails the run only if it is lower than the plan shows for the destination."""
+    wanted_values, actual_values = source.quorum_values(), destination.quorum_values()
     for service in QUORUM_SERVICES:
-        wanted = max(source.quorum_value(service), source.planned.quorum_values[service])
-        actual = destination.quorum_value(service) if wanted > 1 else wanted
+        wanted, actual = wanted_values[service], actual_values[service]
         if actual < wanted:
             add_note = report.fail if must_match or actual < destination.planned.quorum_values[service] else report.note
             add_note(f"The quorum value of the '{service}' service is lower on the destination than on the source. "
                      "After the migration, run this on the destination: "
                      f"quorum token-sign set-quorum-value --service {service} --value {wanted}")
+        elif actual > wanted:
+            report.note(f"The destination is stricter than the source: the quorum value of the '{service}' service is "
+                        f"{actual} instead of {wanted}.")
 
 
-def report_trust_anchors(source: Cluster, report: Report) -> None:
-    with contextlib.suppress(Failure):  # The check of the source reports a failed read.
-        if source.supports_mtls and source.count_trust_anchors() > 0:
+def enforces_mtls(cluster: Cluster) -> bool:
+    """Any user can read the enforcement level, but only after logging in."""
+    account = next((account for account in cluster.accounts() if account.can_log_in), None) or cluster.admin()
+    return account.read("cluster", "mtls", "get-enforcement").count("cluster") > 0
+
+
+def compare_mtls(source: Cluster, destination: Cluster, report: Report, is_clone: bool) -> None:
+    """Compares the trust anchors by value. A clone of an older backup has the anchors from that time."""
+    with contextlib.suppress(Failure):  # The checks of both clusters report failed reads and logins.
+        wanted, actual = source.trust_anchors(), destination.trust_anchors()
+        if wanted - actual and (actual or is_clone):
+            report.fail("The destination is missing trust anchors that the source has for mutual TLS, so it can't "
+                        "authenticate the source's clients. Register each missing certificate on the destination "
+                        "with 'cluster mtls register-trust-anchor'.")
+        elif wanted - actual:
             report.note("The source has trust anchors for mutual TLS, which aren't migrated. Register them on the "
                         "destination, and set the enforcement level.")
-
-
-def check_mtls_of_clone(source: Cluster, clone: Cluster, report: Report) -> None:
-    """A clone of an older backup doesn't have the settings that were added later."""
-    def is_enforced(cluster: Cluster) -> bool:
-        return cluster.admin().read("cluster", "mtls", "get-enforcement").count("cluster") > 0
-
-    with contextlib.suppress(Failure):  # The checks of both clusters report failed reads and logins.
-        anchors = source.count_trust_anchors() if source.supports_mtls else 0
-        if anchors > 0 and (clone.count_trust_anchors() < anchors or is_enforced(source) and not is_enforced(clone)):
-            report.fail("The clone's mutual TLS settings are weaker than the source's. Register the source's trust "
-                        "anchors on the clone, and set the enforcement level.")
+        if actual - wanted:
+            report.note("The destination has trust anchors for mutual TLS that the source doesn't have. Check that the "
+                        "destination should trust those clients.")
+        if actual:
+            was_enforced, is_enforced = bool(wanted) and enforces_mtls(source), enforces_mtls(destination)
+            if was_enforced and not is_enforced:
+                add_note = report.fail if is_clone else report.note
+                add_note("The source enforces mutual TLS, but the destination doesn't. Run 'cluster mtls "
+                         "set-enforcement --level cluster' on the destination.")
+            elif is_enforced and not was_enforced:
+                report.note("The destination is stricter than the source: it enforces mutual TLS. Before cutover, "
+                            "install a trusted client certificate on every client.")

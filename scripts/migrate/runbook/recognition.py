@@ -6,7 +6,7 @@ from typing import Callable, Collection, Sequence
 
 from .accounts import Account
 from .errors import Failure
-from .keys import Key, differences, differences_from_plan
+from .keys import Key, differences, differences_from_plan, stricter_settings
 from .results import EARLIER_RUN, Results, Row
 from .source_checks import SourceCheck
 from .state import SavedKeys
@@ -56,6 +56,7 @@ class Recognizer:
         self._results.each(rows, self._use_saved_progress)
         self._results.each(rows, lambda row: self._adopt(row, tolerated=()))
         self._results.each(rows, lambda row: self._adopt(row, tolerated=FINAL_ATTRIBUTES))
+        self._results.each(rows, lambda row: self._adopt(row, tolerated=FINAL_ATTRIBUTES, accepts_stricter=True))
         self._results.each(rows, self._reject_changed_copy)
 
     def _claim(self, row: Row, copy: Key) -> None:
@@ -87,10 +88,11 @@ class Recognizer:
                               f"{failure}") from None
         return True if list_identifies(original, candidate) else None
 
-    def _adopt(self, row: Row, tolerated: Collection[str]) -> None:
+    def _adopt(self, row: Row, tolerated: Collection[str], accepts_stricter: bool = False) -> None:
         original = self._expected(row)
         for candidate in self._candidates(row):
-            if (all(name in tolerated for name in differences(original.settings, candidate.settings))
+            accepted = [*tolerated, *(stricter_settings(original, candidate) if accepts_stricter else [])]
+            if (all(name in accepted for name in differences(original.settings, candidate.settings))
                     and self._is_same_key(original, candidate)):
                 self._claim(row, candidate)
                 self._saved.save(row.reference, candidate.reference)

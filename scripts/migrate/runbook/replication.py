@@ -48,11 +48,14 @@ class CloneUsers(Users):
 
 
 def verify_replica(reference: str, source_check: SourceCheck, owner_on_clone: Account) -> None:
-    different = replica_differences(source_check.require_as_planned(reference),
-                                    key_on_every_hsm(owner_on_clone, reference))
+    original, replica = source_check.require_as_planned(reference), key_on_every_hsm(owner_on_clone, reference)
+    different = replica_differences(original, replica)
+    if not original.has_same_type(replica) or original.has_other_material(replica):
+        raise Failure(f"The clone has a different key with this reference ({different}), which may be the only copy "
+                      "of that key. Migrate to a new clone, or exclude this key with 'localhsm plan --leave-key'.")
     if different:
         raise Failure(f"The key is different on the clone ({different}), and replication doesn't update an existing "
-                      "key. Correct or delete the key on the clone, and run the same command again.")
+                      "key. Correct the key's attributes on the clone, and run the same command again.")
 
 
 @dataclass

@@ -42,7 +42,7 @@ PROOF_DESCRIPTIONS = {
     SIGNATURE: "verified by public key and a test signature",
     SECOND_IMPORT: "verified by importing the key material again",
     EARLIER_SECOND_IMPORT: "verified in an earlier run",
-    EQUAL_LISTS: "verified by comparing all listed attributes",
+    EQUAL_LISTS: "all listed attributes match",
     EARLIER_RUN: "verified in an earlier run",
     LABEL_ONLY: "checked only by reference and label",
 }
@@ -87,6 +87,7 @@ class Results:
         self.path = plan.path.parent / f"result-{options.mode}.csv"
         self.rows = {reference: first_row(plan, planned) for reference, planned in plan.keys.items() if planned.method}
         self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
+        self.imported_earlier: set[str] = set()  # Keys that can't be migrated any more, but that KMS already has.
         self.keys_to_migrate = len(self.having(PENDING))
         self.excluded_keys = sum(plan.keys[row.reference].is_excluded for row in self.having(LEFT))
         self.unmigratable_keys = len(self.having(LEFT)) - self.excluded_keys

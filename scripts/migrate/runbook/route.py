@@ -19,12 +19,13 @@ from .cluster import Cluster
 from .cluster_checks import check_is_ready, check_type_and_mode, describe_cluster
 from .credentials import Passwords
 from .errors import Failure, Fatal, UsageError
-from .files import choose_directory
 from .final_checks import FinalInventory
 from .gate import Gate
 from .guards import Programs
 from .host import Host
+from .keys import Key
 from .options import Options
+from .outcomes import KeyCounter, KeyCounts
 from .plan import Plan
 from .preflight import check_aws_commands, check_iam_actions, check_read_permission, check_source_identity
 from .report import STDERR, STDOUT, Level, Report
@@ -34,6 +35,7 @@ from .source_checks import SourceCheck
 from .state import Progress, RejectedPasswords
 from .summary import describe_aws_activity
 from .text import listing, plural
+from .usability import check_hsm_count, check_keys, check_services
 from .waiting import Waiter
 
 RESULTS_INTERVAL = 60  # Seconds between updates of the CSV file.
@@ -241,18 +243,46 @@ class BaseRoute(abc.ABC):
     def final_check(self) -> None:
         """Checks everything again, because keys can change during a run and an HSM can miss a change."""
         self.client.close_sessions()
-        self.inventory = FinalInventory(choose_directory(self.directory / f"lists-{self.options.mode}"),
-                                        self.directory / "collect", self.host, self.signer, self.report,
-                                        self.source_check.can_skip_user)
+        self.inventory = FinalInventory(self.directory / f"lists-{self.options.mode}", self.directory / "collect",
+                                        self.host, self.signer, self.report, self.source_check.can_skip_user)
         self.report.say(f"Saving the final inventory in {self.inventory.directory}.")
         for cluster in self.clusters():
             self.inventory.save(cluster, self.collect_options(), needs_key_store_keys=self.keeps_references)
         self.source_check.check()
         self.check_final_state()
+        if self.plan.kind != "kms":
+            self._check_usability()
         for reference, drift in self.source_check.drift.items():
             row = self.results.rows.get(reference)
             if row and row.result == MIGRATED and row.proof != EARLIER_RUN:
                 self.results.fail(row, f"The key was migrated, but no longer matches the plan. {drift.message}")
         self.inventory.record_rejected_logins(self.clusters())
+        self.inventory.finish()
         if self.report.print_findings(STDERR, self.final_blocking_levels):
             self.report.fail("The final check found problems, which are listed above this summary.")
+
+    def _final_keys(self, cluster: Cluster) -> dict[str, Key] | None:
+        return self.inventory.keys(cluster) if self.inventory else None
+
+    def _check_usability(self) -> None:
+        destination = self.clusters()[-1]
+        is_in_place = destination is self.source
+        carried = [reference for reference, planned in self.plan.keys.items()
+                   if not planned.method and not planned.is_excluded and (is_in_place or planned.is_unseen)]
+        if not is_in_place and not self.options.allow_new_keys:
+            carried += [reference for reference in self._final_keys(self.source) or {}
+                        if reference not in self.plan.keys]
+        check_hsm_count(destination, self.plan.source.hsms if is_in_place else len(self.source.description.hsms),
+                        self.report)
+        check_services(destination, self.report)
+        check_keys(destination, self._final_keys(destination) or {}, carried if self.keeps_references else [],
+                   self.plan, self.results, self.report)
+
+    def count_keys(self) -> KeyCounts:
+        source_keys = self._final_keys(self.source)
+        if source_keys is None:
+            source_keys = {reference: planned.key for reference, planned in self.plan.keys.items()}
+        destination_keys = None if self.plan.kind == "kms" else self._final_keys(self.clusters()[-1])
+        return KeyCounter(self.plan, self.results, source_keys, destination_keys or {}, self.keeps_references,
+                          self.options.allow_new_keys, self.source_check.compares_material,
+                          self.source_check.unlisted_users).count()

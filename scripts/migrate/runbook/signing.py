@@ -23,6 +23,7 @@ def decode_base64(value: Json) -> bytes:
 class Signer:
     def __init__(self, host: Host, directory: Path | None, source_id: str, prompt_seconds: int) -> None:
         self.passphrases = [line for line in os.environ.get("SIGNING_KEY_PASS_PHRASE", "").split("\n") if line]
+        self.used_keys: set[Path] = set()  # The private keys that have signed something in this run.
         self._host = host
         self._directory = directory
         self._source_id = source_id
@@ -86,6 +87,7 @@ class Signer:
         digest_file.write_bytes(digest)
         self.openssl(key, "pkeyutl", "-sign", "-inkey", str(key), "-pkeyopt", "digest:sha256",
                      "-in", str(digest_file), "-out", str(signature_file))
+        self.used_keys.add(key)
         return signature_file.read_bytes()
 
     def sign_token_file(self, path: Path, key: Path) -> None:

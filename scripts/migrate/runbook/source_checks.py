@@ -14,7 +14,7 @@ from .cluster_checks import (FOREIGN_TEMPORARY_KEYS, check_admins, check_agreeme
                              report_login_problem)
 from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
-from .keys import INCONSISTENT, TAG, Key, differences
+from .keys import INCONSISTENT, TAG, Key, differences, stricter_settings
 from .plan import REPLAN, Plan, PlannedKey
 from .report import Level, Report
 from .results import Results, Row
@@ -60,6 +60,10 @@ class SourceCheck:
     def can_skip_user(self, username: str) -> bool:
         """Returns true if the migration can be complete although this user's keys can't be listed."""
         return username in self.plan.excluded_users
+
+    def accepts_stricter(self) -> bool:
+        """Returns true if keys and users may have more protection than in the plan."""
+        return False
 
     def is_own_temporary_key(self, key: Key) -> bool:
         return False
@@ -138,7 +142,9 @@ class SourceCheck:
                 continue
             if user.role != planned.role:
                 self.report_changed_user(f"the {planned.role} {name} no longer exists")
-            elif (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered):
+            elif (planned.has_mfa and not user.has_mfa or planned.is_registered and not user.is_registered
+                  or not self.accepts_stricter()
+                  and (user.has_mfa, user.is_registered) != (planned.has_mfa, planned.is_registered)):
                 self.report_changed_user(f"{name} has enabled or disabled MFA, or a quorum signing key")
 
     def _check_mtls_enforcement(self) -> None:
@@ -190,7 +196,9 @@ class SourceCheck:
             self._found_new_key(key.reference, key.label, account.name)
             return
         expected = planned.key
-        changed = differences(expected.settings, key.settings) + differences(expected.origin, key.origin)
+        accepted = stricter_settings(expected, key) if self.accepts_stricter() else []
+        changed = [name for name in differences(expected.settings, key.settings) if name not in accepted]
+        changed += differences(expected.origin, key.origin)
         changed += ["type"] if expected.key_type and not expected.has_same_type(key) else []
         changed += ["label"] if expected.label != key.label else []
         changed += ["key material"] if self.compares_material and expected.has_other_material(key) else []

@@ -20,7 +20,7 @@ from typing import Iterator
 
 from .errors import Fatal
 from .files import flush, make_directory, read_possibly_truncated, remove, write_durably
-from .host import Host
+from .host import Host, sleep
 from .options import Options
 from .plan import Plan
 
@@ -75,7 +75,7 @@ def locked(directory: Path, host: Host) -> Iterator[None]:
         while not is_only_run(lock, host.scratch):
             if time.monotonic() > deadline:
                 raise Fatal(f"Another run of {directory}/migrate.sh is in progress. Wait for it to finish.")
-            time.sleep(0.1)
+            sleep(0.1)
         yield
     finally:
         remove(lock)

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import enum
 from pathlib import Path
-from typing import Sequence
+from typing import Iterable, Sequence
 
 from .cluster import Cluster
 from .errors import Failure
-from .options import Options
+from .options import Options, simulated_signing_keys
+from .outcomes import KeyCounts, Outcome
 from .report import Report
 from .results import FAILED, LABEL_ONLY, LEFT, MIGRATED, PENDING, UNVERIFIED, Results
 from .text import listing, plural, shell_command
@@ -75,18 +76,34 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
     return "Migration incomplete. Fix the problems that this run reported, and then run the same command again."
 
 
-def key_counts(results: Results, dry_run: bool) -> str:
-    count = {result: len(results.having(result)) for result in (MIGRATED, FAILED, UNVERIFIED, PENDING, LEFT)}
-    if dry_run:
-        return (f"Nothing was changed. {plural(count[FAILED] + count[UNVERIFIED], 'key')} would fail, and the plan "
-                f"doesn't migrate {plural(count[LEFT], 'key')}.")
-    return (f"Keys: {count[MIGRATED]} migrated, {count[FAILED]} failed, {count[UNVERIFIED]} not verified, "
-            f"{count[PENDING]} not finished, {results.excluded_keys} excluded, "
-            f"{results.unmigratable_keys} can't be migrated")
+def describe_dry_run(results: Results) -> str:
+    failing = len(results.having(FAILED) + results.having(UNVERIFIED))
+    return (f"Nothing was changed. {plural(failing, 'key')} would fail, and the plan doesn't migrate "
+            f"{plural(len(results.having(LEFT)), 'key')}.")
 
 
-def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results, report: Report, options: Options,
-                  plan: Path, inventory: Path | None) -> None:
+def describe_counts(counts: KeyCounts) -> str:
+    """Uses the same sentences as "localhsm verify"."""
+    total, left = sum(counts.outcomes.values()), counts.only_on_source
+    if total == 0:
+        return "The plan has no keys to migrate."
+    text = f"{counts.migrated} of {plural(total, 'key')} {'was' if 1 in (counts.migrated, total) else 'were'} migrated"
+    text += f", and {left} {'exists' if left == 1 else 'exist'} only on the source." if left else "."
+    return " ".join([text, *(f"{counts.outcomes[outcome]} {outcome.value[counts.outcomes[outcome] != 1]}."
+                             for outcome in Outcome if counts.outcomes[outcome])])
+
+
+def note_simulated_signatures(used_keys: Iterable[Path], options: Options, report: Report) -> None:
+    for key in sorted(used_keys):
+        if options.mode == "rehearsal" and simulated_signing_keys().resolve() in key.resolve().parents:
+            report.note("This rehearsal signed for these users with private keys that localhsm generated. The real "
+                        "migration won't have those keys. Unless you pass the users' own keys with --signing-keys, "
+                        "they must approve each request and register their signing keys on the destination "
+                        "themselves, and the script can't log in as a user who has MFA.", key.stem)
+
+
+def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results, counts: KeyCounts, report: Report,
+                  options: Options, plan: Path, inventory: Path | None) -> None:
     weakly_checked = sum(row.proof == LABEL_ONLY for row in results.having(MIGRATED))
     if weakly_checked:
         report.note(f"Only the reference and label were checked for {weakly_checked} of the migrated keys.")
@@ -96,12 +113,14 @@ def print_summary(ending: Ending, aws_activity: Sequence[str], results: Results,
     report.say(headline(ending, results, report, options.dry_run))
     for sentence in aws_activity:
         report.say(sentence)
-    report.say(key_counts(results, options.dry_run))
+    report.say(describe_dry_run(results) if options.dry_run else describe_counts(counts))
     if not options.dry_run:
+        if counts.only_on_source:
+            report.say("Don't delete the source cluster while you still need a key that wasn't migrated.")
         report.say(f"Results for each key: {results.path} (explained in localhsm-runbook(7))")
         report.say(f"Log: {report.log_path}")
     report.print_notes()
     if inventory:
-        command = ["localhsm", "verify", "--plan", str(plan), "--lists", str(inventory)]
+        command = ["localhsm", "verify", "--plan", str(plan), "--inventory", str(inventory)]
         command += ["--allow-new-keys"] if options.allow_new_keys else []
         report.say(f"To verify the migration: {shell_command(command)}")

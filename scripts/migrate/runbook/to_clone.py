@@ -32,10 +32,10 @@ from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .cluster import Cluster
 from .copying import CopyingSourceCheck
 from .errors import Failure
-from .keys import Key, differences
+from .keys import Key, setting_differences
 from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
 from .plan import PlannedKey
-from .protection import check_mtls_of_clone, report_lower_quorum_values, report_missing_mfa
+from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
 from .replication import CloneUsers, Replication, verify_replica
 from .report import Level
 from .route import Setup
@@ -56,7 +56,7 @@ class CloneSourceCheck(CopyingSourceCheck):
             return False
         original = self.source.account(owner).keys[reference]
         return (replica is not None and replica.label == original.label and not replica.has_other_material(original)
-                and not differences(original.settings, replica.settings))
+                and not setting_differences(original, replica))
 
     def report_replaced_key(self, planned: PlannedKey) -> None:
         """A backup contains all keys, including those that the plan doesn't select."""
@@ -150,7 +150,7 @@ class Route(ClusterRoute):
         report_missing_mfa(self.source, self.destination, self.plan, self.report)
         report_lower_quorum_values(self.source, self.destination, self.report, must_match=True)
         if not self.options.dry_run:
-            check_mtls_of_clone(self.source, self.destination, self.report)
+            compare_mtls(self.source, self.destination, self.report, is_clone=True)
         replication = Replication(self.source, self.destination, self.source_check, self.temporary, self.results,
                                   self.waiter, self.options.dry_run)
         self.for_each_owner(REPLICATION_METHODS, replication.migrate_keys_of)

@@ -28,7 +28,7 @@ from .activation import FIRST_ADMIN, CertificateAuthority, activate, choose_firs
 from .between_clusters import TRANSFER_METHODS, ClusterRoute
 from .connection import ADMIN
 from .new_cluster import AWS_COMMANDS as CREATION_COMMANDS
-from .protection import report_lower_quorum_values, report_missing_mfa, report_trust_anchors
+from .protection import compare_mtls, report_lower_quorum_values, report_missing_mfa
 from .route import Setup
 
 
@@ -69,7 +69,7 @@ class Route(ClusterRoute):
             self._assume_existing_users()
         self.provide_users()
         report_missing_mfa(self.source, self.destination, self.plan, self.report)
-        report_trust_anchors(self.source, self.report)
+        compare_mtls(self.source, self.destination, self.report, is_clone=False)
         report_lower_quorum_values(self.source, self.destination, self.report, must_match=False)
         self.transfer_keys()
 

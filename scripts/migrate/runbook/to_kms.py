@@ -240,8 +240,12 @@ class Route(CopyingRoute):
                 imports.setdefault(self._kms_keys.original_of(kms_key), []).append(kms_key)
         for reference, copies in imports.items():
             planned = self.plan.keys.get(reference)
-            if (planned and planned.method in ("rotate", "stays") and not planned.is_excluded
-                    and not any(copy.state == "Enabled" for copy in copies)):
+            if not planned or planned.method not in ("rotate", "stays") or planned.is_excluded:
+                continue
+            if any(copy.state == "Enabled" for copy in copies):
+                self.results.imported_earlier.add(reference)
+            else:
                 self.report.fail("These keys can't be migrated, and the KMS keys that an earlier run created for them "
-                                 "aren't usable. Enable those KMS keys, or schedule their deletion.",
+                                 "aren't usable. Enable each disabled KMS key, because it can't be created again. A key "
+                                 "in the PendingImport state has no key material, so you can schedule its deletion.",
                                  f"{planned.key}: {copies[-1].arn} is {copies[-1].state}")

@@ -179,8 +179,10 @@ class Transfer:
         self.saved.save(row.reference, copy.reference, row.proof)
 
     def _verify_by_witness(self, original: Key, copy: Key) -> str:
-        if original.needs_approval and self.saved.was_verified(original.reference, copy.reference):
-            return EARLIER_WITNESS  # The approvers don't have to sign again.
+        # Approvers don't have to sign again, and a copy that is no longer extractable can't be wrapped again.
+        if ((original.needs_approval or not copy.has("extractable"))
+                and self.saved.was_verified(original.reference, copy.reference)):
+            return EARLIER_WITNESS
         if not self.transport.have_same_material(original, copy):
             raise Failure("The copy has different key material. Don't use it.")
         return WITNESS

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import time
 from typing import Callable, TypeVar
 
 from .errors import Failure, Fatal, PermanentFailure, Throttled
-from .host import Host
+from .host import Host, sleep
 from .options import Options
 from .report import Report
 from .text import plural
@@ -33,7 +32,7 @@ class Waiter:
     def pause(self, seconds: int) -> None:
         """Sleeps. A rehearsal advances the simulator's clock instead."""
         if self._options.mode == "real":
-            time.sleep(seconds)
+            sleep(seconds)
             return
         try:
             self._host.output("localhsm", "clock", "advance", "--by", f"{seconds}s")

@@ -10,7 +10,6 @@ time. LOCALHSM_TEST_FULL_SIZE=1 drills each change and each read, with more keys
 import json
 import os
 import random
-import re
 import sys
 import unittest
 
@@ -24,17 +23,6 @@ RUNBOOK = "bash", "the user's runbook/migrate.sh", "--rehearsal", "--credentials
 # The trials that may be stuck, and the next step that their runs must name.
 ADVICE = {"key-delete:": '"disable_key_availability_check": true', "guess:TRUSTED_RSA": "rotate the key",
           "login:": "If the password is now correct, delete"}
-
-
-def lacks_only_optional_files(trial):
-    """The drill expects every file that a normal run writes, but two kinds of file may be missing.
-
-    collect only warns if it can't list the key stores. A second run saves its inventory in a new directory, and leaves
-    the first run's incomplete inventory as it is.
-    """
-    optional = r"/key-stores\.json" + ("|/lists-rehearsal/" if len(trial["runs"]) > 1 else "")
-    return trial["verdict"] == "silent" and all(re.match(f"the output file .*({optional})", difference["subject"])
-                                                for difference in trial["differences"])
 
 
 class DrillTest(RunbookTest):
@@ -61,7 +49,7 @@ class DrillTest(RunbookTest):
             with self.subTest(trial=name):
                 report = json.dumps(trial, indent=1)
                 self.assertEqual([run for run in trial["runs"] if run["timed-out"]], [], report)
-                if trial["verdict"] not in ("same", "recovered") and not lacks_only_optional_files(trial):
+                if trial["verdict"] not in ("same", "recovered"):
                     advice = [text for start, text in ADVICE.items() if name.startswith(start)]
                     self.assertEqual((trial["verdict"], len(advice)), ("stuck", 1), report)
                     self.assertIn(advice[0], trial["runs"][-1]["output"])

@@ -10,7 +10,7 @@ import pathlib
 
 import lab
 from lab import ADMIN, ALICE, PASSWORD
-from runbook_case import ROOT, SHIM, RunbookTest
+from runbook_case import ROOT, SHIM, RunbookTest, login
 
 NEW_KEY = "key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"
 STORE = {"key-stores": [{"name": "store", "cluster": "old", "password": "kmsPassw0rd"}],
@@ -31,12 +31,12 @@ class OverridesTest(RunbookTest):
         self.credentials = f"admin admin:{PASSWORD}\ncrypto-user alice:{PASSWORD}\n"
         self.book = pathlib.Path(estate.path("book"))
 
-    def plan_it(self, *options, from_lists=False):
+    def plan_it(self, *options, from_lists=False, destination=()):
         if from_lists:
             self.estate.run("localhsm", "run", "--", "sh", str(ROOT / "scripts" / "collect"), "--credentials",
                             "/dev/stdin", "lists", stdin=self.credentials)
             options += "--lists", "lists"
-        self.estate.lab_command("plan", "--to", "cluster", "--runbook", "book", *options)
+        self.estate.lab_command("plan", *(destination or ["--to", "cluster"]), "--runbook", "book", *options)
 
     def hsm_type(self):
         return self.aws("cloudhsmv2", "describe-clusters", region="us-east-1")["Clusters"][0]["HsmType"]
@@ -80,6 +80,20 @@ class OverridesTest(RunbookTest):
                 self.credentials = f"admin admin:{PASSWORD}\n"
                 self.plan_it(*options)
                 self.assertOverrides("--allow-missing-passwords", "keys of alice", status)
+
+    def test_two_excluded_owners_need_no_passwords(self):
+        for destination, overrides in (["--to", "kms"], []), ([], ["--allow-missing-passwords"]):
+            with self.subTest(destination=destination):
+                self.make_source()
+                self.estate.make_users("bob", "carol")
+                for name in "bob", "carol":
+                    self.estate.ask(*NEW_KEY, f"of-{name}", as_user=login(name))
+                self.plan_it("--leave-user", "bob", "carol", "--leave-key", "of-bob", "of-carol", from_lists=True,
+                             destination=destination)
+                output = self.migrate(*overrides)
+                counts = "1 of 3 keys was migrated, and 2 exist only" if destination else "3 of 3 keys were migrated"
+                self.assertIn(counts, output.stdout)
+                self.assertIn(counts, self.verify(output)["summary"])
 
     def test_new_keys_and_users(self):
         self.make_source()

@@ -221,7 +221,7 @@ class ApprovalTest(SmallEstate):
         self.edit_module("approvals", "TOKEN_LIFETIME = 0", "TOKEN_LIFETIME = 600")
         token = self.book / "approval" / "token.bin"
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            running = pool.submit(self.migrate, "--signing-keys", "none", "--approval-timeout", "200")
+            running = pool.submit(self.migrate, "--signing-keys", "none", "--approval-timeout", "200", status=1)
             while not running.done() and not (token.exists() and token.stat().st_size):
                 time.sleep(0.05)
             second = self.migrate(status=None)
@@ -235,6 +235,9 @@ class ApprovalTest(SmallEstate):
                                 "-pkeyopt",
                                 "digest:sha256", "-in", str(token), "-out", str(token.parent / f"{name}.sig"))
             self.assertIn("user0 must register a quorum signing key", running.result().stdout)
+        # Nobody has registered on the destination, so the copy is unusable, and the migration is incomplete.
+        row, = (key for key in self.verify(running.result(), status=1)["keys"] if key["fails"])
+        self.assertEqual([each["name"] for each in row["differences"]], ["registered-approvers"])
         self.assertIn("Another run", second.stderr)
         fingerprint = hashlib.sha256(signing.openssl("pkey", "-pubin", "-outform", "DER",
                                                      data=self.estate.read("transport.pem"))).hexdigest()
@@ -273,6 +276,7 @@ class ProtectedTest(RunbookTest):
         output = self.migrate(status=1).stdout
         self.assertIn("admin has MFA on the source, but not on the destination", output)
         self.assertIn("officer is missing", output)
+        self.assertRegex(output, "private keys that localhsm generated.*\n +admin")
         self.assertEqual([key["attributes"]["check-value"] for key in self.keys(other).values()],
                          [key["attributes"]["check-value"] for key in self.before.values()])
 

@@ -1,4 +1,4 @@
-"""The truth about a migration, found by trying: each user logs in, searches keys through PKCS #11, and uses them.
+"""The truth about a migration, found by trying: clients connect, and users log in, use keys, and approve.
 
 It works on a copy of the estate. It reads no plan, no list of collect, no CSV and no wording.
 """
@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, utils
 
 import cryptoki as ck
 import lab
+import people
 
 MESSAGE = b"sixteen bytes..."
 AES_KEY_GEN, AES_ECB, SHA256_HMAC, ECDSA_SHA256, PADDED_WRAP = 0x1080, 0x1081, 0x251, 0x1044, 0x8000210a
@@ -26,6 +27,9 @@ STORE_PASSWORD = "St0re-pass!"
 Use = collections.namedtuple("Use", "label kind type handle material results can_leave")
 # What an application expects of a cluster: who logs in, and the keys of each crypto user.
 View = collections.namedtuple("View", "roles logs_in keys")
+# How a cluster is protected, and whether people can still work with it. clients has the CAs whose client certificates
+# can connect, and None if a client without a certificate can. The other sets contain usernames.
+Guards = collections.namedtuple("Guards", "clients has_mfa is_registered needs_approval manages_users uses_vault")
 
 
 def attempt(function, *arguments):
@@ -67,7 +71,12 @@ def try_key(session, key, wrapping):
 
 
 def behavior(use):
-    return use.material, use.results, use.can_leave
+    return use.material, use.results
+
+
+def is_like(use, originals):
+    """A copy that can't be exported is only stricter, but one that can be exported must have such an original."""
+    return any(behavior(use) == behavior(each) and (each.can_leave or not use.can_leave) for each in originals)
 
 
 class Oracle:
@@ -76,7 +85,7 @@ class Oracle:
         self.copy = lab.Estate(estate.lab, "oracle")
         for name in ("home", "client"):
             shutil.copytree(getattr(estate, name), getattr(self.copy, name), symlinks=True)
-        self.config = self.copy.config()
+        self.config, self.certificates = self.copy.config(), estate.work
 
     def __enter__(self):
         return self
@@ -109,9 +118,9 @@ class Oracle:
             wrapping = session.generate(AES_KEY_GEN, {ck.VALUE_LEN: 32, ck.TOKEN: False, ck.WRAP: True})
             return [try_key(session, key, wrapping) for key in keys]
 
-    def use_cluster(self, cluster):
+    def use_cluster(self, cluster, adjust=lambda entry: entry):
         """Leaves only that cluster in the client's configuration. False if the client does not know it."""
-        entries = [each for each in self.config["clusters"] if each["cluster"].get("cluster_id") == cluster]
+        entries = [adjust(each) for each in self.config["clusters"] if each["cluster"].get("cluster_id") == cluster]
         with open(self.copy.config_path(), "w", encoding="utf-8") as file:
             json.dump({**self.config, "clusters": entries}, file)
         return bool(entries)
@@ -126,8 +135,8 @@ class Oracle:
         logs_in, keys = {}, {}
         for name in sorted(roles.keys() & passwords.keys()):
             if roles[name] == "admin":
-                logs_in[name] = self.copy.cli("key", "list", "--max-items", "1", as_user={
-                    "CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"{name}:{passwords[name]}"}).status == 0
+                logs_in[name] = any(self.logs_in(cluster, name, passwords[name], with_mfa)
+                                    for with_mfa in (False, True)[:1 + (name in people.KEY_NAMES)])
                 continue
             keys[name] = self.keys_of(name, passwords[name])
             logs_in[name] = keys[name] is not None
@@ -136,6 +145,37 @@ class Oracle:
                               lab.PASSWORD, as_user=lab.ADMIN)
                 keys[name] = self.keys_of(name, lab.PASSWORD)
         return View(roles, logs_in, keys)
+
+    def logs_in(self, cluster, admin, password, with_mfa):
+        with people.Session(self.copy, cluster) as session:
+            return bool(session.login(admin, "admin", password, with_mfa))
+
+    def connects(self, cluster, authority):
+        self.use_cluster(cluster, lambda entry: people.with_certificate(entry, self.certificates, authority))
+        return self.copy.cli("user", "list").status == 0
+
+    def guards(self, cluster):
+        """Returns None if the operator's client can't connect. Call this before view, which may reset passwords."""
+        answer = self.use_cluster(cluster) and self.copy.cli("user", "list").answer
+        if not answer or answer["error_code"]:
+            return None
+        clients = {name for name in (None, "first", "second", "stranger") if self.connects(cluster, name)}
+        self.use_cluster(cluster)
+        users = answer["data"]["users"]
+        with people.Session(self.copy, cluster) as session:
+            create = f"user create --username probe --role crypto-user --password {lab.PASSWORD}"
+            session.login("admin", "admin")
+            needs_approval = not session.attempt(create)
+            manages_users = not needs_approval or session.approved(create, "user", people.ADMINS, "admin")
+            if manages_users:
+                session.as_admin("user delete --username probe --role crypto-user", "user")
+            session.attempt("logout")
+            uses_vault = session.login("bob", "crypto-user") and session.approved(
+                "crypto sign ecdsa --key-filter attr.label=vault --hash-function sha256 --data YQ==", "key-usage",
+                ("alice", "bob"), "crypto-user", "--filter attr.label=vault")
+        return Guards(clients, {user["username"] for user in users if user["mfa"]},
+                      {user["username"] for user in users if user.get("quorum")}, needs_approval, bool(manages_users),
+                      bool(uses_vault))
 
     def hsm_type(self, cluster):
         return self.ask("cloudhsmv2", "describe-clusters", "--filters",
@@ -190,6 +230,27 @@ def harm_in_kms(oracle, before, is_wanted):
             if not any(oracle.works_in_kms(use, key) for key in keys[use.handle])]
 
 
+def harm_to_guards(before, after, users, *, wants_vault, keeps_all):
+    """keeps_all: the destination is a clone or the same cluster, so it must not lose any protection."""
+    if not before or not after:
+        return []
+    harm = [] if after.manages_users else ["nobody can create a user"]
+    if wants_vault and before.uses_vault and not after.uses_vault:
+        harm.append("nobody can approve the use of vault")
+    # A cluster without trust anchors accepts any certificate, so its clients don't need one.
+    uses_mtls = bool(before.clients - {None}) and "stranger" not in before.clients
+    if uses_mtls:
+        harm += [f"a client of the CA {name} can't connect" for name in before.clients - after.clients - {None}]
+    if keeps_all:
+        harm += [f"{name} has lost MFA" for name in users & before.has_mfa - after.has_mfa]
+        harm += [f"{name} has lost a signing key" for name in users & before.is_registered - after.is_registered]
+        if before.needs_approval and not after.needs_approval:
+            harm.append("one admin can create users")
+        if uses_mtls and {None, "stranger"} & after.clients - before.clients:
+            harm.append("a client that the source rejects can connect")
+    return harm
+
+
 def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more):
     """What the users who are wanted miss on the destination. takes_all: it can hold keys that nobody can wrap."""
     harm, stuck = [], set() if takes_all else stuck_keys(before)
@@ -208,7 +269,7 @@ def harm_on_cluster(before, after, is_wanted, users, *, takes_all, may_have_more
                 harm.append(f"{name} cannot use {search[0]} as before")
             elif name in users and owed and len(found) > len(had) and not may_have_more:
                 harm.append(f"{name} finds another key as {search[0]}")
-            elif any(use.material and use.material == each.material and behavior(use) not in map(behavior, had)
+            elif any(use.material and use.material == each.material and not is_like(use, had)
                      for use in found for each in wanted):
                 harm.append(f"{name} can do more or less with {search[0]} than before")
     secrets = {use.material for use in wanted if use.material and use.kind != ck.PUBLIC_KEY}

@@ -2,8 +2,8 @@
 """In generated migrations with mishaps, verify says what an oracle finds by trying, and the run says the same.
 
 A false pass is "complete" although the oracle finds harm. A false alarm is the opposite, if the plan is fresh and the
-user has given every password. A run disagrees if its status is not that of verify on the run's own lists. A run that
-stops before it has saved lists counts as an alarm.
+user has given every password. A run disagrees if its status is not that of verify on the run's own inventory. If both
+pass, they must also print the same counts. A run that stops before it has saved an inventory counts as an alarm.
 
 LOCALHSM_TEST_SEED chooses the first world, and LOCALHSM_TEST_ROUNDS their number.
 """
@@ -20,7 +20,8 @@ def faults_of(verdict):
     return [name for name, is_there in (
         ("false pass", verdict.complete and verdict.harm),
         ("false alarm", not verdict.complete and not verdict.harm and verdict.is_fair),
-        ("run that disagrees", verdict.run is not None and (verdict.run == 0) != verdict.complete)) if is_there]
+        ("run that disagrees", verdict.run is not None and (verdict.run == 0) != verdict.complete),
+        ("run with other counts", not verdict.counts_agree)) if is_there]
 
 
 def kind_of(verdict):
@@ -33,9 +34,9 @@ class VerdictTest(lab.LabTest):
     estates = {}
 
     def make_world(self, story):
-        if story.has_store not in self.estates:
-            self.estates[story.has_store] = worlds.prepare(self.lab, story.has_store)
-        return worlds.World(self.estates[story.has_store], story)
+        if story.source not in self.estates:
+            self.estates[story.source] = worlds.prepare(self.lab, story.source)
+        return worlds.World(self.estates[story.source], story)
 
     def play(self, story):
         world = self.make_world(story)
@@ -58,11 +59,29 @@ class VerdictTest(lab.LabTest):
         return story, verdict
 
     def test_the_oracle_excuses_only_the_key_that_cannot_leave(self):
-        world = self.make_world(worlds.Story("cluster", False, ()))
+        world = self.make_world(worlds.Story("cluster", "plain", ()))
         with oracle.Oracle(world.estate) as truth:
             view = truth.view(world.source, world.passwords)
         stuck = oracle.stuck_keys(view)
         self.assertEqual([use.label for uses in view.keys.values() for use in uses if use.handle in stuck], ["root"])
+
+    def test_quorums_and_mutual_tls_are_judged_as_the_oracle_finds_them(self):
+        stories = {
+            "cluster": [(("run",), False), (("deregister", "destination", "alice"), True),
+                        (("register", "destination", "alice"), False)],
+            "clone": [(("raise_quorum", "destination"), False), (("enable_mfa", "destination"), False),
+                      (("seal_key", "destination", "orders"), False), (("run",), False),
+                      (("change_anchors", "source", "replace"), True), (("run",), True)]}
+        for route, steps in stories.items():
+            world = self.make_world(worlds.Story(route, "guarded", ()))
+            world.take_step("plan", "estate")
+            for step, is_harmful in steps:
+                world.take_step(*step)
+                if step != ("run",):
+                    world.take_step("verify")
+                verdict = world.verdicts[-1]
+                self.assertEqual((bool(verdict.harm), faults_of(verdict)), (is_harmful, []),
+                                 f"{step}: {verdict.harm}\n{verdict.output}")
 
     def test_the_verdicts_are_true(self):
         counts = collections.Counter()
@@ -83,7 +102,7 @@ class VerdictTest(lab.LabTest):
     def describe(seed, story, verdict):
         steps = "".join(f"  {' '.join(map(str, step))}\n" for step in story.steps)
         return (f"{verdict.output}\nLOCALHSM_TEST_SEED={seed} LOCALHSM_TEST_ROUNDS=1: a "
-                f"{' and a '.join(faults_of(verdict))}, to {story.route}{' with a key store' * story.has_store}\n"
+                f"{' and a '.join(faults_of(verdict))}, to {story.route} from a {story.source} source\n"
                 f"{steps}The oracle finds: {'; '.join(verdict.harm) or 'no harm'}")
 
 

@@ -4,6 +4,7 @@ Everything happens through the public commands. A mishap that a world refuses is
 """
 
 import collections
+import contextlib
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ import shutil
 import cryptoki as ck
 import lab
 import oracle
+import people
 from lab import PASSWORD
 
 SHIM = pathlib.Path(__file__).resolve().parents[1] / "migration" / "runbook-shim.sh"
@@ -28,10 +30,10 @@ KEYS = {"orders": ("alice", AES), "mac": ("alice", HMAC), "root": ("alice", AES)
 STALE = "the source has changed since the plan"
 CHANGES = " (create|delete|modify|import|unwrap|wrap |generate-[as]|replicate)"
 
-# Who tells the story: the route, whether the source has a key store, and the steps.
-Story = collections.namedtuple("Story", "route has_store steps")
+# The source's type is "plain", "store" if it has a KMS key store, or "guarded" if it uses quorums and mutual TLS.
+Story = collections.namedtuple("Story", "route source steps")
 # What the judges and the oracle say at one moment. run is None for lists that the user has collected.
-Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output")
+Verdict = collections.namedtuple("Verdict", "step run complete harm is_fair output counts_agree", defaults=[True])
 
 
 def secret(label, owner="alice", **more):
@@ -39,10 +41,25 @@ def secret(label, owner="alice", **more):
             "attributes": {"encrypt": True, "decrypt": True}, **more}
 
 
-def prepare(laboratory, has_store):
+def add_guards(estate):
+    """Registers signing keys and a trust anchor, and creates a key that requires two approvals."""
+    with people.Session(estate, estate.clusters["source"]) as session:
+        for name in people.KEY_NAMES:
+            assert session.login(name, USERS[name]) and session.register(name)
+            assert name != "admin" or session.attempt("cluster mtls register-trust-anchor --path first.crt")
+            session.attempt("logout")
+        assert session.login("bob", "crypto-user") and session.attempt(
+            "key generate-asymmetric-pair ec --curve secp256r1 --public-label vault-public --private-label vault "
+            "--private-attributes sign=true --share-crypto-users alice --manage-private-key-quorum-value 2 "
+            "--use-private-key-quorum-value 2")
+
+
+def prepare(laboratory, source_type):
     """A source, a clone of it, and an unrelated cluster."""
-    estate = lab.Estate(laboratory, f"world{has_store:d}")
-    source = {"name": "source", "hsm-type": "hsm1.medium", "admin-password": PASSWORD,
+    estate, has_store = lab.Estate(laboratory, source_type), source_type == "store"
+    people.create_files(estate)
+    source = {"name": "source", "hsm-type": "hsm2m.medium" if source_type == "guarded" else "hsm1.medium",
+              "admin-password": PASSWORD,
               "users": [{"username": name, "role": role, "password": PASSWORD} for name, role in USERS.items()
                         if name != "admin"],
               "keys": [secret("orders"), secret("inconsistent"), secret("spare"),
@@ -59,6 +76,8 @@ def prepare(laboratory, has_store):
     estate.write("estate.json", json.dumps({"clusters": [source], **({"kms": kms} if has_store else {})}))
     estate.clusters["source"] = estate.lab_command("apply", "estate.json").data["clusters"][0]["cluster-id"]
     estate.ask("key", "generate-symmetric", *AES.split(), "--label", "spare", as_user=lab.ALICE)
+    if source_type == "guarded":
+        add_guards(estate)
     estate.up("clone", "--hsm-type", "hsm2m.medium", "--source-backup-id", estate.newest_backup())
     estate.up("cluster", "--hsm-type", "hsm2m.medium", "--mode", "NON_FIPS")
     os.mkdir(estate.path("shims"))
@@ -72,7 +91,7 @@ class World:
     def __init__(self, estate, story):
         estate.restore()
         self.estate, self.route, self.source = estate, story.route, estate.clusters["source"]
-        self.store = story.has_store and self.aws(
+        self.store = story.source == "store" and self.aws(
             "kms", "describe-custom-key-stores")["CustomKeyStores"][0]["CustomKeyStoreId"]
         self.ciphertexts = {}
         if self.store:
@@ -84,6 +103,7 @@ class World:
         self.options, self.allows_new, self.users_there, self.brings_all_users = (), False, set(), False
         # What has come since the plan, and what makes it unfair to expect a pass.
         self.late, self.excuses = set(), set()
+        self.guards_before, self.mtls_change, self.lost_evidence = None, None, set()
         self.count, self.before, self.lists, self.plans_lists, self.verdicts = 0, None, None, None, []
 
     def take_step(self, name, *arguments):
@@ -118,6 +138,28 @@ class World:
         login = {"CLOUDHSM_ROLE": self.roles[user], "CLOUDHSM_PIN": f"{user}:{password or PASSWORD}"}
         return cluster and self.estate.cli(*line.split(), "--cluster-id", cluster, as_user=login).status == 0
 
+    @contextlib.contextmanager
+    def session(self, side, user):
+        """Yields None if the user can't log in. A change to users or policies doesn't require a new plan."""
+        cluster = self.cluster(side)
+        if self.route == "in-place" and not self.has_migrated():
+            self.excuses.add(STALE)
+        if not cluster or self.estate.cli("user", "list", "--cluster-id", cluster).status != 0:
+            yield None
+            return
+        with people.Session(self.estate, cluster) as session:
+            yield session if session.login(user, self.roles[user]) else None
+
+    def as_admin(self, side, service, *lines):
+        with self.session(side, "admin") as session:
+            return session and all(session.as_admin(line, service) for line in lines)
+
+    def lose_evidence(self, what):
+        """A secret can't be compared again if it is no longer extractable and the earlier comparison is lost."""
+        self.lost_evidence.add(what)
+        if len(self.lost_evidence) > 1:
+            self.excuses.add("a secret can't be compared")
+
     def number(self, word):
         self.count += 1
         return f"{word}{self.count}"
@@ -150,7 +192,11 @@ class World:
         self.on_key(side, label, f"set-attribute --name {'encrypt' if KEYS[label][1] == AES else 'sign'} --value false")
 
     def seal_key(self, side, label):
-        self.on_key(side, label, "set-attribute --name extractable --value false")
+        if self.on_key(side, label, "set-attribute --name extractable --value false") and label == "mac":
+            self.lose_evidence("export")
+
+    def harden_key(self, side, label):
+        self.on_key(side, label, "set-attribute --name destroyable --value false")
 
     def rename_key(self, side, label):
         self.on_key(side, label, f"set-attribute --name label --value {self.number('renamed')}")
@@ -241,6 +287,61 @@ class World:
 
     def lose_progress(self):
         shutil.rmtree(self.estate.path("book", "state"), ignore_errors=True)
+        self.lose_evidence("progress")
+
+    def register(self, side, user):
+        with self.session(side, user) as session:
+            if session:
+                session.register(user)
+
+    def enable_mfa(self, side):
+        with self.session(side, "officer") as session:
+            if session:
+                session.enable_mfa("officer")
+
+    def raise_quorum(self, side):
+        for name in people.ADMINS:
+            self.register(side, name)
+        self.as_admin(side, "quorum", *(f"quorum token-sign set-quorum-value --service {service} --value 2"
+                                        for service in ("quorum", "user")))
+
+    def deregister(self, side, user):
+        """An admin removes the signing key of a user, whose password stays the same."""
+        is_reset = self.as_admin(side, "user", f"user change-password --username {user} --role {USERS[user]} "
+                                 f"--password {PASSWORD} --deregister-quorum true")
+        if is_reset and side == "source" and user != "officer":
+            self.excuses.add("a key of the source has too few approvers")
+
+    def dismiss_officer(self, side):
+        self.as_admin(side, "user", "user delete --username officer --role admin")
+
+    def change_anchors(self, side, action):
+        add, drop = ("cluster mtls register-trust-anchor --path second.crt",
+                     "cluster mtls deregister-trust-anchor --certificate-reference 0x01")
+        if self.mtls_change != "enforcement":
+            self.mtls_change = "anchors"
+            self.as_admin(side, "cluster", *{"add": [add], "drop": [drop], "replace": [add, drop]}[action])
+
+    def enforce_mtls(self, side):
+        """The operator's client gets a certificate first, so that it can still connect."""
+        if self.mtls_change == "anchors" or not self.cluster(side) or self.route == "in-place":
+            return
+        if self.describe(self.cluster(side))["HsmType"] == "hsm1.medium":
+            return
+        self.mtls_change, config = "enforcement", self.estate.config()
+        config["clusters"] = [people.with_certificate(entry, self.estate.work, "first")
+                              if entry["cluster"].get("cluster_id") == self.cluster(side) else entry
+                              for entry in config["clusters"]]
+        pathlib.Path(self.estate.config_path()).write_text(json.dumps(config))
+        self.as_admin(side, "cluster", "cluster mtls register-trust-anchor --path first.crt")
+        self.as_admin(side, "cluster", "cluster mtls set-enforcement --level cluster")
+
+    def remove_hsm(self):
+        cluster = self.cluster("destination")
+        hsms = self.describe(cluster)["Hsms"] if cluster and (cluster != self.source or self.has_migrated()) else []
+        if len(hsms) > 1:
+            self.aws("cloudhsmv2", "delete-hsm", "--cluster-id", cluster, "--hsm-id", hsms[-1]["HsmId"])
+            self.excuses.add("the destination has one HSM")
 
     # What the user does
 
@@ -272,7 +373,7 @@ class World:
         self.estate.run("localhsm", "run", "--", "sh", COLLECT,
                         *(word for cluster in sorted(clusters) for word in ("--cluster-id", cluster)),
                         *(["--kms", "us-east-1"] if self.route == "kms" else []),
-                        "--credentials", "people", self.lists)
+                        "--signing-keys", people.SIGNING_KEYS, "--credentials", "people", self.lists)
         return self.lists
 
     def plan(self, basis, *options):
@@ -294,6 +395,7 @@ class World:
                 self.excuses.add("the plan lacked a password")
             if self.route == "in-place":
                 with oracle.Oracle(self.estate) as truth:
+                    self.guards_before = truth.guards(self.source)
                     self.before = truth.view(self.source, self.passwords, unlock=True)
         result = self.estate.run("localhsm", "plan", "--source-cluster-id", self.source, *target, *options, "--runbook",
                                  "book", *(["--lists", self.plans_lists] if self.plans_lists else []))
@@ -315,6 +417,7 @@ class World:
         script = 'export RUNBOOK=$$ PATH="$PWD/shims:$PATH"; exec bash "$@"' if env else 'exec bash "$@"'
         return self.estate.run("localhsm", "run", "--", "sh", "-c", f"sh -c '{script}' sh \"$@\"; exit $?", "sh",
                                "book/migrate.sh", "--rehearsal", "--credentials", "people",
+                               "--signing-keys", people.SIGNING_KEYS,
                                *["--allow-new-keys"] * self.allows_new, env=env, timeout=1200)
 
     def run(self):
@@ -361,6 +464,8 @@ class World:
     def find_harm(self):
         in_place, takes_all = self.route == "in-place", "clone" in self.route or self.route == "in-place"
         with oracle.Oracle(self.estate) as truth:
+            guards = [] if self.route == "kms" else [self.guards_before if in_place else truth.guards(self.source),
+                                                     truth.guards(self.cluster("destination"))]
             before = self.before if in_place else truth.view(self.source, self.passwords, unlock=True)
             if self.route == "kms":
                 return oracle.harm_in_kms(truth, before, self.is_wanted)
@@ -371,6 +476,8 @@ class World:
             before = before._replace(logs_in={name: before.logs_in.get(name) and name in self.lines for name in known})
             harm = oracle.harm_on_cluster(before, after, self.is_wanted, self.wanted_users(before),
                                           takes_all=takes_all, may_have_more=in_place)
+            harm += oracle.harm_to_guards(*guards, self.wanted_users(before), keeps_all=takes_all,
+                                          wants_vault="--filter" not in self.options)
             if in_place and truth.hsm_type(self.source) != "hsm2m.medium":
                 harm.append("the cluster has the old HSMs")
             if self.store and takes_all and after.roles:
@@ -383,8 +490,19 @@ class World:
         return not self.excuses and self.lines == self.passwords
 
     def judge(self, step, run, verification):
+        counts = run and run.status == verification.status == 0 and re.search(r"^\d+ of \d+ keys? .*", run.stdout, re.M)
+        counts_agree = not counts or verification.data["summary"].endswith(": " + counts[0].replace(". ", "; "))
         self.verdicts.append(Verdict(step, run and run.status, verification.status == 0, self.find_harm(),
-                                     self.is_fair(), f"{run or ''}\n{verification}"))
+                                     self.is_fair(), f"{run or ''}\n{verification}", counts_agree))
+
+
+def choose_guard_mishap(chance, side):
+    """Returns a change to signing keys, MFA, quorum values, mutual TLS, or the users who approve."""
+    return chance.choice([
+        ("register", side, chance.choice(sorted(people.KEY_NAMES))), ("enable_mfa", side), ("raise_quorum", side),
+        ("dismiss_officer", side), ("enforce_mtls", side),
+        *[("deregister", side, chance.choice(["alice", "bob", "officer"]))] * 2,
+        *[("change_anchors", side, chance.choice(["add", "drop", "replace"]))] * 2])
 
 
 def choose_mishap(chance, route, side):
@@ -394,25 +512,32 @@ def choose_mishap(chance, route, side):
         operation = chance.choice(["disable-key", "delete-imported-key-material", "schedule-key-deletion"])
         return chance.choice([("harm_kms_key", label, operation)] * 4 + mishaps)
     mishaps += [(name, side, label) for name in ("delete_key", "swap_key", "disable_key", "seal_key", "rename_key",
-                                                 "share_key", "share_key", "miss_change")]
+                                                 "share_key", "share_key", "miss_change", "harden_key")]
     mishaps += [("unshare_key", side), ("make_key", side, chance.choice(["alice", "carol"])), ("lock_user", side, user),
                 ("make_user", side, chance.choice(["admin", "crypto-user"])),
                 ("delete_user", side, chance.choice(["carol", "officer"]))]
     if side == "source":
         return chance.choice(mishaps + [("make_key", side, "bob")])
     return chance.choice(mishaps + [("make_namesake", chance.choice(["alice", "alice", "bob"]), label)] * 3 +
-                         [("change_password", user), ("take_name", "carol")])
+                         [("change_password", user), ("take_name", "carol"), ("remove_hsm",)])
 
 
 def tell(seed):
     """Plan, run and verify; then plan again, verify, and run again. Mishaps come in between."""
     chance, route = random.Random(seed), ROUTES[seed % len(ROUTES)]
     has_store = chance.random() < (0.6 if "clone" in route else 0.3)
+    is_guarded = not has_store and route not in ("in-place", "kms") and chance.random() < 0.7
+
+    def mishap(side):
+        if has_store and chance.random() < 0.3:
+            return chance.choice([("make_store_key",), ("delete_store_key",)])
+        # The oracle tests a key store with the help of one admin, so those worlds get no quorum.
+        if not has_store and chance.random() < (0.7 if is_guarded else 0.35):
+            return choose_guard_mishap(chance, side)
+        return choose_mishap(chance, route, side)
 
     def mishaps(odds, *sides):
-        of_store = [("make_store_key",), ("delete_store_key",)]
-        return [chance.choice(of_store) if has_store and chance.random() < 0.3 else
-                choose_mishap(chance, route, chance.choice(sides)) for _ in range(2) if chance.random() < odds]
+        return [mishap(chance.choice(sides)) for _ in range(2) if chance.random() < odds]
 
     def maybe(odds, *step):
         return [step] * (chance.random() < odds)
@@ -430,4 +555,4 @@ def tell(seed):
              *mishaps(0.55, "source", "destination", "destination"), ("verify",),
              *maybe(0.7, "restore_lines"), *maybe(0.5 * has_store, "replicate_store_keys"),
              plan(), ("verify",), *maybe(0.5, "run")]
-    return Story(route, has_store, tuple(steps))
+    return Story(route, "store" if has_store else "guarded" if is_guarded else "plain", tuple(steps))

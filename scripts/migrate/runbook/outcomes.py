@@ -1,0 +1,105 @@
+"""Counts what happened to every key of the source, in the same way as "localhsm verify"."""
+
+from __future__ import annotations
+
+import collections
+import enum
+from dataclasses import dataclass
+from typing import Mapping
+
+from .connection import KMS_USER
+from .keys import Key, setting_differences
+from .plan import Plan, PlannedKey
+from .results import EARLIER_RUN, EQUAL_LISTS, FAILED, LABEL_ONLY, LEFT, MIGRATED, PENDING, UNVERIFIED, Results, Row
+
+
+class Outcome(enum.Enum):
+    """Each value completes a sentence that begins with a count: first for one key, and then for several."""
+
+    VERIFIED = "migrated key is verified", "migrated keys are verified"
+    NOT_VERIFIED = "migrated key is not verified", "migrated keys are not verified"
+    EXCLUDED = "key was excluded", "keys were excluded"
+    UNMOVABLE = "key can't be migrated", "keys can't be migrated"
+    FAILED = "key failed", "keys failed"
+    PENDING = "key is still waiting to be migrated", "keys are still waiting to be migrated"
+
+
+ROW_OUTCOMES = {FAILED: Outcome.FAILED, UNVERIFIED: Outcome.NOT_VERIFIED, PENDING: Outcome.PENDING}
+
+
+@dataclass
+class KeyCounts:
+    outcomes: collections.Counter[Outcome]
+    only_on_source: int
+
+    @property
+    def migrated(self) -> int:
+        return self.outcomes[Outcome.VERIFIED] + self.outcomes[Outcome.NOT_VERIFIED]
+
+
+@dataclass
+class KeyCounter:
+    plan: Plan
+    results: Results
+    source_keys: Mapping[str, Key]  # From the final inventory, or from the plan if the run didn't get that far.
+    destination_keys: Mapping[str, Key]  # Empty for AWS KMS. For an in-place migration, the same as source_keys.
+    keeps_references: bool
+    allow_new_keys: bool
+    compares_material: bool  # False for a twin, whose keys have other material than the plan shows.
+    unlisted_users: list[str]
+
+    def count(self) -> KeyCounts:
+        counts = KeyCounts(collections.Counter(), 0)
+        keys = {} if self.plan.kind == "in-place" else dict(self.source_keys)
+        keys.update((reference, planned.key) for reference, planned in self.plan.keys.items())
+        for reference, key in keys.items():
+            if self.plan.looks_temporary(key):
+                continue
+            outcome = self._outcome(key)
+            counts.outcomes[outcome] += 1
+            counts.only_on_source += (self.plan.kind != "in-place" and reference in self.source_keys
+                                      and not self._has_copy(reference))
+        return counts
+
+    def _is_carried(self, reference: str) -> bool:
+        """Returns true if the destination has the key under its original reference."""
+        original, copy = self.source_keys.get(reference), self.destination_keys.get(reference)
+        return bool(self.keeps_references and original and copy and original.label == copy.label
+                    and not original.has_other_material(copy) and not setting_differences(original, copy))
+
+    def _has_copy(self, reference: str) -> bool:
+        row, planned = self.results.rows.get(reference), self.plan.keys.get(reference)
+        return (bool(row and row.new_reference) or self._is_carried(reference)
+                or reference in self.results.imported_earlier
+                or bool(planned and planned.known_copy in self.destination_keys))
+
+    def _outcome(self, key: Key) -> Outcome:
+        row, planned = self.results.rows.get(key.reference), self.plan.keys.get(key.reference)
+        if row and row.result != LEFT:
+            return self._migrated(key, row) if row.result == MIGRATED else ROW_OUTCOMES[row.result]
+        if self._has_copy(key.reference) and not (planned and planned.method == "undecided"):
+            return self._migrated(key, None)
+        if planned and (planned.is_excluded or self.plan.kind != "in-place" and not planned.is_unseen):
+            return self._not_migrated(planned)
+        if planned and key.reference not in self.source_keys and self.plan.kind != "in-place":
+            return Outcome.UNMOVABLE
+        if not self.keeps_references and ([key.owner] if key.owner else self.unlisted_users) == [KMS_USER]:
+            return Outcome.UNMOVABLE
+        return Outcome.EXCLUDED if self.allow_new_keys and not planned else Outcome.FAILED
+
+    def _not_migrated(self, planned: PlannedKey) -> Outcome:
+        if planned.is_excluded or not planned.method:
+            return Outcome.EXCLUDED
+        is_undecided = planned.method == "undecided" and planned.key.reference in self.source_keys
+        return Outcome.FAILED if is_undecided else Outcome.UNMOVABLE
+
+    def _migrated(self, key: Key, row: Row | None) -> Outcome:
+        """Unless the script compared the key material, only a public key or a key check value verifies a key."""
+        listed = self.source_keys.get(key.reference, key)
+        if row and not (self.keeps_references and row.proof in (EQUAL_LISTS, EARLIER_RUN)):
+            is_verified = row.proof != LABEL_ONLY
+        elif self.plan.kind == "kms":
+            is_verified = listed.has_public_key
+        else:
+            is_verified = listed.has_fingerprint and bool(row or self.compares_material or self.plan.kind != "in-place")
+        return Outcome.VERIFIED if is_verified else Outcome.NOT_VERIFIED

@@ -1,0 +1,72 @@
+"""Checks that the destination's keys and services can be used, and notes keys that are stricter than the originals.
+
+"localhsm verify" applies the same rules to the same inventory.
+"""
+
+from __future__ import annotations
+
+from typing import Iterable, Mapping
+
+from .cluster import Cluster
+from .connection import ADMIN, CRYPTO_USER
+from .errors import Failure
+from .keys import Key, stricter_settings
+from .plan import QUORUM_SERVICES, Plan
+from .report import Report
+from .results import MIGRATED, Results
+from .text import listing
+
+
+def describe_shortage(cluster: Cluster, candidates: Iterable[str], role: str, required: int) -> str:
+    """Explains why a quorum can't be met, or returns "" if it can. A locked user can still sign."""
+    users = {name: cluster.user(name) for name in candidates if cluster.user(name).role == role}
+    unregistered = [name for name, user in users.items() if not user.is_registered]
+    registered = len(users) - len(unregistered)
+    if required < 2 or registered >= required:
+        return ""
+    advice = ("These users can register a signing key on the destination with 'user change-quorum token-sign "
+              f"register': {listing(unregistered)}." if unregistered else "No other user is allowed to approve.")
+    return (f"It requires {required} approvals, but the number of approvers with a registered signing key is "
+            f"{registered}. {advice}")
+
+
+def check_services(destination: Cluster, report: Report) -> None:
+    try:
+        values = destination.quorum_values()
+    except Failure as failure:
+        report.fail(f"{failure} Run the same command again.")
+        return
+    for service in QUORUM_SERVICES:
+        shortage = describe_shortage(destination, destination.users, ADMIN, values[service])
+        if shortage:
+            report.fail(f"The '{service}' service is unusable on the destination. {shortage}")
+
+
+def check_hsm_count(destination: Cluster, hsms_before: int, report: Report) -> None:
+    if len(destination.description.hsms) == 1 and hsms_before > 1:
+        report.fail("The destination has only one HSM, so its keys are not verified yet. By default, clients use only "
+                    "keys that are on at least two HSMs. Add an HSM, and run the same command again.")
+
+
+def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterable[str], plan: Plan, results: Results,
+               report: Report) -> None:
+    """The references in carried are of required keys that a backup or AWS migrated, and that have no result row."""
+    def shortage_of(copy: Key) -> str:
+        return describe_shortage(destination, (copy.owner, *copy.shared_users), CRYPTO_USER, copy.highest_quorum)
+
+    for row in results.having(MIGRATED):
+        copy = copies.get(row.new_reference)
+        if not copy:
+            continue
+        stricter = stricter_settings(plan.keys[row.reference].key, copy)
+        if stricter:
+            report.note("These keys have stricter attributes on the destination than on the source. Cryptographic "
+                        "operations are not affected.", f"{copy} ({listing(stricter)})")
+        if shortage_of(copy):
+            results.fail(row, f"The key is unusable on the destination. {shortage_of(copy)}")
+            report.fail("These keys are unusable on the destination until enough of their users have registered a "
+                        "signing key there.", f"{row}: {shortage_of(copy)}")
+    for copy in (copies[reference] for reference in carried if reference in copies):
+        if shortage_of(copy):
+            report.fail("These keys are unusable on the destination until enough of their users have registered a "
+                        "signing key there.", f"{copy}: {shortage_of(copy)}")
