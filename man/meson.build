@@ -58,6 +58,7 @@ foreach page : [
   'localhsm-probe.7',
   'localhsm-runbook.7',
   'localhsm-sdk3.7',
+  'localhsm-verification.7',
 ]
   man_pages += custom_target('man-' + page,
     input: page,
