@@ -36,8 +36,8 @@ void advise_several(struct command_context *context, struct estate *estate,
 	if (count < 2 || count <= before)
 		return;
 	bytes_append_format(&text,
-	    "There are %zu clusters in the configuration now. Commands of cloudhsm-cli need the id "
-	    "of one:",
+	    "The configuration now has %zu clusters, so cloudhsm-cli commands need one of these "
+	    "options:",
 	    count);
 	for (size_t i = 0; i < count; i++) {
 		const char *id = config_cluster_id(config, i);
@@ -49,7 +49,9 @@ void advise_several(struct command_context *context, struct estate *estate,
 		quoted_append_words(list, "--cluster-id", id);
 	}
 	if (removals.len > 0)
-		bytes_append_format(&lines, "\nThe others are not in the estate any more. Run%s",
+		bytes_append_format(&lines,
+		    "\n"
+		    "The other configured clusters no longer exist. To remove them, run%s",
 		    bytes_text(&removals));
 	context_warn_lines_after(context, bytes_text(&text), bytes_text(&lines));
 	bytes_done(&removals);
@@ -84,7 +86,8 @@ static void advise_single_hsm(
 	const char *zone = advice_next_zone(cluster);
 	struct bytes text = BYTES_INIT;
 
-	bytes_append_text(&text, "Keys take two HSMs, and this cluster has one. Run ");
+	bytes_append_text(&text, "By default, clients use a key only if two HSMs have it, but this "
+				 "cluster has one HSM. Run ");
 	if (is_only)
 		bytes_append_text(&text, "'configure-cli --disable-key-availability-check', or ");
 	bytes_append_format(&text,
@@ -108,8 +111,8 @@ void advise_beginning(struct command_context *context, const struct config *conf
 	if (!is_only)
 		bytes_append_format(&text, " --cluster-id %s", cluster->cluster_id);
 	bytes_append_text(&text, has_new_admin
-				     ? "', and there 'login --username admin --role admin'"
-				     : "', and log in there as a user whom the backup has");
+				     ? "', and then enter 'login --username admin --role admin'"
+				     : "', and then log in as one of the users from the backup");
 	context_hint_after(context, bytes_text(&text));
 	bytes_done(&text);
 	if (cluster->n_hsms == 1)

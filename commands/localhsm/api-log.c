@@ -176,8 +176,8 @@ static int check(const struct args *args, struct error *err)
 	complete_names(NULL, "", clear_if_same, &unknown);
 	if (unknown)
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '--event-name <EVENT_NAME>': give an operation of "
-		    "cloudhsmv2, kms or cloudhsm, such as CreateHsm or Sign",
+		    "invalid value '%s' for '--event-name <EVENT_NAME>': specify the name of a "
+		    "cloudhsmv2, kms, or cloudhsm operation, such as CreateHsm or Sign",
 		    unknown);
 	return since ? lab_since_read(since, 0, &time, err) : 0;
 }
@@ -205,8 +205,8 @@ static int reply_missing(
 		reply_number(reply, "cap", API_LOG_MAX);
 	}
 	(void)snprintf(hint, sizeof(hint),
-	    "The record keeps at most %d calls. It has dropped the oldest, up to %s.", API_LOG_MAX,
-	    time);
+	    "The API log stores at most %d calls, so the oldest calls, up to %s, were deleted.",
+	    API_LOG_MAX, time);
 	context_hint_after(context, hint);
 	return 0;
 }

@@ -179,9 +179,9 @@ static int tell_failure(const char *path, const struct lab_report *report, struc
 	if (report->removed > 0)
 		(void)snprintf(
 		    removed, sizeof(removed), ", %zu unfinished removed", report->removed);
-	error_raisef(err, ERR_LAB, "%s: %s%sWhat was done before stays: %zu created, %zu changed%s",
+	error_raisef(err, ERR_LAB, "%s: %s%sEarlier changes were kept: %zu created, %zu changed%s",
 	    path, reason.text, error_joint(&reason), report->created, report->changed, removed);
-	error_advise(err, "Run the command again to have the rest made. ");
+	error_advise(err, "Run the command again to create the remaining items. ");
 	error_add_hint_of(err, &reason);
 	return ERR_LAB;
 }
@@ -292,7 +292,7 @@ const struct command command_apply = {
     .n_examples = ARRAY_LENGTH(examples),
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
-    .progress = "Looking at what is there",
+    .progress = "Checking what already exists",
     /* Needs nothing beforehand: the file is looked at before anything is opened. */
     .flags = COMMAND_PRIVATE_INPUT,
     .run = run,

@@ -61,8 +61,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = approve_file(app->host.estate, &job, err);
 	if (rc == 0) {
 		if (job.is_key_new)
-			context_warn(context, "This key is not registered. The signatures can "
-					      "register it, but a login with them fails");
+			context_warn(context, "This key is not registered. You can use the signed "
+					      "token to register the key, but not to log in");
 		reply_object(reply, NULL);
 		reply_string(reply, "service", job.service);
 		if (job.found_in[0] != '\0')

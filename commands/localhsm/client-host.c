@@ -167,7 +167,7 @@ static int advise(struct command_context *context, struct visit *visit, struct e
 	if (rc != 0 || visit->by_address || visit->commands.len == 0)
 		return rc;
 	bytes_append_format(&text,
-	    "The configuration %s stays as it is. To use the clusters of this estate, run",
+	    "The configuration %s wasn't changed. To use the clusters in this estate, run",
 	    config_path(visit->app->host.config));
 	context_warn_lines_after(context, bytes_text(&text), bytes_text(&visit->commands));
 	bytes_done(&text);

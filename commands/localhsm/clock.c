@@ -83,8 +83,8 @@ static int show_moved(struct app *app, int rc, struct reply *reply, struct error
 	if (rc != 0 || show(app, reply, err) == 0)
 		return rc;
 	return error_raise(err, ERR_LAB,
-	    "The clock was moved, but the estate could not be read afterwards. Run 'localhsm clock "
-	    "show'");
+	    "The clock was changed, but the new time couldn't be read from the estate. Run "
+	    "'localhsm clock show' to check it");
 }
 
 static int run_show(struct command_context *context, const struct args *args UNUSED,

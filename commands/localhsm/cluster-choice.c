@@ -12,11 +12,12 @@ static int check_is_one(
 		return error_raise(err, ERR_MEMORY);
 	if (clusters->count == 0)
 		return error_raise(
-		    err, ERR_LAB, "The estate has no cluster. Run 'localhsm up' to make one");
+		    err, ERR_LAB, "The estate has no cluster. Run 'localhsm up' to create one");
 	if (clusters->count == 1)
 		return 0;
-	return error_raisef(err, ERR_USAGE, "there are %zu clusters, so %s must name one: %s",
-	    clusters->count, option, bytes_text(&clusters->ids));
+	return error_raisef(err, ERR_USAGE,
+	    "there are %zu clusters, so you must choose one with %s: %s", clusters->count, option,
+	    bytes_text(&clusters->ids));
 }
 
 int cluster_choose(struct estate *estate, const char *option, struct cluster_choice *choice,

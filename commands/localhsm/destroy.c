@@ -34,14 +34,14 @@ static int confirm_local(const struct args *args, const char *home, struct error
 {
 	if (args_has(args, OPT_NAME))
 		return error_raisef(err, ERR_SHARE,
-		    "There is no shared estate at %s, and only a shared one has a name. Nothing "
-		    "was changed",
+		    "The --name option applies only to a shared estate, and there is no shared "
+		    "estate at %s. Nothing was changed",
 		    home);
 	if (args_has(args, OPT_YES))
 		return 0;
 	return error_raisef(err, ERR_USAGE,
-	    "destroy removes the estate at %s for good, with all its clusters, users, keys "
-	    "and backups. If that is meant, add --yes",
+	    "this command permanently deletes the estate at %s, including all of its clusters, "
+	    "users, keys, and backups. To confirm, add --yes",
 	    home);
 }
 
@@ -51,14 +51,14 @@ static int confirm_shared(const struct args *args, const struct share_view *view
 
 	if (name && strcmp(name, view->name) != 0)
 		return error_raisef(err, ERR_SHARE,
-		    "The shared estate of this host is '%s', and --name says another. Nothing was "
-		    "changed",
+		    "The --name value doesn't match this host's shared estate, which is named "
+		    "'%s'. Nothing was changed",
 		    view->name);
 	if (name && args_has(args, OPT_YES))
 		return 0;
 	return error_raisef(err, ERR_USAGE,
-	    "destroy removes the shared estate '%s' from the database %s for good, and for all "
-	    "hosts. If that is meant, give --yes --name %s. To take only this host out of it, run "
+	    "this command permanently deletes the shared estate '%s' from the database %s, for all "
+	    "hosts. To confirm, specify --yes --name %s. To disconnect only this host, run "
 	    "'localhsm leave'",
 	    view->name, view->server, view->name);
 }

@@ -57,16 +57,18 @@ static int confirm(struct command_context *context, const char *cluster_id, bool
 
 	if (is_deleted)
 		(void)snprintf(effect, sizeof(effect),
-		    "down removes the cluster %s from this client host only: it is already deleted",
+		    "The cluster %s is already deleted, so this command only removes it from this "
+		    "host's configuration",
 		    cluster_id);
 	else
 		(void)snprintf(effect, sizeof(effect),
-		    "down removes the cluster %s with its HSMs, users and keys%s. Its backups stay",
+		    "This command deletes the cluster %s with its HSMs, users, and keys%s. Its "
+		    "backups are kept",
 		    cluster_id, is_shared ? ", for all hosts of the shared estate" : "");
 	if (isatty(STDIN_FILENO))
 		rc = context_ask_after(context, effect, "Remove it? [y/N] ", &line, err);
 	if (rc == ERR_PATH_NO_TERMINAL)
-		return error_raisef(err, ERR_USAGE, "%s. If that is meant, add --yes", effect);
+		return error_raisef(err, ERR_USAGE, "%s. To confirm, add --yes", effect);
 	if (rc == 0 && strcasecmp(line, "y") != 0 && strcasecmp(line, "yes") != 0)
 		rc = error_raise(err, ERR_LAB, "Nothing was removed");
 	free(line);
@@ -103,22 +105,23 @@ static void tell_what_stays(struct command_context *context, const char *cluster
 
 	if (is_shared && report->region[0] != '\0') {
 		(void)snprintf(text, sizeof(text),
-		    "All hosts of the shared estate have lost the cluster. To remove it from the "
-		    "configuration of another host, run 'localhsm down --cluster-id %s --yes' "
-		    "there",
+		    "The cluster was deleted for all hosts that share this estate. To remove it "
+		    "from another host's configuration, run 'localhsm down --cluster-id %s --yes' "
+		    "on that host",
 		    cluster_id);
 		context_warn_after(context, text);
 	}
 	if (report->key_store.id[0] != '\0') {
 		(void)snprintf(text, sizeof(text),
-		    "The key store %s stays, and has no cluster now: KMS cannot use its keys",
+		    "The key store %s still exists, but KMS can't use its keys because its cluster "
+		    "was deleted",
 		    report->key_store.id);
 		context_warn_after(context, text);
 	}
 	if (report->backups.len > 0) {
 		(void)snprintf(text, sizeof(text),
-		    "The backups stay until they expire, as on AWS. To make a cluster from the "
-		    "newest, run 'localhsm up --source-backup-id %s --region %s'",
+		    "As on AWS, the backups are kept until they expire. To create a cluster from "
+		    "the newest backup, run 'localhsm up --source-backup-id %s --region %s'",
 		    bytes_text(&report->backups), report->region);
 		context_hint_after(context, text);
 	}

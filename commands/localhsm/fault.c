@@ -162,8 +162,8 @@ static int read_delay(const char *text, uint32_t *milliseconds, struct error *er
 
 	if (lab_span_read(text, &span, NULL) != 0 || span == 0 || span / 1000 > DELAY_MAX)
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '--delay <SPAN>': use a span such as 250ms, 5s or 1m30s, "
-		    "from 1ms to 60m",
+		    "invalid value '%s' for '--delay <SPAN>': specify a duration from 1ms to 60m, "
+		    "such as 250ms, 5s, or 1m30s",
 		    text);
 	*milliseconds = (uint32_t)(span / 1000);
 	return 0;
@@ -190,11 +190,11 @@ static int read_request(const struct args *args, struct fault_request *request, 
 		return error_raise(err, ERR_USAGE, "'--kind tamper' requires '--hsm-id <HSM_ID>'");
 	if (args_has(args, OPT_REQUESTS) && !fault_kind_is_counted(kind))
 		return error_raise(err, ERR_USAGE,
-		    "the argument '--requests' can only be used with the kinds throttled, "
-		    "lost-answer and refuses");
+		    "the argument '--requests' can only be used with the 'throttled', "
+		    "'lost-answer', and 'refuses' faults");
 	if (args_has(args, OPT_DELAY) && kind != FAULT_SLOW)
 		return error_raise(
-		    err, ERR_USAGE, "the argument '--delay' can only be used with the kind slow");
+		    err, ERR_USAGE, "the argument '--delay' can only be used with '--kind slow'");
 	if (args_has(args, OPT_REQUESTS))
 		request->amount = (uint32_t)args_number(args, OPT_REQUESTS, 0);
 	return args_has(args, OPT_DELAY)

@@ -111,12 +111,13 @@ static int check_estate(struct joining *joining, struct error *err)
 		return 0;
 	if (joining->skipped.len > 0)
 		return error_raisef(err, ERR_JOIN,
-		    "A client cannot use %s yet. Give the cluster an HSM, and initialize it",
+		    "Clients cannot use %s yet. Add an HSM to the cluster, and then initialize the "
+		    "cluster",
 		    bytes_text(&joining->skipped));
 	if (joining->cluster_id)
 		return cluster_refuse_unknown(joining->cluster_id, err);
 	return error_raisef(err, ERR_JOIN,
-	    "The estate at %s has no cluster. Run 'localhsm up' to make one", estate);
+	    "The estate at %s has no cluster. Run 'localhsm up' to create one", estate);
 }
 
 static int check_host(const struct home *home, struct error *err)
@@ -131,9 +132,10 @@ static int check_host(const struct home *home, struct error *err)
 static int refuse_foreign(const struct config *config, const char *cluster, struct error *err)
 {
 	return error_raisef(err, ERR_JOIN,
-	    "The configuration %s names %s, which is not in this estate. Move the file away, or "
-	    "set LOCALHSM_CLIENT to another directory{unchanged}",
-	    config_path(config), cluster[0] != '\0' ? cluster : "a cluster without id or address");
+	    "The configuration %s refers to %s, which is not in this estate. Move the file, or set "
+	    "LOCALHSM_CLIENT to another directory{unchanged}",
+	    config_path(config),
+	    cluster[0] != '\0' ? cluster : "a cluster without an ID or address");
 }
 
 /* Gives each configured cluster its id. One of another estate, or of AWS, is refused. */
@@ -174,7 +176,7 @@ static int open_config(struct joining *joining, struct error *err)
 	joining->is_changed = joining->n_before < before;
 	if (rc == 0 && joining->is_changed)
 		context_warn_after(joining->context,
-		    "The configuration was for another estate. This one has replaced it");
+		    "The configuration was for another estate, so it was replaced");
 	return rc == 0 ? check_config(&app->host, err) : rc;
 }
 
@@ -239,7 +241,8 @@ static void take_back(const struct joining *joining, struct error *err)
 		return;
 	}
 	error_after_change(err);
-	error_prefix(err, "This host has the address of the shared estate, but is not configured");
+	error_prefix(err, "This host saved the shared estate's connection string, but its client "
+			  "configuration wasn't updated");
 }
 
 /* The answer */
@@ -258,18 +261,19 @@ static void warn(const struct joining *joining)
 	struct bytes text = BYTES_INIT;
 
 	if (joining->skipped.len > 0) {
-		bytes_append_format(&text, "Skipped, because not initialized or without an HSM: %s",
+		bytes_append_format(&text,
+		    "Skipped these clusters because they aren't initialized or have no HSMs: %s",
 		    bytes_text(&joining->skipped));
 		context_warn_after(joining->context, bytes_text(&text));
 	}
 	if (joining->n_usable == 0)
 		context_warn_after(joining->context,
-		    "The estate has no cluster to use yet. Run 'localhsm up' to "
-		    "make one, or 'localhsm join' after another host has");
+		    "The estate has no usable cluster yet. Run 'localhsm up' to create one, or run "
+		    "'localhsm join' again after another host creates one");
 	if (joining->invitation && is_public(joining->invitation))
 		context_warn_after(joining->context,
-		    "Other users can read the invitation, which has the estate's "
-		    "key. Give it the mode 0600, or remove it");
+		    "Other users can read the invitation, which contains the estate's encryption "
+		    "key. Change the file's mode to 0600, or delete it");
 	bytes_done(&text);
 	advise_several(joining->context, host->estate, host->config, joining->n_before);
 }
@@ -301,8 +305,8 @@ static int open_estate(struct host *host, struct error *err)
 
 	if (rc == ERR_ESTATE_MISSING)
 		return error_raisef(err, ERR_JOIN,
-		    "There is no estate at %s. Set LOCALHSM_HOME to the directory of the estate to "
-		    "join, or give the invitation to a shared one",
+		    "There is no estate at %s. Set LOCALHSM_HOME to the directory of the estate "
+		    "that you want to join, or specify the invitation file of a shared estate",
 		    host->home.estate);
 	return rc;
 }
@@ -311,8 +315,8 @@ static int check(const struct args *args, struct error *err)
 {
 	if (args_has(args, OPT_DATABASE) && !args_has(args, OPT_INVITATION))
 		return error_raise(err, ERR_USAGE,
-		    "'--database <URL>' needs an invitation, which has the estate's key: localhsm "
-		    "join <FILE> --database <URL>");
+		    "'--database <URL>' also requires an invitation, which contains the estate's "
+		    "encryption key: localhsm join <FILE> --database <URL>");
 	return sharing_check(args, args_text(args, OPT_INVITATION), err);
 }
 

@@ -21,7 +21,7 @@ int lab_time_read(const char *text, int64_t *time, struct error *err)
 	if (time_parse(text, format, time) && strcmp(time_format(*time, format, canonical), text) == 0)
 		return 0;
 	return error_raisef(err, ERR_USAGE,
-	    "invalid value '%s': a time in UTC is written like 2026-12-01T09:30:00Z or 2026-12-01",
+	    "invalid value '%s': specify a UTC time such as 2026-12-01T09:30:00Z or 2026-12-01",
 	    text);
 }
 
@@ -68,8 +68,7 @@ int lab_span_read(const char *text, int64_t *span, struct error *err)
 		good = read_part(&at, &unit, &milliseconds);
 	if (!good)
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s': a span of time is written like 90s, 10m, 23h59m or 7d",
-		    text);
+		    "invalid value '%s': specify a duration such as 90s, 10m, 23h59m, or 7d", text);
 	*span = milliseconds * (USEC_PER_SEC / 1000);
 	return 0;
 }
@@ -98,8 +97,8 @@ int lab_timeout_read(const char *text, unsigned *seconds, struct error *err)
 		span = 0;
 	if (span == 0 || span > USEC_PER_DAY || span % USEC_PER_SEC != 0)
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '--timeout <SPAN>': use a span such as 90s or 10m, in "
-		    "whole seconds from 1s to 1d",
+		    "invalid value '%s' for '--timeout <SPAN>': specify a duration such as 90s or "
+		    "10m, in whole seconds from 1s to 1d",
 		    text);
 	*seconds = (unsigned)(span / USEC_PER_SEC);
 	return 0;

@@ -35,13 +35,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 	/* A host whose address is damaged can leave, too. */
 	if (share_describe(home, &view, &damage) == 0 && !view.is_shared)
 		return error_raisef(err, ERR_SHARE,
-		    "There is no shared estate at %s. 'localhsm destroy' removes a local one",
+		    "There is no shared estate at %s. To delete a local estate, use 'localhsm "
+		    "destroy'",
 		    home);
 	if (!args_has(args, OPT_YES))
 		return error_raisef(err, ERR_USAGE,
-		    "leave removes the key and the address of the shared estate from %s. The "
-		    "estate stays in the database, and only an invitation or another host can open "
-		    "it. If that is meant, add --yes",
+		    "this command deletes the shared estate's encryption key and connection string "
+		    "from %s. The estate remains in the database, but you will need an invitation "
+		    "to join it again. To confirm, add --yes",
 		    home);
 	return removal_run(context, leave, &view, reply, err);
 }

@@ -65,9 +65,10 @@ static void report(
 
 	if (leftovers->unfinished.len > 0) {
 		bytes_append_format(&text,
-		    "Not ready for use yet:%s. To remove a cluster that an interrupted command "
-		    "left behind, delete its HSMs with 'localhsm cloudhsmv2 delete-hsm', then run "
-		    "'localhsm cloudhsmv2 delete-cluster --cluster-id <CLUSTER ID>'",
+		    "These clusters aren't ready to use yet:%s. To remove a cluster that an "
+		    "interrupted command left behind, delete its HSMs with 'localhsm cloudhsmv2 "
+		    "delete-hsm', then run 'localhsm cloudhsmv2 delete-cluster --cluster-id "
+		    "<CLUSTER ID>'",
 		    bytes_text(&leftovers->unfinished));
 		hint(context, screen, &text);
 	}

@@ -195,8 +195,8 @@ int removal_run(struct command_context *context,
 		removal_explain_missing(err);
 	if (rc == 0 && !is_listed && view->is_shared)
 		context_warn_after(context,
-		    "The shared estate could not be opened, so its clusters stay in this "
-		    "host's configuration. Run 'localhsm doctor' for the next step");
+		    "The shared estate could not be opened, so its clusters weren't removed from "
+		    "this host's configuration. Run 'localhsm doctor' to see how to remove them");
 	if (rc == 0) {
 		clean_config(context, &ids);
 		show(context, view, &ids, reply);

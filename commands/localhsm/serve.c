@@ -100,8 +100,8 @@ static int check_hosts(const struct args *args, struct error *err)
 	for (size_t i = 0; i < count; i++) {
 		if (names[i][0] == '\0' || names[i][strspn(names[i], NAME_CHARACTERS)] != '\0')
 			return error_raisef(err, ERR_USAGE,
-			    "invalid value '%s' for '--allow-host': give each name by itself, such "
-			    "as kms.internal",
+			    "invalid value '%s' for '--allow-host': specify each host name as a "
+			    "separate argument, such as kms.internal",
 			    names[i]);
 	}
 	return 0;
@@ -115,8 +115,9 @@ static int check(const struct args *args, struct error *err)
 	if (rc != 0)
 		return rc;
 	if (args_has(args, OPT_PRINT_ENV) && addresses.items[0].port == 0)
-		return error_raise(
-		    err, ERR_USAGE, "--print-env needs the port that serve has printed");
+		return error_raise(err, ERR_USAGE,
+		    "--print-env can't be used with port 0. Specify the port that the running "
+		    "server printed");
 	if (args_has(args, OPT_NO_AUTH) && args_has(args, OPT_SECRET_FILE))
 		return error_raise(err, ERR_USAGE, "--no-auth cannot be used with --secret-file");
 	return check_hosts(args, err);
@@ -143,8 +144,8 @@ static int read_secret_file(const char *path, struct secret *secret, struct erro
 	if (rc != 0)
 		return rc;
 	if (len == 0 || len + strspn(text + len, "\r\n") != secret->len)
-		return error_raisef(
-		    err, ERR_SERVE, "%s must have one line, the secret access key", path);
+		return error_raisef(err, ERR_SERVE,
+		    "%s must contain only the secret access key, on one line", path);
 	return secret_resize(secret, len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
@@ -170,9 +171,9 @@ static int require_loopback(const struct server_addresses *addresses, struct err
 	for (size_t i = 0; i < addresses->count; i++) {
 		if (!server_address_is_loopback(&addresses->items[i]))
 			return error_raisef(err, ERR_SERVE,
-			    "Other machines could use every key at %s. Set " SECRET_VARIABLE
-			    " or give --secret-file, so that clients must sign with that secret; "
-			    "or give --no-auth",
+			    "Without authentication, other machines could use every key through "
+			    "%s. To require signed requests, set " SECRET_VARIABLE
+			    " or specify --secret-file. To accept the risk, specify --no-auth",
 			    server_address_url(&addresses->items[i], url));
 	}
 	return 0;
@@ -240,9 +241,9 @@ static void print_environment(struct command_context *context, const struct args
 
 	fill_environment(reply, args, server_address_url(&address, url));
 	context_warn_after(context,
-	    "Old clients ignore AWS_ENDPOINT_URL and call AWS: AWS CLI before 2.13, boto3 "
-	    "before 1.28, and the SDKs for Java 1, Go 1 and JavaScript 2. Give them the "
-	    "address, or use 'localhsm run'");
+	    "Old clients ignore AWS_ENDPOINT_URL and call the real AWS. This includes the AWS CLI "
+	    "before 2.13, boto3 before 1.28, and the SDKs for Java 1, Go 1, and JavaScript 2. Set "
+	    "the endpoint URL explicitly in those clients, or use 'localhsm run'");
 }
 
 /* Serving */

@@ -53,8 +53,8 @@ static int check(const struct args *args, struct error *err)
 
 	if (invitation && strcmp(invitation, "-") == 0)
 		return error_raise(err, ERR_USAGE,
-		    "an invitation has the estate's key, and is not written to standard output. "
-		    "Give '--invitation' the name of a file");
+		    "an invitation contains the estate's encryption key, so it can't be written to "
+		    "standard output. Specify a file name for '--invitation'");
 	return sharing_check(args, invitation, err);
 }
 
@@ -69,8 +69,8 @@ static int find_database(struct share_request *request, struct secret *storage, 
 	rc = sharing_use_environment(request, storage, err);
 	if (rc == 0 && !request->database)
 		rc = error_raise(err, ERR_USAGE,
-		    "the estate is not shared yet. Give the address of a PostgreSQL database with "
-		    "'--database <URL>', or in " DATABASE_VARIABLE);
+		    "the estate is not shared yet. Specify a PostgreSQL connection string with "
+		    "'--database <URL>', or set " DATABASE_VARIABLE);
 	return rc;
 }
 
@@ -84,10 +84,10 @@ static void show(const struct share_request *request, const struct share_view *v
 	if (snapshot)
 		reply_string(reply, "snapshot", snapshot);
 	reply_string(reply, "message",
-	    view->has_password ? "The invitation has the estate's key and the database's password: "
-				 "a host that has it can read every key"
-			       : "The invitation has the estate's key: a host that has it and can "
-				 "log in to the database can read every key");
+	    view->has_password ? "The invitation contains the estate's encryption key and the "
+				 "database password, so anyone who has it can read every key"
+			       : "The invitation contains the estate's encryption key, so anyone "
+				 "who has it and can log in to the database can read every key");
 	reply_end(reply);
 }
 
@@ -115,8 +115,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	free(snapshot);
 	context_hint_after(context,
 	    view.uses_tcp ? "Copy the invitation to each host, and run 'localhsm join FILE' there"
-			  : "The address is a socket of this machine. On another one, run "
-			    "'localhsm join FILE --database URL'");
+			  : "The connection string refers to a Unix socket on this machine. On "
+			    "other machines, run 'localhsm join FILE --database URL'");
 	return 0;
 }
 

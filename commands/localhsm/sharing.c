@@ -33,8 +33,8 @@ int sharing_check(const struct args *args, const char *invitation, struct error 
 	if (is_address(invitation) || is_address(args_text_by_name(args, "name")) ||
 	    is_address(args_text_by_name(args, "cluster-id")))
 		return error_raise(err, ERR_USAGE,
-		    "the address of a database can only follow '--database'. An invitation is a "
-		    "file");
+		    "this argument looks like a database connection string, which you can specify "
+		    "only with '--database'. An invitation is a file");
 	return 0;
 }
 

@@ -77,8 +77,8 @@ static int run_save(struct command_context *context, const struct args *args, st
 	reply_object(reply, NULL);
 	reply_string(reply, "path", path);
 	reply_string(reply, "message",
-	    "The key of the estate is in this file: a user who can read it has every key and "
-	    "secret of its HSMs");
+	    "This file contains the estate's encryption key, so anyone who can read the file can "
+	    "read every key and secret in the simulated HSMs");
 	reply_end(reply);
 	return 0;
 }
@@ -108,9 +108,9 @@ static bool configure_client_host(struct command_context *context)
 static int refuse_shared(const struct share_view *view, struct error *err)
 {
 	return error_raisef(err, ERR_LAB,
-	    "The estate is shared, as '%s' in the database %s. With --replace the snapshot takes "
-	    "its place for all hosts, and what is there now is lost. To load it only here, run "
-	    "'localhsm leave' first",
+	    "This estate is shared as '%s' in the database %s. To overwrite its contents for all "
+	    "hosts, add --replace. To load the snapshot only on this host, run 'localhsm leave' "
+	    "first",
 	    view->name, view->server);
 }
 

@@ -47,7 +47,7 @@ static int check(const struct args *args, struct error *err)
 		return error_raise(err, ERR_USAGE, "--users must have the form 3=alice,4=bob");
 	if (!args_has(args, OPT_TABLE) && !args_has(args, OPT_LINE) && isatty(STDIN_FILENO))
 		return error_raise(err, ERR_USAGE,
-		    "give a command as arguments, or a script as a file or on standard input");
+		    "specify a command or a script file, or pipe a script to standard input");
 	return 0;
 }
 
@@ -84,7 +84,7 @@ static int take_input(const char *path, struct translation *translation, struct 
 		     : file_read_secret_stdin(SCRIPT_MAX, &script, err);
 
 	if (rc == 0 && strlen(secret_text(&script)) != script.len)
-		rc = error_raise(err, ERR_INPUT, "it has NUL bytes. Save the script as UTF-8");
+		rc = error_raise(err, ERR_INPUT, "the script contains NUL bytes. Save it as UTF-8");
 	if (rc == 0)
 		translate_script(translation, secret_text(&script));
 	secret_done(&script);

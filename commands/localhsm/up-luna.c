@@ -86,7 +86,7 @@ int up_luna(struct command_context *context, const struct args *args, const stru
 
 	if (rc == 0)
 		rc = make(&((struct app *)context->app)->host, &request, region, reply, err);
-	context_hint_after(
-	    context, "lunash administers an appliance, and ckdemo and cmu use its partitions");
+	context_hint_after(context,
+	    "Use lunash to administer an appliance, and ckdemo or cmu to work with its partitions");
 	return rc;
 }

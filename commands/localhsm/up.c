@@ -183,7 +183,7 @@ static int take_password(struct command_context *context, const struct args *arg
 	if (!given) {
 		context_hint(
 		    context, up_is_luna(args)
-				 ? "Choose the password of the HSM Administrator"
+				 ? "Choose a password for the HSM Administrator"
 				 : "Choose the password of the cluster's first admin, who is named "
 				   "admin: " PASSWORD_TEXT ", and no ':'");
 		rc = context_ask_password(context, true, "--admin-password", password, err);
@@ -226,12 +226,12 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 		rc = lab_make_cluster(&lab, request, &cluster, err);
 
 	if (rc == ERR_INTERRUPTED)
-		return error_raise(err, ERR_LAB, "Interrupted. No cluster was made");
+		return error_raise(err, ERR_LAB, "Interrupted. No cluster was created");
 	/* No exception of an operation that nobody called. */
 	if (rc == ERR_API_NOT_FOUND && request->source_backup_id)
 		return error_raisef(err, ERR_LAB,
-		    "%s Run 'localhsm cloudhsmv2 describe-backups --region %s' to see which there "
-		    "are",
+		    "%s Run 'localhsm cloudhsmv2 describe-backups --region %s' to list the "
+		    "available backups",
 		    err->text, region);
 	if (rc != 0 && error_class_of(err->code) == CLASS_API)
 		return error_raise(err, ERR_LAB, err->text);
@@ -242,8 +242,10 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 	leftover_report(context, app, lab.estate, NULL);
 	advise_beginning(context, app->host.config, &cluster, request->source_backup_id == NULL);
 	if (request->quorum > QUORUM_OFF && request->quorum == request->admins)
-		context_warn_after(context, "The quorum has no spare admin: if one is lost, nobody "
-					    "can administer the cluster. AWS advises one more");
+		context_warn_after(context,
+		    "The quorum has no spare admin, so if any admin loses access, nobody "
+		    "can administer the cluster. AWS recommends at least one more admin "
+		    "than the quorum value");
 	if (request->admins > 0)
 		context_hint_after(context, "To sign a token with the admins' keys, keep its "
 					    "session open and run 'localhsm approve <FILE>'");
@@ -254,13 +256,14 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 static int check(const struct args *args, struct error *err)
 {
 	const char *with_luna = "'--hsm-type luna': an appliance has partitions instead of users";
-	const char *with_backup = "'--source-backup-id': the cluster has the users of the backup, "
-				  "and one of its admins can create more";
+	const char *with_backup = "'--source-backup-id': the cluster gets its users from the "
+				  "backup. To add users, log in as one of its admins";
 	const unsigned quorum = (unsigned)args_number(args, OPT_QUORUM, QUORUM_OFF);
 
 	if (args_has(args, OPT_NAME) && !cluster_name_is_plain(args_text(args, OPT_NAME)))
 		return error_raisef(err, ERR_USAGE,
-		    "invalid value '%s' for '--name <NAME>': it must be 1 to %d letters, digits, _ and -",
+		    "invalid value '%s' for '--name <NAME>': the name must be 1 to %d letters, "
+		    "digits, underscores, or hyphens",
 		    args_text(args, OPT_NAME), CLUSTER_NAME_MAX);
 	for (unsigned i = OPT_CRYPTO_USER; i <= OPT_QUORUM; i++) {
 		if (args_has(args, i) && (up_is_luna(args) || args_has(args, OPT_SOURCE_BACKUP_ID)))
@@ -269,7 +272,8 @@ static int check(const struct args *args, struct error *err)
 	}
 	if (quorum > args_number(args, OPT_ADMINS, 1))
 		return error_raisef(err, ERR_USAGE,
-		    "'--quorum %u' needs at least %u admins. Use '--admins %u' to have a spare one",
+		    "'--quorum %u' needs at least %u admins. Use '--admins %u' to include a spare "
+		    "admin",
 		    quorum, quorum, quorum + 1);
 	return up_luna_check(args, err);
 }
@@ -349,7 +353,7 @@ const struct command command_up = {
     .reply = &answer,
     .style = ANSWER_CLOUDHSM,
     .check = check,
-    .progress = "Making the cluster",
+    .progress = "Creating the cluster",
     /* Needs nothing beforehand: the configuration is kept from others, and the estate made, when
      * nobody is waited for any more and the password is known to be good. */
     .run = run,

@@ -22,10 +22,11 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 static const char *message_of(const struct share_view *view, int from, int to)
 {
 	if (!view->is_shared)
-		return "The estate is current. A local estate is upgraded whenever it is opened";
+		return "The estate is up to date. A local estate is upgraded automatically when it "
+		       "is opened";
 	if (from == to)
-		return "The estate is current. Nothing was changed";
-	return "The estate is upgraded. Every host now needs this version of localhsm";
+		return "The estate is up to date. Nothing was changed";
+	return "The estate was upgraded. Every host now needs this version of localhsm";
 }
 
 static int run(struct command_context *context, const struct args *args UNUSED, struct reply *reply,

@@ -202,7 +202,7 @@ class StartTest(unittest.TestCase):
         self.fails(VARIABLE, "--listen", "0.0.0.0")
         self.fails("--no-auth", "--listen", "::1", "0.0.0.0")
         for content in "\n", "one\ntwo\n":
-            self.fails("must have one line", "--secret-file", self.estate.write("secret", content))
+            self.fails("on one line", "--secret-file", self.estate.write("secret", content))
         self.assertFalse(os.path.exists(self.estate.database()))
 
     def test_from_a_second_namespace(self):

@@ -32,7 +32,7 @@ class DeclaredCase(EndpointTest):
         self.assertEqual(result.status, 1, str(result))
         self.assertIn(f"line 1, kms.{place}: ", result.data)
         self.assertIn(text, result.data)
-        self.assertNotIn("What was done before", result.data)
+        self.assertNotIn("Earlier changes", result.data)
         self.assertEqual(self.kms.list_keys()["Keys"], before)
         return result.data
 
@@ -132,7 +132,7 @@ class KeysTest(DeclaredCase):
         self.apply(keys({"key-id": taken, "aliases": ["alias/taken"]}))
         self.conflict(keys({"key-id": free, "aliases": ["alias/taken"]}), "keys[0].key-id", "cannot be changed")
         self.conflict(keys({"key-id": free}, {"key-id": free}), "keys[1].key-id", "twice")
-        self.conflict(keys({"key-id": free, "multi-region": True}), "keys[0].key-id", "begins with mrk-")
+        self.conflict(keys({"key-id": free, "multi-region": True}), "keys[0].key-id", "begin with 'mrk-'")
         self.conflict(keys({"key-id": taken, "region": "eu-west-1"}), "keys[0].key-id", "exists in us-east-1")
 
     def test_known_material(self):
@@ -177,7 +177,7 @@ class KeysTest(DeclaredCase):
         self.call("RotateKeyOnDemand", KeyId=key)
         self.assertEqual(self.apply(document), {})
         self.kms.delete_imported_key_material(KeyId=key)
-        listed = self.follow(self.conflict(document, "keys[0].material", "lacks other material"))
+        listed = self.follow(self.conflict(document, "keys[0].material", "material is also missing"))
         self.assertIn("PENDING_IMPORT", [material["ImportState"] for material in listed["Rotations"]])
 
     def test_conflicts(self):
@@ -248,7 +248,7 @@ class KeyStoreTest(DeclaredCase):
         clusters.append({**clusters[0], "name": "clone", "source": "vault"})
         for change, text in (({"name": "second"}, "CloudHsmClusterInUseException"),
                              ({"name": "second", "cluster": "clone"}, "CloudHsmClusterInUseException"),
-                             ({"cluster": "clone"}, "does not move it")):
+                             ({"cluster": "clone"}, "doesn't move key stores")):
             self.conflict({"clusters": clusters, "kms": {"key-stores": [{**self.store, **change}]}},
                           "key-stores[0].cluster", text)
 

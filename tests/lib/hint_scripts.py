@@ -422,7 +422,7 @@ ADVISED = [
     ("hsm.c", "Set it with", ("applications/openssl-commands.sh", "Set it with")),
     ("leniency.c", "To turn off strict mode", "QUORUM_OFF in strict mode"),
     ("public.c", "the handle of a public key", "KEY_NOT_SINGLE in exportPubKey"),
-    ("quota.c", "never made ready", "LAB at a quota"),
+    ("quota.c", "To find unfinished", "LAB at a quota"),
     ("replicate.c", "to see the differences", "USER_REPLICATE_FAILED for another user"),
     ("request.c", "an injected fault", ("features/cluster/repairs.py", "has an injected fault")),
     ("user.c", "There is no user", "USER_UNKNOWN as a sharee"),

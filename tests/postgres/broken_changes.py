@@ -129,7 +129,7 @@ class KeyTest(SharedTest):
     def test_a_cut_after_a_change_does_not_deny_it(self):
         commits = commit_of("INTO receipt")
         cut = Cut(self.cutter, 1, Link.lose_request, lambda request: commits(request) or cut.seen > 0, for_good=True)
-        self.assertIn("The clock was moved", said(self.host.run("localhsm", "clock", "advance", "--by", "1h")))
+        self.assertIn("The clock was changed", said(self.host.run("localhsm", "clock", "advance", "--by", "1h")))
         self.assertTrue(cut.end())
         self.assertEqual(self.witness.lab_command("clock", "show").data["seconds-ahead"], 3600)
 
@@ -273,7 +273,7 @@ class Applying(Trial):
     """Each item of the file is a change. The cut meets the key, and the answer counts the cluster and the user."""
 
     last = NEW_KEY
-    refusal = "was lost, and with it any login and session keys. What was done before stays"
+    refusal = "was lost, and with it any login and session keys. Earlier changes were kept"
     KEY = {"key-type": "aes", "label": "key", "owner": "alice", "key-length-bytes": 16}
     ALICE = {"username": "alice", "role": "crypto-user", "password": PASSWORD}
 
@@ -289,7 +289,7 @@ class Applying(Trial):
         """Then the same command makes the rest."""
         keys = keys_of(self.host)
         self.test.assertIn(keys, ([], [("key", "full")]))
-        self.test.assertIn("What was done before stays: 2 created", said(self.result))
+        self.test.assertIn("Earlier changes were kept: 2 created", said(self.result))
         self.test.assertEqual(self.host.lab_command("apply", "estate.json").data["created"], 1 - len(keys))
         return bool(keys)
 

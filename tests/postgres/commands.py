@@ -186,7 +186,7 @@ class SharingTest(lab.LabTest):
         second = self.host()
         result = second.lab_command("join", self.invitation)
         self.assertEqual((result.data["changed"], result.data["clusters"]), (True, []))
-        self.assertIn("no cluster to use yet", result.stderr)
+        self.assertIn("no usable cluster yet", result.stderr)
         self.make_cluster()
         self.assertTrue(second.lab_command("join").data["changed"])
         self.assertUsers(second)
@@ -274,7 +274,7 @@ class SharingTest(lab.LabTest):
         self.make_shared()
         second = self.host()
         second.lab_command("set", "password-cost", "fast")
-        self.assertFails(second, "leave", "--yes", saying="'localhsm destroy' removes a local one")
+        self.assertFails(second, "leave", "--yes", saying="local estate, use 'localhsm destroy'")
         self.assertFails(second, "join", self.invitation, saying="run 'localhsm destroy' first")
         second.lab_command("destroy", "--yes")
         self.assertEqual(files_of(second), [])
@@ -299,7 +299,7 @@ class SharingTest(lab.LabTest):
         second.lab_command("destroy", "--yes", "--name", self.name)
         self.assertEqual((files_of(second), self.is_in_database()), ([], False))
         self.assertFails(self.first, "status", saying="localhsm leave")
-        self.assertIn("its clusters stay", self.first.lab_command("leave", "--yes").stderr)
+        self.assertIn("clusters weren't removed", self.first.lab_command("leave", "--yes").stderr)
 
     def test_snapshot_load_replaces_it_for_all(self):
         snapshot = self.make_shared()["snapshot"]

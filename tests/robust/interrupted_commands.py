@@ -113,7 +113,7 @@ class TrueAnswersTest(LabTest):
         if broken.is_done:
             self.assertEqual(new, {broken.data["cluster-id"]})
         elif not broken.is_killed and DOUBT not in broken.text:
-            self.assertEqual(new, set(re.findall(r"The cluster (\S+) was made", broken.text)), broken.text)
+            self.assertEqual(new, set(re.findall(r"The cluster (\S+) was created", broken.text)), broken.text)
         if broken.is_done:
             self.assertEqual(self.configured(), set(after))
         elif not broken.is_killed or not new:
@@ -127,7 +127,7 @@ class TrueAnswersTest(LabTest):
             source = {self.estate.clusters["source"]}
             new = self.check_up(broken, source)
             if broken.how == "interrupt" and not broken.is_done:
-                self.assertEqual(broken.data, "Interrupted. No cluster was made")
+                self.assertEqual(broken.data, "Interrupted. No cluster was created")
             if not new and not broken.is_killed and broken.how != "dead":
                 etc = os.listdir(os.path.join(self.estate.client, "etc"))
                 self.assertEqual(sorted(etc), ["cloudhsm-cli.cfg", "customerCA.crt"])
@@ -158,12 +158,12 @@ class TrueAnswersTest(LabTest):
         if broken.is_done:
             made = broken.data["created"]
         elif not broken.is_killed:
-            told = re.search(r"What was done before stays: (\d+) created", broken.text)
+            told = re.search(r"Earlier changes were kept: (\d+) created", broken.text)
             made = int(told[1]) if told else 0
             self.assertFalse(told and PROMISE in broken.text, broken.text)
         second = self.estate.lab_command("apply", "estate.json").data
         self.assertEqual(second["created"] + second["changed"] + second["unchanged"], THINGS)
-        if not broken.is_killed and DOUBT not in broken.text and "was made, and" not in broken.text:
+        if not broken.is_killed and DOUBT not in broken.text and "was created, but" not in broken.text:
             self.assertEqual(second["created"], THINGS - made, broken.text)
         third = self.estate.lab_command("apply", "estate.json").data
         self.assertEqual(third["unchanged"], THINGS)

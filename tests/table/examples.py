@@ -63,7 +63,7 @@ def cloudhsm_commands():
 KEYS_SINCE = {"cloudhsm-cli crypto sign ml-dsa": (3, 5), "cloudhsm-cli crypto verify ml-dsa": (3, 5)}
 
 # What may be said of an example that leads to several clusters.
-SEVERAL = re.compile(r"\A(Warning: There are \d+ clusters in the configuration now\..*\n(  --cluster-id \S+\n){2,})?\Z")
+SEVERAL = re.compile(r"\A(Warning: The configuration now has \d+ clusters,.*\n(  --cluster-id \S+\n){2,})?\Z")
 # The example lists show only the label of one key.
 ONE_GAP = r"\AWarning: The twin is incomplete, .* 1 item with .*\nWarning: key 0x0000000000040007: .*\n\Z"
 PLANNED_GAP = r"\AWarning: .* the inventory is missing data\..*\nWarning: key 0x0000000000040007: .*\n\Z"

@@ -42,7 +42,7 @@ class ProgressTest(LabTest):
         self.assertRegex(text, r"\r {%d,}\r\Z" % width)
 
     def test_a_line_that_counts_seconds_and_goes(self):
-        for words, line in ((PAIR, "Generating the key pair"), (UP, "Making the cluster")):
+        for words, line in ((PAIR, "Generating the key pair"), (UP, "Creating the cluster")):
             with self.subTest(line=line):
                 with self.busy():
                     terminal = self.terminal(*words, env=ALICE)
@@ -61,7 +61,7 @@ class ProgressTest(LabTest):
             {"name": "big", "hsms": 2, "admin-password": PASSWORD, "users": users}]}))
         self.estate.lab_command("set", "password-cost", "standard")
         with self.terminal("localhsm", "apply", "estate.json") as terminal:
-            terminal.expect(r"\rMaking clusters, users and keys: \d+ of 101 \(\d+ s\) \[[#.]{20}\] *\r")
+            terminal.expect(r"\rCreating clusters, users, and keys: \d+ of 101 \(\d+ s\) \[[#.]{20}\] *\r")
             terminal.expect('"error_code": 0')
             self.assertEqual(terminal.wait(), 0)
 
@@ -72,7 +72,7 @@ class ProgressTest(LabTest):
         with terminal:
             self.assertEqual(terminal.wait(), 0)
             self.assertRegex(terminal.everything, r"(?s)\A\{.*\}\r\n\Z")
-        self.assertNotIn(b"Making", self.estate.read("errors"))
+        self.assertNotIn(b"Creating", self.estate.read("errors"))
 
     def test_none_from_the_background(self):
         with self.busy():
@@ -80,12 +80,12 @@ class ProgressTest(LabTest):
             time.sleep(2)
         with terminal:
             self.assertEqual(terminal.wait(), 0)
-            self.assertNotIn("Making", terminal.everything)
+            self.assertNotIn("Creating", terminal.everything)
 
     def test_a_narrow_terminal(self):
         with self.busy():
             terminal = self.terminal(*UP, columns=10, is_sized=True)
-            terminal.expect(r"\rMaking th\r")
+            terminal.expect(r"\rCreating \r")
         with terminal:
             terminal.expect('"error_code": 0')
             self.assertEqual(terminal.wait(), 0)
@@ -103,7 +103,7 @@ class ProgressTest(LabTest):
             terminal.expect(r"\(1 s\) *\r")
             terminal.send("\x03")
             self.assertEqual(terminal.wait(), -signal.SIGINT)
-            self.assertWiped(terminal.everything, len("Making the cluster"))
+            self.assertWiped(terminal.everything, len("Creating the cluster"))
 
     def test_a_prompt_is_not_written_over(self):
         with self.terminal("localhsm", "up") as terminal:
@@ -117,7 +117,7 @@ class ProgressTest(LabTest):
             self.assertEqual(terminal.wait(), 0)
             self.assertIsNone(re.search(r"password:\r?Making", terminal.everything))
             prompts = terminal.everything[:terminal.everything.index("Confirm")]
-            self.assertNotIn("Making", prompts)
+            self.assertNotIn("Creating", prompts)
 
     def test_in_a_session(self):
         with self.terminal("cloudhsm-cli", "interactive") as terminal:

@@ -149,8 +149,8 @@ class FirstStepTest(TerminalLab):
             terminal.line(PASSWORD)
             terminal.expect("Confirm password:")
             terminal.line(PASSWORD)
-            begin = terminal.expect(r"\}\r\n\}\r\nHint: To begin, run '([^']*)', and there\s+'([^']*)'\r\n")
-            keys = terminal.expect(r"Keys take two HSMs.*'(configure-cli [^']*)', or\s+'(localhsm [^']*)'")
+            begin = terminal.expect(r"\}\r\n\}\r\nHint: To begin, run '([^']*)', and then enter\s+'([^']*)'\r\n")
+            keys = terminal.expect(r"(?s)only if two HSMs.*'(configure-cli [^']*)',\s+or\s+'(localhsm [^']*)'")
             self.assertEqual(terminal.wait(), 0)
         with self.terminal("sh", "-c", begin[1]) as terminal:
             terminal.expect(PROMPT)
@@ -413,7 +413,7 @@ class EditTest(TerminalLab):
         os.remove(self.estate.config_path())
         with self.terminal("localhsm", "status") as terminal:
             self.assertEqual(terminal.wait(), 0)
-            self.assertIn(f"Not ready for use yet: {made}.", terminal.everything)
+            self.assertIn(f"ready to use yet: {made}.", terminal.everything)
             self.assertIn(f"not configured for {self.estate.clusters['source']}.", terminal.everything)
 
 

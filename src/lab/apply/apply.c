@@ -70,7 +70,7 @@ int work_report(const struct work *work, const struct declared_cluster *cluster,
 	    (struct lab_item){cluster ? cluster->name : NULL, kind, name, action};
 	++*total_of(report, action);
 	ports_progress(
-	    work->lab->ports, "Making clusters, users and keys", report->n_items, work->n_items);
+	    work->lab->ports, "Creating clusters, users, and keys", report->n_items, work->n_items);
 	return ports_check_interrupt(work->lab->ports, err);
 }
 

@@ -23,13 +23,15 @@ static int check_kind(
 
 	if (view->type != key->type)
 		return place_refuse_member(&key->place, "key-type", err,
-		    "the key is of type %s, which cannot be changed", key_type_name(view->type));
+		    "the existing key's type is %s, which cannot be changed",
+		    key_type_name(view->type));
 	if (key->type == KEY_EC && view->curve != key->curve)
 		return place_refuse_member(&key->place, "curve", err,
-		    "the key is on %s, which cannot be changed", key_curve_name(view->curve));
+		    "the existing key's curve is %s, which cannot be changed",
+		    key_curve_name(view->curve));
 	if (key->type != KEY_EC && size != key->size)
 		return place_refuse_member(&key->place, declared_size_member(key), err,
-		    "it is %" PRIu64 ", which cannot be changed", size);
+		    "the existing key's size is %" PRIu64 ", which cannot be changed", size);
 	return 0;
 }
 
@@ -58,8 +60,9 @@ static int check_quorum(
 	    (view->manage_quorum == key->manage_quorum && view->use_quorum == key->use_quorum))
 		return 0;
 	return place_refuse_member(&key->place, "key-quorum-values", err,
-	    "they are %u to manage and %u to use, which cannot be changed", view->manage_quorum,
-	    view->use_quorum);
+	    "the existing key's quorum values are %u for management and %u for use, which cannot "
+	    "be changed",
+	    view->manage_quorum, view->use_quorum);
 }
 
 static bool has_value(const struct key_view *view, const struct attribute_value *value)
@@ -79,7 +82,8 @@ static int check_attribute(enum hsm_type hsm, const struct declared_key *key,
 	if (!key_view_flag(view, ATTR_MODIFIABLE) ||
 	    !key_attribute_can_become(hsm, key->type, value))
 		return place_refuse_member(&place, key_attribute_name(value->attribute), err,
-		    "the key has another value, which cannot be changed to %s", value->text);
+		    "the existing key has a different value, which cannot be changed to %s",
+		    value->text);
 	return 0;
 }
 
@@ -123,8 +127,8 @@ static int find_sharees(struct declared_key *key, const struct key_view *view, s
 	if (added == 0 || view->n_sharees + added <= KEY_SHAREES_MAX)
 		return 0;
 	return place_refuse_member(&key->place, "shared-with", err,
-	    "the key would be shared with %zu users, and the limit is %d: unshare it with "
-	    "others first",
+	    "the key would be shared with %zu users, but the limit is %d. Unshare it from other "
+	    "users first",
 	    view->n_sharees + added, KEY_SHAREES_MAX);
 }
 
@@ -139,7 +143,8 @@ static int check_approval(const struct declared_key *key, const struct declared_
 	if (!is_changed || view->manage_quorum < QUORUM_MIN)
 		return 0;
 	return place_refuse(&key->place, err,
-	    "the key differs from this, and changing it takes the approval of %u users" BY_HAND,
+	    "the existing key differs from this declaration, and changing it requires approval "
+	    "from %u users" BY_HAND,
 	    view->manage_quorum);
 }
 
@@ -149,8 +154,8 @@ static int take_half(struct connection *connection, enum hsm_type hsm, struct de
 	int rc;
 
 	if (half->is_there)
-		return place_refuse_member(
-		    &key->place, half->label_member, err, "the cluster has two such keys");
+		return place_refuse_member(&key->place, half->label_member, err,
+		    "the cluster already has more than one key with this label, class, and owner");
 	half->is_there = true;
 	half->reference = view->reference;
 	rc = check_material(connection, key, view, err);
@@ -190,7 +195,8 @@ static int check_halves(const struct declared_cluster *cluster, struct error *er
 		if (key->n_halves == 2 && key->halves[0].is_there != key->halves[1].is_there)
 			return place_refuse_member(&key->place,
 			    key->halves[key->halves[0].is_there ? 1 : 0].label_member, err,
-			    "the cluster has only the other half of the pair");
+			    "this key is missing from the cluster, although the other key of the "
+			    "pair exists");
 	}
 	return 0;
 }

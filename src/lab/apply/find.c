@@ -25,18 +25,20 @@ static int check_shape(
 {
 	if (view->type != cluster->type)
 		return place_refuse_member(&cluster->place, "hsm-type", err,
-		    "%s is a cluster of %s, which cannot be changed", view->cluster_id,
+		    "the HSM type of %s is %s, which cannot be changed", view->cluster_id,
 		    hsm_type_name(view->type));
 	if (view->mode != cluster->mode)
 		return place_refuse_member(&cluster->place, "mode", err,
-		    "%s is in mode %s, which cannot be changed", view->cluster_id,
+		    "%s is in %s mode, which cannot be changed", view->cluster_id,
 		    cluster_mode_name(view->mode));
 	if (view->state != CLUSTER_ACTIVE)
-		return place_refuse(&cluster->place, err, "%s is in state %s, and must be ACTIVE",
-		    view->cluster_id, cluster_state_name(view->state));
+		return place_refuse(&cluster->place, err,
+		    "%s is in the %s state, but must be ACTIVE", view->cluster_id,
+		    cluster_state_name(view->state));
 	if (view->n_hsms > cluster->hsms)
 		return place_refuse_member(&cluster->place, "hsms", err,
-		    "%s has %zu HSMs, and apply deletes none", view->cluster_id, view->n_hsms);
+		    "%s already has %zu HSMs, and this command doesn't delete HSMs",
+		    view->cluster_id, view->n_hsms);
 	return 0;
 }
 
@@ -81,7 +83,7 @@ static int take_cluster(struct estate *estate, struct declared_cluster *cluster,
 
 	if (cluster->is_there || has_unfinished)
 		return place_refuse_member(&cluster->place, "name", err,
-		    "two clusters have this name in their tag Name: %s and %s",
+		    "two existing clusters have this Name tag: %s and %s",
 		    has_unfinished ? cluster->unfinished_id : cluster->cluster_id,
 		    view->cluster_id);
 	rc = find_unfinished(estate, view, &is_unfinished, err);
@@ -206,13 +208,14 @@ static int check_guards(const struct declared_cluster *cluster, struct error *er
 
 		if (!user->is_there || user->has_other_password)
 			return place_refuse(&user->place, err,
-			    "%s a user of %s takes the approval of %u admins" BY_HAND,
+			    "%s a user in %s requires approval from %u admins" BY_HAND,
 			    user->is_there ? "changing" : "creating", cluster->cluster_id, users);
 	}
 	for (enum quorum_service i = 0; values > QUORUM_OFF && i < QUORUM_VALUES; i++) {
 		if (cluster->quorum[i] != 0 && cluster->quorum[i] != cluster->quorum_there[i])
 			return place_refuse_member(&quorum, quorum_service_name(i), err,
-			    "it is %u, and changing it takes the approval of %u admins" BY_HAND,
+			    "the current value is %u, and changing it requires approval from %u "
+			    "admins" BY_HAND,
 			    cluster->quorum_there[i], values);
 	}
 	for (size_t i = 0; cluster->source == PLAN_NONE && i < cluster->n_keys; i++) {
@@ -220,7 +223,9 @@ static int check_guards(const struct declared_cluster *cluster, struct error *er
 
 		if (!cluster->keys[i].halves[0].is_there && owner->has_mfa && owner->is_untried)
 			return place_refuse_member(&cluster->keys[i].place, "owner", err,
-			    "apply cannot give the second factor of %s", owner->username);
+			    "can't log in as %s, because that user has MFA enabled and localhsm "
+			    "doesn't have the MFA key",
+			    owner->username);
 	}
 	return 0;
 }
@@ -235,7 +240,7 @@ static int find_as_admin(const char *home, struct connection *connection,
 
 	if (rc == ERR_CREDENTIALS)
 		return place_refuse_member(&cluster->place, "admin-password", err,
-		    "the user admin of %s has another password", cluster->cluster_id);
+		    "the admin user in %s has a different password", cluster->cluster_id);
 	if (rc != 0)
 		return place_blame(&cluster->place, "admin-password", err);
 	rc = apply_find_keys(connection, cluster, err);
@@ -274,19 +279,21 @@ static int check_new(
 	if (source && !source->is_there &&
 	    !secret_equal(&cluster->admin.password, &source->admin.password))
 		return place_refuse_member(&cluster->place, "admin-password", err,
-		    "a new cluster has that of its source, %s", source->name);
+		    "the password must match the admin password of the source cluster, %s",
+		    source->name);
 
 	for (size_t i = 0; i < cluster->n_users; i++)
 		admins += cluster->users[i].role == ROLE_ADMIN;
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
 		if (cluster->quorum[i] > admins && !source)
 			return place_refuse_member(&quorum, quorum_service_name(i), err,
-			    "it needs %u admins, and the cluster has %u: add admins to users",
+			    "this value requires %u admins, but the cluster has %u. Add admins to "
+			    "the 'users' field",
 			    cluster->quorum[i], admins);
 	}
 	if (cluster->n_keys > 0 && cluster->hsms < 2)
 		return place_refuse_member(
-		    &cluster->place, "hsms", err, "a cluster with keys needs two HSMs or more");
+		    &cluster->place, "hsms", err, "a cluster with keys needs at least two HSMs");
 	return 0;
 }
 
@@ -306,19 +313,19 @@ static int check_quota(const struct declared_cluster *cluster, const char *regio
 {
 	if (used->clusters_used > used->clusters && !cluster->is_there)
 		return place_refuse(&cluster->place, err,
-		    "the quota of clusters in region %s is %" PRIu64
+		    "this would exceed the quota for clusters in %s, which is %" PRIu64
 		    ". Run 'localhsm set quota-clusters --number %" PRIu64 "' first",
 		    region, used->clusters, needed->clusters_used);
 	if (cluster->hsms <= cluster->hsms_there)
 		return 0;
 	if (cluster->hsms > used->hsms_per_cluster)
 		return place_refuse_member(&cluster->place, "hsms", err,
-		    "the quota of HSMs in a cluster is %" PRIu64
+		    "this would exceed the quota for HSMs per cluster, which is %" PRIu64
 		    ". Run 'localhsm set quota-hsms-per-cluster --number %" PRIu64 "' first",
 		    used->hsms_per_cluster, cluster->hsms);
 	if (used->hsms_used > used->hsms)
 		return place_refuse_member(&cluster->place, "hsms", err,
-		    "the quota of HSMs in region %s is %" PRIu64
+		    "this would exceed the quota for HSMs in %s, which is %" PRIu64
 		    ". Run 'localhsm set quota-hsms --number %" PRIu64 "' first",
 		    region, used->hsms, needed->hsms_used);
 	return 0;

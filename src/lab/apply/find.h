@@ -6,7 +6,9 @@
 
 struct client;
 struct connection;
-#define BY_HAND ". Use cloudhsm-cli, with --approval" /* ends the refusal of a guarded change */
+#define BY_HAND                                                                                    \
+	". Make this change with cloudhsm-cli and its --approval option" /* ends the refusal of a  \
+									    guarded change */
 
 /*
  * Finds the clusters by their tag Name, and what they hold, and notes it in the plan. Changes

@@ -31,7 +31,7 @@ static int refuse(const struct lab_call *call, struct error *err)
 {
 	if (error_class_of(err->code) != CLASS_API)
 		return place_blame(call->place, call->member, err);
-	return place_refuse_member(call->place, call->member, err, "KMS refuses %s (%s)%s%s",
+	return place_refuse_member(call->place, call->member, err, "KMS rejected %s (%s)%s%s",
 	    call->operation, api_kms.exception_name(err->code), err->text[0] != '\0' ? ": " : "",
 	    err->text);
 }

@@ -59,7 +59,7 @@ static int check_state(const struct key_work *work, struct error *err)
 	if (has(work, "KeyState", "PendingDeletion") ||
 	    has(work, "KeyState", "PendingReplicaDeletion"))
 		return place_refuse(&key->place, err,
-		    "the key %s is pending deletion. Cancel that, or %s", id,
+		    "the key %s is pending deletion. Cancel the deletion, or %s", id,
 		    key->declared_id ? "declare another key-id" : "delete its aliases");
 	/* These states do not say whether the key is enabled or has its material. */
 	if (has(work, "KeyState", "Creating") || has(work, "KeyState", "Updating"))
@@ -87,14 +87,15 @@ static int check_kind(const struct key_work *work, struct error *err)
 	for (size_t i = 0; i < ARRAY_LENGTH(fixed); i++) {
 		if (fixed[i].wanted && !has(work, fixed[i].name, fixed[i].wanted))
 			return place_refuse_member(&key->place, fixed[i].member, err,
-			    "the key %s has the %s %s, which cannot be changed",
+			    "the existing key %s has %s set to %s, which cannot be changed",
 			    json_text(metadata, "KeyId"), fixed[i].name,
 			    json_text(metadata, fixed[i].name));
 	}
 	if (key->multi_region != FLAG_UNDECLARED &&
 	    json_bool(json_member(metadata, "MultiRegion")) != (key->multi_region == FLAG_TRUE))
 		return place_refuse_member(&key->place, "multi-region", err,
-		    "the key %s differs in this, which cannot be changed",
+		    "the existing key %s has a different multi-Region setting, which cannot be "
+		    "changed",
 		    json_text(metadata, "KeyId"));
 	return check_state(work, err);
 }
@@ -205,7 +206,7 @@ static int provide_aliases(struct key_work *work, struct error *err)
 			rc = change(work, &call, err);
 		else if (rc == 0 && !lab_answer_is(metadata_of(found), "KeyId", key->id))
 			rc = place_refuse(&place, err,
-			    "%s belongs to another key, %s, and apply moves no alias",
+			    "%s belongs to another key, %s, and this command doesn't move aliases",
 			    json_string(at), json_text(metadata_of(found), "KeyId"));
 		json_free(found);
 	}
@@ -279,7 +280,8 @@ static int import(const struct key_work *work, const struct json *parameters, st
 
 	if (rc == ERR_WRAP_TOO_LARGE)
 		rc = place_refuse_member(&key->place, key->material_member, err,
-		    "%zu bytes are too many for the key-spec %s", key->material.len, key->spec);
+		    "the key material has %zu bytes, which is too long for the key spec %s",
+		    key->material.len, key->spec);
 	else if (rc == 0 && has(work, "KeyState", "PendingImport"))
 		rc = change(work, &call, err);
 	else if (rc == 0)
@@ -312,9 +314,9 @@ static int provide_material(struct key_work *work, struct error *err)
 	rc = lab_call_kms(work->estate, &look, &work->described, err);
 	if (rc == 0 && has(work, "KeyState", "PendingImport"))
 		return place_refuse_member(&key->place, key->material_member, err,
-		    "the key %s was rotated, and lacks other material too. Import that first: "
-		    "'localhsm kms list-key-rotations --key-id %s --region %s "
-		    "--include-key-material ALL_KEY_MATERIAL' shows it",
+		    "the key %s was rotated, and its other key material is also missing. Import "
+		    "that material first. To list it, run 'localhsm kms list-key-rotations "
+		    "--key-id %s --region %s --include-key-material ALL_KEY_MATERIAL'",
 		    key->id, key->id, estate_chosen_region(work->estate));
 	work->is_enabled = rc == 0 && has(work, "KeyState", "Enabled");
 	return rc;
@@ -397,7 +399,8 @@ static int enter_region(struct estate *estate, struct key_work *work, struct err
 
 	if (key->store && strcmp(key->region, estate_chosen_region(estate)) != 0)
 		return place_refuse_member(&key->place, "region", err,
-		    "it must be that of the key store, %s", estate_chosen_region(estate));
+		    "the Region must match the key store's Region, which is %s",
+		    estate_chosen_region(estate));
 	if (estate_in_region(estate, key->region, &work->estate, err) != 0)
 		return place_blame(&key->place, "region", err);
 	return 0;

@@ -10,8 +10,9 @@ static int take_store(struct declared_store *store, const struct json *found, st
 {
 	if (!lab_answer_is(found, "CloudHsmClusterId", store->cluster->cluster_id))
 		return place_refuse_member(&store->place, "cluster", err,
-		    "the key store %s is in %s, and apply does not move it", store->name,
-		    json_text(found, "CloudHsmClusterId"));
+		    "the key store %s uses the cluster %s, and this command doesn't move key "
+		    "stores",
+		    store->name, json_text(found, "CloudHsmClusterId"));
 	lab_answer_copy(found, "CustomKeyStoreId", store->id);
 	store->is_connected = lab_answer_is(found, "ConnectionState", "CONNECTED");
 	store->has_failed = lab_answer_is(found, "ConnectionState", "FAILED");
@@ -28,10 +29,10 @@ static int find_store(
 	}
 	if (++*count > KMS_STORES_MAX)
 		return place_refuse(&store->place, err,
-		    "a region can have %d key stores. Delete one first", KMS_STORES_MAX);
+		    "a Region can have at most %d key stores. Delete one first", KMS_STORES_MAX);
 	if (store->cluster->hsms < KMS_STORE_HSMS_MIN)
 		return place_refuse_member(&store->cluster->place, "hsms", err,
-		    "a cluster with a key store needs %d HSMs or more", KMS_STORE_HSMS_MIN);
+		    "a cluster with a key store needs at least %d HSMs", KMS_STORE_HSMS_MIN);
 	return 0;
 }
 

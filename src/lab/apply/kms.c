@@ -16,7 +16,8 @@ static int check_distinct(
 	if (strcmp(other->arn, key->arn) != 0)
 		return 0;
 	return place_refuse(key->aliases ? &key->aliases_place : &key->place, err,
-	    "this is the same key as keys[%zu], and apply moves no alias", other->place.index);
+	    "this entry refers to the same key as keys[%zu], and this command doesn't move aliases",
+	    other->place.index);
 }
 
 /* A replica needs its primary key, so this rehearses the first earlier key with its id again. */

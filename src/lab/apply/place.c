@@ -135,9 +135,9 @@ static int refuse_unknown(const struct place_reading *reading, const char *name)
 		names[i] = reading->fields[i].name;
 	near = names_nearest(name, names, count);
 	if (near)
-		return place_refuse_member(reading->place, name, reading->err,
-		    "there is no such member, a similar one is '%s'", near);
-	return place_refuse_member(reading->place, name, reading->err, "there is no such member");
+		return place_refuse_member(
+		    reading->place, name, reading->err, "unknown field. Did you mean '%s'?", near);
+	return place_refuse_member(reading->place, name, reading->err, "unknown field");
 }
 
 /* "it must be FIPS or NON_FIPS" */
@@ -165,7 +165,7 @@ static int refuse_value(const struct place_reading *reading, const struct json_f
 		return refuse_word(reading, field);
 	if (field->type == JSON_ARRAY)
 		return place_refuse_member(reading->place, field->name, reading->err,
-		    "there are more than %" PRIu64, field->max);
+		    "the number of items can't exceed %" PRIu64, field->max);
 	return place_refuse_member(reading->place, field->name, reading->err,
 	    "it must be a whole number from %" PRIu64 " to %" PRIu64, field->min, field->max);
 }
@@ -187,7 +187,8 @@ static int refuse_fault(void *context, const struct json_fault *fault)
 	case JSON_FAULT_MISSING:
 		break;
 	}
-	return place_refuse_member(reading->place, fault->name, reading->err, "it is missing");
+	return place_refuse_member(
+	    reading->place, fault->name, reading->err, "this field is required");
 }
 
 int place_read_object(const struct place *place, const struct json *object,

@@ -131,7 +131,7 @@ static int read_type(const struct json *object, struct declared_key *key, struct
 	if (json_type_of(object) != JSON_OBJECT)
 		return place_refuse(&key->place, err, "it must be an object");
 	if (!value)
-		return place_refuse_member(&key->place, "key-type", err, "it is missing");
+		return place_refuse_member(&key->place, "key-type", err, "this field is required");
 	if (!name || !can_be_made(name, &key->type))
 		return place_refuse_member(
 		    &key->place, "key-type", err, "it must be aes, generic-secret, rsa or ec");
@@ -145,7 +145,7 @@ static int check_curve(
 		return 0;
 	return place_refuse_member(&key->place,
 	    key->material_member ? key->material_member : "curve", err,
-	    "%s has no %s keys in mode %s", hsm_type_name(cluster->type),
+	    "%s doesn't support %s keys in %s mode", hsm_type_name(cluster->type),
 	    key_curve_name(key->curve), cluster_mode_name(cluster->mode));
 }
 
@@ -251,7 +251,7 @@ static int write_word(
 		text = json_bool(value) ? "true" : "false";
 	else if (!is_hex_id(text))
 		return place_refuse_member(place, json_name(value), err,
-		    "it must be up to %d bytes in hex, such as 0x01", KEY_ID_MAX);
+		    "the ID must be up to %d bytes in hexadecimal, such as 0x01", KEY_ID_MAX);
 	(void)snprintf(word, WORD_MAX, "%s=%s", json_name(value), text);
 	return 0;
 }
@@ -355,7 +355,7 @@ static int find_crypto_user(const struct declared_cluster *cluster, const struct
 	*index = declared_find_user(cluster, username);
 	if (*index == PLAN_NONE)
 		return place_refuse(
-		    place, err, "%s is not among the users of this cluster", username);
+		    place, err, "%s is not declared as a user of this cluster", username);
 	if (cluster->users[*index].role != ROLE_CRYPTO_USER)
 		return place_refuse(place, err, "%s is not a crypto user", username);
 	return 0;
@@ -429,7 +429,8 @@ static int read_quorum(const struct json *object, struct declared_key *key, stru
 	if (quorum.manage > approvers || quorum.use > approvers)
 		return place_refuse_member(&place,
 		    quorum_fields[quorum.manage > approvers ? 0 : 1].name, err,
-		    "only %zu could approve: the owner, and the users that the key is shared with",
+		    "this value exceeds the number of possible approvers, which is %zu (the owner "
+		    "and the users that the key is shared with)",
 		    approvers);
 	key->manage_quorum = (unsigned)quorum.manage;
 	key->use_quorum = (unsigned)quorum.use;

@@ -59,12 +59,15 @@ static int check_cluster(
 	for (const struct declared_store *other = plan->kms->stores; other < store; other++) {
 		if (first_source(plan, other->cluster) == first_source(plan, cluster))
 			return place_refuse_member(&store->place, "cluster", err,
-			    "a cluster and its clones can have one key store, and %s has %s",
+			    "a cluster and its clones can have only one key store, and cluster %s "
+			    "already has the key store %s",
 			    other->cluster->name, other->name);
 	}
 	if (user != PLAN_NONE)
 		return place_refuse_member(&cluster->users[user].place, "username", err,
-		    "the key store %s declares " KMS_USER ". Leave the user out here", store->name);
+		    "the key store %s already declares the user " KMS_USER
+		    ". Remove that user from this list",
+		    store->name);
 	return 0;
 }
 
@@ -103,11 +106,11 @@ static int read_store(struct lab_plan *plan, const struct json *value, struct er
 		return rc;
 	if (find_store(kms, members.name))
 		return place_refuse_member(
-		    &store->place, "name", err, "there are two key stores %s", members.name);
+		    &store->place, "name", err, "the key store %s is declared twice", members.name);
 	cluster = declared_find_cluster(plan, members.cluster);
 	if (cluster == PLAN_NONE)
 		return place_refuse_member(&store->place, "cluster", err,
-		    "the file declares no cluster %s", members.cluster);
+		    "the file doesn't declare a cluster named %s", members.cluster);
 	store->name = members.name;
 	store->cluster = &plan->clusters[cluster];
 	store->connected = members.connected;
@@ -133,7 +136,7 @@ static int read_origin(const struct lab_plan *plan, const struct json *object,
 	key->store = find_store(plan->kms, store);
 	return key->store ? 0
 			  : place_refuse_member(&key->place, "key-store", err,
-				"the file declares no key store %s", store);
+				"the file doesn't declare a key store named %s", store);
 }
 
 /* Keys */
@@ -161,7 +164,8 @@ static int check_aliases(
 
 	if (key->aliases ? json_count(key->aliases) == 0 : !key->declared_id)
 		return place_refuse(&key->aliases_place, err,
-		    "a key needs an alias or a key-id, by which apply finds it again");
+		    "a key needs an alias or a 'key-id', so that it can be identified when you "
+		    "apply the file again");
 	for (const struct json *at = json_first(key->aliases); at;
 	     at = json_next(at), place.index++) {
 		const char *name = json_string(at);
@@ -175,7 +179,7 @@ static int check_aliases(
 			return place_refuse(
 			    &place, err, "aliases that begin with alias/aws/ are reserved for AWS");
 		if (is_repeated(kms, key->region, at))
-			return place_refuse(&place, err, "the file has %s twice", name);
+			return place_refuse(&place, err, "%s appears twice in the file", name);
 	}
 	return 0;
 }
@@ -188,15 +192,17 @@ static int check_id(const struct declared_kms *kms, struct declared_kms_key *key
 
 	if (!api_kms_is_key_id(id))
 		return place_refuse_member(&key->place, "key-id", err,
-		    "it must be a UUID, or mrk- and 32 hexadecimal digits, in lower case");
+		    "the key ID must be a lowercase UUID, or 'mrk-' followed by 32 lowercase "
+		    "hexadecimal digits");
 	if (key->multi_region != FLAG_UNDECLARED && key->multi_region != multi_region)
 		return place_refuse_member(&key->place, "key-id", err,
-		    "the id of a multi-Region key begins with mrk-, and no other does");
+		    "a key ID must begin with 'mrk-' if, and only if, the key is a multi-Region "
+		    "key");
 	for (const struct declared_kms_key *other = kms->keys; other < key; other++) {
 		if (other->declared_id && strcmp(other->declared_id, id) == 0 &&
 		    (multi_region == FLAG_FALSE || strcmp(other->region, key->region) == 0))
 			return place_refuse_member(
-			    &key->place, "key-id", err, "the file has %s twice", id);
+			    &key->place, "key-id", err, "%s appears twice in the file", id);
 	}
 	key->multi_region = multi_region;
 	return 0;
@@ -212,12 +218,12 @@ static int check_settings(const struct declared_kms_key *key, struct error *err)
 			    &tags, json_name(at), err, "it must be a string");
 	}
 	if (key->rotation_days != 0 && key->rotation != FLAG_TRUE)
-		return place_refuse_member(
-		    &key->place, "rotation-period-in-days", err, "it needs \"rotation\": true");
+		return place_refuse_member(&key->place, "rotation-period-in-days", err,
+		    "this field requires \"rotation\": true");
 	/* A rehearsal cannot find this: the cluster may not exist yet. */
 	if (key->store && key->rotation == FLAG_TRUE)
 		return place_refuse_member(
-		    &key->place, "rotation", err, "KMS does not rotate a key in a key store");
+		    &key->place, "rotation", err, "KMS can't rotate a key in a custom key store");
 	return 0;
 }
 

@@ -20,7 +20,8 @@ static int check_id(const struct place *place, const char *member, const char *p
 	if (digits >= DIGITS_MIN && digits <= DIGITS_MAX && id[len + digits] == '\0')
 		return 0;
 	return place_refuse_member(place, member, err,
-	    "it must be %s and %d to %d hexadecimal digits", prefix, DIGITS_MIN, DIGITS_MAX);
+	    "the ID must be %s followed by %d to %d hexadecimal digits", prefix, DIGITS_MIN,
+	    DIGITS_MAX);
 }
 
 /* Subnets */
@@ -60,17 +61,17 @@ static int read_subnet(const struct lab_plan *plan, struct declared_network *net
 		return rc;
 	if (has_subnet(plan, subnet->subnet_id))
 		return place_refuse_member(
-		    place, "subnet-id", err, "there are two subnets %s", subnet->subnet_id);
+		    place, "subnet-id", err, "the subnet %s is declared twice", subnet->subnet_id);
 	if (!network_region_of_zone(subnet->zone, region))
 		return place_refuse_member(place, "availability-zone", err,
-		    "it must be a region of AWS and a letter, such as us-east-1a");
+		    "the zone must be an AWS Region followed by a letter, such as us-east-1a");
 	if (subnet->zone[strlen(region)] > network_last_zone(region))
 		return place_refuse_member(place, "availability-zone", err,
-		    "there is no such zone: the last one of the region is %s%c", region,
+		    "this zone doesn't exist. The last zone in the Region is %s%c", region,
 		    network_last_zone(region));
 	if (network->n_subnets > 0 && strcmp(region, network->region) != 0)
 		return place_refuse_member(place, "availability-zone", err,
-		    "it must be in %s, like the other subnets of the VPC", network->region);
+		    "the zone must be in %s, like the VPC's other subnets", network->region);
 	memcpy(network->region, region, strlen(region) + 1);
 	network->n_subnets++;
 	return 0;
@@ -101,7 +102,7 @@ static int check_ids(
 	for (size_t i = 0; rc == 0 && i < plan->n_networks; i++) {
 		if (strcmp(plan->networks[i].vpc_id, network->vpc_id) == 0)
 			rc = place_refuse_member(&network->place, "vpc-id", err,
-			    "there are two networks %s", network->vpc_id);
+			    "the network %s is declared twice", network->vpc_id);
 	}
 	return rc;
 }

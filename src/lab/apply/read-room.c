@@ -16,8 +16,9 @@ int apply_check_users(const struct declared_cluster *cluster, struct error *err)
 	if (count <= most)
 		return 0;
 	return place_refuse(&cluster->users_place, err,
-	    "with admin and app_user, there are %zu, and an %s holds %" PRIu64, count,
-	    hsm_type_name(cluster->type), most);
+	    "the cluster would have %zu users, including admin and app_user, but the limit for %s "
+	    "is %" PRIu64,
+	    count, hsm_type_name(cluster->type), most);
 }
 
 int apply_check_keys(const struct declared_cluster *cluster, struct error *err)
@@ -32,11 +33,13 @@ int apply_check_keys(const struct declared_cluster *cluster, struct error *err)
 	}
 	if (keys > limits->keys)
 		return place_refuse(&cluster->keys_place, err,
-		    "there are %zu, and an %s holds %" PRIu64 ". A pair counts as two", keys, type,
-		    limits->keys);
+		    "the cluster would have %zu keys, but the limit for %s is %" PRIu64
+		    ". A key pair counts as two keys",
+		    keys, type, limits->keys);
 	if (halves > limits->asymmetric_keys)
 		return place_refuse(&cluster->keys_place, err,
-		    "there are %zu in pairs, and an %s holds %" PRIu64, halves, type,
-		    limits->asymmetric_keys);
+		    "the cluster would have %zu public and private keys, but the limit for %s is "
+		    "%" PRIu64,
+		    halves, type, limits->asymmetric_keys);
 	return 0;
 }

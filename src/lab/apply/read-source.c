@@ -87,7 +87,8 @@ static int check_quorum(const struct pair *pair, struct error *err)
 	    (key->manage_quorum == other->manage_quorum && key->use_quorum == other->use_quorum))
 		return 0;
 	return place_refuse_member(&key->place, "key-quorum-values", err,
-	    COPIED ", where they differ, and cannot be changed", pair->source->name);
+	    COPIED ", where it has different quorum values, and those values can't be changed",
+	    pair->source->name);
 }
 
 static bool has_sharee(const struct declared_key *key, const char *username)
@@ -117,8 +118,8 @@ static int check_sharees(const struct pair *pair, struct error *err)
 	for (size_t i = 0; other->manage_quorum > 0 && i < key->n_sharees; i++) {
 		if (!has_sharee(other, key->sharees[i].username))
 			return place_refuse_member(&key->place, "shared-with", err,
-			    COPIED ", where it is not shared with %s, and sharing it takes the "
-				   "approval of %u users",
+			    COPIED ", where it is not shared with %s, and sharing it requires "
+				   "approval from %u users",
 			    pair->source->name, key->sharees[i].username, other->manage_quorum);
 	}
 	return 0;
@@ -133,7 +134,8 @@ static int check_share_limit(const struct pair *pair, struct error *err)
 	if (count <= KEY_SHAREES_MAX)
 		return 0;
 	return place_refuse_member(&pair->key->place, "shared-with", err,
-	    "with its sharees in %s, the key would be shared with %zu users, and the limit is %d",
+	    "including the users that it is shared with in %s, the key would be shared with %zu "
+	    "users, but the limit is %d",
 	    pair->source->name, count, KEY_SHAREES_MAX);
 }
 
@@ -182,7 +184,8 @@ static int check_attributes(const struct pair *pair, size_t half, struct error *
 			!key_attribute_can_become(pair->cluster->type, pair->key->type, value)))
 			return place_refuse_member(&place, key_attribute_name(value->attribute),
 			    err,
-			    COPIED ", where it has another value, which cannot be changed to %s",
+			    COPIED ", where this attribute has a different value that can't be "
+				   "changed to %s",
 			    pair->source->name, value->text);
 	}
 	return 0;

@@ -75,7 +75,7 @@ int apply_read_password(const struct lab_plan *plan, const struct place *place,
 		return place_refuse(
 		    place, err, "specify either %s or %s, not both", names[0], names[1]);
 	if (!text && !variable)
-		return place_refuse_member(place, names[0], err, "it is missing");
+		return place_refuse_member(place, names[0], err, "this field is required");
 	if (variable && plan->variable)
 		text = plan->variable(variable);
 	if (!text)
@@ -113,13 +113,14 @@ static int read_username(const struct declared_cluster *cluster, const char *tex
 		return place_blame(&user->place, "username", err);
 	if (strcmp(name, "admin") == 0)
 		return place_refuse_member(&user->place, "username", err,
-		    "every cluster has the user admin, whose password is admin-password");
+		    "every cluster already has a user named admin. Set that user's password with "
+		    "'admin-password'");
 	if (strcmp(name, "app_user") == 0)
-		return place_refuse_member(
-		    &user->place, "username", err, "the HSMs have a user app_user of their own");
+		return place_refuse_member(&user->place, "username", err,
+		    "the name app_user is reserved for a built-in user");
 	if (declared_find_user(cluster, name) != PLAN_NONE)
 		return place_refuse_member(
-		    &user->place, "username", err, "there are two users %s", name);
+		    &user->place, "username", err, "the user %s is declared twice", name);
 	memcpy(user->username, name, sizeof(name));
 	return 0;
 }
@@ -227,10 +228,11 @@ static int read_name(const struct lab_plan *plan, const char *name,
 {
 	if (!cluster_name_is_plain(name))
 		return place_refuse_member(&cluster->place, "name", err,
-		    "it must be 1 to %d letters, digits, _ and -", CLUSTER_NAME_MAX);
+		    "the name must be 1 to %d letters, digits, underscores, or hyphens",
+		    CLUSTER_NAME_MAX);
 	if (declared_find_cluster(plan, name) != PLAN_NONE)
 		return place_refuse_member(
-		    &cluster->place, "name", err, "there are two clusters %s", name);
+		    &cluster->place, "name", err, "the cluster %s is declared twice", name);
 	cluster->name = name;
 	return 0;
 }
@@ -250,18 +252,19 @@ static int read_shape(const struct lab_plan *plan, const struct cluster_members 
 	if (members->mode)
 		(void)cluster_mode_from_name(members->mode, &cluster->mode);
 	if (!hsm_type_has_mode(cluster->type, cluster->mode))
-		return place_refuse_member(&cluster->place, "mode", err, "%s has no mode but %s",
+		return place_refuse_member(&cluster->place, "mode", err, "%s supports only %s mode",
 		    hsm_type_name(cluster->type), cluster_mode_name(CLUSTER_MODE_FIPS));
 	if (cluster->certificate_storage == FLAG_TRUE && cluster->type == HSM_TYPE_HSM1_MEDIUM)
 		return place_refuse_member(&cluster->place, "certificate-storage", err,
 		    "hsm1.medium clusters can't store certificates. Use hsm2m.medium");
 	if (source && !hsm_type_takes_backup(cluster->type, source->type))
 		return place_refuse_member(&cluster->place, "hsm-type", err,
-		    "a cluster of %s cannot be made from a backup of %s",
+		    "an %s cluster can't be created from an %s backup",
 		    hsm_type_name(cluster->type), hsm_type_name(source->type));
 	if (source && source->mode != cluster->mode)
 		return place_refuse_member(&cluster->place, "mode", err,
-		    "it must be that of the source, %s", cluster_mode_name(source->mode));
+		    "the mode must match the source cluster's mode, which is %s",
+		    cluster_mode_name(source->mode));
 	return 0;
 }
 
@@ -272,7 +275,7 @@ static int read_source(const struct lab_plan *plan, const char *name,
 	return !name || cluster->source != PLAN_NONE
 		   ? 0
 		   : place_refuse_member(&cluster->place, "source", err,
-			 "no cluster before this one has the name %s", name);
+			 "no cluster named %s is declared earlier in the file", name);
 }
 
 static int read_quorum(
@@ -293,7 +296,7 @@ static int read_quorum(
 	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
 		if (values[i] != 0 && !hsm_type_has_quorum(cluster->type, i))
 			rc = place_refuse_member(&place, quorum_service_name(i), err,
-			    "%s has no such service", hsm_type_name(cluster->type));
+			    "%s doesn't support this quorum service", hsm_type_name(cluster->type));
 		cluster->quorum[i] = (unsigned)values[i];
 	}
 	return rc;
@@ -397,7 +400,7 @@ static int read_document(struct json *document, bool has_lines, lab_variable_fn 
 	rc = place_read_object(
 	    &made->place, document, document_fields, ARRAY_LENGTH(document_fields), &members, err);
 	if (rc == 0 && !members.clusters && !members.networks && !members.kms)
-		rc = place_refuse(&made->clusters_place, err, "it is missing");
+		rc = place_refuse(&made->clusters_place, err, "this field is required");
 	if (rc == 0 && members.networks)
 		rc = apply_read_networks(made, members.networks, err);
 	if (rc == 0 && members.clusters)
@@ -435,7 +438,8 @@ static int read_stdin(struct secret *text, struct error *err)
 	if (rc != 0 || text->len > 0)
 		return rc;
 	return error_raisef(err, ERR_LAB,
-	    "Standard input is %s. Pipe a JSON document into it, or name a file in place of '-'",
+	    "Standard input is %s. Pipe a JSON document to the command, or specify a file instead "
+	    "of '-'",
 	    is_terminal ? "a terminal" : "empty");
 }
 

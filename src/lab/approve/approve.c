@@ -18,7 +18,7 @@
 
 #define PEM_MAX ((size_t)64 * 1024)
 #define REFUSE(job, ...) error_raisef((job)->err, ERR_LAB, __VA_ARGS__)
-#define NEW_TOKEN "Generate another in an interactive session, and keep that session open"
+#define NEW_TOKEN "Generate a new token in an interactive session, and keep that session open"
 
 struct approval_job {
 	struct approve *request;
@@ -61,7 +61,8 @@ static int look_for_token(
 			continue;
 		rc = partition_token_left(hsm, &rows[i]) > 0
 			 ? partition_token_required(hsm, &rows[i], &required, job->err)
-			 : REFUSE(job, "The token has expired: it lasts ten minutes. " NEW_TOKEN);
+			 : REFUSE(job, "The token has expired, because tokens are valid for only "
+				       "10 minutes. " NEW_TOKEN);
 		request->required = required > request->required ? required : request->required;
 		if (rc != 0 || job->hsm.store)
 			continue;
@@ -73,9 +74,10 @@ static int look_for_token(
 			rc = partition_inspect_key(hsm, rows[i].handle, &job->key, job->err);
 	}
 	free(rows);
-	return rc != ERR_KEY_NOT_SINGLE ? rc
-					: REFUSE(job, "The token's key is deleted, or is a session "
-						      "key, which needs no approval");
+	return rc != ERR_KEY_NOT_SINGLE
+		   ? rc
+		   : REFUSE(job, "The key that this token is for was deleted, or is a session key, "
+				 "which doesn't need approval");
 }
 
 /* No HSM stores a registration or MFA token, so it may be for a user of any cluster. */
@@ -87,7 +89,9 @@ static int read_hsms(struct approval_job *job, struct store *store)
 	int rc = store_hsm_list(store, cluster_id, &rows, &count, job->err);
 
 	if (rc == 0 && count == 0 && cluster_id)
-		rc = REFUSE(job, "No HSM is in a cluster %s. See 'localhsm status'", cluster_id);
+		rc = REFUSE(job,
+		    "The cluster %s doesn't exist or has no HSMs. See 'localhsm status'",
+		    cluster_id);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		struct partition hsm;
 
@@ -115,7 +119,7 @@ static int read_key(struct approval_job *job, const char *path, struct error *er
 	if (rc == 0 && (crypto_public_of_private(&job->material, &job->spki, err) != 0 ||
 			   partition_check_user_key(job->spki.data, job->spki.len, err) != 0))
 		rc = error_raisef(err, ERR_LAB,
-		    "%s is not an RSA key of 2048 bits. Make one with 'openssl genrsa 2048'", path);
+		    "%s is not a 2048-bit RSA key. Generate one with 'openssl genrsa 2048'", path);
 	return rc;
 }
 
@@ -137,19 +141,22 @@ static bool find_key(struct approval_job *job, const struct user_row *user)
 static const char *obstacle(struct approval_job *job, const struct user_row *user)
 {
 	if (!user->quorum && (job->file.approval || !user->mfa))
-		return "has not registered a key. Register one, with a registration token that "
-		       "--key signs";
+		return "has not registered a signing key. To register one, generate a registration "
+		       "token and sign it with --key";
 	if (job->key.view.reference && !partition_user_approves_key(user, &job->key))
-		return "neither owns the key nor shares it. Name another user with --as";
+		return "doesn't own the key, and the key isn't shared with that user. Specify "
+		       "another user with --as";
 	if (job->file.approval && !job->key.view.reference && !partition_user_approves(user))
-		return "is not an admin. Name an admin with --as";
+		return "is not an admin. Specify an admin with --as";
 	if (partition_user_is_locked(user))
-		return "is locked. An admin unlocks a user with 'cloudhsm-cli user "
+		return "is locked. An admin can unlock the user with 'cloudhsm-cli user "
 		       "change-password'";
 	if (find_key(job, user))
 		return NULL;
-	return job->request->key_path ? "has registered another key. Give that one with --key"
-				      : "has a key that localhsm does not keep. Give it with --key";
+	return job->request->key_path
+		   ? "has registered a different signing key. Specify that key with --key"
+		   : "has registered a signing key that localhsm doesn't have. Specify the private "
+		     "key with --key";
 }
 
 /* By name, or else by --key, or else by a second factor. *found may stay NULL only with --key. */
@@ -177,7 +184,7 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 		return REFUSE(job, "There is no user %s. See 'cloudhsm-cli user list'", wanted);
 	/* A wrong signature counts like a wrong password, so the key is never guessed. */
 	if (rc == 0 && !is_keyed && (is_open || !*found))
-		return REFUSE(job, "The file does not say which %s it is for. Give %s or --key",
+		return REFUSE(job, "The token file doesn't identify its %s. Specify %s or --key",
 		    name ? "cluster" : "user", name ? "--cluster-id" : "--as");
 	return rc;
 }
@@ -233,17 +240,19 @@ static int sign_service(struct approval_job *job)
 	int rc;
 
 	if (list && json_type_of(list) != JSON_ARRAY && json_type_of(list) != JSON_NULL)
-		return REFUSE(job, "The signatures of the file are not a list. Put [ and ] around "
-				   "them");
+		return REFUSE(job, "The 'signatures' field in the token file must be a JSON array. "
+				   "Enclose the signatures in [ and ]");
 	if (!job->hsm.store)
-		return REFUSE(job, "No HSM has the token. If its session is open, use the same "
-				   "LOCALHSM_HOME and cluster. Otherwise it ended with its login, "
-				   "or it was used or deleted. " NEW_TOKEN);
+		return REFUSE(job,
+		    "No HSM has the token. If the session that generated it is still open, "
+		    "check that you are using the same LOCALHSM_HOME and cluster. Otherwise, "
+		    "the token was used, deleted, or discarded at logout. " NEW_TOKEN);
 	rc = partition_check_signatures(&job->hsm, job->key.view.reference ? &job->key : NULL,
 	    job->file.approval, &bad, job->err);
 	if (rc == ERR_QUORUM_SIGNATURE)
 		return REFUSE(job,
-		    "The HSMs would refuse the signature of %s. Remove it from the file",
+		    "The HSMs would reject the signature of %s. Remove that signature from the "
+		    "file",
 		    bad->username[0] ? bad->username : "an invalid name");
 	request->signatures = (unsigned)job->file.approval->n_signatures;
 	if (rc == 0 && request->signatures == 0 &&
@@ -254,7 +263,8 @@ static int sign_service(struct approval_job *job)
 		if (rc == 0)
 			rc = user ? sign_as(job, user, true)
 				  : REFUSE(job,
-					"Nobody has registered the key %s. Give an approver's key",
+					"No user has registered the key %s. Specify an approver's "
+					"private key",
 					request->key_path);
 	}
 	for (size_t i = 0; rc == 0 && !named && i < job->n_users; i++)
@@ -263,13 +273,13 @@ static int sign_service(struct approval_job *job)
 	if (rc != 0 || json_count(request->signed_by) > 0)
 		return rc;
 	if (request->signatures >= request->required)
-		return REFUSE(
-		    job, "The token has enough signatures already. Give it to --approval");
+		return REFUSE(job, "The token already has enough signatures. Pass the file to the "
+				   "--approval option of your command");
 	return REFUSE(job, "The token has %u of %u signatures, and %s", request->signatures,
 	    request->required,
-	    named ? "this user has signed already. Sign as another approver"
-		  : "localhsm keeps no key of a registered, unlocked approver who could add one. "
-		    "Give a key with --key");
+	    named ? "this user has already signed it. Sign as another approver"
+		  : "localhsm doesn't have the private key of any other registered, unlocked "
+		    "approver. Specify a key with --key");
 }
 
 /* A registration or MFA token. The key of --key may be a new one, so it need not be anybody's. */
@@ -283,8 +293,9 @@ static int sign_proofs(struct approval_job *job)
 	struct json *list = json_member_mutable(job->file.root, "tokens");
 	const struct user_row *user = NULL;
 	const char *reason;
-	int rc = request->n_names > 1 ? REFUSE(job, "This token takes one user. Give --as once")
-				      : find_user(job, name, &user);
+	int rc = request->n_names > 1
+		     ? REFUSE(job, "Only one user can sign this token. Specify --as only once")
+		     : find_user(job, name, &user);
 
 	if (rc == 0 && user && !request->key_path && (reason = obstacle(job, user)))
 		rc = REFUSE(job, "%s %s", user->name, reason);
@@ -297,7 +308,7 @@ static int sign_proofs(struct approval_job *job)
 	}
 	if (rc == 0 && request->signatures == 0)
 		return REFUSE(
-		    job, "The token is signed already. Go on in the session that made it");
+		    job, "The token is already signed. Continue in the session that generated it");
 	if (rc == 0 && !json_append(request->signed_by,
 			   json_new_string(user ? user->name : request->key_path)))
 		rc = error_raise(job->err, ERR_MEMORY);
@@ -337,8 +348,10 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 	request->signed_by = json_new_array();
 	request->required = 1;
 	if (stat(request->path, &old) == 0 && !S_ISREG(old.st_mode))
-		rc = REFUSE(
-		    &job, "%s cannot be signed in place. Name a regular file", request->path);
+		rc = REFUSE(&job,
+		    "%s cannot be signed in place, because it isn't a regular file. Specify a "
+		    "regular file",
+		    request->path);
 	/* Nothing is stored. The lock keeps two approvers from losing each other's signatures. */
 	if (rc == 0)
 		rc = store_begin(estate_store(estate), STORE_NO_FLUSH, err);

@@ -251,7 +251,8 @@ static int report_unconfigured(const struct job *job, struct error *err)
 	error_after_change(err);
 	job_append_configure_command(job, &command);
 	rc = error_raisef(err, ERR_LAB,
-	    "%s. The cluster %s was made, and this client host is not configured for it. Run '%s'",
+	    "%s. The cluster %s was created, but this client host is not configured for it. Run "
+	    "'%s'",
 	    err->text, job->cluster_id, bytes_text(&command));
 	bytes_done(&command);
 	return rc;

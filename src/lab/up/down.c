@@ -41,8 +41,8 @@ static int check_state(const struct cluster_view *cluster, struct error *err)
 	if (!cluster_state_is_migrating(cluster->state))
 		return 0;
 	return error_raisef(err, ERR_LAB,
-	    "The cluster %s is changing its HSM type (%s), and cannot be removed until that ends. "
-	    "Wait, or run 'localhsm clock advance --by 1d'",
+	    "The cluster %s is changing its HSM type (%s), and can't be deleted until the change "
+	    "is complete. Wait, or run 'localhsm clock advance --by 1d'",
 	    cluster->cluster_id, cluster_state_name(cluster->state));
 }
 
@@ -65,7 +65,7 @@ static int examine(const struct job *job, struct down_report *report, struct err
 	if (rc != 0 || !report->key_store.is_connected)
 		return rc;
 	return error_raisef(err, ERR_LAB,
-	    "A key store of KMS is connected to the cluster %s. First run 'localhsm kms "
+	    "A KMS key store is connected to the cluster %s. First run 'localhsm kms "
 	    "disconnect-custom-key-store --custom-key-store-id %s --region %s'",
 	    job->cluster_id, report->key_store.id, report->region);
 }
@@ -161,7 +161,7 @@ int lab_down(
 	if (rc == 0 && host_change_place(&change, report, err) != 0) {
 		error_after_change(err);
 		rc = error_raisef(err, ERR_LAB,
-		    "%s. The cluster is deleted, and this client host still has files for it. To "
+		    "%s. The cluster was deleted, but this client host still has files for it. To "
 		    "remove them, run 'localhsm down --cluster-id %s --yes'",
 		    err->text, cluster_id);
 	}

@@ -21,8 +21,8 @@ int lab_fault_set(struct estate *estate, const struct fault_request *request, st
 	if (rc != 0)
 		return rc;
 	if (kind != FAULT_TAMPER && kind != FAULT_UNREACHABLE)
-		return error_raise(
-		    err, ERR_LAB, "A Luna appliance takes only the faults unreachable and tamper");
+		return error_raise(err, ERR_LAB,
+		    "A Luna appliance supports only the 'unreachable' and 'tamper' faults");
 	return luna_appliance_fault(estate_store(estate), appliance.serial,
 	    kind == FAULT_TAMPER ? LUNA_FAULT_TAMPER : LUNA_FAULT_UNREACHABLE, err);
 }
@@ -67,7 +67,8 @@ int lab_fault_clear(struct estate *estate, const char *hsm, enum fault_kind kind
 	}
 	if (rc == 0 && kind == FAULT_TAMPER)
 		return error_raise(err, ERR_LAB,
-		    "Erased keys do not come back. The appliance restarts ten minutes after the "
-		    "tamper: run 'localhsm clock advance --by 10m'");
+		    "A 'tamper' fault can't be cleared, because the keys were erased. The "
+		    "appliance restarts 10 minutes after the fault. To skip the wait, run "
+		    "'localhsm clock advance --by 10m'");
 	return rc == 0 ? reconnect(estate_store(estate), &appliance, kind, cleared, err) : rc;
 }

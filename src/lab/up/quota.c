@@ -10,9 +10,11 @@ static int refuse_quota(
     const char *what, uint64_t most, const char *quota, uint64_t needed, struct error *err)
 {
 	error_raisef(err, ERR_LAB,
-	    "The quota of %s is %" PRIu64 ". Run 'localhsm set %s --number %" PRIu64 "' first",
+	    "This would exceed the quota for %s, which is %" PRIu64
+	    ". Run 'localhsm set %s --number %" PRIu64 "' first",
 	    what, most, quota, needed);
-	error_advise(err, "'localhsm status' names clusters that were begun and never made ready.");
+	error_advise(
+	    err, "To find unfinished clusters that count toward the quota, run 'localhsm status'.");
 	return ERR_LAB;
 }
 
@@ -24,13 +26,13 @@ int lab_check_quotas(struct estate *estate, uint64_t hsms, struct error *err)
 	if (rc != 0)
 		return rc;
 	if (quotas.clusters_used >= quotas.clusters)
-		return refuse_quota("clusters in a region", quotas.clusters, "quota-clusters",
+		return refuse_quota("clusters per Region", quotas.clusters, "quota-clusters",
 		    quotas.clusters_used + 1, err);
 	if (hsms > quotas.hsms_per_cluster)
-		return refuse_quota("HSMs in a cluster", quotas.hsms_per_cluster,
+		return refuse_quota("HSMs per cluster", quotas.hsms_per_cluster,
 		    "quota-hsms-per-cluster", hsms, err);
 	if (quotas.hsms_used + hsms > quotas.hsms)
 		return refuse_quota(
-		    "HSMs in a region", quotas.hsms, "quota-hsms", quotas.hsms_used + hsms, err);
+		    "HSMs per Region", quotas.hsms, "quota-hsms", quotas.hsms_used + hsms, err);
 	return 0;
 }

@@ -154,7 +154,7 @@ class KnownKeyTest(ApplyTest):
                 (key_pair("ec", {"material-file": "p192.pem"}), "must be an EC private key"),
                 (key_pair("ec", {"material": encode(b"\x30\x03abc")}), "must be an EC private key"),
                 (key_pair("ec", {"material-file": "ec.pem", "curve": "secp384r1"}), "uses the curve secp256r1"),
-                (key_pair("ec", {"material-file": "ed25519.pem"}), "in mode FIPS"),
+                (key_pair("ec", {"material-file": "ed25519.pem"}), "in FIPS mode"),
                 (key_pair("ec", {"material-file": "public.pem"}), "public key"),
                 (key_pair("ec", {"material-file": "encrypted.pem"}), "encrypted")):
             with self.subTest(key=key):

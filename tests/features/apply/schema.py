@@ -315,7 +315,7 @@ class DeclaredTest(LabTest):
         estate = self.lab.estate("none")
         pair, ec = self.example["clusters"][0]["keys"][1:]
         place, copied = "clusters[1].keys[2]", "the key is copied from blue"
-        differs = f"{copied}, where it has another value, which cannot be changed to"
+        differs = f"{copied}, where this attribute has a different value that can't be changed to"
         for key, changes, source_changes, said in (
                 (pair, {"public-label": "other"}, {}, f"{place}.public-label: it must be wrapping: {copied}"),
                 (pair, {"modulus-size-bits": 3072}, {}, f"{place}.modulus-size-bits: it must be 2048: {copied}"),
@@ -366,10 +366,11 @@ class DeclaredTest(LabTest):
         for name, most in (("users", 1024), ("keys", 4096)):
             document = edited(self.example, f"clusters.0.{name}", [{}] * (most + 1))
             self.assertFalse(self.validator.is_valid(document))
-            self.assertEqual(self.refused(estate, document), f"clusters[0].{name}: there are more than {most}")
+            self.assertEqual(self.refused(estate, document),
+                             f"clusters[0].{name}: the number of items can't exceed {most}")
         document = {"clusters": [{}] * 17}
         self.assertFalse(self.validator.is_valid(document))
-        self.assertEqual(self.refused(estate, document), "clusters: there are more than 16")
+        self.assertEqual(self.refused(estate, document), "clusters: the number of items can't exceed 16")
 
     def test_more_than_the_hsms_hold(self):
         estate = self.lab.estate("none")
@@ -377,12 +378,12 @@ class DeclaredTest(LabTest):
         keys = [{"key-type": "ec", "curve": "secp256r1", "owner": "user0", "private-label": f"{i}",
                  "public-label": f"{i}"} for i in range(1667)]
         for hsm_type, contents, said in (
-                ("hsm1.medium", {"users": users}, "users: with admin and app_user, there are 251, and an hsm1.medium "
-                 "holds 250"),
-                ("hsm1.medium", {"users": users[:1], "keys": keys}, "keys: there are 3334, and an hsm1.medium holds "
-                 "3300. A pair counts as two"),
-                ("hsm2m.medium", {"users": users[:1], "keys": keys}, "keys: there are 3334 in pairs, and an "
-                 "hsm2m.medium holds 3333")):
+                ("hsm1.medium", {"users": users}, "users: the cluster would have 251 users, including admin and "
+                 "app_user, but the limit for hsm1.medium is 250"),
+                ("hsm1.medium", {"users": users[:1], "keys": keys}, "keys: the cluster would have 3334 keys, but the "
+                 "limit for hsm1.medium is 3300. A key pair counts as two keys"),
+                ("hsm2m.medium", {"users": users[:1], "keys": keys}, "keys: the cluster would have 3334 public and "
+                 "private keys, but the limit for hsm2m.medium is 3333")):
             with self.subTest(said=said):
                 document = {"clusters": [{"name": "full", "hsm-type": hsm_type, "admin-password": lab.PASSWORD,
                                           **contents}]}

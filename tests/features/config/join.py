@@ -86,11 +86,11 @@ class JoinTest(LabTest):
 
     def test_foreign_configurations(self):
         self.there("configure-cli", "-a", "172.16.0.9")
-        self.assertKept("names 172.16.0.9, which is not in this estate")
+        self.assertKept("refers to 172.16.0.9, which is not in this estate")
         self.edit(lambda cluster: cluster.update(servers=[]))
-        self.assertKept("names a cluster without id or address")
+        self.assertKept("refers to a cluster without an ID or address")
         self.edit(lambda cluster: cluster.update(cluster_id="cluster-aaaaaaaaaaa"))
-        self.assertKept("names cluster-aaaaaaaaaaa")
+        self.assertKept("refers to cluster-aaaaaaaaaaa")
         self.config.write_text("not JSON")
         self.assertIn("is not valid", self.join(check=False).stderr)
         self.assertEqual(self.config.read_text(), "not JSON")

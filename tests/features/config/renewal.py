@@ -95,7 +95,7 @@ class RenewalTest(LabTest):
 
     def test_configure_cli_leaves_a_cluster_that_is_gone(self):
         loaded = self.estate.lab_command("snapshot", "load", "--replace", "saved")
-        self.assertIn("stays as it is", loaded.stderr)
+        self.assertIn("wasn't changed", loaded.stderr)
         self.estate.run("configure-cli", "--cluster-id", self.estate.clusters["saved"], check=True)
         self.estate.ask("user", "list")
 

@@ -66,18 +66,18 @@ class ApproveTest(SigningTest):
         os.chmod(self.estate.path("token"), 0o664)
         self.assertEqual(self.approve(), (["admin", "admin2"], 0))
         self.assertEqual(stat.S_IMODE(os.stat(self.estate.path("token")).st_mode), 0o664)
-        self.refuses("enough signatures already")
+        self.refuses("already has enough signatures")
         self.session.must(CREATE)
-        self.refuses("was used or deleted")
+        self.refuses("was used, deleted")
 
     def test_approvers_sign_one_after_the_other(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.refuses("There is no user nobody", "--as", "admin", "--as", "nobody")
-        self.refuses("Nobody has registered the key bob.key", "--key", "bob.key")
-        self.refuses("admin has registered another key", "--as", "admin", "--key", self.kept("admin2"))
+        self.refuses("No user has registered the key bob.key", "--key", "bob.key")
+        self.refuses("admin has registered a different signing key", "--as", "admin", "--key", self.kept("admin2"))
         self.refuses("Invalid PEM file bob.pub", "--key", "bob.pub")
         self.assertEqual(self.approve("--key", self.kept("admin3")), (["admin3"], 1))
-        self.refuses("this user has signed already", "--as", "Admin3")
+        self.refuses("this user has already signed", "--as", "Admin3")
         self.assertEqual(self.approve("--as", "admin3", "--as", "admin2", "--as", "admin2"), (["admin2"], 0))
         self.assertEqual(self.signers(), ["admin3", "admin2"])
         self.session.must(CREATE)
@@ -92,36 +92,36 @@ class ApproveTest(SigningTest):
         self.estate.session(*["login --username admin2 --role admin --password wrong-one"] * 12)
         os.rename(self.kept("admin3"), self.estate.path("admin3.key"))
         self.refuses("admin2 is locked", "--as", "admin2")
-        self.refuses("a key that localhsm does not keep", "--as", "admin3")
+        self.refuses("a signing key that localhsm doesn't have", "--as", "admin3")
         self.assertEqual(self.approve(), (["admin"], 1))
-        self.refuses("has 1 of 2 signatures, and localhsm keeps no key")
+        self.refuses("has 1 of 2 signatures, and localhsm doesn't have the private key")
         self.assertEqual(self.approve("--key", "admin3.key"), (["admin3"], 0))
         self.session.must(CREATE)
 
     def test_a_token_ends_with_its_login_and_after_ten_minutes(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user", "logout")
-        self.refuses("ended with its login")
+        self.refuses("discarded at logout")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.lab_command("clock", "advance", "--by", "11m")
         self.refuses("has expired")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
         self.session.end()
-        self.refuses("ended with its login")
+        self.refuses("discarded at logout")
 
     def test_a_terminal_with_another_estate_is_told_so(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         token = self.estate.read("token")
         self.estate = self.lab.estate("hsm2m")
         self.estate.write("token", token)
-        self.refuses("use the same LOCALHSM_HOME")
+        self.refuses("using the same LOCALHSM_HOME")
 
     def test_a_bad_signature_or_file_is_not_built_on(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.shell("cp bob.key admin2.key; approve token admin2; openssl genrsa -out small.key 1024")
-        self.refuses("would refuse the signature of admin2")
-        self.refuses("not an RSA key of 2048 bits", "--key", "small.key")
+        self.refuses("would reject the signature of admin2")
+        self.refuses("not a 2048-bit RSA key", "--key", "small.key")
         self.estate.shell("jq '.signatures |= .[0]' token >edited && mv edited token")
-        self.refuses("not a list")
+        self.refuses("must be a JSON array")
         for text in ("", "[]", '{"version": "2.0"}', '{"version": "2.0", "tokens": []}'):
             self.estate.write("token", text)
             self.refuses("Invalid token file token")
@@ -142,7 +142,7 @@ class ApproveTest(SigningTest):
                    f"{GENERATE} key-usage --filter attr.label=k")
         self.assertEqual(self.approve("--key", "alice.key"), (["alice"], 2))
         self.session.must(f"{GENERATE} key-management --filter attr.label=k")
-        self.refuses("admin neither owns the key nor shares it", "--key", "admin.key")
+        self.refuses("admin doesn't own the key", "--key", "admin.key")
         self.refuses("carol has not registered", "--as", "carol")
         os.makedirs(os.path.dirname(self.kept("bob")))
         for name in ("admin", "alice", "bob"):
@@ -155,9 +155,9 @@ class ApproveTest(SigningTest):
     def test_registration(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} registration")
         self.assertEqual(self.approve(), (["admin"], 0))
-        self.refuses("signed already")
+        self.refuses("already signed")
         self.assertEqual(self.approve("--key", "bob.key"), (["admin"], 0))
-        self.refuses("signed already", "--key", "bob.key")
+        self.refuses("already signed", "--key", "bob.key")
         self.session.must("user change-quorum token-sign register --public-key bob.pub --signed-token token")
 
     def test_second_factors(self):
@@ -165,8 +165,8 @@ class ApproveTest(SigningTest):
         self.estate.shell(f"openssl pkey -in {self.kept('admin')} -pubout -out admin.pub")
         self.prompt(f"user change-mfa token-sign --username admin --role admin --change-password {PASSWORD} "
                     "--token token")
-        self.refuses("does not say which user")
-        self.refuses("Give --as once", "--as", "admin", "--as", "admin2")
+        self.refuses("doesn't identify its user")
+        self.refuses("Specify --as only once", "--as", "admin", "--as", "admin2")
         self.assertIn("not registered", self.estate.run("localhsm", "approve", "token", "--key", "bob.key").stderr)
         self.assertEqual(self.approve("--as", "admin"), (["admin"], 0))
         for line in ("\nadmin.pub", "logout"):
@@ -177,7 +177,7 @@ class ApproveTest(SigningTest):
             self.session.must(line)
         self.estate.up("other", "--admins", "1")
         self.prompt(f"{LOGIN_ADMIN} mfa-token-sign --token token")
-        self.refuses("does not say which cluster", "--as", "admin")
+        self.refuses("doesn't identify its cluster", "--as", "admin")
         self.refuses("There is no cluster cluster-aaaaaaaaaaa", "--cluster-id", "cluster-aaaaaaaaaaa")
         self.estate.lab_command("cloudhsmv2", "tag-resource", "--resource-id", self.estate.clusters["source"],
                                 "--tag-list", "Key=Name,Value=blue")

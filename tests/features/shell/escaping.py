@@ -166,7 +166,7 @@ class WordTest(TextLab):
                 self.show(*words, env={**env, **ADMIN})
         self.estate.lab_command("snapshot", "save", "saved")
         self.show("localhsm", "snapshot", "load", "saved", env={**env, "LOCALHSM_HOME": os.path.join(home, "other")},
-                  says="stays as it is")
+                  says="wasn't changed")
         config = os.path.join(home, "client", "etc", "cloudhsm-cli.cfg")
         with open(config, "a", encoding="utf-8") as file:
             file.write("x")

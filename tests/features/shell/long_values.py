@@ -59,7 +59,7 @@ class LongValueTest(lab.LabTest):
             self.estate.write("estate.json", json.dumps({"kms": {"keys": [{"aliases": ["alias/" + value]}]}}))
             self.assertSays(self.estate.run("localhsm", "apply", "estate.json"), f"' {LONGER} ")
             self.estate.write("estate.json", json.dumps({value: 1}))
-            self.assertSays(self.estate.run("localhsm", "apply", "estate.json"), ": there is no such member")
+            self.assertSays(self.estate.run("localhsm", "apply", "estate.json"), ": unknown field")
 
     def test_empty_values(self):
         for said, *words in (("no group '' on", "localhsm", "set", "access", "--group"),

@@ -59,7 +59,7 @@ class ScreenTest(LabTest):
         status = self.screen("status")
         self.assertRegex(status, r"(?s)SUBNET-ID.*is missing on.*! Critical: .*\nus-east-1 has [1-9] critical")
         self.assertIn("x" * 60, re.sub(r"\n +", "", status))
-        self.assertIn("\nHint: Not ready for use yet", status)
+        self.assertIn("\nHint: These clusters aren't ready to use yet", status)
         self.assertIn(self.estate.lab_command("status").data["inconsistent"]["items"][0]["command"] + "\n", status)
         for command, order in ("doctor", ["ok", "skipped", "warning", "broken"]), \
                 ("check", ["advice", "warning", "critical"]):

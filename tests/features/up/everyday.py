@@ -91,7 +91,7 @@ class EverydayTest(LabTest):
     def test_down_cleans_another_host(self):
         other = {"LOCALHSM_CLIENT": self.estate.path("other")}
         self.estate.lab_command("down", "--yes", env=other)
-        self.assertUsage(self.localhsm("down", "--cluster-id", self.first), "from this client host only")
+        self.assertUsage(self.localhsm("down", "--cluster-id", self.first), "only removes it from this host")
         self.estate.lab_command("down", "--cluster-id", self.first, "--yes")
         self.assertNotIn(self.first, self.files()["cloudhsm-cli.cfg"])
 

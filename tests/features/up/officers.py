@@ -97,7 +97,7 @@ class OfficersTest(LabTest):
         self.cluster["keys"].append({"key-type": "aes", "label": "more", "owner": "alice", "key-length-bytes": 32})
         self.cluster["users"][3]["mfa"] = True
         self.cluster["users"].append({"username": "dave", "role": "crypto-user", "password": PASSWORD})
-        self.assertIn("takes the approval of 2 admins. Use cloudhsm-cli", self.apply().data)
+        self.assertIn("requires approval from 2 admins. Make this change with cloudhsm-cli", self.apply().data)
         del self.cluster["users"][-1]
         self.assertEqual(self.changes(), {"bob": "changed", "more": "created"})
 
@@ -112,7 +112,7 @@ class OfficersTest(LabTest):
         self.assertEqual(self.changes(), {"alice": "untried"})
         self.cluster["keys"] = [{"key-type": "aes", "label": "more", "owner": "alice", "key-length-bytes": 32}]
         self.cluster["users"].append({"username": "dave", "role": "crypto-user", "password": PASSWORD})
-        self.assertIn("second factor", self.apply().data)
+        self.assertIn("has MFA enabled", self.apply().data)
         self.assertNotIn("dave", self.estate.cli("user", "list").stdout)
 
     def test_a_clone_has_the_keys_of_replicated_users(self):

@@ -141,8 +141,9 @@ START_TEST(a_difference_that_cannot_be_changed_is_refused)
 	ck_assert_int_eq(
 	    apply(CLUSTER(", \"hsms\": 3, \"users\": [" ALICE "], \"keys\": [" KEY("16") "]")),
 	    ERR_LAB);
-	ck_assert_str_eq(
-	    err.text, "clusters[0].keys[0].key-length-bytes: it is 32, which cannot be changed");
+	ck_assert_str_eq(err.text,
+	    "clusters[0].keys[0].key-length-bytes: the existing key's size is 32, "
+	    "which cannot be changed");
 	expect_totals(0, 0, 0);
 }
 END_TEST
