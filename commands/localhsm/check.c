@@ -21,7 +21,7 @@ static const struct option_choice thresholds[] = {
     [SEVERITY_ADVICE] = {"advice", "Fail for any finding"},
     [SEVERITY_WARNING] = {"warning", "Fail for warnings and critical findings"},
     [SEVERITY_CRITICAL] = {"critical",
-	"Fail only if something is already unusable or users are locked out"},
+	"Fail only if a resource is already unusable or users are locked out"},
     [SEVERITIES] = {"never", "Report the findings, but never fail"},
 };
 
@@ -29,7 +29,7 @@ static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_
 
 static const struct option_spec options[] = {
     INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Check the inventory of real clusters in this directory instead of the simulated clusters"),
+	"Check the inventory that is saved in this directory, instead of your simulated clusters"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
@@ -138,39 +138,38 @@ const struct command command_check = {
     .path = "check",
     .summary = "Check clusters for lockout risks and other problems",
     .description =
-	"Checks clusters for problems that can lock you out, lose keys, or break applications. By "
-	"default, it checks every cluster in the estate (your simulated AWS account). With "
-	"--inventory, it checks an inventory of real clusters that you saved with the collect "
-	"script. "
-	"The command doesn't log in or change anything. The rules are listed in "
-	"localhsm-check(1).\n\nEach finding has a severity: critical, warning, or advice. The exit "
-	"status is 1 if there is a critical finding, or if there are no clusters to check. Use "
-	"--fail-on to fail for less severe findings too. On a terminal, the most severe findings "
-	"are printed last, just above the summary. Text output shows only the first few affected "
-	"resources for each rule, and the other formats show all of them.\n\nA finding includes a "
-	"repair command only if the command is safe to run by itself or in any order with the "
-	"other repair commands. Otherwise, the finding explains what to fix first or why there is "
-	"no safe command. Run the check again after each round of repairs. An irreversible repair "
-	"is offered only after you have fixed the other problems with the same resource.\n\nRun "
-	"repair commands in a shell on this host, or on the host where you collected the "
-	"inventory. In JSON output, the 'run-as' field names the user to run the command as. "
-	"Export that user's credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN first. If a repair "
-	"requires 'cloudhsm-cli interactive', the 'session-command' field contains the line to "
-	"enter in the session. The 'approval' field names the quorum service that must approve the "
-	"repair.\n\nA damaged inventory is reported as a warning, and so is an inventory that is "
-	"more than 30 days old. Data that wasn't collected is reported as advice. In JSON output, "
-	"the 'not-checked' field lists the rules that were skipped because data is missing. The "
-	"'limits' field lists what an inventory can never show, such as passwords. These limits "
-	"don't cause the check to fail.\n\nEach line of an ignore file contains a rule name, a "
-	"resource, and your reason for accepting the finding. Lines that begin with # are "
-	"comments. To ignore findings only up to a certain severity, write the rule as "
-	"RULE:SEVERITY. The resource is the name shown in the finding, a key's reference or label, "
-	"or * to match all resources. Other wildcards aren't supported. Put the resource in quotes "
-	"if it contains spaces. To limit an entry to one cluster, write the resource as "
-	"CLUSTER-ID/RESOURCE. Ignored findings are still shown in the output, together with your "
-	"reasons. Entries that don't match any finding are reported, but they don't cause the "
-	"check to fail. Such an entry is marked as stale if its rule was checked completely, which "
-	"means that you can remove the entry.",
+	"Checks clusters for problems that can lock you out, cause you to lose keys, or break "
+	"applications. By default, it checks every cluster in the estate (your simulated AWS "
+	"account). With --inventory, it checks an inventory of real clusters that you saved with "
+	"the collect script. The command doesn't log in or change anything. The rules are listed "
+	"in localhsm-check(1).\n\nEach finding has a severity: critical, warning, or advice. The "
+	"exit status is 1 if there is a critical finding, or if there are no clusters to check. "
+	"Use --fail-on to fail for less severe findings too. On a terminal, the most severe "
+	"findings are printed last, just above the summary. Text output shows only the first few "
+	"affected resources for each rule, and the other formats show all of them.\n\nA finding "
+	"includes a repair command only if the command is safe to run both on its own and together "
+	"with the other repair commands, in any order. Otherwise, the finding explains what to fix "
+	"first or why there is no safe command. Run the check again after each round of repairs. "
+	"An irreversible repair command is shown only after you have fixed the other problems with "
+	"the same resource.\n\nRun repair commands in a shell on this host, or on the host where "
+	"you collected the inventory. In JSON output, the 'run-as' field names the user to run the "
+	"command as. Export that user's credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN first. If a "
+	"repair requires 'cloudhsm-cli interactive', the 'session-command' field contains the line "
+	"to enter in the session. The 'approval' field names the quorum service that must approve "
+	"the repair.\n\nA damaged inventory is reported as a warning, and so is an inventory that "
+	"is more than 30 days old. Data that wasn't collected is reported as advice. In JSON "
+	"output, the 'not-checked' field lists the rules that were skipped because data is "
+	"missing. The 'limits' field lists information that an inventory never contains, such as "
+	"passwords. These entries don't cause the check to fail.\n\nEach line of an ignore file "
+	"contains a rule name, a resource, and your reason for accepting the finding. Lines that "
+	"begin with # are comments. To ignore findings only up to a certain severity, write the "
+	"rule as RULE:SEVERITY. To specify the resource, use the name that is shown in the "
+	"finding, a key reference, or a key label. Use * to match all resources. Other wildcards "
+	"aren't supported. Put the resource in quotes if it contains spaces. To limit an entry to "
+	"one cluster, write the resource as CLUSTER-ID/RESOURCE. Ignored findings are still shown "
+	"in the output, together with your reasons. Entries that don't match any finding are "
+	"reported, but they don't cause the check to fail. If the entry's rule was fully checked, "
+	"the entry is marked as stale, and you can remove it.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -263,9 +263,10 @@ const struct command command_doctor = {
 	"bash or zsh. Read the command before you run it, and replace placeholders such as <FILE>. "
 	"Fix the first broken check and then run doctor again, because several checks can fail for "
 	"the same reason.\n\nThe command doesn't create an estate, write logs, log in, or print "
-	"secrets. Its only network connection is to the database of a shared estate. Like other "
-	"commands, it completes any simulated operations that are due, and upgrades a local estate "
-	"that an older version of localhsm created.",
+	"secrets. It doesn't use the network, except to connect to the database if the estate is "
+	"shared between hosts. Like other commands, it completes any pending simulated operations "
+	"that are due to finish. It also upgrades a local estate that was created by an older "
+	"version of localhsm.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -101,11 +101,11 @@ static const struct option_spec options[] = {
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
-	.default_text =
-	    "10m for a baseline run, and 10s plus ten times the baseline's duration for a trial",
+	.default_text = "10m for a baseline run; for a trial, 10s plus ten times the duration of "
+			"the baseline run",
 	.help = "Stop a run that takes longer than this, such as 90s or 10m. A number without a "
-		"unit means seconds. With the default limit, a run's longest sleep (up to a "
-		"minute) is not counted"},
+		"unit means seconds. If you use the default limit, the command's longest sleep, up "
+		"to one minute, doesn't count toward it"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -363,7 +363,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = make_start(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
-	/* Each run has a namespace of its own inside this one, but its warnings are not shown. */
+	/* Each run has a namespace of its own inside this one, and prints no warnings about it. */
 	if (rc == 0)
 		rc = network_guard(NETWORK_DENIED, app_warn, context, err);
 	app->host.ports.context = context;
@@ -401,11 +401,12 @@ static void write_details(struct bytes *text)
 	    "happens if that guess is wrong. The report lists problems from these trials "
 	    "separately.",
 
-	    "The drill repeats trials that pass with variations, and adds a suffix to the trial's "
-	    "name for each variation. A '+NAME' trial injects the same fault, but also assumes "
-	    "that the guess called NAME is wrong. An '+at-once' trial reruns the failed command "
-	    "immediately, while background operations are still in progress. A '+rerun' trial lets "
-	    "the command succeed once, and then makes a read request fail during a second run.",
+	    "If a trial passes, the drill repeats it under different conditions, and adds a suffix "
+	    "to the trial's name to identify each variation. A '+NAME' trial injects the same "
+	    "fault, but also assumes that the guess called NAME is wrong. An '+at-once' trial "
+	    "reruns the failed command immediately, while background operations are still in "
+	    "progress. A '+rerun' trial lets the command succeed once, and then injects a fault "
+	    "into a read request during a second run.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
 	    "hours so that background operations, such as key synchronization, can finish. The "
@@ -414,46 +415,46 @@ static void write_details(struct bytes *text)
 	    "minutes. New HSMs and clusters are ready immediately unless you run 'localhsm set lag "
 	    "realistic' before the drill.",
 
-	    "The drill reports an existing key as lost if the baseline run preserves the key, but "
-	    "the key is no longer in any cluster or in KMS after a trial. If the command exports "
-	    "keys and then deletes them, the drill also reports a loss when a trial exports fewer "
-	    "keys than the baseline run. If both baseline runs write to a file in the working "
-	    "directory, a trial fails when the command exits with status 0 but leaves that file "
-	    "missing or empty.",
+	    "The drill reports an existing key as lost if the key survives the baseline run, but "
+	    "after a trial is no longer in any cluster or in KMS. If the command exports keys and "
+	    "then deletes them, the drill also reports a loss when a trial exports fewer keys than "
+	    "the baseline run. If both baseline runs write to a file in the working directory, a "
+	    "trial fails when the command exits with status 0 and that file is missing or empty.",
 
 	    "The drill also checks that the command doesn't lose a password that it sets. A "
-	    "password counts as saved if it appears in one of the trial's files, or in the "
-	    "command's arguments, environment, or last lines of output. If the drill can't find an "
-	    "admin's password even after the baseline run, it assumes that the command stores the "
-	    "password elsewhere, and notes this in the report. In that case, the drill reports a "
-	    "lockout only if the command's last login attempt is rejected.",
+	    "password counts as saved if it appears in one of the trial's files, in the command's "
+	    "arguments or environment, or near the end of the command's output. If the drill can't "
+	    "find an admin's password even after the baseline run, it assumes that the command "
+	    "stores the password elsewhere, and notes this in the report. In that case, the drill "
+	    "reports a lockout only if the command's last login attempt is rejected.",
 
 	    "Each trial has a private copy of your estate, client configuration, working "
 	    "directory, home directory, and script directory. The script directory is the "
-	    "directory of a script that you name on the command line. Other locations, such as "
-	    "/etc, /var, and the directories of any scripts that your script calls, are shared by "
-	    "all trials, and changes to them are not undone. If the system allows mount "
-	    "namespaces, the private copies are mounted over the originals, so absolute paths work "
-	    "unchanged.",
+	    "directory that contains the script that you specify on the command line. Other "
+	    "locations, such as /etc, /var, and the directories of any scripts that your script "
+	    "calls, are shared by all trials, and changes to them are not undone. If the system "
+	    "allows mount namespaces, the private copies are mounted over the originals, so "
+	    "absolute paths work unchanged.",
 
 	    "Some systems, including Docker containers and Ubuntu 24.04, don't allow mount "
 	    "namespaces by default. On those systems, the command runs in a copy of the working "
 	    "directory, and the drill rewrites paths in its arguments and environment to point to "
-	    "the copies. From the home and script directories, the drill copies only a few hundred "
-	    "small files, starting at the top level. The command can read the remaining files, but "
-	    "must not change them. The drill uses Landlock, a Linux security feature, to block "
-	    "writes to your original files and connections to your own 'localhsm serve'. If "
-	    "Landlock is not available, the drill checks your files after each run, and stops if "
-	    "one has changed. Outside the working directory, this check is limited to about 20,000 "
-	    "files in each directory tree. Landlock can't block changes to file permissions, so "
-	    "the drill checks for those after each run too, in up to about 2,000 files per tree.",
+	    "the copies. The drill copies only a few hundred small files from the home and script "
+	    "directories, starting with the top-level files. The command can read the remaining "
+	    "files, but must not change them. The drill uses Landlock, a Linux security feature, "
+	    "to prevent the command from writing to your original files or connecting to your own "
+	    "'localhsm serve' process. If Landlock is not available, the drill checks your files "
+	    "after each run, and stops if one has changed. Outside the working directory, this "
+	    "check is limited to about 20,000 files in each directory tree. Landlock can't block "
+	    "changes to file permissions, so after each run the drill also checks the permissions "
+	    "of up to about 2,000 files in each directory tree.",
 
-	    "The drill doesn't inject faults into signing operations on an HSM, Luna appliances, "
-	    "or localhsm's own commands, such as 'localhsm up'. It doesn't compare the command's "
-	    "output, file contents, session keys, logs, tags, grants, resource policies, automatic "
-	    "backups, or CloudHSM Classic. New keys are compared by label, owner, and attributes, "
-	    "but not by key material or ID. The drill doesn't check whether the command saves an "
-	    "admin's MFA key.",
+	    "The drill doesn't inject faults into HSM signing operations, requests to Luna "
+	    "appliances, or localhsm's own commands, such as 'localhsm up'. It doesn't compare the "
+	    "command's output, file contents, session keys, logs, tags, grants, resource policies, "
+	    "automatic backups, or CloudHSM Classic resources. New keys are compared by label, "
+	    "owner, and attributes, but not by key material or ID. The drill doesn't check whether "
+	    "the command saves an admin's MFA key.",
 
 	    "The drill sets AWS_MAX_ATTEMPTS to 1, so that the AWS SDKs don't hide faults by "
 	    "retrying. On AWS, an SDK's automatic retry after a lost response can also create a "
@@ -485,7 +486,7 @@ const struct command command_drill = {
 	"key.\n\nBy default, the drill exits with status 1 if any result is 'silent' or 'lost'. A "
 	"'stuck' trial fails the drill only if it timed out or caused damage, such as a duplicate "
 	"key, a deleted user, or a lost password. The drill also exits with status 1 if a baseline "
-	"run fails, or if it was unable to inject faults into the command's requests.",
+	"run fails, or if the drill was unable to inject faults into the command's requests.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

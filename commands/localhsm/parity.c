@@ -123,7 +123,7 @@ static int prepare(struct command_context *context, struct scratch *scratch, str
 		rc = write_script(scratch, "probe", probe_sh, err);
 	if (rc == 0)
 		rc = write_script(scratch, "parity.sh", parity_sh, err);
-	return rc == 0 ? network_guard(NETWORK_UNUSED, app_warn, context, err) : rc;
+	return rc == 0 ? network_guard(NETWORK_QUIET, app_warn, context, err) : rc;
 }
 
 static int refuse_run(const struct scratch *scratch, int status, struct error *err)
@@ -263,12 +263,12 @@ const struct command command_parity = {
 	"- same: Both clusters produced equivalent output.\n"
 	"- wording: The step failed on both clusters, with different error messages.\n"
 	"- fields: The step succeeded on both clusters, with different output fields or values.\n"
-	"- too strict: The step failed in localhsm, but succeeded on the recorded cluster.\n"
-	"- lenient: The step succeeded in localhsm, but failed on the recorded cluster.\n"
+	"- too strict: The step failed in localhsm, but succeeded on the real cluster.\n"
+	"- lenient: The step succeeded in localhsm, but failed on the real cluster.\n"
 	"- not compared: The step couldn't be compared, for example because it timed out.\n\n"
-	"A guess is an assumption that localhsm makes where AWS's behavior is unknown. "
-	"For each guess that the steps test, "
-	"the report says whether the recording confirms it, refutes it, or leaves it open.\n\n"
+	"A guess is an assumption that localhsm makes where AWS's behavior is unknown. For each "
+	"guess that the steps test, the report says whether the recording confirms the guess, "
+	"refutes it, or is inconclusive.\n\n"
 	"If you run the probe against localhsm instead of a real cluster, the report is labeled as "
 	"a self-check. A self-check tells you nothing about how AWS behaves.\n\n"
 	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/guess.h"
+#include "base/trial.h"
 #include "cli/args.h"
 #include "cli/interrupt.h"
 #include "commands/localhsm/app.h"
@@ -222,6 +223,14 @@ static int export_credentials(const struct run *run, struct error *err)
 	    "CLOUDHSM_PIN", secret_text(args_secret_at(run->args, OPT_CRYPTO_USER, 0)), err);
 }
 
+/* A drill warns about the network once, so its trials don't repeat the warnings. */
+static enum network_policy choose_network(const struct run *run)
+{
+	if (args_has(run->args, OPT_NETWORK))
+		return NETWORK_KEPT;
+	return getenv(TRIAL_DIRECTORY) ? NETWORK_QUIET : NETWORK_OPTIONAL;
+}
+
 static int prepare(struct run *run, struct error *err)
 {
 	struct app *app = run->context->app;
@@ -258,9 +267,7 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = choose_guess(args_text(run->args, OPT_GUESS), err);
 	if (rc == 0)
-		rc = network_guard(
-		    args_has(run->args, OPT_NETWORK) ? NETWORK_KEPT : NETWORK_OPTIONAL, app_warn,
-		    run->context, err);
+		rc = network_guard(choose_network(run), app_warn, run->context, err);
 	if (rc == 0)
 		rc = run_hide_places(&run->scratch, is_temporary(run) ? &run->places : NULL, err);
 	return rc;

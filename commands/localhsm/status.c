@@ -34,7 +34,7 @@ static const struct option_spec options[] = {
 	.flags = OPTION_NOT_EMPTY,
 	.default_text = "the Region that the AWS CLI would use",
 	.help = "The Region to show"},
-    [OPT_ALL] = {.name = "all", .type = OPTION_FLAG, .help = "Show all entries of long lists"},
+    [OPT_ALL] = {.name = "all", .type = OPTION_FLAG, .help = "Show all entries in long lists"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
@@ -74,7 +74,8 @@ static int show(struct command_context *context, struct estate *estate,
 	} else {
 		status_screen(&output.text, view, &share, args_has(args, OPT_ALL));
 	}
-	leftover_report(context, context->app, estate, output.medium.columns > 0 ? &output.text : NULL);
+	leftover_report(
+	    context, context->app, estate, output.medium.columns > 0 ? &output.text : NULL);
 	output_end(&output, reply);
 	return 0;
 }
@@ -120,8 +121,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = show(context, estate, &view, args, reply, err);
 	if (rc == 0 && status_sum_up(&view.status, view.region).clusters == 0)
-		context_hint_after(context,
-		    "Run 'localhsm up' to create a cluster, or use --region to show the clusters in another Region");
+		context_hint_after(context, "Run 'localhsm up' to create a cluster, or use "
+					    "--region to show the clusters in another Region");
 	status_done(&view.status);
 	free(view.subnets);
 	return rc;
@@ -131,26 +132,25 @@ const struct command command_status = {
     .path = "status",
     .summary = "Show your simulated clusters and HSMs",
     .description =
-	"Shows one Region of the estate (your simulated AWS account). The output is text "
-	"on a terminal, and JSON otherwise. It lists the clusters, and the source of each "
-	"clone. For each HSM, it shows the number of users and keys and any injected "
-	"faults. It also lists backups, operations in progress, quorum tokens, KMS "
-	"resources, subnets, and Luna appliances. Other Regions are shown as a summary. The "
-	"output includes the simulated time and any settings that you have changed. For a "
-	"shared estate, it includes the estate's name and database address, but not the "
-	"database password.\n\n"
-	"A cluster's 'state' is the state that AWS would report. Its 'health' tells you "
-	"whether clients can actually use the cluster, and is one of ok, inconsistent, "
-	"impaired, locked-out, one-hsm, unreachable, no-hsm, or not-ready. Text output lists "
-	"the critical findings and warnings from 'localhsm check', and JSON output contains "
-	"only their counts. On a terminal, the findings are printed last, in color unless "
-	"NO_COLOR is set. If you redirect text output, the findings are printed with the "
-	"cluster that they belong to. A cluster's name is the value of its Name tag, which "
-	"'localhsm apply' and 'localhsm up --name' set.\n\n"
-	"If a user or key is not the same on all HSMs in a cluster, the output explains how "
-	"to repair it, and includes a command if one is safe. Unless you use --all, text "
-	"output shows only the first 3 entries of each list, and JSON output shows only the "
-	"first 100 inconsistent users and keys.\n\n"
+	"Shows one Region of the estate (your simulated AWS account). The output is text on a "
+	"terminal, and JSON otherwise. It lists the clusters, and shows which cluster each clone "
+	"was created from. For each HSM, it shows the number of users and keys and any injected "
+	"faults. It also lists backups, operations in progress, quorum tokens, KMS resources, "
+	"subnets, and Luna appliances. Other Regions are shown as a summary. The output includes "
+	"the simulated time and any settings that you have changed. For a shared estate, it "
+	"includes the estate's name and database address, but not the database password.\n\n"
+	"A cluster's 'state' is the state that AWS would report. Its 'health' tells you whether "
+	"clients can actually use the cluster, and is one of ok, inconsistent, impaired, "
+	"locked-out, one-hsm, unreachable, no-hsm, or not-ready. Text output lists the critical "
+	"findings and warnings from 'localhsm check', and JSON output contains only their counts. "
+	"On a terminal, the findings are printed last, in color unless NO_COLOR is set. If you "
+	"redirect text output, each finding is printed under its cluster instead. A cluster's name "
+	"is the value of its Name tag, which you can set with 'localhsm apply' or 'localhsm up "
+	"--name'.\n\n"
+	"If a user or key is not the same on all HSMs in a cluster, the output explains how to "
+	"repair it, and includes a repair command if a safe one exists. Unless you use --all, text "
+	"output shows only the first 3 entries of each list, and JSON output shows only the first "
+	"100 inconsistent users and keys.\n\n"
 	"With --output html, the command prints a self-contained web page with a diagram of "
 	"all Regions and a list of recent events. Unless you use --all, the page lists at "
 	"most 200 users, 200 keys, and 200 inconsistencies. Users are sorted by name, and "

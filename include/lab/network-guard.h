@@ -10,7 +10,7 @@ enum network_policy {
 	NETWORK_KEPT,     /* the user gave --network */
 	NETWORK_OPTIONAL, /* the user could have given it */
 	NETWORK_DENIED,
-	NETWORK_UNUSED, /* only our own programs run, so there is nothing to warn of */
+	NETWORK_QUIET, /* no warnings: only our own programs run, or the user was already warned */
 };
 
 typedef void network_warn_fn(void *context, const char *text);

@@ -109,7 +109,7 @@ class PageTest(lab.LabTest):
         self.browser.value("document.querySelector('#backups details').open = true")
         self.browser.press("Tab")
         self.browser.call("Input.insertText", text="BLUE")
-        self.browser.wait_for_text("#keys", "20 of them match")
+        self.browser.wait_for_text("#keys", "Your search matches 20 entries")
         self.browser.press("Tab")
         self.browser.press("Enter")
         self.browser.wait_for_text("#keys", "Page 2 of 2")

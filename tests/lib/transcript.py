@@ -75,7 +75,7 @@ KINDS = {
     "handle": r"0x[0-9a-f]+",
     "uuid": r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}",
     "protection": r"mount-namespace|redirection|[A-Z][A-Za-z ]+ your original files[a-z ,']*\.",
-    "isolation": r"If it succeeds there, [^\"]+",
+    "isolation": r"If the command succeeds outside the drill, [^\"]+",
     "pem": r"-----BEGIN [A-Z ]+-----[^\"]*-----END [A-Z ]+-----(?:\\n)?",
 }
 

@@ -234,7 +234,8 @@ void keys_not_checked(struct checker *checker, size_t count)
 	if (count > 0)
 		not_checked(checker, "keys",
 		    pool_format(&checker->scratch,
-			"The inventory is missing the owner or some attributes of %zu %s.",
+			"For %zu %s, the inventory doesn't show the owner or doesn't show all "
+			"attributes.",
 			COUNTED(count, "key")));
 }
 
@@ -264,17 +265,17 @@ static void note_scope(struct checker *checker)
 		not_checked(checker, cluster->cluster_id,
 		    cluster->is_from_lists
 			? "The inventory doesn't include this cluster's users, keys, or policies."
-			: "The cluster's users, keys, and policies can't be read in its current "
-			  "state.");
+			: "The users, keys, and policies can't be read while the cluster is in its "
+			  "current state.");
 	else if (inventory_is_partly_listed(cluster))
 		check_omit(checker->report, RULE_COUNT, cluster->cluster_id, false,
 		    "Some HSMs didn't respond when the inventory was collected, so their users and "
 		    "keys weren't checked.");
 	if (cluster->is_twin)
-		cannot_check(checker,
-		    "This cluster is a twin (a local replica with dummy keys), so it "
-		    "doesn't have all the properties of the real cluster. To check the "
-		    "real cluster, run 'localhsm check --inventory DIR' on its inventory.");
+		cannot_check(checker, "This cluster is a twin (a local replica with dummy keys), "
+				      "so it doesn't have all the properties of the real cluster. "
+				      "To check the real cluster, run 'localhsm check --inventory "
+				      "DIR', where DIR contains that cluster's inventory.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)

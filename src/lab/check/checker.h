@@ -8,7 +8,7 @@
 
 #define ATTRIBUTE(name) ATTRIBUTE_BIT(ATTR_##name)
 #define REPLACE_ANCHOR                                                                             \
-	"Register a newer trust anchor and issue new client certificates under it. Then "          \
+	"Register a newer trust anchor and use its CA to issue new client certificates. Then "     \
 	"deregister the old trust anchor."
 
 /* What all repairs of one cluster depend on. repair_prepare finds it. */

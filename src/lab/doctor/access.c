@@ -71,7 +71,7 @@ bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_resul
 
 	doctor_report(doctor, check, result, "Cannot %s %s: %s%s",
 	    obstacle->needs_write ? "write" : "read", obstacle->path, strerror(obstacle->number),
-	    is_foreign ? ". It is owned by another user" : "");
+	    is_foreign ? ". Another user owns it" : "");
 	if (!can_repair(obstacle))
 		return false;
 	(void)snprintf(user, sizeof(user), "%u", (unsigned)geteuid());

@@ -118,7 +118,7 @@ static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
 	else if (has_key)
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
 		    "Cluster %s rejects the client's mutual TLS certificate, because it has "
-		    "expired or wasn't issued under a registered trust anchor",
+		    "expired or doesn't chain to a registered trust anchor",
 		    id);
 	else
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
@@ -146,8 +146,7 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 		return;
 	if (!census.answers && census.is_configured_unreachable) {
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "The 'unreachable' fault is set on every HSM that the configuration lists for "
-		    "cluster %s",
+		    "The 'unreachable' fault was injected into every configured HSM of cluster %s",
 		    id);
 		repair_unreachable(doctor, &target->view);
 	} else if (!census.answers) {
@@ -242,9 +241,10 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 	}
 	if (watch->met[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]) {
 		doctor_report(doctor, check, result,
-		    "The CA file %s contains the certificate of cluster %s itself. It must contain "
-		    "the certificate of the CA that signed the cluster certificate, which is the "
-		    "trust anchor that you passed to initialize-cluster. %s",
+		    "The CA file %s contains the certificate of cluster %s, not a CA certificate. "
+		    "The file must instead contain the certificate of the CA that signed the "
+		    "cluster certificate. You passed that CA certificate to initialize-cluster as "
+		    "the trust anchor. %s",
 		    ca_file, target->view.cluster_id, effect);
 		repair_entry(doctor, entry, target, NULL);
 	}

@@ -62,7 +62,7 @@ static void check_clusters(struct doctor *doctor, struct doctor_entry entry)
 	if (!doctor->estate) {
 		doctor_report(doctor, entry.component->name, DOCTOR_SKIPPED,
 		    "%s is valid, but the connection wasn't tested because there is no usable "
-		    "estate",
+		    "estate (simulated AWS account)",
 		    config_path(entry.config));
 		return;
 	}
@@ -93,7 +93,8 @@ static void report_unconfigured(
 
 	if (is_cli && !doctor->estate) {
 		doctor_report(doctor, cli.name, DOCTOR_SKIPPED,
-		    "The connection wasn't tested because there is no usable estate");
+		    "The connection wasn't tested because there is no usable estate (simulated AWS "
+		    "account)");
 		return;
 	}
 	doctor_report(doctor, entry->component->name,
@@ -169,8 +170,8 @@ static void check_borrower(struct doctor *doctor, const struct component *librar
 
 	if (!cli_works) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
-		    "This library would use the cloudhsm-cli configuration, which didn't pass its "
-		    "check");
+		    "This library wasn't checked, because it uses the cloudhsm-cli configuration, "
+		    "which has a problem");
 	} else if (rc != 0) {
 		doctor_report(doctor, library->name, DOCTOR_WARNING,
 		    "This library has no configuration file of its own, and strict mode doesn't "
@@ -206,8 +207,8 @@ void doctor_check_components(struct doctor *doctor)
 		skip_all(doctor, true, "The client configuration directory can't be determined");
 	} else if (doctor->host->is_aws_client) {
 		skip_all(doctor, true,
-		    "The configuration directory belongs to AWS's Client SDK, so it wasn't "
-		    "checked");
+		    "The configuration directory wasn't checked, because it belongs to AWS's "
+		    "Client SDK");
 	} else if (file) {
 		const bool cli_reads_it = leniency_allows(LENIENCY_CONFIG_VARIABLE);
 

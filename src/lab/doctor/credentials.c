@@ -52,7 +52,8 @@ static void check_login(struct doctor *doctor, const struct preset *preset)
 	    [IS_LOCKED] = "This user is locked and can't log in",
 	    [HAS_MFA] = "This user has MFA enabled, so credentials in environment variables aren't "
 			"enough to log in",
-	    [HAS_OTHER_ROLE] = "The login would fail, because this user has a different role"};
+	    [HAS_OTHER_ROLE] =
+		"A login would fail, because this user doesn't have the required role"};
 	const size_t characters = utf8_count(preset->password, strlen(preset->password));
 	enum outlook best = doctor->n_clusters > 0 ? IS_UNKNOWN : NOT_ASKED;
 	const struct user_view *user = NULL, *found = NULL;
@@ -149,6 +150,6 @@ void doctor_check_credentials(struct doctor *doctor)
 	}
 	if (doctor->n_findings == before)
 		doctor_report(doctor, CHECK, DOCTOR_OK,
-		    "The credential variables are unset or match a user (passwords weren't "
-		    "tested)");
+		    "The credential environment variables are either unset or name an existing "
+		    "user (passwords weren't tested)");
 }

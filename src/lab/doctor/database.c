@@ -15,8 +15,8 @@ static void check_variables(struct doctor *doctor, const struct share_view *view
 	if (view->followed[0] != '\0') {
 		doctor_report(doctor, "database-address", DOCTOR_WARNING,
 		    "The database connection depends on %s, so an application with a different "
-		    "environment might connect to a different database. Join the estate again with "
-		    "a URL that includes the host name",
+		    "environment might connect to a different database. Run 'localhsm join' again "
+		    "with a database URL that includes the host name",
 		    view->followed);
 		doctor_localhsm(doctor, "join");
 		doctor_append(doctor, " <INVITATION> --database <URL>");
@@ -43,9 +43,9 @@ void doctor_check_database(struct doctor *doctor, const struct share_view *view)
 	}
 	if (has_other_owner) {
 		doctor_report(doctor, "database-tables", DOCTOR_WARNING,
-		    "Some tables are owned by an individual database role instead of the role that "
-		    "owns the schema, so other members of that role can't use them. Run the repair "
-		    "command as the role that owns these tables");
+		    "Some tables don't belong to the database role that owns the schema, so other "
+		    "members of that role can't use them. Run the repair command as the role that "
+		    "owns these tables");
 		doctor_localhsm(doctor, "upgrade");
 	}
 }

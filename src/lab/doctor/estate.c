@@ -56,7 +56,7 @@ static bool check_rights(struct doctor *doctor, bool is_shared)
 			doctor_append(doctor, "export LOCALHSM_HOME=\"$PWD/estate\"");
 		return false;
 	}
-	doctor_report(doctor, "rights", DOCTOR_OK, "You have permission to use %s", home);
+	doctor_report(doctor, "rights", DOCTOR_OK, "You have permission to access %s", home);
 	return true;
 }
 
@@ -124,10 +124,10 @@ static void report_lost(
 	const bool needs_snapshot = is_shared && error->code != ERR_ESTATE_KEY;
 
 	doctor_report(doctor, check, DOCTOR_BROKEN, "%s%s", error_fact(error).text,
-	    is_shared
-		? ""
-		: ". If you have a copy or a snapshot of the estate, restore it. Otherwise, run "
-		  "the repair command, which moves the old files aside and creates a new estate");
+	    is_shared ? ""
+		      : ". If you have a copy or a snapshot of the estate (your simulated AWS "
+			"account), restore it. Otherwise, run the repair command, which moves the "
+			"old files aside and creates a new estate");
 	if (needs_snapshot) {
 		doctor_localhsm(doctor, "snapshot", "load", "--replace");
 		doctor_append(doctor, " <FILE>");
@@ -198,9 +198,9 @@ static bool report_removed_files(struct doctor *doctor)
 	if (process == 0)
 		return false;
 	doctor_report(doctor, "estate", DOCTOR_WARNING,
-	    "estate.db-shm or estate.db-wal was deleted while process %ld had it open. Restart "
-	    "that process, because earlier versions of localhsm can corrupt the estate if they "
-	    "keep running",
+	    "The database file estate.db-shm or estate.db-wal was deleted while process %ld had it "
+	    "open. Restart that process. If it uses an earlier version of localhsm and keeps "
+	    "running, it can corrupt the database",
 	    process);
 	bytes_append_format(doctor_command(doctor), "kill %ld", process);
 	return true;
@@ -250,7 +250,8 @@ void doctor_check_estate(struct doctor *doctor)
 		open_estate(doctor, &view, &error);
 	else
 		doctor_report(doctor, "estate", DOCTOR_SKIPPED,
-		    "The estate wasn't opened because you don't have permission to use its files");
+		    "The estate (your simulated AWS account) wasn't opened, because you don't have "
+		    "permission to access its files");
 	if (view.is_shared)
 		doctor_check_database(doctor, &view);
 }

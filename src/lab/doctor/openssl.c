@@ -111,8 +111,9 @@ static void check_module(void *context, const struct openssl_module *module)
 
 	if (module->is_ignored && is_ours) {
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_BROKEN,
-		    "%s lists the cloudhsm provider in [provider_sect], but OpenSSL ignores that "
-		    "section because the line 'providers = provider_sect' is missing",
+		    "The configuration file %s lists the cloudhsm provider in [provider_sect], but "
+		    "OpenSSL ignores that section because the line 'providers = provider_sect' is "
+		    "missing",
 		    reading->path);
 		doctor_step(doctor, "printf", "%s\\n", "", "[default]",
 		    "openssl_conf = openssl_init", "[openssl_init]", "providers = provider_sect");
@@ -170,21 +171,27 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 	char installed[PATH_MAX];
 
 	if (has_module(dir, OUR_MODULE)) {
-		doctor_report(
-		    doctor, PATH_CHECK, DOCTOR_OK, "OpenSSL finds the %s in %s", kind->noun, dir);
+		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
+		    "OpenSSL can find the CloudHSM %s in %s", kind->noun, dir);
 	} else if (doctor_variable(doctor, kind->variable) &&
 		   !(reading->gives_file[id] && file_exists(dir))) {
-		doctor_report(doctor, PATH_CHECK, file_exists(dir) ? DOCTOR_WARNING : DOCTOR_BROKEN,
-		    "%s is set to %s, which %s", kind->variable, dir,
-		    file_exists(dir) ? "doesn't contain cloudhsm.so" : "does not exist");
+		if (file_exists(dir))
+			doctor_report(doctor, PATH_CHECK, DOCTOR_WARNING,
+			    "%s is set to the directory %s, which doesn't contain cloudhsm.so",
+			    kind->variable, dir);
+		else
+			doctor_report(doctor, PATH_CHECK, DOCTOR_BROKEN,
+			    "%s is set to the directory %s, which does not exist", kind->variable,
+			    dir);
 		doctor_step(doctor, "unset", kind->variable);
 	} else if (reading->gives_file[id]) {
-		doctor_report(doctor, PATH_CHECK, DOCTOR_OK, "%s specifies the path to the %s",
+		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
+		    "The configuration file %s specifies the path to the CloudHSM %s",
 		    reading->path, kind->noun);
 	} else if (find_installed(doctor, id, installed)) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
-		    "To use the %s, add '%s = %s/cloudhsm.so' to its section of your OpenSSL "
-		    "configuration file",
+		    "To use the CloudHSM %s, add '%s = %s/cloudhsm.so' to its section of your "
+		    "OpenSSL configuration file",
 		    kind->noun, kind->setting, installed);
 	} else {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_SKIPPED,
@@ -201,7 +208,7 @@ void doctor_check_openssl(struct doctor *doctor)
 		doctor->pool.failed = true;
 	else if (path[0] == '\0')
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_SKIPPED,
-		    "OpenSSL reads no configuration file because OPENSSL_CONF is empty");
+		    "OpenSSL doesn't read a configuration file, because OPENSSL_CONF is empty");
 	else
 		check_config(&reading);
 	check_directory(&reading, OPENSSL_KIND_PROVIDER);

@@ -94,8 +94,8 @@ static const char *explain_repair(
 		return pool_format(
 		    &doctor->pool, " After you log in, enter this command: %s", finding->command);
 	return finding->is_final && !has_command(entry, finding)
-		   ? " Loading a snapshot replaces the whole estate, so you lose all changes made "
-		     "since the snapshot."
+		   ? " Loading a snapshot replaces your entire simulated AWS account, so you lose "
+		     "all changes made since the snapshot."
 		   : "";
 }
 
@@ -163,7 +163,7 @@ void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry
 	known->is_reported = true;
 	if (!report(doctor, entry, target, found, "faults"))
 		doctor_report(
-		    doctor, "faults", DOCTOR_OK, "No faults are set on the HSMs in %s", id);
+		    doctor, "faults", DOCTOR_OK, "The HSMs in %s have no injected faults", id);
 	if (!report(doctor, entry, target, found, "users"))
 		doctor_report(doctor, "users",
 		    found->clusters->users > 0 ? DOCTOR_OK : DOCTOR_SKIPPED,

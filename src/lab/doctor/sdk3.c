@@ -69,11 +69,12 @@ static bool check_server(
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
 		    "%s: The CA certificate in %s can't be used to verify the HSM at %s", path,
 		    ca_file, address);
+	else if (rc == ERR_HSM_DISCONNECTED && target.estate)
+		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
+		    "%s: There is no response from the HSM at %s", path, address);
 	else if (rc == ERR_HSM_DISCONNECTED)
-		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s: %s %s", path,
-		    target.estate ? "There is no response from the HSM at"
-				  : "No HSM has the address",
-		    address);
+		doctor_report(
+		    doctor, CHECK, DOCTOR_BROKEN, "%s: No HSM has the address %s", path, address);
 	else
 		doctor_report(doctor, CHECK, result_of(doctor, rc), "%s: %s", path, error.text);
 	if (rc != ERR_HSM_DISCONNECTED || !target.estate ||
@@ -118,10 +119,10 @@ void doctor_check_sdk3(struct doctor *doctor)
 
 	if (!doctor->estate || doctor->host->is_aws_client) {
 		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "%s",
-		    doctor->estate
-			? "The configuration directory belongs to AWS's Client SDK, so it wasn't "
-			  "checked"
-			: "The connection wasn't tested because there is no usable estate");
+		    doctor->estate ? "The configuration directory wasn't checked, because it "
+				     "belongs to AWS's Client SDK"
+				   : "The connection wasn't tested because there is no usable "
+				     "estate (simulated AWS account)");
 		return;
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {

@@ -172,8 +172,8 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 		if (is_elsewhere && !is_read)
 			rc = error_raise(err, ERR_RUN,
 			    "The drill can't inject faults or compare results, because the command "
-			    "created its own estate (simulated AWS account). Make the command use "
-			    "the estate that LOCALHSM_HOME points to");
+			    "created its own estate (simulated AWS account). Change the command to "
+			    "use the estate that LOCALHSM_HOME points to");
 		else if (!is_elsewhere && (is_read || is_made_change(columns)))
 			add_change(drill, &record, columns, ordinal);
 	}

@@ -75,10 +75,10 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 		error_append(
 		    err, " Its last message was \"%s\".", obstacles_quote(setup->pool, message));
 	if (is_strict_only)
-		error_append(
-		    err, " The command succeeds when strict mode is off, so it relies on behavior "
-			 "that AWS rejects or might reject. To reproduce the failure, run "
-			 "'localhsm set strict on', and then run the command");
+		error_append(err,
+		    " The command succeeds when strict mode is off, so it relies on behavior "
+		    "that AWS rejects or might reject. To reproduce the failure, run "
+		    "'localhsm set strict on', and then run the command");
 	else if (!has_started)
 		error_append(err,
 		    " This status usually means that a program was not found or is not executable");
@@ -105,9 +105,9 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 	if (setup->n_clean_runs > 1)
 		return error_raisef(err, ERR_RUN,
 		    "The command succeeded in the first baseline run, but failed with exit status "
-		    "%d in the second, although neither had a fault. It may depend on a file that "
-		    "all runs share, such as one in /var. Keep the command's state in the working "
-		    "directory",
+		    "%d in the second, although no fault was injected into either run. The command "
+		    "may depend on a file that all runs share, such as one in /var. Keep the "
+		    "command's state in the working directory",
 		    run->status);
 	return explain_status(setup, run, err);
 }
@@ -221,8 +221,8 @@ static int check_ends_alike(
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
 	    "Two runs without faults produced different results (%zu %s), so the drill has no "
-	    "baseline to compare trials with. Make the command create the same resources in every "
-	    "run. Only their labels and names can vary",
+	    "baseline to compare trials with. Change the command so that it creates the same "
+	    "resources in every run. Only their labels and names may vary",
 	    COUNTED(differences.count, "difference"));
 }
 

@@ -108,8 +108,7 @@ static int fetch(struct input *input, struct error *err)
 	if (input->size > (off_t)INPUT_MEGABYTES * 1000000)
 		return error_raisef(err, ERR_RUN,
 		    "The command read more than %d MB from standard input, which is more than the "
-		    "drill can replay for each run. "
-		    "Make the command read from a file instead",
+		    "drill can replay for each run. Change the command to read from a file instead",
 		    INPUT_MEGABYTES);
 	if (pwrite(input->copy, piece, (size_t)len, input->size) != len)
 		return refuse(err);

@@ -62,8 +62,8 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
 		if (path_within(isolation->landlock.guarded[i], path))
 			return pool_format(setup->pool,
-			    "The drill blocked a write to your real file %s, because this system "
-			    "doesn't allow mount namespaces, which the drill needs to substitute a "
+			    "The drill blocked a write to your real file %s. This system doesn't "
+			    "allow mount namespaces, so the drill can't redirect the write to a "
 			    "private copy. Keep the file in the working directory, and use a "
 			    "relative path.",
 			    shown);
@@ -75,11 +75,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 			return directory_is_public(parent)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
-					 "The drill blocked a write to %s. To protect %s without a "
-					 "mount namespace, the drill also has to prevent the "
-					 "command from creating files in the parent directories. "
-					 "Create the file in $TMPDIR or in the working directory "
-					 "instead.",
+					 "The drill blocked a write to %s. Without a mount "
+					 "namespace, the drill can protect %s only by also "
+					 "blocking new files in the directories above it. Create "
+					 "the file in $TMPDIR or in the working directory instead.",
 					 shown,
 					 obstacles_quote(
 					     setup->pool, isolation->landlock.guarded[i]));
@@ -135,9 +134,9 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 		if (at && at > line && strchr(": =", at[-1]) &&
 		    !isdigit((unsigned char)at[strlen(port)]))
 			return pool_format(setup->pool,
-			    "The drill blocked a connection to port %s, because 'localhsm serve' "
-			    "may be using that port to serve your own estate. Make the command use "
-			    "the address in AWS_ENDPOINT_URL instead.",
+			    "The drill blocked a connection to port %s, because your own 'localhsm "
+			    "serve' process may be listening on that port. Change the command to "
+			    "use the address in AWS_ENDPOINT_URL instead.",
 			    port);
 	}
 	return NULL;
@@ -153,10 +152,10 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 	if (reports_cross_device(line))
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
-		    "private copies over %s and your home directory, and renames and hard links "
-		    "don't work between mounts. These mounts can also prevent the command from "
-		    "renaming a directory that is outside the working directory. Use 'mv', or "
-		    "create the file in its destination directory.",
+		    "private copies over %s and over your home directory. Files can't be renamed "
+		    "or hard-linked from one mount to another. These mounts can also prevent the "
+		    "command from renaming a directory that is outside the working directory. Use "
+		    "'mv', or create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))
@@ -173,8 +172,8 @@ static const char *explain_cross_device_copy(const struct setup *setup, const ch
 {
 	return pool_format(setup->pool,
 	    "A rename or hard link failed with the message \"%s\". This system doesn't allow mount "
-	    "namespaces, so the command runs in a copy of the working directory, and can't rename "
-	    "or link files from other locations into that copy. Use 'cp', or create the file in "
+	    "namespaces, so the command runs in a copy of the working directory. Files from other "
+	    "locations can't be renamed or linked into that copy. Use 'cp', or create the file in "
 	    "$TMPDIR.",
 	    obstacles_quote(setup->pool, line));
 }
@@ -185,9 +184,10 @@ static const char *explain_landlock_error(
 	const char *explanation = NULL;
 
 	if (strstr(line, "no new privileges"))
-		return "The command can't use sudo, because the drill protects your files with "
-		       "Landlock, which prevents processes from gaining privileges. Remove sudo "
-		       "from the command, and run the drill itself as the required user.";
+		return "The command can't use sudo. The drill protects your files with Landlock, a "
+		       "Linux security feature that also prevents processes from gaining "
+		       "privileges. Remove sudo from the command, and run the drill itself as the "
+		       "required user.";
 	if (setup->isolation->landlock.protects_ports)
 		explanation = explain_connection(setup, line);
 	if (!explanation &&
@@ -250,12 +250,13 @@ struct obstacles obstacles_find(const struct setup *setup, size_t number)
 const char *obstacles_suggest(const struct setup *setup)
 {
 	return setup->isolation->has_mounts
-		   ? "If it succeeds there, check whether it uses a Unix socket or a named pipe in "
-		     "or near the working directory or your home directory. Sockets and pipes that "
-		     "other programs created don't work in the drill's private copies of those "
+		   ? "If the command succeeds outside the drill, check whether it uses a Unix "
+		     "socket or a named pipe in a directory that the drill copies, such as the "
+		     "working directory or your home directory. Sockets and pipes that other "
+		     "programs created don't work in the drill's private copies of those "
 		     "directories"
-		   : "If it succeeds there, check whether it uses absolute paths to files in the "
-		     "working directory or your home directory. This system doesn't allow mount "
-		     "namespaces, so the drill runs the command in copies of those directories, at "
-		     "a different location";
+		   : "If the command succeeds outside the drill, check whether it uses absolute "
+		     "paths to files in the working directory or your home directory. This system "
+		     "doesn't allow mount namespaces, so the drill runs the command in copies of "
+		     "those directories, at a different location";
 }

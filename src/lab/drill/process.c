@@ -230,9 +230,10 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 	/* A run that fails shows the refusal in its output. */
 	if (sigtimedwait(&refusal, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,
-		    "The command tried to use an estate or client configuration other than the "
-		    "trial's private copy, and continued after the drill blocked it. The drill "
-		    "stopped because its results would be misleading. Don't override LOCALHSM_HOME "
-		    "or LOCALHSM_CLIENT in the command");
+		    "The command tried to use an estate (simulated AWS account) or a client "
+		    "configuration other than the trial's private copy. The drill blocked the "
+		    "attempt, but the command continued. The drill stopped because its results "
+		    "would be misleading. Don't override LOCALHSM_HOME or LOCALHSM_CLIENT in the "
+		    "command");
 	return rc;
 }

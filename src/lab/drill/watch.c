@@ -220,10 +220,10 @@ static int report_changes(struct changes *changes, struct error *err)
 		    COUNTED(changes->count - CHANGES_SHOWN, "change"));
 	if (changes->has_estate)
 		return error_raisef(err, ERR_RUN,
-		    "The drill stopped because your own estate was changed while the command was "
-		    "running (%s). The changes have not been undone. If the command connects to "
-		    "your own 'localhsm serve' process, make it use the address in "
-		    "AWS_ENDPOINT_URL instead",
+		    "The drill stopped because your own estate (simulated AWS account) was changed "
+		    "while the command was running (%s). The changes have not been undone. If the "
+		    "command connects to your own 'localhsm serve' process, change it to use the "
+		    "address in AWS_ENDPOINT_URL instead",
 		    bytes_text(&changes->text));
 	return error_raisef(err, ERR_RUN,
 	    "The drill stopped because your real files changed while the command was running (%s). "

@@ -149,7 +149,7 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	page_quote(page, json_text(guess, "name"));
 	page_say(page, ": ");
 	if (has(guess, "kind", "text")) {
-		page_say(page, "localhsm guesses the wording of this error message: ");
+		page_say(page, "localhsm only guesses the wording of this error message: ");
 		page_quote(page, json_text(guess, "text"));
 	} else {
 		page_say_visible(page, json_text(guess, "text"));
@@ -163,7 +163,7 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	for (const struct json *name = first(guess, "steps"); name; name = json_next(name))
 		put_evidence(page, find(steps, "step", json_string(name)));
 	if (json_member(guess, "line")) {
-		page_say(page, "To correct localhsm, replace this error's row in "
+		page_say(page, "To correct localhsm's source code, replace this error's row in "
 			       "include/base/errors.def with the following: ");
 		page_quote(page, json_text(guess, "line"));
 		page_end_block(page, PAGE_DETAIL);
@@ -252,7 +252,7 @@ static void put_facts(struct page *page, const struct json *report)
 	page_say(page, "%zu of %zu compared", number(report, "compared"), n_steps);
 	page_fact(page, "Steps");
 	if (json_bool(json_member(report, "self-check")))
-		page_say(page, "%zu exercised, but a self-check can't confirm any of them",
+		page_say(page, "%zu tested, but none can be confirmed without a real cluster",
 		    json_count(json_member(report, "guesses")));
 	else
 		page_say(page, "%zu confirmed, %zu refuted, %zu still open",
@@ -270,11 +270,9 @@ void parity_write_page(struct bytes *out, const struct json *report, struct page
 		page_put(&page, PAGE_PARAGRAPH, "%s.", json_string(note));
 	put_facts(&page, report);
 	page_put(&page, PAGE_PARAGRAPH,
-	    "Each step is a cloudhsm-cli command that the probe script ran on the recorded "
-	    "cluster, "
+	    "Each step is a cloudhsm-cli command that the probe script ran on the real cluster, "
 	    "and again on a temporary localhsm cluster. A step has the same outcome if it "
-	    "succeeded "
-	    "on both clusters or failed on both.");
+	    "succeeded on both clusters or failed on both.");
 	for (enum verdict verdict = LENIENT; verdict < SAME; verdict++)
 		put_steps(&page, first(report, "steps"), &parity_verdicts[verdict]);
 	put_findings(&page, first(report, "findings"));

@@ -156,11 +156,12 @@ static void write_notes(struct json_writer *out, const struct recording *there)
 /* What many steps have in common: the exit status of each kind of answer, and extra output. */
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {
-    [KIND_SUCCESS] = "Successful commands had a different exit status on the recorded cluster",
-    [KIND_REFUSAL] = "Rejected commands had a different exit status on the recorded cluster",
-    [KIND_USAGE] = "Usage errors had a different exit status on the recorded cluster",
-    [KIND_START] = "Startup errors had a different exit status on the recorded cluster",
-    [KIND_SILENT] = "Silent failures had a different exit status on the recorded cluster",
+    [KIND_SUCCESS] = "Successful commands had a different exit status on the real cluster",
+    [KIND_REFUSAL] = "Rejected commands had a different exit status on the real cluster",
+    [KIND_USAGE] = "Usage errors had a different exit status on the real cluster",
+    [KIND_START] = "Startup errors had a different exit status on the real cluster",
+    [KIND_SILENT] =
+	"Commands that failed without a message had a different exit status on the real cluster",
     [EXTRA_OUTPUT] =
 	"The recorded output contains prompts or log lines that localhsm doesn't print",
 };
@@ -267,7 +268,8 @@ int parity_compare(const struct recording *here, const struct journal_report *jo
 		return error_raise(err, ERR_MEMORY);
 	if (!list_steps(&comparison, here, journal, there))
 		rc = error_raise(err, ERR_INTERNAL,
-		    "localhsm's command history doesn't match the commands that the probe ran");
+		    "The commands that localhsm logged don't match the commands that the probe "
+		    "script ran");
 	else if ((*report = make_report(&comparison, there)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)

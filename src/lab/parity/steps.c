@@ -6,21 +6,21 @@
 const struct verdict_words parity_verdicts[VERDICTS] = {
     [NOT_COMPARED] = {"not compared", "Steps that weren't compared"},
     [LENIENT] = {"lenient", "Steps that succeeded only in localhsm",
-	"localhsm is too lenient: these commands failed on the recorded cluster. A script that "
-	"uses them can pass its tests in localhsm and then fail on a real cluster.",
-	"This step succeeded in localhsm, but failed on the recorded cluster"},
+	"localhsm is too lenient: these commands failed on the real cluster. A script that uses "
+	"them can pass its tests in localhsm and then fail on a real cluster.",
+	"This step succeeded in localhsm, but failed on the real cluster"},
     [TOO_STRICT] = {"too strict", "Steps that failed only in localhsm",
-	"localhsm is too strict: these commands succeeded on the recorded cluster. A script that "
-	"works on a real cluster can fail in localhsm.",
-	"This step failed in localhsm, but succeeded on the recorded cluster"},
+	"localhsm is too strict: these commands succeeded on the real cluster. A script that works "
+	"on a real cluster can fail in localhsm.",
+	"This step failed in localhsm, but succeeded on the real cluster"},
     [FIELDS] = {"fields", "Steps with different output fields",
 	"These commands succeeded on both clusters, but their output has different fields or "
 	"values. This matters if your scripts read those fields.",
-	"This step returned different fields or values on the recorded cluster"},
+	"This step returned different fields or values on the real cluster"},
     [WORDING] = {"wording", "Steps with different error messages",
 	"These commands failed on both clusters, but with different error messages. This matters "
 	"if your scripts parse error messages.",
-	"This step failed with a different error message on the recorded cluster"},
+	"This step failed with a different error message on the real cluster"},
     [SAME] = {"same"},
 };
 
@@ -29,15 +29,14 @@ const struct skip_words parity_skip_reasons[SKIP_REASONS] = {
     [SKIP_UNKNOWN] = {"unknown to this version",
 	"These steps are in the recording, but this version of the probe doesn't have them"},
     [SKIP_CHANGED] = {"changed since the recording",
-	"These steps run a different command now than when the recording was created"},
+	"The commands for these steps have changed since the recording was created"},
     [SKIP_TIMED_OUT] = {"timed out", "These steps timed out on at least one cluster"},
     [SKIP_DIVERGED] = {"needs a step with another outcome",
 	"These steps depend on an earlier step that succeeded on only one of the clusters"},
     [SKIP_BLOCKED] = {"blocked",
-	"The probe skipped these steps on one cluster, because a step that they depend on failed"},
+	"The probe skipped these steps on one cluster, because a prerequisite step failed"},
     [SKIP_BLOCKED_BOTH] = {"blocked on both sides",
-	"The probe skipped these steps on both clusters, because a step that they depend on "
-	"failed"},
+	"The probe skipped these steps on both clusters, because a prerequisite step failed"},
 };
 
 /* The name is the first len bytes. */

@@ -163,7 +163,7 @@ int network_guard(
 		    "Cannot make a network namespace: %s. Try again%s", strerror(failure),
 		    policy == NETWORK_OPTIONAL ? ", or give --network" : "");
 	}
-	if (policy == NETWORK_UNUSED)
+	if (policy == NETWORK_QUIET)
 		return 0;
 	if (refusal != 0) {
 		(void)snprintf(warning, sizeof(warning),

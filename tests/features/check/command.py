@@ -177,7 +177,7 @@ class CommandTest(lab.LabTest):
     def test_a_bad_entry_is_refused_with_its_line(self):
         for entry, words in ((b"one-admn * why", "Did you mean 'one-admin'"), (b"xyzzy * why", "man localhsm-check"),
                              (b"one-admin:bad * why", "no severity 'bad'"),
-                             (b"one-admin", "resource is missing"), (b"one-admin * ", "reason is missing"),
+                             (b"one-admin", "has no resource"), (b"one-admin * ", "has no reason"),
                              (b"one-admin 'a b why", "closing quote"), (b"one-admin \xe4 why", "not valid UTF-8")):
             with self.subTest(entry=entry):
                 self.assertRefused(self.check(ignore=b"# first\r\n\r\n" + entry), re.compile(", line 3: .*" + words))

@@ -213,7 +213,7 @@ class Rules(Case):
         with Away(self.estate, *others):
             lock(self.estate, "dave")
         self.localhsm(f"fault set --hsm-id {hsm} --kind unreachable")
-        self.finds("hsm-fault", "warning", hsm, says=f"dave is locked on {hsm}")
+        self.finds("hsm-fault", "warning", hsm, says=f"dave is locked on an unreachable HSM ({hsm})")
         self.assertEqual([each for each in check(self.estate)["findings"] if "fault" in each.get("command", "")], [])
 
     def test_degraded(self):
@@ -285,12 +285,12 @@ class Rules(Case):
             self.do("alice", f"{AES} payroll")
             for name in "admin", *recipes.OFFICERS:
                 lock(self.estate, name)
-        self.waits("admins-locked", "critical", says="(payroll). No command is offered")
+        self.waits("admins-locked", "critical", says="(payroll). No repair command is shown")
         collect(self.estate, "alice")
         listed, = self.of("admins-locked", report=check(self.estate, "--lists", "lists"))
-        self.assertRegex(listed["message"], "First try the procedure in AWS's guide.*No command is offered")
+        self.assertRegex(listed["message"], "First try the procedure in AWS's guide.*No repair command is shown")
         self.repair(self.finds("inconsistent-key", "warning", "payroll"))
-        self.repair(self.finds("admins-locked", "critical", says=f"Delete {first}, and create replacements"))
+        self.repair(self.finds("admins-locked", "critical", says=f"({first}), and create replacements"))
         self.do("alice", "key set-attribute --filter attr.label=payroll --name encrypt --value true")
 
     def test_admins_locked_on_different_hsms(self):
@@ -338,7 +338,7 @@ class Rules(Case):
                 self.approved("admin", SET_QUORUM.format(service, 2), "quorum", "admin officer1 officer2")
             self.approved("admin", delete.format(2), "user", "admin officer1")
         self.waits("inconsistent-policy", "warning", "user", says="again to 2")
-        self.repair(self.finds("quorum-unmet", "critical", "user", says="earlier deletion of user officer2"))
+        self.repair(self.finds("quorum-unmet", "critical", "user", says="deleted items: user officer2"))
         self.approved("admin", delete.format(1), "user", "admin officer1")
         self.waits("quorum-unmet", "critical", "user", says="backup")
 
@@ -358,9 +358,9 @@ class Rules(Case):
         self.on("three")
         self.do("admin", SET_QUORUM.format("cluster", 3), new_password("officer2") + " --deregister-quorum true")
         lock(self.estate, "officer2")
-        self.finds("quorum-unmet", "critical", "cluster", says="new password for officer2, who must then register")
+        self.finds("quorum-unmet", "critical", "cluster", says="user officer2. That user must then register")
         self.do("admin", new_password("officer2"))
-        self.finds("quorum-unmet", "critical", "cluster", says="Have officer2 register")
+        self.finds("quorum-unmet", "critical", "cluster", says="Ask officer2 to register")
         self.register("officer2")
         self.quiet("quorum-unmet")
 
@@ -396,7 +396,7 @@ class Rules(Case):
         self.finds("quorum-no-spare", "warning", "user", says="Create another admin")
         self.listed("quorum-no-spare")
         self.approved("admin", create("officer3"), "user", "admin officer1 officer2")
-        self.finds("quorum-no-spare", "warning", "user", says="Have officer3 register")
+        self.finds("quorum-no-spare", "warning", "user", says="Ask officer3 to register")
         self.estate.shell("for half in key pub; do cp admin.$half officer3.$half; done")
         self.register("officer3")
         self.quiet("quorum-no-spare")
@@ -411,7 +411,7 @@ class Rules(Case):
         self.quiet("key-quorum-unmet")
         self.do("admin", new_password("bob") + " --deregister-quorum true")
         self.quiet("key-quorum-unmet", "trio")
-        self.finds("key-quorum-unmet", "critical", "pair", says="Have bob register")
+        self.finds("key-quorum-unmet", "critical", "pair", says="Ask bob to register")
         self.listed("key-quorum-unmet", "alice")
         self.register("bob")
         self.quiet("key-quorum-unmet")
@@ -421,7 +421,7 @@ class Rules(Case):
     def test_key_quorum_no_spare(self):
         self.make_quorum_keys()
         self.quiet("key-quorum-no-spare", "trio")
-        self.finds("key-quorum-no-spare", "warning", "pair", says="Have alice share the key")
+        self.finds("key-quorum-no-spare", "warning", "pair", says="Ask user alice to share the key")
         self.listed("key-quorum-no-spare", "alice")
         selector = "--filter attr.label=pair"
         self.approved("alice", f"key share {selector} --username carol --role crypto-user", "key-management",
@@ -448,7 +448,7 @@ class Rules(Case):
         self.localhsm("clock advance --by 20d")
         self.finds("mtls-anchor", "warning", says="expires")
         self.localhsm("clock advance --by 81d")
-        self.finds("mtls-anchor", "critical", says="No client can connect")
+        self.finds("mtls-anchor", "critical", says="no client can connect")
         self.assertEqual(self.estate.cli("user", "list").status, 1)
 
     def test_mtls_anchor_that_is_valid_on_one_hsm(self):
@@ -468,7 +468,7 @@ class Rules(Case):
         self.quiet("mtls-client")
         self.localhsm("clock advance --by 1826d")
         self.assertEqual(self.estate.cli("user", "list").status, 1)
-        self.waits("mtls-client", "critical", says="its certificate has expired")
+        self.waits("mtls-client", "critical", says="client certificate has expired")
         self.waits("one-admin", "warning", says="First fix the mutual TLS")
 
     def test_mtls_client_expiry(self):
@@ -500,7 +500,7 @@ class Rules(Case):
         self.estate.shell("""cd "$LOCALHSM_CLIENT/etc"
             jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' cloudhsm-cli.cfg >new
             mv new cloudhsm-cli.cfg""")
-        self.finds("mtls-client", "critical", says=f"won't be able to log in, because the user is locked on {hsm}")
+        self.finds("mtls-client", "critical", says=f"locked on an HSM that the client can't currently reach ({hsm})")
 
     # Consistency
 
@@ -744,7 +744,7 @@ class Rules(Case):
         self.assertEqual(check(self.estate)["counts"]["warning"], 0)
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))
-        self.repair(self.finds("no-quorum", "advice", says="lowering"))
+        self.repair(self.finds("no-quorum", "advice", says="can be lowered"))
 
     def test_no_mtls_quorum(self):
         self.on("three")
@@ -823,8 +823,8 @@ class Rules(Case):
         self.do("admin", trust("wrapping"))
         self.listed("wrap-and-decrypt", "alice")
         self.waits("trusted-key", "advice", "wrapping", says="reported for this key pair")
-        self.waits("wrap-and-decrypt", "warning", says="(wrapping) can wrap")
-        self.waits("trusted-unwrap", "advice", "unwrapping", says="belongs to a trusted public key")
+        self.waits("wrap-and-decrypt", "warning", says="(wrapping) and then decrypting")
+        self.waits("trusted-unwrap", "advice", "unwrapping", says="paired with a trusted public key")
         for attribute in "decrypt", "unwrap":
             self.turn_off("unwrapping", attribute)
         self.do("alice", "key set-attribute --filter attr.label=unwrapping --name extractable --value false")
@@ -850,7 +850,7 @@ class Rules(Case):
             self.listed("trusted-key", "alice")
             self.repair(self.finds("trusted-key", "advice", "kept"))
             if recipe == "hsm2m":
-                self.waits("trusted-key", "advice", "open", says="permanently prevents exporting")
+                self.waits("trusted-key", "advice", "open", says="you can never wrap the key")
                 self.turn_off("open", "extractable")
                 self.repair(self.finds("trusted-key", "advice", "open"))
         self.waits("trusted-key", "advice", "open", says="can't make an existing key non-extractable")
@@ -984,7 +984,7 @@ class Rules(Case):
         store = self.make_key_store()
         self.quiet("key-store-broken")
         self.do("admin", new_password("kmsuser"))
-        finding = self.finds("key-store-broken", "critical", store, says="doesn't match")
+        finding = self.finds("key-store-broken", "critical", store, says="wrong password")
         for user in pin("alice", "crypto-user"), {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": "admin:Wrong-passw0rd"}:
             self.assertNotEqual(self.estate.run("bash", "-c", finding["command"], env=user).status, 0)
             self.assertEqual(self.finds("key-store-broken", "critical", store), finding)
@@ -1205,7 +1205,7 @@ class Whole(Case):
         self.estate.lab_command("fault", "set", "--hsm-id", hsms(self.estate)[1], "--kind", "lost-write")
         self.do("alice", "key delete --filter attr.label=old")
         os.remove(self.estate.config_path())
-        self.waits("inconsistent-key", "warning", says="a client that is configured for only this cluster")
+        self.waits("inconsistent-key", "warning", says="a client that is configured with only this cluster")
 
     def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
         away = hsms(self.on("sdk3"))[1]

@@ -80,7 +80,7 @@ BROKEN = {
     "swapped": ("hsm2m", f"export CLOUDHSM_ROLE='{PASSWORD}' CLOUDHSM_PIN='admin:{PASSWORD}'", "credentials",
                 "must be set to admin or", LIST),
     "other_role": ("hsm2m", f"export CLOUDHSM_ROLE=admin CLOUDHSM_PIN='Alice:{PASSWORD}'", "credentials",
-                   "the crypto-user alice. The login would fail", "cloudhsm-cli key list"),
+                   "the crypto-user alice. A login would fail", "cloudhsm-cli key list"),
     "password_first": ("hsm2m", f"export CLOUDHSM_ROLE=admin CLOUDHSM_PIN='{PASSWORD}:admin'", "credentials",
                        "doesn't exist in any", LIST),
     "openssl_syntax": ("hsm2m", "echo '[open' >a.cnf; export OPENSSL_CONF=a.cnf", "openssl-config", "line 1",
@@ -154,7 +154,7 @@ class DoctorTest(LabTest):
                 ({"HSM_USER": "alice", "HSM_PASSWORD": "6chars"}, "too short or too long"),
                 ({"HSM_USER": "alice", "HSM_PASSWORD": "x" * 33}, "too short or too long"),
                 ({"HSM_USER": PASSWORD, "HSM_PASSWORD": "alice"}, "doesn't exist in any"),
-                ({"HSM_USER": "admin", "HSM_PASSWORD": PASSWORD}, "a different role"),
+                ({"HSM_USER": "admin", "HSM_PASSWORD": PASSWORD}, "the required role"),
                 ({"n3fips_password": PASSWORD}, "doesn't exist in any"),
                 ({"DESTINATION_CLOUDHSM_ROLE": "crypto-user", "DESTINATION_CLOUDHSM_PIN": f"bob:{PASSWORD}"},
                  "bob. This user is locked")):
@@ -223,7 +223,7 @@ class DoctorTest(LabTest):
         self.start("bare")
         self.type('localhsm cloudhsmv2 create-hsm --cluster-id "$ID" --availability-zone us-east-1a;'
                   'configure-cli --cluster-id "$ID" --disable-key-availability-check')
-        self.repair("cli", "not initialized")
+        self.repair("cli", "been initialized")
         self.repair("users", "not activated")
         self.assertEqual(self.findings(), [])
         self.type(LOGIN)
@@ -256,7 +256,7 @@ class DoctorTest(LabTest):
             self.start()
             self.type("localhsm cloudhsmv2 describe-clusters --query 'Clusters[0].Certificates.ClusterCertificate' "
                       f"--output text >own.crt; configure-cli --hsm-ca-cert own.crt; localhsm set strict {strict}")
-            self.repair("cli", f"the certificate of cluster {self.env['ID']} itself", result)
+            self.repair("cli", f"the certificate of cluster {self.env['ID']}, not a CA", result)
             self.type(f"localhsm set strict on; {KEY}")
 
     def test_a_library_has_its_own_expiring_certificate(self):
@@ -355,7 +355,7 @@ class DoctorTest(LabTest):
         self.unprivileged("localhsm doctor")
         os.chown(self.estate.database(), 0, 0)
         finding = json.loads(self.as_nobody("localhsm doctor || :"))["data"]["checks"][0]
-        self.assertIn("owned by another user", finding["message"])
+        self.assertIn("Another user owns it", finding["message"])
         self.assertEqual(finding["command"], f"sudo chown -h {NOBODY} {self.estate.database()}")
         self.type(finding["command"].removeprefix("sudo "))
         self.as_nobody(f"localhsm doctor && {KEY}")

@@ -119,6 +119,14 @@ class IsolationTest(LabTest):
         self.assertIn("/opt/cloudhsm/bin/cloudhsm-cli is not localhsm's", refused)
         self.assertNotIn("--network", refused)
 
+    def test_a_trial_captures_only_the_output_of_the_command_if_the_system_refuses(self):
+        limited = [*AS_ROOT, "sh", "-c", NO_NAMESPACES + ' && exec "$@"', "sh"]
+        done = self.estate.run(*limited, "localhsm", "drill", "--only", "CreateKey:1:throttled", "--output", "text",
+                               "--", "localhsm", "kms", "create-key", check=True)
+        self.assertIn("ThrottlingException", done.stdout)
+        self.assertEqual(1, (done.stdout + done.stderr).count("The command can reach the network"))
+        self.assertNotIn("--network", done.stdout + done.stderr)
+
 
 if __name__ == "__main__":
     lab.main()

@@ -139,6 +139,11 @@ class StatusTest(LabTest):
         self.estate.run("configure-cli", "--disable-key-availability-check", check=True)
         self.assertRegex(self.page(), r'"verdict warning">\s*<p><strong>The cluster is usable, but has warnings\.')
 
+    def test_the_headline_counts_every_cluster_that_it_lists(self):
+        self.estate.lab_command("up", "--name", "second", "--admin-password", PASSWORD)
+        self.fault(self.hsms[0], "refuses")
+        self.assertIn("1 of 2 clusters needs attention. One other cluster has less serious problems.", self.page())
+
     def rows(self, section):
         """The texts of the cells of a table of the page."""
         table = re.search(f'(?s)id="{section}".*?<tbody>(.*?)</tbody>', self.page())[1]

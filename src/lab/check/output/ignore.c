@@ -76,8 +76,8 @@ static int read_subject(char *at, struct check_ignore *entry, struct error *err)
 	entry->subject = read_cluster(subject + is_quoted, entry);
 	if (*entry->subject == '\0' || *entry->reason == '\0')
 		return error_raisef(err, ERR_LAB,
-		    "The %s is missing. Use the format RULE RESOURCE REASON, where RESOURCE can be "
-		    "* to match all resources",
+		    "The entry has no %s. Use the format RULE RESOURCE REASON, where RESOURCE can "
+		    "be * to match all resources",
 		    *entry->subject == '\0' ? "resource" : "reason");
 	number =
 	    strtoull(entry->subject, &end, strncasecmp(entry->subject, "0x", 2) == 0 ? 16 : 10);

@@ -90,8 +90,8 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 	page_say(page, "%s%s", row->rule ? row->rule : "all rules", row->subject ? " " : "");
 	say_subject(page, row, has_one_cluster && row->line == 0);
 	if (row->line > 0 && !row->is_stale)
-		page_say(page, " (you might still need this entry, because its rule wasn't checked "
-			       "completely)");
+		page_say(page, " (you might still need this ignore file entry, because its rule "
+			       "wasn't fully checked)");
 	page_say(page, ": ");
 	page_say_visible(page, row->reason ? row->reason : "");
 	page_end_block(page, PAGE_ITEM);
@@ -123,7 +123,7 @@ static void put_rows(struct page *page, const struct check_row *rows, size_t cou
 			page_say(page, "and %zu more", count - i);
 		if (i == shown && page->form == PAGE_TEXT) {
 			page_put(page, PAGE_ITEM,
-			    " (use --output json, csv, or html to see all of them)");
+			    " (to see all findings, use --output json, csv, or html)");
 			return;
 		}
 		if (i == shown)
@@ -202,7 +202,7 @@ void check_write_page(
 {
 	static const char *const headings[] = {NULL, "Ignored findings",
 	    "Not checked because data is missing",
-	    "Not checked because the data isn't available to this check",
+	    "Not checked because the input never includes this information",
 	    "Ignore file entries that don't match any finding"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];

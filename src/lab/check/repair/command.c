@@ -7,8 +7,8 @@
 
 /* A token ends with its login, so a single command cannot use one. */
 #define NEEDS_APPROVAL                                                                             \
-	" The operation requires quorum approval, so enter it in an interactive session and add "  \
-	"--approval."
+	" The operation requires quorum approval, so enter the command in an interactive session " \
+	"and add --approval."
 #define NEEDS_FACTOR " The login requires MFA, so enter the command in an interactive session."
 
 static bool defeats_changes(const struct inventory_hsm *hsm)
@@ -45,15 +45,15 @@ static const char *find_obstacle(const struct checker *checker)
 	if (find_hidden_lock(cluster, ~answering_hsms(cluster)))
 		return CLEAR_FAULTS_FIRST;
 	if (cluster->client_refused_on != 0)
-		return "First fix the mutual TLS problem that makes an HSM reject this host's "
-		       "client.";
+		return "First fix the mutual TLS problem that is causing an HSM to reject this "
+		       "host's client.";
 	if (must_join(cluster) && cluster->mtls_level != MTLS_NONE)
-		return "First configure this host's client with the cluster and a mutual TLS "
-		       "certificate.";
+		return "First add the cluster and a mutual TLS certificate to this host's client "
+		       "configuration.";
 	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
 				      has_expired(cluster, cluster->ca_expires)))
-		return "First turn off strict mode, which prevents clients from connecting because "
-		       "a certificate has expired.";
+		return "A certificate has expired, so clients can't connect in strict mode. First "
+		       "turn off strict mode.";
 	return NULL;
 }
 
@@ -157,8 +157,8 @@ bool by_admin(struct checker *checker, enum quorum_service service)
 		return must_wait(
 		    checker, "First make sure that at least one admin can log in to all HSMs.");
 	if (!is_met(&approvers))
-		return must_wait(checker, "First repair the quorum, because too few admins are "
-					  "able to approve this change.");
+		return must_wait(checker, "Too few admins are able to approve this change, so "
+					  "first fix the problem that is reported for the quorum.");
 	if (!run_as(checker, admin, checker->repairs.is_any_admin_fit ? "an admin" : admin->name,
 		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
 		return false;
@@ -166,7 +166,7 @@ bool by_admin(struct checker *checker, enum quorum_service service)
 		if (spoils_approval(cluster, service, &cluster->users[i]))
 			advise(checker,
 			    " User %s must not approve the change, because some HSMs would reject "
-			    "that signature.",
+			    "that user's signature.",
 			    cluster->users[i].name);
 	}
 	return true;
@@ -184,8 +184,8 @@ static const char *find_key_obstacle(const struct inventory *cluster, const stru
 	    (owner->spread.differs && !spread->is_deleted) || repair_drops_mfa(owner))
 		return "First fix the problems that are reported for the key's owner.";
 	if (count_hsms(holders) == 1 && !cluster->client.takes_one_hsm && !spread->is_deleted)
-		return "First make sure that a second HSM has the key, as the client's key "
-		       "availability check requires.";
+		return "First make sure that the key exists on at least two HSMs, because the "
+		       "client's key availability check requires two copies.";
 	return NULL;
 }
 
@@ -198,17 +198,17 @@ bool by_owner(struct checker *checker, const struct key_record *key, bool is_gua
 
 	if (is_held_by_kms(cluster, key->owner)) {
 		advise(checker,
-		    " No command is offered, because only KMS knows the password for "
+		    " No repair command is shown, because only KMS knows the password for "
 		    "kmsuser. Disconnect the key store, set a new password for kmsuser, "
 		    "and make the change as that user. Then pass the new password to 'kms "
-		    "update-custom-key-store', and connect the key store again.");
+		    "update-custom-key-store', and reconnect the key store.");
 		return false;
 	}
 	if (obstacle)
 		return must_wait(checker, obstacle);
 	if (is_guarded && !is_met(&managers))
-		return must_wait(checker, "First repair the key's quorum, because too few users "
-					  "are able to approve this change.");
+		return must_wait(checker, "Too few users are able to approve this change, so first "
+					  "fix the problem that is reported for the key's quorum.");
 	return by_user(checker, owner,
 	    is_guarded && managers.value >= QUORUM_MIN ? quorum_service_name(QUORUM_KEY_MANAGEMENT)
 						       : NULL);

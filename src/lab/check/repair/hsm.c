@@ -74,11 +74,11 @@ static const char *find_objection(const struct inventory *cluster)
 		       "in that backup. " NEXT_CHECK;
 	if (needs_backup && backups->own.backup_id[0] == '\0' &&
 	    backups->source.backup_id[0] == '\0')
-		return "That isn't possible now, because there is no backup to load the new HSM "
+		return "You can't add an HSM now, because there is no backup to initialize it "
 		       "from.";
 	if (hsms_disagree(cluster))
 		return "First fix the inconsistencies between the HSMs, or the new HSM might be "
-		       "cloned from an outdated one. " NEXT_CHECK;
+		       "cloned from an outdated HSM. " NEXT_CHECK;
 	return NULL;
 }
 
@@ -112,21 +112,23 @@ static bool has_quota(struct checker *checker)
 		return true;
 	if (cluster->n_hsms >= quotas->per_cluster)
 		advise(checker,
-		    " No command is offered, because the cluster has reached its quota of %zu %s.",
+		    " No repair command is shown, because the cluster has reached its quota of %zu "
+		    "%s.",
 		    COUNTED(quotas->per_cluster, "HSM"));
 	else if (fits)
 		advise(checker,
-		    " No command is offered, because the commands for other clusters would use up "
-		    "the quota of %zu %s in this Region.",
+		    " No repair command is shown, because the repairs for other clusters would use "
+		    "up this Region's quota of %zu %s.",
 		    COUNTED(quotas->per_region, "HSM"));
 	else if (cluster->is_from_lists)
 		advise(checker,
-		    " No command is offered, because this Region already has %zu HSMs and AWS's "
-		    "default quota is %zu.",
+		    " No repair command is shown, because this Region already has %zu HSMs and "
+		    "AWS's default quota is %zu.",
 		    (size_t)quotas->used_in_region, (size_t)quotas->per_region);
 	else
 		advise(checker,
-		    " No command is offered, because this Region has reached its quota of %zu %s.",
+		    " No repair command is shown, because this Region has reached its quota of %zu "
+		    "%s.",
 		    COUNTED(quotas->per_region, "HSM"));
 	if (cluster->is_from_lists)
 		advise(checker, " Check your account's quota in the Service Quotas console, and "
@@ -179,7 +181,19 @@ struct name_list {
 struct casualties {
 	struct name_list losses;    /* no other HSM has these */
 	struct name_list leftovers; /* the other HSMs have deleted these */
+	struct name_list effects;   /* complete sentences about what else would stop working */
 };
+
+/* Counts one more item, and returns true if the list is still short enough to show it. */
+static bool count_item(struct name_list *list)
+{
+	return list->count++ < NAMES_MAX;
+}
+
+static size_t count_losses(const struct casualties *casualties)
+{
+	return casualties->losses.count + casualties->effects.count;
+}
 
 /* Adds a phrase such as "user alice". The name is a key's reference and label if key isn't NULL. */
 static void add_name(
@@ -187,7 +201,7 @@ static void add_name(
 {
 	char reference[KEY_REFERENCE_SIZE];
 
-	if (names->count++ >= NAMES_MAX)
+	if (!count_item(names))
 		return;
 	bytes_append_format(&names->text, "%s%s %s", names->count > 1 ? ", " : "", what,
 	    key ? key_reference_text(key->reference, reference) : name);
@@ -226,7 +240,7 @@ static bool survives_alike(const struct inventory_user *user, uint64_t survivors
 }
 
 static void weigh_policies(
-    const struct inventory *cluster, uint64_t survivors, struct name_list *losses)
+    const struct inventory *cluster, uint64_t survivors, struct name_list *effects)
 {
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
 		bool survives = cluster->quorum_lower_on[service] == 0;
@@ -234,32 +248,39 @@ static void weigh_policies(
 		for (size_t i = 0; i < cluster->n_hsms; i++)
 			survives |= ((survivors >> i) & 1U) && cluster->hsms[i].quorum[service] ==
 								   cluster->last_quorum[service];
-		if (!survives)
-			add_name(losses, "the latest quorum value for service",
-			    quorum_service_name(service), NULL);
+		if (!survives && count_item(effects))
+			bytes_append_format(&effects->text,
+			    " If you delete those HSMs now, the '%s' service will lose its latest "
+			    "quorum value.",
+			    quorum_service_name(service));
 	}
 	for (size_t i = 0; i < cluster->n_anchors; i++) {
-		if (!(cluster->anchors[i].held_by & survivors))
-			add_name(losses, "a", "trust anchor", NULL);
+		if (!(cluster->anchors[i].held_by & survivors) && count_item(effects))
+			bytes_append_text(&effects->text, " If you delete those HSMs now, you will "
+							  "lose a mutual TLS trust anchor.");
 	}
-	if (cluster->mtls_enforced_on != 0 && !(cluster->mtls_enforced_on & survivors))
-		add_name(losses, "the enforcement of", "mutual TLS", NULL);
+	if (cluster->mtls_enforced_on != 0 && !(cluster->mtls_enforced_on & survivors) &&
+	    count_item(effects))
+		bytes_append_text(&effects->text,
+		    " If you delete those HSMs now, mutual TLS will no longer be enforced.");
 }
 
 /* What works only through the doomed HSMs, although the others have its last change. */
 static void weigh_uses(
-    const struct inventory *cluster, uint64_t survivors, struct name_list *losses)
+    const struct inventory *cluster, uint64_t survivors, struct name_list *effects)
 {
 	const uint64_t with_kms = kms_admitted_on(cluster);
 
-	if (with_kms != 0 && !(with_kms & survivors))
-		add_name(losses, "the password that KMS uses for", KMS_USER, NULL);
+	if (with_kms != 0 && !(with_kms & survivors) && count_item(effects))
+		bytes_append_text(&effects->text, " If you delete those HSMs now, KMS will no "
+						  "longer be able to log in as kmsuser.");
 	for (size_t i = 0; i < cluster->n_kms_keys; i++) {
 		const struct key_record *key = inventory_key(cluster, cluster->kms_keys[i].handle);
 
-		if (key && !(spread_of(cluster, key)->held_by & survivors))
-			add_name(
-			    losses, "the key material for KMS key", cluster->kms_keys[i].id, NULL);
+		if (key && !(spread_of(cluster, key)->held_by & survivors) && count_item(effects))
+			bytes_append_format(&effects->text,
+			    " If you delete those HSMs now, KMS key %s will lose its key material.",
+			    cluster->kms_keys[i].id);
 	}
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct key_record *key = &cluster->keys[i];
@@ -267,17 +288,21 @@ static void weigh_uses(
 		const struct approvers users = key_users(cluster, key);
 		const struct approvers left =
 		    key_users_on(cluster, key, spread->held_by & survivors);
+		char reference[KEY_REFERENCE_SIZE];
 
 		if (!spread->is_deleted && (spread->held_by & survivors) && is_met(&users) &&
-		    !is_met(&left))
-			add_name(losses, "the quorum approvers for key", "", key);
+		    !is_met(&left) && count_item(effects))
+			bytes_append_format(&effects->text,
+			    " If you delete those HSMs now, too few users will remain to meet the "
+			    "quorum for key %s.",
+			    key_reference_text(key->reference, reference));
 	}
 }
 
 /* The caller calls casualties_done. */
 static struct casualties find_casualties(const struct inventory *cluster, uint64_t survivors)
 {
-	struct casualties casualties = {{BYTES_INIT, 0}, {BYTES_INIT, 0}};
+	struct casualties casualties = {{BYTES_INIT, 0}, {BYTES_INIT, 0}, {BYTES_INIT, 0}};
 
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
@@ -290,17 +315,19 @@ static struct casualties find_casualties(const struct inventory *cluster, uint64
 
 		weigh(&casualties, spread, survivors, !spread->differs, "", &cluster->keys[i]);
 	}
-	weigh_policies(cluster, survivors, &casualties.losses);
-	weigh_uses(cluster, survivors, &casualties.losses);
+	weigh_policies(cluster, survivors, &casualties.effects);
+	weigh_uses(cluster, survivors, &casualties.effects);
 	return casualties;
 }
 
 static void casualties_done(struct checker *checker, struct casualties *casualties)
 {
-	checker->pool->failed |=
-	    bytes_failed(&casualties->losses.text) || bytes_failed(&casualties->leftovers.text);
+	checker->pool->failed |= bytes_failed(&casualties->losses.text) ||
+				 bytes_failed(&casualties->leftovers.text) ||
+				 bytes_failed(&casualties->effects.text);
 	bytes_done(&casualties->losses.text);
 	bytes_done(&casualties->leftovers.text);
+	bytes_done(&casualties->effects.text);
 }
 
 /* Which HSMs to replace */
@@ -316,13 +343,13 @@ static void consider(struct checker *checker, uint64_t survivors, size_t *fewest
 	if (survivors == 0 || doomed == 0 || doomed == context->doomed)
 		return;
 	casualties = find_casualties(cluster, survivors);
-	if (casualties.losses.count < *fewest_losses ||
-	    (casualties.losses.count == *fewest_losses &&
+	if (count_losses(&casualties) < *fewest_losses ||
+	    (count_losses(&casualties) == *fewest_losses &&
 		count_hsms(doomed) < count_hsms(context->doomed))) {
-		*fewest_losses = casualties.losses.count;
+		*fewest_losses = count_losses(&casualties);
 		context->doomed = doomed;
 		context->is_replacement_safe =
-		    casualties.losses.count == 0 && casualties.leftovers.count <= NAMES_MAX;
+		    count_losses(&casualties) == 0 && casualties.leftovers.count <= NAMES_MAX;
 	}
 	casualties_done(checker, &casualties);
 }
@@ -432,13 +459,13 @@ static void advise_for_lists(struct checker *checker)
 		return;
 	}
 	advise(checker,
-	    "First try the procedure in AWS's guide \"Client SDK 5 user contains "
-	    "inconsistent values\": log in as an inconsistent admin, and repeat the "
-	    "repair until 'user list' shows no inconsistencies. localhsm assumes that "
-	    "this procedure fails for a locked or missing admin (see PARTIAL_LOCK and "
-	    "SELF_REPAIR in localhsm-fidelity(7)). If it does fail, use the audit logs to "
-	    "identify the outdated HSMs, and replace them. No command is offered, because "
-	    "those HSMs might have the only copy of an inconsistent user or key.");
+	    "First try the procedure in AWS's guide \"Client SDK 5 user contains inconsistent "
+	    "values\". In that procedure, you log in as the affected admin and repeat the repair "
+	    "until 'user list' shows no inconsistencies. localhsm assumes that this procedure "
+	    "fails for a locked or missing admin (see PARTIAL_LOCK and SELF_REPAIR in "
+	    "localhsm-fidelity(7)). If it does fail, use the audit logs to identify the outdated "
+	    "HSMs, and replace them. No repair command is shown, because those HSMs might have the "
+	    "only copy of an inconsistent user or key.");
 }
 
 void repair_by_replacement(struct checker *checker)
@@ -459,26 +486,33 @@ void repair_by_replacement(struct checker *checker)
 	}
 	casualties = find_casualties(cluster, survivors);
 	advise(checker,
-	    "The other HSMs still work. Delete %s, and create replacements only after the "
-	    "deletion.",
+	    "The other HSMs still work. Delete the HSMs that are causing the problem (%s), and "
+	    "create replacements only after the deletion has finished.",
 	    hsm_names(checker, doomed));
-	advise_names(checker, "If you do that now, you will lose", &casualties.losses);
-	advise_names(checker, "This also completes the earlier deletion of", &casualties.leftovers);
-	if (casualties.losses.count + casualties.leftovers.count == 0)
+	advise_names(checker,
+	    "If you delete those HSMs now, you will lose the following:", &casualties.losses);
+	advise(checker, "%s", bytes_text(&casualties.effects.text));
+	if (casualties.effects.count > NAMES_MAX)
+		advise(checker, " Deleting those HSMs would also cause %zu more %s of this kind.",
+		    COUNTED(casualties.effects.count - NAMES_MAX, "problem"));
+	advise_names(checker,
+	    "Deleting those HSMs also removes the last copies of these previously deleted items:",
+	    &casualties.leftovers);
+	if (count_losses(&casualties) + casualties.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");
 	if (count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
 		advise(checker, " Until a replacement is ACTIVE, clients that use the key "
 				"availability check can't use any key.");
 	if (checker->repairs.is_replacement_safe)
 		replace_hsms(checker, doomed);
-	else if (casualties.losses.count > 0)
-		advise(
-		    checker, " No command is offered until the other HSMs also have these items.");
+	else if (count_losses(&casualties) > 0)
+		advise(checker, " No repair command is shown as long as deleting those HSMs would "
+				"cause a loss.");
 	else if (!replacement_fits_quotas(cluster, doomed))
-		advise(checker, " No command is offered, because the replacements would exceed the "
-				"HSM quota. Raise the quota first.");
+		advise(checker, " No repair command is shown, because the replacements would "
+				"exceed the HSM quota. Raise the quota first.");
 	else
-		advise(checker,
-		    " No command is offered until the other problems with the HSMs are fixed.");
+		advise(checker, " No repair command is shown until the other problems with the "
+				"HSMs are fixed.");
 	casualties_done(checker, &casualties);
 }

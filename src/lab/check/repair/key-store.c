@@ -67,12 +67,15 @@ static const char *find_objection(const struct checker *checker, const struct in
 		return "First turn off mutual TLS enforcement, because KMS has no client "
 		       "certificate.";
 	if (user && (user->mfa_on != 0 || user->admin_on != 0))
-		return "First make kmsuser a crypto user without MFA, as KMS requires.";
+		return "KMS requires kmsuser to be a crypto user without MFA. First correct that "
+		       "user's role or MFA setting.";
 	if (user && user->spread.is_deleted)
-		return "kmsuser was deleted, but some HSMs missed the deletion. To keep using the "
-		       "key store, first create the user again.";
+		return "User kmsuser was deleted, but some HSMs missed the deletion. To keep using "
+		       "the key store, first re-create the user.";
 	if (user && user->quorum_on != 0 && user->is_inconsistent)
-		return "First make the quorum signing key of kmsuser the same on all HSMs.";
+		return "User kmsuser has a quorum signing key and is inconsistent across HSMs. "
+		       "First make sure that the same signing key is registered for this user on "
+		       "every HSM.";
 	if (strcmp(state, "CONNECTED") != 0 && strcmp(state, "FAILED") != 0 &&
 	    strcmp(state, "DISCONNECTED") != 0)
 		return "First wait for the key store to finish connecting or disconnecting.";

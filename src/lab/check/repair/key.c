@@ -28,7 +28,7 @@ static void advise_frozen(struct checker *checker, const struct spread *spread)
 	advise(checker,
 	    "There is no safe repair, because the key is not modifiable on some HSMs. Replacing %s "
 	    "would remove the inconsistency, but would also destroy any users and keys that exist "
-	    "only there.",
+	    "only on the replaced HSMs.",
 	    hsm_names(checker, spread->is_deleted ? spread->held_by : outdated));
 }
 
@@ -70,8 +70,8 @@ static void finish_deletion(
 	if (is_alone &&
 	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,
-		    " To do that, log in as %s from a client that is configured for only this "
-		    "cluster and has --disable-key-availability-check set.",
+		    " To do that, log in as user %s from a client that is configured with only "
+		    "this cluster and with the --disable-key-availability-check option.",
 		    key->owner);
 		return;
 	}
@@ -178,7 +178,7 @@ static void set_shares(
 		if (key->manage_quorum >= QUORUM_MIN)
 			advise(checker,
 			    " User %s must not approve the change, because some HSMs would reject "
-			    "that signature.",
+			    "that user's signature.",
 			    share->user);
 		step_cli(checker, "key", are_shared ? "share" : "unshare", "--filter", filter,
 		    "--username", share->user, "--role", user_role_name(ROLE_CRYPTO_USER));
@@ -239,22 +239,23 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 		advise(checker, "First repair user %s, who is missing on some HSMs. " NEXT_CHECK,
 		    user);
 	else if (attributes == 0 && shares == 0)
-		advise(checker,
-		    "There is no safe repair, because the HSMs have different keys with this key "
-		    "reference. Either delete the key, or replace the HSM that has the wrong key.");
+		advise(checker, "There is no safe repair, because this key reference identifies "
+				"different keys on different HSMs. Either delete the key, or "
+				"replace the HSM that has the wrong key.");
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
 		 is_off_somewhere(key, spread, ATTR_MODIFIABLE))
 		advise_frozen(checker, spread);
 	else if (choices > 0 && (spread->newest_on == 0 || is_model_behind))
 		advise(checker,
-		    "No command is offered, because the audit logs don't show which HSM has the "
-		    "correct version. Have %s run 'key list --verbose' and set each inconsistent "
-		    "value again.",
+		    "No repair command is shown, because the audit logs don't show which HSM has "
+		    "the correct version. Ask user %s to run 'key list --verbose' and set each "
+		    "inconsistent value again.",
 		    key->owner);
 	else if (ends_quorum(checker->cluster, key, model))
-		advise(checker, "The key was unshared from a user, but some HSMs missed the "
-				"change. No command is offered, because the key's quorum still "
-				"depends on that user. First share the key with another approver.");
+		advise(checker,
+		    "The key was unshared from a user, but some HSMs missed the change. No repair "
+		    "command is shown, because the key's quorum still depends on that user. First "
+		    "share the key with another user who can approve quorum requests.");
 	else
 		return true;
 	return false;
@@ -279,7 +280,8 @@ static int even_out(struct checker *checker, const struct key_record *key,
 	if (rc != 0)
 		return rc;
 	advise(checker,
-	    "Some HSMs missed a change to the key. Repeat the change so that all HSMs match %s.",
+	    "Some HSMs missed a change to the key. Repeat the change so that the key on every HSM "
+	    "matches the copy on HSM %s.",
 	    cluster->hsms[hsm].hsm_id);
 	repeat_changes(checker, key, &model.view, UINT64_C(1) << hsm);
 	key_object_done(&model);

@@ -52,15 +52,15 @@ static const char *find_objection(const struct checker *checker, enum quorum_ser
 	const struct approvers then = approvers_for_value(cluster, value);
 
 	if (value == 0)
-		return "No command is offered, because the audit logs don't show which value was "
-		       "set last.";
+		return "No repair command is shown, because the audit logs don't show which value "
+		       "was set last.";
 	if (value >= QUORUM_MIN && (count_admins_on_all(cluster) < value ||
 				       (then.lasting < value && (is_met(&now) || !is_met(&then)))))
-		return "No command is offered until enough admins have registered a signing key on "
-		       "all HSMs.";
+		return "No repair command is shown until enough admins have registered a signing "
+		       "key on all HSMs.";
 	if (cluster->is_strict && !keeps_order(cluster, service))
-		return "No command is offered, because the quorum value for the 'user' service "
-		       "can't exceed the value for the 'quorum' service.";
+		return "No repair command is shown, because the quorum value for the 'user' "
+		       "service can't exceed the value for the 'quorum' service.";
 	if (service == QUORUM_USER && value < QUORUM_MIN && has_user_repairs(checker) &&
 	    can_manage_users(cluster, cluster->serving))
 		return "First fix the problems that are reported for users. " NEXT_CHECK;

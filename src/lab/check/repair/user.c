@@ -19,15 +19,15 @@ static bool is_indispensable(struct checker *checker, const struct inventory_use
 		return false;
 	if (service)
 		advise(checker,
-		    " No command is offered, because the repair would remove the signing key of "
-		    "user %s, and the quorum for the '%s' service depends on that user. First add "
-		    "another approver.",
+		    " No repair command is shown, because the repair would remove the signing key "
+		    "of user %s, and the quorum for the '%s' service depends on that user. First "
+		    "have another admin register a signing key.",
 		    user->name, service);
 	else
 		advise(checker,
-		    " No command is offered, because the repair would remove the signing key of "
-		    "user %s, and the quorum for key %s depends on that user. First add another "
-		    "approver.",
+		    " No repair command is shown, because the repair would remove the signing key "
+		    "of user %s, and the quorum for key %s depends on that user. First share the "
+		    "key with another user who has registered a signing key.",
 		    user->name, key_name(checker, key));
 	return true;
 }
@@ -97,15 +97,16 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 
 	if (helper->is_locked)
 		advise(checker,
-		    "User %s can unlock user %s if you temporarily disconnect the HSMs on which %s "
-		    "is locked.",
+		    "Admin %s can unlock user %s, but you must temporarily disconnect the HSMs on "
+		    "which admin %s is also locked.",
 		    helper->name, user->name, helper->name);
 	else
 		advise(checker,
 		    "User %s can create user %s on the remaining HSMs, although the login might "
 		    "take several attempts.",
 		    helper->name, user->name);
-	advise(checker, " When you are prompted, enter the current password for %s.", user->name);
+	advise(
+	    checker, " When you are prompted, enter the current password for user %s.", user->name);
 	if (!by_user(checker, helper, NULL))
 		return;
 	set_faults(checker, "set", helper->locked_on, &checker->command);
@@ -142,7 +143,7 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 		advise(checker, spread_of(checker->cluster, key)->is_deleted
 				    ? " First finish deleting that key. " NEXT_CHECK
 				    : " If you need the user's keys, create the user again. "
-				      "Otherwise, have the user delete the keys.");
+				      "Otherwise, ask the user to delete the keys.");
 		return;
 	}
 	advise(checker, " Delete the user again.");
@@ -153,9 +154,9 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 static void repair_missing(struct checker *checker, const struct inventory_user *user)
 {
 	if (checker->cluster->is_from_lists) {
-		advise(checker, "An inventory doesn't show whether an HSM missed the creation or "
-				"the deletion of this user. As an admin, run 'user create' again "
-				"to keep the user, or 'user delete' to remove the user.");
+		advise(checker, "An inventory doesn't show whether this user was only partially "
+				"created or only partially deleted. As an admin, run 'user create' "
+				"again to keep the user, or 'user delete' to remove the user.");
 		return;
 	}
 	if (user->spread.is_deleted) {
@@ -189,9 +190,9 @@ static void step_password(struct checker *checker, const struct inventory_user *
 static void repair_own_password(struct checker *checker, const struct inventory_user *user)
 {
 	advise(checker,
-	    "Set the password for %s again so that it is the same on all HSMs. If the HSMs have "
-	    "different passwords, run the command once with each old password, and then once more "
-	    "with the new password. Each rejected login counts toward locking the account.",
+	    "Set the password for user %s again so that it is the same on all HSMs. If the HSMs "
+	    "have different passwords, run the command once with each old password, and then once "
+	    "more with the new password. Each rejected login counts toward locking the account.",
 	    user->name);
 	if (repair_drops_quorum(user) && is_indispensable(checker, user))
 		return;
@@ -249,8 +250,8 @@ static void repair_present(struct checker *checker, const struct inventory_user 
 		    "sure that all HSMs are reachable, and then collect the inventory again.");
 	else
 		advise(checker,
-		    "Have %s register a signing key again with 'user change-quorum token-sign "
-		    "register'.",
+		    "Ask user %s to register a signing key again with 'user change-quorum "
+		    "token-sign register'.",
 		    user->name);
 }
 
@@ -260,7 +261,7 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 
 	if (user->spread.held_by & ~(user->admin_on | user->crypto_user_on) & ~LISTED_HSMS)
 		advise(checker,
-		    "An HSM missed the activation of the cluster. Delete that HSM before "
+		    "One HSM wasn't updated when the cluster was activated. Delete that HSM before "
 		    "you add another one, because a new HSM might be cloned from it.");
 	else if (user->role == ROLE_INCONSISTENT)
 		advise(checker, "Delete the account that has the wrong role, and then create the "
@@ -272,8 +273,8 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 	else if (is_held_by_kms(cluster, user->name))
 		repair_kms_login(checker, false);
 	else if (strcmp(user->name, KMS_USER) == 0 && !inventory_shows(cluster, SHOWN_KEY_STORES))
-		advise(checker, "No command is offered, because a KMS key store might depend on "
-				"this user's password. First add the output of 'aws kms "
+		advise(checker, "No repair command is shown, because a KMS key store might depend "
+				"on this user's password. First add the output of 'aws kms "
 				"describe-custom-key-stores' to the inventory.");
 	else if (user->spread.missing_on != 0)
 		repair_missing(checker, user);

@@ -105,8 +105,8 @@ void rule_duplicates(struct checker *checker)
 			    "attribute, so a search might return the wrong key.",
 			    clashes[i].count, key_attribute_name(attribute));
 		advise(checker,
-		    "Decide which key your applications need, and have the owners of the other "
-		    "keys change their '%s' attribute.",
+		    "Decide which key your applications need, and ask the owners of the other keys "
+		    "to change the '%s' attribute of those keys.",
 		    key_attribute_name(attribute));
 	}
 	keys_not_checked(checker, unknown);

@@ -25,8 +25,9 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	advise(checker, "Clear the injected fault.");
 	if (locked) {
 		advise(checker,
-		    " No command is offered, because user %s is locked on %s and won't be able to "
-		    "log in after you run 'localhsm fault clear'. " NEXT_CHECK,
+		    " No repair command is shown, because user %s is locked on an unreachable HSM "
+		    "(%s). After you run 'localhsm fault clear', that user won't be able to log "
+		    "in. " NEXT_CHECK,
 		    locked->name, hsm_names(checker, locked->locked_on));
 		return;
 	}
@@ -59,7 +60,7 @@ void rule_not_ready(struct checker *checker)
 		else
 			advise(checker, " " JOIN_FIRST);
 	} else if (cluster->state == CLUSTER_UNINITIALIZED) {
-		say(checker, "The cluster is not initialized with a signed certificate yet.");
+		say(checker, "The cluster hasn't been initialized with a signed certificate yet.");
 		if (inventory_hsms(cluster, HSM_ACTIVE) == 0)
 			repair_by_new_hsm(checker);
 		else
@@ -94,7 +95,8 @@ void rule_unreachable(struct checker *checker)
 	if (active == 0 || unreachable_hsms(checker->cluster) != active)
 		return;
 	found(checker, NULL);
-	say(checker, "The 'unreachable' fault is set on every HSM, so clients can't connect.");
+	say(checker,
+	    "The 'unreachable' fault was injected into every HSM, so clients can't connect.");
 	repair_unreachable(checker);
 }
 
@@ -214,8 +216,8 @@ void rule_key_availability(struct checker *checker)
 	if (!cluster->client.is_known) {
 		cannot_check(checker,
 		    "With only one HSM, a client can't use any key unless its key "
-		    "availability check is disabled. That setting wasn't checked, because "
-		    "the cluster isn't in this host's client configuration.");
+		    "availability check is disabled. That client setting wasn't verified, "
+		    "because the cluster isn't in this host's client configuration.");
 		return;
 	}
 	found(checker, NULL);

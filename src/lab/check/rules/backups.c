@@ -76,12 +76,12 @@ static void judge_without_hsms(struct checker *checker)
 		advise(checker, "Add an HSM before the backup expires.");
 	} else if (exists(&backups->copy)) {
 		advise(checker,
-		    "Create a new cluster from %s, which is a backup copy in another Region, dated "
-		    "%s.",
+		    "Create a new cluster from backup %s, which is stored in another Region and is "
+		    "dated %s.",
 		    backups->copy.backup_id, day_of(backups->copy.created, date));
 	} else {
-		advise(checker, "The keys can't be recovered unless a clone of the cluster or a "
-				"backup in another Region has them.");
+		advise(checker, "You can recover the keys only if they still exist in a clone of "
+				"the cluster or in a backup in another Region.");
 	}
 }
 
@@ -145,13 +145,13 @@ void rule_backup_retention(struct checker *checker)
 		return;
 	found(checker, NULL);
 	say(checker,
-	    "Backups are deleted after only %u days, which might be before you notice that you "
-	    "need one.",
+	    "Backups are kept for only %u days, so the backup that you need might be gone by the "
+	    "time you notice a problem.",
 	    cluster->retention_days);
 	advise(checker, "Increase the backup retention period.");
 	if (cluster->state != CLUSTER_ACTIVE)
-		advise(checker,
-		    " You can change it only after the cluster returns to the ACTIVE state.");
+		advise(checker, " You can change the retention period only after the cluster "
+				"returns to the ACTIVE state.");
 	else
 		step_api(checker, "cloudhsmv2", "modify-cluster", "--cluster-id",
 		    cluster->cluster_id, "--backup-retention-policy", "Type=DAYS,Value=90");
@@ -165,8 +165,8 @@ void rule_backup_copy(struct checker *checker)
 		return;
 	if (cluster->is_from_lists) {
 		not_checked(checker, "backup-copies",
-		    "The inventory doesn't show any backup copies, but there might be one in a "
-		    "Region that wasn't collected.");
+		    "The inventory doesn't show any backup copies, but a copy might exist in a "
+		    "Region that the inventory doesn't cover.");
 		return;
 	}
 	found(checker, NULL);

@@ -13,8 +13,8 @@ static void load_key_repair(struct checker *checker, const struct spread *spread
 	if (spread->advice)
 		repair_load(checker, spread);
 	else
-		advise(checker, "If the key is only missing on some HSMs, AWS copies it "
-				"automatically. " ASK_THE_HSMS);
+		advise(checker, "If the only problem is that some HSMs don't have the key, AWS "
+				"copies it to them automatically. " ASK_THE_HSMS);
 }
 
 static void say_lock(struct checker *checker, const char *role, const struct inventory_user *user)
@@ -42,8 +42,7 @@ void rule_inconsistent_user(struct checker *checker)
 		else if (user->lock_differs)
 			say(checker, "User %s is locked on only some HSMs.", user->name);
 		else
-			say(checker, "The account of user %s is not the same on all HSMs.",
-			    user->name);
+			say(checker, "The account for user %s differs between HSMs.", user->name);
 		say_missing(checker, &user->spread);
 		repair_user(checker, user);
 	}
@@ -161,16 +160,17 @@ static void judge_reach(struct checker *checker, const struct key_record *key, u
 	if (count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "The client uses the key only if its owner can log in to two HSMs that have "
-		    "it. That might be impossible, because the password for user %s might differ "
-		    "between those HSMs.",
+		    "The client can use the key only if the key's owner can log in to at least two "
+		    "HSMs that store it. Those logins might fail, because the password for user %s "
+		    "might differ between those HSMs.",
 		    key->owner);
 		repair_user(checker, owner);
 		return;
 	}
-	say(checker, usable_on != 0 ? "Only one reachable HSM has both the key and its owner, but "
-				      "the client's key availability check requires two."
-				    : "No reachable HSM has both the key and its owner.");
+	say(checker, usable_on != 0
+			 ? "Only one reachable HSM has both the key and its owner's account, but "
+			   "the client's key availability check requires two such HSMs."
+			 : "No reachable HSM has both the key and its owner's account.");
 	if (spread->missing_on != 0)
 		load_key_repair(checker, spread);
 	else

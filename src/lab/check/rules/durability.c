@@ -30,10 +30,10 @@ void rule_two_hsms(struct checker *checker)
 	if (count_active(checker) != 2)
 		return;
 	found(checker, NULL);
-	say(checker,
-	    "The cluster has only two HSMs. If one fails, no key can be used until AWS replaces "
-	    "it, because clients require two HSMs by default. A client that disables this key "
-	    "availability check keeps working, but its new keys exist on only one HSM.");
+	say(checker, "The cluster has only two HSMs. If one fails, no key can be used until AWS "
+		     "replaces it, because clients require two HSMs by default. If you disable "
+		     "this key availability check, the client keeps working, but any keys that it "
+		     "creates are stored on only one HSM.");
 	repair_by_new_hsm(checker);
 }
 
@@ -58,8 +58,8 @@ void rule_one_zone(struct checker *checker)
 	}
 	found(checker, NULL);
 	say(checker,
-	    "All HSMs are in %s, so an outage in that Availability Zone would make the cluster "
-	    "unavailable.",
+	    "All HSMs are in Availability Zone %s, so an outage in that zone would make the "
+	    "cluster unavailable.",
 	    zone);
 	if (cluster->n_subnets == 1)
 		advise(checker,

@@ -21,7 +21,7 @@ static const struct listed_key_store *find_store(struct checker *checker, const 
 /* Where KMS cannot log in, and why. */
 struct refusal {
 	uint64_t hsms;
-	const char *cause; /* NULL: it can */
+	const char *cause; /* A complete sentence, or NULL if KMS can log in to every HSM. */
 };
 
 static void add_cause(struct refusal *refusal, uint64_t hsms, const char *cause)
@@ -41,14 +41,13 @@ static struct refusal find_refusal(const struct inventory *cluster)
 	if (!cluster->has_contents || !inventory_shows(cluster, SHOWN_USERS))
 		return refusal;
 	add_cause(&refusal, cluster->serving & ~(user ? user->crypto_user_on : 0),
-	    "there is no crypto user named kmsuser");
-	add_cause(&refusal, cluster->kms_refused_on,
-	    "the password for kmsuser doesn't match the one that KMS has");
-	add_cause(&refusal, user ? user->mfa_on : 0, "kmsuser has MFA enabled");
-	add_cause(&refusal, user ? user->locked_on : 0, "kmsuser is locked");
+	    "There is no crypto user named kmsuser.");
+	add_cause(&refusal, cluster->kms_refused_on, "KMS has the wrong password for kmsuser.");
+	add_cause(&refusal, user ? user->mfa_on : 0, "User kmsuser has MFA enabled.");
+	add_cause(&refusal, user ? user->locked_on : 0, "User kmsuser is locked.");
 	if (user && (user->locked_on & reached))
-		add_cause(&refusal, cluster->serving, "kmsuser is locked");
-	add_cause(&refusal, cluster->mtls_enforced_on, "mutual TLS is enforced");
+		add_cause(&refusal, cluster->serving, "User kmsuser is locked.");
+	add_cause(&refusal, cluster->mtls_enforced_on, "Mutual TLS is enforced.");
 	return refusal;
 }
 
@@ -125,18 +124,18 @@ static const struct failure {
 	const char *code, *cause;
 	bool needs_password, needs_network;
 } failures[] = {
-    {"INVALID_CREDENTIALS", "KMS has the wrong password for kmsuser", true},
-    {"USER_LOCKED_OUT", "kmsuser was locked", true},
-    {"USER_NOT_FOUND", "there was no crypto user named kmsuser", true},
-    {"USER_LOGGED_IN", "someone else was logged in as kmsuser"},
-    {"INSUFFICIENT_CLOUDHSM_HSMS", "the cluster had no reachable HSM"},
-    {"INTERNAL_ERROR", "KMS had an internal error"},
-    {"CLUSTER_NOT_FOUND", "KMS did not find the cluster", false, true},
-    {"NETWORK_ERRORS", "KMS could not reach the cluster", false, true},
-    {"SUBNET_NOT_FOUND", "one of the cluster's subnets was deleted", false, true},
+    {"INVALID_CREDENTIALS", "KMS has the wrong password for kmsuser.", true},
+    {"USER_LOCKED_OUT", "User kmsuser was locked.", true},
+    {"USER_NOT_FOUND", "KMS couldn't find a crypto user named kmsuser.", true},
+    {"USER_LOGGED_IN", "Someone else was logged in as kmsuser."},
+    {"INSUFFICIENT_CLOUDHSM_HSMS", "The cluster had no reachable HSM."},
+    {"INTERNAL_ERROR", "An internal error occurred in KMS."},
+    {"CLUSTER_NOT_FOUND", "KMS couldn't find the cluster.", false, true},
+    {"NETWORK_ERRORS", "KMS couldn't reach the cluster.", false, true},
+    {"SUBNET_NOT_FOUND", "One of the cluster's subnets was deleted.", false, true},
     {"INSUFFICIENT_FREE_ADDRESSES_IN_SUBNET",
-	"one of the cluster's subnets has no free IP addresses", false, true},
-    {NULL, "of an unknown error", false, true},
+	"One of the cluster's subnets has no free IP addresses.", false, true},
+    {NULL, "The cause of the failure is unknown.", false, true},
 };
 
 static void report_failure(struct checker *checker, const struct listed_key_store *store)
@@ -148,15 +147,15 @@ static void report_failure(struct checker *checker, const struct listed_key_stor
 	while (failure->code && strcmp(failure->code, store->error) != 0)
 		failure++;
 	found(checker, store->id);
-	say(checker, "The key store failed to connect because %s, so KMS can't use its keys.",
+	say(checker, "The key store failed to connect, so KMS can't use its keys. %s",
 	    failure->cause);
 	if (store->error[0] != '\0')
 		say(checker, " The error code is %s.", store->error);
 	if (awaits_hsms(checker))
 		return;
 	if (failure->needs_network) {
-		advise(checker,
-		    "Disconnect the key store, fix the cause, and connect the key store again.");
+		advise(checker, "Disconnect the key store, fix the cause of the failure, and then "
+				"reconnect the key store.");
 	} else if (find_refusal(cluster).cause || (user && user->password_differs) ||
 		   (failure->needs_password && cluster->is_from_lists)) {
 		repair_kms_login(checker, true);
@@ -187,13 +186,13 @@ static void judge_connection(struct checker *checker, const struct listed_key_st
 	if (answering_hsms(cluster) & ~refusal.hsms) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "The key store is CONNECTED, but KMS can't log in to %s because %s. Some KMS "
-		    "requests might fail.",
+		    "The key store is CONNECTED, but some KMS requests might fail because KMS "
+		    "can't log in to every HSM. The login fails on %s. %s",
 		    hsm_names(checker, refusal.hsms), refusal.cause);
 	} else {
 		say(checker,
-		    "The key store is CONNECTED, but KMS can't log in because %s. KMS can't use "
-		    "the keys in this key store.",
+		    "The key store is CONNECTED, but KMS can't log in to the cluster, so it can't "
+		    "use the keys in this key store. %s",
 		    refusal.cause);
 	}
 	repair_kms_login(checker, true);
@@ -218,9 +217,9 @@ void rule_key_store_orphaned(struct checker *checker)
 	    "The key store uses cluster %s, which no longer exists, so KMS can't use its keys.",
 	    checker->cluster->cluster_id);
 	advise(checker,
-	    "You need a cluster that was restored from a backup of the deleted cluster. If you "
-	    "don't have one, create it before the backups expire. Then disconnect the key store, "
-	    "point it at that cluster with 'kms update-custom-key-store', and connect it again.");
+	    "Restore a backup of the deleted cluster to a new cluster before the backups expire, "
+	    "unless you have already done so. Then disconnect the key store, associate it with the "
+	    "new cluster by using 'kms update-custom-key-store', and connect it again.");
 }
 
 /* KMS keys */
@@ -247,8 +246,8 @@ static void judge_kms_key(
 		    "data that was encrypted with the key.",
 		    reference);
 		advise(checker,
-		    "Create a cluster from a backup that has the HSM key. Then point the "
-		    "key store at the new cluster with 'kms update-custom-key-store'.");
+		    "Create a cluster from a backup that has the HSM key. Then associate the key "
+		    "store with the new cluster by using 'kms update-custom-key-store'.");
 	} else if (!(spread->held_by & reached)) {
 		say(checker,
 		    "HSM key %s, which backs this KMS key, exists only on HSMs that KMS can't "

@@ -23,7 +23,7 @@ static bool is_gap(
 /* The finding is also a gap of all rules. */
 static void end_damage(struct checker *checker)
 {
-	advise(checker, "Fix the cause, and then collect the inventory again.");
+	advise(checker, "Fix the cause of the error, and then collect the inventory again.");
 	check_omit(checker->report, RULE_COUNT, checker->cluster->cluster_id, false,
 	    "Part of the inventory couldn't be used. %s", bytes_text(&checker->message));
 }
@@ -105,9 +105,10 @@ static void note_unlisted_users(struct checker *checker)
 				user->name));
 	}
 	if (cluster->lists.relies_on_admin)
-		cannot_check(checker, "The inventory has no 'key list' output for some users. "
-				      "localhsm assumes that these users own no keys, because "
-				      "every key that an admin listed belongs to another user.");
+		cannot_check(checker,
+		    "The inventory has no 'key list' output for some users. localhsm "
+		    "assumes that these users own no keys, because every key in the "
+		    "admin's 'key list' output is known to belong to someone else.");
 	checker->rule = RULE_MISSING_LIST;
 }
 

@@ -10,8 +10,8 @@ bool shows_admins(struct checker *checker, unsigned facts)
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
 			not_checked(checker, "users",
-			    "The inventory doesn't show, for every admin, whether the admin is "
-			    "locked or has registered a signing key.");
+			    "The inventory is missing the lock status or the signing key status of "
+			    "at least one admin.");
 			return false;
 		}
 	}
@@ -88,8 +88,9 @@ void rule_admin_password(struct checker *checker)
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	found(checker, NULL);
-	say(checker, "For every unlocked admin, some HSMs missed a password change. If the HSMs "
-		     "now have different passwords, nobody can manage users on all HSMs.");
+	say(checker,
+	    "Every admin who isn't locked has had a password change that didn't reach all HSMs. If "
+	    "the HSMs now have different passwords, nobody can manage users on all HSMs.");
 	repair_user(checker, admin);
 }
 
@@ -114,13 +115,13 @@ void rule_one_admin(struct checker *checker)
 	if (!shows_admins(checker, 0) || count_admins(cluster, &only) != 1 || !only)
 		return;
 	found(checker, only->name);
-	say(checker,
-	    "User %s is the only admin%s. If the password is lost or the account is locked, nobody "
-	    "can manage users.",
-	    only->name,
-	    !other             ? ""
-	    : other->is_locked ? " who is not locked"
-			       : " who exists on all HSMs");
+	if (!other)
+		say(checker, "User %s is the only admin.", only->name);
+	else if (other->is_locked)
+		say(checker, "User %s is the only admin who is not locked.", only->name);
+	else
+		say(checker, "User %s is the only admin who exists on all HSMs.", only->name);
+	say(checker, " If the password is lost or the account is locked, nobody can manage users.");
 	if (other)
 		repair_user(checker, other);
 	else

@@ -51,11 +51,11 @@ static void report_lock_out(struct checker *checker)
 
 	found(checker, NULL);
 	checker->severity = SEVERITY_CRITICAL;
-	say(checker,
-	    "Mutual TLS is enforced, but no valid trust anchor is registered on all HSMs.");
+	say(checker, "Mutual TLS is enforced, but there is no valid trust anchor that all HSMs "
+		     "have in common.");
 	if (closed == cluster->serving) {
-		advise(checker,
-		    "No client can connect to register a new trust anchor. " EARLIER_BACKUP);
+		advise(checker, "You can't register a new trust anchor, because no client can "
+				"connect. " EARLIER_BACKUP);
 	} else if (closed != 0 && !cluster->is_from_lists) {
 		say(checker, " No client can connect to %s.", hsm_names(checker, closed));
 		repair_by_replacement(checker);
@@ -82,7 +82,8 @@ void rule_mtls_anchor(struct checker *checker)
 			found(checker, NULL);
 			say(checker,
 			    "Mutual TLS is enforced, but a trust anchor is missing on %s. Clients "
-			    "that depend on this trust anchor can't connect there.",
+			    "that depend on this trust anchor can't connect to an HSM that doesn't "
+			    "have it.",
 			    hsm_names(checker, cluster->serving & ~anchor->held_by));
 			advise(checker, "As an admin, register the trust anchor again while all "
 					"HSMs are reachable.");
@@ -120,17 +121,17 @@ void rule_mtls_client(struct checker *checker)
 	found(checker, NULL);
 	say(checker,
 	    cluster->client.has_certificate
-		? "This host's client can't connect to %s, because its certificate has expired or "
-		  "wasn't issued under a trust anchor that is registered there."
-		: "This host's client can't connect to %s, because mutual TLS is enforced and the "
-		  "client has no certificate.",
+		? "At least one HSM (%s) rejects this host's client, because the client "
+		  "certificate has expired or doesn't chain to a registered trust anchor."
+		: "At least one HSM (%s) rejects this host's client, because mutual TLS is "
+		  "enforced and the client has no certificate.",
 	    hsm_names(checker, cluster->client_refused_on));
-	advise(checker, "Issue a valid client certificate under a trust anchor that is registered "
-			"on all HSMs. " INSTALL_CERTIFICATE);
+	advise(checker, "Issue a valid client certificate from a CA that is registered as a trust "
+			"anchor on all HSMs. " INSTALL_CERTIFICATE);
 	if (locked)
 		advise(checker,
-		    " After that, user %s won't be able to log in, because the user is locked on "
-		    "%s.",
+		    " After you install the certificate, user %s won't be able to log in, because "
+		    "the user is locked on an HSM that the client can't currently reach (%s).",
 		    locked->name, hsm_names(checker, locked->locked_on));
 }
 

@@ -24,8 +24,8 @@ void rule_no_quorum(struct checker *checker)
 			     "another admin's approval.");
 	else
 		say(checker,
-		    "Managing users requires %u approvals, but lowering that quorum value requires "
-		    "only %u.",
+		    "Managing users requires %u approvals, but that requirement can be lowered "
+		    "with only %u.",
 		    value, quorum[QUORUM_QUORUM]);
 	/* With fewer approvers, a quorum is the greater risk. */
 	if (approvers_for_value(checker->cluster, value).lasting <= value) {
@@ -274,12 +274,12 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 	}
 	if (keys.untrusted)
 		advise(checker,
-		    " No command is offered, because the change could break exports that use "
+		    " No repair command is shown, because the change could break exports that use "
 		    "wrapping key %s.",
 		    key_name(checker, keys.untrusted));
 	else if (!keys.trusted || keys.trusted == key)
-		advise(checker, " No command is offered, because the owner would have no trusted "
-				"AES key to export this key with.");
+		advise(checker, " No repair command is shown, because the owner has no trusted AES "
+				"key, and so couldn't export this key after the change.");
 	return !keys.untrusted && keys.trusted && keys.trusted != key;
 }
 
@@ -292,8 +292,8 @@ static void judge_extractable(struct checker *checker, const struct key_record *
 	say(checker, "The owner can export this key from the cluster by wrapping it with any key, "
 		     "including a key that isn't trusted.");
 	if (advise_change(checker, key,
-		"Set the key's 'wrap-with-trusted' attribute to true, unless you export it with "
-		"untrusted or temporary wrapping keys. " FOR_GOOD) &&
+		"Set the key's 'wrap-with-trusted' attribute to true, unless you need to export "
+		"the key with untrusted or temporary wrapping keys. " FOR_GOOD) &&
 	    keeps_exports_working(checker, key) && is_last_repair(checker, key, true))
 		step_key(checker, key, "wrap-with-trusted", "true");
 }
@@ -321,21 +321,21 @@ static void report_usage(struct checker *checker, const struct key_record *key,
 			     "key and then decrypting the result.");
 	else if (trusted)
 		say(checker,
-		    "Public key %s can wrap other keys, and this private key can decrypt the "
-		    "result, which reveals their plaintext.",
+		    "A user can reveal another key's plaintext by wrapping it with public key %s "
+		    "and then decrypting the result with this private key.",
 		    key_name(checker, half));
 	else
 		say(checker,
-		    "This public key can wrap other keys, and private key %s can decrypt the "
-		    "result, which reveals their plaintext.",
+		    "A user can reveal another key's plaintext by wrapping it with this public key "
+		    "and then decrypting the result with private key %s.",
 		    key_name(checker, half));
 	if (trusted)
 		say(checker, " The wrapping key is trusted, so 'wrap-with-trusted' doesn't prevent "
 			     "this attack.");
 	(void)advise_change(checker, key,
 	    "Find out whether your applications need 'wrap' or 'decrypt', and set the other "
-	    "attribute to false with 'key set-attribute'. No command is offered, because turning "
-	    "off the wrong attribute would break key exports or decryption.");
+	    "attribute to false with 'key set-attribute'. No repair command is shown, because "
+	    "turning off the wrong attribute would break key exports or decryption.");
 }
 
 /* The finding is about the half that its repair changes. */
@@ -375,7 +375,7 @@ static void say_trusted(struct checker *checker, const struct key_record *key)
 {
 	say(checker, is_trusted(checker, key)
 			 ? "The key is trusted."
-			 : "This private key belongs to a trusted public key.");
+			 : "This private key is paired with a trusted public key.");
 }
 
 static void judge_trusted(struct checker *checker, const struct key_record *key)
@@ -389,10 +389,11 @@ static void judge_trusted(struct checker *checker, const struct key_record *key)
 	found_key(checker, key);
 	say_trusted(checker, key);
 	if (can_export)
-		say(checker, " Its owner can export it, and then unwrap your protected keys "
-			     "outside the cluster.");
+		say(checker, " The owner can export this key, and then use it outside the cluster "
+			     "to unwrap the keys that it protects.");
 	if (is_modifiable)
-		say(checker, " Its owner can change its attributes without an admin's approval.");
+		say(checker,
+		    " The owner can change this key's attributes without an admin's approval.");
 	if (!can_export) {
 		if (advise_change(
 			checker, key, "Set the key's 'modifiable' attribute to false. " FOR_GOOD) &&
@@ -402,12 +403,12 @@ static void judge_trusted(struct checker *checker, const struct key_record *key)
 		       &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
 		(void)advise_change(checker, key,
 		    "If you will never need to export this key, set its 'extractable' attribute to "
-		    "false with 'key set-attribute'. No command is offered, because the change "
-		    "permanently prevents exporting or migrating the key by wrapping it.");
+		    "false with 'key set-attribute'. No repair command is shown, because after "
+		    "this change you can never wrap the key to export or migrate it.");
 	} else {
 		advise(checker,
-		    "On %s, you can't make an existing key non-extractable. To fix the problem, "
-		    "replace the key.",
+		    "On %s HSMs, you can't make an existing key non-extractable. To fix the "
+		    "problem, replace the key.",
 		    hsm_type_name(cluster->type));
 	}
 }
@@ -439,9 +440,9 @@ static void judge_unwrap(struct checker *checker, const struct key_record *key)
 	}
 	found_key(checker, key);
 	say_trusted(checker, key);
-	say(checker, " It can unwrap keys but has no unwrap template. A user can therefore bypass "
-		     "'wrap-with-trusted' by wrapping a protected key and then unwrapping an "
-		     "unprotected copy.");
+	say(checker, " This key can unwrap other keys, but has no unwrap template. A user can "
+		     "therefore bypass 'wrap-with-trusted' by wrapping a protected key and then "
+		     "unwrapping an unprotected copy.");
 	advise(checker, "Use PKCS #11 to create a replacement key whose CKA_UNWRAP_TEMPLATE sets "
 			"CKA_WRAP_WITH_TRUSTED to true. Alternatively, if you never need to unwrap "
 			"with this key, set its 'unwrap' attribute to false.");

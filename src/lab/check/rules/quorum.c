@@ -58,12 +58,15 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 		repair_user(checker, locked);
 	else if (approvers->first_unregistered && can_be_met(approvers))
 		advise(checker,
-		    "Have %s register a signing key with 'user change-quorum token-sign register'.",
+		    "Ask %s to register a signing key with 'user change-quorum token-sign "
+		    "register'.",
 		    approvers->unregistered > 1 ? "those users"
 						: approvers->first_unregistered->name);
 	else if (locked && can_repair)
-		advise(checker, "Have an admin set a new password for %s%s.", locked->name,
-		    locked->quorum && !locked->mfa ? "" : ", who must then register a signing key");
+		advise(checker, "Ask an admin to set a new password for user %s.%s", locked->name,
+		    locked->quorum && !locked->mfa
+			? ""
+			: " That user must then register a signing key.");
 	else if (absent && !absent->spread.is_deleted && can_repair)
 		advise(checker, "Repair user %s so that the account is the same on all HSMs.",
 		    absent->name);
@@ -100,8 +103,8 @@ static void allow_for_unguarded_hsms(struct checker *checker, enum quorum_servic
 	if (!is_met(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
-	say(checker,
-	    " Nobody can use this service, unless the inconsistent HSMs don't enforce the quorum.");
+	say(checker, " If the inconsistent HSMs also enforce the quorum, nobody can perform the "
+		     "operations that it protects.");
 	cannot_check(checker, "An inventory doesn't show which HSMs enforce a quorum.");
 }
 
@@ -156,12 +159,12 @@ static void judge_key(struct checker *checker, const struct key_record *key)
 		return;
 	if (can_be_met(&managers))
 		advise(checker,
-		    "Have %s share the key with another crypto user who has registered a signing "
-		    "key.",
+		    "Ask user %s to share the key with another crypto user who has registered a "
+		    "signing key.",
 		    key->owner);
 	else
-		advise(checker, "You can't add approvers, because too few users are available to "
-				"approve sharing the key. " EARLIER_BACKUP);
+		advise(checker, "You can't add approvers, because sharing the key also requires a "
+				"quorum, and too few users can approve it. " EARLIER_BACKUP);
 }
 
 void rule_key_quorum(struct checker *checker)
@@ -178,8 +181,8 @@ void rule_key_quorum(struct checker *checker)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)
 		not_checked(checker, "keys",
-		    "The inventory is missing the quorum values of some keys, or doesn't show "
-		    "which users have registered a signing key.");
+		    "The inventory either is missing the quorum values of some keys, or doesn't "
+		    "show which users have registered a signing key.");
 	for_each_key(checker, 0, judge_key);
 }
 

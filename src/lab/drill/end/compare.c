@@ -84,7 +84,7 @@ static void report_pair(
 
 	if (strcmp(was, is) != 0) {
 		bytes_append_format(&c->detail, "%s%s%s", *is ? is : "is consistent across HSMs",
-		    *was ? ", whereas after the baseline run it " : "", was);
+		    *was ? ", but after the baseline run it " : "", was);
 		report(
 		    c, *was ? END_CHANGED : END_INCONSISTENT, item, harm_of_pair(c, clean, item));
 		return;

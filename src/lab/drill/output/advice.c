@@ -56,8 +56,8 @@ static const struct row {
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {WHY_GUESS, THING_OTHER,
 	{"guess", "The command relies on unconfirmed AWS behavior",
-	    "Verify the result of each step with a list command, so that the script works however "
-	    "AWS behaves.",
+	    "Verify the result of each step with a list command, so that the script doesn't depend "
+	    "on this behavior.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {WHY_UNMET, THING_OTHER,
 	{"shared-state", "The command behaves differently from one run to the next",
@@ -78,9 +78,9 @@ static const struct row {
 	    "set_password \"$(cat pw.new)\" && cp pw pw.old && mv pw.new pw\n"}},
     {WHY_OUTPUT, THING_OTHER,
 	{"missing-output", "The command reports success without writing its output file",
-	    "Check that each step succeeded before you save its output, because a pipeline can "
-	    "hide a failure. If a rerun skips a completed step, it must still write that step's "
-	    "files.",
+	    "Check that each step succeeded before you save its output, because a shell pipeline "
+	    "can hide a failure. If a rerun skips a step that is already complete, the script must "
+	    "still write that step's output files.",
 	    CHECK_ANSWER}},
     {WHY_LAG, THING_KEY,
 	{LAG,
@@ -102,8 +102,8 @@ static const struct row {
 	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
     {WHY_DOUBLED, THING_CLUSTER,
 	{DOUBLED,
-	    "An API call can take effect even though it reports an error. Count the existing "
-	    "clusters or HSMs before each attempt to create one.",
+	    "An API call can take effect even though it reports an error. Before each attempt to "
+	    "create a cluster or an HSM, check how many already exist.",
 	    COUNT_HSMS}},
     {WHY_DOUBLED, THING_KMS,
 	{DOUBLED,
@@ -125,8 +125,9 @@ static const struct row {
     {WHY_COVERAGE, THING_USER,
 	{COVERAGE,
 	    "After you change a user, run 'user list', and repeat the change if the user is "
-	    "inconsistent. 'user list' can't show whether an HSM missed a password change, so log "
-	    "in as a different admin and run each password change twice.",
+	    "inconsistent. The output of 'user list' doesn't show whether an HSM missed a password "
+	    "change. To be safe, run each password change twice while you are logged in as a "
+	    "different admin.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {WHY_COVERAGE, THING_POLICY,
 	{COVERAGE,

@@ -307,17 +307,18 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 		has_at_once = has_at_once || trials[i].variant == VARIANT_AT_ONCE;
 		has_rerun = has_rerun || trials[i].variant == VARIANT_RERUN;
 	}
-	page_say(page, "Some trials were repeated with a variation.");
+	page_say(page, "Some trials were repeated under different conditions. A suffix in the "
+		       "trial's name identifies the condition.");
 	if (has_guess)
-		page_say(page, " A variation with an uppercase name tests what happens if the "
-			       "named assumption about AWS is wrong.");
+		page_say(page, " An uppercase suffix is the name of an assumption about AWS, and "
+			       "the trial tests what happens if that assumption is wrong.");
 	if (has_at_once)
-		page_say(page,
-		    " With '+at-once', the command is rerun immediately, while background "
-		    "operations such as key synchronization are still in progress.");
+		page_say(page, " In a trial with the suffix '+at-once', the command is rerun "
+			       "immediately, while background operations such as key "
+			       "synchronization are still in progress.");
 	if (has_rerun)
-		page_say(page, " With '+rerun', the command has already succeeded once before the "
-			       "fault is injected.");
+		page_say(page, " In a trial with the suffix '+rerun', the command runs "
+			       "successfully once, and the fault is injected into a second run.");
 	page_end_block(page, PAGE_PARAGRAPH);
 }
 

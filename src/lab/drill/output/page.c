@@ -50,8 +50,8 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 
 	if (drill->n_changes == 0 && drill->n_reads == 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The command sent no CloudHSM or KMS requests that the drill can inject a "
-		    "fault into. Check that the command doesn't exit early.");
+		    "The command didn't send any CloudHSM or KMS requests that support fault "
+		    "injection. Check that the command doesn't exit early.");
 	else if (drill->n_changes == 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "The command made no changes, so only its read requests were tested.");

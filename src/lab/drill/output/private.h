@@ -15,8 +15,8 @@
 	"Other locations, such as /etc and /var, are shared by all trials, and changes to them "   \
 	"are not undone."
 #define DRILL_NOT_COMPARED                                                                         \
-	"The drill didn't compare the command's output, the contents of files, the key material "  \
-	"of new keys, session keys, tags, grants, key policies, or CloudHSM Classic."
+	"The drill didn't compare the command's output, file contents, session keys, tags, "       \
+	"grants, key policies, CloudHSM Classic resources, or the key material of new keys."
 
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /* Counts the changes, and the types of read request, into which no trial could inject its fault. */

@@ -201,8 +201,8 @@ void drill_append_limit(const struct drill *drill, size_t index, struct bytes *o
 
 	if (index < drill->closed.count)
 		bytes_append_format(out,
-		    "The drill didn't check for admin lockouts in %s, because all of its admins "
-		    "are already locked out after the baseline run.",
+		    "The drill didn't check for admin lockouts in %s, because all of that "
+		    "cluster's admins were locked out even in the baseline run.",
 		    drill->closed.items[index]);
 	else if (user < drill->hidden.count)
 		bytes_append_format(out,
@@ -211,12 +211,12 @@ void drill_append_limit(const struct drill *drill, size_t index, struct bytes *o
 		    drill->hidden.items[user]);
 	else if (user == drill->hidden.count && drill->obstacle)
 		bytes_append_format(out,
-		    "The results may be incomplete, because the drill's sandbox caused an error "
-		    "and the command continued anyway. %s",
+		    "The results may be incomplete, because the command continued after an error "
+		    "that the drill's sandbox caused. %s",
 		    drill->obstacle);
 	else
-		bytes_append_text(
-		    out, "New HSMs and clusters became ready immediately, so the drill didn't test "
-			 "a rerun while they were still being created. To test that case, run "
-			 "'localhsm set lag realistic' first.");
+		bytes_append_text(out,
+		    "New HSMs and clusters became ready immediately, so the drill didn't test "
+		    "a rerun while they were still being created. To test that case, run "
+		    "'localhsm set lag realistic' first.");
 }

@@ -131,8 +131,8 @@ static void put_extent(struct page *page, const struct status_list *list,
 
 	status_page_number(list->total, total);
 	if (is_searching(session))
-		page_put(page, PAGE_NOTE, "%s of them %s your search.", total,
-		    plural(list->total, "matches", "match"));
+		page_put(page, PAGE_NOTE, "Your search matches %s %s.", total,
+		    plural(list->total, "entry", "entries"));
 	if (session)
 		put_pager(page, list, session, which);
 	else if (list->count < list->total)

@@ -52,7 +52,17 @@ static size_t count_other_troubles(const struct status *status)
 	return count;
 }
 
-/* Writes a headline about the clusters that are in the worst condition, and returns its tone. */
+static bool has_findings(const struct status *status, const struct status_cluster *cluster)
+{
+	struct check_group group = {NULL, 0};
+
+	return check_next_group(&status->checks, cluster->cluster_id, &group);
+}
+
+/*
+ * Writes a headline about the clusters that are in the worst condition, and returns its tone. The
+ * headline also counts the other clusters that have findings, because the banner lists them too.
+ */
 static enum page_tone say_headline(struct page *page, const struct status *status)
 {
 	static const struct {
@@ -67,11 +77,17 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 	const size_t all = status->n_clusters;
 
 	for (size_t rank = 0; rank < ARRAY_LENGTH(ranks); rank++) {
-		size_t count = 0;
+		size_t count = 0, others = 0;
 
-		for (size_t i = 0; i < all; i++)
-			count += tone_of(&status->clusters[i]) == ranks[rank].tone &&
-				 (status->clusters[i].health == HEALTH_OK) == ranks[rank].is_usable;
+		for (size_t i = 0; i < all; i++) {
+			const struct status_cluster *cluster = &status->clusters[i];
+
+			if (tone_of(cluster) == ranks[rank].tone &&
+			    (cluster->health == HEALTH_OK) == ranks[rank].is_usable)
+				count++;
+			else if (has_findings(status, cluster))
+				others++;
+		}
 		if (count == 0)
 			continue;
 		if (all == 1)
@@ -83,6 +99,10 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 		else
 			page_say(page, "%zu of %zu clusters", count, all);
 		page_say(page, " %s.", plural(count, ranks[rank].of_one, ranks[rank].of_many));
+		if (others == 1)
+			page_say(page, " One other cluster has less serious problems.");
+		else if (others > 1)
+			page_say(page, " %zu other clusters have less serious problems.", others);
 		return ranks[rank].tone;
 	}
 	page_say(page, "There are no clusters yet.");
@@ -185,8 +205,8 @@ static void put_twins(struct page *page, const struct status *status)
 			page_section(page, "twins");
 		status_page_say_cluster(page, &status->clusters[i]);
 		page_put(page, PAGE_PARAGRAPH,
-		    " is a twin, which is a local replica of a real cluster with dummy keys. This "
-		    "page doesn't show the state of the real cluster.");
+		    " is a twin: a local replica of a real cluster, with dummy keys. This page "
+		    "doesn't show the state of the real cluster.");
 	}
 	if (count > 0)
 		page_end_section(page);

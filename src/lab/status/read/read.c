@@ -13,7 +13,7 @@ static const struct {
     [HEALTH_UNREACHABLE] = {"unreachable",
 	"Clients can't connect, because every HSM is unreachable"},
     [HEALTH_IMPAIRED] = {"impaired",
-	"Requests might fail or be slow, because a fault is set on an HSM"},
+	"Requests might fail or be slow, because a fault was injected into an HSM"},
     [HEALTH_INCONSISTENT] = {"inconsistent",
 	"Some users, keys, or policies are not the same on all HSMs"},
     [HEALTH_ONE_HSM] = {"one-hsm",
