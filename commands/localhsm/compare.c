@@ -17,7 +17,14 @@
 
 #include <string.h>
 
-enum option { OPT_SOURCE_CLUSTER_ID, OPT_DESTINATION_CLUSTER_ID, OPT_SOURCE_SNAPSHOT, OPT_DELETE, OPT_CHECK, OPT_OUTPUT };
+enum option {
+	OPT_SOURCE_CLUSTER_ID,
+	OPT_DESTINATION_CLUSTER_ID,
+	OPT_SOURCE_SNAPSHOT,
+	OPT_DELETE,
+	OPT_CHECK,
+	OPT_OUTPUT
+};
 
 static const struct option_choice formats[] = {FORMATS_PAGE};
 
@@ -51,9 +58,8 @@ static const struct option_spec options[] = {
 	{
 	    .name = "delete",
 	    .type = OPTION_FLAG,
-	    .help =
-	        "Also show commands that delete keys that exist only on the destination. Those "
-	        "commands can destroy the last copy of a key",
+	    .help = "Also suggest commands to delete keys that exist only on the destination. "
+		    "Those commands can destroy the last copy of a key",
 	},
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
@@ -62,7 +68,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Show what an older clone is missing",
+    {"Show the users and keys that an older clone of a cluster is missing",
 	"compare --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
 	"<DESTINATION_CLUSTER_ID>"},
     {"Show what has changed in a cluster since a snapshot was saved",
@@ -124,7 +130,8 @@ static int compare_snapshot(struct host *host, const char *path, struct compare_
 	int rc;
 
 	interrupt_hold(&host->ports);
-	rc = snapshot_copy_open(host->home.estate, path, home_owner(&host->home), &host->ports, &copy, err);
+	rc = snapshot_copy_open(
+	    host->home.estate, path, home_owner(&host->home), &host->ports, &copy, err);
 	request->source_estate = copy.estate;
 	if (rc == 0)
 		rc = compare(host, request, choices, comparison, err);
@@ -179,60 +186,59 @@ const struct command command_compare = {
     .path = "compare",
     .summary = "Show what differs between two clusters",
     .description =
-	"Compares the users, registered signing keys, token keys, quorum values, trust "
-	"anchors, and mutual TLS enforcement of two clusters, on every HSM. The command "
-	"doesn't log in or write to the audit log, and it sees the keys of all users. "
-	"Password hashes and key material are compared but never shown. HSM types and cluster "
-	"modes are not compared.\n\n"
+	"Compares the users, registered signing keys, token keys, quorum values, trust anchors, "
+	"and mutual TLS enforcement of two clusters, on every HSM. The command doesn't log in or "
+	"write to the audit log, and it sees the keys of all users. Password hashes and key "
+	"material are compared but never shown. HSM types and cluster modes are not compared.\n\n"
 	"If the clusters are clones, keys are matched by key reference. Otherwise, keys are "
-	"matched by class and key material, which finds keys that were wrapped or imported. "
-	"When several keys have the same material, those with the same type, label, and owner "
-	"are matched first. Wrapping changes a key's reference and its 'local', "
-	"'always-sensitive', and 'never-extractable' attributes, so these are ignored for "
-	"clusters that are not clones, as are password hashes. In the JSON output, "
+	"matched by class and key material, which finds keys that were wrapped or imported. When "
+	"several keys have the same material, those with the same type, label, and owner are "
+	"matched first. Wrapping changes a key's reference and its 'local', 'always-sensitive', "
+	"and 'never-extractable' attributes, so these properties are ignored unless the clusters "
+	"are clones. Password hashes are also compared only between clones. In the JSON output, "
 	"'paired-by' shows the matching method, and 'paired-keys' is the number of matched "
 	"keys.\n\n"
-	"Each difference has a 'kind' field, a 'name' field that identifies the user, key, "
-	"service, or trust anchor, and the value on each cluster. The kinds are quorum-value, "
-	"user-coverage, user, role, locked, password, mfa, quorum, key, material, owner, "
-	"attribute, sharee, key-quorum-value, key-coverage, trust-anchor, and mtls. The "
-	"'member' field names the attribute, shared user, or key quorum value that differs. "
-	"For keys that are matched by material, 'name' is the key reference on the source, "
-	"and 'destination-key-reference' is the reference on the destination.\n\n"
-	"Each difference also has either the cloudhsm-cli command that is the next step "
-	"toward fixing it, or the reason why no command is suggested. The command changes the "
-	"destination, unless the source's HSMs are inconsistent or the user is locked on the "
-	"source. Run the command as an admin, or as the key's owner if the 'run-by' field "
-	"names one. If a quorum value is 2 or more, the affected commands require approvals "
-	"as usual, and 'user replicate' is unavailable.\n\n"
-	"Run the commands in the order shown. If several differences have the same command, "
-	"run it once. Then compare again, until the clusters match or no more commands are "
-	"suggested. Some commands appear only after others have run: the source is repaired "
-	"before the destination, users are created before their keys, and admins are created "
-	"before quorum values are raised.\n\n"
-	"A command is suggested only if the HSMs would accept it and none has an injected "
-	"fault. On a clone, a user or key that can't be changed in place is deleted, and the "
-	"next comparison suggests replicating it from the source. On a cluster that is not a "
-	"clone, a key with the wrong type, owner, or quorum value must be migrated again; see "
-	"'localhsm plan'. No command deletes the last copy of a key unless you specify "
-	"--delete. Even with --delete, no command deletes a key whose material is on the "
-	"source under a different key reference.\n\n"
-	"Some differences can't be fixed with a command. For example, a password that was set "
-	"separately on each cluster has a different hash on each, which is harmless. If a "
-	"cluster is a twin, only the data from its inventory is compared, and anything that "
+	"Each difference has a 'kind' field and a 'name' field, and shows the value on each "
+	"cluster. The 'name' field identifies the user, key, service, or trust anchor. The "
+	"possible values of 'kind' are quorum-value, user-coverage, user, role, locked, password, "
+	"mfa, quorum, key, material, owner, attribute, sharee, key-quorum-value, key-coverage, "
+	"trust-anchor, and mtls. The 'member' field names the attribute, shared user, or key "
+	"quorum value that differs. For keys that are matched by material, 'name' is the key "
+	"reference on the source, and 'destination-key-reference' is the reference on the "
+	"destination.\n\n"
+	"For each difference, the output suggests the next cloudhsm-cli command to run, or "
+	"explains why no command can be suggested. A suggested command changes the destination, "
+	"unless the source's HSMs are inconsistent or the user is locked on the source. Run the "
+	"command as an admin, or as the key's owner if the 'run-by' field shows an owner. If a "
+	"quorum value is 2 or more, the affected commands require approvals as usual, and 'user "
+	"replicate' is unavailable.\n\n"
+	"Run the commands in the order shown. If several differences have the same command, run it "
+	"once. Then compare again, until the clusters match or no more commands are suggested. "
+	"Some commands appear only after others have run: the source is repaired before the "
+	"destination, users are created before their keys, and admins are created before quorum "
+	"values are raised.\n\n"
+	"A command is suggested only if the HSMs would accept it and no HSM has an injected fault. "
+	"If a user or key on a clone can't be changed in place, the suggested command deletes it, "
+	"and the next comparison suggests replicating it from the source. On a cluster that is not "
+	"a clone, a key with the wrong type, owner, or quorum value must be migrated again; see "
+	"'localhsm plan'. No command deletes the last copy of a key unless you specify --delete. "
+	"Even with --delete, a key is never deleted if the source has the same key material under "
+	"a different key reference.\n\n"
+	"Some differences can't be fixed with a command. For example, if you set the same password "
+	"separately on each cluster, the password hashes differ, but the difference is harmless. "
+	"If a cluster is a twin, only the data from its inventory is compared, and anything that "
 	"can't be compared is reported with the kind 'unknown'. For details, see "
 	"localhsm-pairing(7).\n\n"
-	"With --source-snapshot, the source cluster is read from a snapshot, and no commands "
-	"are suggested. The snapshot can contain an earlier state of the destination. To "
-	"check a twin of a simulated cluster, use a snapshot of the estate that contains the "
-	"original. Key material, passwords, signing keys, and mutual TLS enforcement are then "
-	"not compared, because a twin doesn't copy them.\n\n"
-	"To print only the commands, pipe the JSON output to jq -r "
-	"'.data.differences[].command // empty'. The commands are quoted for 'cloudhsm-cli "
-	"interactive', bash, and zsh. Labels that contain line breaks or invisible characters "
-	"use $'...' quoting, which dash and other plain POSIX shells don't support.\n\n"
-	"The exit status is 0 if the clusters could be compared, even if they differ, unless "
-	"you specify --check.",
+	"With --source-snapshot, the source cluster is read from a snapshot, and no commands are "
+	"suggested. The snapshot can contain an earlier state of the destination. To check a twin "
+	"of a simulated cluster, use a snapshot of the estate that contains the original. In that "
+	"case, key material, passwords, signing keys, and mutual TLS enforcement are not compared, "
+	"because a twin doesn't copy them.\n\n"
+	"To print only the commands, pipe the JSON output to jq -r '.data.differences[].command // "
+	"empty'. The commands are quoted for 'cloudhsm-cli interactive', bash, and zsh. Labels "
+	"that contain line breaks or invisible characters use $'...' quoting, which dash and other "
+	"plain POSIX shells don't support.\n\n"
+	"Without --check, the exit status is 0 even if the clusters differ.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

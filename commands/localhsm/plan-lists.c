@@ -54,8 +54,8 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 	if (count == 0)
 		rc = error_raisef(err, ERR_PLAN,
 		    "The inventory has no users or keys for a source cluster. Run the collect "
-		    "script with the source's ID in --cluster-id. The inventory mentions these "
-		    "clusters: %s",
+		    "script with --cluster-id set to the ID of the source cluster. The inventory "
+		    "mentions these clusters: %s",
 		    lists_name_clusters(lists, &ids));
 	else if (count > 1)
 		rc = error_raisef(err, ERR_USAGE,

@@ -63,8 +63,8 @@ static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV};
 
 static const struct option_spec options[] = {
     INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Plan for real clusters, using the inventory that the collect script saved in this "
-	"directory"),
+	"Plan a migration of real clusters, using the inventory that the collect script saved in "
+	"this directory"),
     [OPT_SOURCE_CLUSTER_ID] = {.name = "source-cluster-id",
 	.type = OPTION_STRING,
 	.help = "The ID or name of the cluster to migrate from",
@@ -255,8 +255,8 @@ static int write_runbook(struct command_context *context, const char *directory,
 		bytes_append_text(&text, "A migration has already made changes, so the earlier "
 					 "plan was saved as ");
 		quoted_append_word(&text, saved);
-		bytes_append_text(&text, ". Keep it: it may be the only record of the keys and "
-					 "users that the source had before.");
+		bytes_append_text(&text, ". Keep that file, because it may be the only record of "
+					 "the source's keys and users before the migration.");
 		context_warn_after(context, bytes_text(&text));
 	}
 	bytes_done(&text);
@@ -362,32 +362,37 @@ const struct command command_plan = {
 	"plan begins with the result, and names the keys that will exist only on the source. It "
 	"then lists what to do before you start, who must attend, what changes, the downtime, the "
 	"cutover steps, how to roll back, and the required IAM permissions. The command doesn't "
-	"log in or change any cluster.\n\nTo plan for a real cluster, run the collect script on "
-	"one of its client hosts, and pass the resulting directory with --inventory. The plan "
-	"reports any data that is missing from the inventory, and says what it assumed instead. To "
-	"migrate keys that were created after an earlier migration, collect both clusters again, "
-	"and plan with --destination-cluster-id. Without --inventory, the command plans for a "
-	"simulated cluster.\n\nWith '--to cluster', the command chooses the method that preserves "
-	"the most. If only the HSM type changes and you don't specify --region, AWS upgrades the "
-	"source cluster in place. Otherwise, the destination is a clone, which is a new cluster "
-	"that is restored from a backup of the source. If the backup can't be restored, or if you "
-	"specify --unrelated, the destination is an empty cluster, and each key is copied "
-	"separately. Only an in-place migration or a clone preserves keys that aren't "
-	"extractable.\n\nThe plan assigns a migration method to each key. The methods 'in-place', "
-	"'restore' (from a backup), and 'replicate' preserve the key's reference. The methods "
-	"'wrap' and 'trusted-wrap' transfer the key under a temporary wrapping key, which an admin "
-	"must mark as trusted for 'trusted-wrap'. The method 'pem' exports and imports a public "
-	"key, and the method 'kms' imports a key into KMS.\n\nA key that isn't migrated has one of "
-	"three methods. The method 'rotate' means that you must replace the key with a new one. "
-	"The method 'stays' means that the destination doesn't support the key. In JSON and CSV "
+	"log in or change any cluster.\n\n"
+	"To plan the migration of a real cluster, run the collect script on one of its client "
+	"hosts, and pass the resulting directory with --inventory. The plan reports any data that "
+	"is missing from the inventory, and lists the values that it assumed. To migrate keys that "
+	"were created after an earlier migration, collect a new inventory of both clusters, and "
+	"run this command with --destination-cluster-id. Without --inventory, the command plans "
+	"the migration of a simulated cluster.\n\n"
+	"With '--to cluster', the command chooses the migration method that preserves the most "
+	"keys and settings. If only the HSM type changes and you don't specify --region, AWS "
+	"upgrades the source cluster in place. Otherwise, the destination is a clone, which is a "
+	"new cluster that is restored from a backup of the source. If the backup can't be "
+	"restored, or if you specify --unrelated, the destination is an empty cluster, and each "
+	"key is copied separately. Only an in-place migration or a clone preserves keys that "
+	"aren't extractable.\n\n"
+	"The plan assigns a migration method to each key. The methods 'in-place', 'restore' (from "
+	"a backup), and 'replicate' preserve the key's reference. The methods 'wrap' and "
+	"'trusted-wrap' encrypt the key with a temporary wrapping key for the transfer. For "
+	"'trusted-wrap', an admin must mark the wrapping key as trusted. The method 'pem' exports "
+	"and imports a public key, and the method 'kms' imports a key into KMS.\n\n"
+	"For a key that isn't migrated, the plan shows 'rotate', 'stays', or 'undecided' as the "
+	"method. The method 'rotate' means that you must replace the key with a new one. The "
+	"method 'stays' means that the destination doesn't support the key. In JSON and CSV "
 	"output, keys that you exclude with --leave-key also have the method 'stays'. The method "
 	"'undecided' means that you must first fix the problem that the plan reports for the "
-	"key.\n\nWith --runbook, the command also writes migrate.sh, a script that performs the "
-	"migration and verifies each key. The script requires Python 3.7 or later. To rehearse the "
+	"key.\n\n"
+	"With --runbook, the command also writes migrate.sh, a script that performs the migration "
+	"and verifies each key. The script requires Python 3.7 or later. To rehearse the "
 	"migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal --credentials FILE'. The "
-	"script has been tested only against localhsm, never against AWS. If the directory's "
-	"script has already made changes, the earlier plan is saved as plan-DATE.json before the "
-	"new plan is written.",
+	"script has been tested only against localhsm, never against AWS. If you have already used "
+	"a script in that directory to change a cluster, the earlier plan is saved as "
+	"plan-DATE.json before the new plan is written.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -47,7 +47,8 @@ static const struct option_spec options[] = {
 	    .min = 1,
 	    .max = CALLS_A_SECOND_MAX,
 	    .default_text = "1",
-	    .help = "Number of commands and API calls per second to assume for the time estimate",
+	    .help =
+		"Number of commands and API calls per second, used to estimate the migration time",
 	},
 };
 
@@ -120,38 +121,38 @@ const struct command command_report = {
     .path = "report",
     .summary = "Show which keys a rehearsal migrated, and what to confirm on AWS",
     .description =
-	"Reports on a rehearsal, which is a practice migration in the simulator. The report "
-	"covers everything that happened since the journal (the command history) was started. "
-	"'localhsm twin' starts the journal. To start it yourself, run 'localhsm set journal "
-	"on'.\n\n"
-	"The first page is a summary for a change review. It shows which keys were migrated, "
-	"which exist only on the source, and which were deleted. It also shows any reduced "
-	"protection, the estimated time and cost on AWS, and how to roll back. The report "
-	"tracks key material, so you can migrate the keys with any program.\n\n"
-	"The details list every key, the assumptions about AWS that the rehearsal relied on, "
-	"the failed commands, and the command log. A long log is summarized by command unless "
-	"you specify --all. The counts and the log omit localhsm commands that have no AWS "
-	"equivalent and changed nothing, such as 'localhsm status'. The JSON output includes "
-	"every command with its output, and sets the 'counted' field to false for the omitted "
+	"Reports on a rehearsal, which is a practice migration in the simulator. The report covers "
+	"everything that happened since the journal (the command history) was started. 'localhsm "
+	"twin' starts the journal. To start it yourself, run 'localhsm set journal on'.\n\n"
+	"The first page is a summary for a change review. It shows which keys were migrated, which "
+	"exist only on the source, and which were deleted. It also shows any security protections "
+	"that were weakened, the estimated time and cost on AWS, and how to roll back. The report "
+	"identifies keys by their key material, so it works with any program that you use to "
+	"migrate them.\n\n"
+	"The rest of the report lists every key, the assumptions about AWS that the rehearsal "
+	"relied on, the failed commands, and the command log. A long log is summarized by command "
+	"unless you specify --all. The command counts and the log omit read-only localhsm commands "
+	"that have no AWS equivalent, such as 'localhsm status'. The JSON output includes every "
+	"command with its output, and sets the 'counted' field to false for the omitted "
 	"commands.\n\n"
-	"The report also lists each failed call to the PKCS #11, JCE, or OpenSSL library, "
-	"with its cause, its return code, and any suggested fix. In the JSON output, these "
-	"calls appear as failed commands of the program 'library'. If no keys were migrated, "
-	"the headline counts the failures instead of the keys. Reading an attribute that a "
+	"The report also lists each failed call to the PKCS #11, JCE, or OpenSSL library, with its "
+	"cause, its return code, and any suggested fix. In the JSON output, these calls appear as "
+	"failed commands of the program 'library'. If no keys were migrated, the report's headline "
+	"shows the number of failures instead of the number of keys. Reading an attribute that a "
 	"key doesn't have or doesn't reveal doesn't count as a failure.\n\n"
-	"In strict mode, a backup, a new HSM, or an in-place migration copies a single HSM. "
-	"If the cluster's HSMs were inconsistent, the report lists the users, keys, and "
-	"changes that the copied HSM was missing.\n\n"
-	"A twin has dummy keys, so the key check values and public keys in the log differ "
-	"from the real ones. If a key was already on two twins, the report uses their "
-	"inventories to match the copies. If the inventories don't have enough data, the "
-	"key's outcome is 'unknown'. The report warns you if the rehearsal signed with a "
-	"twin's dummy signing keys, because users must sign with their own private keys in "
-	"the real migration.\n\n"
-	"The time is an estimate. It assumes that AWS API operations run one after another, "
-	"and that each takes as long as it does after 'localhsm set lag realistic'. Every "
-	"other request counts as one second, unless you specify --calls-per-second. The "
-	"estimate doesn't include manual steps.",
+	"In strict mode, a backup, a new HSM, or an in-place migration copies a single HSM. If the "
+	"cluster's HSMs were inconsistent, the report lists the users, keys, and changes that the "
+	"copied HSM was missing.\n\n"
+	"A twin has dummy keys, so the key check values and public keys in the log differ from the "
+	"real ones. If a key already existed on two real clusters, the report uses the inventories "
+	"of those clusters to recognize the two copies as the same key. If the inventories don't "
+	"have enough data, the key's outcome is 'unknown'. The report warns you if the rehearsal "
+	"signed with a twin's dummy signing keys, because users must sign with their own private "
+	"keys in the real migration.\n\n"
+	"The time is an estimate. It assumes that AWS API operations run one after another, with "
+	"the durations that 'localhsm set lag realistic' simulates. Every other request counts as "
+	"one second, unless you specify --calls-per-second. The estimate doesn't include manual "
+	"steps.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -9,6 +9,14 @@
 
 const char *compare_reason(const struct error *refusal)
 {
+	/* The usual hints advise deleting keys or users, which could destroy the last copy of a
+	 * key. */
+	if (refusal->code == ERR_KEY_LIMIT)
+		return "The key can't be copied, because the cluster has reached its maximum "
+		       "number of keys";
+	if (refusal->code == ERR_USER_LIMIT)
+		return "The user can't be added, because the cluster has reached its maximum "
+		       "number of users";
 	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
 }
 
@@ -26,7 +34,7 @@ static void ask_people(const struct compare *compare, enum side to, const struct
 	if (!missing)
 		return;
 	error_raisef(refusal, ERR_LAB,
-	    "%s must first exist as a crypto user on every HSM of the %s", missing,
+	    "User %s must first exist as a crypto user on every HSM of the %s cluster", missing,
 	    to == SIDE_SOURCE ? "source" : "destination");
 	refusal->cause = CAUSE_USER_ABSENT;
 }

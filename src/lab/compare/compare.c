@@ -63,7 +63,8 @@ static enum side changed_side(const struct difference *difference)
 static const struct inventory_hsm *find_faulty(
     const struct compare *compare, const struct difference *difference)
 {
-	bool takes_both = difference->fix == FIX_USER_REPLICATE || difference->fix == FIX_KEY_REPLICATE;
+	bool takes_both =
+	    difference->fix == FIX_USER_REPLICATE || difference->fix == FIX_KEY_REPLICATE;
 	const struct inventory_hsm *faulty = NULL;
 
 	for (enum side side = SIDE_SOURCE; !faulty && side < SIDES; side++) {
@@ -151,13 +152,13 @@ static unsigned count_approvers(const struct compare *compare)
 static const char *refuse_value(const struct compare *compare, unsigned value, bool is_raised)
 {
 	if (is_raised && compare->has_more)
-		return "Fix the differences between users first. After you raise this quorum "
-		       "value, user commands can require approvals";
+		return "Fix the user differences first, because user management commands might "
+		       "require quorum approval after you raise this quorum value";
 	if (value < QUORUM_MIN ||
 	    value <= (is_raised ? compare->approvers : count_approvers(compare)))
 		return NULL;
-	return "Too few admins on the destination can approve operations to meet this quorum "
-	       "value. Have more admins register a signing key first";
+	return "The destination doesn't have enough admins with registered signing keys to meet "
+	       "this quorum value. Have more admins register a signing key first";
 }
 
 static void compare_quorum_value(
@@ -190,8 +191,10 @@ static void compare_quorum_value(
  */
 static bool changes_quorum_first(const struct compare *compare, bool is_raised)
 {
-	const unsigned *low = compare->sides[is_raised ? SIDE_DESTINATION : SIDE_SOURCE].cluster.quorum;
-	const unsigned *high = compare->sides[is_raised ? SIDE_SOURCE : SIDE_DESTINATION].cluster.quorum;
+	const unsigned *low =
+	    compare->sides[is_raised ? SIDE_DESTINATION : SIDE_SOURCE].cluster.quorum;
+	const unsigned *high =
+	    compare->sides[is_raised ? SIDE_SOURCE : SIDE_DESTINATION].cluster.quorum;
 	bool is_reversed =
 	    low[QUORUM_QUORUM] >= QUORUM_MIN && high[QUORUM_USER] > low[QUORUM_QUORUM];
 
@@ -212,7 +215,8 @@ static void compare_quorum_values(struct compare *compare, bool is_raised)
 		compare_quorum_value(compare, QUORUM_QUORUM, is_raised);
 }
 
-/* A cluster's value is the highest on its HSMs, so equal values can hide an HSM with a lower one. */
+/* A cluster's value is the highest on its HSMs, so equal values can hide an HSM with a lower one.
+ */
 static void compare_quorum_per_hsm(struct compare *compare, enum quorum_service service)
 {
 	const struct inventory *a = &compare->sides[SIDE_SOURCE].cluster;
@@ -223,8 +227,9 @@ static void compare_quorum_per_hsm(struct compare *compare, enum quorum_service 
 	    .name = quorum_service_name(service),
 	    .source = a->quorum_lower_on[service] ? "inconsistent" : value,
 	    .destination = b->quorum_lower_on[service] ? "inconsistent" : value,
-	    .reason = "Some HSMs have a lower quorum value for this service. Run 'localhsm check' to "
-		      "see how to repair the cluster",
+	    .reason =
+		"Some HSMs have a lower quorum value for this service. Run 'localhsm check' to "
+		"see how to repair the cluster",
 	};
 
 	(void)snprintf(value, sizeof(value), "%u", a->quorum[service]);
@@ -287,11 +292,11 @@ int compare_clusters(struct estate *estate, const struct compare_request *reques
 	if (rc == 0 && compare.is_apart)
 		rc = store_begin_read(source, err);
 	if (rc == 0)
-		rc = inventory_open_active(&compare.pool, source_estate, request->source_id, "compared", compare.is_apart,
-		    &compare.sides[SIDE_SOURCE].cluster, err);
+		rc = inventory_open_active(&compare.pool, source_estate, request->source_id,
+		    "compared", compare.is_apart, &compare.sides[SIDE_SOURCE].cluster, err);
 	if (rc == 0)
-		rc = inventory_open_active(&compare.pool, estate, request->destination_id, "compared", false,
-		    &compare.sides[SIDE_DESTINATION].cluster, err);
+		rc = inventory_open_active(&compare.pool, estate, request->destination_id,
+		    "compared", false, &compare.sides[SIDE_DESTINATION].cluster, err);
 	if (rc == 0)
 		rc = compare_all(&compare, err);
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)

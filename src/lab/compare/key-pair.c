@@ -251,8 +251,8 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		    side == SIDE_SOURCE ? "source" : "destination");
 	else if (pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
-		    "Some HSMs are missing the key. The cluster synchronizes it automatically to "
-		    "each HSM that has the key's owner and shared users");
+		    "Some HSMs are missing the key. The cluster automatically copies the key to "
+		    "each HSM on which the key's owner and shared users exist");
 	else if (!pair->merged[1 - side] || !is_full(pair, 1 - side))
 		error_raisef(&refusal, ERR_LAB,
 		    "The key can't be replicated, because neither cluster has it on every HSM");
@@ -260,7 +260,8 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		rc = compare_ask_copy(pair->compare, side, other, false, &refusal, err);
 	if (refusal.code == ERR_KEY_EXISTS)
 		error_raisef(&refusal, ERR_LAB,
-		    "Fix the key's other differences first. Until then, it can't be replicated");
+		    "Fix the key's other differences first. Until then, the key can't be "
+		    "replicated");
 	if (rc == 0 && !refusal.code)
 		count_copy(pair->compare, side, &other->view);
 	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
@@ -284,9 +285,9 @@ static void refuse_exchange(const struct merged_pair *pair, struct key_exchange 
 	exchange->is_held = refusal->code != ERR_OK;
 	if (!exchange->is_held)
 		error_raisef(refusal, ERR_LAB,
-		    "This property can't be changed on an existing key. Keep the destination's "
-		    "key, and if the source's key can still be exported, migrate it again with "
-		    "the correct owner, attributes, and quorum values");
+		    "This property can't be changed on an existing key. Keep the key on the "
+		    "destination. If the key on the source can still be exported, migrate it again "
+		    "with the correct owner, attributes, and quorum values");
 }
 
 /* Whether the destination's can be deleted, for the source's to be replicated. */

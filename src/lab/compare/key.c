@@ -15,7 +15,7 @@ struct object_pair {
 	const struct partition *hsm; /* of the destination */
 	const struct key_object *a, *b;
 	struct key_record held[SIDES]; /* the same two, with what a twin has made up */
-	struct key_object changed; /* the destination's, as the commands so far leave it */
+	struct key_object changed;     /* the destination's, as the commands so far leave it */
 	const struct key_exchange *exchange;
 	char name[KEY_REFERENCE_SIZE], destination_reference[KEY_REFERENCE_SIZE];
 	bool is_dry, must_go;
@@ -59,8 +59,8 @@ static void tell(struct object_pair *pair, const struct key_difference *differen
 	}
 	if (told.fix == FIX_NONE)
 		told.reason = difference->reason && !pair->exchange->is_held
-				     ? difference->reason
-				     : compare_reason(&pair->exchange->refusal);
+				  ? difference->reason
+				  : compare_reason(&pair->exchange->refusal);
 	compare_add(pair->compare, &told);
 }
 
@@ -138,8 +138,8 @@ static const char *explain_moved(const struct object_pair *pair, enum key_attrib
 		return "The source's key has an empty label, which cloudhsm-cli can't set";
 	if ((attribute == ATTR_DESTROYABLE || attribute == ATTR_MODIFIABLE) && !pair->is_dry &&
 	    pair->must_go && !key_view_flag(source, attribute))
-		return "Fix the key's other differences first, because setting this attribute to "
-		       "false would make them permanent";
+		return "Fix the key's other differences first, because they can no longer be fixed "
+		       "after this attribute is set to false";
 	return NULL;
 }
 
@@ -175,7 +175,8 @@ static void compare_attribute(struct object_pair *pair, enum key_attribute attri
 {
 	const struct key_record *const *real = pair->exchange->doubt.real;
 	const bool is_listed = pair->compare->by_lists && is_of_material(&pair->a->view, attribute);
-	const char *a = value_of(is_listed ? real[SIDE_SOURCE] : &pair->held[SIDE_SOURCE], attribute);
+	const char *a =
+	    value_of(is_listed ? real[SIDE_SOURCE] : &pair->held[SIDE_SOURCE], attribute);
 	const char *b =
 	    value_of(is_listed ? real[SIDE_DESTINATION] : &pair->held[SIDE_DESTINATION], attribute);
 
@@ -213,9 +214,8 @@ static int share(struct object_pair *pair, struct key_difference *difference, st
 	int rc;
 
 	if (!compare_is_ready(pair->compare, SIDE_DESTINATION, difference->member)) {
-		difference->reason =
-		    "To share the key, this user must first exist as a crypto user on every HSM "
-		    "of the destination";
+		difference->reason = "The key can't be shared with this user until the user exists "
+				     "as a crypto user on every HSM of the destination";
 		return 0;
 	}
 	if (strcmp(difference->member, pair->b->view.owner) == 0) {
@@ -243,9 +243,8 @@ static int unshare(struct object_pair *pair, struct key_difference *difference, 
 		difference->fix = FIX_KEY_UNSHARE;
 		return 0;
 	}
-	difference->reason =
-	    "Without this user, too few users could approve operations to meet the key's quorum "
-	    "values. Share the key with another user first";
+	difference->reason = "Unsharing the key from this user would leave too few approvers to "
+			     "meet the key's quorum values. Share the key with another user first";
 	return key_object_add_sharee(&pair->changed, difference->member, err);
 }
 
@@ -322,7 +321,8 @@ static int look(struct object_pair *pair, struct error *err)
 	compare_material(pair);
 	compare_owners(pair);
 	compare_attributes(pair);
-	rc = walk_sharees(pair, pair->held[SIDE_SOURCE].sharees, pair->held[SIDE_DESTINATION].sharees, err);
+	rc = walk_sharees(
+	    pair, pair->held[SIDE_SOURCE].sharees, pair->held[SIDE_DESTINATION].sharees, err);
 	compare_quorum_value(pair, "manage-key-quorum-value", a->manage_quorum, b->manage_quorum);
 	compare_quorum_value(pair, "use-key-quorum-value", a->use_quorum, b->use_quorum);
 	return rc;

@@ -73,13 +73,13 @@ static const char *explain_anchor(const struct anchor *anchor)
 {
 	if (anchor->hsms[SIDE_DESTINATION] == 0)
 		return "The destination doesn't trust this CA certificate, so it rejects mutual "
-		       "TLS clients whose certificates that CA issued. "
-		       "To add it, save the certificate that 'cluster mtls list-trust-anchors' "
-		       "shows on the source, and run "
-		       "'cluster mtls register-trust-anchor' on the destination";
+		       "TLS client certificates issued by this CA. To add the trust anchor, save "
+		       "the certificate that 'cluster mtls list-trust-anchors' shows on the "
+		       "source, and run 'cluster mtls register-trust-anchor' on the destination";
 	if (anchor->hsms[SIDE_SOURCE] == 0)
-		return "Only the destination trusts this CA certificate. Deregistering it would "
-		       "lock out mutual TLS clients whose certificates that CA issued";
+		return "Only the destination trusts this CA certificate. Deregistering the trust "
+		       "anchor would lock out mutual TLS clients that use a certificate issued by "
+		       "this CA";
 	return "Some HSMs are missing this trust anchor. Run 'localhsm check' to see how to repair "
 	       "the cluster";
 }

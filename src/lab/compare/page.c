@@ -73,8 +73,9 @@ struct compare_summary compare_summary(const struct comparison *comparison)
 	len = strlen(summary.text);
 	if (source_only > 0)
 		(void)snprintf(summary.text + len, sizeof(summary.text) - len,
-		    " %zu %s only on the source.", source_only,
-		    plural(source_only, "key exists", "keys exist"));
+		    source_only == 1 ? " %zu key exists only on the source."
+				     : " %zu keys exist only on the source.",
+		    source_only);
 	return summary;
 }
 
@@ -150,9 +151,11 @@ static void put_banner(
 	page_say(
 	    page, "%s, and the destination is ", request->source_estate ? " in the snapshot" : "");
 	page_quote(page, request->destination_id);
-	page_say(page, ". %zu %s found on both clusters, matched by key %s.",
-	    comparison->paired_keys, plural(comparison->paired_keys, "key was", "keys were"),
-	    comparison->by_material ? "material" : "reference");
+	page_say(page, ". ");
+	page_say(page,
+	    comparison->paired_keys == 1 ? "%zu key was found on both clusters, matched by %s."
+					 : "%zu keys were found on both clusters, matched by %s.",
+	    comparison->paired_keys, comparison->by_material ? "key material" : "key reference");
 	if (!comparison->has_passwords)
 		page_say(page, " Passwords were not compared.");
 	if (suggests(comparison, false))

@@ -17,7 +17,7 @@
 static int64_t users_to_come(const struct user_pair *pair, enum side side)
 {
 	return pair->merged[side] ? (int64_t)pair->compare->missing_users - 1
-				: (int64_t)pair->compare->sides[side].new_users;
+				  : (int64_t)pair->compare->sides[side].new_users;
 }
 
 /*
@@ -29,8 +29,8 @@ static int ask_copy(
 {
 	const struct compare *compare = pair->compare;
 	const struct compared_cluster *side = &compare->sides[1 - from];
-	const unsigned *values[SIDES] = {
-	    compare->sides[SIDE_SOURCE].cluster.quorum, compare->sides[SIDE_DESTINATION].cluster.quorum};
+	const unsigned *values[SIDES] = {compare->sides[SIDE_SOURCE].cluster.quorum,
+	    compare->sides[SIDE_DESTINATION].cluster.quorum};
 	unsigned value = values[1 - from][QUORUM_USER];
 	struct user_copy copy = {.type = compare->sides[from].cluster.type};
 	int64_t more = users_to_come(pair, 1 - from);
@@ -255,10 +255,11 @@ static void step_to_coverage(const struct user_pair *pair, struct user_step *ste
 /* A user who stays: no new password where the old is the same, but to take off a lock. */
 static void step_to_keeper(const struct user_pair *pair, bool is_loose, struct user_step *step)
 {
-	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE],
+				 *b = pair->merged[SIDE_DESTINATION];
 	bool unlocks = is_locked(b) && !is_locked(a);
-	bool is_free =
-	    unlocks || is_loose || !pair->compare->has_passwords || !user_pair_has_same_password(pair);
+	bool is_free = unlocks || is_loose || !pair->compare->has_passwords ||
+		       !user_pair_has_same_password(pair);
 	enum fix fix =
 	    is_free && !has_same_registration(pair) ? find_deregistration(pair) : FIX_NONE;
 
@@ -281,11 +282,12 @@ static bool is_alike(const struct user_pair *pair)
 /* Only who has nothing to lose is deleted, to be copied again. */
 static void step_to_other(const struct user_pair *pair, bool has_keys, struct user_step *step)
 {
-	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE],
+				 *b = pair->merged[SIDE_DESTINATION];
 	bool is_full = user_pair_is_full(pair, SIDE_DESTINATION);
-	bool is_loose =
-	    pair->is_copyable[SIDE_SOURCE] && b->row.role == ROLE_CRYPTO_USER && !has_keys &&
-	    pair->compare->has_passwords && compare_knows(pair->compare, SHOWN_QUORUM);
+	bool is_loose = pair->is_copyable[SIDE_SOURCE] && b->row.role == ROLE_CRYPTO_USER &&
+			!has_keys && pair->compare->has_passwords &&
+			compare_knows(pair->compare, SHOWN_QUORUM);
 
 	if (is_full && is_alike(pair))
 		return;
@@ -313,9 +315,8 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 
 	for (size_t i = 0; i < compare->n_keepers; i++) {
 		if (strcmp(compare->keepers[i], pair->name) == 0) {
-			step->reason =
-			    "This user owns keys that are kept on the destination, and deleting "
-			    "the user would delete those keys";
+			step->reason = "Deleting this user would also delete the user's keys, "
+				       "which must remain on the destination";
 			return;
 		}
 	}
@@ -324,7 +325,8 @@ static void step_to_surplus(const struct user_pair *pair, struct user_step *step
 
 int compare_find_step(struct user_pair *pair, struct user_step *step, struct error *err)
 {
-	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE],
+				 *b = pair->merged[SIDE_DESTINATION];
 	bool has_keys = false;
 	int rc = 0;
 

@@ -161,7 +161,8 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 	    (key->provenance == PROVENANCE_OWN && key->is_generated))
 		return false;
 	error_raisef(reason, ERR_LAB,
-	    "The inventory of the %s is missing data, so that cluster might have this key too",
+	    "The inventory of the %s cluster is incomplete, so that cluster might have this key "
+	    "too",
 	    lacks == SIDE_SOURCE ? "source" : "destination");
 	return true;
 }

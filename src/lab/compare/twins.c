@@ -161,9 +161,9 @@ void compare_tell_gaps(struct compare *compare)
 	    "The inventory is missing data, so the real cluster might have more users and keys. "
 	    "The output of 'localhsm twin' lists the missing data");
 	tell(compare, clones, "clones",
-	    "The clusters are assumed to be clones only because they have a key in common. Add the "
-	    "complete 'describe-clusters' output, which includes the cluster certificates, to the "
-	    "inventory");
+	    "localhsm assumes that the clusters are clones because they have a key in common. To "
+	    "confirm this, add the complete 'describe-clusters' output, including the cluster "
+	    "certificates, to the inventory");
 	tell_unknown_setting(compare, SHOWN_QUORUM, DIFFERENCE_QUORUM_VALUE,
 	    "The inventory doesn't show the real cluster's quorum values. Add the output of "
 	    "'quorum token-sign list-quorum-values' to the inventory");

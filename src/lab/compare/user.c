@@ -11,7 +11,7 @@ static const char *reason_of(const struct user_step *step, enum difference_kind 
 	if (step->reason)
 		return step->reason;
 	if (step->fix != FIX_NONE && kind != DIFFERENCE_PASSWORD)
-		return "Run the command for this user's other difference first, and then compare "
+		return "Fix this user's other difference first, and then compare the clusters "
 		       "again";
 	switch ((int)kind) {
 	case DIFFERENCE_PASSWORD:
@@ -20,11 +20,11 @@ static const char *reason_of(const struct user_step *step, enum difference_kind 
 		       "and replicating the user, which isn't safe for this user";
 	case DIFFERENCE_MFA:
 	case DIFFERENCE_QUORUM:
-		return "Only the user can register a signing key. An admin can deregister one "
-		       "only by changing the user's password";
+		return "Only the user can register a signing key. An admin can deregister a "
+		       "signing key only by changing the user's password";
 	default:
-		return "The destination's HSMs have different signing keys for this user. Have "
-		       "the user register one key again";
+		return "The destination's HSMs have different signing keys for this user. Have the "
+		       "user register a signing key again";
 	}
 }
 
@@ -55,8 +55,7 @@ static const char *coverage_text(const struct user_pair *pair, enum side side)
 	return coverage_name(user_pair_is_full(pair, side) ? COVERAGE_FULL : COVERAGE_INCONSISTENT);
 }
 
-static void compare_coverage(
-    const struct user_pair *pair, const struct user_step *step)
+static void compare_coverage(const struct user_pair *pair, const struct user_step *step)
 {
 	const char *a = coverage_text(pair, SIDE_SOURCE);
 	const char *b = coverage_text(pair, SIDE_DESTINATION);
@@ -70,13 +69,13 @@ static const char *role_text(const struct merged_user *merged)
 	if (!merged)
 		return "absent";
 	return merged->other_role != ROLE_NONE ? user_role_name(ROLE_INCONSISTENT)
-					     : user_role_name(merged->row.role);
+					       : user_role_name(merged->row.role);
 }
 
-static void compare_roles(
-    const struct user_pair *pair, const struct user_step *step)
+static void compare_roles(const struct user_pair *pair, const struct user_step *step)
 {
-	const struct merged_user *a = pair->merged[SIDE_SOURCE], *b = pair->merged[SIDE_DESTINATION];
+	const struct merged_user *a = pair->merged[SIDE_SOURCE],
+				 *b = pair->merged[SIDE_DESTINATION];
 
 	if (!a || !b)
 		tell(pair, step, DIFFERENCE_USER, role_text(a), role_text(b));
@@ -91,8 +90,7 @@ static const char *lock_text(const struct merged_user *merged)
 	return partition_user_is_locked(&merged->row) ? "true" : "false";
 }
 
-static void compare_locks(
-    const struct user_pair *pair, const struct user_step *step)
+static void compare_locks(const struct user_pair *pair, const struct user_step *step)
 {
 	const char *a = lock_text(pair->merged[SIDE_SOURCE]);
 	const char *b = lock_text(pair->merged[SIDE_DESTINATION]);
@@ -102,8 +100,7 @@ static void compare_locks(
 }
 
 /* What stands for a password is never the same twice, unless it was copied. */
-static void compare_passwords(
-    const struct user_pair *pair, const struct user_step *step)
+static void compare_passwords(const struct user_pair *pair, const struct user_step *step)
 {
 	if (pair->compare->has_passwords && !user_pair_has_same_password(pair))
 		tell(pair, step, DIFFERENCE_PASSWORD, "not shown", "not shown");
@@ -125,8 +122,8 @@ static void tell_unknown(const struct user_pair *pair, enum difference_kind kind
 	compare_add(pair->compare, &difference);
 }
 
-static void compare_registration(const struct user_pair *pair, const struct user_step *step,
-    enum difference_kind kind)
+static void compare_registration(
+    const struct user_pair *pair, const struct user_step *step, enum difference_kind kind)
 {
 	const struct user_row *a = &pair->merged[SIDE_SOURCE]->row;
 	const struct user_row *b = &pair->merged[SIDE_DESTINATION]->row;
@@ -235,8 +232,7 @@ static const char *find_doubt(const struct user_pair *pair, const char *texts[SI
 	const char *reason = NULL;
 
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
-		const char *doubt =
-		    compare_doubt_user(pair->compare, i, pair->name);
+		const char *doubt = compare_doubt_user(pair->compare, i, pair->name);
 
 		texts[i] = doubt ? "unknown" : role_text(pair->merged[i]);
 		reason = reason ? reason : doubt;

@@ -126,8 +126,7 @@ enum key_match key_same_material(
 {
 	if (!key_knows(key_real(a), KIND_FACTS) || !key_knows(key_real(b), KIND_FACTS))
 		return unknown(reason,
-		    "The inventory doesn't show the key's type or anything that identifies its "
-		    "key material");
+		    "The inventory doesn't show the key's type, key check value, or public key");
 	if (!may_fit(a, b))
 		return MATCH_DIFFERENT;
 	if (fingerprints_prove(a, b))

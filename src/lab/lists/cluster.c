@@ -110,12 +110,13 @@ static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const 
 
 	if (strcmp(state, hsm_state_name(HSM_DELETE_IN_PROGRESS)) == 0 ||
 	    strcmp(state, hsm_state_name(HSM_DELETED)) == 0) {
-		lists_note(lists, cluster, id, "the HSM's state is %s, so it was skipped", state);
+		lists_note(
+		    lists, cluster, id, "the HSM was skipped because its state is %s", state);
 		return;
 	}
 	if (state[0] != '\0' && strcmp(state, hsm_state_name(HSM_ACTIVE)) != 0)
 		lists_note(lists, cluster, id,
-		    "the HSM's state is %s, but it is ACTIVE in the twin", state);
+		    "the real HSM's state is %s, but the twin's HSM is ACTIVE", state);
 	hsm = POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 	hsm->state = strcmp(state, hsm_state_name(HSM_CREATE_IN_PROGRESS)) == 0
 			 ? HSM_CREATE_IN_PROGRESS
@@ -211,7 +212,7 @@ static void note_members(
 	if (json_member(object, "State") &&
 	    strcmp(json_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
 		lists_note(lists, cluster, "State",
-		    "the cluster's state is %s, but the twin is ACTIVE",
+		    "the real cluster's state is %s, but its twin is ACTIVE",
 		    json_text(object, "State"));
 }
 
@@ -276,8 +277,7 @@ void lists_take_cluster(struct lists *lists, const struct json *object)
 	struct listed_cluster *cluster = lists_find_cluster(lists, id);
 
 	if (!is_id(id)) {
-		lists_gap(lists, NULL, id,
-		    "the cluster was ignored because this is not a valid cluster ID");
+		lists_gap(lists, NULL, id, "the cluster was ignored because its ID is not valid");
 	} else if (cluster) {
 		if (strcmp(json_text(object, "HsmType"), hsm_type_name(cluster->type)) != 0 ||
 		    json_count(json_member(object, "Hsms")) != cluster->evidence->described_hsms)
@@ -351,8 +351,8 @@ static void add_backup(
 		    "the current time");
 	if (type[0] != '\0' && strcmp(type, hsm_type_name(cluster->type)) != 0)
 		lists_note(lists, cluster, id,
-		    "the backup is for HSM type %s, but in the twin it has the cluster's current "
-		    "HSM type",
+		    "the real backup has the HSM type %s, but the twin's backup has the cluster's "
+		    "current HSM type",
 		    type);
 }
 

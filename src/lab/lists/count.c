@@ -325,16 +325,17 @@ static void check_user(
 	if (census->is_admin_whole) {
 		census->cluster->evidence->relies_on_admin = true;
 		lists_note(census->lists, census->cluster, name,
-		    "this user's keys weren't listed. localhsm assumes that the user owns no "
-		    "other keys, because an admin's key list shows exactly the keys that the "
-		    "other crypto users listed, including secret or private keys");
+		    "the inventory has no key list for this user. The admin's key list includes "
+		    "secret or private keys, and it matches the combined key lists of the other "
+		    "crypto users. localhsm therefore assumes that this user owns no additional "
+		    "keys");
 		return;
 	}
 	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
 	if (!user->is_unlisted) {
 		lists_note(census->lists, census->cluster, name,
-		    "%zu key lists could each belong to more than one user, so localhsm assumes "
-		    "that one of them is this user's list",
+		    "localhsm can't tell which users saved %zu of the key lists, and assumes that "
+		    "one of those lists belongs to this user",
 		    tally->candidates);
 		return;
 	}

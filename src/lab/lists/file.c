@@ -27,21 +27,20 @@ static const struct {
     [FINDING_SHORT_LIST] = {true,
 	"the output has fewer entries than its header reports. Save the output again"},
     [FINDING_UNKNOWN_JSON] = {false,
-	"the file contains JSON that localhsm doesn't recognize, which was skipped"},
+	"localhsm skipped JSON data in this file that it doesn't recognize"},
     [FINDING_UNEVEN_WRAP] = {true,
 	"some strings were split across lines of different widths. localhsm joined the lines, but "
 	"the strings might have lost spaces or gained extra text"},
-    [FINDING_WRAPPED_VALUE] = {false,
-	"a value spans several lines. localhsm assumes that a terminal wrapped the value, and "
-	"joined the lines"},
+    [FINDING_WRAPPED_VALUE] = {false, "a value spans several lines. localhsm joined the lines, "
+				      "because a terminal probably wrapped the value"},
     [FINDING_MASKED] = {false,
-	"a key label contains ***, [MASKED], or U+FFFD, so a logging system might have replaced "
-	"part of it. localhsm used the label unchanged"},
+	"a key label contains ***, [MASKED], or the Unicode replacement character, so a logging "
+	"system might have altered the label. localhsm used the label unchanged"},
     [FINDING_WINDOWS_1252] = {false,
 	"the file is not valid Unicode, so localhsm assumes that it is encoded in Windows-1252"},
     [FINDING_ZONE] = {false,
-	"the AWS CLI's text format doesn't show the Availability Zone of a subnet that has no "
-	"HSM, so localhsm assumes the next zone"},
+	"the AWS CLI's text format doesn't show the Availability Zone of a subnet that has no HSM, "
+	"so localhsm assigns the subnet to the next Availability Zone"},
 };
 
 static const struct {
@@ -206,7 +205,9 @@ void lists_read_file(struct lists_reader *reader, struct lists_file *file)
 		return;
 	if (archive)
 		lists_gap(source.lists, NULL, file->path,
-		    "the file is a %s archive. Extract the archive, and then remove it", archive);
+		    "the file is a %s archive. Extract its contents, and then remove the archive "
+		    "from the inventory",
+		    archive);
 	else if (is_empty)
 		lists_gap(source.lists, NULL, file->path,
 		    "the file is empty. Save the command's output again");

@@ -114,8 +114,8 @@ static void presume_folder(struct lists_reader *reader, const char *path)
 	folder->path = path;
 	memcpy(folder->cluster_id, cluster->cluster_id, sizeof(folder->cluster_id));
 	lists_note(reader->lists, cluster, "cluster",
-	    "the name of the directory %.*s has no cluster ID. localhsm assumes that its files "
-	    "belong to this cluster, because every other cluster has its own files",
+	    "the directory %.*s is not named after a cluster ID. localhsm assumes that its files "
+	    "belong to this cluster, because the files of all other clusters were found elsewhere",
 	    (int)file_directory_length(path), path);
 }
 

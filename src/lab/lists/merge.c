@@ -122,8 +122,8 @@ static void note_absent(
 		return;
 	(OPTIONAL_ATTRIBUTES & ATTRIBUTE_BIT(attribute) ? lists_note : lists_gap)(lists, cluster,
 	    key_attribute_name(attribute),
-	    "the inventory is missing this attribute for %zu of %zu keys, starting with %s, so "
-	    "localhsm assumes the default value for a new key",
+	    "the inventory is missing this attribute for %zu of %zu keys (for example, key %s), so "
+	    "localhsm assumes the attribute's default value",
 	    count, cluster->n_keys, first);
 	lists_mark_cause(lists, GAP_PRESUMED);
 }

@@ -17,9 +17,8 @@ static void presume_user(struct lists *lists, struct listed_cluster *cluster, co
 
 static void presume_users(struct lists *lists, struct listed_cluster *cluster)
 {
-	static const char has_keys[] =
-	    "this user owns or shares keys but is missing from the user list, so localhsm assumes "
-	    "a crypto user";
+	static const char has_keys[] = "this user has access to keys but is missing from the user "
+				       "list, so localhsm assumes that the user is a crypto user";
 	bool has_admin = false;
 
 	if (!cluster->evidence->has_users)
@@ -107,9 +106,9 @@ static void presume_policies(struct lists *lists, const struct listed_cluster *c
 		approvers += cluster->users[i].role == ROLE_ADMIN && cluster->users[i].quorum;
 	if ((cluster->evidence->quorum_services & needed) != needed) {
 		(approvers >= QUORUM_MIN ? lists_gap : lists_note)(lists, cluster, "quorum values",
-		    "the inventory is missing the output of 'quorum token-sign "
-		    "list-quorum-values' (or getMValue 3 and 4 in Client SDK 3), so localhsm "
-		    "assumes that the missing quorums are turned off");
+		    "the inventory is missing the output of 'quorum token-sign list-quorum-values' "
+		    "(or getMValue 3 and 4 in Client SDK 3), so localhsm assumes that no quorum is "
+		    "required where a value is missing");
 		lists_mark_cause(lists, GAP_PRESUMED);
 	}
 	if (!cluster->evidence->has_anchors && cluster->type != HSM_TYPE_HSM1_MEDIUM)

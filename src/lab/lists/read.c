@@ -17,8 +17,8 @@ static void check_paging(
 		    command);
 	else if (paging->continued)
 		lists_note(lists, NULL, paging->continued,
-		    "the output has a NextToken, so localhsm assumes that the inventory includes "
-		    "every page of the '%s' output",
+		    "the '%s' output is paginated, and localhsm assumes that the inventory "
+		    "includes every page",
 		    command);
 }
 

@@ -99,9 +99,9 @@ static void resolve_file(
 			continue;
 		reported = at->path;
 		lists_gap(lists, cluster, at->path,
-		    "the file doesn't show which key the getKeyInfo or getAttribute output belongs "
-		    "to. Save each command together with its output, or name each file after the "
-		    "key handle");
+		    "the getKeyInfo or getAttribute output in this file doesn't identify its key. "
+		    "Save each command together with its output, or name each file after the key "
+		    "handle");
 	}
 }
 

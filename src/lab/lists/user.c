@@ -123,15 +123,15 @@ static void note_user(struct lists *lists, const struct listed_cluster *cluster,
 	if (lacks_members(object))
 		lists_note(lists, cluster, what,
 		    "the 'user list' output is missing this user's 'locked' or 'mfa' field, so "
-		    "localhsm assumes that the missing setting is off");
+		    "localhsm assumes that the missing setting is disabled");
 	if (is_inconsistent(object))
 		lists_note(lists, cluster, what,
-		    "the user is inconsistent across the real cluster's HSMs, but in the twin, "
-		    "the user is on every HSM and is not locked");
+		    "the user is inconsistent across the real cluster's HSMs. In the twin, the "
+		    "user exists on every HSM and is not locked");
 	if (has_inconsistent_registration(object))
 		lists_note(lists, cluster, what,
-		    "the user's MFA or quorum registration differs across the real cluster's "
-		    "HSMs, so that registration is turned off in the twin");
+		    "the user's MFA or quorum registration differs across the real cluster's HSMs, "
+		    "so the twin omits that registration");
 }
 
 void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const struct json *object)

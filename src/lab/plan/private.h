@@ -38,7 +38,7 @@ struct plan_side {
 
 /* How many of the moving keys the verdict has to mention. */
 struct plan_tally {
-	size_t needs_trust, trusted, templates, trusted_templates, quorum, shared;
+	size_t needs_trust, trusted, templates, trusted_templates;
 	size_t remade, unlabelled; /* by wrapping or PEM */
 	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage; /* in KMS */
 	size_t left_by_split;    /* Selected keys that even a clone would leave behind. */
@@ -227,6 +227,8 @@ void plan_note_registrations(struct planner *planner);
 bool plan_user_loses_mfa(const struct planner *planner, const struct plan_user *user);
 bool plan_user_loses_signing_key(const struct planner *planner, const struct plan_user *user);
 void plan_note_cut_over(struct planner *planner);
+/* Adds the client upgrade to the steps that must precede an in-place migration. */
+void plan_note_client_upgrade(struct planner *planner);
 void plan_note_doubts(struct planner *planner);
 
 #endif

@@ -58,11 +58,11 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 	    !entry->takes_one_hsm)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
 		    has_several
-			? "Cluster %s has only one HSM, but the client uses a key only if two HSMs "
-			  "have it. Add an HSM, or set 'disable_key_availability_check' in the "
-			  "client's configuration file."
-			: "Cluster %s has only one HSM, but the client uses a key only if two HSMs "
-			  "have it. Add an HSM, or run configure-cli with "
+			? "Cluster %s has only one HSM, but the client requires each key to exist "
+			  "on at least two HSMs. Add an HSM, or set "
+			  "'disable_key_availability_check' in the client's configuration file."
+			: "Cluster %s has only one HSM, but the client requires each key to exist "
+			  "on at least two HSMs. Add an HSM, or run configure-cli with "
 			  "--disable-key-availability-check.",
 		    cluster->cluster_id);
 	if (!*obstacle && entry->is_known && !entry->has_certificate &&

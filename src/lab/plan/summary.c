@@ -84,8 +84,8 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 		bytes_append_text(
 		    out, " You must repair the source first, because its HSMs are inconsistent.");
 	if (plan_filter_matches_nothing(plan) && plan_carries_all_keys(plan))
-		bytes_append_text(
-		    out, " All keys would still be migrated, but none would be verified.");
+		bytes_append_text(out, " This migration method would still copy every key, but "
+				       "migrate.sh wouldn't verify any of them.");
 	if (impossible > 0)
 		bytes_append_format(out, " %zu %s can't be migrated.", COUNTED(impossible, "key"));
 	if (excluded > 0)

@@ -141,8 +141,8 @@ static int decide(
 	else if (kind != DESTINATION_CLONE && kind != DESTINATION_NEW_CLONE &&
 		 kind != DESTINATION_IN_PLACE && strcmp(user->row.name, KMS_USER) == 0)
 		*decision = plan_decide(planner, ROUTE_STAYS, NULL,
-		    "The user isn't migrated. It belongs to a KMS key store, which can be moved "
-		    "only to a clone.");
+		    "The user isn't migrated, because the user belongs to a KMS key store, which "
+		    "can be moved only to a clone.");
 	else if (!plan_user_is_consistent(&planner->source, user))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "The user is inconsistent across the source's HSMs. Repair the user, and then "
@@ -228,7 +228,7 @@ void plan_drop_unneeded_users(struct planner *planner)
 
 		if (!planner->is_needed[i] && (route == ROUTE_CREATE || route == ROUTE_REPLICATE))
 			plan->users[i].decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "The user isn't migrated, because no migrated key is owned by or "
-			    "shared with this user.");
+			    "The user isn't migrated, because this user doesn't own or have access "
+			    "to any migrated key.");
 	}
 }

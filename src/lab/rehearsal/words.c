@@ -70,12 +70,18 @@ static void write_counts(const struct movement *movement, struct bytes *out)
 		bytes_append_text(out, "The source had no keys to migrate.");
 		return;
 	}
-	bytes_append_format(out, "%zu of %zu %s %s migrated", migrated, COUNTED(total, "key"),
-	    migrated == 1 || total == 1 ? "was" : "were");
 	if (source_only > 0)
-		bytes_append_format(out, ", and %zu %s only on the source", source_only,
+		bytes_append_format(out,
+		    migrated == 1 || total == 1
+			? "%zu of %zu %s was migrated, and %zu %s only on the source."
+			: "%zu of %zu %s were migrated, and %zu %s only on the source.",
+		    migrated, COUNTED(total, "key"), source_only,
 		    plural(source_only, "exists", "exist"));
-	bytes_append_char(out, '.');
+	else
+		bytes_append_format(out,
+		    migrated == 1 || total == 1 ? "%zu of %zu %s was migrated."
+						: "%zu of %zu %s were migrated.",
+		    migrated, COUNTED(total, "key"));
 }
 
 static void write_result(const struct movement *movement, struct bytes *out)
@@ -90,8 +96,10 @@ static void write_result(const struct movement *movement, struct bytes *out)
 	case VERDICT_NO_MIGRATION:
 		if (imported > 0)
 			bytes_append_format(out,
-			    "%zu %s imported from outside the simulated account.", imported,
-			    plural(imported, "key was", "keys were"));
+			    imported == 1
+				? "%zu key was imported from outside the simulated account."
+				: "%zu keys were imported from outside the simulated account.",
+			    imported);
 		else
 			bytes_append_text(out, "No keys were migrated.");
 		break;
@@ -111,37 +119,45 @@ static void write_result(const struct movement *movement, struct bytes *out)
 	}
 }
 
-/* Appends the sentence that fits the count, which is its first word. Appends nothing for 0. */
-static void write_risk(size_t count, const char *one, const char *many, struct bytes *out)
-{
-	if (count > 0)
-		bytes_append_format(out, " %zu %s", count, plural(count, one, many));
-}
-
 static void write_losses(const struct movement *movement, struct bytes *out)
 {
 	const struct movement_loss *first = movement->losses;
+	const size_t others = movement->n_lost - 1;
 
 	while (!first->affects_verdict)
 		first++;
 	bytes_append_text(out, " The migration ");
 	lack_write(&first->lack, LACK_AS_OUTCOME, out);
 	bytes_append_char(out, '.');
-	write_risk(movement->n_lost - 1, "other item or change was also lost.",
-	    "other items or changes were also lost.", out);
+	if (others > 0)
+		bytes_append_format(out,
+		    others == 1 ? " %zu other item or change was also lost."
+				: " %zu other items or changes were also lost.",
+		    others);
 }
 
 void movement_headline(const struct movement *movement, struct bytes *out)
 {
-	const size_t *counts = movement->counts;
+	const size_t deleted = movement->counts[OUTCOME_DELETED];
+	const size_t elsewhere = movement->n_elsewhere;
+	const size_t unknown = movement->counts[OUTCOME_UNKNOWN];
 
 	write_result(movement, out);
-	write_risk(counts[OUTCOME_DELETED], "key was deleted without being migrated.",
-	    "keys were deleted without being migrated.", out);
-	write_risk(movement->n_elsewhere, "key is on neither the source nor the destination.",
-	    "keys are on neither the source nor the destination.", out);
-	write_risk(counts[OUTCOME_UNKNOWN], "key might exist only on the source.",
-	    "keys might exist only on the source.", out);
+	if (deleted > 0)
+		bytes_append_format(out,
+		    deleted == 1 ? " %zu key was deleted without being migrated."
+				 : " %zu keys were deleted without being migrated.",
+		    deleted);
+	if (elsewhere > 0)
+		bytes_append_format(out,
+		    elsewhere == 1 ? " %zu key is on neither the source nor the destination."
+				   : " %zu keys are on neither the source nor the destination.",
+		    elsewhere);
+	if (unknown > 0)
+		bytes_append_format(out,
+		    unknown == 1 ? " %zu key might exist only on the source."
+				 : " %zu keys might exist only on the source.",
+		    unknown);
 	if (movement->n_lost > 0)
 		write_losses(movement, out);
 	if (movement->n_downgrades > 0)

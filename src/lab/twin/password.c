@@ -49,7 +49,7 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
 	known = find_person(passwords, role, person.username);
 	if (known && strcmp(secret_text(&known->password), password) != 0)
 		return error_raise(
-		    err, ERR_LAB, "The user already has a different password on an earlier line");
+		    err, ERR_LAB, "An earlier line specifies a different password for this user");
 	if (known)
 		return 0;
 	items = array_add(passwords->items, &passwords->count, sizeof(*items));

@@ -236,7 +236,8 @@ class FollowingTest(LabTest):
         self.assertNotIn("renamed", left)
         self.assertIn("shared-0", left)
         for label in {"more-0", "more-1", "shared-0"} & set(left):
-            self.assertIn("at most 3300 keys", left[label])
+            self.assertIn("has reached its maximum number of keys", left[label])
+            self.assertNotIn("Delete", left[label])
 
     def check_default(self, clones):
         before = clones.keys(clones.destination)

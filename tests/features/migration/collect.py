@@ -250,7 +250,7 @@ class CollectTest(Case):
             twin = self.twin("run")
             self.assertEqual({each["cluster-id"]: (each["keys"], each["complete"]) for each in twin["clusters"]},
                              {self.cluster: (4, True), other: (0, True)})
-            self.assertEqual("source/cluster/ has no cluster ID" in str(twin["differences"]), is_presumed)
+            self.assertEqual("source/cluster/ is not named after a cluster ID" in str(twin["differences"]), is_presumed)
             self.estate.write("run/source/cluster/origin.json", '{"collect-origin": {}}')
 
     def test_kms_keys(self):

@@ -135,7 +135,7 @@ class Destination(ChangeCase):
         self.assertRegex(said(plan, "cut-over"), '2 keys will have a duplicate label.*"twice".*KeyStore')
         self.assertEqual(sorted(key["label"] for key in plan["keys"] if "same 'id'" in key["reason"]),
                          ["one", "three", "two"])
-        self.assertIn("IDs must be unique", said(plan, "first"))
+        self.assertIn("unique key IDs", said(plan, "first"))
         self.assertEqual(plan["destination"]["other-users"], [{"username": "carol", "role": "crypto-user"}])
         self.assertEqual(len(plan["destination"]["other-keys"]), 6)
         self.assertNotIn("unique", json.dumps(self.to("--destination-cluster-id", other, "--filter",
@@ -171,25 +171,27 @@ class Situations(ChangeCase):
                 ("cut-over", "Keep the source's CA certificate", ["clone"]),
                 ("cut-over", "the destination's CA certificate", ["unrelated"]),
                 ("first", "security group", ["clone", "unrelated"]),
-                ("first", "subnets in eu-west-1, and a network route", ["clone"]),
+                ("first", "subnets in Region eu-west-1, .* network route", ["clone"]),
                 ("cut-over", "Attach the destination's security group", ["clone", "unrelated"]),
                 ("cut-over", "Point each client library", ["clone", "unrelated"]),
                 ("first", r"connected in the last 7 days.*SDK 5\.9.*5\.13 or later to verify ECDSA", ["in place"]),
-                ("cut-over", r"use Client SDK 5\.9", ["in place", "clone", "unrelated"]),
+                ("first", r"Upgrade all clients.*SDK 5\.9.*5\.12\.0.*5\.16\.2", ["in place"]),
+                ("cut-over", r"Upgrade all clients.*SDK 5\.9.*5\.12\.0.*5\.16\.2", ["clone", "unrelated"]),
                 ("downtime", "can fail while .*backup", ["in place", "clone"]),
                 ("downtime", "usable on the source", ["unrelated", "kms"]),
                 ("first", "Don't create token.*--allow-new-keys", ["clone", "unrelated", "kms"]),
                 ("first", "Don't change users.*--allow-new-keys", ["in place"]),
                 ("downtime", "key store", []),
-                ("first", "Terraform may replace a cluster", ["in place"]),
-                ("cut-over", r"slower on hsm2m.*5\.12\.0.*5\.16\.2", ["in place", "clone", "unrelated"]),
+                ("first", "Terraform may replace the cluster", ["in place"]),
+                ("cut-over", "slower on hsm2m", ["in place", "clone", "unrelated"]),
                 ("way-back", "Users can't be replicated back", ["clone"]),
                 ("first", "DeleteHsm permission, which AWS's power-user policy", ["clone"]),
-                ("cut-over", "egenerate .* KSP key reference files", ["in place", "clone", "unrelated"]),
-                ("way-back", "deleted users and keys return", ["in place"]),
-                ("way-back", "can't export keys from KMS", ["kms"]),
+                ("first", "egenerate .* KSP key reference files", ["in place"]),
+                ("cut-over", "egenerate .* KSP key reference files", ["clone", "unrelated"]),
+                ("way-back", "any that you deleted are restored", ["in place"]),
+                ("way-back", "can't export keys from KMS.*encrypt it again", ["kms"]),
                 ("cut-over", "key store", []),
-                ("first", "disagree", [])):
+                ("first", "inconsistent data", [])):
             for name, plan in plans.items():
                 with self.subTest(words=words, plan=name):
                     (self.assertRegex if name in expected else self.assertNotRegex)(said(plan, part), words)
@@ -203,8 +205,8 @@ class Situations(ChangeCase):
         })).data["clusters"][0]["cluster-id"]
         plan = self.to("cluster")
         self.assertIn("disconnect it", said(plan, "first"))
-        self.assertRegex(said(plan, "downtime"), "key store are unavailable.*--allow-connected-key-store")
-        self.assertRegex(said(plan, "present"), "crypto users to log in.*--allow-missing-passwords")
+        self.assertRegex(said(plan, "downtime"), "key store.*are unavailable.*--allow-connected-key-store")
+        self.assertRegex(said(plan, "present"), "without the crypto users.*--allow-missing-passwords")
         self.assertIn("reconnect the key store", said(plan, "cut-over"))
         plan = self.to("cluster", "--region", "eu-west-1")
         self.assertRegex(said(plan, "cut-over"), r"key store cks-\w+ \(store\) uses the source cluster.*disconnect")
@@ -226,7 +228,7 @@ class Situations(ChangeCase):
         result = self.run_plan(self.estate, *words)
         self.assertEqual((result.status, result.data["all-keys-move"]), (1, False))
         self.assertIn("repair the source first", result.stderr)
-        self.assertIn("disagree about 1 user (bob) and 1 key.", said(result.data, "first"))
+        self.assertIn("inconsistent data for 1 user (bob) and 1 key.", said(result.data, "first"))
         self.assertIn("data of a single HSM", said(self.to("cluster", "--region", "eu-west-1"), "first"))
 
     def test_a_client_that_knows_one_hsm_by_its_address_uses_no_key(self):

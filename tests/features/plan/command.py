@@ -137,7 +137,7 @@ class Routes(PlanCase):
         rows = {key["label"]: key for key in plan["keys"]}
         self.assertEqual(rows["signer-public"]["private-key"], rows["signer"]["key-reference"])
         self.assertIn("This affects 2 AES keys", said(plan, "lost"))
-        self.assertIn("The hash function of 2 HMAC keys is assumed", said(plan, "presumed"))
+        self.assertIn("assumes a hash function for 2 HMAC keys", said(plan, "presumed"))
         self.assertIn("Ed25519", said(plan, "guesses"))
 
         plan, found = kinds("--hmac-hash", "sha512", "--key-usage", "KEY_AGREEMENT")
@@ -192,9 +192,9 @@ class Routes(PlanCase):
             plan = self.plan(estate, "--destination-cluster-id", other)
             lost, cutover = said(plan, "lost"), said(plan, "cut-over")
             self.assertIn("set-quorum-value --service user --value 2", cutover)
-            self.assertEqual("of these admins register a signing key" in cutover, not is_clone)
-            self.assertIn("The quorum value of 2 for the 'user' service", lost)
-            self.assertEqual("signing keys aren't copied for admin" in lost, not is_clone)
+            self.assertEqual("of these admins must have registered" in cutover, not is_clone)
+            self.assertIn("quorum value (2) for the 'user' service", lost)
+            self.assertEqual("keys of these users aren't copied: admin" in lost, not is_clone)
 
     def test_in_place_unless_sdk3_was_used(self):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}))
@@ -265,10 +265,10 @@ class Obstacles(PlanCase):
         self.assertEqual(rows[""]["new-label"], rows[""]["key-reference"])
         self.assertEqual([user_routes(plan)[name] for name in ("admin", "alice", "frank", "kmsuser")],
                          ["exists", "create", "undecided", "stays"])
-        self.assertRegex(said(plan, "first"), "Repair the source.*quorum can't be met.*unapproved.*missing.*locked")
-        self.assertRegex(said(plan, "present"), r"keys are exported[^.]*: alice and carol\.")
+        self.assertRegex(said(plan, "first"), "repair .* source.*quorum can't be met.*unapproved.*missing.*locked")
+        self.assertRegex(said(plan, "present"), r"export their keys[^.]*: alice and carol\.")
         self.assertRegex(said(plan, "present"), r'"approved" requires 2 quorum approvals.*: carol and dave\.')
-        self.assertRegex(said(plan, "cut-over"), r'"approved", have at least 2 [^.]* register [^.]*: carol and dave\.')
+        self.assertRegex(said(plan, "cut-over"), r'"approved", [^.]*. At least 2 [^.]* registered [^.]*: carol and dave\.')
 
         self.assertFalse(plan["complete"])
         self.assertIn("plan is incomplete", result.stderr)

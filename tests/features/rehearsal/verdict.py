@@ -238,7 +238,7 @@ class Wrapping(Rehearsal):
         self.make_transport()
         self.wrap("a")
         self.assertEqual(self.lowered(), {("mfa", None, "bob"), ("registration", None, "bob"),
-                                          ("mtls", None, "enforcement level: from cluster to none")})
+                                          ("mtls", None, "enforcement level changed from 'cluster' to 'none'")})
         self.assertSays("MFA not enabled (1 user)", "mutual TLS not enforced")
 
     def test_from_outside(self):

@@ -269,7 +269,7 @@ class Report(TwinTest):
         self.report()
         self.assertEqual({each["kind"]: each["detail"] for each in self.migration["lowered"]}, {
             "usage": "sign=true, verify=true, derive=true (original value unknown)",
-            "mtls": "enforcement level: from cluster to none "
+            "mtls": "enforcement level changed from 'cluster' to 'none' "
                     "(assumed, because the inventory doesn't show the real value)"})
         self.assertEqual({each["cluster-id"]: each["unknown"] for each in self.migration["twins"]},
                          {BLUE: ["attributes", "templates"], GREEN: ["quorum-values", "mtls"]})

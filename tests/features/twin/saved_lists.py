@@ -289,7 +289,7 @@ class Lists(LabTest):
 
     def test_masked_label(self):
         _, result = self.twin({"log": self.text.replace('"lent"', '"***"')})
-        self.assertIn("might have replaced part of it", result.stdout)
+        self.assertIn("might have altered the label", result.stdout)
 
     def test_des3_keys_have_parity(self):
         estate, _ = self.twin({"clusters": lists.clusters(), "keys": [

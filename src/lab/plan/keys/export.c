@@ -31,7 +31,7 @@ int step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
 		    name);
 	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The inventory is missing the key list of the key's owner, %s. Run the collect "
+		    "The inventory has no key list for user %s, who owns this key. Run the collect "
 		    "script with that user's password, and then run the plan again.",
 		    name);
 	return 0;

@@ -21,8 +21,9 @@ static int step_waived(struct candidate *candidate, struct error *err UNUSED)
 		return 0;
 	if (plan_carries_all_keys(candidate->planner->plan))
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
-		    "You excluded the key with --leave-key, so migrate.sh doesn't verify it. This "
-		    "migration method still carries the key to the destination.");
+		    "You excluded the key with --leave-key, so migrate.sh doesn't verify it. The "
+		    "key still reaches the destination, because this migration method can't omit "
+		    "keys.");
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
 	    "You excluded the key with --leave-key, so migrate.sh doesn't copy or verify it.");
 }
@@ -108,8 +109,6 @@ static void note_needs(const struct candidate *candidate)
 	    key_flag(key, ATTR_TRUSTED) && key_flag(key, ATTR_UNWRAP_TEMPLATE);
 	tally->templates +=
 	    key_flag(key, ATTR_WRAP_TEMPLATE) || key_flag(key, ATTR_UNWRAP_TEMPLATE);
-	tally->quorum += key->manage_quorum > 0;
-	tally->shared += key->n_sharees > 0;
 }
 
 /* The attributes that could give the key another route. */
@@ -147,8 +146,8 @@ static void add_doubts(struct candidate *candidate)
 		while (!(decisive & ATTRIBUTE_BIT(presumed)))
 			presumed++;
 		(void)snprintf(sentence, sizeof(sentence),
-		    "The migration method is assumed, because the inventory doesn't show the key's "
-		    "'%s' attribute.",
+		    "The inventory doesn't show the key's '%s' attribute, so the actual migration "
+		    "method might differ.",
 		    key_attribute_name(presumed));
 		plan_add_reason(planner, candidate->row, sentence);
 	}
@@ -156,9 +155,10 @@ static void add_doubts(struct candidate *candidate)
 		return;
 	(void)snprintf(sentence, sizeof(sentence),
 	    candidate->copy == COPY_POSSIBLE
-		? "The destination has a key with the same label, but it is unknown whether that "
-		  "key is a copy. %s."
-		: "It is unknown whether the key on the destination has the same key material. %s.",
+		? "The destination has a key with the same label, but localhsm can't tell whether "
+		  "it is a copy of this key. %s."
+		: "localhsm can't tell whether the key on the destination has the same key "
+		  "material. %s.",
 	    candidate->doubt);
 	plan_add_reason(planner, candidate->row, sentence);
 }

@@ -244,8 +244,9 @@ static int step_replica(struct candidate *candidate, struct error *err)
 		return rc;
 	if (rc == ERR_KEY_EXISTS)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The clone has a different version of the key, which replication can't "
-		    "overwrite. To see the difference and how to fix it, run 'localhsm compare'.");
+		    "The clone has a different version of the key, and 'key replicate' can't "
+		    "overwrite it. To see the difference and how to fix it, run 'localhsm "
+		    "compare'.");
 	if (rc != 0)
 		return remake(candidate, err);
 	candidate->is_present = there != NULL;

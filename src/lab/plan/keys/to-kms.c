@@ -29,8 +29,8 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
 		return 0;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
-	    "The key belongs to a KMS key store, and can't be exported. Re-encrypt its data with "
-	    "another KMS key.");
+	    "The key belongs to a KMS key store, and can't be exported. Use another KMS key to "
+	    "re-encrypt the data that this key protects.");
 }
 
 /* plan_pair_public_keys looks at it again. */
@@ -47,8 +47,8 @@ static int step_public(struct candidate *candidate, struct error *err)
 	if (plan_ask_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
 		return step_wrappable(candidate, err);
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "KMS imports a public key only as part of its private key, and this plan doesn't "
-	    "migrate that private key.");
+	    "KMS can't import a public key on its own, and this plan doesn't migrate the matching "
+	    "private key.");
 }
 
 static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUSED)
@@ -62,8 +62,8 @@ static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUS
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
 		    "KMS can't import keys that use the %s curve.", key_curve_name(spec->curve));
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    key_type_rows[spec->type].is_pair ? "KMS can't import %u-bit keys of the type '%s'."
-					      : "KMS can't import %u-byte keys of the type '%s'.",
+	    key_type_rows[spec->type].is_pair ? "KMS can't import %u-bit keys of type '%s'."
+					      : "KMS can't import %u-byte keys of type '%s'.",
 	    (unsigned)spec->size, type);
 }
 
@@ -100,8 +100,10 @@ static int choose_hmac(struct candidate *candidate, const struct imports *import
 		    "The generic secret is too short for a KMS HMAC key that uses %s.",
 		    hash_function_name(hash));
 	candidate->planner->tally.presumed_hash += !request->has_hmac_hash;
-	return choose(
-	    candidate, chosen, request->has_hmac_hash ? "" : " The hash function is assumed.");
+	return choose(candidate, chosen,
+	    request->has_hmac_hash ? ""
+				   : " The plan assumes a hash function for this key, because "
+				     "CloudHSM doesn't record one.");
 }
 
 /* A KMS key has one usage. The attributes say which, if they allow exactly one. */
@@ -122,9 +124,9 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 	}
 	if (n_used > 1 && !chosen)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    wanted ? "The key allows both %s and %s, but a KMS key has only one usage. The "
-			     "--key-usage that you specified is neither of these, so select this "
-			     "key with --filter in a separate plan."
+		    wanted ? "The key allows both %s and %s, but a KMS key has only one usage. You "
+			     "specified a different usage with --key-usage, so migrate this key in "
+			     "a separate plan that selects it with --filter."
 			   : "The key allows both %s and %s, but a KMS key has only one usage. "
 			     "Choose one with --key-usage.",
 		    used[0]->usage, used[1]->usage);
@@ -134,7 +136,9 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 		chosen = used[0];
 	tally->decrypting += chosen && ((chosen->attributes >> ATTR_DECRYPT) & 1U);
 	return chosen ? choose(candidate, chosen, "")
-		      : choose(candidate, signing, " The key usage is assumed.");
+		      : choose(candidate, signing,
+			    " The plan assumes a key usage, because the key's attributes don't "
+			    "determine one.");
 }
 
 static int step_choose(struct candidate *candidate, struct error *err UNUSED)

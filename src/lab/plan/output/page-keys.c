@@ -84,7 +84,8 @@ static void say_reason(struct page *page, const struct plan_decision *decision)
 {
 	plan_say(page, decision->reason);
 	if (decision->guess)
-		page_say(page, " This depends on an assumption about AWS (see Assumptions).");
+		page_say(page, " This result depends on an unconfirmed assumption about AWS (see "
+			       "the Assumptions section).");
 }
 
 static void put_reason(
@@ -255,16 +256,17 @@ void plan_put_keys(struct page *page, const struct plan *plan)
 	page_end_table(page);
 	each_group(page, plan, put_legend);
 	if (filtered > 0) {
-		page_say(page, plan_carries_all_keys(plan)
-				   ? "You excluded the key, so migrate.sh doesn't verify it. This "
-				     "migration method still carries the key to the destination."
-				   : "You excluded the key from this plan, so migrate.sh doesn't "
-				     "copy or verify it.");
+		page_say(page,
+		    plan_carries_all_keys(plan)
+			? "You excluded the key, so migrate.sh doesn't verify it. The key still "
+			  "reaches the destination, because this migration method can't omit keys."
+			: "You excluded the key from this plan, so migrate.sh doesn't "
+			  "copy or verify it.");
 		page_fact(page, "not selected");
 	}
 	if (filtered < plan->other_keys.count) {
-		page_say(page, "The inventory shows that the key exists, but has too little data "
-			       "for migrate.sh to copy or verify it.");
+		page_say(page, "The key appears in the inventory, but without the details that "
+			       "migrate.sh needs to copy or verify it.");
 		page_fact(page, "unknown");
 	}
 }

@@ -32,9 +32,8 @@ static void note_source_only_keys(struct planner *planner)
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
 		    BY_COUNT(keys.count,
-			"Decide what to do with the key %s, which you excluded and which exists "
-			"only on the source. Don't delete the source cluster while you still need "
-			"this key.",
+			"Decide what to do with the excluded key %s, which exists only on the "
+			"source. Don't delete the source cluster while you still need this key.",
 			"Decide what to do with the keys that you excluded, which exist only on "
 			"the source: %s. Don't delete the source cluster while you still need any "
 			"of these keys."),
@@ -42,39 +41,43 @@ static void note_source_only_keys(struct planner *planner)
 	keys = name_source_only_keys(plan, OUTCOME_UNDECIDED);
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Keep the source cluster until you have also migrated each undecided key, "
-		    "which exists only on the source until then: %s.",
+		    "Keep the source cluster until you have also migrated the keys that this plan "
+		    "marks as 'undecided': %s. These keys exist only on the source.",
 		    name_list_text(planner, &keys));
 	keys = name_source_only_keys(plan, OUTCOME_UNKNOWN);
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Keep the source cluster until you have also migrated each key that the "
-		    "inventory doesn't fully describe, which may exist only on the source: %s.",
+		    "Keep the source cluster until you have also migrated these keys, which have "
+		    "incomplete data in the inventory: %s. They may exist only on the source.",
 		    name_list_text(planner, &keys));
 }
 
-static void note_versions(struct planner *planner)
+static bool leaves_sdk3(const struct plan *plan)
+{
+	return hsm_type_takes_sdk3(plan->source.type) &&
+	       !hsm_type_takes_sdk3(plan->destination.type);
+}
+
+static void note_versions(struct planner *planner, enum note_kind kind)
 {
 	const struct plan *plan = planner->plan;
-	const bool is_old = hsm_type_takes_sdk3(plan->destination.type);
 
-	plan_note(planner, NOTE_CUT_OVER, "%s%s%s%s",
-	    is_old ? "Check that all clients use Client SDK 3 or Client SDK 5."
-		   : "Make sure that all clients use Client SDK 5.9 or later (5.13 or later to "
-		     "verify ECDSA signatures).",
+	plan_note(planner, kind, "%s%s%s%s%s",
+	    hsm_type_takes_sdk3(plan->destination.type)
+		? "Check that all clients use Client SDK 3 or Client SDK 5."
+		: "Upgrade all clients, preferably to the latest release of Client SDK 5. The "
+		  "minimum is Client SDK 5.9 (5.13 to verify ECDSA signatures).",
 	    planner->source.cluster.mtls_level != MTLS_NONE
 		? " Mutual TLS requires Client SDK 5.13 or later."
 		: "",
 	    planner->tally.with_quorum > 0
 		? " Keys that have a quorum require Client SDK 5.14 or later."
 		: "",
-	    planner->tally.ed25519 > 0 ? " Ed25519 keys require Client SDK 5.17 or later." : "");
-	if (!is_old && hsm_type_takes_sdk3(plan->source.type))
-		plan_note(planner, NOTE_CUT_OVER,
-		    "Test your applications under load, because logins and key searches are slower "
-		    "on hsm2m.medium. Avoid Client SDK 5.12.0, which can't read key attributes on "
-		    "this HSM type. Client SDK versions before 5.16.2 don't retry some throttled "
-		    "calls.");
+	    planner->tally.ed25519 > 0 ? " Ed25519 keys require Client SDK 5.17 or later." : "",
+	    leaves_sdk3(plan)
+		? " Avoid Client SDK 5.12.0, which can't read key attributes on hsm2m.medium. "
+		  "Client SDK versions before 5.16.2 don't retry some throttled calls."
+		: "");
 }
 
 static void note_security_group(struct planner *planner)
@@ -107,18 +110,24 @@ static void note_certificates(struct planner *planner)
 		    "certificates, run 'cluster mtls set-enforcement'.");
 }
 
-static void note_reference_files(struct planner *planner)
+static void note_reference_files(struct planner *planner, enum note_kind kind)
 {
 	if (planner->tally.remade > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, kind,
 		    "Regenerate any OpenSSL reference PEM files and Windows KSP key reference "
 		    "files. Update settings that contain key references. The results CSV file from "
 		    "migrate.sh lists the new references.");
 	else if (hsm_type_takes_sdk3(planner->plan->source.type))
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, kind,
 		    "If you upgraded a client from Client SDK 3 to Client SDK 5, regenerate its "
 		    "OpenSSL reference PEM files and Windows KSP key reference files. The key "
 		    "references themselves don't change.");
+}
+
+void plan_note_client_upgrade(struct planner *planner)
+{
+	note_versions(planner, NOTE_FIRST);
+	note_reference_files(planner, NOTE_FIRST);
 }
 
 static void note_labels(struct planner *planner)
@@ -132,9 +141,9 @@ static void note_labels(struct planner *planner)
 	}
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Check any applications that find keys by label, because %zu %s will have a "
-		    "duplicate label on the destination, as on the source: %s. Java's KeyStore "
-		    "fails if a label matches more than one key.",
+		    "Check any applications that find keys by label. As on the source, %zu %s will "
+		    "have a duplicate label on the destination: %s. Java's KeyStore fails if a "
+		    "label matches more than one key.",
 		    COUNTED(keys.count, "key"), name_list_text(planner, &keys));
 }
 
@@ -144,7 +153,7 @@ static void note_key_stores(struct planner *planner)
 	const struct plan_side *source = &planner->source;
 	const char *step =
 	    "A key store can be moved only to a clone, so keep the source cluster until you have "
-	    "re-encrypted the data that depends on the key store's keys.";
+	    "re-encrypted all data that is protected by keys in the key store.";
 
 	if (plan->kind == DESTINATION_IN_PLACE)
 		step = "If you disconnected the key store, set the new " KMS_USER
@@ -186,18 +195,23 @@ static void note_clients(struct planner *planner)
 {
 	const bool is_in_place = planner->plan->kind == DESTINATION_IN_PLACE;
 
-	note_versions(planner);
+	/* For an in-place migration, the clients were upgraded before the migration started. */
 	if (!is_in_place) {
+		note_versions(planner, NOTE_CUT_OVER);
 		note_security_group(planner);
 		note_certificates(planner);
+		note_reference_files(planner, NOTE_CUT_OVER);
 	}
-	note_reference_files(planner);
+	if (leaves_sdk3(planner->plan))
+		plan_note(planner, NOTE_CUT_OVER,
+		    "Test your applications under load, because logins and key searches are slower "
+		    "on hsm2m.medium.");
 	note_labels(planner);
 	plan_note(planner, NOTE_CUT_OVER,
 	    is_in_place
-		? "Confirm that your applications work while you can still roll back. You don't "
-		  "need to change the security group, the client configuration, or the "
-		  "certificates."
+		? "Confirm that your applications work while you can still roll back. The cluster "
+		  "keeps its security group and certificates, so clients that you have already "
+		  "upgraded need no further changes."
 		: "Point each client library at the destination (with configure-cli, "
 		  "configure-pkcs11, configure-jce, and so on), and restart your applications.");
 }
@@ -205,8 +219,8 @@ static void note_clients(struct planner *planner)
 void plan_note_cut_over(struct planner *planner)
 {
 	plan_note(planner, NOTE_CUT_OVER,
-	    "Run the 'localhsm verify' command that migrate.sh prints when it finishes, and read "
-	    "the result.");
+	    "When migrate.sh finishes, it prints a 'localhsm verify' command. Run that command, "
+	    "and review the result.");
 	note_source_only_keys(planner);
 	plan_note_registrations(planner);
 	if (planner->plan->kind == DESTINATION_KMS)

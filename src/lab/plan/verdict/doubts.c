@@ -10,14 +10,14 @@ static void note_presumed(struct planner *planner)
 
 	if (tally->presumed_hash > 0)
 		plan_note(planner, NOTE_PRESUMED,
-		    "The hash function of %zu HMAC %s is assumed, because CloudHSM doesn't record "
-		    "it. Find out which hash function your applications use, and specify it with "
-		    "--hmac-hash.",
+		    "The plan assumes a hash function for %zu HMAC %s, because CloudHSM doesn't "
+		    "record one. Find out which hash function your applications use, and specify "
+		    "it with --hmac-hash.",
 		    COUNTED(tally->presumed_hash, "key"));
 	if (tally->presumed_usage > 0)
 		plan_note(planner, NOTE_PRESUMED,
-		    "The key usage SIGN_VERIFY is assumed for %zu %s whose attributes don't allow "
-		    "any KMS key usage. To choose another usage that the key type supports, "
+		    "The plan assumes the key usage SIGN_VERIFY for %zu %s whose attributes don't "
+		    "allow any KMS key usage. To choose another usage that the key type supports, "
 		    "specify it with --key-usage.",
 		    COUNTED(tally->presumed_usage, "key"));
 }
@@ -32,9 +32,10 @@ static void note_unknown_facts(
 	if (side->cluster.twin && !side->cluster.twin->has_facts) {
 		plan_note(planner, NOTE_UNKNOWN,
 		    "An earlier version of localhsm created the twin of the %s, and didn't record "
-		    "what the inventory showed. The key attributes, HSMs, backup retention, quorum "
-		    "values, mutual TLS settings, and key stores are therefore assumed. To avoid "
-		    "these assumptions, run the plan with --inventory.",
+		    "what the inventory showed. The plan therefore can't confirm that the twin's "
+		    "key attributes, HSMs, backup retention, quorum values, mutual TLS settings, "
+		    "and key stores match the real cluster. To use the real values, run the plan "
+		    "with --inventory.",
 		    plan_side_name(planner, side));
 		return;
 	}
@@ -44,7 +45,8 @@ static void note_unknown_facts(
 	}
 	if (facts.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The %s's inventory is missing %s, so the plan assumes the defaults.",
+		    "The plan assumes default values for these settings, which are missing from "
+		    "the %s cluster's inventory: %s.",
 		    plan_side_name(planner, side), name_list_text(planner, &facts));
 }
 
@@ -72,7 +74,7 @@ static void note_unknown_of_keys(struct planner *planner)
 	if (lacking > 0)
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The inventory is missing attributes of %zu %s, so the plan assumes default "
-		    "values for %s.",
+		    "values for these attributes: %s.",
 		    COUNTED(lacking, "key"), name_list_text(planner, &attributes));
 	if (without_quorum > 0 && record && record->has_facts)
 		plan_note(planner, NOTE_UNKNOWN,
@@ -81,10 +83,10 @@ static void note_unknown_of_keys(struct planner *planner)
 		    COUNTED(without_quorum, "key"));
 	if (possible.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The destination may already have %zu %s: %s. It has a key with the same "
-		    "label, but the inventory doesn't show whether the key material matches. "
-		    "migrate.sh compares the two keys. If they differ, the label will be a "
-		    "duplicate.",
+		    "The destination may already have %zu %s: %s. In each case, the destination "
+		    "has a key with the same label, but the inventory doesn't show whether the key "
+		    "material matches. migrate.sh compares the two keys. If they differ, the "
+		    "destination will have two keys with that label.",
 		    COUNTED(possible.count, "key"), name_list_text(planner, &possible));
 }
 
@@ -146,8 +148,8 @@ static void note_unchecked(struct planner *planner)
 	if (plan_find_user(&planner->source, KMS_USER))
 		plan_note(planner, NOTE_UNCHECKED,
 		    "While a KMS key store is connected, only KMS knows the password for " KMS_USER
-		    ". The key store's keys then can't be fully listed or verified, and they are "
-		    "reported as missing data.");
+		    ". Without that password, the keys in the key store can't be fully listed or "
+		    "verified, so they are reported as missing data.");
 	plan_note_unapplied_rules(planner, &planner->source);
 	plan_note_unapplied_rules(planner, &planner->destination);
 }

@@ -318,7 +318,7 @@ void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *
 	}
 	if (rules.count > 0)
 		plan_note(planner, NOTE_UNCHECKED,
-		    "The %s's inventory has too little data for these rules of 'localhsm check': "
-		    "%s.",
+		    "The %s cluster's inventory doesn't have enough data to evaluate these "
+		    "'localhsm check' rules: %s.",
 		    plan_side_name(planner, side), name_list_text(planner, &rules));
 }

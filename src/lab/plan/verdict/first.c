@@ -43,8 +43,8 @@ static void note_keys(struct planner *planner)
 		    "only if it matches every condition of the filter.");
 	if (undecided.count > 0)
 		plan_note(planner, NOTE_FIRST,
-		    "Fix the problem that this plan reports for each undecided key, and then run "
-		    "the plan again: %s.",
+		    "Fix the problems that this plan reports for the keys marked as 'undecided' "
+		    "(%s), and then run the plan again.",
 		    name_list_text(planner, &undecided));
 	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_FIRST,
@@ -82,7 +82,8 @@ static void note_lock_outs(struct planner *planner, const struct plan_side *side
 		add_subjects(side, rules[i], SEVERITY_CRITICAL, &names);
 		if (names.count > 0)
 			plan_note(planner, NOTE_FIRST,
-			    "Repair the %s as 'localhsm check' advises. %s. This affects %s.",
+			    "Run 'localhsm check', and follow its advice to repair this problem on "
+			    "the %s cluster: %s. This affects %s.",
 			    plan_side_name(planner, side), check_rules[rules[i]].title,
 			    name_list_text(planner, &names));
 	}
@@ -93,7 +94,8 @@ static void note_disagreement(struct planner *planner, const struct plan_side *s
 	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT, parts = NAME_LIST_INIT;
 	const struct inventory *cluster = &side->cluster;
 	struct plan *plan = planner->plan;
-	const char *why = "AWS eventually synchronizes keys, but never users or policies.";
+	const char *why = "AWS eventually synchronizes keys across HSMs, but it never synchronizes "
+			  "users or policies.";
 
 	add_subjects(side, RULE_INCONSISTENT_USER, SEVERITY_WARNING, &users);
 	add_subjects(side, RULE_INCONSISTENT_PASSWORD, SEVERITY_WARNING, &users);
@@ -121,7 +123,8 @@ static void note_disagreement(struct planner *planner, const struct plan_side *s
 		      "anything that is missing from that HSM.";
 	}
 	plan_note(planner, NOTE_FIRST,
-	    "Repair the %s as 'localhsm check' advises, because its HSMs disagree about %s. %s",
+	    "The HSMs of the %s cluster have inconsistent data for %s. Run 'localhsm check', and "
+	    "follow its advice to repair the cluster. %s",
 	    plan_side_name(planner, side), name_list_text(planner, &parts), why);
 }
 
@@ -147,9 +150,10 @@ static void note_clashes(struct planner *planner)
 	if (same_id.count > 0)
 		plan_note(planner, NOTE_FIRST,
 		    "Check the 'id' attribute of %zu %s, because it is not unique: %s. AWS "
-		    "documents that IDs must be unique, and may reject the second key. It is "
-		    "unknown whether this applies to hsm2m.medium or within a key pair. Change the "
-		    "IDs, or migrate one such key first as a test.",
+		    "requires unique key IDs, and may reject a key with a duplicate ID. The AWS "
+		    "documentation doesn't say whether this rule applies to hsm2m.medium, or to "
+		    "the two keys of a key pair. Change the IDs, or migrate one such key first as "
+		    "a test.",
 		    COUNTED(same_id.count, "key"), name_list_text(planner, &same_id));
 }
 
@@ -198,7 +202,7 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 		plan_note(planner, NOTE_FIRST,
 		    "Add an HSM to the %s, or configure the client with "
 		    "--disable-key-availability-check. The cluster has only one HSM, but by "
-		    "default the client uses a key only if two HSMs have it.",
+		    "default the client requires each key to exist on at least two HSMs.",
 		    plan_side_name(planner, side));
 	if (side->cluster.mtls_level == MTLS_CLUSTER)
 		plan_note(planner, NOTE_FIRST,
@@ -211,21 +215,22 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 
 static void note_in_place(struct planner *planner)
 {
+	plan_note_client_upgrade(planner);
 	plan_note(planner, NOTE_FIRST,
 	    "Make sure that a client has connected in the last 7 days, and that every client in "
 	    "that period used Client SDK 5.9 or later (5.13 or later to verify ECDSA signatures). "
-	    "No client may use a deprecated mechanism. Otherwise, AWS may reject or roll back the "
-	    "migration.");
+	    "Also make sure that no client uses a deprecated mechanism. If these conditions aren't "
+	    "met, AWS may reject or roll back the migration.");
 	plan_note(planner, NOTE_FIRST,
 	    "If Terraform manages the cluster, set 'prevent_destroy', and don't run 'terraform "
-	    "apply' until you have updated 'hsm_type'. Terraform may replace a cluster whose HSM "
-	    "type differs from the configuration, which deletes the cluster and its keys.");
+	    "apply' until you have updated 'hsm_type'. If the cluster's HSM type differs from the "
+	    "configuration, Terraform may replace the cluster, which deletes all of its keys.");
 	if (plan_may_have_key_store(&planner->source))
 		plan_note(planner, NOTE_FIRST,
 		    "If a KMS key store is connected to the cluster, disconnect it, and have an "
 		    "admin set a new password for " KMS_USER
-		    ". AWS doesn't require this, but migrate.sh otherwise can't check the key "
-		    "store's keys.");
+		    ". AWS doesn't require this step, but migrate.sh needs the password to check "
+		    "the keys in the key store.");
 }
 
 /* A new cluster */
@@ -251,14 +256,15 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 		return;
 	if (!planner->source.cluster.twin)
 		plan_note(planner, NOTE_FIRST,
-		    "Raise the quotas in %s to allow for %s. On AWS, use Service Quotas. In the "
-		    "simulator, use %s'localhsm set quota-hsms'.",
+		    "Raise your CloudHSM quotas in Region %s to allow for %s. On AWS, use Service "
+		    "Quotas. In the simulator, use %s'localhsm set quota-hsms'.",
 		    region, need, clusters > 0 ? "'localhsm set quota-clusters' and " : "");
 	else
 		plan_note(planner, NOTE_FIRST,
-		    "Check in Service Quotas that your quotas in %s allow for %s. The inventory "
-		    "doesn't show your quotas, and AWS's defaults are %d clusters and %d HSMs. For "
-		    "a rehearsal, raise the simulated quotas with 'localhsm set'.",
+		    "Use Service Quotas to check that your CloudHSM quotas in Region %s allow for "
+		    "%s. The inventory doesn't show your quotas. The AWS defaults are %d clusters "
+		    "and %d HSMs per Region. For a rehearsal, raise the simulated quotas with "
+		    "'localhsm set'.",
 		    region, need, DEFAULT_CLUSTERS, DEFAULT_HSMS);
 }
 
@@ -303,9 +309,9 @@ static void note_new_cluster(struct planner *planner)
 	}
 	if (plan_changes_region(plan))
 		plan_note(planner, NOTE_FIRST,
-		    "Prepare subnets in %s, and a network route to them from the host that runs "
-		    "migrate.sh. The new cluster's security group must allow traffic from that "
-		    "host.",
+		    "Prepare subnets in Region %s, and make sure that the host that runs "
+		    "migrate.sh has a network route to them. The new cluster's security group must "
+		    "allow traffic from that host.",
 		    plan->destination.region);
 	else
 		plan_note(planner, NOTE_FIRST,
@@ -318,12 +324,14 @@ static void note_freeze(struct planner *planner)
 {
 	plan_note(planner, NOTE_FIRST,
 	    planner->plan->kind == DESTINATION_IN_PLACE
-		? "Don't change users or token (persistent) keys until the migration ends. If they "
-		  "no longer match this plan, you must run the plan again, or pass "
-		  "--allow-new-keys and --allow-warnings to migrate.sh."
+		? "Don't change users or token (persistent) keys until the migration ends. If the "
+		  "users or keys no longer match this plan, run the plan again. You can instead "
+		  "pass --allow-new-keys and --allow-warnings to migrate.sh, but the new or "
+		  "changed keys then can't be verified against this plan."
 		: "Don't create token (persistent) keys on the source until cutover. If the source "
-		  "has keys that aren't in this plan, you must run the plan again, or pass "
-		  "--allow-new-keys to migrate.sh and migrate those keys separately.");
+		  "has keys that aren't in this plan, run the plan again. You can instead pass "
+		  "--allow-new-keys to migrate.sh, but the new keys may then exist only on the "
+		  "source until you migrate them separately.");
 }
 
 void plan_note_first(struct planner *planner)

@@ -12,7 +12,8 @@ static void note_policies(struct planner *planner)
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
 		if (from->quorum[i] >= QUORUM_MIN && from->quorum[i] > to->quorum[i])
 			plan_note(planner, NOTE_LOST,
-			    "The quorum value of %u for the '%s' service isn't copied.",
+			    "The source's quorum value (%u) for the '%s' service isn't copied to "
+			    "the destination.",
 			    from->quorum[i], quorum_service_name(i));
 	}
 	if (from->mtls_level == MTLS_CLUSTER && to->mtls_level != MTLS_CLUSTER)
@@ -32,9 +33,11 @@ static void note_keys(struct planner *planner)
 		plan_note(planner, NOTE_LOST,
 		    BY_COUNT(tally->remade,
 			"%zu migrated key gets a new key reference. Its 'local' and "
-			"'always-sensitive' attributes are false on the destination.",
+			"'always-sensitive' attributes are false on the destination, so they no "
+			"longer show an auditor that the key was generated in an HSM.",
 			"%zu migrated keys get new key references. Their 'local' and "
-			"'always-sensitive' attributes are false on the destination."),
+			"'always-sensitive' attributes are false on the destination, so they no "
+			"longer show an auditor that the keys were generated in an HSM."),
 		    tally->remade);
 	if (tally->templates > 0)
 		plan_note(planner, NOTE_LOST,
@@ -42,13 +45,14 @@ static void note_keys(struct planner *planner)
 		    COUNTED(tally->templates, "key"));
 	if (tally->trusted_templates > 0)
 		plan_note(planner, NOTE_LOST,
-		    "migrate.sh marks %zu copied %s as trusted, but without the unwrap template "
-		    "that restricts the original.",
+		    "migrate.sh marks %zu copied %s as trusted, but doesn't copy the unwrap "
+		    "template that restricts each original key.",
 		    COUNTED(tally->trusted_templates, "key"));
 	else if (tally->trusted > 0 && planner->plan->source.is_twin)
 		plan_note(planner, NOTE_LOST,
-		    "migrate.sh marks %zu copied %s as trusted, without an unwrap template. The "
-		    "inventory doesn't show whether such a template restricts the original.",
+		    "migrate.sh marks %zu copied %s as trusted, but doesn't set an unwrap "
+		    "template. The inventory doesn't show whether the original keys have unwrap "
+		    "templates.",
 		    COUNTED(tally->trusted, "key"));
 	if (tally->unlabelled > 0)
 		plan_note(planner, NOTE_LOST,
@@ -70,14 +74,16 @@ static void note_users(struct planner *planner)
 
 	if (created.count > 0)
 		plan_note(planner, NOTE_LOST,
-		    "Passwords aren't copied. migrate.sh sets them again from the credentials file "
-		    "for %s.",
+		    "Passwords aren't copied. migrate.sh sets the passwords of these users from "
+		    "the credentials file: %s.",
 		    name_list_text(planner, &created));
 	if (signers.count > 0)
-		plan_note(planner, NOTE_LOST, "Registered signing keys aren't copied for %s.",
+		plan_note(planner, NOTE_LOST,
+		    "The registered signing keys of these users aren't copied: %s.",
 		    name_list_text(planner, &signers));
 	if (with_mfa.count > 0)
-		plan_note(planner, NOTE_LOST, "MFA is not enabled on the destination for %s.",
+		plan_note(planner, NOTE_LOST,
+		    "These users won't have MFA enabled on the destination: %s.",
 		    name_list_text(planner, &with_mfa));
 }
 
@@ -98,6 +104,34 @@ static void note_cluster_losses(struct planner *planner)
 		note_policies(planner);
 }
 
+static void note_kms_access(struct planner *planner)
+{
+	struct name_list with_quorum = NAME_LIST_INIT, shared = NAME_LIST_INIT;
+	const struct plan *plan = planner->plan;
+
+	for (size_t i = 0; i < plan->n_keys; i++) {
+		const struct plan_key *key = &plan->keys[i];
+
+		/* A public key doesn't get a KMS key of its own. */
+		if (plan->decisions[key->decision].route != ROUTE_KMS ||
+		    key->record->class == KEY_CLASS_PUBLIC)
+			continue;
+		if (key->record->manage_quorum > 0)
+			name_list_add_key(&with_quorum, key);
+		if (key->record->sharees[0])
+			name_list_add_key(&shared, key);
+	}
+	if (with_quorum.count > 0)
+		plan_note(planner, NOTE_LOST,
+		    "KMS has no quorum approvals, so %zu %s will lose that protection: %s.",
+		    COUNTED(with_quorum.count, "key"), name_list_text(planner, &with_quorum));
+	if (shared.count > 0)
+		plan_note(planner, NOTE_LOST,
+		    "KMS doesn't preserve key sharing, which affects %zu %s: %s. Grant access with "
+		    "key policies instead.",
+		    COUNTED(shared.count, "key"), name_list_text(planner, &shared));
+}
+
 static void note_kms_losses(struct planner *planner)
 {
 	const struct plan_tally *tally = &planner->tally;
@@ -112,15 +146,7 @@ static void note_kms_losses(struct planner *planner)
 	plan_note(planner, NOTE_LOST,
 	    "The keys are no longer in dedicated HSMs. HSM users, passwords, key references, and "
 	    "key attributes don't exist in KMS.");
-	if (tally->quorum > 0)
-		plan_note(planner, NOTE_LOST,
-		    "KMS has no quorum approvals, so %zu %s will lose that protection.",
-		    COUNTED(tally->quorum, "key"));
-	if (tally->shared > 0)
-		plan_note(planner, NOTE_LOST,
-		    "The shared users of %zu %s aren't copied. Grant access with key policies "
-		    "instead.",
-		    COUNTED(tally->shared, "key"));
+	note_kms_access(planner);
 	if (tally->narrowed > 0)
 		plan_note(planner, NOTE_LOST,
 		    "A KMS key has only one usage, so %zu %s will be limited to the usage that you "

@@ -25,7 +25,9 @@ static const char *lost_id(struct planner *planner)
 
 static const char *lost_history(struct planner *planner)
 {
-	return is_in_place(planner) ? NULL : "The cluster's history isn't copied.";
+	return is_in_place(planner) ? NULL
+				    : "The destination doesn't inherit the source's creation time, "
+				      "source backup ID, or status message.";
 }
 
 static const char *lost_security_group(struct planner *planner)
@@ -45,7 +47,7 @@ static const char *lost_hsms(struct planner *planner)
 	    ((plan->source.presumed | plan->destination.presumed) & SHOWN_HSMS))
 		return "The HSMs have different IDs and IP addresses.";
 	return pool_format(&planner->plan->pool,
-	    "The number of HSMs drops from %zu to %zu, and they have different IDs and IP "
+	    "The number of HSMs drops from %zu to %zu. The HSMs have different IDs and IP "
 	    "addresses.",
 	    plan->source.n_hsms, plan->destination.n_hsms);
 }
@@ -159,15 +161,15 @@ static const char *lost_tags(struct planner *planner)
 	}
 	if (keys.count == 0)
 		return NULL;
-	return keys.named == 0
-		   ? pool_format(&plan->pool, "The destination is missing %zu %s of the source.",
-			 COUNTED(keys.count, "tag"))
-		   : pool_format(&plan->pool,
-			 "The destination is missing %zu %s of the source: %s.",
-			 COUNTED(keys.count, "tag"), name_list_text(planner, &keys));
+	return keys.named == 0 ? pool_format(&plan->pool,
+				     "The destination is missing %zu %s that the source has.",
+				     COUNTED(keys.count, "tag"))
+			       : pool_format(&plan->pool,
+				     "The destination is missing %zu %s that the source has: %s.",
+				     COUNTED(keys.count, "tag"), name_list_text(planner, &keys));
 }
 
-/* In the order of the sentence. */
+/* The plan lists the changes in this order. */
 static const struct member {
 	const char *name;
 	loss_fn *loss;
@@ -222,8 +224,7 @@ static struct plan_member judge(struct planner *planner, const struct member *me
 /* Fields that share a sentence are adjacent in the table, so the sentence is used only once. */
 static void note_changes(struct planner *planner)
 {
-	struct plan *plan = planner->plan;
-	struct bytes text = BYTES_INIT;
+	const struct plan *plan = planner->plan;
 	const char *last = "";
 
 	for (size_t i = 0; i < plan->n_members; i++) {
@@ -231,11 +232,9 @@ static void note_changes(struct planner *planner)
 
 		if (member->fate != MEMBER_LOST || strcmp(member->what, last) == 0)
 			continue;
-		bytes_append_format(&text, "%s%s", *last ? " " : "", member->what);
+		plan_note(planner, NOTE_LOST, "%s", member->what);
 		last = member->what;
 	}
-	if (*last)
-		plan_note(planner, NOTE_LOST, "%s", pool_take(&plan->pool, &text));
 }
 
 void plan_note_members(struct planner *planner)

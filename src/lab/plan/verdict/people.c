@@ -43,24 +43,25 @@ static void note_logins(struct planner *planner)
 	const struct name_list with_mfa = plan_name_users(planner, logs_in_with_mfa);
 
 	plan_note(planner, NOTE_PRESENT,
-	    plan_has_cluster(planner->plan)
-		? "An admin of each cluster must attend, or provide a password in advance."
-		: "An admin of the source must attend, or provide a password in advance.");
+	    plan_has_cluster(planner->plan) ? "An admin of each cluster must provide a password, "
+					      "either in advance or in person."
+					    : "An admin of the source must provide a password, "
+					      "either in advance or in person.");
 	if (owners.count > 0)
 		plan_note(planner, NOTE_PRESENT,
-		    "Each user whose keys are exported must attend, or provide a password in "
-		    "advance: %s.",
+		    "These users must provide a password, either in advance or in person, so that "
+		    "migrate.sh can export their keys: %s.",
 		    name_list_text(planner, &owners));
 	if (others.count > 0)
 		plan_note(planner, NOTE_PRESENT,
-		    "Each crypto user whose keys are only listed or verified must also attend, or "
-		    "provide a password in advance: %s.",
+		    "migrate.sh logs in as these crypto users only to check their keys, and needs "
+		    "their passwords in advance or in person: %s.",
 		    name_list_text(planner, &others));
 	if (planner->plan->kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_PRESENT,
-		    "AWS doesn't require crypto users to log in for an in-place migration. To "
-		    "continue without checking their keys, pass --allow-missing-passwords to "
-		    "migrate.sh.");
+		    "The in-place migration itself works without the crypto users' passwords. If "
+		    "you can't get a password, pass --allow-missing-passwords to migrate.sh, which "
+		    "then can't detect the loss of that user's keys.");
 	if (with_mfa.count > 0)
 		plan_note(planner, NOTE_PRESENT,
 		    "If migrate.sh logs in as a user who has MFA, that user must be available to "
@@ -101,11 +102,12 @@ static void note_approvals(struct planner *planner)
 	if (keys.count > 0)
 		plan_note(planner, NOTE_PRESENT,
 		    BY_COUNT(keys.count,
-			"Exporting the key %s requires %u quorum approvals. That many of these "
-			"users must attend with their private signing keys: %s.",
-			"Exporting the keys %s requires up to %u quorum approvals for each key. "
-			"The approvers must attend with their private signing keys. These users "
-			"can approve: %s."),
+			"Exporting the key %s requires %u quorum approvals. A password is not "
+			"enough for an approval, so the approvers must attend with their private "
+			"signing keys. These users can approve: %s.",
+			"Exporting the keys %s requires up to %u quorum approvals for each key. A "
+			"password is not enough for an approval, so the approvers must attend with "
+			"their private signing keys. These users can approve: %s."),
 		    name_list_text(planner, &keys), most, name_list_text(planner, &approvers));
 	if (admins >= QUORUM_MIN)
 		plan_note(planner, NOTE_PRESENT,
@@ -152,11 +154,13 @@ static void note_passwords(struct planner *planner)
 	if (listers.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
 		    "Get the passwords for %s and for each crypto user (%s), and put them in the "
-		    "credentials file for migrate.sh. The script logs in as each of these users.",
+		    "credentials file for migrate.sh. The script logs in as each of these users. "
+		    "Each line of the file has the format 'ROLE USERNAME:PASSWORD'.",
 		    admin, name_list_text(planner, &listers));
 	else
 		plan_note(planner, NOTE_PASSWORDS,
-		    "Get the password for %s, and put it in the credentials file for migrate.sh.",
+		    "Get the password for %s, and put it in the credentials file for migrate.sh. "
+		    "Each line of the file has the format 'ROLE USERNAME:PASSWORD'.",
 		    admin);
 	if (admins.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
@@ -166,9 +170,9 @@ static void note_passwords(struct planner *planner)
 		    name_list_text(planner, &admins));
 	if (theirs.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
-		    "Get the password for each crypto user who exists only on the destination, so "
-		    "that migrate.sh can list that user's keys: %s. To skip a user, exclude the "
-		    "user with --leave-user.",
+		    "Get the passwords of these crypto users, who exist only on the destination: "
+		    "%s. migrate.sh needs the passwords to list their keys. To skip a user, "
+		    "exclude the user with --leave-user.",
 		    name_list_text(planner, &theirs));
 }
 

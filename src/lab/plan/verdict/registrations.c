@@ -108,12 +108,10 @@ static void note_key_group(struct planner *planner, const struct key_group *grou
 {
 	plan_note(planner, NOTE_CUT_OVER,
 	    BY_COUNT(group->keys.count,
-		"Before you use the key %s, have at least %u of these users register a signing key "
-		"on the destination, if they haven't already: %s. Until then, the key's quorum "
-		"can't be met.",
-		"Before you use the keys %s, have at least %u of these users register a signing "
-		"key on the destination, if they haven't already: %s. Until then, the keys' "
-		"quorums can't be met."),
+		"Before you use the key %s, confirm that its quorum can be met. At least %u of "
+		"these users must have registered a signing key on the destination: %s.",
+		"Before you use the keys %s, confirm that their quorums can be met. At least %u of "
+		"these users must have registered a signing key on the destination: %s."),
 	    name_list_text(planner, &group->keys), group->missing,
 	    name_list_text(planner, &group->users));
 }
@@ -141,8 +139,8 @@ static void note_keys(struct planner *planner)
 		note_key_group(planner, &groups[i]);
 	if (others.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "Have the owners and shared users of these other quorum keys register signing "
-		    "keys on the destination too: %s.",
+		    "These keys also require quorum approval: %s. Have their owners and shared "
+		    "users register signing keys on the destination.",
 		    name_list_text(planner, &others));
 }
 
@@ -182,19 +180,20 @@ static void note_service(
 	if (admins->registered + admins->unregistered.count < needed)
 		plan_note(planner, NOTE_CUT_OVER,
 		    "Create more admins on the destination, and have them register signing keys. "
-		    "The quorum for the '%s' service requires %u registered admins.",
+		    "The quorum for the '%s' service requires %u admins with registered signing "
+		    "keys.",
 		    name, needed);
 	else if (admins->registered < needed)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "For the quorum of the '%s' service, have at least %u of these admins register "
-		    "a signing key on the destination, if they haven't already: %s.",
+		    "Confirm that the quorum for the '%s' service can be met. At least %u of these "
+		    "admins must have registered a signing key on the destination: %s.",
 		    name, needed - admins->registered,
 		    name_list_text(planner, &admins->unregistered));
 	if (wanted > current)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "After enough admins have registered, restore the quorum on the destination "
-		    "with 'quorum token-sign set-quorum-value --service %s --value %u'. If you set "
-		    "the value earlier, the admins can be locked out.",
+		    "After enough admins have registered signing keys, restore the quorum on the "
+		    "destination with 'quorum token-sign set-quorum-value --service %s --value "
+		    "%u'. If you set the value earlier, the admins can be locked out.",
 		    name, wanted);
 }
 

@@ -51,14 +51,14 @@ static void note_backup(struct planner *planner)
 	if (!(plan->source.presumed & SHOWN_SUBNETS) && name_is_plain(plan->extra_hsm_zone))
 		plan_note(planner, NOTE_METHOD,
 		    "To trigger the backup, the script temporarily adds an HSM to the source in "
-		    "%s.",
+		    "Availability Zone %s.",
 		    plan->extra_hsm_zone);
 	else
 		plan_note(planner, NOTE_METHOD,
 		    "To trigger the backup, the script temporarily adds an HSM to the source.");
 	plan_note(planner, NOTE_METHOD,
-	    "You can pass --backup-id to migrate.sh instead, but an older backup brings back users "
-	    "and keys that you have since deleted.");
+	    "You can pass --backup-id to migrate.sh instead, but restoring an older backup also "
+	    "restores any users and keys that you have since deleted.");
 	if (planner->could_be_in_place)
 		plan_note(planner, NOTE_METHOD, "The source can't be migrated in place. %s",
 		    planner->in_place_refusal.text);
@@ -79,10 +79,11 @@ static void note_method(struct planner *planner)
 					"users, and copies each key separately.",
 	    [DESTINATION_IN_PLACE] =
 		"migrate.sh asks AWS to change the cluster's HSM type in place, and AWS replaces "
-		"the HSMs one at a time. To create a clone instead and leave the source unchanged, "
-		"run the plan again with --region, which can be the current Region.",
-	    [DESTINATION_KMS] =
-		"migrate.sh wraps each secret or private key, and imports it into its own KMS key.",
+		"the HSMs one at a time. To leave the source unchanged and restore its backup to a "
+		"new cluster (a clone) instead, run the plan again with --region. That option "
+		"always requests a new cluster, even if you specify the current Region.",
+	    [DESTINATION_KMS] = "migrate.sh wraps each secret or private key, and imports it into "
+				"a separate KMS key.",
 	};
 	const struct plan *plan = planner->plan;
 
@@ -106,10 +107,10 @@ static void note_new_destination(struct planner *planner)
 
 	plan_note(planner, NOTE_DESTINATION,
 	    plan->source.presumed & SHOWN_HSMS ? "The new cluster has %zu HSMs. The inventory "
-						 "doesn't show how many the source has."
+						 "doesn't show how many HSMs the source has."
 	    : plan->destination.n_hsms > plan->source.n_hsms
-		? "The new cluster has %zu HSMs, because clients use a key only if two HSMs have "
-		  "it."
+		? "The new cluster has %zu HSMs, because clients require each key to exist on at "
+		  "least two HSMs."
 		: "The new cluster has %zu HSMs, like the source.",
 	    plan->destination.n_hsms);
 	if (plan->retention_days > 0)
@@ -130,7 +131,8 @@ static void note_new_destination(struct planner *planner)
 		plan_note(planner, NOTE_DESTINATION,
 		    "The cluster has the same network type as the source.");
 	if (plan->n_tags > 0)
-		plan_note(planner, NOTE_DESTINATION, "The cluster gets %zu %s from the source.",
+		plan_note(planner, NOTE_DESTINATION,
+		    "migrate.sh copies %zu %s from the source to the new cluster.",
 		    COUNTED(plan->n_tags, "tag"));
 	if (planner->tally.tags_left > 0)
 		plan_note(planner, NOTE_DESTINATION,
@@ -203,10 +205,11 @@ static void advise_clone(struct planner *planner, size_t gained)
 	}
 	plan_note(planner, NOTE_SPLIT,
 	    plan->source.type == HSM_TYPE_HSM1_MEDIUM
-		? "That plan upgrades the source in place or creates a clone (a cluster restored "
-		  "from a backup). Either way, the cluster stays in %s mode."
-		: "That plan creates a clone (a cluster restored from a backup), which stays in %s "
-		  "mode.",
+		? "The new plan will upgrade the source in place or create a clone (a cluster "
+		  "restored from a backup). Neither method can change the mode, so you must accept "
+		  "staying in %s mode."
+		: "The new plan will create a clone (a cluster restored from a backup). A clone "
+		  "can't change the mode, so you must accept staying in %s mode.",
 	    cluster_mode_name(plan->source.mode));
 }
 
@@ -226,9 +229,9 @@ static void note_alternative(struct planner *planner)
 	plan_note(planner, NOTE_SPLIT,
 	    "You can migrate %zu more %s by splitting the migration in two. First, migrate only "
 	    "the 3DES keys to a separate cluster with the options '--to cluster --mode NON_FIPS "
-	    "--filter attr.key-type=des3'. The rest of the source can be cloned once it no longer "
-	    "has 3DES keys. Keep each 3DES key on the source until 'localhsm verify' has verified "
-	    "its copy and your applications use that copy.",
+	    "--filter attr.key-type=des3'. After the 3DES keys are removed from the source, you "
+	    "can clone the source to migrate the remaining keys. Keep each 3DES key on the source "
+	    "until 'localhsm verify' has verified its copy and your applications use that copy.",
 	    COUNTED(left - tally->left_by_split, "key"));
 	planner->rests_on_des3 = true;
 }
@@ -265,9 +268,9 @@ static void note_downtime(struct planner *planner)
 		    "clone.");
 	else if (kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_DOWNTIME,
-		    "Keys in a KMS key store are unavailable from before you collect the inventory "
-		    "until migrate.sh finishes, because the key store must be disconnected. To "
-		    "leave it connected, pass --allow-connected-key-store to migrate.sh.");
+		    "You must disconnect any KMS key store before you collect the inventory, and "
+		    "its keys are unavailable until migrate.sh finishes. To leave the key store "
+		    "connected, pass --allow-connected-key-store to migrate.sh.");
 }
 
 static void note_rollback(struct planner *planner)
@@ -283,7 +286,7 @@ static void note_rollback(struct planner *planner)
 		plan_note(planner, NOTE_WAY_BACK,
 		    "If the migration has already finished, a rollback restores the backup from "
 		    "before the migration. Users and keys that you created after that backup are "
-		    "lost, and deleted users and keys return.");
+		    "lost, and any that you deleted are restored.");
 		return;
 	}
 	if (plan->kind == DESTINATION_KMS) {
@@ -291,7 +294,8 @@ static void note_rollback(struct planner *planner)
 		    "The source keeps all its keys. To roll back, redeploy the version of your "
 		    "applications that uses CloudHSM. Keep the source cluster or a backup of it, "
 		    "because you can't export keys from KMS. CloudHSM can't decrypt data that a "
-		    "symmetric KMS key has encrypted.");
+		    "symmetric KMS key has encrypted. Before you roll back, decrypt that data with "
+		    "KMS, and encrypt it again with the source cluster.");
 		return;
 	}
 	plan_note(planner, NOTE_WAY_BACK,

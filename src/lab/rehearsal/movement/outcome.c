@@ -171,10 +171,10 @@ static const char *explain(
 			return "The key was unwrapped as a different key type.";
 	}
 	if (!key->is_present && exists_anywhere(survey, material, key))
-		return "The key was deleted from the source, but a cluster that is not a "
-		       "destination still has a copy.";
+		return "The key was deleted from the source. A copy still exists on another "
+		       "cluster, which is not a destination of this migration.";
 	if (key->was_exported)
-		return "The key was exported, but no destination has it.";
+		return "The key was exported, but it doesn't exist on any destination.";
 	if (!key->is_present || key->last->class == KEY_CLASS_PUBLIC)
 		return "";
 	if (!trace_flag(key->last, ATTR_EXTRACTABLE))

@@ -214,7 +214,7 @@ static void compare_protections(struct survey *survey, size_t site, const struct
 	mark_presumed(&survey->movement->sites[site], PRESUMED_QUORUM, &detail);
 	add(survey, DOWNGRADE_SERVICE_QUORUM, site, NULL, &detail);
 	if (baseline->enforces_mtls && !now->enforces_mtls) {
-		bytes_append_text(&detail, "enforcement level: from cluster to none");
+		bytes_append_text(&detail, "enforcement level changed from 'cluster' to 'none'");
 		mark_presumed(&survey->movement->sites[site], PRESUMED_MTLS, &detail);
 		add(survey, DOWNGRADE_MTLS, site, NULL, &detail);
 	}

@@ -81,7 +81,7 @@ static int read_cluster(struct survey *survey, struct bytes_reader *reader, stru
 	for (size_t i = 0; i < QUORUM_VALUES; i++)
 		protections.quorum[i] = bytes_read_u32(reader);
 	if (reader->failed)
-		return error_raise(err, ERR_ESTATE_ALTERED, "a record of the journal");
+		return error_raise(err, ERR_ESTATE_ALTERED, "a journal record");
 	rc = survey_find_site(survey, id, &site, err);
 	if (site == NO_SITE)
 		return rc;

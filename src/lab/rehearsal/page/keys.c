@@ -191,8 +191,9 @@ static void put_protection_fact(struct page *page, const struct movement *moveme
 	if (movement->n_downgrades == 0 && movement->n_lost > 0)
 		page_say(page, "The lost items or changes might have reduced protection");
 	else if (movement->n_downgrades == 0)
-		page_say(page, "No protection was reduced%s",
-		    movement->presumed ? ", as far as the inventory shows" : "");
+		page_say(page, movement->presumed
+				   ? "No protection was reduced, as far as the inventory shows"
+				   : "No protection was reduced");
 	separator = ". The inventory doesn't show: ";
 	for (enum presumption what = 0; what < PRESUMPTIONS; what++) {
 		if (!(movement->presumed & 1U << what))

@@ -314,8 +314,8 @@ static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 	}
 	if (has_luna_commands(report))
 		page_put(page, PAGE_NOTE,
-		    "This report doesn't track the changes that lunash, ckdemo, cmu, and cloudhsm "
-		    "make on a Luna appliance.");
+		    "This report doesn't track changes that are made on a Luna appliance with the "
+		    "lunash, ckdemo, cmu, or cloudhsm commands.");
 	if (movement_has_twins(&rehearsal->movement))
 		page_put(page, PAGE_NOTE,
 		    "The twin has dummy keys, so the key check values and public keys in these "
@@ -417,8 +417,8 @@ static void put_others(struct page *page, const struct rehearsal *rehearsal)
 	page_say(page, "Other changes");
 	page_end_block(page, PAGE_HEADING);
 	page_say(page,
-	    "These changes have no recorded command. They were made by client libraries, by "
-	    "interrupted programs, or by the CloudHSM service itself.");
+	    "No command was recorded for the following changes. These changes were made by "
+	    "client libraries, by interrupted programs, or by the CloudHSM service itself.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	if (report->n_others > CHANGES_MAX && !rehearsal->options.shows_all) {
 		put_sums(page, &all, 1, PAGE_ITEM);

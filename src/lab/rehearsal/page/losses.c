@@ -43,7 +43,8 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 		page_say(page, "%s", named > 0 ? ", " : "");
 		say_lack(page, &losses[named].lack, false);
 	}
-	page_say(page, ".%s", named < movement->n_losses ? " The details list more losses." : "");
+	page_say(page, ".%s",
+	    named < movement->n_losses ? " For the other lost items, see the details." : "");
 	page_fact(page, "Lost");
 }
 
@@ -51,7 +52,7 @@ void rehearsal_put_losses(struct page *page, const struct movement *movement)
 {
 	if (movement->n_losses == 0)
 		return;
-	page_put(page, PAGE_HEADING, "Data lost by copying a single HSM");
+	page_put(page, PAGE_HEADING, "Data lost because AWS copies only one HSM");
 	page_put(page, PAGE_PARAGRAPH,
 	    "To create a backup or a new HSM, AWS copies a single HSM of the cluster. This "
 	    "cluster's HSMs were inconsistent, so strict mode simulated the worst case and copied "

@@ -80,8 +80,8 @@ static void put_subtitle(struct page *page, const struct rehearsal *rehearsal)
 	if (calls > 0)
 		page_say(page, " %zu library %s failed.", COUNTED(calls, "call"));
 	if (!report->is_on)
-		page_say(page, " The journal is now turned off, so later commands are not listed, "
-			       "but the key locations are current.");
+		page_say(page, " The journal (command history) was turned off, so later commands "
+			       "are not listed. The report still shows where each key is now.");
 	page_end_block(page, PAGE_NOTE);
 }
 
@@ -91,15 +91,16 @@ static void put_estimates(struct page *page, const struct rehearsal *rehearsal)
 	char span[SPAN_MAX];
 
 	format_span(report->lasts, span);
-	page_say(page, "About %s on AWS, not including manual steps.", span);
+	page_say(
+	    page, "The commands would take about %s on AWS, not including manual steps.", span);
 	page_fact(page, "Time");
 	if (rehearsal->options.has_price)
 		page_say(page,
-		    "%.2f for the %.2f HSM-hours used while the commands run, at %g per HSM-hour.",
+		    "The estimated cost is %.2f, based on %.2f HSM-hours at a price of %g per "
+		    "HSM-hour.",
 		    rehearsal->cost, report->hsm_hours, rehearsal->options.price);
 	else
-		page_say(
-		    page, "%.2f HSM-hours are used while the commands run.", report->hsm_hours);
+		page_say(page, "The commands would use %.2f HSM-hours on AWS.", report->hsm_hours);
 	page_fact(page, "Cost");
 }
 

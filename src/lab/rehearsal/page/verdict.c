@@ -70,7 +70,7 @@ static void say_result(struct page *page, const struct movement *movement)
 	const struct shortfall shortfall = find_shortfall(movement);
 
 	if (movement->verdict == VERDICT_ALL_MOVED)
-		page_say(page, "No keys were lost, and none exists only on the source.");
+		page_say(page, "No keys were lost or left behind on the source.");
 	if (movement->counts[OUTCOME_DELETED] > 0)
 		page_say(next_sentence(page),
 		    "A deleted key can be recovered only if a backup still contains it.");
@@ -88,8 +88,8 @@ static void say_result(struct page *page, const struct movement *movement)
 		    COUNTED(unknown, "key"));
 	if (shortfall.to)
 		page_say(next_sentence(page),
-		    "The destinations don't all have the same keys: %s has only %zu of the %zu "
-		    "keys from %s.",
+		    "The destinations don't all have the same keys: destination %s has only %zu of "
+		    "the %zu keys from source %s.",
 		    shortfall.to->id, shortfall.has, shortfall.from->n_keys, shortfall.from->id);
 }
 
@@ -105,12 +105,12 @@ static void say_explanation(struct page *page, const struct movement *movement)
 		page_say(page, "%s",
 		    movement->counts[OUTCOME_ARRIVED] > 0
 			? "No keys were migrated from a cluster. This report can't tell whether "
-			  "the external source has other keys."
+			  "the system that the keys were imported from has other keys."
 			: "The journal shows no migration: no key was copied to another cluster "
 			  "or to KMS, and no cluster changed its HSM type.");
 		break;
 	case VERDICT_ROLLED_BACK:
-		page_say(page, "The cluster is back on its original HSM type.");
+		page_say(page, "The cluster has returned to its original HSM type.");
 		break;
 	case VERDICT_RUNNING:
 		page_say(page, "Run the report again when the cluster is ACTIVE.");
@@ -130,12 +130,15 @@ static void say_caveats(struct page *page, const struct movement *movement)
 	const size_t leftover = movement->counts[OUTCOME_LEFT_OVER];
 
 	if (leftover > 0)
-		page_say(next_sentence(page), "%zu temporary transport %s not deleted.", leftover,
-		    plural(leftover, "key was", "keys were"));
+		page_say(next_sentence(page),
+		    leftover == 1 ? "%zu temporary transport key was not deleted."
+				  : "%zu temporary transport keys were not deleted.",
+		    leftover);
 	if (movement->n_undone > 0)
-		page_say(next_sentence(page), "%zu %s created and later deleted.",
-		    movement->n_undone,
-		    plural(movement->n_undone, "copy of a key was", "copies of keys were"));
+		page_say(next_sentence(page),
+		    movement->n_undone == 1 ? "%zu copy of a key was created and later deleted."
+					    : "%zu copies of keys were created and later deleted.",
+		    movement->n_undone);
 	if (movement->gaps > 0)
 		page_say(next_sentence(page),
 		    "The inventory has %zu %s with missing data, so the real cluster might have "

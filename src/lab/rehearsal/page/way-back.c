@@ -12,20 +12,21 @@ static void say_backups(struct page *page, const struct movement_site *site)
 	if (site->is_deleted)
 		page_say(page, "%s was deleted.", site->id);
 	else
-		page_say(page, "%s no longer has %zu of its keys.", site->id, way->n_gone);
+		page_say(page, "Cluster %s no longer has %zu of its keys.", site->id, way->n_gone);
 	if (way->n_in_backups == 0) {
 		page_say(page, " No backup contains the deleted %s.", plural(lost, "key", "keys"));
 		return;
 	}
 	if (way->backup_until != 0) {
 		page_say(page,
-		    " To roll back, create a cluster from %s before that backup expires at ",
+		    " To roll back, create a cluster from the backup %s before it expires at ",
 		    way->backup_id);
 		say_time(page, way->backup_until);
 		page_say(page, ".");
 	} else {
 		page_say(page,
-		    " To roll back, create a cluster from %s, which is kept until you delete it.",
+		    " To roll back, create a cluster from the backup %s, which is kept until you "
+		    "delete it.",
 		    way->backup_id);
 	}
 	if (way->presumes_contents)
@@ -33,17 +34,21 @@ static void say_backups(struct page *page, const struct movement_site *site)
 	if (way->presumes_retention)
 		page_say(page, " The expiration time assumes the default backup retention period.");
 	if (way->n_backups > 1)
-		page_say(page, " Some of the deleted keys are only in other backups.");
+		page_say(page, " Some of the deleted keys are not in that backup, so you must also "
+			       "restore other backups.");
 	if (lost > 0)
-		page_say(
-		    page, " %zu %s not in any backup.", lost, plural(lost, "key is", "keys are"));
+		page_say(page,
+		    lost == 1 ? " %zu key is not in any backup."
+			      : " %zu keys are not in any backup.",
+		    lost);
 }
 
 static void say_way(struct page *page, const struct movement_site *site)
 {
 	switch (movement_way_back(site)) {
 	case WAY_ROLLED_BACK:
-		page_say(page, "%s was rolled back to %s.", site->id, hsm_type_name(site->type));
+		page_say(page, "Cluster %s was rolled back to HSM type %s.", site->id,
+		    hsm_type_name(site->type));
 		break;
 	case WAY_IN_PLACE:
 		page_say(page,
@@ -55,17 +60,17 @@ static void say_way(struct page *page, const struct movement_site *site)
 		break;
 	case WAY_EXPIRED:
 		page_say(page,
-		    "%s can no longer be rolled back. A rollback requires the pre-migration "
-		    "backup and must start within 24 hours (in this rehearsal, by ",
+		    "Cluster %s can no longer be rolled back. A rollback requires the "
+		    "pre-migration backup and must start within 24 hours (in this rehearsal, by ",
 		    site->id);
 		say_time(page, site->way_back.rollback_until);
 		page_say(page, ").");
 		break;
 	case WAY_SOURCE:
 		page_say(page,
-		    "Point your clients back at %s. You can do this at any time while that "
-		    "cluster still has its keys. It won't have keys that you create on a "
-		    "destination.",
+		    "Point your clients back at %s. You can roll back at any time, as long as that "
+		    "cluster still has its keys. That cluster won't have any keys that you create "
+		    "on a destination.",
 		    site->id);
 		break;
 	case WAY_BACKUP:
@@ -84,7 +89,7 @@ static void say_site(struct page *page, const struct movement_site *site)
 	page_say(page, "%s", movement_way_back(site) < WAY_BACKUP ? " " : "");
 	say_backups(page, site);
 	if (site->is_source && !site->is_deleted && site->way_back.n_gone < site->n_keys)
-		page_say(page, " Its other keys are still usable.");
+		page_say(page, " The cluster's other keys are still usable.");
 }
 
 void rehearsal_put_way_back(struct page *page, const struct movement *movement, bool in_details)
@@ -106,7 +111,7 @@ void rehearsal_put_way_back(struct page *page, const struct movement *movement, 
 			page_end_block(page, PAGE_ITEM);
 	}
 	if (shown < count)
-		page_say(page, " The details cover %zu more %s.", count - shown,
+		page_say(page, " For %zu more %s, see the details.", count - shown,
 		    plural(count - shown, "cluster", "clusters"));
 	if (!in_details)
 		page_fact(page, "Rollback");

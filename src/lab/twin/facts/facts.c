@@ -259,7 +259,7 @@ static int read_record(
 	if (bytes_failed(&data) || pool->failed)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (!is_base64 || in.failed)
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "the facts of a twin");
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a twin's inventory record");
 	else
 		array_sort(record->keys, record->n_keys, sizeof(*record->keys), compare_references);
 	bytes_done(&data);

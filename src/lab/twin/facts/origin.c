@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-_Static_assert(KEY_FINGERPRINT_LEN == FINGERPRINT_LEN, "twins keep the journal's fingerprints");
+_Static_assert(KEY_FINGERPRINT_LEN == FINGERPRINT_LEN,
+    "key fingerprints and journal fingerprints must have the same length");
 
 static int compare_fingerprints(const struct key_record *a, const struct key_record *b)
 {

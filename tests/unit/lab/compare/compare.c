@@ -690,7 +690,7 @@ START_TEST(last_copies_are_only_deleted_when_that_is_asked_for)
 	expect_count(3);
 	expect_reason(0, "Only the destination has this key,");
 	expect_reason(1, "Only the destination has this key material");
-	expect_reason(2, "owns keys that are kept");
+	expect_reason(2, "must remain on the destination");
 	compare();
 	expect(0, DIFFERENCE_KEY, KEY_1, "absent", "present", FIX_KEY_DELETE);
 	expect(1, DIFFERENCE_MATERIAL, KEY_2, "not shown", "not shown", FIX_KEY_DELETE);
@@ -728,7 +728,7 @@ START_TEST(sharees_whom_a_quorum_needs_go_after_those_who_come)
 	put_key_in_source(&key);
 	compare();
 	expect_count(2);
-	expect_reason(0, "too few users could approve");
+	expect_reason(0, "too few approvers");
 	expect(1, DIFFERENCE_SHAREE, KEY_1, "shared", "not shared", FIX_KEY_SHARE);
 	key_object_done(&key);
 }
