@@ -200,7 +200,7 @@ class Routes(PlanCase):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}))
         plan = self.plan(estate, "--to", "cluster")
         self.assertEqual((routes(plan), plan["verdict"]["lost"]), ({"sealed": "in-place"}, [
-            "The HSM type changes from hsm1.medium to hsm2m.medium. The HSMs get new IDs.",
+            "The HSM type changes from hsm1.medium to hsm2m.medium.", "The HSMs get new IDs.",
             "Applications can no longer use Client SDK 3."]))
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "eu-west-1")), {"sealed": "restore"})
         self.assertIn("To migrate 1 more key, run the plan again without --mode.",
@@ -257,7 +257,7 @@ class Obstacles(PlanCase):
         plan = result.data
         rows = {key["label"]: key for key in plan["keys"]}
         for label, reason in {"torn": "key is inconsistent", "locked": "bob, is locked", "unapproved": "register",
-                              "lent": "key list of the key's owner, erin", "clashes": "shared with frank"}.items():
+                              "lent": "no key list for user erin", "clashes": "shared with frank"}.items():
             self.assertEqual(rows[label]["route"], "undecided", label)
             self.assertIn(reason, rows[label]["reason"])
         self.assertEqual([rows[label]["route"] for label in ("fine", "approved", "of-kms")], ["wrap", "wrap", "stays"])
@@ -268,7 +268,10 @@ class Obstacles(PlanCase):
         self.assertRegex(said(plan, "first"), "repair .* source.*quorum can't be met.*unapproved.*missing.*locked")
         self.assertRegex(said(plan, "present"), r"export their keys[^.]*: alice and carol\.")
         self.assertRegex(said(plan, "present"), r'"approved" requires 2 quorum approvals.*: carol and dave\.')
-        self.assertRegex(said(plan, "cut-over"), r'"approved", [^.]*. At least 2 [^.]* registered [^.]*: carol and dave\.')
+        self.assertRegex(said(plan, "cut-over"), r'"approved", [^.]*\. At least 2 [^.]*: carol and dave\.')
+        lost = said(self.run_plan(estate, "--to", "kms").data, "lost")
+        self.assertIn('1 key will lose that protection: "approved".', lost)
+        self.assertIn('key sharing, which affects 2 keys: "approved" and "clashes".', lost)
 
         self.assertFalse(plan["complete"])
         self.assertIn("plan is incomplete", result.stderr)

@@ -216,7 +216,7 @@ class CatchingUp(ListsCase):
                          {"moved", "ec"})
         self.assertEqual(rows["moved"]["destination-reference"], "0x0000000000000101")
         self.assertEqual({label for label, row in rows.items() if "label-taken-by" in row}, {"taken", "own-hmac"})
-        self.assertEqual({label for label, row in rows.items() if "is unknown" in row["reason"]}, {"hmac", "unseen"})
+        self.assertEqual({label for label, row in rows.items() if "can't tell" in row["reason"]}, {"hmac", "unseen"})
         self.assertEqual({label for label, row in rows.items() if row["route"] != "wrap"}, {"weakened"})
         self.assertIn('may already have 2 keys: "hmac" and "unseen"', said(plan, "unknown"))
         self.assertEqual(sorted(by_label(plan["destination"]["other-keys"])), ["hmac", "own-hmac", "taken", "unseen"])
@@ -263,7 +263,7 @@ class CatchingUp(ListsCase):
         plan = self.plan({**source, **clone}, "--destination-cluster-id", OTHER)
         self.assertEqual(routes(plan),
                          {"old": "restore", "hmac": "restore", "new": "replicate", "swapped": "undecided"})
-        self.assertEqual([row["label"] for row in plan["keys"] if "is unknown" in row["reason"]], ["hmac"])
+        self.assertEqual([row["label"] for row in plan["keys"] if "can't tell" in row["reason"]], ["hmac"])
 
 
 if __name__ == "__main__":

@@ -120,7 +120,7 @@ class Runs(ChangeCase):
                         as_user=ADMIN)
         self.estate.write("people", self.estate.read("people").decode() + f"admin second:{PASSWORD}\n")
         plan = self.assertComesTrue("cluster", "--destination-cluster-id", self.estate.up("other")["cluster-id"])
-        self.assertRegex(said(plan, "lost"), r"from 7 to 90 days.*1 tag of the source: team.*from 3 to 2")
+        self.assertRegex(said(plan, "lost"), r"from 7 to 90 days.*1 tag that the source has: team.*from 3 to 2")
 
     def test_kms(self):
         self.make_neglected_source()

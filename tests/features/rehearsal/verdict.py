@@ -366,7 +366,7 @@ class Clones(Rehearsal):
         self.aws("delete-cluster", "--cluster-id", self.source)
         way, = self.assertOutcome("keys-deleted", moved="early follows", deleted="late")["rollback"]
         self.assertEqual((way["way"], way["keys-in-backups"], way.get("deadline")), ("backup", 3, None))
-        self.assertSays(f"create a cluster from {way['backup-id']}, which is kept until you delete it")
+        self.assertSays(f"create a cluster from the backup {way['backup-id']}, which is kept until you delete it")
 
         for backup in self.aws("describe-backups", "--filters", f"clusterIds={self.source}")["Backups"]:
             self.aws("delete-backup", "--backup-id", backup["BackupId"])
