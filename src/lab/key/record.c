@@ -18,7 +18,8 @@
 #define RSA_FACTS (FACT(ATTR_MODULUS) | FACT(ATTR_PUBLIC_EXPONENT) | FACT(ATTR_MODULUS_SIZE_BITS))
 #define EC_FACTS (FACT(ATTR_EC_POINT) | FACT(ATTR_CURVE))
 
-_Static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS, "a record has a text for each");
+_Static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS,
+    "KEY_TEXTS must equal the number of bits in TEXT_FACTS");
 
 /* Of a fact in TEXT_FACTS: its place in texts. */
 #define PLACE(fact) __builtin_popcountll(TEXT_FACTS &(FACT(fact) - 1))
