@@ -136,7 +136,7 @@ class KnownFaultsTest(DrillCase):
         self.assertEqual(output["subject"], 'the output file "pw"')
         self.assertEqual(found["kind"], "locked-out")
         self.assertIn('user "alice" ', found["subject"])
-        self.assertRegex(" ".join(each["reason"] for each in data["limits"]), "no admin can .* password for .*bob")
+        self.assertRegex(" ".join(each["reason"] for each in data["limits"]), "admin lockouts .* password for .*bob")
 
     def test_a_deleted_key_is_lost_without_its_wrapped_copy(self):
         wrap = "alice key wrap aes-no-pad --payload-filter attr.label={} --wrapping-filter attr.label=kek"
