@@ -8,6 +8,7 @@ import re
 import select
 import signal
 import subprocess
+import time
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Mapping, Sequence
@@ -47,6 +48,20 @@ class Outcome:
         if not lines:
             return f"{self.program} exited with status {self.status} and printed no error message."
         return f"{self.program} reported: {sentence(lines[-1])}"
+
+
+class Process(subprocess.Popen):  # type: ignore[type-arg]  # Python 3.7 can't subscript Popen.
+    """Avoids time.sleep, which Popen uses whenever it waits with a timeout. For the reason, see sleep()."""
+
+    def wait(self, timeout: float | None = None) -> int:
+        if timeout is not None:
+            deadline, delay = time.monotonic() + timeout, 0.0005
+            while self.poll() is None:
+                if time.monotonic() >= deadline:
+                    raise subprocess.TimeoutExpired(self.args, timeout)
+                sleep(delay)
+                delay = min(2 * delay, 0.05)
+        return super().wait()
 
 
 def stop(process: subprocess.Popen[bytes]) -> None:
@@ -97,9 +112,9 @@ class Host:
                blocked_signals: Sequence[int] = TERMINAL_SIGNALS) -> subprocess.Popen[bytes]:
         previous_mask = signal.pthread_sigmask(signal.SIG_BLOCK, blocked_signals)
         try:
-            return subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, stderr=stderr, bufsize=0,
-                                    env={**self.environment, **(variables or {})},
-                                    pass_fds=[] if self.lock is None else [self.lock])
+            return Process(command, stdin=stdin, stdout=subprocess.PIPE, stderr=stderr, bufsize=0,
+                           env={**self.environment, **(variables or {})},
+                           pass_fds=[] if self.lock is None else [self.lock])
         except OSError as error:
             raise Failure(f"Can't start {command[0]}: {error.strerror}.") from None
         except ValueError:

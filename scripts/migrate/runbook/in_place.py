@@ -32,7 +32,7 @@ from .keys import Key
 from .options import IN_PLACE_OVERRIDES
 from .replicas import await_synchronization, replica_differences
 from .report import Level
-from .results import EQUAL_LISTS, LABEL_ONLY, Row
+from .results import EQUAL_LISTS, LABEL_ONLY, MATERIAL_NOT_COMPARED, Row
 from .route import BaseRoute, Setup
 from .terminal import is_in_foreground, prompt
 from .text import listing, shell_command
@@ -357,10 +357,9 @@ class Route(BaseRoute):
         changed = replica_differences(before, key) if before else ""
         if changed:
             raise Failure(f"The key changed during the migration ({changed}). {self.source_check.replan_advice()}")
-        plan_identifies_key = (self.source_check.compares_material
-                               and self.plan.keys[key.reference].key.settings["encrypt"] is not None)
-        row.new_reference, row.proof = key.reference, EQUAL_LISTS if before or plan_identifies_key else LABEL_ONLY
-        self.results.succeed(row)
+        plan_has_attributes = self.plan.keys[key.reference].key.settings["encrypt"] is not None
+        row.new_reference, row.proof = key.reference, EQUAL_LISTS if before or plan_has_attributes else LABEL_ONLY
+        self.results.succeed(row, "" if before or self.source_check.compares_material else MATERIAL_NOT_COMPARED)
 
     def _list_as_admin(self, owner: Account) -> dict[str, str]:
         try:

@@ -10,7 +10,8 @@ from typing import Mapping
 from .connection import KMS_USER
 from .keys import Key, setting_differences
 from .plan import Plan, PlannedKey
-from .results import EARLIER_RUN, EQUAL_LISTS, FAILED, LABEL_ONLY, LEFT, MIGRATED, PENDING, UNVERIFIED, Results, Row
+from .results import (EARLIER_RUN, EQUAL_LISTS, FAILED, LABEL_ONLY, LEFT, MATERIAL_NOT_COMPARED, MIGRATED, PENDING,
+                      UNVERIFIED, Results, Row)
 
 
 class Outcome(enum.Enum):
@@ -100,6 +101,8 @@ class KeyCounter:
             is_verified = row.proof != LABEL_ONLY
         elif self.plan.kind == "kms":
             is_verified = listed.has_public_key
+        elif row:
+            is_verified = listed.has_fingerprint and row.detail != MATERIAL_NOT_COMPARED
         else:
-            is_verified = listed.has_fingerprint and bool(row or self.compares_material or self.plan.kind != "in-place")
+            is_verified = listed.has_fingerprint and (self.compares_material or self.plan.kind != "in-place")
         return Outcome.VERIFIED if is_verified else Outcome.NOT_VERIFIED

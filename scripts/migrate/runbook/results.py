@@ -47,6 +47,9 @@ PROOF_DESCRIPTIONS = {
     LABEL_ONLY: "checked only by reference and label",
 }
 
+# The "detail" of a key in a resumed rehearsal of an in-place migration.
+MATERIAL_NOT_COMPARED = "The key material wasn't compared, because the plan doesn't describe the twin's dummy keys."
+
 CSV_HEADER = '"old-reference","new-reference","label","owner","route","result","proof","detail"\n'
 PROGRESS_INTERVAL = 5  # Seconds between progress lines.
 

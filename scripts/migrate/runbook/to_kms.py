@@ -246,6 +246,6 @@ class Route(CopyingRoute):
                 self.results.imported_earlier.add(reference)
             else:
                 self.report.fail("These keys can't be migrated, and the KMS keys that an earlier run created for them "
-                                 "aren't usable. Enable each disabled KMS key, because it can't be created again. A key "
-                                 "in the PendingImport state has no key material, so you can schedule its deletion.",
+                                 "aren't usable. Enable each disabled KMS key, because it can't be created again. A "
+                                 "key in the PendingImport state has no material, so you can schedule its deletion.",
                                  f"{planned.key}: {copies[-1].arn} is {copies[-1].state}")

@@ -253,9 +253,13 @@ static enum end weigh_carried_key(
 		tally->unfinished++;
 		return END_LIMIT;
 	}
-	/* A twin has other material than the plan, but migrate.sh saw it before and after. */
+	/*
+	 * A twin has other material than the plan, but migrate.sh compared it before and after the
+	 * change. A resumed run couldn't do that, and says so in the detail column.
+	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
-		       key_evidence(key->copy).digits && strcmp(claim->proof, "equal lists") == 0
+		       key_evidence(key->copy).digits && strcmp(claim->proof, "equal lists") == 0 &&
+		       *claim->detail == '\0'
 		   ? END_MET_BY_RUN
 		   : END_LIMIT;
 }

@@ -288,7 +288,7 @@ class FileTest(SmallEstate):
                            self.estate.run("bash", str(self.book / "migrate.sh"), "--rehearsal", "--credentials",
                                            "people").stderr)
                 problems = ("line 1", "line 2", "ASCII", "ROLE USERNAME:PASSWORD", "part of the password",
-                            "second password")
+                            "two passwords")
                 self.assertEqual(*([text for text in problems if text in output] for output in outputs))
 
 
