@@ -92,8 +92,6 @@ class Results:
         self.unplanned: dict[str, Row] = {}  # The source's keys that are newer than the plan.
         self.imported_earlier: set[str] = set()  # Keys that can't be migrated any more, but that KMS already has.
         self.keys_to_migrate = len(self.having(PENDING))
-        self.excluded_keys = sum(plan.keys[row.reference].is_excluded for row in self.having(LEFT))
-        self.unmigratable_keys = len(self.having(LEFT)) - self.excluded_keys
         self._is_dry_run = options.dry_run
         self._report = report
         self._draft = state_directory / "result.new"

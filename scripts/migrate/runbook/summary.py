@@ -52,16 +52,6 @@ def is_complete(ending: Ending, results: Results, report: Report, dry_run: bool)
     return ending is Ending.FINISHED and not report.has_failed and not any(map(results.having, unfinished))
 
 
-def describe_completion(results: Results) -> str:
-    text = f"Migration complete. Migrated {len(results.having(MIGRATED))} of {plural(len(results.rows), 'key')}."
-    if results.excluded_keys:
-        text += f" You excluded {plural(results.excluded_keys, 'key')}."
-    if results.unmigratable_keys:
-        text += (f" {plural(results.unmigratable_keys, 'key')} can't be migrated. Don't delete the source while you "
-                 "still need a key that wasn't migrated.")
-    return text
-
-
 def headline(ending: Ending, results: Results, report: Report, dry_run: bool) -> str:
     subject = "Dry run" if dry_run else "Migration"
     if ending is Ending.INTERRUPTED:
@@ -72,7 +62,7 @@ def headline(ending: Ending, results: Results, report: Report, dry_run: bool) ->
     if dry_run:
         return "Dry run finished."
     if is_complete(ending, results, report, dry_run):
-        return describe_completion(results)
+        return "Migration complete."
     return "Migration incomplete. Fix the problems that this run reported, and then run the same command again."
 
 

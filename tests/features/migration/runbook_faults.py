@@ -79,7 +79,7 @@ class FaultTest(Estate):
     def test_a_signal_still_removes_the_transport_keys(self):
         signal = 'grep -q "key unwrap" "$CALLS" && mkdir signalled && kill "$RUNBOOK"'
         output = self.migrate(status=130, env={"HOOK_PATTERN": "key list", "HOOK_TIMES": "99", "BEFORE": signal}).stdout
-        self.assertIn("7 not finished", output)
+        self.assertIn("7 keys are still waiting to be migrated", output)
         self.assertEqual((self.keys(SOURCE), len(self.keys(self.other))), (self.before, 7))
 
     def test_a_signal_waits_for_the_result_of_the_current_change(self):
