@@ -34,8 +34,9 @@ static int remove_entry(int parent, const char *name)
 	if (errno != ENOTEMPTY)
 		return errno;
 	/* A command may have left a read-only directory, as Go does in its module cache. */
-	if (faccessat(parent, name, R_OK | W_OK | X_OK, AT_EACCESS) != 0)
-		(void)fchmodat(parent, name, S_IRWXU, AT_SYMLINK_NOFOLLOW);
+	if (faccessat(parent, name, R_OK | W_OK | X_OK, AT_EACCESS) != 0 &&
+	    fchmodat(parent, name, S_IRWXU, AT_SYMLINK_NOFOLLOW) != 0)
+		return errno;
 	failure = remove_contents(parent, name, "");
 	return failure != 0 || unlinkat(parent, name, AT_REMOVEDIR) == 0 ? failure : errno;
 }
