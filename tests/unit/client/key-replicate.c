@@ -186,7 +186,7 @@ START_TEST(a_key_that_differs_everywhere_is_told_by_number)
 	succeed(copy());
 	set_attribute(connection, "encrypt=true");
 	refuse_hinting(copy(), ERR_KEY_REPLICATE_FAILED,
-	    "Key replicate failed on 2 of 2 connections", "answered: Key reference is in use");
+	    "Key replicate failed on 2 of 2 connections", "responded: Key reference is in use");
 }
 END_TEST
 

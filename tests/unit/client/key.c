@@ -79,7 +79,7 @@ START_TEST(session_keys_fill_one_hsm_and_then_the_next)
 	fill(&second, KEY_CLASS_PRIVATE, 16664);
 	look();
 	refuse_hinting(make_session_aes("nowhere"), ERR_KEY_LIMIT, "HSM limit reached",
-	    "An hsm2m.medium holds 16666 keys");
+	    "An hsm2m.medium can store at most 16666 keys");
 	ck_assert_uint_eq(count_keys("attr.token=false"), 3);
 	/* A key that goes makes room for another. */
 	empty(&first, 1);
@@ -134,7 +134,7 @@ START_TEST(the_halves_of_a_session_pair_lie_together)
 	fill(&second, KEY_CLASS_PRIVATE, 3330);
 	look();
 	refuse_hinting(make_pair("pair", CURVE_SECP256R1, true), ERR_KEY_LIMIT, "HSM limit reached",
-	    "holds 3333 asymmetric keys");
+	    "at most 3333 asymmetric keys");
 	ck_assert_uint_eq(count_keys("attr.label=pair"), 2);
 }
 END_TEST

@@ -96,7 +96,7 @@ START_TEST(another_role_is_another_user)
 {
 	succeed(user_create(destination, "erin", ROLE_ADMIN, &password, NULL, &err));
 	refuse_hinting(copy_erin(), ERR_USER_REPLICATE_FAILED,
-	    "User replicate failed on 2 of 2 connections", "answered: User already exists");
+	    "User replicate failed on 2 of 2 connections", "responded: User already exists");
 	ck_assert_int_eq(there("erin").role, ROLE_ADMIN);
 }
 END_TEST
