@@ -66,13 +66,14 @@ static const struct option_spec options[] = {
     [OPT_SNAPSHOT] = {.name = "snapshot",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Start each run from this snapshot instead of from a copy of your estate"},
+	.help = "Start each run from this snapshot instead of from a copy of your simulated AWS "
+		"account"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help =
-	    "Start each run with the resources that this JSON file declares. The resources are "
-	    "created in an empty estate, or added to the snapshot if you also specify --snapshot"},
+	.help = "Start each run with the resources that this JSON file declares. The resources are "
+		"created in an empty simulated AWS account. If you also specify --snapshot, they "
+		"are created in a temporary copy of the snapshot instead"},
     [OPT_JOBS] = {.name = "jobs",
 	.type = OPTION_U64,
 	.metavar = "N",
@@ -94,18 +95,19 @@ static const struct option_spec options[] = {
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
 	.default_text = "silent",
-	.help = "The least severe trial result that causes the drill to fail with exit status 1"},
+	.help = "Exit with status 1 if any trial has this result or a worse one. From best to "
+		"worst, the results are 'same', 'recovered', 'stuck', 'silent', and 'lost'"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
 	.help = "Stop as soon as one trial fails"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
-	.default_text = "10m for a baseline run; for a trial, 10s plus ten times the duration of "
-			"the baseline run",
+	.default_text = "10 minutes for a baseline run; trials are allowed 10 times as long as the "
+			"baseline run took, plus 10 seconds",
 	.help = "Stop a run that takes longer than this, such as 90s or 10m. A number without a "
-		"unit means seconds. If you use the default limit, the command's longest sleep, up "
-		"to one minute, doesn't count toward it"},
+		"unit means seconds. If the command sleeps, for example between retries, the drill "
+		"can extend the default limit by up to one minute"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -403,7 +405,8 @@ static void write_details(struct bytes *text)
 
 	    "If a trial passes, the drill repeats it under different conditions, and adds a suffix "
 	    "to the trial's name to identify each variation. A '+NAME' trial injects the same "
-	    "fault, but also assumes that the guess called NAME is wrong. An '+at-once' trial "
+	    "fault, but also tests what happens if localhsm's assumption about AWS is wrong. NAME "
+	    "identifies the assumption. An '+at-once' trial "
 	    "reruns the failed command immediately, while background operations are still in "
 	    "progress. A '+rerun' trial lets the command succeed once, and then injects a fault "
 	    "into a read request during a second run.",
@@ -415,8 +418,8 @@ static void write_details(struct bytes *text)
 	    "minutes. New HSMs and clusters are ready immediately unless you run 'localhsm set lag "
 	    "realistic' before the drill.",
 
-	    "The drill reports an existing key as lost if the key survives the baseline run, but "
-	    "after a trial is no longer in any cluster or in KMS. If the command exports keys and "
+	    "The drill reports an existing key as lost if the baseline run keeps the key, but a "
+	    "trial leaves no copy of it in any cluster or in KMS. If the command exports keys and "
 	    "then deletes them, the drill also reports a loss when a trial exports fewer keys than "
 	    "the baseline run. If both baseline runs write to a file in the working directory, a "
 	    "trial fails when the command exits with status 0 and that file is missing or empty.",
@@ -425,10 +428,12 @@ static void write_details(struct bytes *text)
 	    "password counts as saved if it appears in one of the trial's files, in the command's "
 	    "arguments or environment, or near the end of the command's output. If the drill can't "
 	    "find an admin's password even after the baseline run, it assumes that the command "
-	    "stores the password elsewhere, and notes this in the report. In that case, the drill "
-	    "reports a lockout only if the command's last login attempt is rejected.",
+	    "stores the password elsewhere, and notes this in the report. Because the drill can't "
+	    "check such a password, it reports that the admin is locked out only if the command's "
+	    "last login attempt is rejected.",
 
-	    "Each trial has a private copy of your estate, client configuration, working "
+	    "Each trial has a private copy of your simulated AWS account, client configuration, "
+	    "working "
 	    "directory, home directory, and script directory. The script directory is the "
 	    "directory that contains the script that you specify on the command line. Other "
 	    "locations, such as /etc, /var, and the directories of any scripts that your script "
@@ -440,8 +445,9 @@ static void write_details(struct bytes *text)
 	    "namespaces by default. On those systems, the command runs in a copy of the working "
 	    "directory, and the drill rewrites paths in its arguments and environment to point to "
 	    "the copies. The drill copies only a few hundred small files from the home and script "
-	    "directories, starting with the top-level files. The command can read the remaining "
-	    "files, but must not change them. The drill uses Landlock, a Linux security feature, "
+	    "directories, starting with the top-level files. The remaining files are not copied. "
+	    "The command can read them, but the drill blocks or reports any attempt to change "
+	    "them. The drill uses Landlock, a Linux security feature, "
 	    "to prevent the command from writing to your original files or connecting to your own "
 	    "'localhsm serve' process. If Landlock is not available, the drill checks your files "
 	    "after each run, and stops if one has changed. Outside the working directory, this "

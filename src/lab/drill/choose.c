@@ -110,11 +110,12 @@ static int offer_all(const struct setup *setup, const struct drill_request *requ
 	if (pool->failed || !request->only || drill->n_trials > n_before)
 		return pool_check(pool, err);
 	if (first)
-		example = pool_format(pool, " (for example, %s:%u:%s)", first->kind, first->ordinal,
+		example = pool_format(pool, ". An example of a trial name is %s:%u:%s", first->kind,
+		    first->ordinal,
 		    trial_fault_name(first->is_read ? TRIAL_THROTTLED : TRIAL_KILLED));
 	return error_raisef(err, ERR_RUN,
-	    "There is no trial named '%s' for this command. To list the trial names%s, run the "
-	    "drill without --only",
+	    "There is no trial named '%s' for this command. Run the drill without --only, and "
+	    "choose a trial from its report%s",
 	    request->only, example);
 }
 

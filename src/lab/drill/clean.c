@@ -217,7 +217,8 @@ static int check_ends_alike(
 	if (rc != 0 || differences.count == 0)
 		return rc;
 	for (size_t i = 0; i < differences.count && i < DIFFERENCES_SHOWN; i++)
-		bytes_append_format(explanation, "After the second baseline run, %s %s.\n",
+		bytes_append_format(explanation,
+		    "The second baseline run ended in a different state than the first: %s %s.\n",
 		    differences.items[i].subject, differences.items[i].detail);
 	return error_raisef(err, ERR_RUN,
 	    "Two runs without faults produced different results (%zu %s), so the drill has no "

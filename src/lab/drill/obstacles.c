@@ -75,9 +75,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 			return directory_is_public(parent)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
-					 "The drill blocked a write to %s. Without a mount "
-					 "namespace, the drill can protect %s only by also "
-					 "blocking new files in the directories above it. Create "
+					 "The drill blocked a write to %s. This system doesn't "
+					 "allow mount namespaces, so the drill write-protects %s "
+					 "instead. As a side effect, the command can't create "
+					 "files in any of its parent directories. Create "
 					 "the file in $TMPDIR or in the working directory instead.",
 					 shown,
 					 obstacles_quote(
@@ -153,8 +154,9 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 		return pool_format(setup->pool,
 		    "A rename or hard link failed with the message \"%s\". The drill mounts "
 		    "private copies over %s and over your home directory. Files can't be renamed "
-		    "or hard-linked from one mount to another. These mounts can also prevent the "
-		    "command from renaming a directory that is outside the working directory. Use "
+		    "or hard-linked from one mount to another. Outside the working directory, "
+		    "renaming a directory can fail even within one mount, because the private "
+		    "copies are overlay file systems. Use "
 		    "'mv', or create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define DIFFERENCES_MAX 10 /* per step; the JSON output has all of them */
-#define FINDINGS_HEADING "Exit statuses and extra output"
+#define FINDINGS_HEADING "Differences in exit statuses, prompts, and log lines"
 
 /* The JSON field that contains each side's value, and the name of that side for readers. */
 static const struct {
@@ -149,7 +149,7 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	page_quote(page, json_text(guess, "name"));
 	page_say(page, ": ");
 	if (has(guess, "kind", "text")) {
-		page_say(page, "localhsm only guesses the wording of this error message: ");
+		page_say(page, "localhsm uses unconfirmed wording for this error message: ");
 		page_quote(page, json_text(guess, "text"));
 	} else {
 		page_say_visible(page, json_text(guess, "text"));
@@ -219,11 +219,12 @@ static void put_other_guesses(struct page *page, const struct json *report)
 		return;
 	page_put(page, PAGE_HEADING, "Confirmed and open guesses");
 	page_put(page, PAGE_PARAGRAPH,
-	    "To see what each of these guesses assumes about AWS, use --output json.");
-	put_names(
-	    page, "The recording confirms these guesses", guesses, "result", "confirmed", "name");
-	put_names(page, "The recording neither confirms nor refutes these guesses", guesses,
-	    "result", "open", "name");
+	    "Each name below identifies an assumption that localhsm makes about AWS. To see the "
+	    "descriptions, use --output json.");
+	put_names(page, "The real cluster's output confirms these assumptions", guesses, "result",
+	    "confirmed", "name");
+	put_names(page, "The real cluster's output neither confirms nor refutes these assumptions",
+	    guesses, "result", "open", "name");
 }
 
 static void put_not_compared(struct page *page, const struct json *steps)
@@ -252,10 +253,13 @@ static void put_facts(struct page *page, const struct json *report)
 	page_say(page, "%zu of %zu compared", number(report, "compared"), n_steps);
 	page_fact(page, "Steps");
 	if (json_bool(json_member(report, "self-check")))
-		page_say(page, "%zu tested, but none can be confirmed without a real cluster",
+		page_say(page,
+		    "%zu assumptions about AWS apply, but only a real cluster can confirm them",
 		    json_count(json_member(report, "guesses")));
 	else
-		page_say(page, "%zu confirmed, %zu refuted, %zu still open",
+		page_say(page,
+		    "Of localhsm's assumptions about AWS, the real cluster confirmed %zu, refuted "
+		    "%zu, and left %zu undecided",
 		    count_guesses(report, "confirmed"), count_guesses(report, "refuted"),
 		    count_guesses(report, "open"));
 	page_fact(page, "Guesses");

@@ -119,8 +119,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    REFUSAL("The record isn't valid JSON (record %s)"), reader->path, reader->line,
-		    reason);
+		    REFUSAL("The record isn't valid JSON (within the record, at %s)"), reader->path,
+		    reader->line, reason);
 	if (!recording->header) {
 		recording->header = record;
 		return check_header(reader, record);

@@ -268,8 +268,8 @@ int parity_compare(const struct recording *here, const struct journal_report *jo
 		return error_raise(err, ERR_MEMORY);
 	if (!list_steps(&comparison, here, journal, there))
 		rc = error_raise(err, ERR_INTERNAL,
-		    "The commands that localhsm logged don't match the commands that the probe "
-		    "script ran");
+		    "Can't compare the results, because the temporary cluster's command history "
+		    "doesn't match the steps that the probe script ran");
 	else if ((*report = make_report(&comparison, there)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)

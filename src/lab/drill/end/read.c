@@ -300,7 +300,7 @@ static void add_backup(struct reader *r, const struct backup_row *row)
 		end_add_item(
 		    r, THING_OTHER, "the copy of %s in %s", row->source_backup, row->region);
 	else if (*row->source_backup)
-		end_add_item(r, THING_OTHER, "a new backup of %s, copied to %s,",
+		end_add_item(r, THING_OTHER, "the copy of a new backup of %s in Region %s",
 		    name_cluster(r, row->source_cluster, name), row->region);
 }
 

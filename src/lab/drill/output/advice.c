@@ -32,7 +32,9 @@
 	"second-run", "The command can't resume after a failure",                                  \
 	    "Skip each step that is already complete, so that a rerun can finish the remaining "   \
 	    "work."
-#define LAG "lag", "An immediate rerun ignores operations that are still in progress"
+#define LAG                                                                                        \
+	"lag", "When rerun immediately, the command doesn't wait for its earlier changes to "      \
+	       "finish"
 #define DOUBLED "doubled", "A retry creates a duplicate"
 #define COVERAGE "coverage", "A change doesn't reach every HSM"
 
@@ -118,16 +120,17 @@ static const struct row {
 	    LOOK_FIRST}},
     {WHY_SINGLE_COPY, THING_OTHER,
 	{"single-copy", "A key is left behind on one HSM",
-	    "The client won't delete a key that exists on only one HSM. Disable the key "
-	    "availability check while you delete such a key.",
+	    "The client won't delete a key that exists on only one HSM. To delete the key, run "
+	    "'configure-cli --disable-key-availability-check' first, and enable the check again "
+	    "afterward.",
 	    "configure-cli --disable-key-availability-check; delete_key\n"
 	    "configure-cli --enable-key-availability-check\n"}},
     {WHY_COVERAGE, THING_USER,
 	{COVERAGE,
 	    "After you change a user, run 'user list', and repeat the change if the user is "
 	    "inconsistent. The output of 'user list' doesn't show whether an HSM missed a password "
-	    "change. To be safe, run each password change twice while you are logged in as a "
-	    "different admin.",
+	    "change. To be safe, run each password change twice. Log in as an admin other than the "
+	    "user whose password you are changing.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {WHY_COVERAGE, THING_POLICY,
 	{COVERAGE,

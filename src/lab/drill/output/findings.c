@@ -77,7 +77,7 @@ static void put_guess(struct page *page, enum guess_id guess)
 	page_say_visible(page, guess_text(guess));
 	page_fact(page, "Assumption");
 	page_say_visible(page, guess_other_answer(guess));
-	page_say(page, " This trial simulated that alternative behavior.");
+	page_say(page, " This trial tested what happens if AWS behaves this way.");
 	if (is_probed(guess))
 		page_say(page, " To find out what AWS really does, run localhsm's 'probe' script "
 			       "on a real cluster.");
@@ -167,11 +167,11 @@ static void put_harm(struct page *page, const struct drill_trial *trial)
 	if (trial->verdict != DRILL_STUCK)
 		return;
 	if (drill_is_harmed(trial))
-		page_say(page, "A resource was duplicated, deleted, or locked, and rerunning the "
-			       "command didn't repair it.");
+		page_say(page, "A resource was duplicated, deleted, or made inaccessible, and "
+			       "rerunning the command didn't undo the damage.");
 	else if (trial->differences.count > 0)
 		page_say(page, "The command didn't finish its work, but no resource was "
-			       "duplicated, deleted, or locked.");
+			       "duplicated, deleted, or made inaccessible.");
 	else
 		page_say(
 		    page, "The final state is correct, but the command never reported success.");
@@ -340,10 +340,10 @@ static void put_section(
 
 	if (count > 0 && of_guesses)
 		page_put(page, PAGE_HEADING,
-		    "Problems that occur only if one of localhsm's guesses about AWS is wrong");
+		    "Problems that occur only if AWS behaves differently than localhsm assumes");
 	else if (count > 0 && count < numbering->total)
-		page_put(page, PAGE_HEADING,
-		    "Problems that occur even if localhsm's guesses about AWS are correct");
+		page_put(
+		    page, PAGE_HEADING, "Problems that occur when AWS behaves as localhsm assumes");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
 		const unsigned weight = page->is_screen ? rank : DRILL_LOST - rank;
 

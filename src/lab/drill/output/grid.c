@@ -32,7 +32,8 @@ static const struct mark {
 	"The command reported success, but the result was wrong."},
     [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "The command destroyed the last copy of a key."},
     [MARK_HARMED] = {"damage", "DAMAGE", PAGE_BAD,
-	"The command failed again when rerun, and left a resource duplicated, deleted, or locked."},
+	"The command failed again when rerun, and left a resource duplicated, deleted, or "
+	"inaccessible."},
     [MARK_ENDLESS] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
     [MARK_UNMET] = {"missed", "missed", PAGE_NEUTRAL,
 	"The command didn't send the request, so no fault was injected."},
@@ -310,8 +311,9 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 	page_say(page, "Some trials were repeated under different conditions. A suffix in the "
 		       "trial's name identifies the condition.");
 	if (has_guess)
-		page_say(page, " An uppercase suffix is the name of an assumption about AWS, and "
-			       "the trial tests what happens if that assumption is wrong.");
+		page_say(page, " If a trial's name has an uppercase suffix, the suffix names one "
+			       "of localhsm's assumptions about AWS, and the trial tests what "
+			       "happens if that assumption is wrong.");
 	if (has_at_once)
 		page_say(page, " In a trial with the suffix '+at-once', the command is rerun "
 			       "immediately, while background operations such as key "

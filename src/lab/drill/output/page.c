@@ -87,12 +87,11 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "All of these failures occur only if one of localhsm's guesses about AWS is "
-		    "wrong.");
+		    "These failures occur only if AWS behaves differently than localhsm assumes.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "Of these failures, %zu can occur only if one of localhsm's guesses about AWS "
-		    "is wrong.",
+		    "Of these failures, %zu can occur only if AWS behaves differently than "
+		    "localhsm assumes.",
 		    n_guessed);
 }
 

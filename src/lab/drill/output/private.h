@@ -9,8 +9,8 @@
 /* words.c */
 
 #define DRILL_PRIVATE                                                                              \
-	"Each trial used a private copy of your estate, client configuration, working directory, " \
-	"home directory, and script directory."
+	"Each trial used a private copy of your simulated AWS account, client configuration, "     \
+	"working directory, and home directory, and of the directory that contains your script."
 #define DRILL_SHARED                                                                               \
 	"Other locations, such as /etc and /var, are shared by all trials, and changes to them "   \
 	"are not undone."

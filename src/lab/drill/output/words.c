@@ -129,7 +129,9 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 		describe_trials(drill, DRILL_SILENT, out);
 		bytes_append_format(out, " (stuck trials: %zu).", n_stuck);
 	} else if (n_stuck > 0) {
-		bytes_append_format(out, "Drill %s, but the command was stuck in %zu of %zu %s.",
+		bytes_append_format(out,
+		    "Drill %s, but the command failed even when rerun in %zu of %zu %s (marked as "
+		    "stuck).",
 		    result, n_stuck, COUNTED(drill->n_trials, "trial"));
 	} else {
 		bytes_append_format(out,

@@ -179,7 +179,7 @@ START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 	trials[1].plain_weight = trials[2].plain_weight = DRILL_STUCK;
 	find(page(PAGE_TEXT),
 	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
-	text = find(page(PAGE_TEXT), "All of these failures occur only if");
+	text = find(page(PAGE_TEXT), "These failures occur only if");
 	text = find(text, "Other trials  user-create:1:killed+REFUSAL_TEXTS\n");
 	text = find(find(text, "\nProblems that occur only if"), "Problem 2 of 2: ");
 	text = find(text, "CreateHsm:1:killed+CLI_EXIT_STATUS (lost)\n");
@@ -194,7 +194,8 @@ START_TEST(stuck_fails_with_harm_or_without_end)
 	trial->differences.count = 0;
 	ck_assert(drill_passes(&view));
 	find(page(PAGE_TEXT), "Impact        The final state is correct");
-	find(find(page(PAGE_TEXT), "Drill passed, but the command was stuck in 1 of 1 trial."),
+	find(find(page(PAGE_TEXT),
+		 "Drill passed, but the command failed even when rerun in 1 of 1 trial"),
 	    "The drill didn't compare");
 	trial->runs[0].timed_out = true;
 	ck_assert(!drill_passes(&view));
