@@ -27,8 +27,9 @@ static const struct option_spec options[] = {
 	.metavar = "FILE",
 	.flags = OPTION_REQUIRED,
 	.help = "The plan.json file in the runbook directory"},
-    INVENTORY_OPTIONS(
-	OPT_INVENTORY, 1, "The inventory that collect saved for both clusters after the migration"),
+    INVENTORY_OPTIONS(OPT_INVENTORY, 1,
+	"The inventory of both clusters, saved by the 'collect' script after the "
+	"migration"),
     [OPT_RESULTS] = {.name = "results",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -41,7 +42,7 @@ static const struct option_spec options[] = {
 	.help = "The ID or name of the destination, if the plan creates a new cluster"},
     [OPT_ALLOW_NEW_KEYS] = {.name = "allow-new-keys",
 	.type = OPTION_FLAG,
-	.help = "Exclude keys and users that were added to the source after the plan"},
+	.help = "Exclude keys and users that were added to the source after the plan was created"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
@@ -102,12 +103,13 @@ const struct command command_verify = {
 	"and there is evidence that it has the same key material. The evidence is a public key, a "
 	"key check value, or a comparison that migrate.sh recorded in its results file. Users, "
 	"MFA, registered signing keys, quorum values, and trust anchors for mutual TLS are also "
-	"compared. A destination that is stricter than the source, but usable, gets a note.\n\n"
+	"compared. If the destination has stricter security settings than the source but is still "
+	"usable, the output includes a note and verification doesn't fail.\n\n"
 	"The exit status is 0 if every key and user of the source was migrated, was excluded, or "
 	"can't be migrated. It is 1 if a key or user is missing, different, or unusable, or if the "
 	"inventory is incomplete or outdated. Even if verification passes, some keys may exist "
-	"only on the source, so read the headline before you delete the source cluster. For all "
-	"rules, see localhsm-verification(7).",
+	"only on the source, so check the key counts at the top of the output before you delete "
+	"the source cluster. For all rules, see localhsm-verification(7).",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -64,8 +64,8 @@ struct compare_summary compare_summary(const struct comparison *comparison)
 
 	if (unknown > 0)
 		(void)snprintf(summary.text, sizeof(summary.text),
-		    "The clusters have %zu known %s, and the inventory has too little data to "
-		    "compare %zu other %s.",
+		    "The clusters have %zu known %s. Another %zu %s couldn't be compared, because "
+		    "the inventory has too little data.",
 		    COUNTED(known, "difference"), COUNTED(unknown, "item"));
 	else if (known > 0)
 		(void)snprintf(summary.text, sizeof(summary.text), "The clusters have %zu %s.",

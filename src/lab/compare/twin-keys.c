@@ -10,10 +10,10 @@ static const char *doubt_listing(const struct key_record *key)
 	if (key->provenance != PROVENANCE_LISTED || !key->listed)
 		return NULL;
 	if (key->listed->has_conflict)
-		return "The inventory files disagree about this key";
+		return "The inventory files contain conflicting information about this key";
 	return key->listed->is_inconsistent
 		   ? "The key is inconsistent across the real cluster's HSMs, and the inventory "
-		     "doesn't show each HSM's version"
+		     "doesn't show how it differs between them"
 		   : NULL;
 }
 

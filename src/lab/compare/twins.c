@@ -82,9 +82,9 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix)
 	if (only_adds(fix))
 		return NULL;
 	if (lacks_facts(compare, SIDE_SOURCE) || lacks_facts(compare, SIDE_DESTINATION))
-		return "An earlier version of localhsm created the twin and didn't record its "
-		       "assumptions, so it isn't safe to change or delete anything. Create the "
-		       "twin again";
+		return "An earlier version of localhsm created the twin (local replica) without "
+		       "recording which values were assumed, so it isn't safe to change or delete "
+		       "anything. Create the twin again";
 	if (compare_has_gaps(compare, SIDE_SOURCE) || compare_has_gaps(compare, SIDE_DESTINATION))
 		return "The inventory is missing data, so it isn't safe to change or delete "
 		       "anything. Collect a complete inventory, and create the twin again";
@@ -107,8 +107,8 @@ const char *compare_doubt_user(const struct compare *compare, enum side side, co
 			     "this user too"
 			   : NULL;
 	if (user->is_disputed)
-		return "The user is inconsistent across the real cluster's HSMs, and the "
-		       "inventory doesn't show each HSM's version";
+		return "The user is inconsistent across the real cluster's HSMs, and the inventory "
+		       "doesn't show how the user differs between them";
 	return user->is_presumed ? "The inventory doesn't show the user's role, lock status, MFA "
 				   "status, or quorum "
 				   "registration"
@@ -155,8 +155,8 @@ void compare_tell_gaps(struct compare *compare)
 		clones[i] = !old[i] && presumes_clones(compare);
 	}
 	tell(compare, old, "facts",
-	    "An earlier version of localhsm created the twin and didn't record what the inventory "
-	    "showed. Create the twin again");
+	    "An earlier version of localhsm created the twin (local replica) without recording "
+	    "which values came from the real cluster. Create the twin again");
 	tell(compare, gaps, "lists",
 	    "The inventory is missing data, so the real cluster might have more users and keys. "
 	    "The output of 'localhsm twin' lists the missing data");

@@ -16,10 +16,10 @@ const struct words route_words[MOVEMENT_ROUTES] = {
     [MOVED_BY_RESTORE] = {"restore", "restored from a backup"},
     [MOVED_BY_REPLICATE] = {"replicate", "replicated"},
     [MOVED_BY_WRAP] = {"wrap", "wrapped and unwrapped"},
-    [MOVED_BY_IMPORT] = {"pem", "imported as public keys"},
+    [MOVED_BY_IMPORT] = {"pem", "copied by public key import"},
     [MOVED_TO_KMS] = {"kms", "imported into KMS"},
     [MOVED_EARLIER] = {"already-there", "already on the destination"},
-    [MOVED_UNTRACED] = {"unknown", "copied while the journal was off"},
+    [MOVED_UNTRACED] = {"unknown", "copied by an unrecorded command"},
 };
 
 /* Each text is followed by a cluster ID. */
@@ -90,8 +90,9 @@ static void write_result(const struct movement *movement, struct bytes *out)
 
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
-		bytes_append_text(
-		    out, "The result is unknown, because the journal has no record of the keys.");
+		bytes_append_text(out,
+		    "The result is unknown, because the journal (command history) doesn't "
+		    "show which keys existed before the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		if (imported > 0)

@@ -20,9 +20,9 @@ static enum identity identify(const struct verify_side *side)
 static void refuse_other_cluster(struct verification *verification, const struct verify_side *side)
 {
 	verify_fail(verification, TOPIC_LISTS,
-	    "The certificate of %s in the inventory is not the one in the plan, so the inventory "
-	    "comes from a different cluster, such as a local replica (twin). Run collect against "
-	    "the plan's %s cluster.",
+	    "The inventory and the plan have different certificates for %s. The inventory "
+	    "therefore comes from a different cluster, such as a local replica (twin). Run collect "
+	    "against the plan's %s cluster.",
 	    side->id, side->name);
 }
 
@@ -60,9 +60,9 @@ void verify_find_source(struct verification *verification)
 		refuse_other_cluster(verification, source);
 	else if (!verification->knows_material && source->cluster)
 		verify_warn(verification, TOPIC_PLAN,
-		    "The inventory may come from a twin (a local replica with dummy keys), because "
-		    "no certificate or key identifies the real source. Key material was therefore "
-		    "not compared with the plan.");
+		    "The inventory may come from a twin (a local replica with dummy keys). It has "
+		    "no certificate or key that proves that it comes from the real source cluster. "
+		    "Key material was therefore not compared with the plan.");
 }
 
 static bool has_runbook_tag(const struct listed_cluster *cluster)

@@ -107,8 +107,8 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 		if (stricter & FACT(fact))
 			verify_add_detail(verification, row,
 			    pool_format(&verification->pool,
-				"The key is stricter on the destination, where its '%s' attribute "
-				"is %s.",
+				"The key has more restrictions on the destination, where its '%s' "
+				"attribute is %s.",
 				key_fact_name(fact), key_value(copy, fact)));
 	}
 	verification->stricter_keys += stricter != 0;
@@ -117,8 +117,9 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 		    verification, row, &(struct mismatch){"coverage", "full", "inconsistent"});
 		verify_add_detail(verification, row,
 		    "The key is not verified yet, because it isn't the same on every HSM of the "
-		    "destination. Wait until AWS has synchronized it, or repeat the change that an "
-		    "HSM missed. Then run collect again.");
+		    "destination. Wait until AWS has synchronized the key. If you changed its "
+		    "attributes or sharing, run that command again so that it reaches every HSM. "
+		    "Then run collect again.");
 	}
 }
 
@@ -158,8 +159,8 @@ static void judge_absent(
 	row->result = would_show(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
 	if (row->result == RESULT_UNPROVED)
 		verify_add_detail(verification, row,
-		    "The inventory doesn't include the owner's key list for the destination, so "
-		    "this key may be missing there.");
+		    "It isn't known whether the destination has this key, because the inventory "
+		    "doesn't list the owner's keys on that cluster.");
 	else if (side->has_gaps)
 		verify_add_detail(verification, row,
 		    "The key isn't in the destination's inventory, but that inventory is "
@@ -285,15 +286,15 @@ static enum end weigh_claim(struct verification *verification, const struct plan
 	}
 	if (!claim || strcmp(claim->result, "left") == 0) {
 		verify_add_detail(verification, row,
-		    "No results file shows that migrate.sh compared this key with the original, so "
-		    "it may be a different key.");
+		    "The key on the destination may differ from the original, because there is no "
+		    "record that migrate.sh compared the two keys.");
 		tally->uncompared++;
 	} else if (strcmp(claim->result, "moved") != 0) {
 		tally->doubted++;
 	} else {
 		verify_add_detail(verification, row,
-		    "migrate.sh verified a different copy than the one that the destination has "
-		    "now.");
+		    "The key that is now on the destination is not the copy that migrate.sh "
+		    "verified.");
 		tally->replaced++;
 	}
 	return END_GAP;
@@ -500,9 +501,10 @@ static void report_claims(struct verification *verification, const struct tally 
 {
 	if (tally->uncompared > 0)
 		verify_fail(verification, TOPIC_RESULTS,
-		    "The key material of %zu %s hasn't been compared with the source, and an "
-		    "inventory can't show it. Run migrate.sh, which compares it, or pass the "
-		    "results file of an earlier run with --results.",
+		    "The key material of %zu %s hasn't been compared between the two clusters, "
+		    "because an inventory doesn't contain key material. Run migrate.sh to compare "
+		    "each copy with its original, or pass the results file of an earlier run with "
+		    "--results.",
 		    COUNTED(tally->uncompared, "key"));
 	if (tally->doubted + tally->unfinished > 0)
 		(tally->doubted > 0 ? verify_fail : verify_warn)(verification, TOPIC_RESULTS,
@@ -511,9 +513,9 @@ static void report_claims(struct verification *verification, const struct tally 
 		    COUNTED(tally->doubted + tally->unfinished, "key"));
 	if (tally->replaced > 0)
 		verify_fail(verification, TOPIC_RESULTS,
-		    "For %zu %s, the results file names a different copy than the one on the "
-		    "destination. Either the file comes from another run, or the copy was "
-		    "replaced. Run migrate.sh again.",
+		    "For %zu %s, the key reference in the results file doesn't match the key "
+		    "reference on the destination. Either the file comes from another run, or the "
+		    "copy was replaced. Run migrate.sh again.",
 		    COUNTED(tally->replaced, "key"));
 }
 
@@ -538,11 +540,11 @@ static void report_unlisted_users(struct verification *verification)
 		if (user->is_unlisted && !user->is_waived &&
 		    (strcmp(user->name, KMS_USER) != 0 || !knows_key_store(plan)))
 			verify_fail(verification, TOPIC_PLAN,
-			    "The plan doesn't list the keys of user %s, so a key that was lost in "
-			    "the in-place migration would go unnoticed. Create the plan again from "
-			    "a complete inventory that was collected before the migration, or "
-			    "exclude the user with --leave-user. Don't overwrite the old "
-			    "inventory.",
+			    "The plan doesn't list the keys of user %s, so this command can't "
+			    "detect whether the in-place migration lost any of them. Create the "
+			    "plan again from a complete inventory that was collected before the "
+			    "migration, or exclude the user with --leave-user. Don't overwrite the "
+			    "old inventory.",
 			    user->name);
 	}
 }
@@ -577,8 +579,8 @@ static void report(struct verification *verification, const struct tally *tally)
 	report_unlisted_users(verification);
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
-		    "The source's HSMs disagree about %zu %s in the plan. Run 'localhsm check' on "
-		    "the source's inventory for details.",
+		    "The plan includes %zu %s whose state is inconsistent across the source's "
+		    "HSMs. Run 'localhsm check' on the source's inventory for details.",
 		    COUNTED(tally->inconsistent, "key"));
 	if (tally->unshown_keys > 0)
 		verify_fail(verification, TOPIC_LISTS,

@@ -178,7 +178,8 @@ void verify_judge_kms_key(
 	key_record_complete(&held, &key->wanted, FACT(ATTR_CLASS));
 	verify_prove(verification, row, &key->wanted, &held);
 	if (!key_evidence(&copy->facts).digits)
-		row->detail = "KMS shows nothing that identifies the material of a secret key.";
+		row->detail = "The key material can't be compared, because KMS doesn't provide a "
+			      "key check value for secret keys.";
 	else if (!key_evidence(&key->wanted).digits)
 		row->detail = "The original's public key isn't known, so it can't be compared with "
 			      "the KMS key.";

@@ -265,8 +265,8 @@ static void check_age(struct verification *verification, const struct verify_sid
 		verification->lists.date = dated;
 	if (listed < planned)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory of the %s was collected at %s, which is earlier than the data "
-		    "in the plan. Run collect again.",
+		    "The inventory of the %s was collected at %s, so it predates the inventory "
+		    "that was used to create the plan. Run collect again.",
 		    side->name, time_format(listed, TIME_RFC3339, then));
 	else if (is_left_over(verification, side))
 		verify_fail(verification, TOPIC_LISTS,
@@ -275,8 +275,9 @@ static void check_age(struct verification *verification, const struct verify_sid
 	else if (planned == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
-			"The inventory of the %s may be older than the plan. The plan has no date, "
-			"or its date comes from a simulated clock that was advanced.",
+			"The inventory of the %s may be older than the plan. The dates can't be "
+			"compared, because the plan is undated or was created while the "
+			"simulator's clock was set ahead.",
 			side->name));
 	else if (dated == 0)
 		verify_unchecked(verification,
@@ -293,8 +294,9 @@ static void check_reach(struct verification *verification, const struct verify_s
 	if (reached == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
-			"The client may not have reached every HSM of the %s. The inventory "
-			"doesn't include the output of 'cluster hsm-info', which would show that.",
+			"The client may not have reached every HSM of the %s. This can't be "
+			"checked, because the inventory doesn't include the output of 'cluster "
+			"hsm-info'.",
 			side->name));
 	else if (reached < all)
 		verify_fail(verification, TOPIC_LISTS,
@@ -312,8 +314,9 @@ static void check_side(struct verification *verification, const struct verify_si
 		if (side->cluster->lists.relies_on_admin)
 			verify_unchecked(verification,
 			    pool_format(&verification->pool,
-				"Some users of the %s didn't list their keys. They are assumed to "
-				"own none, because an admin's key list shows no additional keys.",
+				"The inventory of the %s is missing the key lists of some users. "
+				"localhsm assumes that those users own no keys, because an admin's "
+				"key list shows no additional keys.",
 				side->name));
 	} else if (side->id) {
 		verify_fail(verification, TOPIC_LISTS,

@@ -65,8 +65,8 @@ static void say_difference(struct page *page, const struct mismatch *difference)
 		    difference->name, actual, expected);
 	else if (strcmp(difference->name, "registered-approvers") == 0)
 		say_quoting(page,
-		    "The key requires %s approvals, but the number of its users with a registered "
-		    "signing key is %s.",
+		    "The key requires %s approvals, but only %s of its users can approve. To "
+		    "approve, a user must have a registered signing key.",
 		    expected, actual);
 	else if (strcmp(difference->name, "keys-with-label") == 0)
 		say_quoting(page,
@@ -281,8 +281,8 @@ static void put_scope(struct page *page, const struct verification *verification
 	}
 	if (is_in_place(&verification->plan))
 		page_put(page, PAGE_ITEM,
-		    "The cluster was compared with the plan, which records its state before the "
-		    "migration.");
+		    "The cluster's current state was compared with the pre-migration state that is "
+		    "recorded in the plan.");
 	page_put(page, PAGE_SUBHEADING, "What was not checked");
 	for (size_t i = 0; i < verification->n_unchecked; i++) {
 		say_sentences(page, verification->unchecked[i]);

@@ -45,11 +45,13 @@ static void say_users(struct bytes *out, const struct verification *verification
 static void say_findings(struct bytes *out, const struct verification *verification)
 {
 	static const char *const sentences[TOPICS] = {
-	    [TOPIC_LISTS] = "The inventory is incomplete, outdated, or from other clusters.",
+	    [TOPIC_LISTS] = "The inventory is incomplete, is outdated, or describes the wrong "
+			    "clusters.",
 	    [TOPIC_CLUSTER] = "The destination cluster doesn't meet the plan's requirements.",
 	    [TOPIC_TRANSPORT_KEY] = "The migration's temporary keys weren't all deleted.",
 	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
-	    [TOPIC_QUORUM] = "A quorum on the destination is too low or can't be met.",
+	    [TOPIC_QUORUM] = "A quorum value on the destination is lower than on the source, or "
+			     "can't be met.",
 	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",
 	    [TOPIC_PLAN] = "The plan doesn't account for every key.",
 	    [TOPIC_RESULTS] =

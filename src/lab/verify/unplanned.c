@@ -37,16 +37,18 @@ static void add_transport_keys(struct verification *verification, const struct v
 		row.has_finding = true;
 		row.detail = is_certain
 				 ? "This is a temporary wrapping key that migrate.sh created."
-				 : "This key isn't in the plan, and its label is reserved for the "
-				   "temporary wrapping keys of migrate.sh.";
+				 : "This key may be a leftover temporary wrapping key, because it "
+				   "isn't in the plan and has a label that migrate.sh reserves for "
+				   "such keys.";
 		verify_add_row(verification, &verification->keys, &row);
 		verify_fail(verification, TOPIC_TRANSPORT_KEY,
 		    "The temporary wrapping key %s of user %s still exists on %sthe %s. %s",
 		    reference, row.owner, key->is_inconsistent ? "some HSMs of " : "", side->name,
 		    is_certain
 			? "Run migrate.sh again to remove the temporary key, or delete it yourself."
-			: "The key has a temporary key's label, but not an ID that migrate.sh "
-			  "assigns. If the key is yours, change its label.");
+			: "The key's label is one that migrate.sh uses for temporary keys, but its "
+			  "ID suggests that migrate.sh didn't create it. If the key is yours, "
+			  "change its label.");
 	}
 }
 
@@ -144,8 +146,8 @@ static void add_new_keys(struct verification *verification)
 		    COUNTED(verification->new_keys, "key"));
 	if (allowed > 0)
 		verify_warn(verification, TOPIC_NEW_KEYS,
-		    "--allow-new-keys excluded %zu %s that the source has but the plan doesn't "
-		    "include.",
+		    "The source has %zu %s that the plan doesn't include. Because you specified "
+		    "--allow-new-keys, new keys are excluded from verification.",
 		    COUNTED(allowed, "key"));
 }
 
@@ -163,8 +165,9 @@ static void add_extra_keys(struct verification *verification)
 				 : "This key exists only on the destination, and is not part of "
 				   "the migration.";
 		if (key->is_inconsistent)
-			verify_add_detail(
-			    verification, &row, "The destination's HSMs disagree about this key.");
+			verify_add_detail(verification, &row,
+			    "This key is inconsistent across the destination's "
+			    "HSMs.");
 		verify_explain_owner(verification, &row);
 		verify_add_row(verification, &verification->keys, &row);
 	}

@@ -170,8 +170,7 @@ static void report(struct verification *verification, const struct user_tally *t
 		    "for %zu %s. No action is required.",
 		    COUNTED(tally->stricter, "user"));
 	if (tally->excluded > 0)
-		verify_warn(verification, TOPIC_USERS,
-		    "The destination doesn't have %zu %s that the plan doesn't migrate.",
+		verify_warn(verification, TOPIC_USERS, "The plan leaves %zu %s only on the source.",
 		    COUNTED(tally->excluded, "user"));
 }
 
@@ -272,8 +271,9 @@ static void add_extra_users(struct verification *verification, const struct veri
 		if (side == &verification->source)
 			judge_new_user(verification, user, &row);
 		if (user->is_inconsistent)
-			verify_add_detail(
-			    verification, &row, "The cluster's HSMs disagree about this user.");
+			verify_add_detail(verification, &row,
+			    "This user is inconsistent across the cluster's "
+			    "HSMs.");
 		verify_add_row(verification, &verification->users, &row);
 	}
 }

@@ -42,9 +42,9 @@ static void note_limits(struct verification *verification)
 			? "Only the labels, types, and owners of keys were compared, because the "
 			  "plan comes from an earlier version of localhsm that recorded nothing "
 			  "else."
-			: "A key that was changed in the same way on both clusters would go "
-			  "unnoticed, because the plan comes from an earlier version of localhsm "
-			  "that didn't record attributes.");
+			: "Key attributes were compared between the two clusters, but not with the "
+			  "plan. The plan was created by an earlier version of localhsm that "
+			  "didn't record attributes.");
 	if (verification->key_ends[END_LIMIT] > 0)
 		verify_unchecked(verification,
 		    "The key material of some migrated keys wasn't compared, because the inventory "

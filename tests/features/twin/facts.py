@@ -256,7 +256,7 @@ class Report(TwinTest):
                 users.quorum("bob", "crypto-user")
             self.report()
             self.assertEqual(self.migration.get("signed-with-twin-keys", False), is_dummy)
-            self.assertEqual("signed with the twin's dummy signing keys" in self.text, is_dummy)
+            self.assertEqual("created with dummy signing keys" in self.text, is_dummy)
 
     def test_presumed_protection_is_unknown(self):
         enforced = answer(**{"mtls-enforcement-level": "cluster"})

@@ -286,7 +286,7 @@ class VerifyTest(LabTest):
     def test_the_proof_of_a_replaced_secret_is_not_taken_for_the_new_one(self):
         self.migrate("cluster")
         self.copy_of("mac")["key-reference"] = reference(700)
-        self.assertFinding(1, "results", "names a different copy")
+        self.assertFinding(1, "results", "doesn't match the key reference")
         self.assertEqual((self.row("mac")["result"], self.row("mac")["new-reference"]), ("unproved", reference(700)))
 
     def test_a_secret_that_an_earlier_run_has_moved(self):
@@ -323,7 +323,7 @@ class VerifyTest(LabTest):
         self.assertEqual([(row["label"], row["new-reference"], row["result"], row["end"])
                           for row in self.data["keys"][-2:]],
                          [("restored", reference(50), "extra", "met"), ("new", "", "extra", "failed")])
-        self.assertFinding(0, "new-keys", "excluded 1 key", "--allow-new-keys")
+        self.assertFinding(0, "new-keys", "new keys are excluded", "--allow-new-keys")
         self.plan["users"][1]["unlisted"] = True
         self.assertFinding(1, "plan", "no migration method", "--allow-new-keys")
         self.migrate("cluster")
@@ -623,7 +623,7 @@ class VerifyTest(LabTest):
         self.migrate("new-clone")
         self.destination.users.append(lists.user("carol", "crypto-user"))
         self.destination.data["keys"] = {"listed_by": ["admin", "alice", "bob"], "admin_list_is_whole": True}
-        self.assertIn("users of the destination didn't list", " ".join(self.verify(0)["not-checked"]))
+        self.assertIn("destination is missing the key lists", " ".join(self.verify(0)["not-checked"]))
         self.destination.data["keys"]["admin_list_is_whole"] = False
         self.assertFinding(1, "lists", "user carol")
 
@@ -638,13 +638,13 @@ class VerifyTest(LabTest):
     def test_old_lists_and_those_of_other_clusters_fail(self):
         self.migrate("new-clone")
         self.source.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
-        self.assertFinding(1, "lists", "earlier than the data in the plan")
+        self.assertFinding(1, "lists", "predates the inventory")
         self.migrate("new-clone")
         self.destination.files[f"{OTHER}/hsm-info.json"] = self.source.lists()[f"{SOURCE}/hsm-info.json"]
         self.assertFinding(1, "lists", "collected twice")
         self.migrate("cluster")
         self.destination.description["Certificates"] = lists.certificate("third")
-        self.assertFinding(1, "lists", "is not the one in the plan")
+        self.assertFinding(1, "lists", "have different certificates")
 
     def test_lists_need_only_be_newer_than_those_of_the_plan(self):
         self.migrate("in-place")
@@ -652,7 +652,7 @@ class VerifyTest(LabTest):
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-03T00:00:00Z"}}
         self.verify(0)
         self.plan["source"]["lists-date"] = "2020-01-04T00:00:00Z"
-        self.assertFinding(1, "lists", "earlier than the data in the plan")
+        self.assertFinding(1, "lists", "predates the inventory")
         self.migrate("cluster")
         self.plan["destination"]["lists-date"] = "2020-01-02T00:00:00Z"
         self.destination.files[f"{OTHER}/origin.json"] = {"collect-origin": {"Date": "2020-01-02T00:00:00Z"}}
@@ -670,7 +670,7 @@ class VerifyTest(LabTest):
         self.plan["date"] = "2099-01-01T00:00:00Z"
         del self.plan["source"]["lists-date"]
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
-        self.assertIn("clock that was advanced", " ".join(self.verify(0)["not-checked"]))
+        self.assertIn("clock was set ahead", " ".join(self.verify(0)["not-checked"]))
 
     def test_old_lists_among_the_new_do_not_hide_a_deletion(self):
         for label, index in (("orders", 0), ("signer", 10)):
@@ -689,7 +689,7 @@ class VerifyTest(LabTest):
         self.assertRegex(self.verify(0)["summary"], "^Verification of the rehearsal passed")
         self.assertEqual(self.row("orders")["result"], "same")
         self.plan["source"]["twin"] = False
-        self.assertFinding(1, "lists", "is not the one in the plan")
+        self.assertFinding(1, "lists", "have different certificates")
 
     def test_without_a_certificate_the_other_keys_show_that_the_lists_are_real(self):
         self.migrate("in-place")
@@ -761,7 +761,7 @@ class VerifyTest(LabTest):
         good["KeyMetadata"]["Arn"] += "-again"
         self.copies["again"] = good
         self.copy_of("orders")["KeyMetadata"]["Description"] = "renamed"
-        self.assertFinding(1, "results", "names a different copy")
+        self.assertFinding(1, "results", "doesn't match the key reference")
         self.rows[OLD["mac"]][1] += "-again"
         self.verify(0)
         self.copy_of("signer")["PublicKey"] = new_public_key()[0]

@@ -189,11 +189,13 @@ static void put_protection_fact(struct page *page, const struct movement *moveme
 		page_say(page, ")");
 	}
 	if (movement->n_downgrades == 0 && movement->n_lost > 0)
-		page_say(page, "The lost items or changes might have reduced protection");
+		page_say(page, "Security might be weaker, because some users, keys, or changes "
+			       "were lost");
 	else if (movement->n_downgrades == 0)
 		page_say(page, movement->presumed
-				   ? "No protection was reduced, as far as the inventory shows"
-				   : "No protection was reduced");
+				   ? "No security settings were weakened, as far as the inventory "
+				     "shows"
+				   : "No security settings were weakened");
 	separator = ". The inventory doesn't show: ";
 	for (enum presumption what = 0; what < PRESUMPTIONS; what++) {
 		if (!(movement->presumed & 1U << what))

@@ -35,7 +35,7 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 
 	if (movement->n_losses == 0)
 		return;
-	page_say(page, "%s %s copied a single HSM, which was missing ",
+	page_say(page, "%s %s used the data of only one HSM. That HSM was missing ",
 	    copy_words[losses->copy].text, losses->cluster_id);
 	for (; named < movement->n_losses && named < NAMED_MAX; named++) {
 		if (!is_same_copy(losses, &losses[named]))
@@ -44,7 +44,9 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 		say_lack(page, &losses[named].lack, false);
 	}
 	page_say(page, ".%s",
-	    named < movement->n_losses ? " For the other lost items, see the details." : "");
+	    named < movement->n_losses ? " The rest of this report lists the other data that was "
+					 "lost."
+				       : "");
 	page_fact(page, "Lost");
 }
 

@@ -104,8 +104,9 @@ static void say_explanation(struct page *page, const struct movement *movement)
 	case VERDICT_NO_MIGRATION:
 		page_say(page, "%s",
 		    movement->counts[OUTCOME_ARRIVED] > 0
-			? "No keys were migrated from a cluster. This report can't tell whether "
-			  "the system that the keys were imported from has other keys."
+			? "No keys were migrated from a cluster. The keys came from an external "
+			  "system, so this report can't tell whether all of that system's keys "
+			  "were imported."
 			: "The journal shows no migration: no key was copied to another cluster "
 			  "or to KMS, and no cluster changed its HSM type.");
 		break;
@@ -141,18 +142,20 @@ static void say_caveats(struct page *page, const struct movement *movement)
 		    movement->n_undone);
 	if (movement->gaps > 0)
 		page_say(next_sentence(page),
-		    "The inventory has %zu %s with missing data, so the real cluster might have "
-		    "keys that this report doesn't count.",
+		    "The inventory is incomplete (data is missing for %zu %s), so the real cluster "
+		    "might have keys that this report doesn't count.",
 		    COUNTED(movement->gaps, "item"));
 	if (movement->presumed & 1U << PRESUMED_COVERAGE)
 		page_say(next_sentence(page), "Some users or keys are inconsistent across the real "
-					      "cluster's HSMs, which the twin doesn't reproduce. "
-					      "The real migration might lose those users or keys.");
+					      "cluster's HSMs. The twin (local replica) doesn't "
+					      "reproduce these inconsistencies. The real migration "
+					      "might lose those users or keys.");
 	if (movement->signed_with_twin_keys)
-		page_say(next_sentence(page), "This rehearsal signed with the twin's dummy signing "
-					      "keys. In the real migration, users must sign with "
-					      "their own private keys to approve operations, log "
-					      "in with MFA, or register a signing key.");
+		page_say(next_sentence(page), "The signatures in this rehearsal were created with "
+					      "dummy signing keys. In the real migration, users "
+					      "must sign with their own private keys to approve "
+					      "operations, log in with MFA, or register a signing "
+					      "key.");
 }
 
 /* True if there is nothing to say about keys, as when the journal recorded an application's tests.
