@@ -150,8 +150,9 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 	if (lstat(runbook->launcher, &status) != 0 && file_exists(runbook->plan))
 		return error_raisef(err, ERR_PLAN,
 		    "The file %s exists without a " RUNBOOK_SCRIPT
-		    " in the same directory, so localhsm may not have generated it. Move that "
-		    "file, or specify another directory with --runbook",
+		    " in the same directory. localhsm always writes both files, so this file might "
+		    "belong to another program. Move that file, or specify another directory with "
+		    "--runbook",
 		    runbook->plan);
 	rc = each_wanted_file(runbook, check_replaceable, err);
 	return rc != 0 ? rc : each_surplus_file(runbook, check_replaceable, err);

@@ -100,8 +100,8 @@ static const struct option_spec options[] = {
 	.help = "The Region of the destination. This option requires --to"},
     [OPT_KEY_USAGE] = {.name = "key-usage",
 	CHOICES(usages),
-	.help = "The KMS key usage for private keys whose attributes allow several usages, or "
-		"none. This option requires --to kms"},
+	.help = "The KMS key usage to assign to a private key when its attributes don't determine "
+		"a single usage. This option requires --to kms"},
     [OPT_HMAC_HASH] = {.name = "hmac-hash",
 	CHOICES(hashes),
 	.default_text = "sha256",
@@ -252,8 +252,8 @@ static int write_runbook(struct command_context *context, const char *directory,
 	const int rc = runbook_write(directory, plan, home_owner(&app->host.home), &saved, err);
 
 	if (saved) {
-		bytes_append_text(&text, "A migration has already made changes, so the earlier "
-					 "plan was saved as ");
+		bytes_append_text(&text, "The earlier plan in this directory appears to have been "
+					 "used for a migration, so it was saved as ");
 		quoted_append_word(&text, saved);
 		bytes_append_text(&text, ". Keep that file, because it may be the only record of "
 					 "the source's keys and users before the migration.");
@@ -359,10 +359,10 @@ const struct command command_plan = {
     .summary = "Plan a migration to another cluster or to KMS",
     .description =
 	"Shows which keys and users of a cluster can be migrated to a destination, and how. The "
-	"plan begins with the result, and names the keys that will exist only on the source. It "
-	"then lists what to do before you start, who must attend, what changes, the downtime, the "
-	"cutover steps, how to roll back, and the required IAM permissions. The command doesn't "
-	"log in or change any cluster.\n\n"
+	"plan first shows how many keys can be migrated, and names the keys that will exist only "
+	"on the source. It then lists what to do before you start, who must attend, what changes, "
+	"the downtime, the cutover steps, how to roll back, and the required IAM permissions. The "
+	"command doesn't log in to any cluster or change it.\n\n"
 	"To plan the migration of a real cluster, run the collect script on one of its client "
 	"hosts, and pass the resulting directory with --inventory. The plan reports any data that "
 	"is missing from the inventory, and lists the values that it assumed. To migrate keys that "

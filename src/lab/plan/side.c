@@ -51,8 +51,9 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 
 	if (!*obstacle && faulty)
 		(void)snprintf(obstacle, sizeof(planner->obstacle),
-		    "HSM %s has an injected fault, but the migration must reach every HSM. To see "
-		    "the fault, run 'localhsm fault list'.",
+		    "HSM %s has an injected fault (a simulated failure), and the migration "
+		    "requires every HSM to be working. To see the fault, run 'localhsm fault "
+		    "list'.",
 		    faulty->hsm_id);
 	if (!*obstacle && check_find(&side->checks, RULE_ONE_HSM, NULL) && entry->is_known &&
 	    !entry->takes_one_hsm)

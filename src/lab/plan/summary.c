@@ -84,14 +84,17 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 		bytes_append_text(
 		    out, " You must repair the source first, because its HSMs are inconsistent.");
 	if (plan_filter_matches_nothing(plan) && plan_carries_all_keys(plan))
-		bytes_append_text(out, " This migration method would still copy every key, but "
-				       "migrate.sh wouldn't verify any of them.");
+		bytes_append_text(out,
+		    " If you run this plan, every key is still migrated, but migrate.sh "
+		    "verifies none of them, because none matches the filter.");
 	if (impossible > 0)
 		bytes_append_format(out, " %zu %s can't be migrated.", COUNTED(impossible, "key"));
 	if (excluded > 0)
 		bytes_append_format(out, " You excluded %zu %s.", COUNTED(excluded, "key"));
 	if (undecided > 0)
-		bytes_append_format(out, " %zu %s can't be migrated until you fix a problem.",
+		bytes_append_format(out,
+		    " %zu %s can't be migrated until you fix the problems reported for the keys "
+		    "marked 'undecided'.",
 		    COUNTED(undecided, "key"));
 	if (unknown > 0)
 		bytes_append_format(out,
@@ -101,7 +104,8 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 		bytes_append_format(out, " As a result, %zu %s will exist only on the source.",
 		    COUNTED(plan->n_source_only, "key"));
 	if (plan->n_labels_taken > 0)
-		bytes_append_format(out, " The destination already uses %zu %s for other keys.",
+		bytes_append_format(out,
+		    " Different keys on the destination already use %zu %s from the source.",
 		    COUNTED(plan->n_labels_taken, "label"));
 }
 

@@ -141,8 +141,8 @@ static int decide(
 	else if (kind != DESTINATION_CLONE && kind != DESTINATION_NEW_CLONE &&
 		 kind != DESTINATION_IN_PLACE && strcmp(user->row.name, KMS_USER) == 0)
 		*decision = plan_decide(planner, ROUTE_STAYS, NULL,
-		    "The user isn't migrated, because the user belongs to a KMS key store, which "
-		    "can be moved only to a clone.");
+		    "The user isn't migrated, because KMS uses this account for a KMS key store. A "
+		    "key store can be moved only to a clone of the source.");
 	else if (!plan_user_is_consistent(&planner->source, user))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "The user is inconsistent across the source's HSMs. Repair the user, and then "

@@ -129,7 +129,7 @@ class Destination(ChangeCase):
         self.assertEqual(sorted(taken), ["<b>\x7f", "lent", "master", "open"])
         self.assertEqual(taken["master"]["label-taken-by"], [master["key"]["key-reference"]])
         self.assertIn("different key with the same label", taken["master"]["reason"])
-        self.assertIn("already uses 4 labels", plan["verdict"]["summary"])
+        self.assertIn("already use 4 labels", plan["verdict"]["summary"])
         self.assertRegex(said(plan, "first"), r"label conflict for 4 keys: .*master.*Java's KeyStore")
         self.assertNotIn("<b>", json.dumps(plan["verdict"]))
         self.assertRegex(said(plan, "cut-over"), '2 keys will have a duplicate label.*"twice".*KeyStore')

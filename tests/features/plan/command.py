@@ -223,7 +223,7 @@ class Routes(PlanCase):
         plan = self.plan(estate, "--destination-cluster-id", clone["cluster-id"])
         self.assertEqual(routes(plan), {"aes": "undecided", "sealed": "restore", "late": "replicate"})
         self.assertEqual(user_routes(plan), {"admin": "restore", "alice": "restore", "carol": "replicate"})
-        self.assertRegex(said(plan, "present"), "An admin of each cluster.*No quorum approvals")
+        self.assertRegex(said(plan, "present"), "an admin of each cluster.*No quorum approvals")
 
     @staticmethod
     def backup(estate):
@@ -266,7 +266,7 @@ class Obstacles(PlanCase):
         self.assertEqual([user_routes(plan)[name] for name in ("admin", "alice", "frank", "kmsuser")],
                          ["exists", "create", "undecided", "stays"])
         self.assertRegex(said(plan, "first"), "repair .* source.*quorum can't be met.*unapproved.*missing.*locked")
-        self.assertRegex(said(plan, "present"), r"export their keys[^.]*: alice and carol\.")
+        self.assertRegex(said(plan, "present"), r"export their keys, migrate\.sh [^.]*: alice and carol\.")
         self.assertRegex(said(plan, "present"), r'"approved" requires 2 quorum approvals.*: carol and dave\.')
         self.assertRegex(said(plan, "cut-over"), r'"approved", [^.]*\. At least 2 [^.]*: carol and dave\.')
         lost = said(self.run_plan(estate, "--to", "kms").data, "lost")

@@ -235,7 +235,7 @@ class CatchingUp(ListsCase):
         plan = self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data
         row, = plan["keys"]
         self.assertEqual((row["attributes"], row["may-be-same-as"]), ({}, "0x0000000000000002"))
-        self.assertIn("An earlier version of localhsm created the twin of the source", said(plan, "unknown"))
+        self.assertIn("from an earlier version of localhsm", said(plan, "unknown"))
 
     def test_the_copy_of_a_key_that_can_no_longer_be_exported_must_be_kept(self):
         source = cluster_files([key(1, "k", extractable=False)])

@@ -112,8 +112,8 @@ int step_approvers(struct candidate *candidate, struct error *err UNUSED)
 	if (approvers >= needed)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "Wrapping the key requires %u approvals, but too few of its users have registered a "
-	    "signing key on the source. Have the owner and the shared users register signing keys, "
-	    "and then run the plan again.",
+	    "Wrapping the key requires %u approvals, but too few approvers have registered a "
+	    "signing key for quorum authentication on the source. Have the key's owner and the "
+	    "users it is shared with register signing keys, and then run the plan again.",
 	    needed);
 }

@@ -22,8 +22,8 @@ static int step_waived(struct candidate *candidate, struct error *err UNUSED)
 	if (plan_carries_all_keys(candidate->planner->plan))
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
 		    "You excluded the key with --leave-key, so migrate.sh doesn't verify it. The "
-		    "key still reaches the destination, because this migration method can't omit "
-		    "keys.");
+		    "key will still exist on the destination, because this migration method can't "
+		    "omit keys.");
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
 	    "You excluded the key with --leave-key, so migrate.sh doesn't copy or verify it.");
 }
@@ -43,10 +43,11 @@ static void check_earlier_copy(struct candidate *candidate)
 		    "that copy, because it can't be re-created.");
 	else if (candidate->copy >= COPY_DIFFERENT)
 		key->decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The key can no longer be copied, and its existing copy on the destination has "
-		    "different attributes, shared users, or quorum values. Keep that copy, because "
-		    "it can't be re-created. Change the copy to match the original, or accept the "
-		    "difference by excluding the key with --leave-key.");
+		    "This plan can't migrate the key. The destination has a copy, but the "
+		    "copy's attributes, sharing settings, or quorum values differ from the "
+		    "original's. Keep that copy, because it can't be re-created. Change the copy "
+		    "to match the original, or accept the difference by excluding the key with "
+		    "--leave-key.");
 }
 
 static int step_consistent(struct candidate *candidate, struct error *err UNUSED)
@@ -173,7 +174,8 @@ static void check_label(struct candidate *candidate)
 		return;
 	key->has_inexact_label = true;
 	plan_add_reason(candidate->planner, key,
-	    "The key's label may contain bytes that an inventory can't represent.");
+	    "The key's label might not be valid UTF-8, so the label shown here might differ from "
+	    "the real one.");
 }
 
 static int decide_key(struct candidate *candidate, struct error *err)

@@ -20,7 +20,8 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
 		return 0;
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "The key belongs to a KMS key store, which can be moved only to a clone.");
+	    "The key belongs to a KMS key store. A key store can be moved only to a clone (a "
+	    "cluster restored from a backup of the source).");
 }
 
 /* Asks the reader of key import pem, once for each type: parsing is slow. */
@@ -72,8 +73,7 @@ static int step_destination_takes_it(struct candidate *candidate, struct error *
 		return rc;
 	if (rc == ERR_SHARE_LIMIT || rc == ERR_QUORUM_VALUE)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The destination can't create a key with the same shared users and quorum "
-		    "values: %s.",
+		    "The destination rejects this key's sharing settings or quorum values: %s.",
 		    refusal.text);
 	/* A new 3DES key would be refused too, so there is nothing to rotate to. */
 	if (rc == ERR_POLICY && view->type == KEY_DES3)
@@ -156,9 +156,10 @@ static int step_room(struct candidate *candidate, struct error *err UNUSED)
 {
 	if (candidate->copy == COPY_DIFFERENT)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The destination has a copy of the key with different attributes, shared "
-		    "users, or quorum values. Change the copy to match the original, or accept the "
-		    "difference by excluding the key with --leave-key.");
+		    "The destination has a copy of the key, but the copy's attributes, sharing "
+		    "settings, or quorum values differ from the original's. Change the copy to "
+		    "match the original, or accept the difference by excluding the key with "
+		    "--leave-key.");
 	candidate->is_present = candidate->copy > COPY_DIFFERENT;
 	return candidate->is_present ? 0 : take_room(candidate, &transport_keys);
 }
@@ -169,15 +170,19 @@ static int step_remake(struct candidate *candidate, struct error *err UNUSED)
 
 	if (is_public(candidate))
 		return DECIDE(candidate, ROUTE_PEM, NULL,
-		    "The owner exports and imports the public key as a PEM file.%s", present);
+		    "migrate.sh exports the public key from the source as a PEM file, and imports "
+		    "that file into the destination.%s",
+		    present);
 	if (candidate->needs_trust)
 		return DECIDE(candidate, ROUTE_TRUSTED_WRAP, guess_text(GUESS_TRUSTED_RSA),
-		    "The owner wraps the key with a temporary key from the destination. An admin "
-		    "must first mark the temporary key as trusted, because this key has the "
-		    "'wrap-with-trusted' attribute.%s",
+		    "migrate.sh logs in as the owner and wraps the key, using a temporary key that "
+		    "is generated on the destination. An admin must first mark the temporary key "
+		    "as trusted, because this key has the 'wrap-with-trusted' attribute.%s",
 		    present);
 	return DECIDE(candidate, ROUTE_WRAP, NULL,
-	    "The owner wraps the key with a temporary key from the destination.%s", present);
+	    "migrate.sh logs in as the owner and wraps the key, using a temporary key that is "
+	    "generated on the destination.%s",
+	    present);
 }
 
 static int step_can_be_wrapped_now(struct candidate *candidate, struct error *err)

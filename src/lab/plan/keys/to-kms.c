@@ -77,8 +77,8 @@ static int choose(struct candidate *candidate, const struct kms_import *import, 
 	candidate->row->kms_spec = import->spec;
 	candidate->row->kms_usage = import->usage;
 	return DECIDE(candidate, ROUTE_KMS, guess,
-	    "The owner wraps the key, and KMS imports it with the key spec %s and the key usage "
-	    "%s.%s%s",
+	    "migrate.sh logs in as the owner and wraps the key. KMS imports it with the key spec "
+	    "%s and the key usage %s.%s%s",
 	    import->spec, import->usage,
 	    candidate->needs_trust ? " An admin must first mark the wrapping key as trusted." : "",
 	    remark);
@@ -101,9 +101,10 @@ static int choose_hmac(struct candidate *candidate, const struct imports *import
 		    hash_function_name(hash));
 	candidate->planner->tally.presumed_hash += !request->has_hmac_hash;
 	return choose(candidate, chosen,
-	    request->has_hmac_hash ? ""
-				   : " The plan assumes a hash function for this key, because "
-				     "CloudHSM doesn't record one.");
+	    request->has_hmac_hash
+		? ""
+		: " The hash function in this key spec is an assumption, because CloudHSM doesn't "
+		  "record which one an HMAC key is used with.");
 }
 
 /* A KMS key has one usage. The attributes say which, if they allow exactly one. */
@@ -124,9 +125,10 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 	}
 	if (n_used > 1 && !chosen)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    wanted ? "The key allows both %s and %s, but a KMS key has only one usage. You "
-			     "specified a different usage with --key-usage, so migrate this key in "
-			     "a separate plan that selects it with --filter."
+		    wanted ? "The key allows both %s and %s, but a KMS key has only one usage. The "
+			     "value of --key-usage is neither of these. Create a separate plan for "
+			     "this key: select the key with --filter, and choose one of its usages "
+			     "with --key-usage."
 			   : "The key allows both %s and %s, but a KMS key has only one usage. "
 			     "Choose one with --key-usage.",
 		    used[0]->usage, used[1]->usage);
@@ -137,8 +139,8 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 	tally->decrypting += chosen && ((chosen->attributes >> ATTR_DECRYPT) & 1U);
 	return chosen ? choose(candidate, chosen, "")
 		      : choose(candidate, signing,
-			    " The plan assumes a key usage, because the key's attributes don't "
-			    "determine one.");
+			    " The plan assumes that the key is for signing, because its attributes "
+			    "don't allow any KMS key usage.");
 }
 
 static int step_choose(struct candidate *candidate, struct error *err UNUSED)

@@ -128,11 +128,11 @@ void plan_put_unmigrated_keys(struct page *page, const struct plan *plan)
 	}
 	if (left > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "The Keys section explains why this plan doesn't migrate %zu more %s.",
+		    "In addition, %zu %s won't be migrated. For the reasons, see the Keys section.",
 		    COUNTED(left, "key"));
 	if (filtered > 0)
-		page_put(page, PAGE_PARAGRAPH, "Excluded: The filter doesn't match %zu %s.",
-		    COUNTED(filtered, "key"));
+		page_put(
+		    page, PAGE_PARAGRAPH, "Your filter excludes %zu %s.", COUNTED(filtered, "key"));
 }
 
 /* Tables */
@@ -256,12 +256,12 @@ void plan_put_keys(struct page *page, const struct plan *plan)
 	page_end_table(page);
 	each_group(page, plan, put_legend);
 	if (filtered > 0) {
-		page_say(page,
-		    plan_carries_all_keys(plan)
-			? "You excluded the key, so migrate.sh doesn't verify it. The key still "
-			  "reaches the destination, because this migration method can't omit keys."
-			: "You excluded the key from this plan, so migrate.sh doesn't "
-			  "copy or verify it.");
+		page_say(page, plan_carries_all_keys(plan)
+				   ? "You excluded the key, so migrate.sh doesn't verify it. The "
+				     "key will still exist on the destination, because this "
+				     "migration method can't omit keys."
+				   : "You excluded the key from this plan, so migrate.sh doesn't "
+				     "copy or verify it.");
 		page_fact(page, "not selected");
 	}
 	if (filtered < plan->other_keys.count) {
@@ -274,7 +274,7 @@ void plan_put_keys(struct page *page, const struct plan *plan)
 void plan_put_destination_keys(struct page *page, const struct plan *plan)
 {
 	static const char *const heads[] = {
-	    "Label", "Owner", "Type", "Reference", "May be a copy of"};
+	    "Label", "Owner", "Type", "Reference", "Possible source key"};
 	char reference[KEY_REFERENCE_SIZE];
 
 	if (plan->destination_keys.count == 0)

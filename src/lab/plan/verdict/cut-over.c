@@ -151,9 +151,9 @@ static void note_key_stores(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 	const struct plan_side *source = &planner->source;
-	const char *step =
-	    "A key store can be moved only to a clone, so keep the source cluster until you have "
-	    "re-encrypted all data that is protected by keys in the key store.";
+	const char *step = "A key store can be moved only to a clone of the source, and this "
+			   "destination is not a clone. Re-encrypt the data that the key store's "
+			   "keys protect, and keep the source cluster until you have finished.";
 
 	if (plan->kind == DESTINATION_IN_PLACE)
 		step = "If you disconnected the key store, set the new " KMS_USER

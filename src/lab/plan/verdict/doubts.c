@@ -31,11 +31,11 @@ static void note_unknown_facts(
 
 	if (side->cluster.twin && !side->cluster.twin->has_facts) {
 		plan_note(planner, NOTE_UNKNOWN,
-		    "An earlier version of localhsm created the twin of the %s, and didn't record "
-		    "what the inventory showed. The plan therefore can't confirm that the twin's "
-		    "key attributes, HSMs, backup retention, quorum values, mutual TLS settings, "
-		    "and key stores match the real cluster. To use the real values, run the plan "
-		    "with --inventory.",
+		    "The %s is a twin (a local replica of a real cluster) from an earlier version "
+		    "of localhsm, which didn't record which values were assumed. These values "
+		    "might therefore differ from the real cluster: key attributes, HSMs, backup "
+		    "retention, quorum values, mutual TLS settings, and key stores. To use the "
+		    "real values, run the plan with --inventory.",
 		    plan_side_name(planner, side));
 		return;
 	}
@@ -105,8 +105,8 @@ static void note_unknown(struct planner *planner)
 	note_unknown_of_keys(planner);
 	if (plan->source.is_twin && plan_makes_cluster(plan))
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The inventory doesn't show your account's quotas, or clusters that you didn't "
-		    "collect.");
+		    "The inventory doesn't show your account's quotas, and it might not include "
+		    "all of the account's clusters.");
 }
 
 /* Guesses */

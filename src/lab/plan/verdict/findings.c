@@ -111,7 +111,8 @@ static const struct {
 	const char *way_out;
 } bearers[BEARERS] = {
     [OF_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE),
-	" To avoid this issue, create a new cluster by running the plan again with --region."},
+	" To avoid this issue, migrate to a new cluster instead of in place: run the plan again "
+	"with --region set to any Region, including the current one."},
     [OF_DISAGREEMENT] = {KIND(IN_PLACE), 0,
 	" Repair this issue first, because any migration method could lose data."},
     [OF_SHAPE] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},

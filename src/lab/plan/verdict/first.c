@@ -17,9 +17,9 @@ static void note_gaps(struct planner *planner)
 		    plan->is_from_lists
 			? "Collect the data that the inventory is missing (%zu %s), and then run "
 			  "the plan again. Until then, this plan may omit keys or users."
-			: "Collect the data that 'localhsm twin' reported as missing (%zu %s), "
-			  "re-create the twin, and then run the plan again. Until then, this plan "
-			  "may omit keys or users.",
+			: "Collect the data that 'localhsm twin' reported as missing (%zu %s). "
+			  "Then run 'localhsm twin' again to re-create the local replica, and run "
+			  "the plan again. Until then, this plan may omit keys or users.",
 		    COUNTED(plan->gaps, "item"));
 }
 
@@ -49,8 +49,8 @@ static void note_keys(struct planner *planner)
 	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_FIRST,
 		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. migrate.sh "
-		    "can't copy a key that the inventory doesn't fully describe, such as a key in "
-		    "a KMS key store.",
+		    "can't copy these keys, because their details are missing from the inventory. "
+		    "This happens with keys in a KMS key store, for example.",
 		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
@@ -152,21 +152,22 @@ static void note_clashes(struct planner *planner)
 		    "Check the 'id' attribute of %zu %s, because it is not unique: %s. AWS "
 		    "requires unique key IDs, and may reject a key with a duplicate ID. The AWS "
 		    "documentation doesn't say whether this rule applies to hsm2m.medium, or to "
-		    "the two keys of a key pair. Change the IDs, or migrate one such key first as "
-		    "a test.",
+		    "the two keys of a key pair. Change the IDs, or migrate one of these keys "
+		    "first to see whether AWS accepts it.",
 		    COUNTED(same_id.count, "key"), name_list_text(planner, &same_id));
 }
 
 static const char *fate_of_label(const struct plan *plan, size_t remade)
 {
 	if (plan->kind == DESTINATION_KMS)
-		return "The KMS key's description will contain the replacement character too.";
+		return "The label is copied to the KMS key's description, so the description will "
+		       "also contain U+FFFD.";
 	if (remade > 0)
 		return "The label of the copy will contain the replacement character, so an "
 		       "application that searches for the original label won't find the key. "
 		       "Rename the key on the source and in the application.";
-	return "The keys keep their labels, but neither migrate.sh nor 'localhsm verify' can "
-	       "confirm that.";
+	return "The keys keep their labels, but migrate.sh and 'localhsm verify' can't compare the "
+	       "invalid bytes.";
 }
 
 static void note_inexact_labels(struct planner *planner)
@@ -217,10 +218,11 @@ static void note_in_place(struct planner *planner)
 {
 	plan_note_client_upgrade(planner);
 	plan_note(planner, NOTE_FIRST,
-	    "Make sure that a client has connected in the last 7 days, and that every client in "
-	    "that period used Client SDK 5.9 or later (5.13 or later to verify ECDSA signatures). "
-	    "Also make sure that no client uses a deprecated mechanism. If these conditions aren't "
-	    "met, AWS may reject or roll back the migration.");
+	    "Make sure that a client has connected in the last 7 days. Every client that connected "
+	    "during those 7 days must have used Client SDK 5.9 or later. Clients need 5.13 or "
+	    "later to verify ECDSA signatures. Also make sure that no client uses a deprecated "
+	    "mechanism. If these conditions aren't met, AWS may reject or roll back the "
+	    "migration.");
 	plan_note(planner, NOTE_FIRST,
 	    "If Terraform manages the cluster, set 'prevent_destroy', and don't run 'terraform "
 	    "apply' until you have updated 'hsm_type'. If the cluster's HSM type differs from the "
@@ -257,7 +259,7 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
 	if (!planner->source.cluster.twin)
 		plan_note(planner, NOTE_FIRST,
 		    "Raise your CloudHSM quotas in Region %s to allow for %s. On AWS, use Service "
-		    "Quotas. In the simulator, use %s'localhsm set quota-hsms'.",
+		    "Quotas. In the simulator, set higher limits with %s'localhsm set quota-hsms'.",
 		    region, need, clusters > 0 ? "'localhsm set quota-clusters' and " : "");
 	else
 		plan_note(planner, NOTE_FIRST,
@@ -295,8 +297,9 @@ static void note_new_cluster(struct planner *planner)
 	note_quotas(planner);
 	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
 		plan_note(planner, NOTE_FIRST,
-		    "For a real migration, run the plan again without --hsm-type, because you can "
-		    "no longer create %s clusters on AWS.",
+		    "You can no longer create %s clusters on AWS, so this plan works only in the "
+		    "simulator. To plan for a supported HSM type, run the plan again without "
+		    "--hsm-type.",
 		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
 	if (plan->kind == DESTINATION_NEW_CLONE) {
 		plan_note(planner, NOTE_FIRST,
@@ -325,13 +328,13 @@ static void note_freeze(struct planner *planner)
 	plan_note(planner, NOTE_FIRST,
 	    planner->plan->kind == DESTINATION_IN_PLACE
 		? "Don't change users or token (persistent) keys until the migration ends. If the "
-		  "users or keys no longer match this plan, run the plan again. You can instead "
-		  "pass --allow-new-keys and --allow-warnings to migrate.sh, but the new or "
-		  "changed keys then can't be verified against this plan."
+		  "users or keys no longer match this plan, run the plan again. To continue with "
+		  "the outdated plan, pass --allow-new-keys and --allow-warnings to migrate.sh. In "
+		  "that case, new or changed keys can't be verified."
 		: "Don't create token (persistent) keys on the source until cutover. If the source "
-		  "has keys that aren't in this plan, run the plan again. You can instead pass "
-		  "--allow-new-keys to migrate.sh, but the new keys may then exist only on the "
-		  "source until you migrate them separately.");
+		  "has keys that aren't in this plan, run the plan again. To continue with the "
+		  "outdated plan, pass --allow-new-keys to migrate.sh. In that case, you might "
+		  "need a second migration to copy the new keys.");
 }
 
 void plan_note_first(struct planner *planner)

@@ -45,8 +45,9 @@ static void note_keys(struct planner *planner)
 		    COUNTED(tally->templates, "key"));
 	if (tally->trusted_templates > 0)
 		plan_note(planner, NOTE_LOST,
-		    "migrate.sh marks %zu copied %s as trusted, but doesn't copy the unwrap "
-		    "template that restricts each original key.",
+		    "migrate.sh marks %zu copied %s as trusted, but doesn't copy unwrap templates. "
+		    "On the destination, no template restricts the attributes of the keys that a "
+		    "trusted key unwraps.",
 		    COUNTED(tally->trusted_templates, "key"));
 	else if (tally->trusted > 0 && planner->plan->source.is_twin)
 		plan_note(planner, NOTE_LOST,

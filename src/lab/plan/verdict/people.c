@@ -43,25 +43,24 @@ static void note_logins(struct planner *planner)
 	const struct name_list with_mfa = plan_name_users(planner, logs_in_with_mfa);
 
 	plan_note(planner, NOTE_PRESENT,
-	    plan_has_cluster(planner->plan) ? "An admin of each cluster must provide a password, "
-					      "either in advance or in person."
-					    : "An admin of the source must provide a password, "
-					      "either in advance or in person.");
+	    plan_has_cluster(planner->plan)
+		? "migrate.sh needs the password of an admin of each cluster."
+		: "migrate.sh needs the password of an admin of the source.");
 	if (owners.count > 0)
 		plan_note(planner, NOTE_PRESENT,
-		    "These users must provide a password, either in advance or in person, so that "
-		    "migrate.sh can export their keys: %s.",
+		    "To export their keys, migrate.sh needs the passwords of these users: %s.",
 		    name_list_text(planner, &owners));
 	if (others.count > 0)
 		plan_note(planner, NOTE_PRESENT,
-		    "migrate.sh logs in as these crypto users only to check their keys, and needs "
-		    "their passwords in advance or in person: %s.",
+		    "migrate.sh needs the passwords of the following crypto users only to check "
+		    "their keys: %s.",
 		    name_list_text(planner, &others));
 	if (planner->plan->kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_PRESENT,
 		    "The in-place migration itself works without the crypto users' passwords. If "
-		    "you can't get a password, pass --allow-missing-passwords to migrate.sh, which "
-		    "then can't detect the loss of that user's keys.");
+		    "you can't get a user's password, pass --allow-missing-passwords to "
+		    "migrate.sh. Without the password, the script can't check whether any of that "
+		    "user's keys were lost.");
 	if (with_mfa.count > 0)
 		plan_note(planner, NOTE_PRESENT,
 		    "If migrate.sh logs in as a user who has MFA, that user must be available to "

@@ -139,8 +139,8 @@ static void note_keys(struct planner *planner)
 		note_key_group(planner, &groups[i]);
 	if (others.count > 0)
 		plan_note(planner, NOTE_CUT_OVER,
-		    "These keys also require quorum approval: %s. Have their owners and shared "
-		    "users register signing keys on the destination.",
+		    "These keys also require quorum approval: %s. Each key's owner, and the users "
+		    "that the key is shared with, must register signing keys on the destination.",
 		    name_list_text(planner, &others));
 }
 

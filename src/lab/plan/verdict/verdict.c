@@ -57,8 +57,9 @@ static void note_backup(struct planner *planner)
 		plan_note(planner, NOTE_METHOD,
 		    "To trigger the backup, the script temporarily adds an HSM to the source.");
 	plan_note(planner, NOTE_METHOD,
-	    "You can pass --backup-id to migrate.sh instead, but restoring an older backup also "
-	    "restores any users and keys that you have since deleted.");
+	    "To use an existing backup instead of a new one, pass --backup-id to migrate.sh. "
+	    "Restoring an older backup also restores any users and keys that you have since "
+	    "deleted.");
 	if (planner->could_be_in_place)
 		plan_note(planner, NOTE_METHOD, "The source can't be migrated in place. %s",
 		    planner->in_place_refusal.text);
@@ -79,9 +80,10 @@ static void note_method(struct planner *planner)
 					"users, and copies each key separately.",
 	    [DESTINATION_IN_PLACE] =
 		"migrate.sh asks AWS to change the cluster's HSM type in place, and AWS replaces "
-		"the HSMs one at a time. To leave the source unchanged and restore its backup to a "
-		"new cluster (a clone) instead, run the plan again with --region. That option "
-		"always requests a new cluster, even if you specify the current Region.",
+		"the HSMs one at a time. Alternatively, you can restore a backup to a new cluster "
+		"(a clone), which leaves the source unchanged. To plan a clone, run the plan again "
+		"with --region. With --region, the destination is always a new cluster, even if "
+		"you specify the current Region.",
 	    [DESTINATION_KMS] = "migrate.sh wraps each secret or private key, and imports it into "
 				"a separate KMS key.",
 	};
@@ -136,8 +138,8 @@ static void note_new_destination(struct planner *planner)
 		    COUNTED(plan->n_tags, "tag"));
 	if (planner->tally.tags_left > 0)
 		plan_note(planner, NOTE_DESTINATION,
-		    "The source's last tag isn't copied, because the source is at the tag limit "
-		    "and migrate.sh adds its own tag.");
+		    "One of the source's tags isn't copied, because the source has the maximum "
+		    "number of tags and migrate.sh must add one of its own.");
 }
 
 static void note_existing_destination(struct planner *planner)
@@ -206,10 +208,9 @@ static void advise_clone(struct planner *planner, size_t gained)
 	plan_note(planner, NOTE_SPLIT,
 	    plan->source.type == HSM_TYPE_HSM1_MEDIUM
 		? "The new plan will upgrade the source in place or create a clone (a cluster "
-		  "restored from a backup). Neither method can change the mode, so you must accept "
-		  "staying in %s mode."
-		: "The new plan will create a clone (a cluster restored from a backup). A clone "
-		  "can't change the mode, so you must accept staying in %s mode.",
+		  "restored from a backup). With either method, the cluster remains in %s mode."
+		: "The new plan will create a clone (a cluster restored from a backup). Restoring "
+		  "a backup can't change the mode, so the clone remains in %s mode.",
 	    cluster_mode_name(plan->source.mode));
 }
 
@@ -268,9 +269,10 @@ static void note_downtime(struct planner *planner)
 		    "clone.");
 	else if (kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_DOWNTIME,
-		    "You must disconnect any KMS key store before you collect the inventory, and "
-		    "its keys are unavailable until migrate.sh finishes. To leave the key store "
-		    "connected, pass --allow-connected-key-store to migrate.sh.");
+		    "You must disconnect any KMS key store before you collect the inventory. The "
+		    "keys in the key store are unavailable from then until migrate.sh finishes. To "
+		    "leave the key store connected, pass --allow-connected-key-store to "
+		    "migrate.sh.");
 }
 
 static void note_rollback(struct planner *planner)
