@@ -256,17 +256,17 @@ const struct command command_doctor = {
 	"this host has AWS's Client SDK or real AWS credentials, because commands might then reach "
 	"AWS by mistake.\n\nThe result of each check is ok, skipped, warning, or broken. The "
 	"results include the critical findings and warnings that 'localhsm check' reports for each "
-	"configured cluster. Critical findings are shown as broken. If a rule has more than three "
-	"findings, they are combined into one line. On a terminal, broken checks are printed last, "
-	"and long paths in successful checks are shortened. The exit status is 1 if any check is "
-	"broken, and 0 otherwise.\n\nEach warning or broken check includes a repair command for "
-	"bash or zsh. Read the command before you run it, and replace placeholders such as <FILE>. "
-	"Fix the first broken check and then run doctor again, because several checks can fail for "
-	"the same reason.\n\nThe command doesn't create an estate, write logs, log in, or print "
-	"secrets. It doesn't use the network, except to connect to the database if the estate is "
-	"shared between hosts. Like other commands, it completes any pending simulated operations "
-	"that are due to finish. It also upgrades a local estate that was created by an older "
-	"version of localhsm.",
+	"configured cluster. A critical finding has the result 'broken'. More than three findings "
+	"of the same type are combined into one line. On a terminal, broken checks are printed "
+	"last, and long paths in successful checks are shortened. The exit status is 1 if any "
+	"check is broken, and 0 otherwise.\n\nEach warning or broken check includes a repair "
+	"command for bash or zsh. Read the command before you run it, and replace placeholders "
+	"such as <FILE>. Fix the first broken check and then run doctor again, because several "
+	"checks can fail for the same reason.\n\nThe command doesn't create an estate, write logs, "
+	"log in, or print secrets. It doesn't use the network, except to connect to the database "
+	"if the estate is shared between hosts. Like other commands, it completes simulated "
+	"operations, such as creating an HSM, whose scheduled completion time has passed. It also "
+	"upgrades a local estate that was created by an older version of localhsm.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

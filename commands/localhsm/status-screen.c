@@ -127,8 +127,10 @@ static void put_no_clusters(struct bytes *out, const struct status_view *view)
 	bytes_append_text(out, "no clusters");
 	if (status->n_clusters > 0)
 		bytes_append_format(out,
-		    " in %s, but %zu in other Regions (try 'localhsm status --region %s')",
-		    view->region, status->n_clusters, status->clusters[0].region);
+		    " in %s, but other Regions have %zu cluster%s (try 'localhsm status --region "
+		    "%s')",
+		    view->region, status->n_clusters, status->n_clusters == 1 ? "" : "s",
+		    status->clusters[0].region);
 }
 
 static void put_cluster_table(const struct screen *screen)

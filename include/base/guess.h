@@ -32,7 +32,7 @@ enum guess_id {
 #define GUESS_THIRD(first, second, third, ...) third
 
 const char *guess_name(enum guess_id id); /* "DES3_IN_FIPS" */
-/* The assumption, in complete sentences: "localhsm assumes that ..." or "localhsm guesses ...". */
+/* The assumption, in complete sentences, such as "localhsm assumes that ...". */
 const char *guess_text(enum guess_id id);
 /* The alternative behavior, as a sentence that starts with "On AWS,". NULL if there is none. */
 const char *guess_other_answer(enum guess_id id);

@@ -150,6 +150,6 @@ void doctor_check_credentials(struct doctor *doctor)
 	}
 	if (doctor->n_findings == before)
 		doctor_report(doctor, CHECK, DOCTOR_OK,
-		    "The credential environment variables are either unset or name an existing "
-		    "user (passwords weren't tested)");
+		    "No problems were found in the credential environment variables "
+		    "(passwords weren't tested)");
 }

@@ -125,8 +125,10 @@ static void check_module(void *context, const struct openssl_module *module)
 	if (module->is_ignored || has_module(dir, file))
 		return;
 	doctor_report(doctor, CONFIG_CHECK, is_ours ? DOCTOR_BROKEN : DOCTOR_WARNING,
-	    "%s loads the %s %s, but the module %s%s%s doesn't exist", reading->path, kind->noun,
-	    module->name, file, file[0] == '/' ? "" : " in ", file[0] == '/' ? "" : dir);
+	    "The configuration file %s tells OpenSSL to load the %s %s, but the module %s%s%s "
+	    "doesn't exist",
+	    reading->path, kind->noun, module->name, file, file[0] == '/' ? "" : " in ",
+	    file[0] == '/' ? "" : dir);
 	is_installed = is_ours && find_installed(doctor, module->kind, installed);
 	if (is_installed && module->kind == OPENSSL_KIND_PROVIDER)
 		repair_provider(doctor, reading->path, module->section, installed);

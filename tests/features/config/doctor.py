@@ -302,7 +302,7 @@ class DoctorTest(LabTest):
         self.type(PROVIDER + " | sed '/^providers/d; s/\\[p]/[provider_sect]/' >a.cnf;"
                   "export OPENSSL_CONF=$PWD/a.cnf OPENSSL_MODULES=$PWD")
         self.repair("openssl-config", "providers = provider_sect")
-        self.repair("openssl-config", "loads the provider cloudhsm")
+        self.repair("openssl-config", "load the provider cloudhsm")
         self.assertEqual(self.findings(), [])
         self.assertEqual(self.type("tail -n 2 a.cnf").stdout, f"[c]\nmodule = {modules}/cloudhsm.so\n")
         # That variable would hide OpenSSL's own providers.

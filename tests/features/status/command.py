@@ -78,7 +78,8 @@ class StatusTest(LabTest):
         self.assertEqual([line.split()[:5] for line in screen.splitlines() if line.startswith("cluster-")],
                          [[self.cluster, "hsm2m.medium", "FIPS", "ACTIVE", "2"]])
         self.assertEqual(self.status("--region", "eu-west-1")["other-regions"][0]["clusters-not-ok"], 1)
-        self.assertIn("no clusters in eu-west-1, but 1 in other Regions (try 'localhsm status --region us-east-1')\n",
+        self.assertIn("no clusters in eu-west-1, but other Regions have 1 cluster "
+                      "(try 'localhsm status --region us-east-1')\n",
                       self.screen("--region", "eu-west-1"))
         self.estate.shell(screen.split("To clear the fault: ")[1].splitlines()[0])
         self.assert_healthy()

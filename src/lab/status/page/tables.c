@@ -122,9 +122,10 @@ void status_page_tokens(struct page *page, const struct status *status)
 		page_put(page, PAGE_CELL, "%s", token->cluster->cluster_id);
 		if (token->is_sdk3) {
 			page_put(page, PAGE_CELL, "%u", token->approvals);
-			page_put(page, PAGE_CELL, "When the HSM runs out of space for tokens");
+			page_put(page, PAGE_CELL,
+			    "Expires when the HSM needs space for new quorum tokens");
 		} else {
-			page_put(page, PAGE_CELL, "Stored in the token file");
+			page_put(page, PAGE_CELL, "Approvals are stored in the quorum token file");
 			put_time(page, token->expires);
 		}
 	}

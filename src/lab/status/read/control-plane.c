@@ -40,9 +40,9 @@ static const char *const task_texts[TASK_KINDS + 1] = {
     [TASK_CLUSTER_MODIFIED] = "HSM type is being changed",
     [TASK_HSM_ACTIVE] = "HSM is being created",
     [TASK_HSM_DELETED] = "HSM is being deleted",
-    [TASK_HSM_REPLACED] = "HSM is going to be replaced",
-    [TASK_BACKUP_READY] = "backup is being made",
-    [TASK_BACKUP_PURGED] = "backup is going to be deleted",
+    [TASK_HSM_REPLACED] = "HSM is scheduled for replacement",
+    [TASK_BACKUP_READY] = "backup is being created",
+    [TASK_BACKUP_PURGED] = "backup is scheduled for deletion",
 };
 
 static const char *region_of(const struct status *status, const char *id)

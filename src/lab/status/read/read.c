@@ -17,7 +17,7 @@ static const struct {
     [HEALTH_INCONSISTENT] = {"inconsistent",
 	"Some users, keys, or policies are not the same on all HSMs"},
     [HEALTH_ONE_HSM] = {"one-hsm",
-	"The client can't create or use keys, because it requires two HSMs"},
+	"The client can't create or use keys, because fewer than two HSMs are available"},
     [HEALTH_LOCKED_OUT] = {"locked-out", "A critical problem is locking out some clients or users"},
 };
 
