@@ -90,8 +90,8 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 	page_say(page, "%s%s", row->rule ? row->rule : "all rules", row->subject ? " " : "");
 	say_subject(page, row, has_one_cluster && row->line == 0);
 	if (row->line > 0 && !row->is_stale)
-		page_say(page, " (you might still need this ignore file entry, because its rule "
-			       "wasn't fully checked)");
+		page_say(page, " (you might still need this ignore file entry, because it could "
+			       "match a resource that wasn't checked)");
 	page_say(page, ": ");
 	page_say_visible(page, row->reason ? row->reason : "");
 	page_end_block(page, PAGE_ITEM);
@@ -202,7 +202,7 @@ void check_write_page(
 {
 	static const char *const headings[] = {NULL, "Ignored findings",
 	    "Not checked because data is missing",
-	    "Not checked because the input never includes this information",
+	    "Not checked because localhsm has no way to get the required data",
 	    "Ignore file entries that don't match any finding"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];

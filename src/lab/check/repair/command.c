@@ -53,7 +53,7 @@ static const char *find_obstacle(const struct checker *checker)
 	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
 				      has_expired(cluster, cluster->ca_expires)))
 		return "A certificate has expired, so clients can't connect in strict mode. First "
-		       "turn off strict mode.";
+		       "turn off strict mode with 'localhsm set strict off'.";
 	return NULL;
 }
 
@@ -157,8 +157,9 @@ bool by_admin(struct checker *checker, enum quorum_service service)
 		return must_wait(
 		    checker, "First make sure that at least one admin can log in to all HSMs.");
 	if (!is_met(&approvers))
-		return must_wait(checker, "Too few admins are able to approve this change, so "
-					  "first fix the problem that is reported for the quorum.");
+		return must_wait(checker,
+		    "This change requires quorum approval, but too few admins can approve "
+		    "it. First resolve the quorum-unmet finding.");
 	if (!run_as(checker, admin, checker->repairs.is_any_admin_fit ? "an admin" : admin->name,
 		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
 		return false;
@@ -198,17 +199,18 @@ bool by_owner(struct checker *checker, const struct key_record *key, bool is_gua
 
 	if (is_held_by_kms(cluster, key->owner)) {
 		advise(checker,
-		    " No repair command is shown, because only KMS knows the password for "
-		    "kmsuser. Disconnect the key store, set a new password for kmsuser, "
-		    "and make the change as that user. Then pass the new password to 'kms "
+		    " No repair command is shown, because only KMS knows the password for kmsuser. "
+		    "Disconnect the key store, and set a new password for kmsuser. Log in as "
+		    "kmsuser to repair the key. Then pass the new password to 'kms "
 		    "update-custom-key-store', and reconnect the key store.");
 		return false;
 	}
 	if (obstacle)
 		return must_wait(checker, obstacle);
 	if (is_guarded && !is_met(&managers))
-		return must_wait(checker, "Too few users are able to approve this change, so first "
-					  "fix the problem that is reported for the key's quorum.");
+		return must_wait(checker,
+		    "This change requires quorum approval, but too few of the key's users "
+		    "can approve it. First resolve this key's key-quorum-unmet finding.");
 	return by_user(checker, owner,
 	    is_guarded && managers.value >= QUORUM_MIN ? quorum_service_name(QUORUM_KEY_MANAGEMENT)
 						       : NULL);

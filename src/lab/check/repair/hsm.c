@@ -70,8 +70,9 @@ static const char *find_objection(const struct inventory *cluster)
 	if (cluster_state_is_migrating(cluster->state))
 		return AWAIT_MIGRATION;
 	if (needs_backup && backups->deleted.created > backups->own.created)
-		return "First restore the newest backup, or the new HSM will be missing the keys "
-		       "in that backup. " NEXT_CHECK;
+		return "First restore the newest backup with restore-backup, because it is "
+		       "scheduled for deletion. Otherwise, the new HSM won't receive the keys in "
+		       "that backup. " NEXT_CHECK;
 	if (needs_backup && backups->own.backup_id[0] == '\0' &&
 	    backups->source.backup_id[0] == '\0')
 		return "You can't add an HSM now, because there is no backup to initialize it "
@@ -117,8 +118,8 @@ static bool has_quota(struct checker *checker)
 		    COUNTED(quotas->per_cluster, "HSM"));
 	else if (fits)
 		advise(checker,
-		    " No repair command is shown, because the repairs for other clusters would use "
-		    "up this Region's quota of %zu %s.",
+		    " No repair command is shown, because the repair commands for other clusters "
+		    "already add enough HSMs to reach this Region's quota of %zu %s.",
 		    COUNTED(quotas->per_region, "HSM"));
 	else if (cluster->is_from_lists)
 		advise(checker,
@@ -250,8 +251,8 @@ static void weigh_policies(
 								   cluster->last_quorum[service];
 		if (!survives && count_item(effects))
 			bytes_append_format(&effects->text,
-			    " If you delete those HSMs now, the '%s' service will lose its latest "
-			    "quorum value.",
+			    " If you delete those HSMs now, the quorum value for the '%s' service "
+			    "will revert to an older setting.",
 			    quorum_service_name(service));
 	}
 	for (size_t i = 0; i < cluster->n_anchors; i++) {
@@ -461,11 +462,12 @@ static void advise_for_lists(struct checker *checker)
 	advise(checker,
 	    "First try the procedure in AWS's guide \"Client SDK 5 user contains inconsistent "
 	    "values\". In that procedure, you log in as the affected admin and repeat the repair "
-	    "until 'user list' shows no inconsistencies. localhsm assumes that this procedure "
-	    "fails for a locked or missing admin (see PARTIAL_LOCK and SELF_REPAIR in "
-	    "localhsm-fidelity(7)). If it does fail, use the audit logs to identify the outdated "
-	    "HSMs, and replace them. No repair command is shown, because those HSMs might have the "
-	    "only copy of an inconsistent user or key.");
+	    "until 'user list' shows no inconsistencies. The procedure might not work for an admin "
+	    "who is locked or missing on some HSMs. This hasn't been confirmed on AWS (see the "
+	    "assumptions PARTIAL_LOCK and SELF_REPAIR in localhsm-fidelity(7)). If the procedure "
+	    "fails, use the audit logs to identify the outdated HSMs, and replace them. No repair "
+	    "command is shown, because those HSMs might have the only copy of an inconsistent user "
+	    "or key.");
 }
 
 void repair_by_replacement(struct checker *checker)
@@ -493,21 +495,24 @@ void repair_by_replacement(struct checker *checker)
 	    "If you delete those HSMs now, you will lose the following:", &casualties.losses);
 	advise(checker, "%s", bytes_text(&casualties.effects.text));
 	if (casualties.effects.count > NAMES_MAX)
-		advise(checker, " Deleting those HSMs would also cause %zu more %s of this kind.",
+		advise(checker,
+		    " Deleting those HSMs would also cause %zu more %s, not listed here.",
 		    COUNTED(casualties.effects.count - NAMES_MAX, "problem"));
 	advise_names(checker,
-	    "Deleting those HSMs also removes the last copies of these previously deleted items:",
+	    "Those HSMs missed the deletion of the following users or keys, which will be removed "
+	    "along with the HSMs:",
 	    &casualties.leftovers);
 	if (count_losses(&casualties) + casualties.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");
 	if (count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
-		advise(checker, " Until a replacement is ACTIVE, clients that use the key "
-				"availability check can't use any key.");
+		advise(checker, " Only one HSM will remain until a replacement is ACTIVE. During "
+				"that time, clients can't use any key, because their key "
+				"availability check requires two HSMs by default.");
 	if (checker->repairs.is_replacement_safe)
 		replace_hsms(checker, doomed);
 	else if (count_losses(&casualties) > 0)
-		advise(checker, " No repair command is shown as long as deleting those HSMs would "
-				"cause a loss.");
+		advise(checker, " No repair command is shown, because deleting those HSMs would "
+				"destroy data or settings that the other HSMs don't have.");
 	else if (!replacement_fits_quotas(cluster, doomed))
 		advise(checker, " No repair command is shown, because the replacements would "
 				"exceed the HSM quota. Raise the quota first.");

@@ -71,15 +71,17 @@ static void finish_deletion(
 	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,
 		    " To do that, log in as user %s from a client that is configured with only "
-		    "this cluster and with the --disable-key-availability-check option.",
+		    "this cluster. Before you log in, run 'configure-cli "
+		    "--disable-key-availability-check' on that client, because only one HSM still "
+		    "has the key.",
 		    key->owner);
 		return;
 	}
 	if (!by_owner(checker, key, is_protected))
 		return;
 	if (owner && owner->spread.missing_on != 0)
-		advise(checker, " The key's owner is missing on some HSMs, so retry the command if "
-				"the login fails.");
+		advise(checker, " The login can fail if the client first tries an HSM on which the "
+				"key's owner is missing. If that happens, run the command again.");
 	if (is_alone)
 		steps_add(&checker->command, "configure-cli", "--disable-key-availability-check");
 	if (is_protected)

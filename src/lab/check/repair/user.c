@@ -97,13 +97,15 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 
 	if (helper->is_locked)
 		advise(checker,
-		    "Admin %s can unlock user %s, but you must temporarily disconnect the HSMs on "
-		    "which admin %s is also locked.",
+		    "Admin %s can unlock user %s. However, admin %s is locked on other HSMs, and "
+		    "can log in only while you make those HSMs unreachable with 'localhsm fault "
+		    "set'.",
 		    helper->name, user->name, helper->name);
 	else
 		advise(checker,
-		    "User %s can create user %s on the remaining HSMs, although the login might "
-		    "take several attempts.",
+		    "Admin %s can create user %s on the HSMs where that user is missing. The login "
+		    "can fail if the client first tries an HSM that doesn't have the admin's "
+		    "account. If that happens, run the command again.",
 		    helper->name, user->name);
 	advise(
 	    checker, " When you are prompted, enter the current password for user %s.", user->name);
@@ -191,8 +193,9 @@ static void repair_own_password(struct checker *checker, const struct inventory_
 {
 	advise(checker,
 	    "Set the password for user %s again so that it is the same on all HSMs. If the HSMs "
-	    "have different passwords, run the command once with each old password, and then once "
-	    "more with the new password. Each rejected login counts toward locking the account.",
+	    "have different passwords, run the command several times. Log in once with each old "
+	    "password, and then once more with the new password. Set the same new password each "
+	    "time. Each rejected login counts toward locking the account.",
 	    user->name);
 	if (repair_drops_quorum(user) && is_indispensable(checker, user))
 		return;
@@ -211,8 +214,8 @@ static void repair_password(struct checker *checker, const struct inventory_user
 		    "Set the password for user %s again, because some HSMs missed the last change.",
 		    user->name);
 	if (drops_quorum && user->mfa_on != 0 && !repair_drops_mfa(user))
-		advise(
-		    checker, " The user keeps MFA, but must register a quorum signing key again.");
+		advise(checker,
+		    " MFA remains enabled, but the user must register a quorum signing key again.");
 	if (user->mfa_on != 0 && checker->cluster->is_from_lists)
 		advise(checker, " If AWS rejects the change, turn off MFA for the user first, as "
 				"the AWS CloudHSM User Guide describes.");

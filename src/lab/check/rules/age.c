@@ -74,8 +74,8 @@ static void judge_certificate(struct checker *checker, const char *what, int64_t
 		return;
 	if (checker->cluster->is_strict && expires <= checker->cluster->now) {
 		checker->severity = SEVERITY_CRITICAL;
-		say(checker,
-		    " Clients can't connect, because strict mode rejects expired certificates.");
+		say(checker, " Clients can't connect, because localhsm's strict mode is on, and "
+			     "strict mode rejects expired certificates.");
 	}
 	advise(checker,
 	    "You can't replace a cluster's certificate, and clones inherit it. Migrate the keys to "

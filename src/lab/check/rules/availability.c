@@ -26,8 +26,8 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	if (locked) {
 		advise(checker,
 		    " No repair command is shown, because user %s is locked on an unreachable HSM "
-		    "(%s). After you run 'localhsm fault clear', that user won't be able to log "
-		    "in. " NEXT_CHECK,
+		    "(%s). After you run 'localhsm fault clear', the client will reach that HSM "
+		    "again, so that user won't be able to log in. " NEXT_CHECK,
 		    locked->name, hsm_names(checker, locked->locked_on));
 		return;
 	}

@@ -107,8 +107,8 @@ static void note_unlisted_users(struct checker *checker)
 	if (cluster->lists.relies_on_admin)
 		cannot_check(checker,
 		    "The inventory has no 'key list' output for some users. localhsm "
-		    "assumes that these users own no keys, because every key in the "
-		    "admin's 'key list' output is known to belong to someone else.");
+		    "assumes that these users own no keys, because all the keys in the "
+		    "admin's 'key list' output belong to other users.");
 	checker->rule = RULE_MISSING_LIST;
 }
 

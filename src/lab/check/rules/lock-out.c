@@ -70,7 +70,7 @@ void rule_admins_locked(struct checker *checker)
 				      "nobody can manage users on all HSMs."
 				    : "Every admin is locked, so nobody can manage users.");
 	if (admin && refused_on(cluster, admin) != cluster->serving)
-		say(checker, " User %s is affected only on %s.", admin->name,
+		say(checker, " User %s is locked or missing only on %s.", admin->name,
 		    hsm_names(checker, refused_on(cluster, admin)));
 	if (checker->repairs.patient)
 		repair_user(checker, checker->repairs.patient);

@@ -130,8 +130,9 @@ void rule_mtls_client(struct checker *checker)
 			"anchor on all HSMs. " INSTALL_CERTIFICATE);
 	if (locked)
 		advise(checker,
-		    " After you install the certificate, user %s won't be able to log in, because "
-		    "the user is locked on an HSM that the client can't currently reach (%s).",
+		    " User %s is locked on an HSM that the client can't currently reach (%s). "
+		    "After you install the certificate, the client will reach that HSM again, so "
+		    "the user won't be able to log in.",
 		    locked->name, hsm_names(checker, locked->locked_on));
 }
 

@@ -24,8 +24,9 @@ void rule_no_quorum(struct checker *checker)
 			     "another admin's approval.");
 	else
 		say(checker,
-		    "Managing users requires %u approvals, but that requirement can be lowered "
-		    "with only %u.",
+		    "Managing users requires %u approvals, but that requirement can be lowered by "
+		    "a smaller group of admins, because the quorum value for the 'quorum' service "
+		    "is only %u.",
 		    value, quorum[QUORUM_QUORUM]);
 	/* With fewer approvers, a quorum is the greater risk. */
 	if (approvers_for_value(checker->cluster, value).lasting <= value) {
@@ -279,7 +280,8 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 		    key_name(checker, keys.untrusted));
 	else if (!keys.trusted || keys.trusted == key)
 		advise(checker, " No repair command is shown, because the owner has no trusted AES "
-				"key, and so couldn't export this key after the change.");
+				"key to wrap this key with. Setting the attribute would leave the "
+				"owner unable to export the key.");
 	return !keys.untrusted && keys.trusted && keys.trusted != key;
 }
 
@@ -389,8 +391,8 @@ static void judge_trusted(struct checker *checker, const struct key_record *key)
 	found_key(checker, key);
 	say_trusted(checker, key);
 	if (can_export)
-		say(checker, " The owner can export this key, and then use it outside the cluster "
-			     "to unwrap the keys that it protects.");
+		say(checker, " The owner can export this key. Anyone who has the exported copy can "
+			     "unwrap the protected keys outside the cluster.");
 	if (is_modifiable)
 		say(checker,
 		    " The owner can change this key's attributes without an admin's approval.");

@@ -103,8 +103,9 @@ static void allow_for_unguarded_hsms(struct checker *checker, enum quorum_servic
 	if (!is_met(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
-	say(checker, " If the inconsistent HSMs also enforce the quorum, nobody can perform the "
-		     "operations that it protects.");
+	say(checker, " The quorum can't be met on the HSMs that are missing an approver's account "
+		     "or signing key. If those HSMs enforce the quorum, they will reject every "
+		     "operation that requires it.");
 	cannot_check(checker, "An inventory doesn't show which HSMs enforce a quorum.");
 }
 
@@ -181,8 +182,8 @@ void rule_key_quorum(struct checker *checker)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)
 		not_checked(checker, "keys",
-		    "The inventory either is missing the quorum values of some keys, or doesn't "
-		    "show which users have registered a signing key.");
+		    "The inventory doesn't show all of the data that this rule needs: each key's "
+		    "quorum values, and which users have registered a signing key.");
 	for_each_key(checker, 0, judge_key);
 }
 
