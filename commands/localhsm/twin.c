@@ -143,9 +143,9 @@ static void warn_of_gaps(struct command_context *context, const struct lists *tw
 	if (gaps == 0)
 		return;
 	(void)snprintf(text, sizeof(text),
-	    "The twin is incomplete, because the inventory has %zu %s with missing data. A "
-	    "rehearsal might pass on the twin but fail on the real cluster. For details, see "
-	    "\"%s\" in the output",
+	    "The twin is incomplete, because localhsm found %zu %s with missing or unusable data "
+	    "in the inventory. A script that works on the twin might fail on the real cluster. For "
+	    "details, see \"%s\" in the output",
 	    COUNTED(gaps, "item"), is_text ? "Missing data" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
@@ -289,8 +289,9 @@ const struct command command_twin = {
 	"A file can contain the output of several commands, mixed with other text. The twin "
 	"command reads terminal and CI logs, SSM and Ansible output, the AWS CLI's text and YAML "
 	"formats, and UTF-16 files. It also reads the output of the Client SDK 3 commands "
-	"listUsers, findAllKeys, findKey, getKeyInfo, getAttribute, and getMValue. Save each of "
-	"those commands together with its output, or name each file after the key handle.\n\n"
+	"listUsers, findAllKeys, findKey, getKeyInfo, getAttribute, and getMValue. The output of "
+	"getKeyInfo and getAttribute doesn't identify the key, so include the command line in the "
+	"saved file, or put the key handle in the file name.\n\n"
 	"If the inventory is missing data, the clusters are still created, but the command prints "
 	"a warning and sets the 'complete' field to false. For example, data is missing if a key "
 	"list is shorter than its total_key_count, a crypto user's keys weren't listed, a file "
@@ -302,11 +303,11 @@ const struct command command_twin = {
 	"commands can distinguish real values from assumed ones. localhsm also records the mutual "
 	"TLS enforcement level and any KMS custom key stores, although the twin doesn't reproduce "
 	"them.\n\n"
-	"If two real clusters have the same cluster certificate, or one was restored from the "
-	"other's backup, their twins are clones too. Each user who has registered a key for MFA or "
-	"quorum approval gets a dummy RSA signing key. The private keys are saved as "
-	"<cluster-id>/<username>.pem in the directory that is shown in the 'user-keys' field of "
-	"the output.\n\n"
+	"Two real clusters are clones if they have the same cluster certificate, or if one was "
+	"restored from the other's backup. In that case, localhsm creates their twins as clones of "
+	"each other. Each user who has registered a key for MFA or quorum approval gets a dummy "
+	"RSA signing key. The private keys are saved as <cluster-id>/<username>.pem in the "
+	"directory that is shown in the 'user-keys' field of the output.\n\n"
 	"This command also starts the journal, which records later commands for 'localhsm report'. "
 	"If any step fails, no clusters are created and the client configuration is unchanged.",
     .options = options,

@@ -76,9 +76,9 @@ static void presume_clones(struct lists *lists, const struct item *one, const st
 	if (mine == yours || (one->cluster->certificate && other->cluster->certificate))
 		return;
 	lists_note(lists, other->cluster, "clones",
-	    "the inventory doesn't show the certificates of this cluster and cluster %s. localhsm "
-	    "assumes that the two clusters are clones, because both have a key with the same "
-	    "reference and key check value",
+	    "the inventory is missing a cluster certificate, so it doesn't show whether this "
+	    "cluster is a clone of cluster %s. localhsm assumes that the two clusters are clones, "
+	    "because both have a key with the same reference and key check value",
 	    one->cluster->cluster_id);
 	unite(lists, mine, yours);
 	for (size_t i = 0; i < lists->n_clusters; i++) {

@@ -18,7 +18,8 @@ static const struct {
     {"State", true, "the output was truncated or filtered, so other fields might be missing too"},
     {"SubnetMapping", false, "localhsm assumes the Region's default subnets"},
     {"VpcId", false, "localhsm assumes the default VPC"},
-    {"SecurityGroup", false, "localhsm assumes a newly created security group"},
+    {"SecurityGroup", false,
+	"localhsm gives the twin a new security group, as it does for a new cluster"},
 };
 
 struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id)

@@ -277,8 +277,8 @@ static void check_listers(const struct census *census, const struct lists_page *
 		    (tally->on_page >= tally->visible && !lacks_public_key))
 			continue;
 		lists_gap(census->lists, cluster, page->path,
-		    "another file has keys that are missing from this output for user %s, so the "
-		    "files were saved at different times. Remove the outdated files",
+		    "this key list for user %s is missing keys that another file shows. The two "
+		    "files were probably saved at different times. Remove the outdated files",
 		    user->name);
 		return;
 	}
@@ -325,17 +325,17 @@ static void check_user(
 	if (census->is_admin_whole) {
 		census->cluster->evidence->relies_on_admin = true;
 		lists_note(census->lists, census->cluster, name,
-		    "the inventory has no key list for this user. The admin's key list includes "
-		    "secret or private keys, and it matches the combined key lists of the other "
-		    "crypto users. localhsm therefore assumes that this user owns no additional "
-		    "keys");
+		    "the inventory has no key list for this user. localhsm assumes that none of "
+		    "this user's keys are missing, because the admin's key list appears to be "
+		    "complete and contains only keys that other users listed");
 		return;
 	}
 	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
 	if (!user->is_unlisted) {
 		lists_note(census->lists, census->cluster, name,
-		    "localhsm can't tell which users saved %zu of the key lists, and assumes that "
-		    "one of those lists belongs to this user",
+		    "localhsm can't tell which users saved %zu of the key lists. This user could "
+		    "have saved one of them, so localhsm assumes that the inventory includes this "
+		    "user's keys",
 		    tally->candidates);
 		return;
 	}

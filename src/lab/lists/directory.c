@@ -87,15 +87,15 @@ static int load_entry(
 		    "The directory contains more than 200000 files or 2 GiB of data. Specify a "
 		    "directory that contains only the inventory");
 	else if (entry[0] == '.')
-		lists_note(
-		    loader->lists, NULL, name, "this entry was skipped because it is hidden");
+		lists_note(loader->lists, NULL, name,
+		    "this file or directory was skipped because its name begins with a dot");
 	else if (stat(path, &folder.status) != 0)
 		rc = report_unreadable(loader->lists, path, name, err);
 	else if (S_ISREG(folder.status.st_mode))
 		rc = load_file(loader, path, name, &folder.status, err);
 	else if (!S_ISDIR(folder.status.st_mode))
 		lists_gap(loader->lists, NULL, name,
-		    "this entry was skipped because it is not a regular file");
+		    "this path was skipped because it is not a regular file or a directory");
 	else if (!is_loop(&folder))
 		rc = load_folder(loader, path, &folder, err);
 	free(path);

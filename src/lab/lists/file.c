@@ -29,8 +29,8 @@ static const struct {
     [FINDING_UNKNOWN_JSON] = {false,
 	"localhsm skipped JSON data in this file that it doesn't recognize"},
     [FINDING_UNEVEN_WRAP] = {true,
-	"some strings were split across lines of different widths. localhsm joined the lines, but "
-	"the strings might have lost spaces or gained extra text"},
+	"some JSON strings are split across lines of different widths. localhsm joined the lines, "
+	"but a value such as a key label might be missing spaces or include stray log output"},
     [FINDING_WRAPPED_VALUE] = {false, "a value spans several lines. localhsm joined the lines, "
 				      "because a terminal probably wrapped the value"},
     [FINDING_MASKED] = {false,
@@ -40,7 +40,8 @@ static const struct {
 	"the file is not valid Unicode, so localhsm assumes that it is encoded in Windows-1252"},
     [FINDING_ZONE] = {false,
 	"the AWS CLI's text format doesn't show the Availability Zone of a subnet that has no HSM, "
-	"so localhsm assigns the subnet to the next Availability Zone"},
+	"so localhsm assumes that the subnets are in consecutive Availability Zones, such as "
+	"us-east-1a and us-east-1b"},
 };
 
 static const struct {

@@ -115,7 +115,8 @@ static void presume_folder(struct lists_reader *reader, const char *path)
 	memcpy(folder->cluster_id, cluster->cluster_id, sizeof(folder->cluster_id));
 	lists_note(reader->lists, cluster, "cluster",
 	    "the directory %.*s is not named after a cluster ID. localhsm assumes that its files "
-	    "belong to this cluster, because the files of all other clusters were found elsewhere",
+	    "belong to this cluster, because every other cluster in the inventory already has its "
+	    "own files",
 	    (int)file_directory_length(path), path);
 }
 

@@ -102,9 +102,10 @@ static bool check_key(
 		    "twin has the same copy");
 	else if (strcmp(key->view.label, "inconsistent") == 0)
 		lists_note(lists, cluster, name,
-		    "localhsm assumes that the key's label is literally 'inconsistent'. If 'key "
-		    "list --filter attr.label=inconsistent' doesn't find the key, its label "
-		    "differs across the HSMs");
+		    "localhsm assumes that the key's label is literally 'inconsistent', but "
+		    "cloudhsm-cli also prints that word when the HSMs have different labels for a "
+		    "key. To check, run 'key list --filter attr.label=inconsistent'. If the key "
+		    "isn't listed, the labels differ");
 	return true;
 }
 

@@ -107,8 +107,8 @@ static void presume_policies(struct lists *lists, const struct listed_cluster *c
 	if ((cluster->evidence->quorum_services & needed) != needed) {
 		(approvers >= QUORUM_MIN ? lists_gap : lists_note)(lists, cluster, "quorum values",
 		    "the inventory is missing the output of 'quorum token-sign list-quorum-values' "
-		    "(or getMValue 3 and 4 in Client SDK 3), so localhsm assumes that no quorum is "
-		    "required where a value is missing");
+		    "(in Client SDK 3, 'getMValue 3' and 'getMValue 4'). If a service's quorum "
+		    "value is unknown, localhsm assumes that the service requires no quorum");
 		lists_mark_cause(lists, GAP_PRESUMED);
 	}
 	if (!cluster->evidence->has_anchors && cluster->type != HSM_TYPE_HSM1_MEDIUM)

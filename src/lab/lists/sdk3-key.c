@@ -100,8 +100,8 @@ static void resolve_file(
 		reported = at->path;
 		lists_gap(lists, cluster, at->path,
 		    "the getKeyInfo or getAttribute output in this file doesn't identify its key. "
-		    "Save each command together with its output, or name each file after the key "
-		    "handle");
+		    "Include the command line in the saved file, or put the key handle in the file "
+		    "name");
 	}
 }
 

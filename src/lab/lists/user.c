@@ -158,7 +158,9 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 		    "this version of localhsm doesn't recognize the role %s", role);
 	} else if (user.role == ROLE_NONE) {
 		lists_gap_presumed(lists, cluster, what,
-		    "the user's role is reported as '%s', which a twin can't reproduce", role);
+		    "the user has different roles on different HSMs ('user list' shows '%s'), "
+		    "which a twin can't reproduce",
+		    role);
 		if (lists_copy_username(name, kept))
 			lists_add_text(lists, &cluster->evidence->two_roles,
 			    &cluster->evidence->n_two_roles, kept);

@@ -49,8 +49,8 @@ void twin_write_page(struct bytes *out, const struct lists *twin, const char *us
 		page_say(&page, "The twin was created from a complete inventory.");
 	else
 		page_say(&page,
-		    "The twin was created, but it is incomplete: the inventory has %zu %s with "
-		    "missing data.",
+		    "The twin was created, but it is incomplete: localhsm found %zu %s with "
+		    "missing or unusable data in the inventory.",
 		    COUNTED(gaps, "item"));
 	page_banner(&page, gaps == 0 ? PAGE_GOOD : PAGE_WARNING);
 	page_put(&page, PAGE_PARAGRAPH,

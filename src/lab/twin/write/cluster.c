@@ -274,7 +274,7 @@ static int keep_address(
 
 	if (rc == 0 && taken)
 		making->refusals->refuse(making->refusals->to, making->shape, ip,
-		    "another HSM in this estate already uses this IP address, so the twin's HSM "
+		    "another simulated HSM already uses this IP address, so the twin's HSM "
 		    "has a different address");
 	else if (rc == 0)
 		memcpy(row->ip, ip, sizeof(row->ip));
@@ -469,8 +469,9 @@ static int add(struct cluster_making *making, const char *clone_of, struct hsm_i
 	if (rc == 0 && found) {
 		cluster_row_done(&standing);
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s already exists in this estate. To create the twin in a separate "
-		    "estate, set LOCALHSM_HOME and LOCALHSM_CLIENT to new directories",
+		    "Cluster %s already exists in this estate (simulated AWS account). To create "
+		    "the twin in a separate account, set LOCALHSM_HOME and LOCALHSM_CLIENT to new "
+		    "directories",
 		    making->shape->cluster_id);
 	}
 	if (rc == 0)
