@@ -154,9 +154,9 @@ class FaultTest(unittest.TestCase):
 
         own = pathlib.Path(self.estate.client, "etc", "cloudhsm-pkcs11.cfg")
         self.estate.run("configure-cli", "-a", "10.9.9.9", check=True)
-        self.assertIn("Run 'configure-pkcs11 --cluster-id", advice())
+        self.assertIn("run 'configure-pkcs11 --cluster-id", advice())
         self.estate.run("configure-pkcs11", "-a", "10.9.9.8", check=True)
-        self.assertIn("Run 'configure-pkcs11 --cluster-id", advice())
+        self.assertIn("run 'configure-pkcs11 --cluster-id", advice())
         own.write_text(own.read_text().replace("10.9.9.8", "%%HSM_IP_ADDRESS%%"))
         self.assertIn("Run 'configure-pkcs11 --cluster-id <CLUSTER ID>'", advice())
         self.estate.run("configure-pkcs11", "--cluster-id", self.estate.clusters["source"], check=True)
