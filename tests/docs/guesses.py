@@ -25,7 +25,7 @@ OF_OTHER_PROGRAMS = {426, 534, *range(440, 500), *range(550, 600), *range(741, 8
 SHARES = {"half": 1 / 2, "three-fifths": 3 / 5, "two-thirds": 2 / 3, "three-quarters": 3 / 4}
 # By the folder that raises an exception. The errors of Classic are guesses by errors.def.
 API_AREAS = {"cloudhsmv2": ["src/api/cloudhsmv2/*.c", "src/estate/**/*.c"], "KMS": ["src/api/kms/*.c", "src/kms/*.c"],
-             "Requests to either: JSON, CBOR, HTTP and signatures": ["src/api/*.c", "src/server/*.c"]}
+             "Malformed JSON, CBOR, HTTP, or signatures in either API": ["src/api/*.c", "src/server/*.c"]}
 RAISE = re.compile(r"\berror_v?raise(f|_known|_advice)?\(\s*[\w>-]+,[^,;\"]*(?:\bERR_(?:API|KMS)_|\bcode\b)(?=([^;]*))")
 HTTP_REFUSAL = re.compile(r"\s(?:answer_refuse|refuse_in_xml|refuse)\(\s*(?:answer|check),[^;]*\"[^;]* [^;]*\"[^;]*")
 
