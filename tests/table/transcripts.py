@@ -63,6 +63,8 @@ ELSEWHERE["localhsm destroy"] = {"name"}
 # Its answer depends on the machine: tests/features/config/doctor.py has it.
 ELSEWHERE["localhsm doctor"] = {"output"}
 NEVER_REFUSED.add("localhsm doctor")
+# The tests in tests/features/check use this synonym of --inventory.
+ELSEWHERE["localhsm check"] = {"lists"}
 
 
 class CoverageTest(unittest.TestCase):

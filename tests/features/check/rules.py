@@ -338,7 +338,7 @@ class Rules(Case):
                 self.approved("admin", SET_QUORUM.format(service, 2), "quorum", "admin officer1 officer2")
             self.approved("admin", delete.format(2), "user", "admin officer1")
         self.waits("inconsistent-policy", "warning", "user", says="again to 2")
-        self.repair(self.finds("quorum-unmet", "critical", "user", says="deleted items: user officer2"))
+        self.repair(self.finds("quorum-unmet", "critical", "user", says="along with the HSMs: user officer2"))
         self.approved("admin", delete.format(1), "user", "admin officer1")
         self.waits("quorum-unmet", "critical", "user", says="backup")
 
