@@ -28,9 +28,8 @@ static uint64_t unfinished_flags(const struct key_record *copy)
 static enum copy_state compare_settings(const struct key_record *key, const struct key_record *copy)
 {
 	const uint64_t flags = (copy->flags ^ key->flags) & ~(copy->presumed | key->presumed);
-	const uint64_t differing =
-	    (flags & SETTING_FACTS & ~key_stricter_facts(key, copy)) |
-	    key_differences(key, copy, SETTING_FACTS & ~FLAG_FACTS);
+	const uint64_t differing = (flags & SETTING_FACTS & ~key_stricter_facts(key, copy)) |
+				   key_differences(key, copy, SETTING_FACTS & ~FLAG_FACTS);
 
 	if ((differing & ~unfinished_flags(copy)) != 0)
 		return COPY_DIFFERENT;
