@@ -21,10 +21,11 @@ import people
 
 MESSAGE = b"sixteen bytes..."
 AES_KEY_GEN, AES_ECB, SHA256_HMAC, ECDSA_SHA256, PADDED_WRAP = 0x1080, 0x1081, 0x251, 0x1044, 0x8000210a
+DESTROYABLE = 0x172
 STORE_PASSWORD = "St0re-pass!"
 
 # What a user gets of one key. material tells keys apart, also if they refuse all work.
-Use = collections.namedtuple("Use", "label kind type handle material results can_leave")
+Use = collections.namedtuple("Use", "label kind type handle material results can_leave can_be_deleted")
 # What an application expects of a cluster: who logs in, and the keys of each crypto user.
 View = collections.namedtuple("View", "roles logs_in keys")
 # How a cluster is protected, and whether people can still work with it. clients has the CAs whose client certificates
@@ -67,7 +68,9 @@ def try_key(session, key, wrapping):
         results = (run("Sign", SHA256_HMAC),)
         material = results[0]
     return Use(session.get(key, ck.LABEL).decode(), kind, its_type, key, material, results,
-               kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(PADDED_WRAP), wrapping, key) is not None)
+               kind == ck.PUBLIC_KEY or attempt(session.wrap, ck.Mechanism(PADDED_WRAP), wrapping, key) is not None,
+               # Deleting the key would hide it from the users who are examined later, so this reads the attribute.
+               any(session.get(key, DESTROYABLE)))
 
 
 def behavior(use):
@@ -75,8 +78,9 @@ def behavior(use):
 
 
 def is_like(use, originals):
-    """A copy that can't be exported is only stricter, but one that can be exported must have such an original."""
-    return any(behavior(use) == behavior(each) and (each.can_leave or not use.can_leave) for each in originals)
+    """A copy may be stricter than its original, but it must not be easier to export or to delete."""
+    return any(behavior(use) == behavior(each) and (each.can_leave or not use.can_leave)
+               and (each.can_be_deleted or not use.can_be_deleted) for each in originals)
 
 
 class Oracle:
