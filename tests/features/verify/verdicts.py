@@ -83,6 +83,11 @@ class VerdictTest(lab.LabTest):
                 self.assertEqual((bool(verdict.harm), faults_of(verdict)), (is_harmful, []),
                                  f"{step}: {verdict.harm}\n{verdict.output}")
 
+    def test_a_new_plan_accepts_a_stricter_key_on_a_clone(self):
+        steps = ("harden_key", "destination", "orders"), ("plan", "estate"), ("run",)
+        verdict, = self.play(worlds.Story("clone", "plain", steps))[0]
+        self.assertEqual((verdict.run, verdict.complete, verdict.harm), (0, True, []), verdict.output)
+
     def test_the_verdicts_are_true(self):
         counts = collections.Counter()
         for seed in range(lab.SEED, lab.SEED + int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))):

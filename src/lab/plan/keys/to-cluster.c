@@ -228,6 +228,17 @@ static int ask_replacement(const struct candidate *candidate, struct error *refu
 	return rc;
 }
 
+/* Returns whether the clone's copy differs from the key only by having more restrictions. */
+static bool is_only_stricter(const struct candidate *candidate, const struct key_record *replica)
+{
+	const struct key_record *key = candidate->row->record;
+	const uint64_t stricter = key_stricter_facts(key, replica);
+
+	return candidate->copy == COPY_EQUAL && candidate->row->copy == replica->reference &&
+	       strcmp(key->label, replica->label) == 0 && stricter != 0 &&
+	       key_differences(key, replica, SETTING_FACTS) == stricter;
+}
+
 static int step_replica(struct candidate *candidate, struct error *err)
 {
 	const struct inventory *clone = &candidate->planner->destination.cluster;
@@ -247,6 +258,12 @@ static int step_replica(struct candidate *candidate, struct error *err)
 		rc = ask_replacement(candidate, &refusal);
 	if (plan_fault(rc, &refusal, err) != 0)
 		return rc;
+	if (rc == ERR_KEY_EXISTS && there && !there->differs && !replica->is_inconsistent &&
+	    there->holders == clone->n_partitions && is_only_stricter(candidate, replica)) {
+		candidate->is_present = true;
+		return DECIDE(candidate, ROUTE_RESTORE, NULL,
+		    "The clone already has the key, with more restrictions than on the source.");
+	}
 	if (rc == ERR_KEY_EXISTS)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The clone has a different version of the key, and 'key replicate' can't "
