@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 import shutil
+import time
 from pathlib import Path
 from typing import Callable, Sequence
 
@@ -16,7 +17,7 @@ from .cluster import Cluster
 from .connection import CRYPTO_USER, KMS_USER
 from .errors import Failure
 from .files import OWNERSHIP_MARK, choose_directory, remove
-from .host import Host
+from .host import Host, sleep
 from .keys import Key, key_from_inventory
 from .plan import OWNERLESS_KEYS
 from .report import Report
@@ -26,6 +27,7 @@ from .values import Json
 
 COLLECT_SECONDS_PER_USER = 3600  # collect has the same limit for one user's key list.
 OWN_ENTRIES = {"source", "destination", "logins.json", OWNERSHIP_MARK}
+RUN_STARTED = time.monotonic()
 
 
 def prepare_directory(wanted: Path) -> Path:
@@ -58,6 +60,9 @@ class FinalInventory:
 
     def save(self, cluster: Cluster, options: Sequence[str], needs_key_store_keys: bool) -> None:
         """Runs collect, and passes it only the passwords that have worked."""
+        # Inventories are dated in whole seconds. If a quick run saved one in the same second as the plan's inventory,
+        # "localhsm verify" would mistake it for that earlier inventory.
+        sleep(max(0.0, RUN_STARTED + 1 - time.monotonic()))
         accounts = [account for account in cluster.accounts() if account.can_log_in]
         signing_keys = self._host.scratch / cluster.side
         signing_keys.mkdir()
