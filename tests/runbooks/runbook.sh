@@ -58,7 +58,6 @@ make_users() {
 	local user
 	for user; do
 		as admin admin cloudhsm-cli user create --username "$user" --role crypto-user \
-			--password 'Passw0rd!' "${where[@]}" >/dev/null
+			--password 'Passw0rd!' >/dev/null
 	done
 }
-where=()
