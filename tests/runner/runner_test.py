@@ -150,5 +150,49 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual((1, ["0 passed, 0 failed, 0 skipped"]), self.summary())
 
 
+class ReleaseTest(unittest.TestCase):
+    """Tests how `scripts/test release` resumes, with parts that only report a result."""
+
+    SCRIPT = """
+        set -eu
+        root=$PWD builds=$PWD/build scratch=$PWD/build results=$PWD/build/results
+        title() { :; }
+        run_part() {
+            echo "$1"
+            [ "$1" = "$FAILING" ] && result=FAIL || result=OK
+            printf '{"name": "%s", "result": "%s"}\\n' "$1" "$result" >>"$results"
+        }
+        . "$0"
+        : >"$results"
+        run_release
+    """
+    PARTS = ["sanitize-all", "tsan-all", "analyze", "seeds", "own-crypto", "fuzz"]
+
+    def setUp(self):
+        self.root = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.root)
+        (self.root / "build").mkdir()
+        (self.root / "tests").symlink_to(HERE.parent.resolve())
+        self.source = self.root / "source.c"
+        self.source.touch()
+
+    def parts_run(self, failing=""):
+        return subprocess.check_output(["sh", "-c", self.SCRIPT, HERE.resolve() / "release.sh"], cwd=self.root,
+                                       env=os.environ | {"FAILING": failing}, text=True).split()
+
+    def test_only_the_failed_part_is_repeated(self):
+        self.assertEqual(self.PARTS, self.parts_run(failing="seeds"))
+        self.assertEqual(["seeds"], self.parts_run())
+        results = map(json.loads, (self.root / "build/results").read_text().splitlines())
+        self.assertEqual([{"name": part, "result": "OK"} for part in self.PARTS], list(results))
+        self.assertEqual([], self.parts_run())
+
+    def test_a_changed_source_repeats_all_parts(self):
+        self.parts_run()
+        later = (self.root / "build/release/fuzz").stat().st_mtime + 1
+        os.utime(self.source, (later, later))
+        self.assertEqual(self.PARTS, self.parts_run())
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

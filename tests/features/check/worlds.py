@@ -1,11 +1,15 @@
 #!/usr/bin/env python3
-"""check against the truth, in generated worlds: no false pass, no false alarm, and no repair that does harm.
+"""Compares check with an oracle in generated clusters, to find false passes, false alarms, and harmful repairs.
 
-A world has two to six mishaps (mishaps.py). An oracle tries what can be done in it (oracle.py). check judges the estate
-and its lists, and a person pastes its commands, alone and in several orders (people.py). A world that fails is shrunk
-to the mishaps that matter.
+Each generated cluster (a "world") has two to six problems from mishaps.py. The oracle (oracle.py) tests which
+operations still work in it. check then examines the estate and its inventory, and a simulated operator runs the
+suggested commands, singly and in several orders (people.py). A world that fails is reduced to the problems that cause
+the failure.
 
-usage: worlds.py [FIRST_SEED COUNT]    without arguments: some fixed seeds, and the tests of this test
+usage: worlds.py [FIRST_SEED COUNT]
+
+Without arguments, this runs some fixed seeds and the tests of the oracle itself. If LOCALHSM_TEST_ROUNDS is set, that
+many seeds from LOCALHSM_TEST_SEED on replace the fixed ones.
 """
 
 import collections
@@ -274,8 +278,9 @@ class Worlds(lab.LabTest):
         after = find_truth(State(trial.estate), trial.known, False)
         self.assertEqual(harm(trial.known, before, after), {("export", "alice", "for-escrow")})
 
-    def test_fixed_seeds(self):
-        counts = try_seeds(self.lab, SEEDS)
+    def test_seeds(self):
+        rounds = int(os.environ.get("LOCALHSM_TEST_ROUNDS", "0"))
+        counts = try_seeds(self.lab, range(lab.SEED, lab.SEED + rounds) if rounds else SEEDS)
         self.assertEqual(counts["failed"], 0)
         self.assertGreater(min(counts["broken"], counts["made whole"]), 0)
 

@@ -1,0 +1,95 @@
+# shellcheck shell=sh disable=SC2154,SC2034
+# Defines the parts of `scripts/test release` that CI doesn't run, and remembers which of them have passed.
+#
+# scripts/test sources this file and shares its variables and functions with it. When a part passes, its results are
+# saved in $builds/release/PART. They stay valid until a file in the source tree changes.
+
+release_parts='sanitize-all tsan-all analyze seeds own-crypto fuzz'
+release_records=$builds/release
+
+# These tests draw random operations from $LOCALHSM_TEST_SEED.
+random_tests='walk estate-walk key-random-walk compare-walk compare-quoting quorum-single-admin-walk strict-walk
+	migration-runbook-walk migration-copies check-walk interrupted-commands misplaced-passwords'
+fuzz_seconds=300
+
+# Prints $LOCALHSM_TEST_SEED if it is set, and otherwise a seed that differs from run to run.
+choose_seed() {
+	echo "${LOCALHSM_TEST_SEED:-$(($(date +%s) % 1000000 * 100 + 1))}"
+}
+
+# check_with VARIABLE=VALUE TEST: runs one test with a setting that makes it much longer than in CI.
+check_with() (
+	launcher="env $1" round=-$2 timeout_multiplier=30
+	check gcc "$2"
+)
+
+run_analyze() {
+	build_gcc && check_with LOCALHSM_TEST_FULL_SIZE=1 check-clang-tidy
+}
+
+run_seeds() (
+	build_gcc || return
+	LOCALHSM_TEST_SEED=$(choose_seed)
+	export LOCALHSM_TEST_SEED
+	title "To repeat this part, set LOCALHSM_TEST_SEED=$LOCALHSM_TEST_SEED"
+	# $random_tests is a list of names.
+	# shellcheck disable=SC2086
+	check gcc $random_tests || true
+	check_with LOCALHSM_TEST_ROUNDS=100 verify-verdicts || true
+	check_with LOCALHSM_TEST_ROUNDS=200 check-worlds || true
+	check_with LOCALHSM_TEST_FULL_SIZE=1 drill-mutation
+)
+
+# The other builds link tests/runner/share-crypto.c into the product. This build doesn't, like a release.
+run_own_crypto() {
+	build own-crypto gcc "${LOCALHSM_OPTIMIZATION:-0}" -Dshare-crypto=false && check_default own-crypto
+}
+
+# The time limit is in wall-clock time, so each fuzzer needs a processor of its own.
+run_fuzz() (
+	build_sanitize || return
+	processes=$jobs
+	check sanitize --suite fuzz --test-args "-runs=-1 -max_total_time=$fuzz_seconds -seed=$(choose_seed)"
+)
+
+is_release_part() {
+	case " $release_parts " in
+	*" $1 "*) ;;
+	*) return 1 ;;
+	esac
+}
+
+# has_passed PART: succeeds if the part passed and no source file has changed since it started.
+has_passed() {
+	[ -f "$release_records/$1" ] &&
+		[ -z "$(find "$root" \( -samefile "$builds" -o -path "$root/build" -o -name .git \) -prune -o \
+			-type f -newer "$release_records/$1" -print -quit)" ]
+}
+
+# run_recorded PART: runs a part of the release test, and saves its results if it passes.
+run_recorded() {
+	mkdir -p "$release_records"
+	rm -f "$release_records/$1"
+	# The record gets the start time, so that a file that is edited during the run invalidates it.
+	touch "$scratch/$1.started"
+	first_line=$(($(wc -l <"$results") + 1))
+	run_part "$1"
+	tail -n "+$first_line" "$results" >"$release_records/$1.new"
+	if python3 "$root/tests/runner/summary.py" <"$release_records/$1.new" >/dev/null; then
+		touch -r "$scratch/$1.started" "$release_records/$1.new"
+		mv "$release_records/$1.new" "$release_records/$1"
+	else
+		rm "$release_records/$1.new"
+	fi
+}
+
+run_release() {
+	for release_part in $release_parts; do
+		if has_passed "$release_part"; then
+			title "Skipping $release_part, which has already passed with these sources"
+			cat "$release_records/$release_part" >>"$results"
+		else
+			run_recorded "$release_part"
+		fi
+	done
+}
