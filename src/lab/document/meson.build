@@ -1,4 +1,4 @@
-# Documents as text, Markdown, HTML, CSV and JUnit XML.
+# This library writes reports as text, Markdown, HTML, CSV, and JUnit XML.
 
 sources = files(
   'csv.c',
