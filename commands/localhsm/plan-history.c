@@ -1,4 +1,4 @@
-/* Saves a runbook's earlier plan under a dated name once a migration has changed something. */
+/* Saves an earlier plan.json under a dated name if a migration has already used that plan. */
 #include "commands/localhsm/plan-history.h"
 
 #include "base/bytes.h"
@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define FILE_MAX ((size_t)1 << 30) /* bytes */
+#define FILE_MAX ((size_t)1 << 30) /* Maximum file size, in bytes. */
 #define PERMISSION_BITS 0666
 
 static bool contains(const struct bytes *text, const char *part)
@@ -22,7 +22,10 @@ static bool contains(const struct bytes *text, const char *part)
 	return memmem(bytes_text(text), text->len, part, strlen(part)) != NULL;
 }
 
-/* migrate.sh logs "TIME Change N: COMMAND" before each change. An unreadable log may have one. */
+/*
+ * Returns true if the log records a change to a cluster. migrate.sh logs "TIME Change N: COMMAND"
+ * before each change. To be safe, an unreadable log also counts as a change.
+ */
 static bool log_has_change(const char *directory, const char *name)
 {
 	struct bytes log = BYTES_INIT;
@@ -36,7 +39,10 @@ static bool log_has_change(const char *directory, const char *name)
 	return found;
 }
 
-/* A results file without any log also counts, because the logs may have been moved away. */
+/*
+ * Returns true if the logs in the directory show that migrate.sh changed something. A results file
+ * without any log also counts, because the user might have moved the logs.
+ */
 static bool has_run_made_changes(const char *directory)
 {
 	DIR *entries = opendir(directory);
@@ -60,14 +66,20 @@ static bool has_run_made_changes(const char *directory)
 	return has_change || (has_results && !has_log);
 }
 
-/* Detects an in-place migration that was started without migrate.sh, such as in the console. */
+/*
+ * Detects an in-place migration that was started without migrate.sh, for example in the AWS
+ * console.
+ */
 static bool was_migrated_in_place(const struct bytes *earlier_plan, const struct plan *new_plan)
 {
 	return new_plan->source.type == HSM_TYPE_HSM2M_MEDIUM &&
 	       contains(earlier_plan, "\"kind\": \"in-place\"");
 }
 
-/* Returns the first free path among plan-DATE.json, plan-DATE-2.json, and so on, or NULL. */
+/*
+ * Returns the first unused path among plan-DATE.json, plan-DATE-2.json, and so on. Returns NULL if
+ * memory runs out.
+ */
 static char *choose_path(const char *directory, time_t written)
 {
 	struct bytes name = BYTES_INIT;

@@ -1,4 +1,4 @@
-/* Plans from an inventory, by building a temporary twin of its clusters. */
+/* Creates a plan from an inventory by building a temporary replica (twin) of its clusters. */
 #include "commands/localhsm/plan-lists.h"
 
 #include "base/bytes.h"
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Nobody logs in. */
+/* The replica's users need a password, but nobody ever logs in with it. */
 #define PASSWORD "Thrown-away-1"
 
 int plan_check_clusters(const char *source, const char *destination, struct error *err)
@@ -28,13 +28,16 @@ int plan_check_clusters(const char *source, const char *destination, struct erro
 	return 0;
 }
 
-/* describe-clusters shows all clusters of a region, also those that nobody has collected. */
+/*
+ * Returns true if the inventory has the cluster's users or keys. The describe-clusters output also
+ * includes other clusters in the Region, whose contents weren't collected.
+ */
 static bool is_collected(const struct listed_cluster *cluster)
 {
 	return (cluster->shown & SHOWN_USERS) || cluster->n_keys + cluster->n_omitted > 0;
 }
 
-/* The only collected cluster that is not the destination. */
+/* Sets the default source, which is the only collected cluster other than the destination. */
 static int choose_source(const struct lists *lists, struct plan_request *request, struct error *err)
 {
 	const char *destination = request->destination_id;
@@ -66,7 +69,10 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 	return rc;
 }
 
-/* choices has room for the source and the destination, and must live as long as request. */
+/*
+ * Reads the inventory, and resolves the cluster names in 'request' to IDs. The IDs are stored in
+ * 'choices', which must remain valid as long as 'request' is used.
+ */
 static int read_lists(const char *directory, struct plan_request *request,
     struct cluster_choice choices[2], struct lists *lists, struct error *err)
 {
@@ -92,7 +98,10 @@ static int make_twin(
 	char path[PATH_MAX];
 	int rc = host_choose(host, workspace_path(scratch, "estate", path), err);
 
-	/* No plan looks into a backup or uses a key. Making them takes most of a twin's time. */
+	/*
+	 * Planning never restores a backup or uses key material. Skip creating the backups and
+	 * generating real RSA keys, because those are the slowest steps.
+	 */
 	lists->has_stand_ins = true;
 	for (size_t i = 0; i < lists->n_clusters; i++)
 		lists->clusters[i].skips_backups = true;
@@ -128,10 +137,12 @@ int plan_from_lists(const char *directory, const struct plan_request *request, s
 
 	if (rc != 0)
 		return rc;
-	/* The twin's client is configured to fit, which says nothing about the user's. */
+	/*
+	 * Ignore the replica's generated client configuration, which may differ from the real one.
+	 */
 	ours.config = NULL;
 	ours.lists = lists;
-	/* Until here Ctrl-C ends the command at once, because there is nothing to remove. */
+	/* Defer Ctrl-C from now on, so that the temporary directory is always removed. */
 	interrupt_hold(ports);
 	host_init(&host, NULL);
 	host.ports = *ports;

@@ -1,4 +1,7 @@
-/* plan --inventory: plans for real clusters, without using the user's estate. */
+/*
+ * Implements 'plan --inventory', which plans a migration of real clusters from their saved
+ * inventory.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_PLAN_LISTS_H
 
@@ -11,15 +14,18 @@ struct ports;
 struct lists;
 
 /*
- * Reads the lists in directory, and plans in a twin of them that is gone when this returns. From
- * then on ports report Ctrl-C. The plan borrows from lists; the caller frees both, also on failure.
- * Errors as lists_read, twin_write, workspace_make and plan_make; ERR_USAGE if the source is
- * unclear.
+ * Reads the inventory in 'directory', builds a temporary replica of its clusters, and creates a
+ * plan from the replica. After the inventory is read, Ctrl-C is reported through 'ports', so that
+ * the replica can be deleted.
+ *
+ * The plan points into 'lists'. The caller must free both, even on failure. Returns ERR_USAGE if
+ * the source cluster is ambiguous, or an error from lists_read(), twin_write(), workspace_make(),
+ * or plan_make().
  */
 MUST_CHECK int plan_from_lists(const char *directory, const struct plan_request *request,
     struct ports *ports, struct lists *lists, struct plan *plan, struct error *err);
 
-/* ERR_USAGE if both are the same. Either may be NULL. */
+/* Returns ERR_USAGE if 'source' and 'destination' are the same. Either argument can be NULL. */
 MUST_CHECK int plan_check_clusters(const char *source, const char *destination, struct error *err);
 
 #endif

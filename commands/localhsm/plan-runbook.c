@@ -1,4 +1,4 @@
-/* The files of a runbook: the plan, collect, and the launcher and modules of the plan's route. */
+/* Writes plan.json, the collect script, and migrate.sh with the Python modules that it needs. */
 #include "commands/localhsm/plan-runbook.h"
 
 #include "base/bytes.h"
@@ -16,7 +16,7 @@
 
 #define SCRIPT_MODE 0777
 #define DATA_MODE 0666
-#define SCRIPT_MAX (4 << 20) /* bytes; no release has a longer script */
+#define SCRIPT_MAX (4 << 20) /* Maximum script size, in bytes. No released script is larger. */
 
 /* The build generates this string from scripts/collect. */
 extern const char collect_sh[];
@@ -25,7 +25,8 @@ struct runbook {
 	const char *directory;
 	const char *route;
 	const struct file_owner *owner;
-	char *package, *launcher, *plan; /* paths */
+	/* Paths of the module directory, migrate.sh, and plan.json. */
+	char *package, *launcher, *plan;
 	struct runbook_file collect;
 };
 
@@ -42,7 +43,10 @@ static const char *route_of(const struct plan *plan)
 	return strncmp(kind, prefix, strlen(prefix)) == 0 ? kind + strlen(prefix) : kind;
 }
 
-/* Compares the file at path with the one to be written there. wanted is NULL if there is none. */
+/*
+ * Compares the existing file at 'path' with its intended contents. 'wanted' is NULL if the file is
+ * no longer needed.
+ */
 static enum file_state inspect(const char *path, const struct runbook_file *wanted)
 {
 	struct bytes text = BYTES_INIT;
@@ -53,7 +57,7 @@ static enum file_state inspect(const char *path, const struct runbook_file *want
 	if (lstat(path, &status) != 0)
 		return FILE_ABSENT;
 	if (file_read_regular(path, SCRIPT_MAX, &text, &ignored) == 0) {
-		/* A symbolic link is never replaced: it may point into an installation. */
+		/* Never replace a symbolic link, because it might point to an installed file. */
 		if (wanted && text.len == wanted->size &&
 		    memcmp(text.data, wanted->text, text.len) == 0)
 			state = FILE_CURRENT;
@@ -74,7 +78,9 @@ static int apply_to_file(const struct runbook *runbook, const struct runbook_fil
 	return rc;
 }
 
-/* Calls action for collect, and then for each of the route's files. */
+/*
+ * Calls 'action' for the collect script, and then for each file that this type of migration needs.
+ */
 static int each_wanted_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
 	int rc = apply_to_file(runbook, &runbook->collect, action, err);
@@ -99,8 +105,9 @@ static bool is_wanted_module(const struct runbook *runbook, const char *name)
 }
 
 /*
- * Calls action for each entry in the package directory that the route doesn't need. Hidden files
- * are skipped, because an interrupted file_write() can leave one, which the next one removes.
+ * Calls 'action' for each file in the module directory that this type of migration doesn't need.
+ * Skips hidden files, because an interrupted file_write() can leave one behind. The next call to
+ * file_write() removes that file.
  */
 static int each_surplus_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
@@ -138,7 +145,10 @@ static int check_replaceable(const struct runbook *runbook UNUSED, const char *p
 	return inspect(path, wanted) == FILE_FOREIGN ? reject_foreign(path, err) : 0;
 }
 
-/* Fails if writing the runbook would overwrite or delete anything of the user's. */
+/*
+ * Fails if writing the migration script would overwrite or delete a file that the user created or
+ * edited.
+ */
 static int check_directory(const struct runbook *runbook, struct error *err)
 {
 	struct stat status;
@@ -146,7 +156,9 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 
 	if (lstat(runbook->package, &status) == 0 && !S_ISDIR(status.st_mode))
 		return reject_foreign(runbook->package, err);
-	/* Without a launcher beside it, plan.json is presumably some other program's file. */
+	/*
+	 * If migrate.sh doesn't exist, an existing plan.json probably belongs to another program.
+	 */
 	if (lstat(runbook->launcher, &status) != 0 && file_exists(runbook->plan))
 		return error_raisef(err, ERR_PLAN,
 		    "The file %s exists without a " RUNBOOK_SCRIPT
@@ -160,7 +172,10 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 
 static int make_directory(const char *path, const struct file_owner *owner, struct error *err)
 {
-	/* ERR_HOME_UNUSABLE has a hint about the estate's directory, which would mislead here. */
+	/*
+	 * Replace ERR_HOME_UNUSABLE with ERR_PLAN, because its hint refers to localhsm's state
+	 * directory instead of this one.
+	 */
 	struct error cause = ERROR_INIT;
 	int rc = directory_make(path, owner, &cause);
 
@@ -192,7 +207,10 @@ static int remove_file(const struct runbook *runbook UNUSED, const char *path,
 	    path, strerror(errno));
 }
 
-/* The plan is put in place last, so that the command can be repeated if it is killed. */
+/*
+ * Writes all files. plan.json is replaced last, so that an interrupted command can safely be run
+ * again.
+ */
 static int write_all(
     const struct runbook *runbook, const struct plan *plan, char **saved_plan, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* Writes the directory for plan --runbook. */
+/* Writes the migration script and its supporting files for 'plan --runbook'. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_PLAN_RUNBOOK_H
 #define LOCALHSM_COMMANDS_LOCALHSM_PLAN_RUNBOOK_H
 
@@ -15,10 +15,13 @@ struct plan;
 #define RUNBOOK_COLLECT "collect"
 #define RUNBOOK_PLAN "plan.json"
 
-/* The launcher or a Python module of one route. scripts/migrate/bundle.py generates the table. */
+/*
+ * An embedded copy of migrate.sh or one of its Python modules. scripts/migrate/bundle.py generates
+ * the table of these files.
+ */
 struct runbook_file {
-	const char *route; /* the destination kind, without "new-" */
-	const char *name;  /* relative to the runbook's directory */
+	const char *route; /* The type of destination that needs this file, such as "clone". */
+	const char *name;  /* The file's path, relative to the output directory. */
 	const unsigned char *text;
 	size_t size;
 };
@@ -26,12 +29,13 @@ extern const struct runbook_file runbook_files[];
 extern const size_t n_runbook_files;
 
 /*
- * Writes the plan, collect, and the files of the plan's route, and creates the directory if needed.
- * Unedited files of any route or release are replaced. If any other file is in the way, nothing is
- * written and the error is ERR_PLAN. Other errors are ERR_FILE_READ and ERR_FILE_WRITE.
+ * Writes plan.json, the collect script, and the migration script, and creates the directory if
+ * necessary. Replaces files that localhsm generated earlier, unless they were edited. If any other
+ * file would be overwritten, writes nothing and returns ERR_PLAN. Can also return ERR_FILE_READ or
+ * ERR_FILE_WRITE.
  *
- * If the earlier plan had to be saved (see plan-history.h), *saved_plan is its new path, which the
- * caller frees, even after an error. Otherwise it is NULL.
+ * If an earlier plan was saved (see plan-history.h), '*saved_plan' is set to the path of the saved
+ * file, and otherwise to NULL. The caller must free the path, even on failure.
  */
 MUST_CHECK int runbook_write(const char *directory, const struct plan *plan,
     const struct file_owner *owner, char **saved_plan, struct error *err);

@@ -1,4 +1,4 @@
-/* The plan command: shows which keys and users can be migrated to a destination, and how. */
+/* Implements 'localhsm plan', which shows how to migrate a cluster's keys and users. */
 #include "lab/plan.h"
 
 #include "base/guess.h"
@@ -56,7 +56,7 @@ static const struct option_choice modes[] = {
     [CLUSTER_MODE_FIPS] = {"FIPS"}, [CLUSTER_MODE_NON_FIPS] = {"NON_FIPS"}};
 static const struct option_choice usages[] = {
     {"SIGN_VERIFY"}, {"ENCRYPT_DECRYPT"}, {"KEY_AGREEMENT"}};
-/* In the order of enum hash_function, after SHA-1. */
+/* These choices must be in the same order as enum hash_function, starting at HASH_SHA224. */
 static const struct option_choice hashes[] = {{"sha224"}, {"sha256"}, {"sha384"}, {"sha512"}};
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV};
@@ -289,7 +289,7 @@ static void conclude(
 
 	if (fails || plan_is_doubtful(plan))
 		context_warn_after(context, plan->summary);
-	else /* The headline has scrolled off the terminal by now. */
+	else /* Repeat the summary, because the top of the plan has scrolled off the screen. */
 		context_hint_after(context, plan->summary);
 	warn_of_gaps(context, plan);
 	if (args_has(args, OPT_RUNBOOK))
@@ -318,7 +318,10 @@ static int plan_in_estate(
 		host->config = NULL;
 	request.config = host->config;
 	host_judge_leniencies(host);
-	/* A plan names the guesses that it rests on, also under 'run --guess'. */
+	/*
+	 * Always plan with the default assumptions about AWS, which are the ones that the plan
+	 * prints. Ignore any alternative that 'localhsm run --guess' selected.
+	 */
 	guess_choose(GUESS_COUNT);
 	return plan_make(host->estate, &request, plan, err);
 }

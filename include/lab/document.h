@@ -1,4 +1,4 @@
-/* The forms in which the tools write a document for people, and how text fits a terminal. */
+/* Declares the output formats of reports, and the functions that fit text to a terminal. */
 #ifndef LOCALHSM_LAB_DOCUMENT_H
 #define LOCALHSM_LAB_DOCUMENT_H
 
@@ -8,22 +8,30 @@
 struct bytes;
 
 enum page_form { PAGE_TEXT, PAGE_MARKDOWN, PAGE_HTML };
+/* Indicates whether a result is good or bad, which determines its color. */
 enum page_tone { PAGE_NEUTRAL, PAGE_GOOD, PAGE_WARNING, PAGE_BAD };
 
-/* Where a document is read. */
+/* The output format of a document, and the width of the terminal that displays it. */
 struct page_medium {
 	enum page_form form;
-	size_t columns; /* of the terminal that shows PAGE_TEXT after screen_fit; 0: none does */
+	size_t columns; /* Terminal width for PAGE_TEXT, or 0 if the output is not a terminal. */
 };
 
-#define SCREEN_COLUMNS 80 /* of a terminal whose width is unknown */
+#define SCREEN_COLUMNS 80 /* The default width, used if the terminal's width is unknown. */
 
-/* Marks in text for screen_fit. Text of users cannot have them: see visible.h. */
+/*
+ * Returns the ANSI escape sequence that starts the color for 'tone'. User input can't inject such a
+ * sequence, because visible.h escapes control characters.
+ */
 const char *screen_colour(enum page_tone tone);
-#define SCREEN_PLAIN "\033[m"  /* ends a colour */
-#define SCREEN_UNBROKEN "\002" /* the rest of the line stays whole, such as a command to copy */
+#define SCREEN_PLAIN "\033[m" /* Resets the terminal's color. */
+/* Tells screen_fit() not to wrap the rest of the line, so that a command can be copied. */
+#define SCREEN_UNBROKEN "\002"
 
-/* Breaks each line that is wider than columns, and removes the marks that are not wanted. */
+/*
+ * Wraps each line of 'text' to the given width, and removes the SCREEN_UNBROKEN markers. Also
+ * removes the color sequences if 'has_colour' is false.
+ */
 void screen_fit(struct bytes *text, size_t columns, bool has_colour);
 
 #endif

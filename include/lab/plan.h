@@ -1,7 +1,10 @@
 /*
- * The plan of a migration: for each key and user of a cluster the route to a destination, or the
- * reason why there is none. The planner needs no login and writes nothing. It has no rules of its
- * own about HSMs, backups or KMS, but asks the code that enforces them.
+ * The planner works out how to migrate a cluster's keys and users to another cluster or to KMS. It
+ * assigns a migration method (a route) to each key and user, or explains why none is possible.
+ *
+ * Call plan_make(), write the result with the plan_write functions, and then call plan_done().
+ * Planning doesn't log in to a cluster or change it. The planner doesn't duplicate the rules of
+ * HSMs, backups, or KMS. Instead, it calls the code that enforces those rules.
  */
 #ifndef LOCALHSM_LAB_PLAN_H
 #define LOCALHSM_LAB_PLAN_H
@@ -22,11 +25,15 @@
 #include <stdint.h>
 #include <string.h>
 
-/* The runbook's tag of a new cluster, and the beginning of its transport keys' labels. */
+/*
+ * The migration script tags the clusters that it creates with this key. The labels of its temporary
+ * wrapping keys (transport keys) also start with this string.
+ */
 #define RUNBOOK_MARK "localhsm-migrate"
-/* The id of a transport key has at least so many. */
+/* The minimum length of the 'id' attribute of the migration script's temporary wrapping keys. */
 #define TRANSPORT_ID_BYTES 16
 
+/* Returns true if the key's label is "localhsm-migrate-" followed by the owner's name. */
 static inline bool plan_has_transport_label(const struct key_record *key)
 {
 	static const char prefix[] = RUNBOOK_MARK "-";
@@ -36,6 +43,7 @@ static inline bool plan_has_transport_label(const struct key_record *key)
 	       strcmp(key->label + sizeof(prefix) - 1, key->owner) == 0;
 }
 
+/* Returns true if the key looks like a temporary wrapping key from the migration script. */
 static inline bool plan_is_transport_key(const struct key_record *key)
 {
 	const char *id = key_value(key, ATTR_ID);
@@ -52,6 +60,7 @@ struct json_writer;
 struct lists;
 struct lists_note;
 
+/* The method that is used to migrate a key or a user. */
 enum route {
 	ROUTE_IN_PLACE,
 	ROUTE_RESTORE,
@@ -60,111 +69,135 @@ enum route {
 	ROUTE_TRUSTED_WRAP,
 	ROUTE_PEM,
 	ROUTE_KMS,
-	ROUTE_CREATE, /* of users only */
-	ROUTE_EXISTS, /* of users only */
-	/* These do not arrive. */
+	ROUTE_CREATE, /* The user is re-created on the destination. */
+	ROUTE_EXISTS, /* The user already exists on the destination. */
+	/* Keys and users with the following routes are not migrated. */
 	ROUTE_ROTATE,
 	ROUTE_STAYS,
-	ROUTE_UNDECIDED, /* until the user repairs or chooses something */
+	ROUTE_UNDECIDED, /* The operator must first fix a problem or choose an option. */
 	ROUTES
 };
-const char *route_name(enum route route); /* "trusted-wrap" */
+const char *route_name(enum route route); /* Returns a name such as "trusted-wrap". */
+/* Returns true if a key or user with this route will be migrated. */
 bool route_moves(enum route route);
 
-/* Why a migration can be complete without a key or a user. */
+/* The reason why a migration counts as complete even though it omits a key or a user. */
 enum waiver {
 	WAIVER_NONE,
 	WAIVER_FILTER,
-	WAIVER_USER,  /* --leave-key or --leave-user, and verify's --allow-new-keys */
-	WAIVER_FINAL, /* it cannot go there */
+	WAIVER_USER,  /* Excluded by --leave-key, --leave-user, or verify --allow-new-keys. */
+	WAIVER_FINAL, /* Migration to this destination is impossible. */
 	WAIVERS
 };
-const char *waiver_name(enum waiver waiver); /* "filter"; NULL for none */
+/* Returns a name such as "filter", or NULL for WAIVER_NONE. */
+const char *waiver_name(enum waiver waiver);
 
 enum destination_kind {
-	DESTINATION_CLONE,   /* these two exist */
-	DESTINATION_CLUSTER, /* no clone of the source */
+	DESTINATION_CLONE,   /* An existing clone of the source. */
+	DESTINATION_CLUSTER, /* An existing cluster that is not a clone of the source. */
 	DESTINATION_NEW_CLONE,
 	DESTINATION_NEW_CLUSTER,
 	DESTINATION_IN_PLACE,
 	DESTINATION_KMS,
 };
 #define DESTINATION_KINDS (DESTINATION_KMS + 1)
-const char *destination_kind_name(enum destination_kind kind); /* "new-clone" */
+/* Returns a name such as "new-clone". */
+const char *destination_kind_name(enum destination_kind kind);
 
+/* The input to plan_make(). Most fields correspond to options of 'localhsm plan'. */
 struct plan_request {
 	const char *source_id;
-	const char *destination_id; /* NULL: a new cluster, or KMS */
-	const char *region;         /* of these two. NULL: the source's, and it may be in place */
+	const char *destination_id; /* NULL if the destination is a new cluster or KMS. */
+	/*
+	 * The Region of the new cluster or the KMS keys. NULL selects the source's Region, and also
+	 * allows an in-place migration.
+	 */
+	const char *region;
 	const struct key_filter *filter;
-	const char *const *filter_words; /* the filter as the user typed it */
+	const char *const *filter_words; /* The --filter arguments, as the user typed them. */
 	size_t n_filter_words;
-	const char *const *left_users, *const *left_keys; /* names; references or labels */
+	/* The arguments of --leave-user (usernames) and --leave-key (key references or labels). */
+	const char *const *left_users, *const *left_keys;
 	size_t n_left_users, n_left_keys;
-	const struct config *config; /* of the client host; may be NULL */
-	const struct lists *lists; /* if the estate was made of them only for this plan; or NULL */
+	const struct config *config; /* The CloudHSM client's configuration, or NULL. */
+	/* The inventory of the real clusters if --inventory was specified, or NULL. */
+	const struct lists *lists;
 
-	/* A new cluster */
+	/* The following fields apply only if the destination is a new cluster. */
 	enum hsm_type type;
 	enum cluster_mode mode;
-	bool has_mode;     /* otherwise the source's */
-	bool is_unrelated; /* also if it could be a clone */
+	bool has_mode;     /* If false, the new cluster uses the source's mode. */
+	bool is_unrelated; /* If true, create an empty cluster even if a clone is possible. */
 
 	bool to_kms;
-	const char *key_usage; /* for keys that could have several; or NULL */
+	const char *key_usage; /* The KMS key usage for keys that allow several usages, or NULL. */
 	enum hash_function hmac_hash;
-	bool has_hmac_hash; /* otherwise it is presumed */
+	bool has_hmac_hash; /* If false, the planner assumes a hash function for HMAC keys. */
 };
 
-/* A route with its reason, which many keys may share. */
+/* A migration method and the reason for choosing it. Many keys can share one decision. */
 struct plan_decision {
 	enum route route;
-	const char *reason; /* sentences */
-	const char *guess;  /* on which it rests, from guess_text; or NULL */
+	const char *reason; /* One or more complete sentences. */
+	/*
+	 * The unconfirmed assumption about AWS that this decision relies on, or NULL. The string
+	 * comes from guess_text().
+	 */
+	const char *guess;
 	size_t n_keys;
 	bool is_exclusion; /* True if the user excluded these keys with --leave-key. */
 };
 
-/* What the migration does with a key of the source. */
+/* The result that the migration will have for a key on the source cluster. */
 enum key_outcome {
 	OUTCOME_MIGRATED,
 	OUTCOME_IMPOSSIBLE,
 	OUTCOME_EXCLUDED,
 	OUTCOME_UNDECIDED,
-	OUTCOME_UNKNOWN, /* The inventory has too little data about the key. */
+	OUTCOME_UNKNOWN, /* The inventory doesn't have enough data about the key. */
 	OUTCOMES
 };
 
 struct plan_user {
 	char name[USERNAME_MAX + 1];
 	enum user_role role;
-	bool mfa, quorum; /* what the user is registered for */
-	size_t decision;  /* index */
-	/* What the migration needs of the user. */
+	bool mfa, quorum; /* Whether the user has MFA, and a signing key for quorum approvals. */
+	size_t decision;  /* Index into the plan's 'decisions' array. */
+	/*
+	 * These flags are true if the migration needs the user to export keys, to approve an
+	 * export, or to provide a password, respectively.
+	 */
 	bool logs_in, approves, needs_password;
 	bool is_waived, is_locked;
-	bool is_unlisted; /* so the plan may lack keys of the user */
+	bool is_unlisted; /* True if the inventory has no complete list of this user's keys. */
 };
 
+/* The maximum number of label conflicts that are recorded for one key. */
 #define PLAN_TAKEN_MAX 10
 
 struct plan_key {
 	const struct key_record *record;
-	uint64_t copy;          /* the reference that it has on the other side; or 0 */
-	uint64_t possible_copy; /* the same, if the lists cannot tell whether it is this key */
-	enum waiver waiver;     /* by the filter or by the user */
+	uint64_t copy; /* The reference of the key's existing copy on the destination, or 0. */
+	/*
+	 * The reference of a key in the other cluster that might be a copy of this key, or 0. The
+	 * inventory doesn't have enough data to confirm the match.
+	 */
+	uint64_t possible_copy;
+	enum waiver waiver; /* Whether --filter or --leave-key excludes the key. */
 
-	/* Of keys that the filter selects: */
-	size_t decision;                  /* index */
-	unsigned approvals;               /* that its route takes */
-	bool needs_label;                 /* it has none, and its route cannot make a key without */
-	bool has_inexact_label;           /* lists cannot show its bytes */
-	bool shares_label, shares_id;     /* with another key that will be on the destination */
-	const char *kms_spec, *kms_usage; /* of its KMS key; or NULL */
-	uint64_t private_key;             /* with which a public key goes to KMS; or 0 */
-	/* Keys that only the destination has, and that a user sees under the same label. */
+	/* The remaining fields are set only for keys that match the filter. */
+	size_t decision;        /* Index into the plan's 'decisions' array. */
+	unsigned approvals;     /* Number of quorum approvals that are needed to export the key. */
+	bool needs_label;       /* True if the key has no label, but its copy requires one. */
+	bool has_inexact_label; /* True if the key's label might not be valid UTF-8. */
+	/* True if another key on the destination will have the same label or ID, respectively. */
+	bool shares_label, shares_id;
+	const char *kms_spec, *kms_usage; /* The KMS key spec and key usage, or NULL. */
+	/* For a public key that is migrated to KMS, the reference of its private key, or 0. */
+	uint64_t private_key;
+	/* The references of other keys on the destination that already use this key's label. */
 	uint64_t *label_taken_by;
-	size_t n_label_taken_by; /* up to PLAN_TAKEN_MAX */
+	size_t n_label_taken_by; /* At most PLAN_TAKEN_MAX. */
 };
 
 struct plan_keys {
@@ -172,13 +205,13 @@ struct plan_keys {
 	size_t count;
 };
 
-/* The topics of a plan's notes. */
+/* The topic of a note, which determines the section of the plan that it appears in. */
 enum note_kind {
 	NOTE_METHOD,
 	NOTE_DESTINATION,
-	NOTE_FIRST,   /* what the user must do before */
-	NOTE_REMAINS, /* what check finds, also after the migration */
-	NOTE_SPLIT,   /* another way that leaves fewer keys behind */
+	NOTE_FIRST,   /* A step to perform before the migration. */
+	NOTE_REMAINS, /* A problem that will still exist after the migration. */
+	NOTE_SPLIT,   /* Another approach that would migrate more keys. */
 	NOTE_PRESENT,
 	NOTE_PASSWORDS,
 	NOTE_WAIVED,
@@ -186,51 +219,68 @@ enum note_kind {
 	NOTE_DOWNTIME,
 	NOTE_WAY_BACK,
 	NOTE_PRESUMED,
-	NOTE_UNKNOWN, /* because the lists of a twin do not show it */
+	NOTE_UNKNOWN, /* A value that is missing from the inventory. */
 	NOTE_GUESS,
 	NOTE_UNCHECKED,
-	NOTE_CUT_OVER, /* what the user must do afterwards */
+	NOTE_CUT_OVER, /* A step to perform after the migration. */
 	NOTE_KINDS
 };
 struct plan_note {
 	enum note_kind kind;
-	const char
-	    *text; /* Complete sentences. They can contain names and labels, so escape them. */
+	/* The note's text. It can contain key labels, so it must be escaped for output. */
+	const char *text;
 };
 
-/* The findings of one rule of check, and of one severity, that the route keeps. */
+/*
+ * A group of 'localhsm check' findings that will still apply after the migration. All findings in a
+ * group have the same rule and severity.
+ */
 struct plan_finding {
 	const char *rule, *title;
 	enum severity severity;
-	bool is_of_destination; /* otherwise they come from the source */
+	bool is_of_destination; /* False if the findings are about the source. */
 	size_t count;
-	const char *subjects; /* the first few users or keys, or their number; "" for a cluster */
-	const char *details;  /* sentences, each after a blank */
-	unsigned ended_by;    /* a bit for each enum destination_kind */
-	const char *way_out;  /* How to avoid the finding with other options, or "". */
+	/*
+	 * Names or counts the affected users or keys. Empty if the finding is about the whole
+	 * cluster.
+	 */
+	const char *subjects;
+	const char *details; /* Additional sentences, each preceded by a space. */
+	/* A bit mask of the destination types (enum destination_kind) that resolve the finding. */
+	unsigned ended_by;
+	const char *way_out; /* Explains how to avoid the finding. Can be empty. */
 };
 
-/* A member of the source's description by DescribeClusters. */
+/* Records whether the migration preserves one field of the DescribeClusters response. */
 struct plan_member {
-	const char *name; /* "NetworkType" */
+	const char *name; /* The field name, such as "NetworkType". */
 	enum member_fate { MEMBER_CARRIED, MEMBER_LOST, MEMBER_UNKNOWN } fate;
-	const char
-	    *what; /* Describes the change or the unknown setting. NULL if it is carried over. */
+	/* Describes the change or the unknown setting. NULL if the field is preserved. */
+	const char *what;
 };
 
+/* Describes the source or the destination of a migration. */
 struct plan_place {
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": it does not exist yet, or is KMS */
+	/* Empty for KMS, and for a cluster that doesn't exist yet. */
+	char cluster_id[RESOURCE_ID_MAX + 1];
 	char region[REGION_MAX + 1];
 	enum hsm_type type;
 	enum cluster_mode mode;
 	bool is_dual_stack;
-	bool knows_network_type; /* otherwise the run gives a new cluster the source's */
+	/* If false, the migration script looks up the source's network type when it runs. */
+	bool knows_network_type;
 	size_t n_hsms;
-	unsigned quorum[QUORUM_VALUES]; /* of the services of an existing cluster */
+	/* The quorum value of each service in an existing cluster. */
+	unsigned quorum[QUORUM_VALUES];
 	bool is_twin;
-	int64_t listed_at; /* when its lists were saved; 0: unknown */
-	unsigned presumed; /* enum shown_fact: what the plan uses, and the lists do not show */
-	char certificate_sha256[65]; /* in hex, of the real cluster's; "": unknown */
+	int64_t listed_at; /* The time when the inventory was collected, or 0 if unknown. */
+	/*
+	 * A bit mask (enum shown_fact) of the settings that the plan assumes because they are
+	 * missing from the inventory.
+	 */
+	unsigned presumed;
+	/* The real cluster certificate's SHA-256 hash in hex, or an empty string if unknown. */
+	char certificate_sha256[65];
 };
 
 #define PLAN_SUBNETS_MAX 3
@@ -240,28 +290,35 @@ struct plan {
 	int64_t date;
 	struct plan_place source, destination;
 	enum destination_kind kind;
-	/* Where a rehearsal can make the new cluster. */
+	/* The simulated subnets in which a practice migration creates the new cluster. */
 	char subnets[PLAN_SUBNETS_MAX][32];
 	size_t n_subnets;
-	/* What a new cluster takes over from the source. */
-	unsigned retention_days; /* 0: unknown */
+	/* A new cluster inherits its backup retention period and tags from the source. */
+	unsigned retention_days; /* 0 if the retention period is unknown. */
 	struct tag *tags;
 	size_t n_tags;
-	char extra_hsm_zone[32]; /* of the HSM that the source gets, to cause a backup; or "" */
+	/*
+	 * The Availability Zone of the temporary HSM that is added to the source to trigger a
+	 * backup. Empty if no backup is needed.
+	 */
+	char extra_hsm_zone[32];
 
-	size_t gaps;       /* of the twins that it is about; 0: the plan is complete */
-	size_t total_keys; /* of the source, selected or not */
+	size_t gaps; /* Number of items missing from the inventory. If 0, the plan is complete. */
+	/* Number of keys on the source, including keys that don't match the filter. */
+	size_t total_keys;
 	size_t by_route[ROUTES], n_moving, n_waived;
-	size_t by_outcome[OUTCOMES], n_source_only; /* These count every key of the source. */
+	/* Unlike 'by_route', these counts include keys that don't match the filter. */
+	size_t by_outcome[OUTCOMES], n_source_only;
 	size_t n_labels_taken;
-	bool needs_repair; /* it is in place, and the HSMs disagree */
+	bool needs_repair; /* True if inconsistent HSMs block an in-place migration. */
 
-	struct plan_key *keys; /* those that the filter selects, by reference */
+	struct plan_key *keys; /* The keys that match the filter, sorted by reference. */
 	size_t n_keys;
-	struct plan_user *users; /* by name */
+	struct plan_user *users; /* The source's users, sorted by name. */
 	size_t n_users;
-	struct plan_keys other_keys; /* of the source */
-	/* What only an existing destination has. The users have names and roles only. */
+	/* The source's keys that don't match the filter, or that have incomplete data. */
+	struct plan_keys other_keys;
+	/* The keys and users that exist only on the destination. */
 	struct plan_keys destination_keys;
 	struct plan_user *destination_users;
 	size_t n_destination_users;
@@ -269,50 +326,73 @@ struct plan {
 	size_t n_decisions;
 	struct plan_note *notes;
 	size_t n_notes;
-	struct plan_finding *findings; /* those of the source first, and of each the worst first */
+	/* Sorted by cluster (source first), and then by descending severity. */
+	struct plan_finding *findings;
 	size_t n_findings;
 	struct plan_member *members;
 	size_t n_members;
-	const char *filter;   /* as the user typed it, or "" */
-	const char *headline; /* "3 of 4 keys can be migrated" */
-	const char *risks;   /* Sentences about what remains to be done or is left behind, or "". */
-	const char *summary; /* The headline and the risks together. */
-	/* What the lists of the request lack or presume. They own the texts. */
+	const char *filter;   /* The --filter arguments as one string. Can be empty. */
+	const char *headline; /* A summary such as "3 of 4 keys can be migrated". */
+	/* Sentences that warn about unmigrated keys and other problems. Can be empty. */
+	const char *risks;
+	const char *summary; /* The 'headline' string followed by the 'risks' string. */
+	/*
+	 * If the plan is based on an inventory, 'inventory_notes' describes the missing and assumed
+	 * data. The request's 'lists' field owns the strings in these notes.
+	 */
 	bool is_from_lists;
 	struct lists_note *differences;
 	size_t n_differences;
 };
+/* Frees the memory that the plan owns. */
 void plan_done(struct plan *plan);
 bool plan_makes_cluster(const struct plan *plan);
-bool plan_has_cluster(const struct plan *plan); /* as its destination, beside the source */
+/* Returns true if the destination is an existing cluster other than the source. */
+bool plan_has_cluster(const struct plan *plan);
 bool plan_changes_region(const struct plan *plan);
-/* Whether it is complete, needs no repair first, and moves every selected key that is not waived.
+/*
+ * Returns true if the plan migrates every key that the user didn't exclude. Returns false if the
+ * inventory is incomplete or the source must be repaired first.
  */
 bool plan_moves_all(const struct plan *plan);
-/* It has gaps, needs a repair, or its filter selects nothing, perhaps because of a typo. */
+/*
+ * Returns true if the inventory is incomplete, the source must be repaired first, or the filter
+ * matches no keys. A filter without matches probably contains a typo.
+ */
 bool plan_is_doubtful(const struct plan *plan);
-bool plan_passes(const struct plan *plan); /* all keys move, without a doubt */
+/* Returns true if 'localhsm plan --check' should succeed. */
+bool plan_passes(const struct plan *plan);
 
 /*
- * Plans from one consistent state of the estate. The caller calls plan_done, also on failure.
- * ERR_PLAN for a destination that cannot be made, and for a waiver that names nothing; ERR_LAB for
- * an unknown region, and for a cluster that does not exist, is not ACTIVE or has no HSM.
+ * Creates a plan from a consistent view of the simulated AWS account. The caller must call
+ * plan_done(), even on failure.
+ *
+ * Returns ERR_PLAN if the destination can't be created, or if an excluded key or user doesn't
+ * exist. Returns ERR_LAB if the Region is unknown, or if a cluster doesn't exist, is not ACTIVE, or
+ * has no HSMs.
  */
 MUST_CHECK int plan_make(struct estate *estate, const struct plan_request *request,
     struct plan *plan, struct error *err);
 
-/* Appends the JSON of a plan, without an envelope. ERR_FILE_WRITE, ERR_MEMORY. */
+/* Appends the plan to the file as a JSON object. Returns 0, ERR_FILE_WRITE, or ERR_MEMORY. */
 MUST_CHECK int plan_write_file(
     const struct plan *plan, struct file_draft *draft, struct error *err);
-/* True if this is migrate.sh, a runbook module, or an earlier collect, as a release wrote it. */
+/*
+ * Returns true if 'script' is an unedited file that localhsm generated: migrate.sh, one of its
+ * Python modules, or the collect script of an earlier release.
+ */
 bool plan_is_unedited_script(const struct bytes *script);
 
-/* Writes the members that plan_reply declares into an open object. */
+/* Declares the JSON fields that plan_write_json() writes. */
 extern const struct reply_node plan_reply;
+/* Writes the plan's fields into a JSON object that the caller has already opened. */
 void plan_write_json(struct json_writer *out, const struct plan *plan);
-/* These append to out, and mark it as failed if memory runs out. */
+/* Appends the plan as text, Markdown, or HTML. Marks 'out' as failed if memory runs out. */
 void plan_write_page(struct bytes *out, const struct plan *plan, struct page_medium medium);
-/* A row for each key and user. For a terminal, control characters are shown as escapes. */
+/*
+ * Appends one CSV row for each key and user. Escapes control characters if 'for_terminal' is true.
+ * Marks 'out' as failed if memory runs out.
+ */
 void plan_write_csv(struct bytes *out, const struct plan *plan, bool for_terminal);
 
 #endif

@@ -1,22 +1,24 @@
 /*
- * Tables of columns. One table declares the members of a JSON object, and writes them.
+ * These macros generate both the declaration of a JSON object's fields and the function that writes
+ * them. Both come from one table, so they always match.
  *
- * A table is a macro of X and IF. X(KIND, name, ...) is a member that is always there, and
- * IF(condition, KIND, name, ...) an optional one. What follows the name depends on the kind:
+ * A table is a macro with the parameters X and IF. X(KIND, name, ...) defines a required field, and
+ * IF(condition, KIND, name, ...) defines an optional field. The arguments after the name depend on
+ * KIND:
  *
- *   TEXT, NUMBER, DECIMAL, BOOL, TIME   the value
- *   REFERENCE   that of a key, as a number
- *   NONEMPTY    a text, which is left out if it is NULL or ""
- *   APPENDED    a call that appends the value to the struct bytes `text`
- *   OBJECT      the function of another table, and its arguments
- *   LIST        a loop, and the same for each element
- *   TEXTS       a loop, and the text of each element
- *   TEXTS_BY    a call that writes the texts to `out`
- *   MAP         a loop, and the name and the text of each member
- *   BY_HAND     an array of struct reply_node, and a call that writes those members to `out`
- *   DECLARED    an enum reply_type. The caller writes the member, after the others.
+ *   TEXT, NUMBER, DECIMAL, BOOL, TIME   The value.
+ *   REFERENCE   A key reference, as an integer.
+ *   NONEMPTY    A string. The field is omitted if the string is NULL or empty.
+ *   APPENDED    A call that appends the value to a struct bytes named 'text'.
+ *   OBJECT      The function generated from another table, and its arguments.
+ *   LIST        A loop header, followed by the OBJECT arguments for each element.
+ *   TEXTS       A loop header, and the string for each element.
+ *   TEXTS_BY    A call that writes the array's strings to 'out'.
+ *   MAP         A loop header, and the name and string value of each entry.
+ *   BY_HAND     An array of struct reply_node, and a call that writes those fields to 'out'.
+ *   DECLARED    An enum reply_type. The caller writes this field after all other fields.
  *
- * X(VERDICT, has_passed, sentences) stands for the two members of lab/verdict.h.
+ * X(VERDICT, has_passed, sentences) adds the "passed" and "summary" fields of lab/verdict.h.
  */
 #ifndef LOCALHSM_LAB_DOCUMENT_COLUMNS_H
 #define LOCALHSM_LAB_DOCUMENT_COLUMNS_H
@@ -30,22 +32,25 @@
 /* clang-format off */
 /* NOLINTBEGIN(bugprone-macro-parentheses) */
 
-/* Defines put(out, ...), which writes the members into an open object. */
+/* Defines the static function put(out, ...), which writes the fields into an open JSON object. */
 #define JSON_ROW(put, COLUMNS, ...) \
 	static const struct reply_node put##_nodes[] = {COLUMNS(NODE_ALWAYS, NODE_IF)}; \
 	static void put(struct json_writer *out, __VA_ARGS__) { COLUMNS(PUT_ALWAYS, PUT_IF) }
 
-/* The same for a whole answer. The function and the declaration, reply, are public. */
+/*
+ * Like JSON_ROW, but for a command's top-level JSON object. The function 'put' and the field
+ * declaration 'reply' have external linkage.
+ */
 #define JSON_ANSWER(reply, put, COLUMNS, ...) \
 	static const struct reply_node put##_nodes[] = {COLUMNS(NODE_ALWAYS, NODE_IF)}; \
 	const struct reply_node reply = OBJECT_NODE("", put##_nodes); \
 	void put(struct json_writer *out, __VA_ARGS__) { COLUMNS(PUT_ALWAYS, PUT_IF) }
 
-/* Loops over the index i. */
+/* Loop headers for use in tables. The loop variable is 'i'. */
 #define EACH(count) for (size_t i = 0; i < (count); i++)
 #define EACH_IF(count, condition) EACH(count) if (condition)
 
-/* How each kind is declared */
+/* The NODE macros expand a table entry to a field declaration (struct reply_node). */
 
 #define NODE_ALWAYS(kind, ...) NODE_##kind(0, __VA_ARGS__),
 #define NODE_IF(condition, kind, ...) NODE_##kind(REPLY_OPTIONAL, __VA_ARGS__),
@@ -70,7 +75,7 @@
 #define NODE_VERDICT(...) VERDICT_FIELDS
 #define NODE_DECLARED(flags, name, type) {name, type, flags}
 
-/* How each kind is written */
+/* The PUT macros expand a table entry to the statement that writes the field. */
 
 #define PUT_ALWAYS(kind, ...) PUT_##kind(__VA_ARGS__);
 #define PUT_IF(condition, kind, ...) if (condition) { PUT_##kind(__VA_ARGS__); }
@@ -98,6 +103,7 @@
 /* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */
 
+/* Writes 'text' as a string field, and then frees 'text'. */
 static inline void put_appended(struct json_writer *out, const char *name, struct bytes *text)
 {
 	json_write_text(out, name, bytes_text(text));

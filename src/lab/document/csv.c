@@ -1,11 +1,14 @@
-/* Writes rows of CSV. */
+/* Writes CSV rows that are safe to open in a spreadsheet. */
 #include "lab/document/csv.h"
 
 #include "base/visible.h"
 
 #include <string.h>
 
-/* A spreadsheet takes these for the start of a formula, unless an apostrophe comes first. */
+/*
+ * Returns true if a spreadsheet would evaluate the text as a formula. A leading apostrophe prevents
+ * the evaluation.
+ */
 static bool is_formula(const char *text)
 {
 	return *text != '\0' && strchr("=+-@\t\r", *text);

@@ -1,4 +1,7 @@
-/* Rows as CSV (RFC 4180, with line feeds), in which no cell is a formula. */
+/*
+ * Writes CSV as defined in RFC 4180, but with LF line endings. Cells are escaped so that a
+ * spreadsheet doesn't evaluate them as formulas.
+ */
 #ifndef LOCALHSM_LAB_DOCUMENT_CSV_H
 #define LOCALHSM_LAB_DOCUMENT_CSV_H
 
@@ -7,10 +10,10 @@
 struct csv {
 	struct bytes *out;
 	size_t n_columns;
-	bool for_terminal; /* control characters become escapes */
+	bool for_terminal; /* If true, control characters are written as escape sequences. */
 };
 
-/* A cell may be NULL. */
+/* Appends a row of 'n_columns' cells. A NULL cell is written as an empty string. */
 void csv_put_row(const struct csv *csv, const char *const *cells);
 
 #endif

@@ -1,4 +1,4 @@
-/* Writes JUnit XML. A suite waits in memory, because its counts come before its tests. */
+/* Writes JUnit XML. Each suite is buffered, because its opening tag contains the test counts. */
 #include "lab/document/junit.h"
 
 #include "base/text.h"
@@ -8,7 +8,7 @@
 
 static void append_escaped(struct bytes *out, enum visible_form form, const struct bytes *text)
 {
-	/* XML has no way to write the last two characters. */
+	/* XML can't represent U+FFFE or U+FFFF, so they are written as backslash escapes. */
 	static const char *const escapes[][2] = {{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"},
 	    {"\"", "&quot;"}, {"\xef\xbf\xbe", "\\u{fffe}"}, {"\xef\xbf\xbf", "\\u{ffff}"}};
 	struct bytes visible = BYTES_INIT;
@@ -80,7 +80,10 @@ void junit_suite(struct junit *junit, const char *name)
 	bytes_append_format(&junit->suite, "localhsm.%s.%s", junit->tool, name);
 }
 
-/* GitLab shows only the text of an element, so the message stands there too. */
+/*
+ * Writes the test's result element. The message is repeated in the element's text, because GitLab
+ * doesn't display the 'message' attribute.
+ */
 static void append_outcome(struct junit *junit, enum junit_result result)
 {
 	static const char *const elements[JUNIT_RESULTS] = {

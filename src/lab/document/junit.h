@@ -1,6 +1,8 @@
 /*
- * A verdict as JUnit XML, for the test reports of GitLab, Jenkins and GitHub. All texts may be the
- * user's: they stay text.
+ * Writes results as JUnit XML for the test reports of GitLab, Jenkins, and GitHub.
+ *
+ * Call junit_begin(), then junit_suite() and junit_add() as needed, and finally junit_end(). All
+ * strings are escaped, so they can contain user input.
  */
 #ifndef LOCALHSM_LAB_DOCUMENT_JUNIT_H
 #define LOCALHSM_LAB_DOCUMENT_JUNIT_H
@@ -10,28 +12,32 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* From good to bad. */
+/* The test results, ordered from best to worst. */
 enum junit_result { JUNIT_PASSED, JUNIT_SKIPPED, JUNIT_FAILED, JUNIT_RESULTS };
 
 struct junit {
-	/* The caller fills these for each test, and junit_add empties them. */
-	struct bytes name;    /* unique in its suite: CI systems merge tests of one name */
-	struct bytes message; /* one line */
-	struct bytes detail;  /* any number of lines */
+	/* The caller fills in these three buffers for each test, and junit_add() clears them. */
+	/* Must be unique in the suite, because CI systems merge tests that have the same name. */
+	struct bytes name;
+	struct bytes message; /* A one-line summary of the result. */
+	struct bytes detail;  /* An optional explanation, which can have several lines. */
 
 	const char *tool;
-	struct bytes suites, tests; /* those that are finished, and those of the open suite */
+	/* The XML for the finished suites, and for the tests in the current suite. */
+	struct bytes suites, tests;
 	size_t all[JUNIT_RESULTS], in_suite[JUNIT_RESULTS];
 	struct bytes suite;
 };
 
 void junit_begin(struct junit *junit, const char *tool);
-/* The following tests belong to the suite localhsm.TOOL.NAME. One without tests is left out. */
+/* Starts a test suite named localhsm.TOOL.NAME. A suite without any tests is omitted. */
 void junit_suite(struct junit *junit, const char *name);
+/* Adds a test to the current suite, using the 'name', 'message', and 'detail' buffers. */
 void junit_add(struct junit *junit, enum junit_result result);
 /*
- * Appends the document, or marks out as failed. If there is no test, or the verdict is a failure
- * that no test shows, the verdict becomes a test.
+ * Appends the XML document to 'out', and frees the buffers. Marks 'out' as failed if memory runs
+ * out. Adds a test for the overall result if there are no tests, or if 'has_passed' is false but no
+ * test failed.
  */
 void junit_end(struct junit *junit, bool has_passed, const char *summary, struct bytes *out);
 

@@ -1,6 +1,7 @@
 /*
- * The flow of keys. In HTML, bands as wide as their share lead from each source to its outcomes.
- * Only the bands are SVG: the texts are HTML, so they wrap and keep their size on a narrow screen.
+ * Draws a diagram that shows where keys were migrated. In HTML, a band connects each source to each
+ * outcome, and its thickness reflects the number of keys. Only the bands use SVG. The labels are
+ * HTML, so that they wrap instead of shrinking on a narrow screen.
  */
 #include "lab/document/page.h"
 
@@ -8,7 +9,7 @@
 
 #include <string.h>
 
-/* In the units of the SVG, which is stretched to the height of its rows. */
+/* These sizes are in SVG user units. The browser stretches the SVG to the height of the rows. */
 #define ROW_HEIGHT 100
 #define BAND_MIN 5
 #define BAND_MAX 84
@@ -29,11 +30,11 @@ static void put_table(struct page *page, const struct page_flow_edge *edges, siz
 	page_end_table(page);
 }
 
-/* The edges of one source. */
+/* A group of edges that start at the same source. */
 struct fan {
 	const struct page_flow_edge *edges;
 	size_t n, n_rows, n_keys;
-	size_t largest; /* count of all edges of the picture */
+	size_t largest; /* The largest key count of any edge in the whole diagram. */
 };
 
 static size_t band_height(const struct fan *fan, size_t count)

@@ -1,4 +1,4 @@
-/* The three forms of a document: how text becomes safe in each, and what stands around it. */
+/* Implements the escaping and block markup for plain text, Markdown, and HTML. */
 #include "lab/document/page.h"
 
 #include "base/utf8.h"
@@ -6,11 +6,12 @@
 
 #include <string.h>
 
-/* Stands for a blank of quoted text until its block is wrapped. Visible text has no controls. */
+/*
+ * Temporarily replaces the spaces in quoted text, so that word wrapping doesn't split the text.
+ * User input can't contain this byte, because control characters are escaped first.
+ */
 #define HARD_BLANK '\x01'
 #define INDENT "  "
-
-/* Text */
 
 static void append_html(const char *text, struct bytes *out)
 {
@@ -46,9 +47,9 @@ static void append_fence(size_t length, struct bytes *out)
 }
 
 /*
- * As code, in which nothing else counts: no link, no name of a person, no formula. The fence is
- * longer than any in the text. GitHub's tables end a cell at each | that has no \ before it, in
- * code, too.
+ * Appends text as a Markdown code span, in which links, @mentions, and math are not interpreted.
+ * The delimiter is longer than any run of backticks in the text. In a table, "|" is escaped,
+ * because GitHub treats it as a cell separator even inside a code span.
  */
 static void append_markdown(const char *text, bool in_table, struct bytes *out)
 {
@@ -119,7 +120,7 @@ void page_form_wrap(const char *text, size_t column, size_t indent, size_t width
 	}
 }
 
-/* The mark tells the lines from ours. */
+/* Prefixes each line with "|" to distinguish quoted output from the rest of the report. */
 static void append_marked_lines(const char *text, struct bytes *out)
 {
 	for (bool is_first = true; *text != '\0'; is_first = false) {
@@ -164,9 +165,9 @@ void page_form_lines(enum page_form form, const char *text, struct bytes *out)
 	bytes_done(&visible);
 }
 
-/* Around blocks */
-
-/* The policy forbids scripts and everything from elsewhere, should a mistake ever let some in. */
+/*
+ * This policy blocks scripts and external resources, in case an escaping bug lets markup through.
+ */
 static const char file_policy[] = "<meta http-equiv=\"Content-Security-Policy\" "
 				  "content=\"default-src 'none'; style-src 'unsafe-inline'\">\n";
 
@@ -198,7 +199,10 @@ void page_form_head(enum page_form form, const char *title, struct bytes *out)
 	}
 }
 
-/* What ends a block, by what follows it: nothing of a list, an item, or a detail. */
+/*
+ * Returns the HTML that closes the previous block. Whether a list remains open depends on the type
+ * of the next block.
+ */
 static const char *end_html(enum page_block last, enum page_block next)
 {
 	static const char *const items[] = {"</li>\n</ul>\n", "</li>\n", "\n"};
@@ -260,7 +264,7 @@ static const char *begin_html(enum page_block last, enum page_block next)
 	return "";
 }
 
-/* What begins a block in text and in Markdown. */
+/* Returns the indentation or marker that starts a block in plain text or Markdown. */
 static const char *lead(enum page_form form, enum page_block block)
 {
 	static const char *const leads[][2] = {

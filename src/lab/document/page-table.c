@@ -1,4 +1,7 @@
-/* Tables. Markdown and HTML are written cell by cell; text waits until the columns are measured. */
+/*
+ * Writes tables. Markdown and HTML cells are written immediately. Plain text cells are buffered
+ * until the column widths are known.
+ */
 #include "lab/document/page.h"
 
 #include "base/utf8.h"
@@ -7,7 +10,9 @@
 #include <string.h>
 
 #define COLUMN_GAP 2
-/* A longer cell pushes the rest of its own row aside, and does not widen all rows. */
+/*
+ * A cell that is wider than this limit shifts the rest of its row instead of widening the column.
+ */
 #define COLUMN_WIDTH_MAX 40
 
 static void add_html(struct page *page, const char *text, bool is_first, bool is_last)
@@ -55,7 +60,10 @@ void page_table(struct page *page, const char *const *heads, size_t n_columns)
 	struct bytes *out = page_raw(page);
 
 	if (page->form == PAGE_HTML) {
-		/* On a narrow screen, the style sheet puts its head before each cell. */
+		/*
+		 * Pass the headings to the style sheet, which uses them to label each cell on
+		 * narrow screens.
+		 */
 		bytes_append_text(out, "<div class=\"table\" style='");
 		for (size_t i = 0; i < n_columns; i++)
 			bytes_append_format(out, "--head%zu:\"%s\";", i + 1, heads[i]);
@@ -78,7 +86,10 @@ static void measure(const struct page *page, size_t *widths)
 	}
 }
 
-/* Blanks are written only before text, so that no line ends with one. */
+/*
+ * Writes the buffered table. Padding is written only before a nonempty cell, to avoid trailing
+ * spaces.
+ */
 static void write_text(const struct page *page, const size_t *widths)
 {
 	const char *cell = bytes_text(&page->cells);

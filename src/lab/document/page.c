@@ -1,4 +1,11 @@
-/* Collects the blocks of a document. */
+/*
+ * Builds a page one block at a time. Text accumulates in 'page->block', and is copied to the output
+ * when the caller finishes the block. page.h describes the call order.
+ *
+ * A block's closing markup is written only when the next block starts, because the markup depends
+ * on the types of both blocks. No function returns an error. Instead, an allocation failure marks
+ * the output buffer as failed.
+ */
 #include "lab/document/page.h"
 
 #include "base/visible.h"
@@ -10,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Where the text of a fact begins on a terminal. */
+/* The column at which the values of a definition list start in plain text. */
 #define FACT_COLUMN 16
 #define LINE_WIDTH 100
 
@@ -99,7 +106,10 @@ static void say_markdown_words(struct page *page, char *rest)
 
 	for (const char *word; (word = strsep(&rest, " ")) != NULL;) {
 		const char *tail = word + strspn(word, plain);
-		/* At the start of a block, "-" and "1." would begin a list, but "1" would not. */
+		/*
+		 * At the start of a block, Markdown treats "-" or "1." as a list marker, so a word
+		 * there must start with a letter or consist of digits.
+		 */
 		const bool may_lead = page->block.len > 0 || isalpha((unsigned char)*word) ||
 				      word[strspn(word, "0123456789")] == '\0';
 
@@ -155,7 +165,7 @@ void page_append_coloured(struct page *page, enum page_tone tone, const char *te
 
 static void begin_block(struct page *page, enum page_block block)
 {
-	/* A quotation in Markdown goes on only while each line has its mark. */
+	/* In Markdown, a banner is a block quote, so each of its lines must start with ">". */
 	if (page->in_banner && page->form == PAGE_MARKDOWN) {
 		bytes_append_text(
 		    page->out, block == page->last && block == PAGE_ITEM ? "" : "\n>");
@@ -174,11 +184,14 @@ static size_t current_column(const struct bytes *out)
 
 	while (column < out->len && out->data[out->len - column - 1] != '\n')
 		column++;
-	/* The colour of a banner takes no room. */
+	/* A banner's line starts with a color escape sequence, which has no width. */
 	return column > 0 && out->data[out->len - column] == '\033' ? 0 : column;
 }
 
-/* Moves the block to the output. As text, its further lines hang by so many more columns. */
+/*
+ * Copies the current block to the output and clears it. In plain text, continuation lines are
+ * indented by 'hang' additional columns.
+ */
 static void flush_block(struct page *page, size_t hang)
 {
 	page->out->failed = page->out->failed || page->block.failed;

@@ -1,9 +1,14 @@
 /*
- * A document for people, in one of three forms: text for a terminal, Markdown for a ticket, HTML as
- * one file that needs no other and runs no script. Text of users stays text in each.
+ * Writes a report as plain text, Markdown, or HTML. An HTML report is a self-contained file without
+ * scripts.
  *
- * Fill a block with page_say and page_quote, and end it with page_end_block, page_fact, page_banner
- * or page_fold. As text, blocks are wrapped at the page's width, but never within quoted text.
+ * A page is a sequence of blocks, such as headings, paragraphs, and list items. Call page_begin()
+ * first. Add text to the current block with page_say() and page_quote(), and finish the block with
+ * page_end_block(), page_fact(), page_banner(), or page_fold(). Call page_end() last.
+ *
+ * Always pass user input, such as key labels, through page_quote() or page_say_visible(), so that
+ * it can't be interpreted as markup. Plain text is wrapped to the page width, but quoted text is
+ * never split.
  */
 #ifndef LOCALHSM_LAB_DOCUMENT_PAGE_H
 #define LOCALHSM_LAB_DOCUMENT_PAGE_H
@@ -19,128 +24,184 @@ enum page_block {
 	PAGE_HEADING,
 	PAGE_SUBHEADING,
 	PAGE_PARAGRAPH,
-	PAGE_NOTE,   /* a paragraph in small print */
-	PAGE_ITEM,   /* of a list */
-	PAGE_DETAIL, /* of the item before */
-	PAGE_STEP,   /* an item of a numbered list */
-	PAGE_CELL,   /* of the table that is open */
-	/* Not for page_end_block: */
+	PAGE_NOTE,   /* A paragraph in small print. */
+	PAGE_ITEM,   /* An item in a bulleted list. */
+	PAGE_DETAIL, /* An item that is nested under the previous PAGE_ITEM. */
+	PAGE_STEP,   /* An item in a numbered list. */
+	PAGE_CELL,   /* A cell in the current table. */
+	/* The remaining types are internal. Don't pass them to page_end_block(). */
 	PAGE_FACT,
-	PAGE_RAW, /* has its own markup: the title, a table, a picture */
+	PAGE_RAW, /* A block that provides its own markup, such as a table or a diagram. */
 	PAGE_END,
 };
 
 struct page {
 	enum page_form form;
-	size_t width; /* as text: that of the screen, else 100 columns unless the caller sets it */
-	bool is_screen; /* as text: it gets the marks for screen_fit */
+	/*
+	 * The line width for plain text. Defaults to the terminal's width, or to 100 without a
+	 * terminal.
+	 */
+	size_t width;
+	bool is_screen; /* If true, plain text includes color codes and markers for screen_fit(). */
 	struct bytes *out;
 	struct bytes block;
-	enum page_block last; /* the block that was ended before */
+	enum page_block last; /* The type of the previous block. */
 	bool in_banner;
-	size_t n_steps; /* the number of the last PAGE_STEP in the open list */
-	/* The table that is open. As text, its cells wait for their widths, each with its NUL. */
+	size_t n_steps; /* Number of items written so far in the current numbered list. */
+	/*
+	 * The state of the current table. For plain text, 'cells' buffers the cells as
+	 * NUL-terminated strings until the column widths are known.
+	 */
 	size_t n_cells, n_columns;
 	struct bytes cells;
 };
 
+/* Starts a page that is appended to 'out'. The title must not contain user input. */
 void page_begin(struct page *page, struct page_medium medium, const char *title, struct bytes *out);
-/* What an HTML document has besides the usual. */
+/* Additional settings for an HTML page. */
 struct page_extras {
 	const char *style;
-	bool is_served; /* its server sends the Content-Security-Policy, and may allow a script */
+	/*
+	 * True if a web server sends the Content-Security-Policy header, so the page must not
+	 * include its own policy.
+	 */
+	bool is_served;
 };
 void page_begin_html(
     struct page *page, const char *title, const struct page_extras *extras, struct bytes *out);
-/* If memory runs out, out is marked as failed. */
+/* Finishes the page and frees its buffers. Marks the output as failed if memory ran out. */
 void page_end(struct page *page);
-/* Text for another format: it has no title, and is not wrapped. The last block may be left open. */
+/* Starts plain text that has no title and is not wrapped, for embedding in another format. */
 void page_begin_plain(struct page *page, struct bytes *out);
+/* Like page_end(), but first writes any unfinished block as a paragraph. */
 void page_end_plain(struct page *page);
 
-void page_say(struct page *page, const char *format, ...) PRINTF_LIKE(2, 3); /* our own words */
-void page_quote(struct page *page, const char *text);                        /* anybody's */
-/* page_quote of a command that the reader will copy. Nothing may follow it in its block. */
+/*
+ * Adds trusted text to the current block. Markdown syntax and control characters are not escaped.
+ */
+void page_say(struct page *page, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Adds untrusted text to the current block. Markdown and HTML display the text as code. */
+void page_quote(struct page *page, const char *text);
+/*
+ * Like page_quote(), but the terminal doesn't wrap the text, so that the reader can copy the
+ * command. The command must be the last text in its block.
+ */
 void page_quote_command(struct page *page, const char *text);
-/* Our own words with anybody's in them. In Markdown, a word that could be markup becomes code. */
+/*
+ * Adds sentences that can contain untrusted text, and escapes control characters. In Markdown, any
+ * word that could be interpreted as markup is displayed as code.
+ */
 void page_say_visible(struct page *page, const char *text);
+/* Writes the current block as the given type, and starts a new, empty block. */
 void page_end_block(struct page *page, enum page_block block);
-/* page_say, then page_end_block. */
+/* Calls page_say() and then page_end_block(). */
 void page_put(struct page *page, enum page_block block, const char *format, ...) PRINTF_LIKE(3, 4);
 
-/* A block of anybody's lines, such as the output of a program. They are never wrapped. */
+/* Writes untrusted text, such as a program's output, as a preformatted block. */
 void page_put_lines(struct page *page, const char *text);
-/* Adds our own words in the colour of a tone in HTML. */
+/*
+ * Adds trusted text. HTML displays the text in the color for 'tone', and Markdown uses bold for
+ * PAGE_BAD.
+ */
 void page_say_toned(struct page *page, enum page_tone tone, const char *text);
 
-/* Ends the block as a heading, behind a word in the colour of the tone. */
+/* Writes the current block as a heading that starts with 'word', in the color for 'tone'. */
 void page_toned_heading(struct page *page, enum page_tone tone, const char *word);
 
-/* Ends the block as an entry in a list of facts. Terms of up to 12 characters line up as text. */
+/*
+ * Writes the current block as the value of 'term' in a definition list. In plain text, the values
+ * are aligned if the terms have at most 12 characters.
+ */
 void page_fact(struct page *page, const char *term);
 
-/* Ends the block as the headline of a verdict. The blocks up to page_end_banner explain it. */
+/*
+ * Writes the current block as the headline of a highlighted banner. The following blocks are part
+ * of the banner until page_end_banner() is called.
+ */
 void page_banner(struct page *page, enum page_tone tone);
 void page_end_banner(struct page *page);
 
-/* Ends the block as the title of a section that is closed until the reader opens it. */
+/* Writes the current block as the title of a collapsible section, which is initially collapsed. */
 void page_fold(struct page *page);
 void page_end_fold(struct page *page);
 
-/* In HTML, what follows up to page_end_section is one element with this id. */
+/* In HTML, starts a <section> element with the given ID. Other formats ignore sections. */
 void page_section(struct page *page, const char *id);
 void page_end_section(struct page *page);
 
-/* In print, a new page begins here. */
+/* Inserts a horizontal rule, which becomes a page break when HTML is printed. */
 void page_break(struct page *page);
 
-/* The cells that follow, up to page_end_table, are rows. No head has a quotation mark or &. */
+/*
+ * Starts a table. Add the cells row by row, and then call page_end_table(). The column headings
+ * must not contain quotation marks or ampersands, because they are used in CSS.
+ */
 void page_table(struct page *page, const char *const *heads, size_t n_columns);
-/* A cell of page_quote. NULL is an empty text. */
+/* Writes untrusted text as a table cell. NULL produces an empty cell. */
 void page_put_quoted(struct page *page, const char *text);
 void page_end_table(struct page *page);
 
-/* So many keys go one way. The texts are our own words and ids, not labels of keys. */
+/*
+ * One edge of a flow diagram, which represents keys with the same source and outcome. The strings
+ * must not contain untrusted text, such as key labels.
+ */
 struct page_flow_edge {
 	const char *from, *to;
-	const char *label; /* how: "wrapped" */
+	const char *label; /* Describes how the keys were moved, such as "wrapped". */
 	size_t count;
 	enum page_tone tone;
-	const char *from_note, *to_note; /* "hsm1.medium, FIPS"; may be NULL */
+	const char *from_note, *to_note; /* Optional captions, such as "hsm1.medium, FIPS". */
 	size_t
-	    from_count; /* the keys of the source, if some go several ways; 0: the sum of counts */
+	    /*
+	     * The total number of keys in the source. If 0, the sum of the source's edges is used.
+	     * Set this field if a key can be counted in several edges.
+	     */
+	    from_count;
 };
 /*
- * A picture in HTML, otherwise a table. Neighbouring edges with the same from share its box. Edges
- * with a count of 0 are left out. In print, each edge takes about 11 mm.
+ * Writes a flow diagram in HTML, or a table in the other formats. Adjacent edges with the same
+ * 'from' value share one box. Edges with a count of 0 are omitted. Each edge is about 11 mm high
+ * when printed.
  */
 void page_flow(struct page *page, const struct page_flow_edge *edges, size_t n);
 
-/* Ends the last block, and returns the output for markup that stands by itself. */
+/* Closes the previous block, and returns the output buffer so that the caller can append markup. */
 struct bytes *page_raw(struct page *page);
-/* Appends text to such markup, in the colour of the tone on a screen. */
+/*
+ * Appends trusted text directly to the output, for use after page_raw(). A terminal displays the
+ * text in the color for 'tone'.
+ */
 void page_append_coloured(struct page *page, enum page_tone tone, const char *text);
 
-/* For the files of the page. */
+/* The following low-level functions are mainly used to implement the functions above. */
 
-/* page-form.c: appends words of ours, and text of others, to a block of that form. */
+/* Appends trusted text. Only HTML requires any escaping. */
 void page_form_say(enum page_form form, const char *text, struct bytes *out);
+/* Appends untrusted text, escaped for the given format. */
 void page_form_quote(enum page_form form, bool in_table, const char *text, struct bytes *out);
-/* Appends a block of text to a line that has reached the column, and wraps it with that indent. */
+/*
+ * Appends plain text with word wrapping. The first line starts at 'column', and continuation lines
+ * are indented by 'indent' spaces.
+ */
 void page_form_wrap(
     const char *text, size_t column, size_t indent, size_t width, struct bytes *out);
+/* Appends untrusted lines as a preformatted block. */
 void page_form_lines(enum page_form form, const char *text, struct bytes *out);
+/* Appends the beginning of the document, up to and including the title. */
 void page_form_head(enum page_form form, const char *title, struct bytes *out);
 void page_form_head_html(const char *title, const struct page_extras *extras, struct bytes *out);
-/* What stands between two blocks; PAGE_END stands for none. */
+/*
+ * Appends the markup or whitespace between two blocks. PAGE_END means that there is no block on
+ * that side.
+ */
 void page_form_between(
     enum page_form form, enum page_block last, enum page_block next, struct bytes *out);
 
-/* page-table.c: ends the block as a cell. */
+/* Writes the current block as the next cell of the current table. */
 void page_table_add(struct page *page);
 
-/* page-form.c */
-extern const char page_style[]; /* page.css */
+extern const char page_style[]; /* The build generates this string from page.css. */
+/* Returns the name of the CSS class for 'tone'. */
 const char *page_tone_class(enum page_tone tone);
 
 #endif

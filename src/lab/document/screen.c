@@ -1,4 +1,4 @@
-/* Finishes text for a terminal: breaks the lines that are too long, and keeps or drops colours. */
+/* Prepares text for a terminal by wrapping long lines and, if necessary, removing color codes. */
 #include "lab/document.h"
 
 #include "base/bytes.h"
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <wchar.h>
 
-/* A narrower column of a table has no room for the lines that continue it. */
+/* Continuation lines are aligned with a table column only if at least this many characters fit. */
 #define ROOM_MIN 18
 #define HANG_DEFAULT 4
 
@@ -21,7 +21,10 @@ const char *screen_colour(enum page_tone tone)
 	return colours[tone];
 }
 
-/* Returns the length of the colour or the character at the start of text, and adds its columns. */
+/*
+ * Returns the length in bytes of the character or color sequence at the start of 'text'. Adds its
+ * display width to '*column'.
+ */
 static size_t step(const char *text, size_t *column)
 {
 	const size_t len = utf8_length(text, strnlen(text, UTF8_LENGTH_MAX));
@@ -32,7 +35,10 @@ static size_t step(const char *text, size_t *column)
 	return len > 0 ? len : 1;
 }
 
-/* Returns the end of the line. Its further lines begin below its last column, or its indent. */
+/*
+ * Wraps one line, and returns a pointer to the end of that line in 'text'. Continuation lines are
+ * aligned with the line's last table column, or with its indentation.
+ */
 static const char *fit_line(const char *text, size_t columns, bool has_colour, struct bytes *out)
 {
 	size_t column = 0, hang = 2;
@@ -48,7 +54,7 @@ static const char *fit_line(const char *text, size_t columns, bool has_colour, s
 		if (blanks > 1)
 			hang =
 			    column + blanks + ROOM_MIN <= columns ? column + blanks : HANG_DEFAULT;
-		/* A word that no line can hold begins where it is. */
+		/* Move the word to the next line, unless it is too long to fit there either. */
 		if (!is_unbroken && column + blanks + width > columns &&
 		    (hang + width <= columns || column + blanks >= columns)) {
 			bytes_append_char(out, '\n');

@@ -1,4 +1,6 @@
-/* A verdict as JSON. */
+/*
+ * Writes the "passed" and "summary" fields that start the JSON output of commands such as verify.
+ */
 #include "lab/verdict.h"
 
 #include "json/writer.h"

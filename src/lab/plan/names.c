@@ -1,4 +1,4 @@
-/* Lists of user and key names for use in sentences, such as "alice, bob, and 7 more". */
+/* Formats lists of user and key names for use in sentences, such as "alice, bob, and 7 more". */
 #include "lab/plan/private.h"
 
 #include "base/bytes.h"
@@ -8,8 +8,8 @@
 #include <string.h>
 
 #define PLAIN "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-."
-#define PLAIN_MAX 40 /* characters */
-#define LABEL_MAX 64 /* bytes */
+#define PLAIN_MAX 40 /* Maximum length of a name that is printed without quotes. */
+#define LABEL_MAX 64 /* Maximum length of a quoted label, in bytes. */
 
 bool name_is_plain(const char *name)
 {
@@ -18,7 +18,7 @@ bool name_is_plain(const char *name)
 	return len > 0 && len <= PLAIN_MAX && name[len] == '\0';
 }
 
-/* True if the label is short, printable, and can't be confused with the sentence around it. */
+/* Returns true if the label is short and printable, and has no quotes or markup characters. */
 static bool is_quotable(const char *label)
 {
 	struct bytes visible = BYTES_INIT;

@@ -1,4 +1,6 @@
-/* What the control plane knows of a cluster, and what a new cluster takes over from the source. */
+/*
+ * Reads the settings of an existing cluster, and derives a new cluster's settings from the source.
+ */
 #include "lab/plan/private.h"
 
 #include "localhsm/api-kms.h"
@@ -9,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define HSMS_MIN 2 /* the client uses only keys that are on two */
+#define HSMS_MIN 2 /* By default, clients use a key only if at least two HSMs have it. */
 
 static void add_key_store(struct plan_side *side, const char *id, const char *name)
 {
@@ -67,7 +69,10 @@ void plan_find_presumed(struct planner *planner)
 		    of_destination & ~planner->destination.cluster.twin->shown;
 }
 
-/* AWS's own tags cannot be set. One place is kept for the runbook's tag. */
+/*
+ * Copies the source's tags to the plan, and reserves one tag for migrate.sh. Skips tags that start
+ * with "aws:", because users can't set them.
+ */
 static void take_tags(struct planner *planner)
 {
 	const struct inventory *source = &planner->source.cluster;
@@ -85,7 +90,10 @@ static void take_tags(struct planner *planner)
 	}
 }
 
-/* In the VPC of the source, if that is a declared one of the destination's region. */
+/*
+ * Chooses simulated subnets for the new cluster. Prefers the source's VPC if that VPC is defined in
+ * the destination Region.
+ */
 static int choose_subnets(struct planner *planner, struct error *err)
 {
 	struct plan *plan = planner->plan;

@@ -1,4 +1,17 @@
-/* The steps of making a plan, and its lists of decisions and notes. */
+/*
+ * Creates a migration plan. plan_make() reads both clusters in one read transaction, and then
+ * performs these steps in order:
+ *
+ * 1. Choose the type of destination (side.c).
+ * 2. Choose a migration method for each user (users.c), and apply the exclusions (waivers.c).
+ * 3. Choose a migration method for each key (the keys directory). A key is wrapped or replicated
+ *    only if its users are migrated, which is why users come first.
+ * 4. Write the notes (the verdict directory) and the summary (summary.c).
+ *
+ * Keys and users refer to their decisions by index, and identical decisions are stored once. The
+ * plan's pool owns the strings and arrays. Most allocation failures only mark the pool as failed,
+ * and are reported when the pool is checked at the end.
+ */
 #include "lab/plan/private.h"
 
 #include "base/bytes.h"
@@ -93,7 +106,10 @@ size_t plan_decide(
 	va_start(values, format);
 	(void)vsnprintf(reason, sizeof(reason), format, values);
 	va_end(values);
-	/* Those of users come first, and keys are many. */
+	/*
+	 * Reuse an identical decision. Search backward, because the decisions for keys are at the
+	 * end, and most calls are for keys.
+	 */
 	for (size_t i = plan->n_decisions; i-- > 0;) {
 		const struct plan_decision *known = &plan->decisions[i];
 
@@ -151,7 +167,10 @@ static void count_routes(struct plan *plan)
 	}
 }
 
-/* Those of the plan's clusters, and those that may concern any. */
+/*
+ * Copies the inventory's notes about missing or assumed data, except for notes about clusters that
+ * aren't part of this plan.
+ */
 static void take_differences(struct plan *plan, const struct lists *lists)
 {
 	plan->is_from_lists = true;
@@ -162,7 +181,7 @@ static void take_differences(struct plan *plan, const struct lists *lists)
 		if (id[0] != '\0' && strcmp(id, plan->source.cluster_id) != 0 &&
 		    strcmp(id, plan->destination.cluster_id) != 0)
 			continue;
-		/* No plan looks into a backup. */
+		/* Missing data about backups doesn't affect the plan. */
 		if (lists->notes[i].is_of_backups)
 			continue;
 		*POOL_ADD(&plan->pool, plan->differences, plan->n_differences) = lists->notes[i];
@@ -184,7 +203,7 @@ static int decide_all(struct planner *planner, struct error *err)
 {
 	int rc = plan_open_sides(planner, err);
 
-	/* Decision 0 stands in for those that memory did not suffice for. */
+	/* Reserve decision 0 as a placeholder, which plan_decide() returns if memory runs out. */
 	plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_text(ERR_MEMORY));
 	if (rc == 0 && planner->request->lists)
 		take_differences(planner->plan, planner->request->lists);

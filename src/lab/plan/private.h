@@ -1,4 +1,4 @@
-/* What the files of the planner share. */
+/* Declares the planner's internal state and functions. plan.c describes the order of the steps. */
 #ifndef LOCALHSM_LAB_PLAN_PRIVATE_H
 #define LOCALHSM_LAB_PLAN_PRIVATE_H
 
@@ -19,201 +19,269 @@
 struct name_list {
 	char names[640]; /* The distinct names, each followed by a NUL. */
 	size_t len, stored;
-	size_t named, count; /* Calls that added a name that is stored, and all calls. */
+	size_t named, count; /* Number of items that 'names' covers, and total number of items. */
 };
 #define NAME_LIST_INIT                                                                             \
 	{                                                                                          \
 		.count = 0                                                                         \
 	}
 
-/* A cluster as it is now. One that is yet to be made has a single, empty HSM without a row. */
+/*
+ * The current state of the source or destination cluster. A cluster that doesn't exist yet is
+ * represented by one empty HSM, 'new_hsm', which is not stored in the database.
+ */
 struct plan_side {
 	struct inventory cluster;
 	struct check_report checks;
-	struct check_report listed_checks; /* of the request's lists, which show more than a twin */
+	/*
+	 * The findings for the saved inventory, which has more details than the replica built from
+	 * it.
+	 */
+	struct check_report listed_checks;
 	bool has_no_admin;
 	struct partition new_hsm;
-	struct name_list key_stores; /* that are bound to it */
+	struct name_list key_stores; /* The KMS key stores that use this cluster. */
 };
 
-/* How many of the moving keys the verdict has to mention. */
+/* Counts the migrated keys and other items that the plan's notes must mention. */
 struct plan_tally {
 	size_t needs_trust, trusted, templates, trusted_templates;
-	size_t remade, unlabelled; /* by wrapping or PEM */
-	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage; /* in KMS */
-	size_t left_by_split;    /* Selected keys that even a clone would leave behind. */
-	size_t refused_by_clone; /* Keys of the source that prevent a clone. */
-	size_t unremovable;      /* Those among them that can't be copied, or can't be deleted. */
+	/* Keys that are unwrapped or imported, and those that have no label. */
+	size_t remade, unlabelled;
+	/* These counters apply only to keys that are migrated to KMS. */
+	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage;
+	size_t left_by_split;    /* Selected keys that even a clone would not migrate. */
+	size_t refused_by_clone; /* Keys that a clone would reject, such as 3DES keys. */
+	/*
+	 * Keys that a clone would reject, and that also can't be copied elsewhere or can't be
+	 * deleted.
+	 */
+	size_t unremovable;
 	size_t tags_left, present;
-	size_t with_quorum, ed25519; /* on any route */
+	size_t with_quorum, ed25519; /* Migrated keys that need a newer Client SDK version. */
 };
 
 struct planner {
-	struct estate *estate; /* in the region of a new destination */
+	struct estate *estate; /* The simulated account, set to the Region of a new destination. */
 	const struct plan_request *request;
 	struct plan *plan;
 	struct plan_side source, destination;
 	struct twin_facts facts;
-	/* Why no client can move a key now; "" if it can. */
+	/*
+	 * A message that explains why the client can't copy any keys, or an empty string if it can.
+	 */
 	char obstacle[ERROR_TEXT_MAX];
-	/* Of a new cluster: */
-	struct estate_quotas quotas, source_quotas; /* of the two regions */
+	/* The quotas and 'in_place_refusal' are set only when planning a new cluster. */
+	/* Quotas in the destination and source Regions. */
+	struct estate_quotas quotas, source_quotas;
 	struct error in_place_refusal;
-	bool could_be_in_place; /* by type, mode and region */
-	bool rests_on_des3;     /* the verdict does, on GUESS_DES3_IN_FIPS */
+	/* True if the HSM type, mode, and Region allow an in-place migration. */
+	bool could_be_in_place;
+	bool rests_on_des3; /* True if a note assumes that FIPS clusters reject 3DES keys. */
 
-	bool *is_needed; /* for each user: a moving key names it */
-	bool *is_left;   /* for each key of the source: --leave-key names it */
+	bool *is_needed; /* For each user, true if the user owns or shares a migrated key. */
+	bool *is_left;   /* For each key on the source, true if --leave-key excludes it. */
 	int64_t new_users;
-	struct key_counts arrivals; /* keys that the destination will have more */
-	struct key_pairing copies;  /* of the keys of both sides, in their order */
-	struct plan_key **halves;   /* for KMS: of the source's pairs */
+	/* Number of keys that the plan adds to the destination so far. */
+	struct key_counts arrivals;
+	/* Pairs the source's keys with their copies on the destination. */
+	struct key_pairing copies;
+	/* The public and private keys that are candidates for import into KMS. */
+	struct plan_key **halves;
 	size_t n_halves;
-	signed char imports[KEY_TYPES]; /* whether PEM files can bring the type; 0: not asked yet */
+	/*
+	 * For each key type: 1 if 'key import pem' accepts it, -1 if not, and 0 if not yet tested.
+	 */
+	signed char imports[KEY_TYPES];
 	struct plan_tally tally;
-	struct pool scratch; /* for what the plan does not keep */
+	struct pool scratch; /* Owns temporary data that is freed when planning ends. */
 };
 
-/* names.c */
-
-/* True if the name is short and consists of letters, digits, '_', '-', and '.'. */
+/* Returns true if the name is short and contains only letters, digits, '_', '-', and '.'. */
 bool name_is_plain(const char *name);
 void name_list_add(struct name_list *list, const char *name);
-/* Adds the label in quotes. Adds fallback instead if the label is NULL or unfit for a sentence. */
+/*
+ * Adds the label in quotes. Adds 'fallback' instead if the label is NULL, is too long, or contains
+ * special characters.
+ */
 void name_list_add_label(struct name_list *list, const char *label, const char *fallback);
+/* Adds the key's label, or its reference if the label can't be used in a sentence. */
 void name_list_add_key(struct name_list *list, const struct plan_key *key);
 void name_list_add_key_and_reference(struct name_list *list, const struct plan_key *key);
-/* Returns text such as "alice, bob, and 7 more", which belongs to the plan. */
+/* Returns text such as "alice, bob, and 7 more". The plan owns the string. */
 const char *name_list_text(struct planner *planner, const struct name_list *list);
 
-/* summary.c */
+/* Counts how many of the source's keys are migrated, excluded, undecided, and so on. */
 
 void plan_count_outcomes(struct plan *plan);
+/* Sets the plan's 'headline', 'risks', and 'summary' fields. Call plan_count_outcomes() first. */
 void plan_write_summary(struct plan *plan);
 
-/* plan.c */
-
-/* The index of the decision, which is added if it is new. */
+/*
+ * Returns the index of the decision with this route and reason, and adds the decision if necessary.
+ */
 size_t plan_decide(struct planner *planner, enum route route, const char *guess, const char *format,
     ...) PRINTF_LIKE(4, 5);
-/* Gives the key the same route, with one more sentence as its reason. */
+/* Appends a sentence to the key's reason, without changing its migration method. */
 void plan_add_reason(struct planner *planner, struct plan_key *key, const char *sentence);
+/* Adds a note to the plan. Notes are printed in the order in which they are added. */
 void plan_note(struct planner *planner, enum note_kind kind, const char *format, ...)
     PRINTF_LIKE(3, 4);
-/* Of a rule's answer: 0 for a refusal, which stays in refusal; otherwise rc, with err filled. */
+/*
+ * Separates internal failures from ordinary rejections. If 'rc' is an internal failure, such as
+ * ERR_MEMORY, copies 'refusal' to 'err' and returns 'rc'. Otherwise, returns 0.
+ */
 MUST_CHECK int plan_fault(int rc, const struct error *refusal, struct error *err);
-bool plan_is_unrelated(const struct plan *plan); /* its destination is a cluster, and no clone */
+/* Returns true if the destination is a cluster that is not a clone of the source. */
+bool plan_is_unrelated(const struct plan *plan);
 
-/* side.c */
-
-/* Before the planner's transaction: what takes transactions of its own. */
+/*
+ * Looks up the Regions and quotas, and checks whether an in-place migration is allowed. Call this
+ * function before starting the read transaction, because it starts its own transactions.
+ */
 MUST_CHECK int plan_locate(struct planner *planner, struct error *err);
-/* Reads both clusters, and chooses the kind of destination. */
+/* Reads the source and destination clusters, and determines the type of destination. */
 MUST_CHECK int plan_open_sides(struct planner *planner, struct error *err);
 void plan_side_done(struct plan_side *side);
-/* An empty HSM that would be a clone of the source. */
+/* Returns an empty in-memory HSM that belongs to a hypothetical clone of the source. */
 struct partition plan_new_hsm(
     const struct planner *planner, enum hsm_type type, enum cluster_mode mode);
 
+/* Returns "source" or "destination". */
 const char *plan_side_name(const struct planner *planner, const struct plan_side *side);
 
-/* place.c */
+/*
+ * Copies the cluster's settings to 'endpoint', and records the cluster's KMS key stores in 'side'.
+ */
 
 void plan_take_place(struct plan_side *side, struct plan_place *place);
+/* Chooses the tags, HSM count, backup retention period, and subnets for a new cluster. */
 MUST_CHECK int plan_shape_new_cluster(struct planner *planner, struct error *err);
-/* Once the kind of destination is known. */
+/*
+ * Records which of the settings that the plan uses are missing from the inventory. The type of
+ * destination must already be known.
+ */
 void plan_find_presumed(struct planner *planner);
-/* Also true if that is unknown, unless the cluster lacks the user that a key store needs. */
+/*
+ * Returns true if a KMS key store uses the cluster, or if the inventory can't rule that out. A
+ * cluster without the user 'kmsuser' can't have a key store.
+ */
 bool plan_may_have_key_store(const struct plan_side *side);
 
-/* users.c */
+/* Chooses a migration method for each user on the source. */
 
 MUST_CHECK int plan_users(struct planner *planner, struct error *err);
-/* After the keys: with a filter, users whom no moving key needs stay. */
+/*
+ * If a filter is set, omits the users who don't own or share any migrated key. Call this function
+ * after plan_keys().
+ */
 void plan_drop_unneeded_users(struct planner *planner);
-/* NULL if the side has no such user. The plan has the source's users in the same order. */
+/*
+ * Returns the user with this name, or NULL if the cluster has no such user. The source's users have
+ * the same indexes as the plan's 'users' array.
+ */
 const struct merged_user *plan_find_user(const struct plan_side *side, const char *name);
+/* Returns true if the user has the same role and lock state on every HSM in the cluster. */
 bool plan_user_is_consistent(const struct plan_side *side, const struct merged_user *user);
 enum route plan_user_route(const struct plan *plan, const struct plan_user *user);
 size_t plan_count_users(const struct plan *plan, enum route route);
 typedef bool plan_user_test(const struct planner *planner, const struct plan_user *user);
-/* Returns the names of the source's users who pass the test. */
+/* Returns the names of the source's users for whom 'test' returns true. */
 struct name_list plan_name_users(const struct planner *planner, plan_user_test *test);
-/* Whether an admin can log in. A cluster that is yet to be made will have one. */
+/*
+ * Returns true if at least one admin can log in. Always true for a cluster that doesn't exist yet.
+ */
 bool plan_has_admin(const struct plan_side *side);
 
-/* keys/keys.c */
+/* Chooses a migration method for each key that matches the filter. */
 
 MUST_CHECK int plan_keys(struct planner *planner, struct error *err);
 
-/* From worst to best. A copy has the key's owner, label and material. */
+/*
+ * Describes how well a key on the destination matches a source key, from worst to best. A copy has
+ * the same owner, label, and key material as the original.
+ */
 enum copy_state { COPY_NONE, COPY_POSSIBLE, COPY_DIFFERENT, COPY_UNFINISHED, COPY_EQUAL };
 
-/* A key of the source, while its route is chosen. */
+/* The working state for a source key while its migration method is being chosen. */
 struct candidate {
 	struct planner *planner;
-	size_t index;                 /* in the source's inventory */
-	const struct key_object *key; /* its outline */
+	size_t index;                 /* The key's index in the source's inventory. */
+	const struct key_object *key; /* The key's attributes, without its key material. */
 	struct plan_key *row;
 	bool is_selected, is_decided;
 	enum copy_state copy;
-	const char *doubt; /* why the copy's material may be another; or NULL */
-	/* What steps have found. */
+	const char *doubt; /* Explains why the copy's key material can't be confirmed, or NULL. */
+	/*
+	 * Earlier steps set these flags if the key needs a trusted wrapping key, or if the key is
+	 * already on the destination.
+	 */
 	bool needs_trust, is_present;
 };
-/* Each step of a decision returns 0 also if it leaves the key to the next step. */
+/*
+ * One step in choosing a key's migration method. A step either calls DECIDE() or leaves the
+ * decision to the next step, and returns 0 in both cases. A nonzero result is an internal failure.
+ */
 typedef int plan_step_fn(struct candidate *candidate, struct error *err);
-/* Takes the arguments of plan_decide, and is 0. */
+/*
+ * Records the decision for the key, and evaluates to 0. The variable arguments are passed to
+ * plan_decide().
+ */
 #define DECIDE(candidate, ...)                                                                     \
 	((candidate)->row->decision = plan_decide((candidate)->planner, __VA_ARGS__),              \
 	    (candidate)->is_decided = true, 0)
-/* Runs steps up to the one that decides. The list ends with NULL. */
+/* Runs a NULL-terminated list of steps, and stops when a step makes a decision or fails. */
 MUST_CHECK int plan_run_steps(
     struct candidate *candidate, plan_step_fn *const *steps, struct error *err);
 
-/* waivers.c */
-
-/* After the routes of users, and before those of keys. ERR_PLAN if a word names nothing. */
+/*
+ * Applies --leave-user. Call this function after plan_users() and before plan_keys(). Returns
+ * ERR_PLAN if a specified user doesn't exist.
+ */
 MUST_CHECK int plan_waive_users(struct planner *planner, struct error *err);
+/* Finds the keys that --leave-key excludes. Returns ERR_PLAN if a specified key doesn't exist. */
 MUST_CHECK int plan_find_left_keys(struct planner *planner, struct error *err);
+/* Returns whether --filter or --leave-key excludes the key. */
 enum waiver plan_find_waiver(const struct candidate *candidate);
 void plan_note_exclusions(struct planner *planner);
 
-/* keys/copies.c */
-
-/* Before the keys of the source. */
+/* Pairs the source's keys with their existing copies on the destination. */
 void plan_pair_keys(struct planner *planner);
-/* Tells the candidate and its row what that has found. */
+/* Records the key's existing copy, if any, in the candidate. Call plan_pair_keys() first. */
 void plan_find_copy(struct candidate *candidate);
-/* Lists the keys that only the destination has, or may be alone to have. */
+/* Lists the destination's keys that are not confirmed copies of source keys. */
 void plan_list_destination_keys(struct planner *planner);
 
-/* keys/clashes.c */
-
-/* After plan_list_destination_keys. */
+/* Finds duplicate key labels and IDs. Call plan_list_destination_keys() first. */
 void plan_find_clashes(struct planner *planner);
 
-/* keys/export.c: the steps by which a key leaves the source. */
+/* These steps check whether a key can be exported from the source. */
 
 plan_step_fn step_client_works, step_owner_logs_in, step_wrappable, step_transport_key,
     step_approvers;
-/* These return the refusal of the HSMs, or 0. */
+/* Returns 0 if the source's HSMs would wrap the key, or the error that they would report. */
 int plan_ask_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal);
+/*
+ * Returns 0 if every HSM in the cluster can store 'more' additional keys, or else the HSM's error.
+ */
 int plan_ask_room(
     const struct plan_side *side, const struct key_counts *more, struct error *refusal);
 
-/* keys/to-cluster.c, keys/to-kms.c */
+/* These steps always make a decision, unless an internal failure occurs. */
 
 plan_step_fn plan_to_cluster, plan_to_kms;
 /*
- * Counts what would be left if all that a clone takes were cloned, and the rest wrapped. A backup
- * also holds the keys outside the filter, whose candidates have no route.
+ * Updates the counters that determine whether a clone would migrate more keys than this plan. Call
+ * this function for every key, because a backup also contains keys that don't match the filter.
  */
 MUST_CHECK int plan_count_split(const struct candidate *candidate, struct error *err);
-/* After all keys: public keys follow their private keys. */
+/*
+ * Updates each public key's decision to match its private key. Call this function after all keys
+ * have been planned for KMS.
+ */
 void plan_pair_public_keys(struct planner *planner);
 
-/* verdict/verdict.c, which calls the other files of its folder */
+/* Adds all notes to the plan. Each plan_note function below adds the notes for one topic. */
 
 void plan_write_verdict(struct planner *planner);
 void plan_note_first(struct planner *planner);
@@ -223,7 +291,10 @@ void plan_note_members(struct planner *planner);
 void plan_note_losses(struct planner *planner);
 void plan_note_people(struct planner *planner);
 void plan_note_registrations(struct planner *planner);
-/* These are true if the user has this protection on the source, but won't on the destination. */
+/*
+ * These functions return true if the user has MFA or a signing key on the source, but won't have it
+ * on the destination.
+ */
 bool plan_user_loses_mfa(const struct planner *planner, const struct plan_user *user);
 bool plan_user_loses_signing_key(const struct planner *planner, const struct plan_user *user);
 void plan_note_cut_over(struct planner *planner);

@@ -1,4 +1,7 @@
-/* Finds the source and the destination, and chooses how a new cluster comes to be. */
+/*
+ * Reads the source and destination clusters, and chooses between an in-place migration, a clone,
+ * and an empty cluster.
+ */
 #include "lab/plan/private.h"
 
 #include "localhsm/config.h"
@@ -15,7 +18,10 @@ int plan_locate(struct planner *planner, struct error *err)
 
 	if (rc == 0)
 		rc = estate_region_of(planner->estate, request->source_id, source->region, err);
-	/* Opening a cluster that does not exist gives the error. */
+	/*
+	 * An empty Region means that the source doesn't exist. open_side() reports that error
+	 * later.
+	 */
 	if (rc != 0 || source->region[0] == '\0')
 		return rc;
 	if (request->destination_id)
@@ -37,7 +43,7 @@ int plan_locate(struct planner *planner, struct error *err)
 			     planner->estate, request->source_id, &planner->in_place_refusal, err);
 }
 
-/* Keeps the first reason why a client cannot work with the keys of a cluster. */
+/* Records the first problem that prevents the client from using the cluster's keys. */
 static void find_obstacle(struct planner *planner, const struct plan_side *side)
 {
 	const struct inventory *cluster = &side->cluster;
@@ -45,7 +51,7 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 	const struct client_entry *entry = &cluster->client;
 	char *obstacle = planner->obstacle;
 	const struct config *config = planner->request->config;
-	/* configure-cli changes no setting of a file with several clusters. */
+	/* configure-cli can't change settings if the configuration contains several clusters. */
 	const bool has_several = config && config_cluster_count(config) > 1;
 	bool is_mutual;
 
@@ -79,7 +85,10 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
 		    cluster->cluster_id);
 }
 
-/* The plan keeps the records of the keys. */
+/*
+ * Opens a cluster and reads its settings. The data is allocated from the plan's pool, because the
+ * finished plan points to the key records.
+ */
 static int open_side(struct planner *planner, const char *id, struct plan_side *side,
     struct plan_place *place, struct error *err)
 {
@@ -100,7 +109,10 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 	return 0;
 }
 
-/* Fingerprints take time. They find copies, and for KMS the halves of pairs. */
+/*
+ * Returns true if the planner needs key fingerprints, which are slow to compute. Fingerprints are
+ * used to find existing copies, and to match public and private keys for KMS.
+ */
 static bool needs_fingerprints(const struct planner *planner)
 {
 	const struct inventory *source = &planner->source.cluster;
@@ -112,7 +124,10 @@ static bool needs_fingerprints(const struct planner *planner)
 	return planner->destination.cluster.merged_keys.count > 0;
 }
 
-/* A twin lacks the real states, backups and certificates. */
+/*
+ * Runs the 'localhsm check' rules on the saved inventory, because the temporary replica doesn't
+ * have the real cluster's states, backups, or certificates.
+ */
 static int check_listed(const struct planner *planner, struct plan_side *side, struct error *err)
 {
 	const struct lists *lists = planner->request->lists;
@@ -173,7 +188,10 @@ struct partition plan_new_hsm(
 	return hsm;
 }
 
-/* The backup may be of any HSM. */
+/*
+ * Determines whether a backup of the source can be restored to the destination. Checks every HSM,
+ * because AWS could create the backup from any of them.
+ */
 static int can_restore(const struct planner *planner, bool *can, struct error *err)
 {
 	const struct plan_place *to = &planner->plan->destination;
@@ -200,7 +218,10 @@ static int check_kind(const struct planner *planner, struct error *err)
 	    hsm_type_name(to->type), cluster_mode_name(to->mode), refusal.text);
 }
 
-/* The route that carries most comes first: in place, then a clone. */
+/*
+ * Chooses the method that preserves the most data. An in-place migration is preferred, then a
+ * clone, and then an empty cluster.
+ */
 static int choose_new_cluster(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;

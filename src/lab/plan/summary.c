@@ -69,7 +69,7 @@ static const char *headline(struct plan *plan)
 	    migrated, COUNTED(total, "key"));
 }
 
-/* Each sentence is appended with a leading space. */
+/* Appends a sentence for each risk in the plan. Each sentence is preceded by a space. */
 static void describe_risks(const struct plan *plan, struct bytes *out)
 {
 	const size_t impossible = plan->by_outcome[OUTCOME_IMPOSSIBLE];

@@ -1,4 +1,4 @@
-/* The route of each user. */
+/* Chooses a migration method for each user on the source cluster. */
 #include "lab/plan/private.h"
 
 #include "base/array.h"
@@ -9,7 +9,7 @@
 #include <string.h>
 
 #define FIRST_ADMIN "admin"
-#define BUILT_IN_USERS 2 /* of a new HSM */
+#define BUILT_IN_USERS 2 /* A new HSM starts with an admin and the appliance user. */
 
 const struct merged_user *plan_find_user(const struct plan_side *side, const char *name)
 {
@@ -76,7 +76,10 @@ static size_t decide_existing(
 	    "unchanged.");
 }
 
-/* Leaves the error in refusal if the destination takes no copy. */
+/*
+ * Checks whether the user can be replicated to the destination. If not, sets 'refusal' but still
+ * returns 0. A nonzero result is an internal failure.
+ */
 static int ask_replicate(const struct planner *planner, const struct merged_user *user,
     struct error *refusal, struct error *err)
 {
@@ -92,7 +95,7 @@ static int ask_replicate(const struct planner *planner, const struct merged_user
 	return plan_fault(rc, refusal, err);
 }
 
-/* Whether the destination has enough registered admins for its quorum on users. */
+/* Returns true if enough admins have registered signing keys to approve the creation of a user. */
 static bool can_approve_users(const struct plan_side *side)
 {
 	return !check_find(&side->checks, RULE_QUORUM_UNMET, quorum_service_name(QUORUM_USER));

@@ -7,9 +7,10 @@
 #include <string.h>
 #include <strings.h>
 
-/* A word of --leave-key: a label, which may also be a reference. */
+/* One argument of --leave-key, which is either a key label or a key reference. */
 struct key_name {
-	const char *text; /* first, for compare_texts */
+	/* This field must be first, so that compare_texts() can sort the array. */
+	const char *text;
 	bool is_used;
 };
 
@@ -70,6 +71,7 @@ int plan_waive_users(struct planner *planner, struct error *err)
 	return 0;
 }
 
+/* Converts a hexadecimal key reference to its canonical form. Returns other strings unchanged. */
 static const char *spell_name(struct pool *pool, const char *word)
 {
 	const size_t digits = strlen(word) - (strncmp(word, "0x", 2) == 0 ? 2 : 0);
@@ -81,7 +83,7 @@ static const char *spell_name(struct pool *pool, const char *word)
 	return pool_text(pool, key_reference_text(strtoull(word, NULL, 16), text));
 }
 
-/* Marks each word with that text as used. */
+/* Marks every argument that equals 'text' as used. Returns true if there is at least one. */
 static bool use_name(struct key_name *names, size_t count, const char *text)
 {
 	size_t at = array_lower_bound(&text, names, count, sizeof(*names), compare_texts);
@@ -126,7 +128,10 @@ int plan_find_left_keys(struct planner *planner, struct error *err)
 	return pool_check(pool, err);
 }
 
-/* Whether a condition fails by what the lists show of the key. */
+/*
+ * Returns true if the key's known attributes fail the filter. Conditions on unknown attributes are
+ * ignored.
+ */
 static bool is_filtered_out(const struct key_filter *filter, const struct key_record *key)
 {
 	struct error failure = ERROR_INIT;

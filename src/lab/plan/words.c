@@ -1,4 +1,4 @@
-/* The names of the cluster settings that an inventory can be missing. */
+/* Defines the names of the cluster settings that can be missing from an inventory. */
 #include "lab/plan/words.h"
 
 #include "lab/twin.h"

@@ -1,32 +1,34 @@
-/* Words that the formats of a plan share. */
+/* Declares the helpers that are shared by the planner and its output formats. */
 #ifndef LOCALHSM_LAB_PLAN_WORDS_H
 #define LOCALHSM_LAB_PLAN_WORDS_H
 
 #include "lab/plan.h"
 
-/* Selects one of two complete format strings, which the compiler can still check. */
+/* Selects the singular or plural format string. The compiler can still check both formats. */
 #define BY_COUNT(count, one, many) ((count) == 1 ? (one) : (many))
 
-/* summary.c */
-
-/* True if a backup or an in-place migration also carries the keys that the user excluded. */
+/* Returns true if the migration method (a backup or an in-place migration) can't omit any keys. */
 bool plan_carries_all_keys(const struct plan *plan);
 bool plan_filter_matches_nothing(const struct plan *plan);
-/* These functions index the selected keys first, followed by the other keys of the source. */
+/*
+ * These functions access all of the source's keys by index. The keys that match the filter come
+ * first.
+ */
 size_t plan_count_source_keys(const struct plan *plan);
 const struct plan_key *plan_source_key(const struct plan *plan, size_t index);
 enum key_outcome plan_key_outcome(const struct plan *plan, size_t index);
 bool plan_key_is_source_only(const struct plan *plan, size_t index);
 
-/* The JSON name and the prose name of each setting. The array ends with a NULL member. */
+/* The JSON name and the display name of each cluster setting. The last entry has NULL names. */
 extern const struct fact_name {
-	unsigned shown; /* enum shown_fact */
+	unsigned shown; /* The setting's bit in enum shown_fact. */
 	const char *member, *words;
 } plan_fact_names[];
 
 /*
- * iam.c: the actions that the run needs, or those without which it only checks less. *position
- * begins as 0. NULL after the last.
+ * Returns the next IAM action that the migration requires, or NULL after the last action. If
+ * 'optional' is true, returns the actions for optional checks instead. Set '*position' to 0 before
+ * the first call.
  */
 const char *plan_next_action(const struct plan *plan, bool optional, size_t *position);
 

@@ -1,15 +1,18 @@
-/* Labels and ids that will name more than one key on the destination. */
+/* Finds the key labels and IDs that will be ambiguous on the destination. */
 #include "lab/plan/private.h"
 
 #include "base/array.h"
 
 #include <string.h>
 
-/* In the place of a user: every key has an entry for ANYBODY, and a public key one for ALL. */
+/*
+ * These placeholders are used as usernames in the index. Every key has an entry for ANYBODY. A key
+ * that all users can see, such as a public key, also has an entry for ALL.
+ */
 #define ANYBODY ""
 #define ALL "*"
 
-/* A label or an id, and a user who sees a key with it. */
+/* An index entry, which records that 'user' can see a key whose label or ID is 'text'. */
 struct entry {
 	const char *text, *user;
 	const struct plan_key *key;
@@ -21,7 +24,7 @@ struct index {
 	size_t count;
 };
 
-/* The first few keys that a search has found. */
+/* The references of the first few keys that match a search. */
 struct matches {
 	uint64_t references[PLAN_TAKEN_MAX];
 	size_t count;
@@ -33,7 +36,10 @@ static void add_entry(
 	*POOL_ADD(index->pool, index->entries, index->count) = (struct entry){text, user, key};
 }
 
-/* A key whose owner no list shows may be anybody's. */
+/*
+ * Returns true for a public key. Also returns true if the owner is unknown, because the key could
+ * then belong to any user.
+ */
 static bool is_seen_by_all(const struct plan_key *key)
 {
 	return !key_is_described(key->record) || key->record->class == KEY_CLASS_PUBLIC;
@@ -53,7 +59,7 @@ static void add_label(struct index *index, const struct plan_key *key)
 		add_entry(index, key->record->label, *name, key);
 }
 
-/* NULL if it is empty or unknown. */
+/* Returns the key's 'id' attribute, or NULL if the attribute is empty or unknown. */
 static const char *id_of(const struct plan_key *key)
 {
 	const char *id = key_value(key->record, ATTR_ID);
@@ -112,7 +118,7 @@ static void find(const struct index *index, const char *text, const char *user,
 	}
 }
 
-/* The other keys that some user will see under the label of this one. */
+/* Finds the other keys that have the same label as 'key' and are visible to the same user. */
 static struct matches find_label(const struct index *index, const struct plan_key *key)
 {
 	struct matches matches = {.count = 0};
@@ -153,7 +159,10 @@ static void check_key(struct planner *planner, struct plan_key *key, const struc
 	struct matches taken = find_label(theirs, key);
 	struct matches same_id = {.count = 0};
 
-	/* A replica does not replace a copy that was wrapped into the clone. */
+	/*
+	 * If the clone has a copy of the key under another reference, replication adds a second key
+	 * with the same label.
+	 */
 	if (route == ROUTE_REPLICATE && key->copy != 0 && key->copy != key->record->reference &&
 	    taken.count < PLAN_TAKEN_MAX)
 		add_match(&taken, key->copy);
@@ -182,7 +191,10 @@ void plan_find_clashes(struct planner *planner)
 	if (plan->kind == DESTINATION_KMS)
 		return;
 	for (size_t i = 0; i < plan->destination_keys.count; i++) {
-		/* What may be a copy has its own sentence in the verdict. */
+		/*
+		 * Skip keys that might be copies of source keys, because the plan reports them
+		 * separately.
+		 */
 		if (plan->destination_keys.rows[i].possible_copy != 0)
 			continue;
 		add_label(&theirs, &plan->destination_keys.rows[i]);

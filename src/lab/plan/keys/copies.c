@@ -1,9 +1,15 @@
-/* Finds the copy that a destination has of a key, as migrate.sh will recognize it. */
+/*
+ * Finds existing copies of the source's keys on the destination, using the same criteria as
+ * migrate.sh.
+ */
 #include "lab/plan/private.h"
 
 #define NAMESAKE (BY_NAME | KIND_FACTS | FACT(FACT_OWNER))
 
-/* The purpose of a round is the state of its copies. */
+/*
+ * Keys are paired in rounds, best matches first. Each round's third field is the copy state that it
+ * accepts.
+ */
 static const struct key_round proved_rounds[] = {
     {NAMESAKE, SAME_MATERIAL, COPY_EQUAL},
     {NAMESAKE, SAME_MATERIAL, COPY_UNFINISHED},
@@ -15,7 +21,9 @@ static const struct key_round possible_rounds[] = {
     {BY_NAME, POSSIBLE_MATERIAL, COPY_POSSIBLE},
 };
 
-/* The flags that the runbook sets last, and can still set on the copy. */
+/*
+ * Returns the attributes that migrate.sh sets in its last step and can still change on this copy.
+ */
 static uint64_t unfinished_flags(const struct key_record *copy)
 {
 	if (!key_flag(copy, ATTR_MODIFIABLE))
@@ -24,7 +32,10 @@ static uint64_t unfinished_flags(const struct key_record *copy)
 	       (~copy->flags & FACT(ATTR_TRUSTED));
 }
 
-/* Of two keys with equal material. What is presumed makes no difference. */
+/*
+ * Compares the settings of two keys that have the same key material. Ignores attributes whose
+ * values were assumed, and attributes that are stricter on the copy.
+ */
 static enum copy_state compare_settings(const struct key_record *key, const struct key_record *copy)
 {
 	const uint64_t flags = (copy->flags ^ key->flags) & ~(copy->presumed | key->presumed);
@@ -40,7 +51,7 @@ static enum copy_state compare_copy(const struct planner *planner, const struct 
     const struct key_record *copy, const char **doubt)
 {
 	const bool are_described = key_is_described(key) && key_is_described(copy);
-	/* Clones know a key by its reference. */
+	/* A key has the same reference in a cluster and in its clones. */
 	const bool is_replica =
 	    planner->plan->kind == DESTINATION_CLONE && copy->reference == key->reference;
 	enum key_match match;
@@ -57,7 +68,10 @@ static enum copy_state compare_copy(const struct planner *planner, const struct 
 								    : COPY_POSSIBLE;
 }
 
-/* The runbook finds a copy by its label, which for a key without one is the old reference. */
+/*
+ * Returns true if the destination key has a label. migrate.sh finds copies by label, so it can't
+ * recognize an unlabeled key as a copy.
+ */
 static bool has_label(void *context, const struct key_round *round UNUSED, size_t copy)
 {
 	const struct planner *planner = context;
@@ -73,7 +87,7 @@ static bool is_in_state(void *context, const struct key_round *round, size_t ori
 		   &planner->destination.cluster.keys[copy], NULL) == round->purpose;
 }
 
-/* A clone's key may have got another label. */
+/* Pairs keys by reference, because a key in a clone might have been relabeled. */
 static void pair_replicas(struct planner *planner)
 {
 	const struct inventory *clone = &planner->destination.cluster;

@@ -1,4 +1,7 @@
-/* Whether a key can leave the source under a wrapping key, whatever the destination is. */
+/*
+ * Checks whether a key can be wrapped and exported from the source. These checks apply to every
+ * type of destination.
+ */
 #include "lab/plan/private.h"
 
 #include "localhsm/quorum.h"
@@ -78,7 +81,10 @@ int plan_ask_room(
 
 int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 {
-	/* The public key, and a witness that proves generic secrets in a cluster. */
+	/*
+	 * The source must store the temporary public wrapping key. To verify a generic secret in
+	 * another cluster, migrate.sh also needs a second temporary key (the witness key).
+	 */
 	const bool has_witness = candidate->key->view.type == KEY_GENERIC_SECRET &&
 				 candidate->planner->plan->kind != DESTINATION_KMS;
 	const struct key_counts transport = {.total = 1U + has_witness, .asymmetric = 1};

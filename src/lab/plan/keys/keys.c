@@ -1,4 +1,7 @@
-/* Goes through the keys of the source, and notes what the moving ones need. */
+/*
+ * Chooses a migration method for each key on the source, and records which users and features the
+ * migrated keys depend on.
+ */
 #include "lab/plan/private.h"
 
 #include "base/utf8.h"
@@ -28,7 +31,10 @@ static int step_waived(struct candidate *candidate, struct error *err UNUSED)
 	    "You excluded the key with --leave-key, so migrate.sh doesn't copy or verify it.");
 }
 
-/* A key that can't be migrated now may have been migrated earlier. That copy is irreplaceable. */
+/*
+ * Updates the decision for a key that can't be migrated now, but already has a copy on the
+ * destination. The user must keep that copy, because it can't be re-created.
+ */
 static void check_earlier_copy(struct candidate *candidate)
 {
 	struct planner *planner = candidate->planner;
@@ -112,7 +118,7 @@ static void note_needs(const struct candidate *candidate)
 	    key_flag(key, ATTR_WRAP_TEMPLATE) || key_flag(key, ATTR_UNWRAP_TEMPLATE);
 }
 
-/* The attributes that could give the key another route. */
+/* Returns a bit mask of the attributes whose values could change the key's migration method. */
 static uint64_t decisive_attributes(const struct candidate *candidate)
 {
 	const uint64_t of_wrapping =
@@ -127,14 +133,17 @@ static uint64_t decisive_attributes(const struct candidate *candidate)
 		return ATTRIBUTE_BIT(ATTR_MODULUS) | ATTRIBUTE_BIT(ATTR_EC_POINT);
 	if (route == ROUTE_KMS)
 		return of_wrapping | (class == KEY_CLASS_PRIVATE ? of_usage : 0);
-	/* A clone compares all of them. */
+	/* Replication compares every attribute with the clone's existing copy of the key. */
 	if (plan->kind == DESTINATION_CLONE &&
 	    candidate->row->copy == candidate->row->record->reference)
 		return UINT64_MAX;
 	return route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP ? of_wrapping : 0;
 }
 
-/* What a twin has made up must not read as a fact. */
+/*
+ * Adds a caveat to the key's reason if the decision relies on data that is missing from the
+ * inventory.
+ */
 static void add_doubts(struct candidate *candidate)
 {
 	const uint64_t decisive = candidate->row->record->presumed & decisive_attributes(candidate);
@@ -164,7 +173,7 @@ static void add_doubts(struct candidate *candidate)
 	plan_add_reason(planner, candidate->row, sentence);
 }
 
-/* Lists show U+FFFD for a byte that is not UTF-8. */
+/* Flags a label that might not be valid UTF-8. In an inventory, invalid bytes appear as U+FFFD. */
 static void check_label(struct candidate *candidate)
 {
 	struct plan_key *key = candidate->row;
@@ -232,7 +241,10 @@ int plan_keys(struct planner *planner, struct error *err)
 	int rc = 0;
 
 	plan_pair_keys(planner);
-	/* Only the pages of memory that are filled count. */
+	/*
+	 * Size both arrays for the worst case. Pages that are never written don't use physical
+	 * memory.
+	 */
 	plan->keys = pool_array(&plan->pool, source->n_keys, sizeof(*plan->keys));
 	plan->other_keys.rows = pool_array(&plan->pool, known, sizeof(*plan->keys));
 	if (!plan->keys || !plan->other_keys.rows || planner->scratch.failed)

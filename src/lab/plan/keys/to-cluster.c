@@ -1,4 +1,4 @@
-/* The route of a key to a cluster: with a backup, as a replica, or wrapped. */
+/* Chooses how to migrate a key to a cluster: by restoring a backup, replicating, or wrapping. */
 #include "lab/plan/private.h"
 
 #include "base/guess.h"
@@ -7,7 +7,10 @@
 
 #include <string.h>
 
-/* While keys are wrapped, the destination also holds a transport pair and a witness. */
+/*
+ * During the migration, the destination must also store three temporary keys: an RSA wrapping key
+ * pair, and a witness key that is used to verify the copies.
+ */
 static const struct key_counts transport_keys = {.total = 3, .asymmetric = 2};
 
 static bool is_public(const struct candidate *candidate)
@@ -24,7 +27,10 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	    "cluster restored from a backup of the source).");
 }
 
-/* Asks the reader of key import pem, once for each type: parsing is slow. */
+/*
+ * Tests whether 'key import pem' accepts this type of public key. The result is cached in
+ * '*pem_support', because parsing a key is slow.
+ */
 static int ask_import(const struct candidate *candidate, signed char *imports, struct error *err)
 {
 	struct bytes pem = BYTES_INIT, read = BYTES_INIT;
@@ -75,7 +81,10 @@ static int step_destination_takes_it(struct candidate *candidate, struct error *
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The destination rejects this key's sharing settings or quorum values: %s.",
 		    refusal.text);
-	/* A new 3DES key would be refused too, so there is nothing to rotate to. */
+	/*
+	 * Don't suggest replacing a 3DES key, because the destination would also reject the new
+	 * key.
+	 */
 	if (rc == ERR_POLICY && view->type == KEY_DES3)
 		return DECIDE(candidate, ROUTE_STAYS, guess_text(GUESS_DES3_IN_FIPS),
 		    "The destination doesn't accept 3DES keys: %s.", refusal.text);
@@ -132,7 +141,10 @@ static int step_owner_logs_in_there(struct candidate *candidate, struct error *e
 	    name);
 }
 
-/* Takes room for the key, or decides that there is none. */
+/*
+ * Reserves capacity for the key on the destination, in addition to the 'temporary' keys. Marks the
+ * key as undecided if the destination is full.
+ */
 static int take_room(struct candidate *candidate, const struct key_counts *beside)
 {
 	struct key_counts *arrivals = &candidate->planner->arrivals;
@@ -201,7 +213,10 @@ static int remake(struct candidate *candidate, struct error *err)
 	return plan_run_steps(candidate, steps, err);
 }
 
-/* Room is asked for by take_room, which knows of the other arrivals. */
+/*
+ * Checks whether every HSM would accept a replica of the key. Capacity is checked separately by
+ * reserve_capacity(), which also counts the other migrated keys.
+ */
 static int ask_replica(const struct partition *hsms, size_t count, const struct key_object *key,
     bool is_free, struct error *refusal)
 {
@@ -213,7 +228,10 @@ static int ask_replica(const struct partition *hsms, size_t count, const struct 
 	return rc;
 }
 
-/* Only the whole key can be compared with the one that stands under its reference. */
+/*
+ * Checks whether the key can be replicated when the clone already has a key with the same
+ * reference. The comparison requires the key material, so this function loads the complete key.
+ */
 static int ask_replacement(const struct candidate *candidate, struct error *refusal)
 {
 	const struct inventory *clone = &candidate->planner->destination.cluster;
@@ -250,7 +268,7 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	struct error refusal = ERROR_INIT;
 	int rc = 0;
 
-	/* Equal versions are equal keys, and opening them takes time. */
+	/* If both clusters store the same version of the key, skip the slow comparison. */
 	if (!there)
 		rc = ask_replica(
 		    clone->partitions, clone->n_partitions, candidate->key, true, &refusal);
@@ -318,7 +336,7 @@ int plan_to_cluster(struct candidate *candidate, struct error *err)
 					 : remake(candidate, err);
 }
 
-/* The owner can neither delete the key nor make it destroyable. */
+/* Returns true if the owner can't delete the key, and can't change its 'destroyable' attribute. */
 static bool is_indestructible(const struct key_object *key)
 {
 	return partition_check_deletable(key, NULL) != 0 &&

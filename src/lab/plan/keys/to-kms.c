@@ -1,4 +1,4 @@
-/* The route of a key to KMS, and the kind of KMS key that takes it. */
+/* Determines whether KMS can import a key, and chooses the KMS key spec and key usage. */
 #include "lab/plan/private.h"
 
 #include "base/array.h"
@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define IMPORTS_MAX 4 /* kinds of KMS key for one material: the four HMACs */
+#define IMPORTS_MAX 4 /* A key matches at most four KMS key specs (the HMAC specs). */
 
 struct imports {
 	struct kms_import items[IMPORTS_MAX];
@@ -33,7 +33,10 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	    "re-encrypt the data that this key protects.");
 }
 
-/* plan_pair_public_keys looks at it again. */
+/*
+ * Records each asymmetric key, and makes a provisional decision for public keys.
+ * plan_pair_public_keys() revises that decision after all private keys have been planned.
+ */
 static int step_public(struct candidate *candidate, struct error *err)
 {
 	struct planner *planner = candidate->planner;
@@ -43,7 +46,7 @@ static int step_public(struct candidate *candidate, struct error *err)
 		*POOL_ADD(&planner->scratch, planner->halves, planner->n_halves) = candidate->row;
 	if (key->view.class != KEY_CLASS_PUBLIC)
 		return 0;
-	/* What cannot be wrapped for its type has to be replaced, with both halves. */
+	/* If keys of this type can't be wrapped, the whole key pair must be replaced. */
 	if (plan_ask_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
 		return step_wrappable(candidate, err);
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
@@ -84,7 +87,10 @@ static int choose(struct candidate *candidate, const struct kms_import *import, 
 	    remark);
 }
 
-/* No list shows with which hash a secret is used, and a KMS key has one. */
+/*
+ * Chooses the HMAC key spec. A KMS key is tied to one hash function, but CloudHSM doesn't record a
+ * hash function for a generic secret.
+ */
 static int choose_hmac(struct candidate *candidate, const struct imports *imports)
 {
 	const struct plan_request *request = candidate->planner->request;
@@ -107,7 +113,10 @@ static int choose_hmac(struct candidate *candidate, const struct imports *import
 		  "record which one an HMAC key is used with.");
 }
 
-/* A KMS key has one usage. The attributes say which, if they allow exactly one. */
+/*
+ * Chooses the KMS key usage for a private key. If the key's attributes allow exactly one usage,
+ * that usage takes precedence over --key-usage.
+ */
 static int choose_usage(struct candidate *candidate, const struct imports *imports)
 {
 	const char *wanted = candidate->planner->request->key_usage;
@@ -185,7 +194,7 @@ static int compare_material(const struct plan_key *a, const struct plan_key *b)
 	return memcmp(a->record->fingerprint, b->record->fingerprint, KEY_FINGERPRINT_LEN);
 }
 
-/* The private keys of a material come before its public keys. */
+/* Sorts keys by their key material, with private keys before the matching public keys. */
 static int by_material(const void *left, const void *right)
 {
 	const struct plan_key *a = *(struct plan_key *const *)left,
@@ -205,7 +214,10 @@ void plan_pair_public_keys(struct planner *planner)
 	for (size_t i = 0, first = 0; i < planner->n_halves; i++) {
 		if (compare_material(halves[first], halves[i]) != 0)
 			first = i;
-		/* Several private keys can have the material. The first that moves counts. */
+		/*
+		 * Several private keys can match one public key. Use the first private key that is
+		 * migrated.
+		 */
 		for (size_t j = first;
 		     halves[i]->record->class == KEY_CLASS_PUBLIC &&
 		     halves[j]->record->class == KEY_CLASS_PRIVATE && halves[i]->private_key == 0;

@@ -1,4 +1,4 @@
-/* The rows of a plan as CSV. */
+/* Writes a plan as CSV, with one row for each key and user. */
 #include "lab/plan.h"
 
 #include "lab/document/csv.h"

@@ -1,4 +1,4 @@
-/* Writes a runbook's plan.json, and recognizes the scripts that localhsm writes beside it. */
+/* Writes plan.json, and recognizes unedited copies of the scripts that localhsm generates. */
 #include "lab/plan.h"
 
 #include "base/bytes.h"
@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define INDENT 2
-/* The plan of a full cluster has 15 MB, so it is written in pieces. */
+/* The plan for a full cluster is about 15 MB, so it is written in chunks of this size. */
 #define PIECE 65536
 #define HEX_DIGEST_LEN ((size_t)2 * CRYPTO_SHA256_LEN)
 
@@ -96,22 +96,27 @@ static bool has_valid_checksum_line(const struct bytes *script)
 
 bool plan_is_unedited_script(const struct bytes *script)
 {
-	/* Released scripts without a checksum line. When collect changes, add its released digest.
+	/*
+	 * These are the SHA-256 digests of released scripts that have no checksum line. Whenever
+	 * the collect script changes, add the digest of its last released version.
 	 */
 	static const char *const released[] = {
-	    /* migrate.sh and collect in 0.2.0 */
+	    /* Version 0.2.0 of migrate.sh and the collect script. */
 	    "61641fe5f179f8643fe09011c43affb89c2e6936b3f1c54278e69f19e59b3c25",
 	    "aab8d5be707e1a77306597d0f052d5c6a681b5aee1296e39f1ffacde3379bfeb",
-	    /* migrate.sh and collect in 0.3.0 */
+	    /* Version 0.3.0 of migrate.sh and the collect script. */
 	    "1871319833b8866676244fe3beaa87770c01cf18163dc579aca14ff4ef754fd4",
 	    "4454e05bc37964a79ff9512ba8b770a8443a364c15ff41a4ad31aa9d470af401",
-	    /* migrate.sh in 0.4.0: as installed, and for in-place, cluster, clone, and kms */
+	    /*
+	     * Version 0.4.0 of migrate.sh: the installed file, and one variant for each type of
+	     * destination.
+	     */
 	    "92e4aa965797b88eddd2a8e483d9aff59f5fca43132115bc0531e839fd853e46",
 	    "b78b54f8d4799c843c572c7e9391b41085681c62b6b1b96fdb0be1c8a80365bf",
 	    "7c4556168c8c342391d08bfd1a5001f8fa46f22d1d1e697a67aa1f3ed8decb6d",
 	    "d908cc353a237c821f23db886fcd1bd17c5d6cb2f6ea23d8de339e56d3b9d939",
 	    "b51c4064d0f48d8068d56476beae48426d99aae6f8c594cb99c66c2e5f5c388a",
-	    /* collect in 0.4.0 */
+	    /* Version 0.4.0 of the collect script. */
 	    "91d9b69e93315ece201e1760db144562e8264fad41ff59095e3ccad0af43a0d6",
 	};
 	bool found = has_valid_checksum_line(script);

@@ -1,4 +1,7 @@
-/* The IAM actions that the runbook of a plan calls, and those that AWS calls in its name. */
+/*
+ * Lists the IAM permissions that a migration needs, including those for the calls that AWS makes on
+ * the user's behalf.
+ */
 #include "lab/plan/words.h"
 
 enum occasion {
@@ -14,8 +17,9 @@ enum occasion {
 };
 
 /*
- * Those of EC2 and IAM are from the power-user policy in AWS's guide. By AWS's Service
- * Authorization Reference, CopyBackupToRegion needs TagResource and UntagResource.
+ * The EC2 and IAM actions come from the power user policy in the AWS CloudHSM User Guide. According
+ * to the AWS Service Authorization Reference, CopyBackupToRegion also requires TagResource and
+ * UntagResource.
  */
 static const struct {
 	const char *name;

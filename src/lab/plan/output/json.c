@@ -1,4 +1,7 @@
-/* A plan as JSON. Runbooks keep it as plan.json, so members are only ever added. */
+/*
+ * Writes a plan as JSON. Users keep plan.json files from earlier releases, so never remove or
+ * rename a field.
+ */
 #include "lab/plan.h"
 
 #include "base/error.h"
@@ -6,10 +9,8 @@
 #include "lab/plan/words.h"
 #include "lab/twin.h"
 
-/* migrate.sh refuses any other. */
+/* The version of the plan.json format. migrate.sh rejects any other version. */
 #define FORMAT 1
-
-/* Keys and users */
 
 #define TYPE_OF_BOOL REPLY_BOOL
 #define TYPE_OF_NUMBER REPLY_NUMBER
@@ -22,7 +23,10 @@ static const struct reply_node attribute_nodes[] = {EACH_PRINTED_ATTRIBUTE(ATTRI
 static void put_attributes(struct json_writer *out, const struct key_record *key)
 {
 	static const enum key_attribute order[] = {EACH_PRINTED_ATTRIBUTE(KEY_ROW_CONSTANT)};
-	/* Label, type and class stand beside the attributes. */
+	/*
+	 * Omit the label, key type, and class, because they are written as separate fields of the
+	 * key.
+	 */
 	const uint64_t facts = key->known & ~(KIND_FACTS | FACT(ATTR_LABEL));
 
 	for (size_t i = 0; i < ARRAY_LENGTH(order); i++) {
@@ -53,7 +57,10 @@ static void put_attributes(struct json_writer *out, const struct key_record *key
 	IF(key->copy != 0, REFERENCE, "destination-reference", key->copy)                          \
 	IF(key->possible_copy != 0, REFERENCE, "may-be-same-as", key->possible_copy)
 
-/* The preflight and verify compare attributes, sharees and quorum values with fresh lists. */
+/*
+ * Each key includes its attributes, shared users, and quorum values, so that migrate.sh and
+ * 'localhsm verify' can compare them with a new inventory.
+ */
 #define KEY_COLUMNS(X, IF)                                                                         \
 	X(REFERENCE, "key-reference", record->reference)                                           \
 	X(TEXT, "label", record->label)                                                            \
@@ -110,7 +117,7 @@ JSON_ROW(put_other_user, OTHER_USER_COLUMNS, const struct plan_user *user)
 	X(BOOL, "unlisted", user->is_unlisted)
 JSON_ROW(put_user, USER_COLUMNS, const struct plan *plan, const struct plan_user *user)
 
-/* Places */
+/* The following tables describe the source and the destination. */
 
 #define TAG_COLUMNS(X, IF)                                                                         \
 	X(TEXT, "key", tag->key)                                                                   \
@@ -181,7 +188,7 @@ JSON_ROW(put_destination, DESTINATION_COLUMNS, const struct plan *plan,
 #define EXTRA_HSM_COLUMNS(X, IF) X(TEXT, "availability-zone", zone)
 JSON_ROW(put_extra_hsm, EXTRA_HSM_COLUMNS, const char *zone)
 
-/* The verdict */
+/* The following tables describe the plan's summary, notes, and findings. */
 
 #define LEFT_COLUMNS(X, IF)                                                                        \
 	X(NUMBER, "keys", decision->n_keys)                                                        \

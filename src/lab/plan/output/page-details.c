@@ -1,4 +1,4 @@
-/* The parts of a plan's document that list users, tags, missing data, and IAM permissions. */
+/* Writes the sections of a plan that list users, tags, missing data, and IAM permissions. */
 #include "lab/plan/output/page.h"
 
 #include "lab/plan/words.h"
@@ -26,7 +26,7 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 		}
 		page_quote(page, note->what);
 		page_say(page, ": ");
-		/* A reason can quote a file. */
+		/* The reason can contain text from an inventory file, so it must be escaped. */
 		if (page->form == PAGE_MARKDOWN)
 			page_quote(page, note->reason);
 		else
@@ -35,7 +35,7 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 	}
 }
 
-/* Writes one list item for each AWS service. */
+/* Lists the IAM actions, with one list item for each AWS service. */
 static void put_actions(struct page *page, const struct plan *plan, bool optional)
 {
 	const char *action, *last = NULL;

@@ -1,4 +1,4 @@
-/* The parts of a plan's document that describe individual keys. */
+/* Writes the sections of a plan that describe individual keys. */
 #include "lab/plan/output/page.h"
 
 #include "base/plural.h"
@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Limits that keep the explanation at the top of the document short. */
+/* These limits keep the summary of unmigrated keys at the top of the document short. */
 #define REASONS_MAX 4
 #define LABELS_MAX 3
-#define LABEL_WIDTH 48 /* bytes */
+#define LABEL_WIDTH 48 /* A key with a longer label is identified by its reference. */
 
 #define EXCLUDED "excluded"
 #define METHOD_SIZE 48
@@ -28,7 +28,10 @@ static unsigned rank(const struct plan_decision *decision)
 	return decision->route == ROUTE_UNDECIDED ? 1 : 0;
 }
 
-/* Keys that can't be migrated come first, and excluded keys last. Larger groups break ties. */
+/*
+ * Defines the order of the groups: keys that can't be migrated, then undecided keys, then excluded
+ * keys. Within each category, larger groups come first.
+ */
 static bool is_before(const struct plan_decision *a, const struct plan_decision *b)
 {
 	if (rank(a) != rank(b))
@@ -36,7 +39,9 @@ static bool is_before(const struct plan_decision *a, const struct plan_decision 
 	return a->n_keys != b->n_keys ? a->n_keys > b->n_keys : a < b;
 }
 
-/* Returns the next group of unmigrated keys after last, or the first group if last is NULL. */
+/*
+ * Returns the group of unmigrated keys that follows 'last', or the first group if 'last' is NULL.
+ */
 static const struct plan_decision *next_reason(
     const struct plan *plan, const struct plan_decision *last)
 {
@@ -135,8 +140,6 @@ void plan_put_unmigrated_keys(struct page *page, const struct plan *plan)
 		    page, PAGE_PARAGRAPH, "Your filter excludes %zu %s.", COUNTED(filtered, "key"));
 }
 
-/* Tables */
-
 static void say_type(struct page *page, const struct key_record *key)
 {
 	const struct key_spec *spec = &key->spec;
@@ -180,7 +183,9 @@ static const char *method_name(const struct plan_decision *decision)
 	return decision->is_exclusion ? EXCLUDED : route_name(decision->route);
 }
 
-/* Returns "wrap", or "wrap (2)" if several groups of keys have that method for different reasons.
+/*
+ * Returns the name of the group's migration method, such as "wrap". If several groups use that
+ * method, adds a number to distinguish them, as in "wrap (2)".
  */
 static const char *name_group(
     const struct plan *plan, const struct plan_decision *group, char text[METHOD_SIZE])
@@ -222,7 +227,7 @@ static void put_legend(
 	page_fact(page, name_group(plan, group, text));
 }
 
-/* Visits the groups of selected keys, beginning with those that aren't migrated. */
+/* Calls 'visit' for each group of keys that share a decision, starting with the unmigrated keys. */
 static void each_group(struct page *page, const struct plan *plan,
     void (*visit)(struct page *, const struct plan *, const struct plan_decision *))
 {

@@ -1,4 +1,4 @@
-/* Writes a plan as a document: the result first, and then the steps in the order they happen. */
+/* Writes a plan as a document that starts with the result, followed by the steps in order. */
 #include "lab/plan/output/page.h"
 
 #include "base/time.h"
@@ -7,7 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A table with more rows goes to the end of the document, so that it doesn't bury the steps. */
+/*
+ * A table with more rows than this is moved to the end of the document, so that the steps are easy
+ * to find.
+ */
 #define INLINE_ROWS_MAX 20
 #define DATE_FORMAT "%F %R UTC"
 
@@ -98,7 +101,7 @@ static void put_overview(struct page *page, const struct plan *plan)
 	page_fact(page, "Created");
 }
 
-/* Appends text such as "wrap" or "(243 wrap, 39 pem)". */
+/* Appends the migration methods in use, such as "wrap" or "(243 wrap, 39 pem)". */
 static void name_moving_routes(const struct plan *plan, struct bytes *out)
 {
 	for (enum route route = 0; route_moves(route); route++) {
@@ -147,7 +150,10 @@ static bool has_notes(const struct plan *plan, unsigned kinds)
 	return false;
 }
 
-/* Writes one block for each note, or a single block if block is PAGE_PARAGRAPH. */
+/*
+ * Writes each note of the given types as a separate block. If 'block' is PAGE_PARAGRAPH, joins the
+ * notes into one paragraph instead.
+ */
 static void put_notes(
     struct page *page, const struct plan *plan, unsigned kinds, enum page_block block)
 {

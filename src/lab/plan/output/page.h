@@ -1,29 +1,29 @@
-/* Functions shared by the files that write a plan as text, Markdown, or HTML. */
+/* Declares the functions that write the sections of a plan as text, Markdown, or HTML. */
 #ifndef LOCALHSM_LAB_PLAN_OUTPUT_PAGE_H
 #define LOCALHSM_LAB_PLAN_OUTPUT_PAGE_H
 
 #include "lab/document/page.h"
 #include "lab/plan.h"
 
-/* page.c */
-
 /* Adds sentences that can contain names and labels, which are escaped for the page's format. */
 void plan_say(struct page *page, const char *text);
 
-/* page-keys.c */
-
-/* Explains which keys aren't migrated and why, in a few paragraphs. */
+/* Writes a few paragraphs that explain which keys won't be migrated, and why. */
 void plan_put_unmigrated_keys(struct page *page, const struct plan *plan);
+/* Writes the table of the source's keys, followed by a legend of the migration methods. */
 void plan_put_keys(struct page *page, const struct plan *plan);
-/* Lists the keys that only the destination has. */
+/* Lists the keys that exist only on the destination. */
 void plan_put_destination_keys(struct page *page, const struct plan *plan);
 
-/* page-details.c */
+/* Lists the source's users, and explains how each user is migrated. */
 
 void plan_put_users(struct page *page, const struct plan *plan);
 void plan_put_destination_users(struct page *page, const struct plan *plan);
 void plan_put_tags(struct page *page, const struct plan *plan);
-/* Lists the inventory's missing data if gaps is true, and otherwise its other remarks. */
+/*
+ * Lists the data that is missing from the inventory if 'gaps' is true. Otherwise, lists the entries
+ * that were skipped and the values that were assumed.
+ */
 void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool gaps);
 void plan_put_permissions(struct page *page, const struct plan *plan);
 

@@ -1,4 +1,6 @@
-/* Lists the steps that follow migrate.sh, in the order in which the user performs them. */
+/*
+ * Lists the cutover steps, in the order in which the user performs them after migrate.sh finishes.
+ */
 #include "lab/plan/private.h"
 
 #include "localhsm/api-kms.h"

@@ -22,7 +22,7 @@ static void note_presumed(struct planner *planner)
 		    COUNTED(tally->presumed_usage, "key"));
 }
 
-/* What the lists of a twin did not show */
+/* Lists the cluster settings that the plan assumes because they are missing from the inventory. */
 
 static void note_unknown_facts(
     struct planner *planner, const struct plan_side *side, const struct plan_place *place)
@@ -109,9 +109,10 @@ static void note_unknown(struct planner *planner)
 		    "all of the account's clusters.");
 }
 
-/* Guesses */
-
-/* Each guess once: it is known by the address of its text. noted ends with NULL. */
+/*
+ * Adds a note for an assumption about AWS, unless it is already in the NULL-terminated array
+ * 'noted'. Comparing pointers is sufficient, because guess_text() returns static strings.
+ */
 static void note_guess(struct planner *planner, const char **noted, const char *guess)
 {
 	while (*noted && *noted != guess)

@@ -1,4 +1,7 @@
-/* The findings of check that the route keeps, and the routes that would end them. */
+/*
+ * Determines which 'localhsm check' findings will still apply after the migration, and which types
+ * of destination would resolve them.
+ */
 #include "lab/plan/private.h"
 
 #include "base/array.h"
@@ -7,24 +10,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What a finding is a trait of. That decides on which routes it comes along. */
+/*
+ * The part of a cluster that a finding is about. The scope determines whether the destination
+ * inherits the finding.
+ */
 enum bearer {
-	OF_HSMS,         /* these very HSMs, their state and their backups */
-	OF_DISAGREEMENT, /* among them */
-	OF_SHAPE,        /* what a new cluster takes over: zones, HSMs, retention */
-	OF_TYPE,         /* the HSM type */
-	OF_CERTIFICATE,  /* what all clones share */
-	OF_CONTENTS,     /* what only a backup carries: policies, locks, leftovers */
-	OF_KEY_COUNT,    /* the number of keys */
-	OF_USERS,        /* the users, also if they are created anew */
-	OF_KEY,          /* one key, also if it is wrapped */
-	OF_KEY_STORE,    /* it stays bound to the source */
-	OF_DESTINATION,  /* any finding of an existing destination */
-	OF_LISTS,        /* and not of the cluster: the plan names its own gaps */
+	OF_HSMS,         /* The state and backups of the cluster's current HSMs. */
+	OF_DISAGREEMENT, /* Data that is inconsistent across the HSMs. */
+	OF_SHAPE,        /* The Availability Zones, HSM count, and backup settings. */
+	OF_TYPE,
+	OF_CERTIFICATE, /* The cluster certificate, which all clones share. */
+	OF_CONTENTS,    /* Policies, lockouts, and other state that only a backup preserves. */
+	OF_KEY_COUNT,
+	OF_USERS,       /* The users, even if they are re-created. */
+	OF_KEY,         /* A single key, even if it is copied by wrapping. */
+	OF_KEY_STORE,   /* A KMS key store, which continues to use the source. */
+	OF_DESTINATION, /* Any finding about an existing destination. */
+	OF_LISTS,       /* Problems with the inventory, which the plan reports separately. */
 	BEARERS
 };
 
-/* It has no default, so that the compiler asks for each new rule. */
+/*
+ * Returns the scope of a rule's findings. The switch has no default case, so that the compiler
+ * warns if a new rule is missing.
+ */
 static enum bearer bearer_of(enum rule_id rule)
 {
 	switch (rule) {
@@ -105,7 +114,10 @@ static enum bearer bearer_of(enum rule_id rule)
 #define EXISTING (KIND(CLONE) | KIND(CLUSTER))
 #define ALL_KINDS (LIKE_SOURCE | EXISTING | KIND(KMS))
 
-/* The masks have a bit for each enum destination_kind. */
+/*
+ * For each scope, lists the types of destination that keep a finding and the types that resolve it.
+ * Both masks have one bit for each value of enum destination_kind.
+ */
 static const struct {
 	unsigned kept_by, ended_by;
 	const char *way_out;
@@ -128,15 +140,16 @@ static const struct {
     [OF_DESTINATION] = {ALL_KINDS, 0, " This issue already exists on the destination."},
 };
 
-/* Which findings remain */
-
 static int by_reference(const void *reference, const void *key)
 {
 	return COMPARE(
 	    *(const uint64_t *)reference, ((const struct plan_key *)key)->record->reference);
 }
 
-/* A copy that is there already has the destination's finding. */
+/*
+ * Returns true if the migration creates a copy of the key. An existing copy doesn't count, because
+ * the destination's own findings already cover it.
+ */
 static bool brings_key(const struct plan *plan, const char *name)
 {
 	const uint64_t reference = strtoull(name, NULL, 16);
@@ -162,7 +175,11 @@ static bool adds_admin(const struct plan *plan)
 	return false;
 }
 
-/* Of a destination that gets no backup. What is not of a key or a user is its own if it exists. */
+/*
+ * Returns true if the migration adds the key or user that the finding is about. A finding about the
+ * whole cluster is inherited only by a new cluster. This function is not used for backups or
+ * in-place migrations.
+ */
 static bool brings_subject(const struct planner *planner, const struct check_finding *found)
 {
 	const struct plan *plan = planner->plan;
@@ -180,7 +197,9 @@ static bool brings_subject(const struct planner *planner, const struct check_fin
 				      : route_moves(plan->decisions[row->decision].route);
 }
 
-/* What the run ends although the route does not. */
+/*
+ * Returns true if migrate.sh resolves the finding as a side effect, for example by adding an admin.
+ */
 static bool is_ended_by_run(const struct planner *planner, enum rule_id rule)
 {
 	const struct plan *plan = planner->plan;
@@ -211,14 +230,17 @@ static bool remains(
 	return brings_subject(planner, found);
 }
 
-/* The findings of one rule and severity that remain. */
+/* Accumulates the findings that have the same rule and severity and remain after the migration. */
 struct remainder {
 	struct plan_finding row;
 	struct name_list subjects;
 	struct bytes dates;
 };
 
-/* Advice can be about every key. */
+/*
+ * Returns true if the affected keys are counted instead of named. Advice-level findings can apply
+ * to every key, so a list of names would be too long.
+ */
 static bool is_counted(const struct check_finding *found)
 {
 	return found->label && found->severity == SEVERITY_ADVICE;
@@ -230,7 +252,7 @@ static void add_finding(struct remainder *remainder, const struct check_finding 
 	if (!is_counted(found) && strcmp(found->name, found->cluster_id) != 0)
 		name_list_add_label(&remainder->subjects, found->label ? found->label : found->name,
 		    name_is_plain(found->name) ? found->name : "?");
-	/* Other messages can have the users' own text. */
+	/* Copy only this rule's message, because other messages can contain untrusted text. */
 	if (found->rule == RULE_CERTIFICATE_EXPIRY)
 		bytes_append_format(&remainder->dates, " %s", found->message);
 }
@@ -279,8 +301,6 @@ static void take_findings(struct planner *planner, const struct plan_side *side)
 			    planner, &group, side == &planner->source ? bearer : OF_DESTINATION);
 	}
 }
-
-/* Sentences */
 
 static void note_finding(struct planner *planner, const struct plan_finding *finding)
 {

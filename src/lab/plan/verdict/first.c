@@ -4,7 +4,7 @@
 #include "localhsm/api-kms.h"
 #include "localhsm/mtls.h"
 
-/* AWS's quotas of a region. */
+/* The default AWS quotas for each Region. */
 #define DEFAULT_CLUSTERS 4
 #define DEFAULT_HSMS 6
 
@@ -54,7 +54,10 @@ static void note_keys(struct planner *planner)
 		    COUNTED(unseen.count, "key"), name_list_text(planner, &unseen));
 }
 
-/* What the rules of check have found */
+/*
+ * Adds the names of the users or keys that have a finding for 'rule' with at least the given
+ * severity.
+ */
 
 static void add_subjects(
     const struct plan_side *side, enum rule_id rule, enum severity least, struct name_list *list)
@@ -62,7 +65,10 @@ static void add_subjects(
 	for (size_t i = 0; i < side->checks.n_findings; i++) {
 		const struct check_finding *found = &side->checks.findings[i];
 
-		/* A user is named once. */
+		/*
+		 * Skip a password finding if the user is also reported as inconsistent, to avoid
+		 * listing the user twice.
+		 */
 		if (found->rule != rule || found->severity < least ||
 		    (rule == RULE_INCONSISTENT_PASSWORD &&
 			check_find(&side->checks, RULE_INCONSISTENT_USER, found->name)))
@@ -128,7 +134,7 @@ static void note_disagreement(struct planner *planner, const struct plan_side *s
 	    plan_side_name(planner, side), name_list_text(planner, &parts), why);
 }
 
-/* Labels and ids */
+/* Adds the steps that resolve duplicate key labels and IDs. */
 
 static void note_clashes(struct planner *planner)
 {
@@ -192,9 +198,10 @@ static void note_inexact_labels(struct planner *planner)
 		    fate_of_label(plan, remade));
 }
 
-/* The host that runs the script */
-
-/* A twin's client host is configured to fit, which says nothing about the real one. */
+/*
+ * Adds reminders to configure the real client. The planner can't check that configuration, because
+ * it sees only the generated configuration of the cluster's local replica.
+ */
 static void note_client(struct planner *planner, const struct plan_side *side)
 {
 	if (!side->cluster.twin)
@@ -212,7 +219,7 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 		    plan_side_name(planner, side));
 }
 
-/* In place */
+/* Adds the steps that must precede an in-place migration. */
 
 static void note_in_place(struct planner *planner)
 {
@@ -235,15 +242,18 @@ static void note_in_place(struct planner *planner)
 		    "the keys in the key store.");
 }
 
-/* A new cluster */
-
-/* A twin's quotas were raised until its clusters fitted, in all regions. They are no facts. */
+/*
+ * Returns the quota to plan with. For a replica of a real cluster, the result is at most the AWS
+ * default, because the simulated quotas were raised to fit the replica.
+ */
 static uint64_t limit_of(const struct planner *planner, uint64_t quota, uint64_t by_default)
 {
 	return planner->source.cluster.twin && quota > by_default ? by_default : quota;
 }
 
-/* Asks for so many more in the region. */
+/*
+ * Adds a step if the Region's quotas don't allow the given numbers of additional clusters and HSMs.
+ */
 static void note_quota(struct planner *planner, const struct estate_quotas *quotas,
     const char *region, unsigned clusters, size_t hsms)
 {
@@ -278,7 +288,10 @@ static void note_quotas(struct planner *planner)
 
 	note_quota(
 	    planner, &planner->quotas, plan->destination.region, 1, plan->destination.n_hsms);
-	/* The extra HSM is gone before the new cluster gets its first. */
+	/*
+	 * Within one Region, the temporary HSM needs no additional quota, because it is deleted
+	 * before the new cluster's HSMs are created.
+	 */
 	if (has_extra_hsm && plan_changes_region(plan))
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);
 	if (most > planner->quotas.hsms_per_cluster)
@@ -322,7 +335,10 @@ static void note_new_cluster(struct planner *planner)
 		    "migrate.sh. The script can't reach the new HSMs until you do.");
 }
 
-/* migrate.sh enforces this freeze. AWS doesn't. */
+/*
+ * Tells the user not to create keys during the migration. This is a requirement of migrate.sh, not
+ * of AWS.
+ */
 static void note_freeze(struct planner *planner)
 {
 	plan_note(planner, NOTE_FIRST,

@@ -100,7 +100,10 @@ static void note_cluster_losses(struct planner *planner)
 		    "unless you replicate them.");
 	note_keys(planner);
 	note_users(planner);
-	/* An existing clone is missing any policy that was set after its backup. */
+	/*
+	 * Compare policies even for an existing clone, because it is missing any policy that was
+	 * set after its backup.
+	 */
 	if (!plan_carries_all_keys(plan))
 		note_policies(planner);
 }
@@ -113,7 +116,7 @@ static void note_kms_access(struct planner *planner)
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		const struct plan_key *key = &plan->keys[i];
 
-		/* A public key doesn't get a KMS key of its own. */
+		/* Skip public keys, because they don't become separate KMS keys. */
 		if (plan->decisions[key->decision].route != ROUTE_KMS ||
 		    key->record->class == KEY_CLASS_PUBLIC)
 			continue;

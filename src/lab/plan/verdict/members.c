@@ -169,12 +169,13 @@ static const char *lost_tags(struct planner *planner)
 				     COUNTED(keys.count, "tag"), name_list_text(planner, &keys));
 }
 
-/* The plan lists the changes in this order. */
+/* The fields of the DescribeClusters response, in the order in which the plan lists changes. */
 static const struct member {
 	const char *name;
 	loss_fn *loss;
-	unsigned facts;    /* enum shown_fact: what the lists must show for an answer */
-	const char *words; /* for a sentence about those */
+	/* The data (enum shown_fact) that the inventory must have to compare this field. */
+	unsigned facts;
+	const char *words; /* The name of the setting, for use in a sentence. */
 } members[] = {
     {"Mode", lost_mode, SHOWN_MODE, "the mode"}, {"HsmType", lost_type, SHOWN_TYPE, "the HSM type"},
     {"NetworkType", lost_network_type, SHOWN_NETWORK_TYPE, "the network type"},
@@ -185,11 +186,14 @@ static const struct member {
     {"VpcId", lost_vpc, SHOWN_SUBNETS, "the VPC"}, {"CreateTimestamp", lost_history},
     {"SourceBackupId", lost_history}, {"HsmTypeRollbackExpiration", lost_history},
     {"StateMessage", lost_history}, {"PreCoPassword", lost_history},
-    {"BackupPolicy", no_loss}, /* AWS has only one */
-    {"State", no_loss},        /* both are ACTIVE */
+    {"BackupPolicy", no_loss}, /* AWS supports only one backup policy. */
+    {"State", no_loss},        /* Both clusters are ACTIVE. */
 };
 
-/* The run reads the network of the source itself, so no list has to show that. */
+/*
+ * Returns true if the inventory doesn't show whether the field is preserved. A new cluster's
+ * network settings are not needed, because migrate.sh reads them from the source.
+ */
 static bool is_unknown(const struct planner *planner, const struct member *member)
 {
 	const struct plan *plan = planner->plan;
@@ -221,7 +225,10 @@ static struct plan_member judge(struct planner *planner, const struct member *me
 	return (struct plan_member){member->name, loss ? MEMBER_LOST : MEMBER_CARRIED, loss};
 }
 
-/* Fields that share a sentence are adjacent in the table, so the sentence is used only once. */
+/*
+ * Adds a note for each changed field. Adjacent fields can share the same sentence, which is added
+ * only once.
+ */
 static void note_changes(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;

@@ -1,10 +1,13 @@
-/* Determines who must attend the migration, and whose passwords migrate.sh needs. */
+/* Determines who must be available during the migration, and whose passwords migrate.sh needs. */
 #include "lab/plan/private.h"
 
 #include "localhsm/api-kms.h"
 #include "localhsm/quorum.h"
 
-/* Only a key's owner sees all of its attributes, so every crypto user has to list keys. */
+/*
+ * Returns true if migrate.sh logs in as this user to list keys. Only a key's owner can see all of
+ * its attributes, so the script logs in as every crypto user.
+ */
 static bool lists_keys(const struct planner *planner UNUSED, const struct plan_user *user)
 {
 	return user->role == ROLE_CRYPTO_USER && !user->is_waived &&
@@ -129,7 +132,10 @@ static void mark_passwords(struct planner *planner)
 		struct plan_user *user = &plan->users[i];
 		const enum route route = plan_user_route(plan, user);
 
-		/* Activating a new cluster sets the password of its first admin. */
+		/*
+		 * A new cluster's first admin also needs a password, which is set during
+		 * activation.
+		 */
 		user->needs_password =
 		    lists_keys(planner, user) || route == ROUTE_CREATE ||
 		    (route == ROUTE_EXISTS && plan->kind == DESTINATION_NEW_CLUSTER);

@@ -1,4 +1,4 @@
-/* Cutover steps that restore signing keys, quorums, and MFA on the destination. */
+/* Lists the cutover steps that restore signing keys, quorums, and MFA on the destination. */
 #include "lab/plan/private.h"
 
 #include "localhsm/quorum.h"
@@ -54,7 +54,10 @@ static void note_users(struct planner *planner)
 		    name_list_text(planner, &with_mfa));
 }
 
-/* The users who could approve an operation on the destination. */
+/*
+ * The potential approvers of an operation on the destination, split by whether they have registered
+ * a signing key.
+ */
 struct approvers {
 	unsigned registered;
 	struct name_list unregistered;
@@ -72,13 +75,19 @@ static void add_approver(
 		name_list_add(&approvers->unregistered, name);
 }
 
-/* Keys that need the same number of additional registrations from the same users. */
+/*
+ * A group of keys whose quorums require the same users to register signing keys. 'missing' is the
+ * number of registrations that are still needed.
+ */
 struct key_group {
 	unsigned missing;
 	struct name_list users, keys;
 };
 
-/* Returns false if the key's quorum can be met on the destination without more registrations. */
+/*
+ * Returns true and fills in 'group' if more users must register signing keys on the destination to
+ * meet the key's quorum.
+ */
 static bool find_shortfall(
     const struct planner *planner, const struct key_record *key, struct key_group *group)
 {
@@ -199,7 +208,10 @@ static void note_service(
 
 void plan_note_registrations(struct planner *planner)
 {
-	/* The 'quorum' service is last, because setting the other values then needs approvals. */
+	/*
+	 * Set the value for the 'quorum' service last, because any later change would require
+	 * approvals.
+	 */
 	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	struct approvers admins;
 

@@ -1,9 +1,14 @@
-/* Writes a plan's notes: the method, the destination, alternatives, downtime, and rollback. */
+/*
+ * Adds the notes to a plan after all keys and users have been planned. This file covers the
+ * migration method, the destination, alternatives, downtime, and rollback. The other files in this
+ * directory each cover one additional topic.
+ */
 #include "lab/plan/private.h"
 
 #include "localhsm/hsm-rules.h"
 
-#define MINUTES_PER_HSM 30 /* for an in-place migration, according to AWS's guide */
+/* The time that an in-place migration takes for each HSM, according to the AWS documentation. */
+#define MINUTES_PER_HSM 30
 
 static bool changes_aws_partition(const struct plan *plan)
 {
@@ -15,7 +20,7 @@ static bool has_older_type(const struct plan *plan)
 	return !hsm_type_takes_backup(plan->destination.type, plan->source.type);
 }
 
-/* Method */
+/* Explains why the new cluster can't be a clone of the source. */
 
 static void note_why_not_clone(struct planner *planner)
 {
@@ -101,7 +106,7 @@ static void note_method(struct planner *planner)
 		    COUNTED(plan->total_keys - plan->n_keys, "key"));
 }
 
-/* The destination */
+/* Describes the settings of the cluster that migrate.sh creates. */
 
 static void note_new_destination(struct planner *planner)
 {
@@ -177,9 +182,7 @@ static void note_existing_destination(struct planner *planner)
 		    "deleted from the source after the backup.");
 }
 
-/* Alternatives */
-
-/* Names the options on the user's command line that rule out a clone. */
+/* Suggests how to change the command-line options so that the destination becomes a clone. */
 static void advise_clone(struct planner *planner, size_t gained)
 {
 	const struct plan *plan = planner->plan;
@@ -214,7 +217,10 @@ static void advise_clone(struct planner *planner, size_t gained)
 	    cluster_mode_name(plan->source.mode));
 }
 
-/* A clone rejects 3DES keys. Never suggest one if a 3DES key would be destroyed without a copy. */
+/*
+ * Suggests a clone if it would migrate more keys. Any 3DES keys that the clone rejects must first
+ * be moved elsewhere, so suggest nothing if one of them can't be copied or deleted.
+ */
 static void note_alternative(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
@@ -236,8 +242,6 @@ static void note_alternative(struct planner *planner)
 	    COUNTED(left - tally->left_by_split, "key"));
 	planner->rests_on_des3 = true;
 }
-
-/* Downtime and rollback */
 
 static void note_downtime(struct planner *planner)
 {
