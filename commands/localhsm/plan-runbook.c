@@ -109,7 +109,7 @@ static bool is_wanted_module(const struct runbook *runbook, const char *name)
  * Skips hidden files, because an interrupted file_write() can leave one behind. The next call to
  * file_write() removes that file.
  */
-static int each_surplus_file(const struct runbook *runbook, file_action *action, struct error *err)
+static int each_obsolete_file(const struct runbook *runbook, file_action *action, struct error *err)
 {
 	DIR *package = opendir(runbook->package);
 	const struct dirent *entry;
@@ -167,7 +167,7 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 		    "--runbook",
 		    runbook->plan);
 	rc = each_wanted_file(runbook, check_replaceable, err);
-	return rc != 0 ? rc : each_surplus_file(runbook, check_replaceable, err);
+	return rc != 0 ? rc : each_obsolete_file(runbook, check_replaceable, err);
 }
 
 static int make_directory(const char *path, const struct file_owner *owner, struct error *err)
@@ -228,7 +228,7 @@ static int write_all(
 	if (rc == 0)
 		rc = each_wanted_file(runbook, write_file, err);
 	if (rc == 0)
-		rc = each_surplus_file(runbook, remove_file, err);
+		rc = each_obsolete_file(runbook, remove_file, err);
 	if (rc == 0)
 		return file_draft_end(draft, true, err);
 	file_draft_drop(draft);

@@ -268,9 +268,10 @@ static void warn_of_gaps(struct command_context *context, const struct plan *pla
 {
 	char text[1024];
 
-	for (size_t i = 0, shown = 0; i < plan->n_differences && shown < WARNED_GAPS_MAX; i++) {
-		const struct lists_note *note = &plan->differences[i];
-		const bool names_cluster = plan_has_cluster(plan) && note->cluster_id[0] != '\0';
+	for (size_t i = 0, shown = 0; i < plan->n_inventory_notes && shown < WARNED_GAPS_MAX; i++) {
+		const struct lists_note *note = &plan->inventory_notes[i];
+		const bool names_cluster =
+		    plan_uses_existing_cluster(plan) && note->cluster_id[0] != '\0';
 
 		if (!note->is_gap)
 			continue;
@@ -287,7 +288,7 @@ static void conclude(
 {
 	const bool fails = args_has(args, OPT_CHECK) && !plan_passes(plan);
 
-	if (fails || plan_is_doubtful(plan))
+	if (fails || plan_needs_warning(plan))
 		context_warn_after(context, plan->summary);
 	else /* Repeat the summary, because the top of the plan has scrolled off the screen. */
 		context_hint_after(context, plan->summary);
@@ -338,9 +339,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	int rc = read_filter(args, &filter, err);
 
 	request.filter = &filter;
-	request.filter_words = args_list(args, OPT_FILTER, &request.n_filter_words);
-	request.left_keys = args_list(args, OPT_LEAVE_KEY, &request.n_left_keys);
-	request.left_users = args_list(args, OPT_LEAVE_USER, &request.n_left_users);
+	request.filter_args = args_list(args, OPT_FILTER, &request.n_filter_args);
+	request.excluded_keys = args_list(args, OPT_LEAVE_KEY, &request.n_excluded_keys);
+	request.excluded_users = args_list(args, OPT_LEAVE_USER, &request.n_excluded_users);
 	if (rc == 0 && inventory)
 		rc = plan_from_lists(inventory, &request, &app->host.ports, &lists, &plan, err);
 	else if (rc == 0)

@@ -114,11 +114,11 @@ struct plan_request {
 	 */
 	const char *region;
 	const struct key_filter *filter;
-	const char *const *filter_words; /* The --filter arguments, as the user typed them. */
-	size_t n_filter_words;
+	const char *const *filter_args; /* The --filter arguments, as the user typed them. */
+	size_t n_filter_args;
 	/* The arguments of --leave-user (usernames) and --leave-key (key references or labels). */
-	const char *const *left_users, *const *left_keys;
-	size_t n_left_users, n_left_keys;
+	const char *const *excluded_users, *const *excluded_keys;
+	size_t n_excluded_users, n_excluded_keys;
 	const struct config *config; /* The CloudHSM client's configuration, or NULL. */
 	/* The inventory of the real clusters if --inventory was specified, or NULL. */
 	const struct lists *lists;
@@ -168,7 +168,7 @@ struct plan_user {
 	 * export, or to provide a password, respectively.
 	 */
 	bool logs_in, approves, needs_password;
-	bool is_waived, is_locked;
+	bool is_excluded, is_locked;
 	bool is_unlisted; /* True if the inventory has no complete list of this user's keys. */
 };
 
@@ -209,20 +209,20 @@ struct plan_keys {
 enum note_kind {
 	NOTE_METHOD,
 	NOTE_DESTINATION,
-	NOTE_FIRST,   /* A step to perform before the migration. */
-	NOTE_REMAINS, /* A problem that will still exist after the migration. */
-	NOTE_SPLIT,   /* Another approach that would migrate more keys. */
-	NOTE_PRESENT,
+	NOTE_PREREQUISITE, /* A step to perform before the migration. */
+	NOTE_OPEN_ISSUE,   /* A problem that will still exist after the migration. */
+	NOTE_ALTERNATIVE,  /* Another approach that would migrate more keys. */
+	NOTE_PARTICIPANTS,
 	NOTE_PASSWORDS,
-	NOTE_WAIVED,
-	NOTE_LOST,
+	NOTE_EXCLUSION,
+	NOTE_CHANGE,
 	NOTE_DOWNTIME,
-	NOTE_WAY_BACK,
-	NOTE_PRESUMED,
+	NOTE_ROLLBACK,
+	NOTE_ASSUMPTION,
 	NOTE_UNKNOWN, /* A value that is missing from the inventory. */
 	NOTE_GUESS,
 	NOTE_UNCHECKED,
-	NOTE_CUT_OVER, /* A step to perform after the migration. */
+	NOTE_CUTOVER, /* A step to perform after the migration. */
 	NOTE_KINDS
 };
 struct plan_note {
@@ -247,20 +247,20 @@ struct plan_finding {
 	const char *subjects;
 	const char *details; /* Additional sentences, each preceded by a space. */
 	/* A bit mask of the destination types (enum destination_kind) that resolve the finding. */
-	unsigned ended_by;
-	const char *way_out; /* Explains how to avoid the finding. Can be empty. */
+	unsigned resolved_by;
+	const char *advice; /* Explains how to avoid the finding. Can be empty. */
 };
 
 /* Records whether the migration preserves one field of the DescribeClusters response. */
-struct plan_member {
+struct plan_field {
 	const char *name; /* The field name, such as "NetworkType". */
-	enum member_fate { MEMBER_CARRIED, MEMBER_LOST, MEMBER_UNKNOWN } fate;
+	enum field_fate { FATE_PRESERVED, FATE_CHANGED, FATE_UNKNOWN } fate;
 	/* Describes the change or the unknown setting. NULL if the field is preserved. */
 	const char *what;
 };
 
 /* Describes the source or the destination of a migration. */
-struct plan_place {
+struct plan_endpoint {
 	/* Empty for KMS, and for a cluster that doesn't exist yet. */
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	char region[REGION_MAX + 1];
@@ -288,7 +288,7 @@ struct plan_place {
 struct plan {
 	struct pool pool;
 	int64_t date;
-	struct plan_place source, destination;
+	struct plan_endpoint source, destination;
 	enum destination_kind kind;
 	/* The simulated subnets in which a practice migration creates the new cluster. */
 	char subnets[PLAN_SUBNETS_MAX][32];
@@ -306,7 +306,7 @@ struct plan {
 	size_t gaps; /* Number of items missing from the inventory. If 0, the plan is complete. */
 	/* Number of keys on the source, including keys that don't match the filter. */
 	size_t total_keys;
-	size_t by_route[ROUTES], n_moving, n_waived;
+	size_t by_route[ROUTES], n_moving, n_excluded;
 	/* Unlike 'by_route', these counts include keys that don't match the filter. */
 	size_t by_outcome[OUTCOMES], n_source_only;
 	size_t n_labels_taken;
@@ -329,8 +329,8 @@ struct plan {
 	/* Sorted by cluster (source first), and then by descending severity. */
 	struct plan_finding *findings;
 	size_t n_findings;
-	struct plan_member *members;
-	size_t n_members;
+	struct plan_field *fields;
+	size_t n_fields;
 	const char *filter;   /* The --filter arguments as one string. Can be empty. */
 	const char *headline; /* A summary such as "3 of 4 keys can be migrated". */
 	/* Sentences that warn about unmigrated keys and other problems. Can be empty. */
@@ -341,14 +341,14 @@ struct plan {
 	 * data. The request's 'lists' field owns the strings in these notes.
 	 */
 	bool is_from_lists;
-	struct lists_note *differences;
-	size_t n_differences;
+	struct lists_note *inventory_notes;
+	size_t n_inventory_notes;
 };
 /* Frees the memory that the plan owns. */
 void plan_done(struct plan *plan);
-bool plan_makes_cluster(const struct plan *plan);
+bool plan_creates_cluster(const struct plan *plan);
 /* Returns true if the destination is an existing cluster other than the source. */
-bool plan_has_cluster(const struct plan *plan);
+bool plan_uses_existing_cluster(const struct plan *plan);
 bool plan_changes_region(const struct plan *plan);
 /*
  * Returns true if the plan migrates every key that the user didn't exclude. Returns false if the
@@ -359,7 +359,7 @@ bool plan_moves_all(const struct plan *plan);
  * Returns true if the inventory is incomplete, the source must be repaired first, or the filter
  * matches no keys. A filter without matches probably contains a typo.
  */
-bool plan_is_doubtful(const struct plan *plan);
+bool plan_needs_warning(const struct plan *plan);
 /* Returns true if 'localhsm plan --check' should succeed. */
 bool plan_passes(const struct plan *plan);
 

@@ -1,8 +1,8 @@
 # The planner chooses a migration method for each key and user, and describes the consequences.
 
 sources = files(
+  'endpoint.c',
   'names.c',
-  'place.c',
   'plan.c',
   'side.c',
   'summary.c',
@@ -22,13 +22,13 @@ sources = files(
   'output/page.c',
   'output/page-details.c',
   'output/page-keys.c',
-  'verdict/cut-over.c',
-  'verdict/doubts.c',
+  'verdict/assumptions.c',
+  'verdict/cutover.c',
+  'verdict/fields.c',
   'verdict/findings.c',
-  'verdict/first.c',
   'verdict/losses.c',
-  'verdict/members.c',
   'verdict/people.c',
+  'verdict/prerequisites.c',
   'verdict/registrations.c',
   'verdict/verdict.c',
 )

@@ -11,7 +11,7 @@
 #define PLAIN_MAX 40 /* Maximum length of a name that is printed without quotes. */
 #define LABEL_MAX 64 /* Maximum length of a quoted label, in bytes. */
 
-bool name_is_plain(const char *name)
+bool plan_name_is_plain(const char *name)
 {
 	const size_t len = strspn(name, PLAIN);
 

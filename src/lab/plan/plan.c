@@ -60,12 +60,12 @@ const char *destination_kind_name(enum destination_kind kind)
 	return names[kind];
 }
 
-bool plan_makes_cluster(const struct plan *plan)
+bool plan_creates_cluster(const struct plan *plan)
 {
 	return plan->kind == DESTINATION_NEW_CLONE || plan->kind == DESTINATION_NEW_CLUSTER;
 }
 
-bool plan_has_cluster(const struct plan *plan)
+bool plan_uses_existing_cluster(const struct plan *plan)
 {
 	return plan->kind == DESTINATION_CLONE || plan->kind == DESTINATION_CLUSTER;
 }
@@ -78,17 +78,17 @@ bool plan_is_unrelated(const struct plan *plan)
 bool plan_moves_all(const struct plan *plan)
 {
 	return plan->gaps == 0 && !plan->needs_repair &&
-	       plan->n_moving + plan->n_waived == plan->n_keys;
+	       plan->n_moving + plan->n_excluded == plan->n_keys;
 }
 
-bool plan_is_doubtful(const struct plan *plan)
+bool plan_needs_warning(const struct plan *plan)
 {
 	return plan->gaps > 0 || plan->needs_repair || plan_filter_matches_nothing(plan);
 }
 
 bool plan_passes(const struct plan *plan)
 {
-	return plan_moves_all(plan) && !plan_is_doubtful(plan);
+	return plan_moves_all(plan) && !plan_needs_warning(plan);
 }
 
 bool plan_changes_region(const struct plan *plan)
@@ -140,7 +140,7 @@ void plan_note(struct planner *planner, enum note_kind kind, const char *format,
 	va_end(values);
 }
 
-int plan_fault(int rc, const struct error *refusal, struct error *err)
+int plan_internal_error(int rc, const struct error *refusal, struct error *err)
 {
 	if (rc == 0 || !error_is_fault((enum error_code)rc))
 		return 0;
@@ -163,7 +163,7 @@ static void count_routes(struct plan *plan)
 		decision->is_exclusion = plan->keys[i].waiver == WAIVER_USER;
 		plan->by_route[decision->route]++;
 		plan->n_moving += route_moves(decision->route);
-		plan->n_waived += plan->keys[i].waiver == WAIVER_USER;
+		plan->n_excluded += plan->keys[i].waiver == WAIVER_USER;
 	}
 }
 
@@ -171,7 +171,7 @@ static void count_routes(struct plan *plan)
  * Copies the inventory's notes about missing or assumed data, except for notes about clusters that
  * aren't part of this plan.
  */
-static void take_differences(struct plan *plan, const struct lists *lists)
+static void copy_inventory_notes(struct plan *plan, const struct lists *lists)
 {
 	plan->is_from_lists = true;
 	plan->gaps = 0;
@@ -184,7 +184,8 @@ static void take_differences(struct plan *plan, const struct lists *lists)
 		/* Missing data about backups doesn't affect the plan. */
 		if (lists->notes[i].is_of_backups)
 			continue;
-		*POOL_ADD(&plan->pool, plan->differences, plan->n_differences) = lists->notes[i];
+		*POOL_ADD(&plan->pool, plan->inventory_notes, plan->n_inventory_notes) =
+		    lists->notes[i];
 		plan->gaps += lists->notes[i].is_gap;
 	}
 }
@@ -194,8 +195,8 @@ static void save_filter(struct planner *planner)
 	const struct plan_request *request = planner->request;
 	struct bytes text = BYTES_INIT;
 
-	for (size_t i = 0; i < request->n_filter_words; i++)
-		bytes_append_format(&text, "%s%s", i > 0 ? " " : "", request->filter_words[i]);
+	for (size_t i = 0; i < request->n_filter_args; i++)
+		bytes_append_format(&text, "%s%s", i > 0 ? " " : "", request->filter_args[i]);
 	planner->plan->filter = pool_take(&planner->plan->pool, &text);
 }
 
@@ -206,26 +207,26 @@ static int decide_all(struct planner *planner, struct error *err)
 	/* Reserve decision 0 as a placeholder, which plan_decide() returns if memory runs out. */
 	plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_text(ERR_MEMORY));
 	if (rc == 0 && planner->request->lists)
-		take_differences(planner->plan, planner->request->lists);
+		copy_inventory_notes(planner->plan, planner->request->lists);
 	if (rc == 0)
 		rc = pool_check(&planner->plan->pool, err);
 	if (rc == 0)
 		rc = plan_users(planner, err);
 	if (rc == 0)
-		rc = plan_waive_users(planner, err);
+		rc = plan_exclude_users(planner, err);
 	if (rc == 0)
-		rc = plan_find_left_keys(planner, err);
+		rc = plan_find_excluded_keys(planner, err);
 	if (rc == 0)
 		rc = plan_keys(planner, err);
 	if (rc != 0)
 		return rc;
-	plan_find_presumed(planner);
+	plan_find_assumed_settings(planner);
 	plan_list_destination_keys(planner);
 	plan_find_clashes(planner);
 	plan_drop_unneeded_users(planner);
 	count_routes(planner->plan);
 	plan_count_outcomes(planner->plan);
-	plan_write_verdict(planner);
+	plan_add_notes(planner);
 	plan_write_summary(planner->plan);
 	save_filter(planner);
 	return pool_check(&planner->plan->pool, err);

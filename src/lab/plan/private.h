@@ -47,17 +47,17 @@ struct plan_side {
 struct plan_tally {
 	size_t needs_trust, trusted, templates, trusted_templates;
 	/* Keys that are unwrapped or imported, and those that have no label. */
-	size_t remade, unlabelled;
+	size_t recreated, unlabeled;
 	/* These counters apply only to keys that are migrated to KMS. */
-	size_t symmetric, decrypting, narrowed, presumed_hash, presumed_usage;
-	size_t left_by_split;    /* Selected keys that even a clone would not migrate. */
-	size_t refused_by_clone; /* Keys that a clone would reject, such as 3DES keys. */
+	size_t symmetric, decrypting, limited_usage, assumed_hash, assumed_usage;
+	size_t omitted_by_clone;  /* Selected keys that even a clone would not migrate. */
+	size_t rejected_by_clone; /* Keys that a clone would reject, such as 3DES keys. */
 	/*
 	 * Keys that a clone would reject, and that also can't be copied elsewhere or can't be
 	 * deleted.
 	 */
 	size_t unremovable;
-	size_t tags_left, present;
+	size_t dropped_tags, present;
 	size_t with_quorum, ed25519; /* Migrated keys that need a newer Client SDK version. */
 };
 
@@ -77,28 +77,29 @@ struct planner {
 	struct error in_place_refusal;
 	/* True if the HSM type, mode, and Region allow an in-place migration. */
 	bool could_be_in_place;
-	bool rests_on_des3; /* True if a note assumes that FIPS clusters reject 3DES keys. */
+	bool assumes_des3_rejection; /* True if a note assumes that FIPS clusters reject 3DES keys.
+				      */
 
-	bool *is_needed; /* For each user, true if the user owns or shares a migrated key. */
-	bool *is_left;   /* For each key on the source, true if --leave-key excludes it. */
+	bool *is_needed;       /* For each user, true if the user owns or shares a migrated key. */
+	bool *is_key_excluded; /* For each key on the source, true if --leave-key excludes it. */
 	int64_t new_users;
 	/* Number of keys that the plan adds to the destination so far. */
-	struct key_counts arrivals;
+	struct key_counts added_keys;
 	/* Pairs the source's keys with their copies on the destination. */
 	struct key_pairing copies;
 	/* The public and private keys that are candidates for import into KMS. */
-	struct plan_key **halves;
-	size_t n_halves;
+	struct plan_key **asymmetric_keys;
+	size_t n_asymmetric_keys;
 	/*
 	 * For each key type: 1 if 'key import pem' accepts it, -1 if not, and 0 if not yet tested.
 	 */
-	signed char imports[KEY_TYPES];
+	signed char pem_support[KEY_TYPES];
 	struct plan_tally tally;
 	struct pool scratch; /* Owns temporary data that is freed when planning ends. */
 };
 
 /* Returns true if the name is short and contains only letters, digits, '_', '-', and '.'. */
-bool name_is_plain(const char *name);
+bool plan_name_is_plain(const char *name);
 void name_list_add(struct name_list *list, const char *name);
 /*
  * Adds the label in quotes. Adds 'fallback' instead if the label is NULL, is too long, or contains
@@ -131,7 +132,7 @@ void plan_note(struct planner *planner, enum note_kind kind, const char *format,
  * Separates internal failures from ordinary rejections. If 'rc' is an internal failure, such as
  * ERR_MEMORY, copies 'refusal' to 'err' and returns 'rc'. Otherwise, returns 0.
  */
-MUST_CHECK int plan_fault(int rc, const struct error *refusal, struct error *err);
+MUST_CHECK int plan_internal_error(int rc, const struct error *refusal, struct error *err);
 /* Returns true if the destination is a cluster that is not a clone of the source. */
 bool plan_is_unrelated(const struct plan *plan);
 
@@ -154,14 +155,14 @@ const char *plan_side_name(const struct planner *planner, const struct plan_side
  * Copies the cluster's settings to 'endpoint', and records the cluster's KMS key stores in 'side'.
  */
 
-void plan_take_place(struct plan_side *side, struct plan_place *place);
+void plan_fill_endpoint(struct plan_side *side, struct plan_endpoint *endpoint);
 /* Chooses the tags, HSM count, backup retention period, and subnets for a new cluster. */
-MUST_CHECK int plan_shape_new_cluster(struct planner *planner, struct error *err);
+MUST_CHECK int plan_configure_new_cluster(struct planner *planner, struct error *err);
 /*
  * Records which of the settings that the plan uses are missing from the inventory. The type of
  * destination must already be known.
  */
-void plan_find_presumed(struct planner *planner);
+void plan_find_assumed_settings(struct planner *planner);
 /*
  * Returns true if a KMS key store uses the cluster, or if the inventory can't rule that out. A
  * cluster without the user 'kmsuser' can't have a key store.
@@ -238,9 +239,9 @@ MUST_CHECK int plan_run_steps(
  * Applies --leave-user. Call this function after plan_users() and before plan_keys(). Returns
  * ERR_PLAN if a specified user doesn't exist.
  */
-MUST_CHECK int plan_waive_users(struct planner *planner, struct error *err);
+MUST_CHECK int plan_exclude_users(struct planner *planner, struct error *err);
 /* Finds the keys that --leave-key excludes. Returns ERR_PLAN if a specified key doesn't exist. */
-MUST_CHECK int plan_find_left_keys(struct planner *planner, struct error *err);
+MUST_CHECK int plan_find_excluded_keys(struct planner *planner, struct error *err);
 /* Returns whether --filter or --leave-key excludes the key. */
 enum waiver plan_find_waiver(const struct candidate *candidate);
 void plan_note_exclusions(struct planner *planner);
@@ -257,14 +258,14 @@ void plan_find_clashes(struct planner *planner);
 
 /* These steps check whether a key can be exported from the source. */
 
-plan_step_fn step_client_works, step_owner_logs_in, step_wrappable, step_transport_key,
-    step_approvers;
+plan_step_fn plan_step_client_works, plan_step_owner_logs_in, plan_step_wrappable,
+    plan_step_transport_key, plan_step_approvers;
 /* Returns 0 if the source's HSMs would wrap the key, or the error that they would report. */
-int plan_ask_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal);
+int plan_check_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal);
 /*
  * Returns 0 if every HSM in the cluster can store 'more' additional keys, or else the HSM's error.
  */
-int plan_ask_room(
+int plan_check_capacity(
     const struct plan_side *side, const struct key_counts *more, struct error *refusal);
 
 /* These steps always make a decision, unless an internal failure occurs. */
@@ -274,7 +275,7 @@ plan_step_fn plan_to_cluster, plan_to_kms;
  * Updates the counters that determine whether a clone would migrate more keys than this plan. Call
  * this function for every key, because a backup also contains keys that don't match the filter.
  */
-MUST_CHECK int plan_count_split(const struct candidate *candidate, struct error *err);
+MUST_CHECK int plan_count_clone_alternative(const struct candidate *candidate, struct error *err);
 /*
  * Updates each public key's decision to match its private key. Call this function after all keys
  * have been planned for KMS.
@@ -283,11 +284,11 @@ void plan_pair_public_keys(struct planner *planner);
 
 /* Adds all notes to the plan. Each plan_note function below adds the notes for one topic. */
 
-void plan_write_verdict(struct planner *planner);
-void plan_note_first(struct planner *planner);
+void plan_add_notes(struct planner *planner);
+void plan_note_prerequisites(struct planner *planner);
 void plan_note_findings(struct planner *planner);
 void plan_note_unapplied_rules(struct planner *planner, const struct plan_side *side);
-void plan_note_members(struct planner *planner);
+void plan_note_cluster_fields(struct planner *planner);
 void plan_note_losses(struct planner *planner);
 void plan_note_people(struct planner *planner);
 void plan_note_registrations(struct planner *planner);
@@ -297,9 +298,9 @@ void plan_note_registrations(struct planner *planner);
  */
 bool plan_user_loses_mfa(const struct planner *planner, const struct plan_user *user);
 bool plan_user_loses_signing_key(const struct planner *planner, const struct plan_user *user);
-void plan_note_cut_over(struct planner *planner);
+void plan_note_cutover(struct planner *planner);
 /* Adds the client upgrade to the steps that must precede an in-place migration. */
 void plan_note_client_upgrade(struct planner *planner);
-void plan_note_doubts(struct planner *planner);
+void plan_note_assumptions(struct planner *planner);
 
 #endif

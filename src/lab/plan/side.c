@@ -12,7 +12,7 @@
 int plan_locate(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;
-	struct plan_place *source = &planner->plan->source, *to = &planner->plan->destination;
+	struct plan_endpoint *source = &planner->plan->source, *to = &planner->plan->destination;
 	struct estate *at_source = NULL;
 	int rc = estate_settle(planner->estate, err);
 
@@ -90,7 +90,7 @@ static void find_obstacle(struct planner *planner, const struct plan_side *side)
  * finished plan points to the key records.
  */
 static int open_side(struct planner *planner, const char *id, struct plan_side *side,
-    struct plan_place *place, struct error *err)
+    struct plan_endpoint *endpoint, struct error *err)
 {
 	struct inventory *cluster = &side->cluster;
 	int rc = inventory_open_active(
@@ -105,7 +105,7 @@ static int open_side(struct planner *planner, const char *id, struct plan_side *
 		return rc;
 	inventory_use_facts(cluster, &planner->facts);
 	planner->plan->gaps += cluster->gaps.count;
-	plan_take_place(side, place);
+	plan_fill_endpoint(side, endpoint);
 	return 0;
 }
 
@@ -194,7 +194,7 @@ struct partition plan_new_hsm(
  */
 static int can_restore(const struct planner *planner, bool *can, struct error *err)
 {
-	const struct plan_place *to = &planner->plan->destination;
+	const struct plan_endpoint *to = &planner->plan->destination;
 	struct error refusal = ERROR_INIT;
 	int rc = estate_check_backup_copy(planner->plan->source.region, to->region, &refusal);
 
@@ -202,17 +202,17 @@ static int can_restore(const struct planner *planner, bool *can, struct error *e
 		rc = estate_check_restore(planner->estate,
 		    planner->source.cluster.partitions[i].row.id, to->type, to->mode, &refusal);
 	*can = rc == 0;
-	return plan_fault(rc, &refusal, err);
+	return plan_internal_error(rc, &refusal, err);
 }
 
-static int check_kind(const struct planner *planner, struct error *err)
+static int check_type_and_mode(const struct planner *planner, struct error *err)
 {
-	const struct plan_place *to = &planner->plan->destination;
+	const struct plan_endpoint *to = &planner->plan->destination;
 	struct error refusal = ERROR_INIT;
 	int rc = estate_check_cluster_kind(planner->estate, to->type, to->mode, &refusal);
 
 	if (rc != ERR_API_INVALID_REQUEST)
-		return plan_fault(rc, &refusal, err);
+		return plan_internal_error(rc, &refusal, err);
 	return error_raisef(err, ERR_PLAN,
 	    "Can't create an %s cluster in %s mode. %s Specify a different --hsm-type or --mode",
 	    hsm_type_name(to->type), cluster_mode_name(to->mode), refusal.text);
@@ -226,7 +226,7 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 {
 	const struct plan_request *request = planner->request;
 	struct plan *plan = planner->plan;
-	struct plan_place *to = &plan->destination;
+	struct plan_endpoint *to = &plan->destination;
 	bool is_clone = false;
 	int rc;
 
@@ -239,7 +239,7 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 	planner->destination.new_hsm = plan_new_hsm(planner, to->type, to->mode);
 	planner->destination.cluster.partitions = &planner->destination.new_hsm;
 	planner->destination.cluster.n_partitions = 1;
-	rc = check_kind(planner, err);
+	rc = check_type_and_mode(planner, err);
 	if (rc == 0 && !request->is_unrelated)
 		rc = can_restore(planner, &is_clone, err);
 	planner->could_be_in_place = is_clone && to->type != plan->source.type && !request->region;
@@ -249,7 +249,7 @@ static int choose_new_cluster(struct planner *planner, struct error *err)
 		return rc;
 	}
 	plan->kind = is_clone ? DESTINATION_NEW_CLONE : DESTINATION_NEW_CLUSTER;
-	return rc == 0 ? plan_shape_new_cluster(planner, err) : rc;
+	return rc == 0 ? plan_configure_new_cluster(planner, err) : rc;
 }
 
 int plan_open_sides(struct planner *planner, struct error *err)

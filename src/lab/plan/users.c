@@ -80,7 +80,7 @@ static size_t decide_existing(
  * Checks whether the user can be replicated to the destination. If not, sets 'refusal' but still
  * returns 0. A nonzero result is an internal failure.
  */
-static int ask_replicate(const struct planner *planner, const struct merged_user *user,
+static int check_replicable(const struct planner *planner, const struct merged_user *user,
     struct error *refusal, struct error *err)
 {
 	const struct partition_row *from = &planner->source.cluster.partitions[user->first].row;
@@ -92,7 +92,7 @@ static int ask_replicate(const struct planner *planner, const struct merged_user
 		rc = partition_check_user_insertable(&planner->destination.cluster.partitions[i],
 		    &copy, planner->new_users, refusal);
 	secret_wipe(&copy, sizeof(copy));
-	return plan_fault(rc, refusal, err);
+	return plan_internal_error(rc, refusal, err);
 }
 
 /* Returns true if enough admins have registered signing keys to approve the creation of a user. */
@@ -112,10 +112,10 @@ static int decide_missing(
 	if (rc != 0) {
 		*decision =
 		    plan_decide(planner, ROUTE_UNDECIDED, NULL, "%s", error_advice(&refusal).text);
-		return plan_fault(rc, &refusal, err);
+		return plan_internal_error(rc, &refusal, err);
 	}
 	if (is_clone)
-		rc = ask_replicate(planner, user, &refusal, err);
+		rc = check_replicable(planner, user, &refusal, err);
 	planner->new_users++;
 	if (is_clone && refusal.code == ERR_OK && !user->differs)
 		*decision = plan_decide(planner, ROUTE_REPLICATE, NULL,

@@ -22,46 +22,47 @@ const char *waiver_name(enum waiver waiver)
 	return names[waiver];
 }
 
-static const struct inventory_user *find_user(const struct plan_side *side, const char *word)
+static const struct inventory_user *find_user(const struct plan_side *side, const char *argument)
 {
 	for (size_t i = 0; i < side->cluster.n_users; i++) {
-		if (strcasecmp(side->cluster.users[i].name, word) == 0)
+		if (strcasecmp(side->cluster.users[i].name, argument) == 0)
 			return &side->cluster.users[i];
 	}
 	return NULL;
 }
 
-static bool is_left(const struct planner *planner, const char *name)
+static bool is_user_excluded(const struct planner *planner, const char *name)
 {
-	for (size_t i = 0; i < planner->request->n_left_users; i++) {
-		if (strcasecmp(planner->request->left_users[i], name) == 0)
+	for (size_t i = 0; i < planner->request->n_excluded_users; i++) {
+		if (strcasecmp(planner->request->excluded_users[i], name) == 0)
 			return true;
 	}
 	return false;
 }
 
-int plan_waive_users(struct planner *planner, struct error *err)
+int plan_exclude_users(struct planner *planner, struct error *err)
 {
 	struct plan *plan = planner->plan;
 
-	for (size_t i = 0; i < planner->request->n_left_users; i++) {
-		const char *word = planner->request->left_users[i];
+	for (size_t i = 0; i < planner->request->n_excluded_users; i++) {
+		const char *argument = planner->request->excluded_users[i];
 
-		if (!find_user(&planner->source, word) && !find_user(&planner->destination, word))
+		if (!find_user(&planner->source, argument) &&
+		    !find_user(&planner->destination, argument))
 			return error_raisef(err, ERR_PLAN,
 			    "Can't exclude the user '%s', because no such user exists. To list all "
 			    "users, run the plan without --leave-user",
-			    word);
+			    argument);
 	}
 	for (size_t i = 0; i < plan->n_destination_users; i++)
-		plan->destination_users[i].is_waived =
-		    is_left(planner, plan->destination_users[i].name);
+		plan->destination_users[i].is_excluded =
+		    is_user_excluded(planner, plan->destination_users[i].name);
 	for (size_t at = 0; at < plan->n_users; at++) {
 		struct plan_user *user = &plan->users[at];
 		const enum route route = plan->decisions[user->decision].route;
 
-		user->is_waived = is_left(planner, user->name);
-		if (user->is_waived &&
+		user->is_excluded = is_user_excluded(planner, user->name);
+		if (user->is_excluded &&
 		    (route == ROUTE_CREATE || route == ROUTE_REPLICATE || route == ROUTE_UNDECIDED))
 			user->decision = plan_decide(planner, ROUTE_STAYS, NULL,
 			    "You excluded the user with --leave-user, so migrate.sh doesn't create "
@@ -72,19 +73,19 @@ int plan_waive_users(struct planner *planner, struct error *err)
 }
 
 /* Converts a hexadecimal key reference to its canonical form. Returns other strings unchanged. */
-static const char *spell_name(struct pool *pool, const char *word)
+static const char *normalize_reference(struct pool *pool, const char *argument)
 {
-	const size_t digits = strlen(word) - (strncmp(word, "0x", 2) == 0 ? 2 : 0);
+	const size_t digits = strlen(argument) - (strncmp(argument, "0x", 2) == 0 ? 2 : 0);
 	char text[KEY_REFERENCE_SIZE];
 
-	if (digits == strlen(word) || digits == 0 || digits > 2 * sizeof(uint64_t) ||
-	    strspn(word + 2, "0123456789abcdefABCDEF") != digits)
-		return word;
-	return pool_text(pool, key_reference_text(strtoull(word, NULL, 16), text));
+	if (digits == strlen(argument) || digits == 0 || digits > 2 * sizeof(uint64_t) ||
+	    strspn(argument + 2, "0123456789abcdefABCDEF") != digits)
+		return argument;
+	return pool_text(pool, key_reference_text(strtoull(argument, NULL, 16), text));
 }
 
 /* Marks every argument that equals 'text' as used. Returns true if there is at least one. */
-static bool use_name(struct key_name *names, size_t count, const char *text)
+static bool mark_used(struct key_name *names, size_t count, const char *text)
 {
 	size_t at = array_lower_bound(&text, names, count, sizeof(*names), compare_texts);
 	const size_t first = at;
@@ -94,28 +95,29 @@ static bool use_name(struct key_name *names, size_t count, const char *text)
 	return at > first;
 }
 
-int plan_find_left_keys(struct planner *planner, struct error *err)
+int plan_find_excluded_keys(struct planner *planner, struct error *err)
 {
 	const struct inventory *source = &planner->source.cluster;
-	const size_t count = planner->request->n_left_keys,
+	const size_t count = planner->request->n_excluded_keys,
 		     n_keys = source->n_keys + source->n_omitted;
 	struct pool *pool = &planner->scratch;
 	struct key_name *names = pool_array(pool, count, sizeof(*names));
 	char text[KEY_REFERENCE_SIZE];
 
-	planner->is_left = pool_array(pool, n_keys, sizeof(*planner->is_left));
-	if (!names || !planner->is_left)
+	planner->is_key_excluded = pool_array(pool, n_keys, sizeof(*planner->is_key_excluded));
+	if (!names || !planner->is_key_excluded)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < count; i++)
-		names[i].text = spell_name(pool, planner->request->left_keys[i]);
+		names[i].text = normalize_reference(pool, planner->request->excluded_keys[i]);
 	array_sort(names, count, sizeof(*names), compare_texts);
 	for (size_t i = 0; count > 0 && i < n_keys; i++) {
 		const struct key_record *key = &source->keys[i];
 		const bool by_label =
-		    key->label[0] != '\0' && use_name(names, count, spell_name(pool, key->label));
+		    key->label[0] != '\0' &&
+		    mark_used(names, count, normalize_reference(pool, key->label));
 
-		planner->is_left[i] =
-		    use_name(names, count, key_reference_text(key->reference, text)) || by_label;
+		planner->is_key_excluded[i] =
+		    mark_used(names, count, key_reference_text(key->reference, text)) || by_label;
 	}
 	for (size_t i = 0; i < count; i++) {
 		if (!names[i].is_used)
@@ -156,7 +158,7 @@ enum waiver plan_find_waiver(const struct candidate *candidate)
 {
 	const struct key_record *key = candidate->row->record;
 
-	if (candidate->planner->is_left[candidate->index])
+	if (candidate->planner->is_key_excluded[candidate->index])
 		return WAIVER_USER;
 	if (candidate->is_selected ||
 	    (key->is_omitted && !is_filtered_out(candidate->planner->request->filter, key)))
@@ -174,7 +176,7 @@ void plan_note_exclusions(struct planner *planner)
 						   ? &plan->users[i]
 						   : &plan->destination_users[i - plan->n_users];
 
-		if (user->is_waived)
+		if (user->is_excluded)
 			name_list_add(&users, user->name);
 	}
 	for (size_t i = 0; i < plan_count_source_keys(plan); i++) {
@@ -182,9 +184,9 @@ void plan_note_exclusions(struct planner *planner)
 			name_list_add_key(&keys, plan_source_key(plan, i));
 	}
 	if (keys.count > 0)
-		plan_note(planner, NOTE_WAIVED, "You excluded %zu %s with --leave-key: %s.",
+		plan_note(planner, NOTE_EXCLUSION, "You excluded %zu %s with --leave-key: %s.",
 		    COUNTED(keys.count, "key"), name_list_text(planner, &keys));
 	if (users.count > 0)
-		plan_note(planner, NOTE_WAIVED, "You excluded %zu %s with --leave-user: %s.",
+		plan_note(planner, NOTE_EXCLUSION, "You excluded %zu %s with --leave-user: %s.",
 		    COUNTED(users.count, "user"), name_list_text(planner, &users));
 }

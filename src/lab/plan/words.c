@@ -3,7 +3,7 @@
 
 #include "lab/twin.h"
 
-const struct fact_name plan_fact_names[] = {
+const struct setting_name plan_setting_names[] = {
     {SHOWN_REGION, "region", "the Region"},
     {SHOWN_TYPE, "hsm-type", "the HSM type"},
     {SHOWN_MODE, "mode", "the mode"},

@@ -20,10 +20,10 @@ enum key_outcome plan_key_outcome(const struct plan *plan, size_t index);
 bool plan_key_is_source_only(const struct plan *plan, size_t index);
 
 /* The JSON name and the display name of each cluster setting. The last entry has NULL names. */
-extern const struct fact_name {
+extern const struct setting_name {
 	unsigned shown; /* The setting's bit in enum shown_fact. */
-	const char *member, *words;
-} plan_fact_names[];
+	const char *json_name, *display_name;
+} plan_setting_names[];
 
 /*
  * Returns the next IAM action that the migration requires, or NULL after the last action. If

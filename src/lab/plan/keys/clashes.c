@@ -135,7 +135,8 @@ static struct matches find_label(const struct index *index, const struct plan_ke
 	return matches;
 }
 
-static void note_taken(struct planner *planner, struct plan_key *key, const struct matches *matches)
+static void record_label_conflict(
+    struct planner *planner, struct plan_key *key, const struct matches *matches)
 {
 	for (size_t i = 0; i < matches->count; i++)
 		*POOL_ADD(&planner->plan->pool, key->label_taken_by, key->n_label_taken_by) =
@@ -144,7 +145,7 @@ static void note_taken(struct planner *planner, struct plan_key *key, const stru
 	plan_add_reason(planner, key, "The destination has a different key with the same label.");
 }
 
-static bool is_made(const struct plan *plan, const struct plan_key *key)
+static bool creates_copy(const struct plan *plan, const struct plan_key *key)
 {
 	const enum route route = plan->decisions[key->decision].route;
 
@@ -167,9 +168,9 @@ static void check_key(struct planner *planner, struct plan_key *key, const struc
 	    taken.count < PLAN_TAKEN_MAX)
 		add_match(&taken, key->copy);
 	if (taken.count > 0)
-		note_taken(planner, key, &taken);
+		record_label_conflict(planner, key, &taken);
 	key->shares_label = find_label(ours, key).count > 0;
-	if (id_of(key) && is_made(planner->plan, key))
+	if (id_of(key) && creates_copy(planner->plan, key))
 		find(ids, id_of(key), ANYBODY, key, &same_id);
 	key->shares_id = same_id.count > 0;
 	if (key->shares_id)
@@ -186,7 +187,7 @@ void plan_find_clashes(struct planner *planner)
 {
 	struct index theirs = {&planner->scratch}, ours = theirs, ids = theirs;
 	struct plan *plan = planner->plan;
-	const bool takes_all = plan_carries_all_keys(plan);
+	const bool carries_all = plan_carries_all_keys(plan);
 
 	if (plan->kind == DESTINATION_KMS)
 		return;
@@ -205,7 +206,7 @@ void plan_find_clashes(struct planner *planner)
 		const struct plan_key *key =
 		    is_selected ? &plan->keys[i] : &plan->other_keys.rows[i - plan->n_keys];
 
-		if (is_selected ? arrives(plan, key) : takes_all || key->copy != 0) {
+		if (is_selected ? arrives(plan, key) : carries_all || key->copy != 0) {
 			add_label(&ours, key);
 			add_id(&ids, key);
 		}

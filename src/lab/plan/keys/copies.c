@@ -4,20 +4,20 @@
  */
 #include "lab/plan/private.h"
 
-#define NAMESAKE (BY_NAME | KIND_FACTS | FACT(FACT_OWNER))
+#define SAME_IDENTITY (BY_NAME | KIND_FACTS | FACT(FACT_OWNER))
 
 /*
  * Keys are paired in rounds, best matches first. Each round's third field is the copy state that it
  * accepts.
  */
-static const struct key_round proved_rounds[] = {
-    {NAMESAKE, SAME_MATERIAL, COPY_EQUAL},
-    {NAMESAKE, SAME_MATERIAL, COPY_UNFINISHED},
-    {NAMESAKE, SAME_MATERIAL, COPY_DIFFERENT},
+static const struct key_round confirmed_rounds[] = {
+    {SAME_IDENTITY, SAME_MATERIAL, COPY_EQUAL},
+    {SAME_IDENTITY, SAME_MATERIAL, COPY_UNFINISHED},
+    {SAME_IDENTITY, SAME_MATERIAL, COPY_DIFFERENT},
 };
 static const struct key_round possible_rounds[] = {
-    {NAMESAKE | SETTING_FACTS, POSSIBLE_MATERIAL, COPY_POSSIBLE},
-    {NAMESAKE, POSSIBLE_MATERIAL, COPY_POSSIBLE},
+    {SAME_IDENTITY | SETTING_FACTS, POSSIBLE_MATERIAL, COPY_POSSIBLE},
+    {SAME_IDENTITY, POSSIBLE_MATERIAL, COPY_POSSIBLE},
     {BY_NAME, POSSIBLE_MATERIAL, COPY_POSSIBLE},
 };
 
@@ -116,7 +116,7 @@ void plan_pair_keys(struct planner *planner)
 	if (planner->copies.originals && planner->copies.copies &&
 	    planner->plan->kind == DESTINATION_CLONE)
 		pair_replicas(planner);
-	key_pair_rounds(pool, &planner->copies, proved_rounds, ARRAY_LENGTH(proved_rounds));
+	key_pair_rounds(pool, &planner->copies, confirmed_rounds, ARRAY_LENGTH(confirmed_rounds));
 	if (planner->facts.count > 0)
 		key_pair_rounds(
 		    pool, &planner->copies, possible_rounds, ARRAY_LENGTH(possible_rounds));

@@ -6,14 +6,14 @@
 
 #include "localhsm/quorum.h"
 
-int step_client_works(struct candidate *candidate, struct error *err UNUSED)
+int plan_step_client_works(struct candidate *candidate, struct error *err UNUSED)
 {
 	const char *obstacle = candidate->planner->obstacle;
 
 	return *obstacle ? DECIDE(candidate, ROUTE_UNDECIDED, NULL, "%s", obstacle) : 0;
 }
 
-int step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
+int plan_step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
 {
 	const struct plan_side *source = &candidate->planner->source;
 	const char *name = candidate->key->view.owner;
@@ -40,7 +40,7 @@ int step_owner_logs_in(struct candidate *candidate, struct error *err UNUSED)
 	return 0;
 }
 
-int plan_ask_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal)
+int plan_check_wrap(const struct candidate *candidate, bool is_trusted, struct error *refusal)
 {
 	const struct inventory *source = &candidate->planner->source.cluster;
 
@@ -49,15 +49,15 @@ int plan_ask_wrap(const struct candidate *candidate, bool is_trusted, struct err
 	    candidate->key, is_trusted, refusal);
 }
 
-int step_wrappable(struct candidate *candidate, struct error *err)
+int plan_step_wrappable(struct candidate *candidate, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
-	int rc = plan_ask_wrap(candidate, false, &refusal);
+	int rc = plan_check_wrap(candidate, false, &refusal);
 
 	candidate->needs_trust = rc == ERR_WRAP_TRUSTED;
 	if (candidate->needs_trust)
-		rc = plan_ask_wrap(candidate, true, &refusal);
-	if (rc == 0 || plan_fault(rc, &refusal, err) != 0)
+		rc = plan_check_wrap(candidate, true, &refusal);
+	if (rc == 0 || plan_internal_error(rc, &refusal, err) != 0)
 		return rc;
 	if (rc == ERR_KEY_NOT_EXTRACTABLE)
 		return DECIDE(candidate, ROUTE_ROTATE, NULL,
@@ -67,7 +67,7 @@ int step_wrappable(struct candidate *candidate, struct error *err)
 	    "The source can't wrap the key: %s. You must replace it with a new key.", refusal.text);
 }
 
-int plan_ask_room(
+int plan_check_capacity(
     const struct plan_side *side, const struct key_counts *more, struct error *refusal)
 {
 	const struct key_counts none = {0};
@@ -79,7 +79,7 @@ int plan_ask_room(
 	return rc;
 }
 
-int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
+int plan_step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 {
 	/*
 	 * The source must store the temporary public wrapping key. To verify a generic secret in
@@ -91,7 +91,7 @@ int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 	const struct plan_side *source = &candidate->planner->source;
 	struct error refusal = ERROR_INIT;
 
-	if (plan_ask_room(source, &transport, &refusal) != 0)
+	if (plan_check_capacity(source, &transport, &refusal) != 0)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The source doesn't have enough capacity for the temporary keys that the "
 		    "migration needs. %s",
@@ -103,7 +103,7 @@ int step_transport_key(struct candidate *candidate, struct error *err UNUSED)
 	return 0;
 }
 
-int step_approvers(struct candidate *candidate, struct error *err UNUSED)
+int plan_step_approvers(struct candidate *candidate, struct error *err UNUSED)
 {
 	const struct merged_users *users = &candidate->planner->source.cluster.merged_users;
 	const unsigned needed = candidate->key->view.manage_quorum;

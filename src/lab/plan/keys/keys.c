@@ -18,7 +18,7 @@ int plan_run_steps(struct candidate *candidate, plan_step_fn *const *steps, stru
 	return rc;
 }
 
-static int step_waived(struct candidate *candidate, struct error *err UNUSED)
+static int step_excluded(struct candidate *candidate, struct error *err UNUSED)
 {
 	if (candidate->row->waiver != WAIVER_USER)
 		return 0;
@@ -65,7 +65,7 @@ static int step_consistent(struct candidate *candidate, struct error *err UNUSED
 	    "plan again.");
 }
 
-static void note_people(const struct candidate *candidate, bool by_owner)
+static void mark_involved_users(const struct candidate *candidate, bool by_owner)
 {
 	struct planner *planner = candidate->planner;
 	const struct key_view *view = &candidate->key->view;
@@ -88,28 +88,28 @@ static void note_people(const struct candidate *candidate, bool by_owner)
 	}
 }
 
-static void note_needs(const struct candidate *candidate)
+static void record_requirements(const struct candidate *candidate)
 {
 	const struct key_record *key = candidate->row->record;
 	const enum route route =
 	    candidate->planner->plan->decisions[candidate->row->decision].route;
-	const bool is_remade =
+	const bool is_recreated =
 	    route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP || route == ROUTE_PEM;
-	const bool by_owner = is_remade || route == ROUTE_KMS;
+	const bool by_owner = is_recreated || route == ROUTE_KMS;
 	struct plan_tally *tally = &candidate->planner->tally;
 
 	if (!by_owner)
 		candidate->row->approvals = 0;
 	if (!route_moves(route))
 		return;
-	note_people(candidate, by_owner);
+	mark_involved_users(candidate, by_owner);
 	tally->with_quorum += key->manage_quorum > 0 || key->use_quorum > 0;
 	tally->ed25519 += key->spec.type == KEY_EC && key->spec.curve == CURVE_ED25519;
 	if (!by_owner)
 		return;
-	candidate->row->needs_label = is_remade && key->label[0] == '\0';
-	tally->remade += is_remade;
-	tally->unlabelled += candidate->row->needs_label;
+	candidate->row->needs_label = is_recreated && key->label[0] == '\0';
+	tally->recreated += is_recreated;
+	tally->unlabeled += candidate->row->needs_label;
 	tally->needs_trust += candidate->needs_trust;
 	tally->trusted += key_flag(key, ATTR_TRUSTED);
 	tally->trusted_templates +=
@@ -121,9 +121,9 @@ static void note_needs(const struct candidate *candidate)
 /* Returns a bit mask of the attributes whose values could change the key's migration method. */
 static uint64_t decisive_attributes(const struct candidate *candidate)
 {
-	const uint64_t of_wrapping =
+	const uint64_t wrapping_attributes =
 	    ATTRIBUTE_BIT(ATTR_EXTRACTABLE) | ATTRIBUTE_BIT(ATTR_WRAP_WITH_TRUSTED);
-	const uint64_t of_usage =
+	const uint64_t usage_attributes =
 	    ATTRIBUTE_BIT(ATTR_SIGN) | ATTRIBUTE_BIT(ATTR_DECRYPT) | ATTRIBUTE_BIT(ATTR_DERIVE);
 	const struct plan *plan = candidate->planner->plan;
 	const enum route route = plan->decisions[candidate->row->decision].route;
@@ -132,19 +132,19 @@ static uint64_t decisive_attributes(const struct candidate *candidate)
 	if (plan->kind == DESTINATION_KMS && class == KEY_CLASS_PUBLIC)
 		return ATTRIBUTE_BIT(ATTR_MODULUS) | ATTRIBUTE_BIT(ATTR_EC_POINT);
 	if (route == ROUTE_KMS)
-		return of_wrapping | (class == KEY_CLASS_PRIVATE ? of_usage : 0);
+		return wrapping_attributes | (class == KEY_CLASS_PRIVATE ? usage_attributes : 0);
 	/* Replication compares every attribute with the clone's existing copy of the key. */
 	if (plan->kind == DESTINATION_CLONE &&
 	    candidate->row->copy == candidate->row->record->reference)
 		return UINT64_MAX;
-	return route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP ? of_wrapping : 0;
+	return route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP ? wrapping_attributes : 0;
 }
 
 /*
  * Adds a caveat to the key's reason if the decision relies on data that is missing from the
  * inventory.
  */
-static void add_doubts(struct candidate *candidate)
+static void add_caveats(struct candidate *candidate)
 {
 	const uint64_t decisive = candidate->row->record->presumed & decisive_attributes(candidate);
 	struct planner *planner = candidate->planner;
@@ -191,14 +191,14 @@ static int decide_key(struct candidate *candidate, struct error *err)
 {
 	const bool to_kms = candidate->planner->plan->kind == DESTINATION_KMS;
 	plan_step_fn *const steps[] = {
-	    step_waived, step_consistent, to_kms ? plan_to_kms : plan_to_cluster, NULL};
+	    step_excluded, step_consistent, to_kms ? plan_to_kms : plan_to_cluster, NULL};
 	int rc = plan_run_steps(candidate, steps, err);
 
 	if (rc != 0)
 		return rc;
 	check_earlier_copy(candidate);
-	note_needs(candidate);
-	add_doubts(candidate);
+	record_requirements(candidate);
+	add_caveats(candidate);
 	check_label(candidate);
 	candidate->planner->tally.present += candidate->copy > COPY_DIFFERENT;
 	return 0;
@@ -228,7 +228,7 @@ static int add_key(struct planner *planner, size_t index, struct error *err)
 	if (rc == 0 && candidate.is_selected)
 		rc = decide_key(&candidate, err);
 	if (rc == 0)
-		rc = plan_count_split(&candidate, err);
+		rc = plan_count_clone_alternative(&candidate, err);
 	key_object_done(&outline);
 	return rc;
 }

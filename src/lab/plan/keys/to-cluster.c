@@ -31,7 +31,8 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
  * Tests whether 'key import pem' accepts this type of public key. The result is cached in
  * '*pem_support', because parsing a key is slow.
  */
-static int ask_import(const struct candidate *candidate, signed char *imports, struct error *err)
+static int test_pem_import(
+    const struct candidate *candidate, signed char *pem_support, struct error *err)
 {
 	struct bytes pem = BYTES_INIT, read = BYTES_INIT;
 	struct error refusal = ERROR_INIT;
@@ -45,22 +46,22 @@ static int ask_import(const struct candidate *candidate, signed char *imports, s
 	    crypto_public_to_pem(key.public_material.data, key.public_material.len, &pem, &refusal);
 	if (rc == 0)
 		rc = crypto_public_from_pem("", pem.data, pem.len, &read, &refusal);
-	*imports = rc == 0 ? 1 : -1;
+	*pem_support = rc == 0 ? 1 : -1;
 	bytes_done(&pem);
 	bytes_done(&read);
 	key_object_done(&key);
-	return plan_fault(rc, &refusal, err);
+	return plan_internal_error(rc, &refusal, err);
 }
 
-static int step_can_leave(struct candidate *candidate, struct error *err)
+static int step_exportable(struct candidate *candidate, struct error *err)
 {
-	signed char *imports = &candidate->planner->imports[candidate->key->view.type];
+	signed char *pem_support = &candidate->planner->pem_support[candidate->key->view.type];
 	int rc;
 
 	if (!is_public(candidate))
-		return step_wrappable(candidate, err);
-	rc = *imports == 0 ? ask_import(candidate, imports, err) : 0;
-	if (rc != 0 || *imports > 0)
+		return plan_step_wrappable(candidate, err);
+	rc = *pem_support == 0 ? test_pem_import(candidate, pem_support, err) : 0;
+	if (rc != 0 || *pem_support > 0)
 		return rc;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
 	    "The 'key import pem' command doesn't accept %s public keys. You must replace the key "
@@ -68,14 +69,14 @@ static int step_can_leave(struct candidate *candidate, struct error *err)
 	    key_type_name(candidate->key->view.type));
 }
 
-static int step_destination_takes_it(struct candidate *candidate, struct error *err)
+static int step_destination_accepts(struct candidate *candidate, struct error *err)
 {
 	const struct key_view *view = &candidate->key->view;
 	struct error refusal = ERROR_INIT;
 	int rc = partition_check_remake(
 	    candidate->planner->destination.cluster.partitions, view, &refusal);
 
-	if (rc == 0 || plan_fault(rc, &refusal, err) != 0)
+	if (rc == 0 || plan_internal_error(rc, &refusal, err) != 0)
 		return rc;
 	if (rc == ERR_SHARE_LIMIT || rc == ERR_QUORUM_VALUE)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
@@ -93,7 +94,7 @@ static int step_destination_takes_it(struct candidate *candidate, struct error *
 	    refusal.text);
 }
 
-static bool user_arrives(const struct planner *planner, const char *name)
+static bool is_user_migrated(const struct planner *planner, const char *name)
 {
 	const struct merged_user *user = plan_find_user(&planner->source, name);
 	const struct plan *plan = planner->plan;
@@ -105,7 +106,7 @@ static bool user_arrives(const struct planner *planner, const char *name)
 		       .route);
 }
 
-static int refuse_for_user(struct candidate *candidate, const char *name, bool is_owner)
+static int block_on_user(struct candidate *candidate, const char *name, bool is_owner)
 {
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 	    is_owner ? "The key's owner, %s, isn't migrated. Include that user in the migration, "
@@ -115,20 +116,20 @@ static int refuse_for_user(struct candidate *candidate, const char *name, bool i
 	    name);
 }
 
-static int step_users_arrive(struct candidate *candidate, struct error *err UNUSED)
+static int step_users_migrated(struct candidate *candidate, struct error *err UNUSED)
 {
 	const struct key_view *view = &candidate->key->view;
 
-	if (!user_arrives(candidate->planner, view->owner))
-		return refuse_for_user(candidate, view->owner, true);
+	if (!is_user_migrated(candidate->planner, view->owner))
+		return block_on_user(candidate, view->owner, true);
 	for (size_t i = 0; i < view->n_sharees; i++) {
-		if (!user_arrives(candidate->planner, view->sharees[i].username))
-			return refuse_for_user(candidate, view->sharees[i].username, false);
+		if (!is_user_migrated(candidate->planner, view->sharees[i].username))
+			return block_on_user(candidate, view->sharees[i].username, false);
 	}
 	return 0;
 }
 
-static int step_owner_logs_in_there(struct candidate *candidate, struct error *err UNUSED)
+static int step_owner_unlocked_on_destination(struct candidate *candidate, struct error *err UNUSED)
 {
 	const char *name = candidate->key->view.owner;
 	const struct merged_user *there = plan_find_user(&candidate->planner->destination, name);
@@ -145,26 +146,26 @@ static int step_owner_logs_in_there(struct candidate *candidate, struct error *e
  * Reserves capacity for the key on the destination, in addition to the 'temporary' keys. Marks the
  * key as undecided if the destination is full.
  */
-static int take_room(struct candidate *candidate, const struct key_counts *beside)
+static int reserve_capacity(struct candidate *candidate, const struct key_counts *temporary)
 {
-	struct key_counts *arrivals = &candidate->planner->arrivals;
+	struct key_counts *added_keys = &candidate->planner->added_keys;
 	const bool is_asymmetric = candidate->key->view.class != KEY_CLASS_SECRET;
 	const struct key_counts more = {
-	    .total = arrivals->total + beside->total + 1,
-	    .asymmetric = arrivals->asymmetric + beside->asymmetric + is_asymmetric,
+	    .total = added_keys->total + temporary->total + 1,
+	    .asymmetric = added_keys->asymmetric + temporary->asymmetric + is_asymmetric,
 	};
 	struct error refusal = ERROR_INIT;
 
-	if (plan_ask_room(&candidate->planner->destination, &more, &refusal) != 0)
+	if (plan_check_capacity(&candidate->planner->destination, &more, &refusal) != 0)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The destination doesn't have enough capacity for the key. %s",
 		    error_advice(&refusal).text);
-	arrivals->total++;
-	arrivals->asymmetric += is_asymmetric;
+	added_keys->total++;
+	added_keys->asymmetric += is_asymmetric;
 	return 0;
 }
 
-static int step_room(struct candidate *candidate, struct error *err UNUSED)
+static int step_capacity(struct candidate *candidate, struct error *err UNUSED)
 {
 	if (candidate->copy == COPY_DIFFERENT)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
@@ -173,10 +174,10 @@ static int step_room(struct candidate *candidate, struct error *err UNUSED)
 		    "match the original, or accept the difference by excluding the key with "
 		    "--leave-key.");
 	candidate->is_present = candidate->copy > COPY_DIFFERENT;
-	return candidate->is_present ? 0 : take_room(candidate, &transport_keys);
+	return candidate->is_present ? 0 : reserve_capacity(candidate, &transport_keys);
 }
 
-static int step_remake(struct candidate *candidate, struct error *err UNUSED)
+static int step_recreate(struct candidate *candidate, struct error *err UNUSED)
 {
 	const char *present = candidate->is_present ? " The destination already has the key." : "";
 
@@ -199,16 +200,17 @@ static int step_remake(struct candidate *candidate, struct error *err UNUSED)
 
 static int step_can_be_wrapped_now(struct candidate *candidate, struct error *err)
 {
-	static plan_step_fn *const steps[] = {step_transport_key, step_approvers, NULL};
+	static plan_step_fn *const steps[] = {plan_step_transport_key, plan_step_approvers, NULL};
 
 	return is_public(candidate) ? 0 : plan_run_steps(candidate, steps, err);
 }
 
-static int remake(struct candidate *candidate, struct error *err)
+static int recreate(struct candidate *candidate, struct error *err)
 {
-	static plan_step_fn *const steps[] = {step_owner_logs_in, step_key_store, step_can_leave,
-	    step_destination_takes_it, step_users_arrive, step_owner_logs_in_there,
-	    step_can_be_wrapped_now, step_client_works, step_room, step_remake, NULL};
+	static plan_step_fn *const steps[] = {plan_step_owner_logs_in, step_key_store,
+	    step_exportable, step_destination_accepts, step_users_migrated,
+	    step_owner_unlocked_on_destination, step_can_be_wrapped_now, plan_step_client_works,
+	    step_capacity, step_recreate, NULL};
 
 	return plan_run_steps(candidate, steps, err);
 }
@@ -217,7 +219,7 @@ static int remake(struct candidate *candidate, struct error *err)
  * Checks whether every HSM would accept a replica of the key. Capacity is checked separately by
  * reserve_capacity(), which also counts the other migrated keys.
  */
-static int ask_replica(const struct partition *hsms, size_t count, const struct key_object *key,
+static int check_replica(const struct partition *hsms, size_t count, const struct key_object *key,
     bool is_free, struct error *refusal)
 {
 	const struct partition_outlook outlook = {.is_free = is_free};
@@ -232,7 +234,7 @@ static int ask_replica(const struct partition *hsms, size_t count, const struct 
  * Checks whether the key can be replicated when the clone already has a key with the same
  * reference. The comparison requires the key material, so this function loads the complete key.
  */
-static int ask_replacement(const struct candidate *candidate, struct error *refusal)
+static int check_replacement(const struct candidate *candidate, struct error *refusal)
 {
 	const struct inventory *clone = &candidate->planner->destination.cluster;
 	struct key_object key;
@@ -241,7 +243,7 @@ static int ask_replacement(const struct candidate *candidate, struct error *refu
 
 	if (rc != 0)
 		return rc;
-	rc = ask_replica(clone->partitions, clone->n_partitions, &key, false, refusal);
+	rc = check_replica(clone->partitions, clone->n_partitions, &key, false, refusal);
 	key_object_done(&key);
 	return rc;
 }
@@ -270,11 +272,11 @@ static int step_replica(struct candidate *candidate, struct error *err)
 
 	/* If both clusters store the same version of the key, skip the slow comparison. */
 	if (!there)
-		rc = ask_replica(
+		rc = check_replica(
 		    clone->partitions, clone->n_partitions, candidate->key, true, &refusal);
 	else if (there->differs || there->version != ours->version)
-		rc = ask_replacement(candidate, &refusal);
-	if (plan_fault(rc, &refusal, err) != 0)
+		rc = check_replacement(candidate, &refusal);
+	if (plan_internal_error(rc, &refusal, err) != 0)
 		return rc;
 	if (rc == ERR_KEY_EXISTS && there && !there->differs && !replica->is_inconsistent &&
 	    there->holders == clone->n_partitions && is_only_stricter(candidate, replica)) {
@@ -288,7 +290,7 @@ static int step_replica(struct candidate *candidate, struct error *err)
 		    "overwrite it. To see the difference and how to fix it, run 'localhsm "
 		    "compare'.");
 	if (rc != 0)
-		return remake(candidate, err);
+		return recreate(candidate, err);
 	candidate->is_present = there != NULL;
 	if (there && there->holders == clone->n_partitions &&
 	    (there->differs || !replica->is_inconsistent))
@@ -312,7 +314,7 @@ static int step_admins_log_in(struct candidate *candidate, struct error *err UNU
 
 static int step_replicate(struct candidate *candidate, struct error *err UNUSED)
 {
-	int rc = candidate->is_present ? 0 : take_room(candidate, &(struct key_counts){0});
+	int rc = candidate->is_present ? 0 : reserve_capacity(candidate, &(struct key_counts){0});
 
 	if (candidate->is_decided)
 		return rc;
@@ -322,8 +324,8 @@ static int step_replicate(struct candidate *candidate, struct error *err UNUSED)
 
 int plan_to_cluster(struct candidate *candidate, struct error *err)
 {
-	static plan_step_fn *const to_clone[] = {step_replica, step_users_arrive,
-	    step_admins_log_in, step_client_works, step_replicate, NULL};
+	static plan_step_fn *const to_clone[] = {step_replica, step_users_migrated,
+	    step_admins_log_in, plan_step_client_works, step_replicate, NULL};
 	const enum destination_kind kind = candidate->planner->plan->kind;
 
 	if (kind == DESTINATION_IN_PLACE)
@@ -333,7 +335,7 @@ int plan_to_cluster(struct candidate *candidate, struct error *err)
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
 		    "The key is restored from the backup, and keeps its reference and attributes.");
 	return kind == DESTINATION_CLONE ? plan_run_steps(candidate, to_clone, err)
-					 : remake(candidate, err);
+					 : recreate(candidate, err);
 }
 
 /* Returns true if the owner can't delete the key, and can't change its 'destroyable' attribute. */
@@ -343,7 +345,7 @@ static bool is_indestructible(const struct key_object *key)
 	       !key_view_flag(&key->view, ATTR_MODIFIABLE);
 }
 
-int plan_count_split(const struct candidate *candidate, struct error *err)
+int plan_count_clone_alternative(const struct candidate *candidate, struct error *err)
 {
 	struct planner *planner = candidate->planner;
 	const struct plan *plan = planner->plan;
@@ -354,19 +356,19 @@ int plan_count_split(const struct candidate *candidate, struct error *err)
 	if (plan->kind != DESTINATION_CLUSTER && plan->kind != DESTINATION_NEW_CLUSTER)
 		return 0;
 	hsm = plan_new_hsm(planner, HSM_TYPE_HSM2M_MEDIUM, plan->source.mode);
-	rc = ask_replica(&hsm, 1, candidate->key, true, &refusal);
-	if (rc == 0 || plan_fault(rc, &refusal, err) != 0) {
-		planner->tally.left_by_split += candidate->is_selected &&
-						candidate->row->waiver == WAIVER_NONE &&
-						candidate->row->record->is_inconsistent;
+	rc = check_replica(&hsm, 1, candidate->key, true, &refusal);
+	if (rc == 0 || plan_internal_error(rc, &refusal, err) != 0) {
+		planner->tally.omitted_by_clone += candidate->is_selected &&
+						   candidate->row->waiver == WAIVER_NONE &&
+						   candidate->row->record->is_inconsistent;
 		return rc;
 	}
-	planner->tally.refused_by_clone++;
+	planner->tally.rejected_by_clone++;
 	hsm.row.mode = CLUSTER_MODE_NON_FIPS;
-	rc = plan_ask_wrap(candidate, true, &refusal);
+	rc = plan_check_wrap(candidate, true, &refusal);
 	if (rc == 0)
 		rc = partition_check_remake(&hsm, &candidate->key->view, &refusal);
 	planner->tally.unremovable +=
 	    rc != 0 || candidate->row->record->is_inconsistent || is_indestructible(candidate->key);
-	return plan_fault(rc, &refusal, err);
+	return plan_internal_error(rc, &refusal, err);
 }

@@ -43,18 +43,19 @@ static int step_public(struct candidate *candidate, struct error *err)
 	const struct key_object *key = candidate->key;
 
 	if (key->view.class != KEY_CLASS_SECRET)
-		*POOL_ADD(&planner->scratch, planner->halves, planner->n_halves) = candidate->row;
+		*POOL_ADD(&planner->scratch, planner->asymmetric_keys, planner->n_asymmetric_keys) =
+		    candidate->row;
 	if (key->view.class != KEY_CLASS_PUBLIC)
 		return 0;
 	/* If keys of this type can't be wrapped, the whole key pair must be replaced. */
-	if (plan_ask_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
-		return step_wrappable(candidate, err);
+	if (plan_check_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
+		return plan_step_wrappable(candidate, err);
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
 	    "KMS can't import a public key on its own, and this plan doesn't migrate the matching "
 	    "private key.");
 }
 
-static int step_kms_takes_it(struct candidate *candidate, struct error *err UNUSED)
+static int step_kms_accepts(struct candidate *candidate, struct error *err UNUSED)
 {
 	const struct key_spec *spec = &candidate->row->record->spec;
 	const char *type = key_type_name(spec->type);
@@ -105,7 +106,7 @@ static int choose_hmac(struct candidate *candidate, const struct imports *import
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
 		    "The generic secret is too short for a KMS HMAC key that uses %s.",
 		    hash_function_name(hash));
-	candidate->planner->tally.presumed_hash += !request->has_hmac_hash;
+	candidate->planner->tally.assumed_hash += !request->has_hmac_hash;
 	return choose(candidate, chosen,
 	    request->has_hmac_hash
 		? ""
@@ -141,8 +142,8 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 			   : "The key allows both %s and %s, but a KMS key has only one usage. "
 			     "Choose one with --key-usage.",
 		    used[0]->usage, used[1]->usage);
-	tally->narrowed += n_used > 1;
-	tally->presumed_usage += n_used == 0 && !chosen;
+	tally->limited_usage += n_used > 1;
+	tally->assumed_usage += n_used == 0 && !chosen;
 	if (n_used == 1)
 		chosen = used[0];
 	tally->decrypting += chosen && ((chosen->attributes >> ATTR_DECRYPT) & 1U);
@@ -167,14 +168,15 @@ static int step_choose(struct candidate *candidate, struct error *err UNUSED)
 
 int plan_to_kms(struct candidate *candidate, struct error *err)
 {
-	static plan_step_fn *const steps[] = {step_owner_logs_in, step_key_store, step_public,
-	    step_wrappable, step_kms_takes_it, step_transport_key, step_approvers,
-	    step_client_works, step_choose, NULL};
+	static plan_step_fn *const steps[] = {plan_step_owner_logs_in, step_key_store, step_public,
+	    plan_step_wrappable, step_kms_accepts, plan_step_transport_key, plan_step_approvers,
+	    plan_step_client_works, step_choose, NULL};
 
 	return plan_run_steps(candidate, steps, err);
 }
 
-static void follow(struct planner *planner, struct plan_key *public, const struct plan_key *private)
+static void follow_private_key(
+    struct planner *planner, struct plan_key *public, const struct plan_key *private)
 {
 	const struct plan_decision *decision = &planner->plan->decisions[private->decision];
 
@@ -208,21 +210,22 @@ static int by_material(const void *left, const void *right)
 
 void plan_pair_public_keys(struct planner *planner)
 {
-	struct plan_key **halves = planner->halves;
+	struct plan_key **asymmetric_keys = planner->asymmetric_keys;
 
-	array_sort((void *)halves, planner->n_halves, sizeof(struct plan_key *), by_material);
-	for (size_t i = 0, first = 0; i < planner->n_halves; i++) {
-		if (compare_material(halves[first], halves[i]) != 0)
+	array_sort((void *)asymmetric_keys, planner->n_asymmetric_keys, sizeof(struct plan_key *),
+	    by_material);
+	for (size_t i = 0, first = 0; i < planner->n_asymmetric_keys; i++) {
+		if (compare_material(asymmetric_keys[first], asymmetric_keys[i]) != 0)
 			first = i;
 		/*
 		 * Several private keys can match one public key. Use the first private key that is
 		 * migrated.
 		 */
-		for (size_t j = first;
-		     halves[i]->record->class == KEY_CLASS_PUBLIC &&
-		     halves[j]->record->class == KEY_CLASS_PRIVATE && halves[i]->private_key == 0;
+		for (size_t j = first; asymmetric_keys[i]->record->class == KEY_CLASS_PUBLIC &&
+				       asymmetric_keys[j]->record->class == KEY_CLASS_PRIVATE &&
+				       asymmetric_keys[i]->private_key == 0;
 		     j++)
-			follow(planner, halves[i], halves[j]);
+			follow_private_key(planner, asymmetric_keys[i], asymmetric_keys[j]);
 	}
 	planner->plan->pool.failed |= planner->scratch.failed;
 }

@@ -4,7 +4,7 @@
  */
 #include "lab/plan/words.h"
 
-enum occasion {
+enum condition {
 	ALWAYS,
 	NEW_CLUSTER,
 	NEW_UNRELATED,
@@ -23,7 +23,7 @@ enum occasion {
  */
 static const struct {
 	const char *name;
-	enum occasion occasion;
+	enum condition condition;
 } actions[] = {
     {"cloudhsm:DescribeClusters", ALWAYS},
     {"cloudhsm:DescribeBackups", ALWAYS},
@@ -64,12 +64,12 @@ static const struct {
     {"servicequotas:ListServiceQuotas", OPTIONAL_NEW_CLUSTER},
 };
 
-static bool arises(const struct plan *plan, enum occasion occasion)
+static bool applies(const struct plan *plan, enum condition condition)
 {
-	switch (occasion) {
+	switch (condition) {
 	case NEW_CLUSTER:
 	case OPTIONAL_NEW_CLUSTER:
-		return plan_makes_cluster(plan);
+		return plan_creates_cluster(plan);
 	case NEW_UNRELATED:
 		return plan->kind == DESTINATION_NEW_CLUSTER;
 	case EXTRA_HSM:
@@ -92,8 +92,8 @@ const char *plan_next_action(const struct plan *plan, bool optional, size_t *pos
 	while (*position < ARRAY_LENGTH(actions)) {
 		const size_t at = (*position)++;
 
-		if ((actions[at].occasion >= OPTIONAL) == optional &&
-		    arises(plan, actions[at].occasion))
+		if ((actions[at].condition >= OPTIONAL) == optional &&
+		    applies(plan, actions[at].condition))
 			return actions[at].name;
 	}
 	return NULL;

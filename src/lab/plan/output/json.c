@@ -102,7 +102,7 @@ JSON_ROW(
 #define OTHER_USER_COLUMNS(X, IF)                                                                  \
 	X(TEXT, "username", user->name)                                                            \
 	X(TEXT, "role", user_role_name(user->role))                                                \
-	IF(user->is_waived, TEXT, "waiver", waiver_name(WAIVER_USER))
+	IF(user->is_excluded, TEXT, "waiver", waiver_name(WAIVER_USER))
 JSON_ROW(put_other_user, OTHER_USER_COLUMNS, const struct plan_user *user)
 
 #define USER_COLUMNS(X, IF)                                                                        \
@@ -131,71 +131,73 @@ JSON_ROW(put_tag, TAG_COLUMNS, const struct tag *tag)
 JSON_ROW(put_quorum, QUORUM_COLUMNS, const unsigned *values)
 
 #define EACH_PRESUMED                                                                              \
-	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++)                 \
-		if (place->presumed & fact->shown)
+	for (const struct setting_name *setting = plan_setting_names; setting->json_name;          \
+	     setting++)                                                                            \
+		if (endpoint->presumed & setting->shown)
 
 static const char *const fates[] = {
-    [MEMBER_CARRIED] = "carried", [MEMBER_LOST] = "lost", [MEMBER_UNKNOWN] = "unknown"};
-#define MEMBER_COLUMNS(X, IF)                                                                      \
-	X(TEXT, "member", member->name)                                                            \
-	X(TEXT, "fate", fates[member->fate])                                                       \
-	X(NONEMPTY, "what", member->what)
-JSON_ROW(put_member, MEMBER_COLUMNS, const struct plan_member *member)
+    [FATE_PRESERVED] = "carried", [FATE_CHANGED] = "lost", [FATE_UNKNOWN] = "unknown"};
+#define FIELD_COLUMNS(X, IF)                                                                       \
+	X(TEXT, "member", field->name)                                                             \
+	X(TEXT, "fate", fates[field->fate])                                                        \
+	X(NONEMPTY, "what", field->what)
+JSON_ROW(put_field, FIELD_COLUMNS, const struct plan_field *field)
 
 #define NETWORK_COLUMN(IF)                                                                         \
-	IF(place->knows_network_type, TEXT, "network-type",                                        \
-	    place->is_dual_stack ? "DUALSTACK" : "IPV4")
+	IF(endpoint->knows_network_type, TEXT, "network-type",                                     \
+	    endpoint->is_dual_stack ? "DUALSTACK" : "IPV4")
 
 #define SOURCE_COLUMNS(X, IF)                                                                      \
-	X(TEXT, "cluster-id", place->cluster_id)                                                   \
-	X(TEXT, "region", place->region)                                                           \
-	X(TEXT, "hsm-type", hsm_type_name(place->type))                                            \
-	X(TEXT, "mode", cluster_mode_name(place->mode))                                            \
+	X(TEXT, "cluster-id", endpoint->cluster_id)                                                \
+	X(TEXT, "region", endpoint->region)                                                        \
+	X(TEXT, "hsm-type", hsm_type_name(endpoint->type))                                         \
+	X(TEXT, "mode", cluster_mode_name(endpoint->mode))                                         \
 	NETWORK_COLUMN(IF)                                                                         \
-	X(NUMBER, "hsms", place->n_hsms)                                                           \
-	IF(!(place->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum, place->quorum)  \
-	X(BOOL, "twin", place->is_twin)                                                            \
-	X(NONEMPTY, "certificate-sha256", place->certificate_sha256)                               \
-	IF(place->is_twin, TEXTS, "presumed", EACH_PRESUMED, fact->member)                         \
-	IF(place->listed_at != 0, TIME, "lists-date", place->listed_at)
-JSON_ROW(put_source, SOURCE_COLUMNS, const struct plan_place *place)
+	X(NUMBER, "hsms", endpoint->n_hsms)                                                        \
+	IF(!(endpoint->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum,              \
+	    endpoint->quorum)                                                                      \
+	X(BOOL, "twin", endpoint->is_twin)                                                         \
+	X(NONEMPTY, "certificate-sha256", endpoint->certificate_sha256)                            \
+	IF(endpoint->is_twin, TEXTS, "presumed", EACH_PRESUMED, setting->json_name)                \
+	IF(endpoint->listed_at != 0, TIME, "lists-date", endpoint->listed_at)
+JSON_ROW(put_source, SOURCE_COLUMNS, const struct plan_endpoint *endpoint)
 
 #define DESTINATION_COLUMNS(X, IF)                                                                 \
 	X(TEXT, "kind", destination_kind_name(plan->kind))                                         \
-	X(NONEMPTY, "cluster-id", place->cluster_id)                                               \
-	X(TEXT, "region", place->region)                                                           \
-	IF(place->n_hsms > 0, TEXT, "hsm-type", hsm_type_name(place->type))                        \
-	IF(place->n_hsms > 0, TEXT, "mode", cluster_mode_name(place->mode))                        \
+	X(NONEMPTY, "cluster-id", endpoint->cluster_id)                                            \
+	X(TEXT, "region", endpoint->region)                                                        \
+	IF(endpoint->n_hsms > 0, TEXT, "hsm-type", hsm_type_name(endpoint->type))                  \
+	IF(endpoint->n_hsms > 0, TEXT, "mode", cluster_mode_name(endpoint->mode))                  \
 	NETWORK_COLUMN(IF)                                                                         \
-	IF(place->n_hsms > 0, NUMBER, "hsms", place->n_hsms)                                       \
+	IF(endpoint->n_hsms > 0, NUMBER, "hsms", endpoint->n_hsms)                                 \
 	IF(is_new, TEXTS, "rehearsal-subnet-ids", EACH(plan->n_subnets), plan->subnets[i])         \
 	IF(is_new && plan->retention_days > 0, NUMBER, "backup-retention-days",                    \
 	    plan->retention_days)                                                                  \
 	IF(is_new && !(plan->source.presumed & SHOWN_TAGS), LIST, "tags", EACH(plan->n_tags),      \
 	    put_tag, &plan->tags[i])                                                               \
-	IF(exists && !(place->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum,       \
-	    place->quorum)                                                                         \
-	IF(exists, BOOL, "twin", place->is_twin)                                                   \
-	IF(exists, NONEMPTY, "certificate-sha256", place->certificate_sha256)                      \
-	IF(exists && place->is_twin, TEXTS, "presumed", EACH_PRESUMED, fact->member)               \
-	IF(exists && place->listed_at != 0, TIME, "lists-date", place->listed_at)                  \
+	IF(exists && !(endpoint->presumed & SHOWN_QUORUM), OBJECT, "quorum-values", put_quorum,    \
+	    endpoint->quorum)                                                                      \
+	IF(exists, BOOL, "twin", endpoint->is_twin)                                                \
+	IF(exists, NONEMPTY, "certificate-sha256", endpoint->certificate_sha256)                   \
+	IF(exists && endpoint->is_twin, TEXTS, "presumed", EACH_PRESUMED, setting->json_name)      \
+	IF(exists && endpoint->listed_at != 0, TIME, "lists-date", endpoint->listed_at)            \
 	IF(exists, LIST, "other-users", EACH(plan->n_destination_users), put_other_user,           \
 	    &plan->destination_users[i])                                                           \
 	IF(exists, LIST, OTHER_KEYS(plan->destination_keys))
 JSON_ROW(put_destination, DESTINATION_COLUMNS, const struct plan *plan,
-    const struct plan_place *place, bool is_new, bool exists)
+    const struct plan_endpoint *endpoint, bool is_new, bool exists)
 
 #define EXTRA_HSM_COLUMNS(X, IF) X(TEXT, "availability-zone", zone)
 JSON_ROW(put_extra_hsm, EXTRA_HSM_COLUMNS, const char *zone)
 
 /* The following tables describe the plan's summary, notes, and findings. */
 
-#define LEFT_COLUMNS(X, IF)                                                                        \
+#define UNMIGRATED_COLUMNS(X, IF)                                                                  \
 	X(NUMBER, "keys", decision->n_keys)                                                        \
 	DECISION_COLUMNS(X, decision)
-JSON_ROW(put_left, LEFT_COLUMNS, const struct plan_decision *decision)
+JSON_ROW(put_unmigrated, UNMIGRATED_COLUMNS, const struct plan_decision *decision)
 
-static bool leaves_keys(const struct plan_decision *decision)
+static bool has_unmigrated_keys(const struct plan_decision *decision)
 {
 	return decision->n_keys > 0 && !route_moves(decision->route);
 }
@@ -207,24 +209,24 @@ static bool leaves_keys(const struct plan_decision *decision)
 	X(NUMBER, "source-keys", plan->total_keys)                                                 \
 	X(NUMBER, "selected-keys", plan->n_keys)                                                   \
 	X(NUMBER, "moving-keys", plan->n_moving)                                                   \
-	X(LIST, "left", EACH_IF(plan->n_decisions, leaves_keys(&plan->decisions[i])), put_left,    \
-	    &plan->decisions[i])                                                                   \
+	X(LIST, "left", EACH_IF(plan->n_decisions, has_unmigrated_keys(&plan->decisions[i])),      \
+	    put_unmigrated, &plan->decisions[i])                                                   \
 	NOTES(X, "method", NOTE_METHOD)                                                            \
 	NOTES(X, "destination", NOTE_DESTINATION)                                                  \
-	NOTES(X, "first", NOTE_FIRST)                                                              \
-	NOTES(X, "remains", NOTE_REMAINS)                                                          \
-	NOTES(X, "split", NOTE_SPLIT)                                                              \
-	NOTES(X, "present", NOTE_PRESENT)                                                          \
+	NOTES(X, "first", NOTE_PREREQUISITE)                                                       \
+	NOTES(X, "remains", NOTE_OPEN_ISSUE)                                                       \
+	NOTES(X, "split", NOTE_ALTERNATIVE)                                                        \
+	NOTES(X, "present", NOTE_PARTICIPANTS)                                                     \
 	NOTES(X, "passwords", NOTE_PASSWORDS)                                                      \
-	NOTES(X, "waived", NOTE_WAIVED)                                                            \
-	NOTES(X, "lost", NOTE_LOST)                                                                \
+	NOTES(X, "waived", NOTE_EXCLUSION)                                                         \
+	NOTES(X, "lost", NOTE_CHANGE)                                                              \
 	NOTES(X, "downtime", NOTE_DOWNTIME)                                                        \
-	NOTES(X, "way-back", NOTE_WAY_BACK)                                                        \
-	NOTES(X, "presumed", NOTE_PRESUMED)                                                        \
+	NOTES(X, "way-back", NOTE_ROLLBACK)                                                        \
+	NOTES(X, "presumed", NOTE_ASSUMPTION)                                                      \
 	NOTES(X, "unknown", NOTE_UNKNOWN)                                                          \
 	NOTES(X, "guesses", NOTE_GUESS)                                                            \
 	NOTES(X, "not-checked", NOTE_UNCHECKED)                                                    \
-	NOTES(X, "cut-over", NOTE_CUT_OVER)
+	NOTES(X, "cut-over", NOTE_CUTOVER)
 JSON_ROW(put_verdict, SUMMARY_COLUMNS, const struct plan *plan)
 
 #define FINDING_COLUMNS(X, IF)                                                                     \
@@ -232,7 +234,7 @@ JSON_ROW(put_verdict, SUMMARY_COLUMNS, const struct plan *plan)
 	X(TEXT, "severity", severity_name(finding->severity))                                      \
 	X(TEXT, "of", finding->is_of_destination ? "destination" : "source")                       \
 	X(NUMBER, "count", finding->count)                                                         \
-	X(TEXTS, "ended-by", EACH_IF(DESTINATION_KINDS, (finding->ended_by >> i) & 1U),            \
+	X(TEXTS, "ended-by", EACH_IF(DESTINATION_KINDS, (finding->resolved_by >> i) & 1U),         \
 	    destination_kind_name((enum destination_kind)i))
 JSON_ROW(put_finding, FINDING_COLUMNS, const struct plan_finding *finding)
 
@@ -256,7 +258,8 @@ static void put_actions(struct json_writer *out, const struct plan *plan, bool o
 		json_write_text(out, NULL, action);
 }
 
-#define EACH_DIFFERENCE(gaps) EACH_IF(plan->n_differences, plan->differences[i].is_gap == (gaps))
+#define EACH_INVENTORY_NOTE(gaps)                                                                  \
+	EACH_IF(plan->n_inventory_notes, plan->inventory_notes[i].is_gap == (gaps))
 #define PLAN_COLUMNS(X, IF)                                                                        \
 	X(VERDICT, plan_passes(plan), plan->summary)                                               \
 	X(NUMBER, "format", FORMAT)                                                                \
@@ -266,18 +269,18 @@ static void put_actions(struct json_writer *out, const struct plan *plan, bool o
 	X(BOOL, "needs-repair", plan->needs_repair)                                                \
 	X(OBJECT, "source", put_source, &plan->source)                                             \
 	X(OBJECT, "destination", put_destination, plan, &plan->destination,                        \
-	    plan_makes_cluster(plan), plan_has_cluster(plan))                                      \
+	    plan_creates_cluster(plan), plan_uses_existing_cluster(plan))                          \
 	IF(plan->extra_hsm_zone[0] != '\0', OBJECT, "extra-hsm", put_extra_hsm,                    \
 	    plan->extra_hsm_zone)                                                                  \
 	X(TEXTS_BY, "iam-actions", (put_actions(out, plan, false), put_actions(out, plan, true)))  \
 	X(TEXTS_BY, "optional-iam-actions", put_actions(out, plan, true))                          \
 	X(OBJECT, "verdict", put_verdict, plan)                                                    \
 	X(LIST, "findings", EACH(plan->n_findings), put_finding, &plan->findings[i])               \
-	X(LIST, "members", EACH(plan->n_members), put_member, &plan->members[i])                   \
-	IF(plan->is_from_lists, LIST, "gaps", EACH_DIFFERENCE(true), put_note,                     \
-	    &plan->differences[i])                                                                 \
-	IF(plan->is_from_lists, LIST, "remarks", EACH_DIFFERENCE(false), put_note,                 \
-	    &plan->differences[i])                                                                 \
+	X(LIST, "members", EACH(plan->n_fields), put_field, &plan->fields[i])                      \
+	IF(plan->is_from_lists, LIST, "gaps", EACH_INVENTORY_NOTE(true), put_note,                 \
+	    &plan->inventory_notes[i])                                                             \
+	IF(plan->is_from_lists, LIST, "remarks", EACH_INVENTORY_NOTE(false), put_note,             \
+	    &plan->inventory_notes[i])                                                             \
 	X(LIST, "routes", EACH_IF(ROUTES, plan->by_route[i] > 0), put_route, plan, (enum route)i)  \
 	X(LIST, "keys", EACH(plan->n_keys), put_key, plan, &plan->keys[i], plan->keys[i].record)   \
 	X(LIST, OTHER_KEYS(plan->other_keys))                                                      \

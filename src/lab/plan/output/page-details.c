@@ -10,8 +10,8 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 {
 	size_t shown = 0;
 
-	for (size_t i = 0; i < plan->n_differences; i++) {
-		const struct lists_note *note = &plan->differences[i];
+	for (size_t i = 0; i < plan->n_inventory_notes; i++) {
+		const struct lists_note *note = &plan->inventory_notes[i];
 
 		if (note->is_gap != gaps)
 			continue;
@@ -20,7 +20,7 @@ void plan_put_inventory_notes(struct page *page, const struct plan *plan, bool g
 			    gaps ? "Data missing from the inventory"
 				 : "Inventory entries that localhsm skipped, and values that it "
 				   "assumed");
-		if (plan_has_cluster(plan) && note->cluster_id[0] != '\0') {
+		if (plan_uses_existing_cluster(plan) && note->cluster_id[0] != '\0') {
 			page_quote(page, note->cluster_id);
 			page_say(page, ", ");
 		}

@@ -16,7 +16,7 @@
 #define EXCLUDED "excluded"
 #define METHOD_SIZE 48
 
-static bool leaves_keys(const struct plan_decision *decision)
+static bool has_unmigrated_keys(const struct plan_decision *decision)
 {
 	return decision->n_keys > 0 && !route_moves(decision->route);
 }
@@ -50,7 +50,7 @@ static const struct plan_decision *next_reason(
 	for (size_t i = 0; i < plan->n_decisions; i++) {
 		const struct plan_decision *at = &plan->decisions[i];
 
-		if (leaves_keys(at) && (!last || is_before(last, at)) &&
+		if (has_unmigrated_keys(at) && (!last || is_before(last, at)) &&
 		    (!next || is_before(at, next)))
 			next = at;
 	}

@@ -69,14 +69,14 @@ static enum page_tone tone_of(const struct plan *plan)
 	return plan->n_keys > 0 ? PAGE_GOOD : PAGE_NEUTRAL;
 }
 
-static void put_place(
-    struct page *page, const char *term, const char *name, const struct plan_place *place)
+static void put_endpoint(
+    struct page *page, const char *term, const char *name, const struct plan_endpoint *endpoint)
 {
-	if (place->n_hsms == 0)
-		page_say(page, "%s (%s)", name, place->region);
+	if (endpoint->n_hsms == 0)
+		page_say(page, "%s (%s)", name, endpoint->region);
 	else
-		page_say(page, "%s (%s, %s, %s)", name, hsm_type_name(place->type),
-		    cluster_mode_name(place->mode), place->region);
+		page_say(page, "%s (%s, %s, %s)", name, hsm_type_name(endpoint->type),
+		    cluster_mode_name(endpoint->mode), endpoint->region);
 	page_fact(page, term);
 }
 
@@ -88,8 +88,8 @@ static void put_overview(struct page *page, const struct plan *plan)
 	    page, "%s", *plan->risks != '\0' ? plan->risks : "No key will be lost or left behind.");
 	page_banner(page, tone_of(plan));
 	page_end_banner(page);
-	put_place(page, "Source", plan->source.cluster_id, &plan->source);
-	put_place(page, "Destination", destination_name(plan), &plan->destination);
+	put_endpoint(page, "Source", plan->source.cluster_id, &plan->source);
+	put_endpoint(page, "Destination", destination_name(plan), &plan->destination);
 	if (*plan->filter != '\0') {
 		page_quote(page, plan->filter);
 		page_fact(page, "Filter");
@@ -190,15 +190,15 @@ static void put_method(struct page *page, const struct plan *plan)
 	put_notes(page, plan, NOTES(NOTE_METHOD), PAGE_PARAGRAPH);
 	put_notes(page, plan, NOTES(NOTE_DESTINATION), PAGE_PARAGRAPH);
 	plan_put_tags(page, plan);
-	put_notes(page, plan, NOTES(NOTE_WAIVED), PAGE_PARAGRAPH);
+	put_notes(page, plan, NOTES(NOTE_EXCLUSION), PAGE_PARAGRAPH);
 }
 
 static void put_findings(struct page *page, const struct plan *plan)
 {
 	if (plan->n_findings == 0)
 		return;
-	put_section(
-	    page, plan, "Issues that remain after the migration", NOTES(NOTE_REMAINS), PAGE_ITEM);
+	put_section(page, plan, "Issues that remain after the migration", NOTES(NOTE_OPEN_ISSUE),
+	    PAGE_ITEM);
 	page_put(page, PAGE_PARAGRAPH,
 	    plan->is_from_lists
 		? "For details and fixes, run 'localhsm check' with the same inventory."
@@ -215,15 +215,16 @@ static void put_body(struct page *page, const struct plan *plan)
 	if (has_few_users)
 		plan_put_users(page, plan);
 	put_method(page, plan);
-	put_section(
-	    page, plan, "Before you start", NOTES(NOTE_FIRST) | NOTES(NOTE_PASSWORDS), PAGE_STEP);
-	put_section(page, plan, "Who must attend", NOTES(NOTE_PRESENT), PAGE_ITEM);
-	put_section(page, plan, "What changes", NOTES(NOTE_LOST), PAGE_ITEM);
+	put_section(page, plan, "Before you start",
+	    NOTES(NOTE_PREREQUISITE) | NOTES(NOTE_PASSWORDS), PAGE_STEP);
+	put_section(page, plan, "Who must attend", NOTES(NOTE_PARTICIPANTS), PAGE_ITEM);
+	put_section(page, plan, "What changes", NOTES(NOTE_CHANGE), PAGE_ITEM);
 	put_section(page, plan, "Downtime", NOTES(NOTE_DOWNTIME), PAGE_PARAGRAPH);
-	put_section(page, plan, "Cutover", NOTES(NOTE_CUT_OVER), PAGE_STEP);
-	put_section(page, plan, "Rollback", NOTES(NOTE_WAY_BACK), PAGE_PARAGRAPH);
+	put_section(page, plan, "Cutover", NOTES(NOTE_CUTOVER), PAGE_STEP);
+	put_section(page, plan, "Rollback", NOTES(NOTE_ROLLBACK), PAGE_PARAGRAPH);
 	put_findings(page, plan);
-	put_section(page, plan, "Assumptions", NOTES(NOTE_PRESUMED) | NOTES(NOTE_GUESS), PAGE_ITEM);
+	put_section(
+	    page, plan, "Assumptions", NOTES(NOTE_ASSUMPTION) | NOTES(NOTE_GUESS), PAGE_ITEM);
 	put_section(
 	    page, plan, "Not checked", NOTES(NOTE_UNKNOWN) | NOTES(NOTE_UNCHECKED), PAGE_ITEM);
 	plan_put_inventory_notes(page, plan, true);
@@ -249,7 +250,7 @@ void plan_write_page(struct bytes *out, const struct plan *plan, struct page_med
 	put_overview(&page, plan);
 	put_diagram(&page, plan);
 	plan_put_unmigrated_keys(&page, plan);
-	put_notes(&page, plan, NOTES(NOTE_SPLIT), PAGE_PARAGRAPH);
+	put_notes(&page, plan, NOTES(NOTE_ALTERNATIVE), PAGE_PARAGRAPH);
 	put_body(&page, plan);
 	page_end(&page);
 	out->failed = out->failed || bytes_failed(&title);

@@ -14,27 +14,27 @@
  * The part of a cluster that a finding is about. The scope determines whether the destination
  * inherits the finding.
  */
-enum bearer {
-	OF_HSMS,         /* The state and backups of the cluster's current HSMs. */
-	OF_DISAGREEMENT, /* Data that is inconsistent across the HSMs. */
-	OF_SHAPE,        /* The Availability Zones, HSM count, and backup settings. */
-	OF_TYPE,
-	OF_CERTIFICATE, /* The cluster certificate, which all clones share. */
-	OF_CONTENTS,    /* Policies, lockouts, and other state that only a backup preserves. */
-	OF_KEY_COUNT,
-	OF_USERS,       /* The users, even if they are re-created. */
-	OF_KEY,         /* A single key, even if it is copied by wrapping. */
-	OF_KEY_STORE,   /* A KMS key store, which continues to use the source. */
-	OF_DESTINATION, /* Any finding about an existing destination. */
-	OF_LISTS,       /* Problems with the inventory, which the plan reports separately. */
-	BEARERS
+enum finding_scope {
+	SCOPE_HSMS,          /* The state and backups of the cluster's current HSMs. */
+	SCOPE_INCONSISTENCY, /* Data that is inconsistent across the HSMs. */
+	SCOPE_SETTINGS,      /* The Availability Zones, HSM count, and backup settings. */
+	SCOPE_HSM_TYPE,
+	SCOPE_CERTIFICATE, /* The cluster certificate, which all clones share. */
+	SCOPE_CONTENTS,    /* Policies, lockouts, and other state that only a backup preserves. */
+	SCOPE_KEY_COUNT,
+	SCOPE_USERS,       /* The users, even if they are re-created. */
+	SCOPE_KEY,         /* A single key, even if it is copied by wrapping. */
+	SCOPE_KEY_STORE,   /* A KMS key store, which continues to use the source. */
+	SCOPE_DESTINATION, /* Any finding about an existing destination. */
+	SCOPE_INVENTORY,   /* Problems with the inventory, which the plan reports separately. */
+	SCOPES
 };
 
 /*
  * Returns the scope of a rule's findings. The switch has no default case, so that the compiler
  * warns if a new rule is missing.
  */
-static enum bearer bearer_of(enum rule_id rule)
+static enum finding_scope scope_of(enum rule_id rule)
 {
 	switch (rule) {
 	case RULE_NOT_READY:
@@ -47,23 +47,23 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_NO_BACKUP:
 	case RULE_BACKUP_AGE:
 	case RULE_BACKUP_COPY_AGE:
-		return OF_HSMS;
+		return SCOPE_HSMS;
 	case RULE_INCONSISTENT_USER:
 	case RULE_INCONSISTENT_PASSWORD:
 	case RULE_INCONSISTENT_POLICY:
 	case RULE_INCONSISTENT_KEY:
 	case RULE_ADMIN_PASSWORD:
 	case RULE_KEY_UNUSABLE:
-		return OF_DISAGREEMENT;
+		return SCOPE_INCONSISTENCY;
 	case RULE_TWO_HSMS:
 	case RULE_ONE_ZONE:
 	case RULE_BACKUP_RETENTION:
 	case RULE_BACKUP_COPY:
-		return OF_SHAPE;
+		return SCOPE_SETTINGS;
 	case RULE_OLD_HSM_TYPE:
-		return OF_TYPE;
+		return SCOPE_HSM_TYPE;
 	case RULE_CERTIFICATE_EXPIRY:
-		return OF_CERTIFICATE;
+		return SCOPE_CERTIFICATE;
 	case RULE_ADMINS_LOCKED:
 	case RULE_QUORUM_UNMET:
 	case RULE_QUORUM_NO_SPARE:
@@ -74,14 +74,14 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_NO_MTLS_QUORUM:
 	case RULE_LOCKED_USER:
 	case RULE_TRANSPORT_KEY:
-		return OF_CONTENTS;
+		return SCOPE_CONTENTS;
 	case RULE_KEY_CAPACITY:
-		return OF_KEY_COUNT;
+		return SCOPE_KEY_COUNT;
 	case RULE_ONE_ADMIN:
 	case RULE_USER_CAPACITY:
 	case RULE_NO_QUORUM:
 	case RULE_ADMIN_MFA:
-		return OF_USERS;
+		return SCOPE_USERS;
 	case RULE_KEY_QUORUM_UNMET:
 	case RULE_KEY_QUORUM_NO_SPARE:
 	case RULE_KEY_OWNER:
@@ -92,20 +92,20 @@ static enum bearer bearer_of(enum rule_id rule)
 	case RULE_RETIRED_ALGORITHM:
 	case RULE_DUPLICATE_LABEL:
 	case RULE_DUPLICATE_ID:
-		return OF_KEY;
+		return SCOPE_KEY;
 	case RULE_KEY_STORE:
 	case RULE_KEY_STORE_BROKEN:
 	case RULE_KEY_STORE_ORPHANED:
 	case RULE_KMS_KEY:
-		return OF_KEY_STORE;
+		return SCOPE_KEY_STORE;
 	case RULE_DAMAGED_LIST:
 	case RULE_OLD_LIST:
 	case RULE_MISSING_LIST:
-		return OF_LISTS;
+		return SCOPE_INVENTORY;
 	case RULE_COUNT:
 		break;
 	}
-	return OF_USERS;
+	return SCOPE_USERS;
 }
 
 #define KIND(name) (1U << DESTINATION_##name)
@@ -119,25 +119,25 @@ static enum bearer bearer_of(enum rule_id rule)
  * Both masks have one bit for each value of enum destination_kind.
  */
 static const struct {
-	unsigned kept_by, ended_by;
-	const char *way_out;
-} bearers[BEARERS] = {
-    [OF_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE),
+	unsigned kept_by, resolved_by;
+	const char *advice;
+} scopes[SCOPES] = {
+    [SCOPE_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE),
 	" To avoid this issue, migrate to a new cluster instead of in place: run the plan again "
 	"with --region set to any Region, including the current one."},
-    [OF_DISAGREEMENT] = {KIND(IN_PLACE), 0,
+    [SCOPE_INCONSISTENCY] = {KIND(IN_PLACE), 0,
 	" Repair this issue first, because any migration method could lose data."},
-    [OF_SHAPE] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},
-    [OF_TYPE] = {LIKE_SOURCE, ALL_KINDS,
+    [SCOPE_SETTINGS] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},
+    [SCOPE_HSM_TYPE] = {LIKE_SOURCE, ALL_KINDS,
 	" To avoid this issue, run the plan again without --hsm-type."},
-    [OF_CERTIFICATE] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
+    [SCOPE_CERTIFICATE] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
 	" To get a new cluster certificate, run the plan again with --unrelated."},
-    [OF_CONTENTS] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)), ""},
-    [OF_KEY_COUNT] = {LIKE_SOURCE, ~BY_BACKUP, ""},
-    [OF_USERS] = {~KIND(KMS), KIND(KMS), ""},
-    [OF_KEY] = {~KIND(KMS), KIND(KMS), ""},
-    [OF_KEY_STORE] = {ALL_KINDS, 0, ""},
-    [OF_DESTINATION] = {ALL_KINDS, 0, " This issue already exists on the destination."},
+    [SCOPE_CONTENTS] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)), ""},
+    [SCOPE_KEY_COUNT] = {LIKE_SOURCE, ~BY_BACKUP, ""},
+    [SCOPE_USERS] = {~KIND(KMS), KIND(KMS), ""},
+    [SCOPE_KEY] = {~KIND(KMS), KIND(KMS), ""},
+    [SCOPE_KEY_STORE] = {ALL_KINDS, 0, ""},
+    [SCOPE_DESTINATION] = {ALL_KINDS, 0, " This issue already exists on the destination."},
 };
 
 static int by_reference(const void *reference, const void *key)
@@ -150,7 +150,7 @@ static int by_reference(const void *reference, const void *key)
  * Returns true if the migration creates a copy of the key. An existing copy doesn't count, because
  * the destination's own findings already cover it.
  */
-static bool brings_key(const struct plan *plan, const char *name)
+static bool adds_key(const struct plan *plan, const char *name)
 {
 	const uint64_t reference = strtoull(name, NULL, 16);
 	const struct plan_key *key =
@@ -180,7 +180,7 @@ static bool adds_admin(const struct plan *plan)
  * whole cluster is inherited only by a new cluster. This function is not used for backups or
  * in-place migrations.
  */
-static bool brings_subject(const struct planner *planner, const struct check_finding *found)
+static bool adds_subject(const struct planner *planner, const struct check_finding *found)
 {
 	const struct plan *plan = planner->plan;
 	const struct inventory *source = &planner->source.cluster;
@@ -188,46 +188,46 @@ static bool brings_subject(const struct planner *planner, const struct check_fin
 	const struct plan_user *row;
 
 	if (found->label)
-		return brings_key(plan, found->name);
+		return adds_key(plan, found->name);
 	user = inventory_user(source, found->name);
 	if (!user)
-		return !plan_has_cluster(plan);
+		return !plan_uses_existing_cluster(plan);
 	row = &plan->users[user - source->users];
-	return plan_has_cluster(plan) ? is_added(plan, row)
-				      : route_moves(plan->decisions[row->decision].route);
+	return plan_uses_existing_cluster(plan) ? is_added(plan, row)
+						: route_moves(plan->decisions[row->decision].route);
 }
 
 /*
  * Returns true if migrate.sh resolves the finding as a side effect, for example by adding an admin.
  */
-static bool is_ended_by_run(const struct planner *planner, enum rule_id rule)
+static bool is_resolved_by_script(const struct planner *planner, enum rule_id rule)
 {
 	const struct plan *plan = planner->plan;
 
 	if (rule == RULE_ONE_ADMIN)
 		return adds_admin(plan);
 	if (rule == RULE_ONE_ZONE)
-		return plan_makes_cluster(plan) &&
+		return plan_creates_cluster(plan) &&
 		       (plan_changes_region(plan) || planner->source.cluster.n_subnets > 1);
 	return false;
 }
 
 static bool remains(
-    const struct planner *planner, const struct check_finding *found, enum bearer bearer)
+    const struct planner *planner, const struct check_finding *found, enum finding_scope scope)
 {
 	const struct plan *plan = planner->plan;
 	const unsigned kind = 1U << plan->kind;
 
-	if (!(bearers[bearer].kept_by & kind) || is_ended_by_run(planner, found->rule))
+	if (!(scopes[scope].kept_by & kind) || is_resolved_by_script(planner, found->rule))
 		return false;
-	if ((bearer == OF_TYPE || bearer == OF_KEY_COUNT) &&
+	if ((scope == SCOPE_HSM_TYPE || scope == SCOPE_KEY_COUNT) &&
 	    plan->destination.type != plan->source.type)
 		return false;
-	if (bearer == OF_DESTINATION || bearer == OF_KEY_STORE || (kind & BY_BACKUP))
+	if (scope == SCOPE_DESTINATION || scope == SCOPE_KEY_STORE || (kind & BY_BACKUP))
 		return true;
-	if (bearer == OF_KEY_COUNT)
+	if (scope == SCOPE_KEY_COUNT)
 		return plan->n_keys == plan->total_keys;
-	return brings_subject(planner, found);
+	return adds_subject(planner, found);
 }
 
 /* Accumulates the findings that have the same rule and severity and remain after the migration. */
@@ -251,20 +251,21 @@ static void add_finding(struct remainder *remainder, const struct check_finding 
 	remainder->row.count++;
 	if (!is_counted(found) && strcmp(found->name, found->cluster_id) != 0)
 		name_list_add_label(&remainder->subjects, found->label ? found->label : found->name,
-		    name_is_plain(found->name) ? found->name : "?");
+		    plan_name_is_plain(found->name) ? found->name : "?");
 	/* Copy only this rule's message, because other messages can contain untrusted text. */
 	if (found->rule == RULE_CERTIFICATE_EXPIRY)
 		bytes_append_format(&remainder->dates, " %s", found->message);
 }
 
-static void add_group(struct planner *planner, const struct check_group *group, enum bearer bearer)
+static void add_group(
+    struct planner *planner, const struct check_group *group, enum finding_scope scope)
 {
 	const struct check_finding *first = group->first;
 	struct plan *plan = planner->plan;
 	struct remainder remainder = {.dates = BYTES_INIT};
 
 	for (const struct check_finding *at = first; at < first + group->count; at++) {
-		if (remains(planner, at, bearer))
+		if (remains(planner, at, scope))
 			add_finding(&remainder, at);
 	}
 	if (remainder.row.count == 0)
@@ -272,13 +273,13 @@ static void add_group(struct planner *planner, const struct check_group *group, 
 	remainder.row.rule = check_rules[first->rule].name;
 	remainder.row.title = check_rules[first->rule].title;
 	remainder.row.severity = first->severity;
-	remainder.row.is_of_destination = bearer == OF_DESTINATION;
+	remainder.row.is_of_destination = scope == SCOPE_DESTINATION;
 	remainder.row.subjects = is_counted(first) ? pool_format(&plan->pool, "%zu %s",
 							 COUNTED(remainder.row.count, "key"))
 						   : name_list_text(planner, &remainder.subjects);
 	remainder.row.details = pool_take(&plan->pool, &remainder.dates);
-	remainder.row.ended_by = bearers[bearer].ended_by;
-	remainder.row.way_out = bearers[bearer].way_out;
+	remainder.row.resolved_by = scopes[scope].resolved_by;
+	remainder.row.advice = scopes[scope].advice;
 	*POOL_ADD(&plan->pool, plan->findings, plan->n_findings) = remainder.row;
 }
 
@@ -287,18 +288,18 @@ static const struct check_report *report_of(const struct plan_side *side)
 	return side->listed_checks.n_clusters > 0 ? &side->listed_checks : &side->checks;
 }
 
-static void take_findings(struct planner *planner, const struct plan_side *side)
+static void collect_findings(struct planner *planner, const struct plan_side *side)
 {
 	const struct check_report *report = report_of(side);
 	struct check_group group = {NULL, 0};
 
 	while (report->n_clusters > 0 &&
 	       check_next_group(report, report->clusters[0].cluster_id, &group)) {
-		const enum bearer bearer = bearer_of(group.first->rule);
+		const enum finding_scope scope = scope_of(group.first->rule);
 
-		if (bearer != OF_LISTS)
+		if (scope != SCOPE_INVENTORY)
 			add_group(
-			    planner, &group, side == &planner->source ? bearer : OF_DESTINATION);
+			    planner, &group, side == &planner->source ? scope : SCOPE_DESTINATION);
 	}
 }
 
@@ -309,16 +310,16 @@ static void note_finding(struct planner *planner, const struct plan_finding *fin
 		? pool_format(&planner->plan->pool, " This affects %s.", finding->subjects)
 		: "";
 
-	plan_note(planner, NOTE_REMAINS, "%s: %s.%s%s%s [%s]", severity_name(finding->severity),
-	    finding->title, subjects, finding->details, finding->way_out, finding->rule);
+	plan_note(planner, NOTE_OPEN_ISSUE, "%s: %s.%s%s%s [%s]", severity_name(finding->severity),
+	    finding->title, subjects, finding->details, finding->advice, finding->rule);
 }
 
 void plan_note_findings(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 
-	take_findings(planner, &planner->source);
-	take_findings(planner, &planner->destination);
+	collect_findings(planner, &planner->source);
+	collect_findings(planner, &planner->destination);
 	for (size_t i = 0; i < plan->n_findings; i++)
 		note_finding(planner, &plan->findings[i]);
 }

@@ -11,17 +11,17 @@ static void note_policies(struct planner *planner)
 
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++) {
 		if (from->quorum[i] >= QUORUM_MIN && from->quorum[i] > to->quorum[i])
-			plan_note(planner, NOTE_LOST,
+			plan_note(planner, NOTE_CHANGE,
 			    "The source's quorum value (%u) for the '%s' service isn't copied to "
 			    "the destination.",
 			    from->quorum[i], quorum_service_name(i));
 	}
 	if (from->mtls_level == MTLS_CLUSTER && to->mtls_level != MTLS_CLUSTER)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "The destination doesn't enforce mutual TLS, and the source's trust anchors "
 		    "aren't copied.");
 	else if (from->n_anchors > to->n_anchors)
-		plan_note(planner, NOTE_LOST, "The destination is missing %zu mutual TLS %s.",
+		plan_note(planner, NOTE_CHANGE, "The destination is missing %zu mutual TLS %s.",
 		    COUNTED(from->n_anchors - to->n_anchors, "trust anchor"));
 }
 
@@ -29,37 +29,37 @@ static void note_keys(struct planner *planner)
 {
 	const struct plan_tally *tally = &planner->tally;
 
-	if (tally->remade > 0)
-		plan_note(planner, NOTE_LOST,
-		    BY_COUNT(tally->remade,
+	if (tally->recreated > 0)
+		plan_note(planner, NOTE_CHANGE,
+		    BY_COUNT(tally->recreated,
 			"%zu migrated key gets a new key reference. Its 'local' and "
 			"'always-sensitive' attributes are false on the destination, so they no "
 			"longer show an auditor that the key was generated in an HSM.",
 			"%zu migrated keys get new key references. Their 'local' and "
 			"'always-sensitive' attributes are false on the destination, so they no "
 			"longer show an auditor that the keys were generated in an HSM."),
-		    tally->remade);
+		    tally->recreated);
 	if (tally->templates > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "The wrap and unwrap templates of %zu %s aren't copied.",
 		    COUNTED(tally->templates, "key"));
 	if (tally->trusted_templates > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "migrate.sh marks %zu copied %s as trusted, but doesn't copy unwrap templates. "
 		    "On the destination, no template restricts the attributes of the keys that a "
 		    "trusted key unwraps.",
 		    COUNTED(tally->trusted_templates, "key"));
 	else if (tally->trusted > 0 && planner->plan->source.is_twin)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "migrate.sh marks %zu copied %s as trusted, but doesn't set an unwrap "
 		    "template. The inventory doesn't show whether the original keys have unwrap "
 		    "templates.",
 		    COUNTED(tally->trusted, "key"));
-	if (tally->unlabelled > 0)
-		plan_note(planner, NOTE_LOST,
+	if (tally->unlabeled > 0)
+		plan_note(planner, NOTE_CHANGE,
 		    "The source has %zu %s without a label. On the destination, each such key is "
 		    "labeled with its old key reference.",
-		    COUNTED(tally->unlabelled, "key"));
+		    COUNTED(tally->unlabeled, "key"));
 }
 
 static bool is_created(const struct planner *planner, const struct plan_user *user)
@@ -74,16 +74,16 @@ static void note_users(struct planner *planner)
 	const struct name_list with_mfa = plan_name_users(planner, plan_user_loses_mfa);
 
 	if (created.count > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "Passwords aren't copied. migrate.sh sets the passwords of these users from "
 		    "the credentials file: %s.",
 		    name_list_text(planner, &created));
 	if (signers.count > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "The registered signing keys of these users aren't copied: %s.",
 		    name_list_text(planner, &signers));
 	if (with_mfa.count > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "These users won't have MFA enabled on the destination: %s.",
 		    name_list_text(planner, &with_mfa));
 }
@@ -93,9 +93,9 @@ static void note_cluster_losses(struct planner *planner)
 	const struct plan *plan = planner->plan;
 
 	if (hsm_type_takes_sdk3(plan->source.type) && !hsm_type_takes_sdk3(plan->destination.type))
-		plan_note(planner, NOTE_LOST, "Applications can no longer use Client SDK 3.");
+		plan_note(planner, NOTE_CHANGE, "Applications can no longer use Client SDK 3.");
 	if (plan->kind == DESTINATION_NEW_CLONE)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "Changes that you make on the source after the backup don't reach the clone "
 		    "unless you replicate them.");
 	note_keys(planner);
@@ -126,11 +126,11 @@ static void note_kms_access(struct planner *planner)
 			name_list_add_key(&shared, key);
 	}
 	if (with_quorum.count > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "KMS has no quorum approvals, so %zu %s will lose that protection: %s.",
 		    COUNTED(with_quorum.count, "key"), name_list_text(planner, &with_quorum));
 	if (shared.count > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "KMS doesn't preserve key sharing, which affects %zu %s: %s. Grant access with "
 		    "key policies instead.",
 		    COUNTED(shared.count, "key"), name_list_text(planner, &shared));
@@ -143,28 +143,28 @@ static void note_kms_losses(struct planner *planner)
 	if (planner->plan->n_moving == 0)
 		return;
 	if (tally->symmetric > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "KMS can't decrypt data that CloudHSM encrypted, even with the same key. This "
 		    "affects %zu AES %s.",
 		    COUNTED(tally->symmetric, "key"));
-	plan_note(planner, NOTE_LOST,
+	plan_note(planner, NOTE_CHANGE,
 	    "The keys are no longer in dedicated HSMs. HSM users, passwords, key references, and "
 	    "key attributes don't exist in KMS.");
 	note_kms_access(planner);
-	if (tally->narrowed > 0)
-		plan_note(planner, NOTE_LOST,
+	if (tally->limited_usage > 0)
+		plan_note(planner, NOTE_CHANGE,
 		    "A KMS key has only one usage, so %zu %s will be limited to the usage that you "
 		    "chose with --key-usage.",
-		    COUNTED(tally->narrowed, "key"));
+		    COUNTED(tally->limited_usage, "key"));
 	if (tally->decrypting > 0)
-		plan_note(planner, NOTE_LOST,
+		plan_note(planner, NOTE_CHANGE,
 		    "KMS supports only OAEP padding for RSA decryption. This affects %zu %s.",
 		    COUNTED(tally->decrypting, "key"));
 }
 
 void plan_note_losses(struct planner *planner)
 {
-	plan_note_members(planner);
+	plan_note_cluster_fields(planner);
 	if (planner->plan->kind == DESTINATION_KMS)
 		note_kms_losses(planner);
 	else

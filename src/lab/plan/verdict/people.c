@@ -10,7 +10,7 @@
  */
 static bool lists_keys(const struct planner *planner UNUSED, const struct plan_user *user)
 {
-	return user->role == ROLE_CRYPTO_USER && !user->is_waived &&
+	return user->role == ROLE_CRYPTO_USER && !user->is_excluded &&
 	       strcmp(user->name, KMS_USER) != 0;
 }
 
@@ -45,27 +45,27 @@ static void note_logins(struct planner *planner)
 	const struct name_list others = plan_name_users(planner, only_lists_keys);
 	const struct name_list with_mfa = plan_name_users(planner, logs_in_with_mfa);
 
-	plan_note(planner, NOTE_PRESENT,
-	    plan_has_cluster(planner->plan)
+	plan_note(planner, NOTE_PARTICIPANTS,
+	    plan_uses_existing_cluster(planner->plan)
 		? "migrate.sh needs the password of an admin of each cluster."
 		: "migrate.sh needs the password of an admin of the source.");
 	if (owners.count > 0)
-		plan_note(planner, NOTE_PRESENT,
+		plan_note(planner, NOTE_PARTICIPANTS,
 		    "To export their keys, migrate.sh needs the passwords of these users: %s.",
 		    name_list_text(planner, &owners));
 	if (others.count > 0)
-		plan_note(planner, NOTE_PRESENT,
+		plan_note(planner, NOTE_PARTICIPANTS,
 		    "migrate.sh needs the passwords of the following crypto users only to check "
 		    "their keys: %s.",
 		    name_list_text(planner, &others));
 	if (planner->plan->kind == DESTINATION_IN_PLACE)
-		plan_note(planner, NOTE_PRESENT,
+		plan_note(planner, NOTE_PARTICIPANTS,
 		    "The in-place migration itself works without the crypto users' passwords. If "
 		    "you can't get a user's password, pass --allow-missing-passwords to "
 		    "migrate.sh. Without the password, the script can't check whether any of that "
 		    "user's keys were lost.");
 	if (with_mfa.count > 0)
-		plan_note(planner, NOTE_PRESENT,
+		plan_note(planner, NOTE_PARTICIPANTS,
 		    "If migrate.sh logs in as a user who has MFA, that user must be available to "
 		    "sign the login token. MFA is enabled for %s.",
 		    name_list_text(planner, &with_mfa));
@@ -102,7 +102,7 @@ static void note_approvals(struct planner *planner)
 		most = key->approvals > most ? key->approvals : most;
 	}
 	if (keys.count > 0)
-		plan_note(planner, NOTE_PRESENT,
+		plan_note(planner, NOTE_PARTICIPANTS,
 		    BY_COUNT(keys.count,
 			"Exporting the key %s requires %u quorum approvals. A password is not "
 			"enough for an approval, so the approvers must attend with their private "
@@ -112,16 +112,16 @@ static void note_approvals(struct planner *planner)
 			"their private signing keys. These users can approve: %s."),
 		    name_list_text(planner, &keys), most, name_list_text(planner, &approvers));
 	if (admins >= QUORUM_MIN)
-		plan_note(planner, NOTE_PRESENT,
+		plan_note(planner, NOTE_PARTICIPANTS,
 		    "%u admins of the destination must attend with their private signing keys, to "
 		    "approve the creation of each user.",
 		    admins);
 	else if (keys.count == 0 && has_unknown_quorum(plan))
-		plan_note(planner, NOTE_PRESENT,
+		plan_note(planner, NOTE_PARTICIPANTS,
 		    "The inventory is missing some quorum values. The plan assumes that no quorum "
 		    "approvals are required.");
 	else if (keys.count == 0)
-		plan_note(planner, NOTE_PRESENT, "No quorum approvals are required.");
+		plan_note(planner, NOTE_PARTICIPANTS, "No quorum approvals are required.");
 }
 
 static void mark_passwords(struct planner *planner)
@@ -149,7 +149,7 @@ static void note_passwords(struct planner *planner)
 	const struct name_list admins = plan_name_users(planner, is_new_admin);
 	struct name_list theirs = NAME_LIST_INIT;
 	const char *admin = plan->kind == DESTINATION_NEW_CLUSTER ? "the user 'admin'"
-			    : plan_has_cluster(plan)              ? "an admin of each cluster"
+			    : plan_uses_existing_cluster(plan)    ? "an admin of each cluster"
 								  : "an admin";
 
 	for (size_t i = 0; i < plan->n_destination_users; i++) {

@@ -12,12 +12,12 @@ static bool is_copied(const struct planner *planner, const struct plan_user *use
 	return route == ROUTE_IN_PLACE || route == ROUTE_RESTORE || route == ROUTE_REPLICATE;
 }
 
-static bool arrives(const struct planner *planner, const struct plan_user *user)
+static bool is_migrated(const struct planner *planner, const struct plan_user *user)
 {
 	return route_moves(plan_user_route(planner->plan, user));
 }
 
-static bool arrives_registered(const struct planner *planner, const struct plan_user *user)
+static bool will_have_signing_key(const struct planner *planner, const struct plan_user *user)
 {
 	const struct merged_user *there = plan_find_user(&planner->destination, user->name);
 
@@ -28,13 +28,13 @@ bool plan_user_loses_mfa(const struct planner *planner, const struct plan_user *
 {
 	const struct merged_user *there = plan_find_user(&planner->destination, user->name);
 
-	return user->mfa && arrives(planner, user) &&
+	return user->mfa && is_migrated(planner, user) &&
 	       !(there ? there->row.mfa : is_copied(planner, user));
 }
 
 bool plan_user_loses_signing_key(const struct planner *planner, const struct plan_user *user)
 {
-	return user->quorum && arrives(planner, user) && !arrives_registered(planner, user);
+	return user->quorum && is_migrated(planner, user) && !will_have_signing_key(planner, user);
 }
 
 static void note_users(struct planner *planner)
@@ -43,13 +43,13 @@ static void note_users(struct planner *planner)
 	const struct name_list with_mfa = plan_name_users(planner, plan_user_loses_mfa);
 
 	if (signers.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Have %s register a signing key on the destination with 'user change-quorum "
 		    "token-sign register'. migrate.sh does this only for users whose private keys "
 		    "you provide with --signing-keys.",
 		    name_list_text(planner, &signers));
 	if (with_mfa.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Have %s set up MFA on the destination with 'user change-mfa token-sign'.",
 		    name_list_text(planner, &with_mfa));
 }
@@ -69,7 +69,7 @@ static void add_approver(
 	const struct inventory *source = &planner->source.cluster;
 	const struct inventory_user *user = inventory_user(source, name);
 
-	if (user && arrives_registered(planner, &planner->plan->users[user - source->users]))
+	if (user && will_have_signing_key(planner, &planner->plan->users[user - source->users]))
 		approvers->registered++;
 	else
 		name_list_add(&approvers->unregistered, name);
@@ -115,7 +115,7 @@ static bool is_same_group(const struct key_group *a, const struct key_group *b)
 
 static void note_key_group(struct planner *planner, const struct key_group *group)
 {
-	plan_note(planner, NOTE_CUT_OVER,
+	plan_note(planner, NOTE_CUTOVER,
 	    BY_COUNT(group->keys.count,
 		"Before you use the key %s, confirm that its quorum can be met. At least %u of "
 		"these users must have registered a signing key on the destination: %s.",
@@ -147,7 +147,7 @@ static void note_keys(struct planner *planner)
 	for (size_t i = 0; i < n_groups; i++)
 		note_key_group(planner, &groups[i]);
 	if (others.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "These keys also require quorum approval: %s. Each key's owner, and the users "
 		    "that the key is shared with, must register signing keys on the destination.",
 		    name_list_text(planner, &others));
@@ -161,7 +161,7 @@ static struct approvers find_admins(const struct planner *planner)
 	for (size_t i = 0; i < plan->n_users; i++) {
 		const struct plan_user *user = &plan->users[i];
 
-		if (user->role == ROLE_ADMIN && (arrives(planner, user) || user->is_waived))
+		if (user->role == ROLE_ADMIN && (is_migrated(planner, user) || user->is_excluded))
 			add_approver(planner, user->name, &admins);
 	}
 	for (size_t i = 0; i < plan->n_destination_users; i++) {
@@ -187,19 +187,19 @@ static void note_service(
 	if (needed < QUORUM_MIN)
 		return;
 	if (admins->registered + admins->unregistered.count < needed)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Create more admins on the destination, and have them register signing keys. "
 		    "The quorum for the '%s' service requires %u admins with registered signing "
 		    "keys.",
 		    name, needed);
 	else if (admins->registered < needed)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Confirm that the quorum for the '%s' service can be met. At least %u of these "
 		    "admins must have registered a signing key on the destination: %s.",
 		    name, needed - admins->registered,
 		    name_list_text(planner, &admins->unregistered));
 	if (wanted > current)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "After enough admins have registered signing keys, restore the quorum on the "
 		    "destination with 'quorum token-sign set-quorum-value --service %s --value "
 		    "%u'. If you set the value earlier, the admins can be locked out.",

@@ -45,7 +45,7 @@ static void note_why_not_clone(struct planner *planner)
 		plan_note(planner, NOTE_METHOD,
 		    "The destination can't be a clone, because its HSM type rejects the source's "
 		    "3DES keys in FIPS mode.");
-		planner->rests_on_des3 = true;
+		planner->assumes_des3_rejection = true;
 	}
 }
 
@@ -53,7 +53,7 @@ static void note_backup(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 
-	if (!(plan->source.presumed & SHOWN_SUBNETS) && name_is_plain(plan->extra_hsm_zone))
+	if (!(plan->source.presumed & SHOWN_SUBNETS) && plan_name_is_plain(plan->extra_hsm_zone))
 		plan_note(planner, NOTE_METHOD,
 		    "To trigger the backup, the script temporarily adds an HSM to the source in "
 		    "Availability Zone %s.",
@@ -141,7 +141,7 @@ static void note_new_destination(struct planner *planner)
 		plan_note(planner, NOTE_DESTINATION,
 		    "migrate.sh copies %zu %s from the source to the new cluster.",
 		    COUNTED(plan->n_tags, "tag"));
-	if (planner->tally.tags_left > 0)
+	if (planner->tally.dropped_tags > 0)
 		plan_note(planner, NOTE_DESTINATION,
 		    "One of the source's tags isn't copied, because the source has the maximum "
 		    "number of tags and migrate.sh must add one of its own.");
@@ -188,8 +188,8 @@ static void advise_clone(struct planner *planner, size_t gained)
 	const struct plan *plan = planner->plan;
 	struct name_list options = NAME_LIST_INIT;
 
-	if (plan_has_cluster(plan)) {
-		plan_note(planner, NOTE_SPLIT,
+	if (plan_uses_existing_cluster(plan)) {
+		plan_note(planner, NOTE_ALTERNATIVE,
 		    "To migrate %zu more %s, run the plan again with '--to cluster' instead of "
 		    "--destination-cluster-id.",
 		    COUNTED(gained, "key"));
@@ -204,11 +204,11 @@ static void advise_clone(struct planner *planner, size_t gained)
 			name_list_add(&options, "--unrelated");
 		if (options.count == 0)
 			return;
-		plan_note(planner, NOTE_SPLIT,
+		plan_note(planner, NOTE_ALTERNATIVE,
 		    "To migrate %zu more %s, run the plan again without %s.",
 		    COUNTED(gained, "key"), name_list_text(planner, &options));
 	}
-	plan_note(planner, NOTE_SPLIT,
+	plan_note(planner, NOTE_ALTERNATIVE,
 	    plan->source.type == HSM_TYPE_HSM1_MEDIUM
 		? "The new plan will upgrade the source in place or create a clone (a cluster "
 		  "restored from a backup). With either method, the cluster remains in %s mode."
@@ -225,22 +225,22 @@ static void note_alternative(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 	const struct plan_tally *tally = &planner->tally;
-	const size_t left = plan->n_keys - plan->n_moving - plan->n_waived;
+	const size_t left = plan->n_keys - plan->n_moving - plan->n_excluded;
 
-	if (!plan_is_unrelated(plan) || tally->left_by_split >= left || tally->unremovable > 0)
+	if (!plan_is_unrelated(plan) || tally->omitted_by_clone >= left || tally->unremovable > 0)
 		return;
-	if (tally->refused_by_clone == 0) {
-		advise_clone(planner, left - tally->left_by_split);
+	if (tally->rejected_by_clone == 0) {
+		advise_clone(planner, left - tally->omitted_by_clone);
 		return;
 	}
-	plan_note(planner, NOTE_SPLIT,
+	plan_note(planner, NOTE_ALTERNATIVE,
 	    "You can migrate %zu more %s by splitting the migration in two. First, migrate only "
 	    "the 3DES keys to a separate cluster with the options '--to cluster --mode NON_FIPS "
 	    "--filter attr.key-type=des3'. After the 3DES keys are removed from the source, you "
 	    "can clone the source to migrate the remaining keys. Keep each 3DES key on the source "
 	    "until 'localhsm verify' has verified its copy and your applications use that copy.",
-	    COUNTED(left - tally->left_by_split, "key"));
-	planner->rests_on_des3 = true;
+	    COUNTED(left - tally->omitted_by_clone, "key"));
+	planner->assumes_des3_rejection = true;
 }
 
 static void note_downtime(struct planner *planner)
@@ -284,19 +284,19 @@ static void note_rollback(struct planner *planner)
 	const struct plan *plan = planner->plan;
 
 	if (plan->kind == DESTINATION_IN_PLACE) {
-		plan_note(planner, NOTE_WAY_BACK,
+		plan_note(planner, NOTE_ROLLBACK,
 		    "You can roll back only within 24 hours after the migration starts. To roll "
 		    "back, run 'aws cloudhsmv2 modify-cluster --region %s --cluster-id %s "
 		    "--hsm-type %s'.",
 		    plan->source.region, plan->source.cluster_id, hsm_type_name(plan->source.type));
-		plan_note(planner, NOTE_WAY_BACK,
+		plan_note(planner, NOTE_ROLLBACK,
 		    "If the migration has already finished, a rollback restores the backup from "
 		    "before the migration. Users and keys that you created after that backup are "
 		    "lost, and any that you deleted are restored.");
 		return;
 	}
 	if (plan->kind == DESTINATION_KMS) {
-		plan_note(planner, NOTE_WAY_BACK,
+		plan_note(planner, NOTE_ROLLBACK,
 		    "The source keeps all its keys. To roll back, redeploy the version of your "
 		    "applications that uses CloudHSM. Keep the source cluster or a backup of it, "
 		    "because you can't export keys from KMS. CloudHSM can't decrypt data that a "
@@ -304,10 +304,10 @@ static void note_rollback(struct planner *planner)
 		    "KMS, and encrypt it again with the source cluster.");
 		return;
 	}
-	plan_note(planner, NOTE_WAY_BACK,
+	plan_note(planner, NOTE_ROLLBACK,
 	    "The source keeps all its keys. To roll back, restore each client's previous "
 	    "configuration, so that it connects to the source, and restart your applications.");
-	plan_note(planner, NOTE_WAY_BACK,
+	plan_note(planner, NOTE_ROLLBACK,
 	    plan_is_unrelated(plan)
 		? "To keep keys that you created on the destination, wrap them there and unwrap "
 		  "them on the source. This works only for extractable keys."
@@ -315,19 +315,19 @@ static void note_rollback(struct planner *planner)
 		  "'key replicate'.");
 	if (!plan_is_unrelated(plan) && plan->source.type == HSM_TYPE_HSM1_MEDIUM &&
 	    plan->destination.type != plan->source.type)
-		plan_note(planner, NOTE_WAY_BACK,
+		plan_note(planner, NOTE_ROLLBACK,
 		    "Users can't be replicated back to an hsm1.medium cluster, so you must "
 		    "re-create any new users on the source.");
 }
 
-void plan_write_verdict(struct planner *planner)
+void plan_add_notes(struct planner *planner)
 {
 	note_method(planner);
-	if (plan_makes_cluster(planner->plan))
+	if (plan_creates_cluster(planner->plan))
 		note_new_destination(planner);
 	else
 		note_existing_destination(planner);
-	plan_note_first(planner);
+	plan_note_prerequisites(planner);
 	plan_note_findings(planner);
 	note_alternative(planner);
 	plan_note_exclusions(planner);
@@ -335,6 +335,6 @@ void plan_write_verdict(struct planner *planner)
 	plan_note_losses(planner);
 	note_downtime(planner);
 	note_rollback(planner);
-	plan_note_doubts(planner);
-	plan_note_cut_over(planner);
+	plan_note_assumptions(planner);
+	plan_note_cutover(planner);
 }

@@ -197,15 +197,15 @@ START_TEST(a_backup_carries_every_key)
 }
 END_TEST
 
-START_TEST(each_member_of_a_cluster_has_a_fate)
+START_TEST(each_field_of_a_cluster_has_a_fate)
 {
 	make(to_new_clone);
 	for (size_t i = 0; i < CLUSTER_FIELDS; i++) {
 		size_t count = 0;
 
-		for (size_t j = 0; j < plan.n_members; j++)
-			count += strcmp(plan.members[j].name, cluster_fields[i].name) == 0;
-		ck_assert_msg(count == 1, "src/lab/plan/verdict/members.c needs one row for %s",
+		for (size_t j = 0; j < plan.n_fields; j++)
+			count += strcmp(plan.fields[j].name, cluster_fields[i].name) == 0;
+		ck_assert_msg(count == 1, "src/lab/plan/verdict/fields.c needs one row for %s",
 		    cluster_fields[i].name);
 	}
 }
@@ -325,7 +325,7 @@ int main(void)
 	tcase_add_test(tests, a_user_on_whom_hsms_disagree_keeps_the_keys_back);
 	tcase_add_test(tests, trusted_wrapping_needs_an_admin);
 	tcase_add_test(tests, with_a_filter_only_the_users_of_its_keys_move);
-	tcase_add_test(tests, each_member_of_a_cluster_has_a_fate);
+	tcase_add_test(tests, each_field_of_a_cluster_has_a_fate);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }

@@ -4,28 +4,28 @@
 #include "base/guess.h"
 #include "localhsm/api-kms.h"
 
-static void note_presumed(struct planner *planner)
+static void note_assumed_key_settings(struct planner *planner)
 {
 	const struct plan_tally *tally = &planner->tally;
 
-	if (tally->presumed_hash > 0)
-		plan_note(planner, NOTE_PRESUMED,
+	if (tally->assumed_hash > 0)
+		plan_note(planner, NOTE_ASSUMPTION,
 		    "The plan assumes a hash function for %zu HMAC %s, because CloudHSM doesn't "
 		    "record one. Find out which hash function your applications use, and specify "
 		    "it with --hmac-hash.",
-		    COUNTED(tally->presumed_hash, "key"));
-	if (tally->presumed_usage > 0)
-		plan_note(planner, NOTE_PRESUMED,
+		    COUNTED(tally->assumed_hash, "key"));
+	if (tally->assumed_usage > 0)
+		plan_note(planner, NOTE_ASSUMPTION,
 		    "The plan assumes the key usage SIGN_VERIFY for %zu %s whose attributes don't "
 		    "allow any KMS key usage. To choose another usage that the key type supports, "
 		    "specify it with --key-usage.",
-		    COUNTED(tally->presumed_usage, "key"));
+		    COUNTED(tally->assumed_usage, "key"));
 }
 
 /* Lists the cluster settings that the plan assumes because they are missing from the inventory. */
 
-static void note_unknown_facts(
-    struct planner *planner, const struct plan_side *side, const struct plan_place *place)
+static void note_unknown_settings(
+    struct planner *planner, const struct plan_side *side, const struct plan_endpoint *endpoint)
 {
 	struct name_list facts = NAME_LIST_INIT;
 
@@ -39,9 +39,10 @@ static void note_unknown_facts(
 		    plan_side_name(planner, side));
 		return;
 	}
-	for (const struct fact_name *fact = plan_fact_names; fact->member; fact++) {
-		if (place->presumed & fact->shown)
-			name_list_add(&facts, fact->words);
+	for (const struct setting_name *setting = plan_setting_names; setting->json_name;
+	     setting++) {
+		if (endpoint->presumed & setting->shown)
+			name_list_add(&facts, setting->display_name);
 	}
 	if (facts.count > 0)
 		plan_note(planner, NOTE_UNKNOWN,
@@ -50,19 +51,19 @@ static void note_unknown_facts(
 		    plan_side_name(planner, side), name_list_text(planner, &facts));
 }
 
-static void note_unknown_of_keys(struct planner *planner)
+static void note_unknown_key_data(struct planner *planner)
 {
 	struct name_list attributes = NAME_LIST_INIT, possible = NAME_LIST_INIT;
 	const struct plan *plan = planner->plan;
 	const struct twin_record *record = planner->source.cluster.twin;
-	size_t lacking = 0, without_quorum = 0;
+	size_t incomplete = 0, without_quorum = 0;
 	uint64_t presumed = 0;
 
 	for (size_t at = 0; at < plan->n_keys; at++) {
 		const struct plan_key *key = &plan->keys[at];
 
 		presumed |= key->record->presumed;
-		lacking += key->record->presumed != 0;
+		incomplete += key->record->presumed != 0;
 		without_quorum += !key_knows(key->record, QUORUM_FACTS);
 		if (key->possible_copy != 0)
 			name_list_add_key(&possible, key);
@@ -71,11 +72,11 @@ static void note_unknown_of_keys(struct planner *planner)
 		if (presumed & ATTRIBUTE_BIT(attribute))
 			name_list_add_label(&attributes, key_attribute_name(attribute), "");
 	}
-	if (lacking > 0)
+	if (incomplete > 0)
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The inventory is missing attributes of %zu %s, so the plan assumes default "
 		    "values for these attributes: %s.",
-		    COUNTED(lacking, "key"), name_list_text(planner, &attributes));
+		    COUNTED(incomplete, "key"), name_list_text(planner, &attributes));
 	if (without_quorum > 0 && record && record->has_facts)
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The inventory doesn't show quorum values for %zu %s, so the plan assumes that "
@@ -94,16 +95,16 @@ static void note_unknown(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 
-	note_unknown_facts(planner, &planner->source, &plan->source);
-	note_unknown_facts(planner, &planner->destination, &plan->destination);
+	note_unknown_settings(planner, &planner->source, &plan->source);
+	note_unknown_settings(planner, &planner->destination, &plan->destination);
 	if (plan->kind == DESTINATION_CLUSTER && plan->source.is_twin &&
 	    plan->destination.is_twin &&
 	    (!*plan->source.certificate_sha256 || !*plan->destination.certificate_sha256))
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The inventory is missing a cluster certificate, so the plan assumes that the "
 		    "destination is not a clone.");
-	note_unknown_of_keys(planner);
-	if (plan->source.is_twin && plan_makes_cluster(plan))
+	note_unknown_key_data(planner);
+	if (plan->source.is_twin && plan_creates_cluster(plan))
 		plan_note(planner, NOTE_UNKNOWN,
 		    "The inventory doesn't show your account's quotas, and it might not include "
 		    "all of the account's clusters.");
@@ -128,7 +129,7 @@ static void note_guesses(struct planner *planner)
 	const struct plan *plan = planner->plan;
 	const char *noted[GUESS_COUNT + 1] = {NULL};
 
-	if (planner->rests_on_des3)
+	if (planner->assumes_des3_rejection)
 		note_guess(planner, noted, guess_text(GUESS_DES3_IN_FIPS));
 	for (size_t i = 0; i < plan->n_decisions; i++) {
 		if (plan->decisions[i].n_keys > 0)
@@ -155,9 +156,9 @@ static void note_unchecked(struct planner *planner)
 	plan_note_unapplied_rules(planner, &planner->destination);
 }
 
-void plan_note_doubts(struct planner *planner)
+void plan_note_assumptions(struct planner *planner)
 {
-	note_presumed(planner);
+	note_assumed_key_settings(planner);
 	note_unknown(planner);
 	note_guesses(planner);
 	note_unchecked(planner);

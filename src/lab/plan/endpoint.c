@@ -17,26 +17,26 @@ static void add_key_store(struct plan_side *side, const char *id, const char *na
 {
 	char text[96];
 
-	if (!name_is_plain(id))
+	if (!plan_name_is_plain(id))
 		id = "(unknown ID)";
 	(void)snprintf(text, sizeof(text), "%.40s (%.40s)", id, name);
-	name_list_add(&side->key_stores, name_is_plain(name) ? text : id);
+	name_list_add(&side->key_stores, plan_name_is_plain(name) ? text : id);
 }
 
-void plan_take_place(struct plan_side *side, struct plan_place *place)
+void plan_fill_endpoint(struct plan_side *side, struct plan_endpoint *endpoint)
 {
 	const struct inventory *cluster = &side->cluster;
 
-	memcpy(place->cluster_id, cluster->cluster_id, sizeof(place->cluster_id));
-	memcpy(place->certificate_sha256, cluster->certificate_sha256, TWIN_SHA256_SIZE);
-	memcpy(place->quorum, cluster->quorum, sizeof(place->quorum));
-	place->type = cluster->type;
-	place->mode = cluster->mode;
-	place->is_dual_stack = cluster->is_dual_stack;
-	place->knows_network_type =
+	memcpy(endpoint->cluster_id, cluster->cluster_id, sizeof(endpoint->cluster_id));
+	memcpy(endpoint->certificate_sha256, cluster->certificate_sha256, TWIN_SHA256_SIZE);
+	memcpy(endpoint->quorum, cluster->quorum, sizeof(endpoint->quorum));
+	endpoint->type = cluster->type;
+	endpoint->mode = cluster->mode;
+	endpoint->is_dual_stack = cluster->is_dual_stack;
+	endpoint->knows_network_type =
 	    cluster->type == HSM_TYPE_HSM1_MEDIUM || inventory_shows(cluster, SHOWN_NETWORK_TYPE);
-	place->n_hsms = cluster->n_partitions;
-	place->is_twin = cluster->twin != NULL;
+	endpoint->n_hsms = cluster->n_partitions;
+	endpoint->is_twin = cluster->twin != NULL;
 	for (size_t i = 0; i < cluster->n_key_stores; i++)
 		add_key_store(side, cluster->key_stores[i].id, cluster->key_stores[i].name);
 }
@@ -49,14 +49,14 @@ bool plan_may_have_key_store(const struct plan_side *side)
 	       (plan_find_user(side, KMS_USER) || !inventory_shows(&side->cluster, SHOWN_USERS));
 }
 
-void plan_find_presumed(struct planner *planner)
+void plan_find_assumed_settings(struct planner *planner)
 {
 	const unsigned of_both = SHOWN_TYPE | SHOWN_MODE | SHOWN_REGION | SHOWN_HSMS | SHOWN_USERS |
 				 SHOWN_QUORUM | SHOWN_MTLS;
 	struct plan *plan = planner->plan;
 	unsigned of_source = of_both | SHOWN_KEY_STORES, of_destination = of_both;
 
-	if (plan_makes_cluster(plan))
+	if (plan_creates_cluster(plan))
 		of_source |= SHOWN_RETENTION | (plan->n_tags == 0 ? SHOWN_TAGS : 0);
 	if (plan->kind == DESTINATION_NEW_CLONE)
 		of_source |= SHOWN_SUBNETS;
@@ -73,7 +73,7 @@ void plan_find_presumed(struct planner *planner)
  * Copies the source's tags to the plan, and reserves one tag for migrate.sh. Skips tags that start
  * with "aws:", because users can't set them.
  */
-static void take_tags(struct planner *planner)
+static void copy_tags(struct planner *planner)
 {
 	const struct inventory *source = &planner->source.cluster;
 	struct plan *plan = planner->plan;
@@ -86,7 +86,7 @@ static void take_tags(struct planner *planner)
 		if (plan->n_tags < RESOURCE_TAGS_MAX - 1)
 			*POOL_ADD(&plan->pool, plan->tags, plan->n_tags) = source->tags[i];
 		else
-			planner->tally.tags_left++;
+			planner->tally.dropped_tags++;
 	}
 }
 
@@ -106,12 +106,12 @@ static int choose_subnets(struct planner *planner, struct error *err)
 	return rc;
 }
 
-int plan_shape_new_cluster(struct planner *planner, struct error *err)
+int plan_configure_new_cluster(struct planner *planner, struct error *err)
 {
 	const struct inventory *source = &planner->source.cluster;
 	struct plan *plan = planner->plan;
 
-	take_tags(planner);
+	copy_tags(planner);
 	if (plan->destination.n_hsms < HSMS_MIN)
 		plan->destination.n_hsms = HSMS_MIN;
 	plan->retention_days =

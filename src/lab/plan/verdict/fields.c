@@ -95,7 +95,7 @@ static const char *lost_subnets(struct planner *planner)
 {
 	const bool keeps =
 	    !plan_changes_region(planner->plan) &&
-	    (!plan_has_cluster(planner->plan) ||
+	    (!plan_uses_existing_cluster(planner->plan) ||
 		has_subnets_of(&planner->destination.cluster, &planner->source.cluster));
 
 	return keeps ? NULL : "The destination uses different subnets.";
@@ -105,7 +105,7 @@ static const char *lost_vpc(struct planner *planner)
 {
 	const bool keeps =
 	    !plan_changes_region(planner->plan) &&
-	    (!plan_has_cluster(planner->plan) ||
+	    (!plan_uses_existing_cluster(planner->plan) ||
 		strcmp(planner->destination.cluster.vpc_id, planner->source.cluster.vpc_id) == 0);
 
 	return keeps ? NULL : "The destination is in a different VPC.";
@@ -125,7 +125,8 @@ static const char *lost_retention(struct planner *planner)
 {
 	const unsigned days = planner->source.cluster.retention_days;
 
-	if (!plan_has_cluster(planner->plan) || planner->destination.cluster.retention_days == days)
+	if (!plan_uses_existing_cluster(planner->plan) ||
+	    planner->destination.cluster.retention_days == days)
 		return NULL;
 	return pool_format(&planner->plan->pool,
 	    "The backup retention period changes from %u to %u days.", days,
@@ -151,10 +152,10 @@ static const char *lost_tags(struct planner *planner)
 	for (size_t i = 0; !is_in_place(planner) && i < from->n_tags; i++) {
 		const struct tag *tag = &from->tags[i];
 
-		if (plan_has_cluster(plan) ? has_tag(to->tags, to->n_tags, tag)
-					   : has_tag(plan->tags, plan->n_tags, tag))
+		if (plan_uses_existing_cluster(plan) ? has_tag(to->tags, to->n_tags, tag)
+						     : has_tag(plan->tags, plan->n_tags, tag))
 			continue;
-		if (name_is_plain(tag->key))
+		if (plan_name_is_plain(tag->key))
 			name_list_add(&keys, tag->key);
 		else
 			keys.count++;
@@ -170,13 +171,13 @@ static const char *lost_tags(struct planner *planner)
 }
 
 /* The fields of the DescribeClusters response, in the order in which the plan lists changes. */
-static const struct member {
+static const struct field {
 	const char *name;
 	loss_fn *loss;
 	/* The data (enum shown_fact) that the inventory must have to compare this field. */
 	unsigned facts;
-	const char *words; /* The name of the setting, for use in a sentence. */
-} members[] = {
+	const char *display_name; /* The name of the setting, for use in a sentence. */
+} fields[] = {
     {"Mode", lost_mode, SHOWN_MODE, "the mode"}, {"HsmType", lost_type, SHOWN_TYPE, "the HSM type"},
     {"NetworkType", lost_network_type, SHOWN_NETWORK_TYPE, "the network type"},
     {"BackupRetentionPolicy", lost_retention, SHOWN_RETENTION, "the backup retention period"},
@@ -194,35 +195,35 @@ static const struct member {
  * Returns true if the inventory doesn't show whether the field is preserved. A new cluster's
  * network settings are not needed, because migrate.sh reads them from the source.
  */
-static bool is_unknown(const struct planner *planner, const struct member *member)
+static bool is_unknown(const struct planner *planner, const struct field *field)
 {
 	const struct plan *plan = planner->plan;
 
-	if (is_in_place(planner) || (member->facts == SHOWN_SUBNETS &&
-					(plan_makes_cluster(plan) || plan_changes_region(plan))))
+	if (is_in_place(planner) || (field->facts == SHOWN_SUBNETS &&
+					(plan_creates_cluster(plan) || plan_changes_region(plan))))
 		return false;
-	if (member->facts == SHOWN_NETWORK_TYPE && plan_makes_cluster(plan) &&
+	if (field->facts == SHOWN_NETWORK_TYPE && plan_creates_cluster(plan) &&
 	    plan->destination.type != HSM_TYPE_HSM1_MEDIUM)
 		return false;
-	if (!inventory_shows(&planner->source.cluster, member->facts))
+	if (!inventory_shows(&planner->source.cluster, field->facts))
 		return true;
-	if (member->facts == SHOWN_NETWORK_TYPE && !plan->source.is_dual_stack)
+	if (field->facts == SHOWN_NETWORK_TYPE && !plan->source.is_dual_stack)
 		return false;
-	return plan_has_cluster(plan) &&
-	       !inventory_shows(&planner->destination.cluster, member->facts);
+	return plan_uses_existing_cluster(plan) &&
+	       !inventory_shows(&planner->destination.cluster, field->facts);
 }
 
-static struct plan_member judge(struct planner *planner, const struct member *member)
+static struct plan_field compare_field(struct planner *planner, const struct field *field)
 {
 	const char *loss;
 
 	if (planner->plan->kind == DESTINATION_KMS)
-		return (struct plan_member){member->name, MEMBER_LOST,
+		return (struct plan_field){field->name, FATE_CHANGED,
 		    "KMS doesn't use the cluster's settings, network, certificates, or tags."};
-	if (is_unknown(planner, member))
-		return (struct plan_member){member->name, MEMBER_UNKNOWN, member->words};
-	loss = member->loss(planner);
-	return (struct plan_member){member->name, loss ? MEMBER_LOST : MEMBER_CARRIED, loss};
+	if (is_unknown(planner, field))
+		return (struct plan_field){field->name, FATE_UNKNOWN, field->display_name};
+	loss = field->loss(planner);
+	return (struct plan_field){field->name, loss ? FATE_CHANGED : FATE_PRESERVED, loss};
 }
 
 /*
@@ -234,27 +235,27 @@ static void note_changes(struct planner *planner)
 	const struct plan *plan = planner->plan;
 	const char *last = "";
 
-	for (size_t i = 0; i < plan->n_members; i++) {
-		const struct plan_member *member = &plan->members[i];
+	for (size_t i = 0; i < plan->n_fields; i++) {
+		const struct plan_field *field = &plan->fields[i];
 
-		if (member->fate != MEMBER_LOST || strcmp(member->what, last) == 0)
+		if (field->fate != FATE_CHANGED || strcmp(field->what, last) == 0)
 			continue;
-		plan_note(planner, NOTE_LOST, "%s", member->what);
-		last = member->what;
+		plan_note(planner, NOTE_CHANGE, "%s", field->what);
+		last = field->what;
 	}
 }
 
-void plan_note_members(struct planner *planner)
+void plan_note_cluster_fields(struct planner *planner)
 {
 	struct name_list unknown = NAME_LIST_INIT;
 	struct plan *plan = planner->plan;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
-		const struct plan_member member = judge(planner, &members[i]);
+	for (size_t i = 0; i < ARRAY_LENGTH(fields); i++) {
+		const struct plan_field field = compare_field(planner, &fields[i]);
 
-		*POOL_ADD(&plan->pool, plan->members, plan->n_members) = member;
-		if (member.fate == MEMBER_UNKNOWN)
-			name_list_add(&unknown, member.what);
+		*POOL_ADD(&plan->pool, plan->fields, plan->n_fields) = field;
+		if (field.fate == FATE_UNKNOWN)
+			name_list_add(&unknown, field.what);
 	}
 	note_changes(planner);
 	if (unknown.count > 0)

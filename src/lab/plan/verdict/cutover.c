@@ -23,7 +23,7 @@ static void note_source_only_keys(struct planner *planner)
 	struct name_list keys = name_source_only_keys(plan, OUTCOME_IMPOSSIBLE);
 
 	if (keys.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    BY_COUNT(keys.count,
 			"Replace the key %s, which can't be migrated and exists only on the "
 			"source. Don't delete the source cluster while you still need this key.",
@@ -32,7 +32,7 @@ static void note_source_only_keys(struct planner *planner)
 		    name_list_text(planner, &keys));
 	keys = name_source_only_keys(plan, OUTCOME_EXCLUDED);
 	if (keys.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    BY_COUNT(keys.count,
 			"Decide what to do with the excluded key %s, which exists only on the "
 			"source. Don't delete the source cluster while you still need this key.",
@@ -42,13 +42,13 @@ static void note_source_only_keys(struct planner *planner)
 		    name_list_text(planner, &keys));
 	keys = name_source_only_keys(plan, OUTCOME_UNDECIDED);
 	if (keys.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Keep the source cluster until you have also migrated the keys that this plan "
 		    "marks as 'undecided': %s. These keys exist only on the source.",
 		    name_list_text(planner, &keys));
 	keys = name_source_only_keys(plan, OUTCOME_UNKNOWN);
 	if (keys.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Keep the source cluster until you have also migrated these keys, which have "
 		    "incomplete data in the inventory: %s. They may exist only on the source.",
 		    name_list_text(planner, &keys));
@@ -86,9 +86,9 @@ static void note_security_group(struct planner *planner)
 {
 	const struct inventory *to = &planner->destination.cluster;
 	const bool is_known =
-	    inventory_shows(to, SHOWN_SECURITY_GROUP) && name_is_plain(to->security_group);
+	    inventory_shows(to, SHOWN_SECURITY_GROUP) && plan_name_is_plain(to->security_group);
 
-	plan_note(planner, NOTE_CUT_OVER,
+	plan_note(planner, NOTE_CUTOVER,
 	    "Attach the destination's security group%s to each client instance. For clients in "
 	    "another VPC or Region, add a route and allow ports 2223-2225.",
 	    is_known ? pool_format(&planner->plan->pool, " (%s)", to->security_group) : "");
@@ -97,16 +97,16 @@ static void note_security_group(struct planner *planner)
 static void note_certificates(struct planner *planner)
 {
 	if (!plan_is_unrelated(planner->plan)) {
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Keep the source's CA certificate (customerCA.crt) on each client, because the "
 		    "clone uses the same CA.");
 		return;
 	}
-	plan_note(planner, NOTE_CUT_OVER,
+	plan_note(planner, NOTE_CUTOVER,
 	    "Install the destination's CA certificate on each client as customerCA.crt. Save the "
 	    "old certificate and the client's configuration files for a rollback.");
 	if (planner->source.cluster.mtls_level != MTLS_NONE)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Register your mutual TLS trust anchors on the destination with 'cluster mtls "
 		    "register-trust-anchor'. After your clients can connect with their "
 		    "certificates, run 'cluster mtls set-enforcement'.");
@@ -114,7 +114,7 @@ static void note_certificates(struct planner *planner)
 
 static void note_reference_files(struct planner *planner, enum note_kind kind)
 {
-	if (planner->tally.remade > 0)
+	if (planner->tally.recreated > 0)
 		plan_note(planner, kind,
 		    "Regenerate any OpenSSL reference PEM files and Windows KSP key reference "
 		    "files. Update settings that contain key references. The results CSV file from "
@@ -128,8 +128,8 @@ static void note_reference_files(struct planner *planner, enum note_kind kind)
 
 void plan_note_client_upgrade(struct planner *planner)
 {
-	note_versions(planner, NOTE_FIRST);
-	note_reference_files(planner, NOTE_FIRST);
+	note_versions(planner, NOTE_PREREQUISITE);
+	note_reference_files(planner, NOTE_PREREQUISITE);
 }
 
 static void note_labels(struct planner *planner)
@@ -142,7 +142,7 @@ static void note_labels(struct planner *planner)
 			name_list_add_key(&keys, &plan->keys[i]);
 	}
 	if (keys.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Check any applications that find keys by label. As on the source, %zu %s will "
 		    "have a duplicate label on the destination: %s. Java's KeyStore fails if a "
 		    "label matches more than one key.",
@@ -165,11 +165,10 @@ static void note_key_stores(struct planner *planner)
 		step = "To move the key store, disconnect it, set the clone's cluster ID with 'aws "
 		       "kms update-custom-key-store', and then reconnect it.";
 	if (source->key_stores.count > 0)
-		plan_note(planner, NOTE_CUT_OVER,
-		    "The KMS key store %s uses the source cluster. %s",
+		plan_note(planner, NOTE_CUTOVER, "The KMS key store %s uses the source cluster. %s",
 		    name_list_text(planner, &source->key_stores), step);
 	else if (plan_may_have_key_store(source))
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Run 'aws kms describe-custom-key-stores', because the inventory doesn't show "
 		    "whether a KMS key store uses the source cluster. %s",
 		    step);
@@ -179,15 +178,15 @@ static void note_kms_applications(struct planner *planner)
 {
 	if (planner->plan->n_moving == 0)
 		return;
-	plan_note(planner, NOTE_CUT_OVER,
+	plan_note(planner, NOTE_CUTOVER,
 	    "Grant your applications access to the new KMS keys with key policies or IAM "
 	    "policies.");
-	plan_note(planner, NOTE_CUT_OVER,
+	plan_note(planner, NOTE_CUTOVER,
 	    "Change your applications to call KMS with the key ARNs in the results CSV file from "
 	    "migrate.sh. OpenSSL reference PEM files and Windows KSP key reference files don't "
 	    "work with KMS.");
 	if (planner->tally.symmetric > 0)
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Decrypt existing AES-encrypted data with the source cluster, and encrypt it "
 		    "again with KMS. Keep the source cluster until you have finished, because KMS "
 		    "can't decrypt that data.");
@@ -199,17 +198,17 @@ static void note_clients(struct planner *planner)
 
 	/* For an in-place migration, the clients were upgraded before the migration started. */
 	if (!is_in_place) {
-		note_versions(planner, NOTE_CUT_OVER);
+		note_versions(planner, NOTE_CUTOVER);
 		note_security_group(planner);
 		note_certificates(planner);
-		note_reference_files(planner, NOTE_CUT_OVER);
+		note_reference_files(planner, NOTE_CUTOVER);
 	}
 	if (leaves_sdk3(planner->plan))
-		plan_note(planner, NOTE_CUT_OVER,
+		plan_note(planner, NOTE_CUTOVER,
 		    "Test your applications under load, because logins and key searches are slower "
 		    "on hsm2m.medium.");
 	note_labels(planner);
-	plan_note(planner, NOTE_CUT_OVER,
+	plan_note(planner, NOTE_CUTOVER,
 	    is_in_place
 		? "Confirm that your applications work while you can still roll back. The cluster "
 		  "keeps its security group and certificates, so clients that you have already "
@@ -218,9 +217,9 @@ static void note_clients(struct planner *planner)
 		  "configure-pkcs11, configure-jce, and so on), and restart your applications.");
 }
 
-void plan_note_cut_over(struct planner *planner)
+void plan_note_cutover(struct planner *planner)
 {
-	plan_note(planner, NOTE_CUT_OVER,
+	plan_note(planner, NOTE_CUTOVER,
 	    "When migrate.sh finishes, it prints a 'localhsm verify' command. Run that command, "
 	    "and review the result.");
 	note_source_only_keys(planner);

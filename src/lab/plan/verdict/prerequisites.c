@@ -13,7 +13,7 @@ static void note_gaps(struct planner *planner)
 	const struct plan *plan = planner->plan;
 
 	if (plan->gaps > 0)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    plan->is_from_lists
 			? "Collect the data that the inventory is missing (%zu %s), and then run "
 			  "the plan again. Until then, this plan may omit keys or users."
@@ -38,16 +38,16 @@ static void note_keys(struct planner *planner)
 			name_list_add_key(&unseen, key);
 	}
 	if (plan_filter_matches_nothing(plan))
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Correct or remove --filter, and then run the plan again. A key is selected "
 		    "only if it matches every condition of the filter.");
 	if (undecided.count > 0)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Fix the problems that this plan reports for the keys marked as 'undecided' "
 		    "(%s), and then run the plan again.",
 		    name_list_text(planner, &undecided));
 	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Have an admin copy %zu %s to the clone with 'key replicate': %s. migrate.sh "
 		    "can't copy these keys, because their details are missing from the inventory. "
 		    "This happens with keys in a KMS key store, for example.",
@@ -77,7 +77,7 @@ static void add_subjects(
 	}
 }
 
-static void note_lock_outs(struct planner *planner, const struct plan_side *side)
+static void note_lockouts(struct planner *planner, const struct plan_side *side)
 {
 	static const enum rule_id rules[] = {
 	    RULE_ADMINS_LOCKED, RULE_QUORUM_UNMET, RULE_KEY_QUORUM_UNMET, RULE_KEY_OWNER};
@@ -87,7 +87,7 @@ static void note_lock_outs(struct planner *planner, const struct plan_side *side
 
 		add_subjects(side, rules[i], SEVERITY_CRITICAL, &names);
 		if (names.count > 0)
-			plan_note(planner, NOTE_FIRST,
+			plan_note(planner, NOTE_PREREQUISITE,
 			    "Run 'localhsm check', and follow its advice to repair this problem on "
 			    "the %s cluster: %s. This affects %s.",
 			    plan_side_name(planner, side), check_rules[rules[i]].title,
@@ -95,7 +95,7 @@ static void note_lock_outs(struct planner *planner, const struct plan_side *side
 	}
 }
 
-static void note_disagreement(struct planner *planner, const struct plan_side *side)
+static void note_inconsistency(struct planner *planner, const struct plan_side *side)
 {
 	struct name_list users = NAME_LIST_INIT, keys = NAME_LIST_INIT, parts = NAME_LIST_INIT;
 	const struct inventory *cluster = &side->cluster;
@@ -128,7 +128,7 @@ static void note_disagreement(struct planner *planner, const struct plan_side *s
 		why = "A backup contains the data of a single HSM, so the clone won't have "
 		      "anything that is missing from that HSM.";
 	}
-	plan_note(planner, NOTE_FIRST,
+	plan_note(planner, NOTE_PREREQUISITE,
 	    "The HSMs of the %s cluster have inconsistent data for %s. Run 'localhsm check', and "
 	    "follow its advice to repair the cluster. %s",
 	    plan_side_name(planner, side), name_list_text(planner, &parts), why);
@@ -148,13 +148,13 @@ static void note_clashes(struct planner *planner)
 			name_list_add_key(&same_id, &plan->keys[i]);
 	}
 	if (taken.count > 0)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Resolve the label conflict for %zu %s: %s. The destination has a different "
 		    "key with the same label, so rename one of the two keys. Otherwise, a search "
 		    "by label finds both keys, and Java's KeyStore fails.",
 		    COUNTED(taken.count, "key"), name_list_text(planner, &taken));
 	if (same_id.count > 0)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Check the 'id' attribute of %zu %s, because it is not unique: %s. AWS "
 		    "requires unique key IDs, and may reject a key with a duplicate ID. The AWS "
 		    "documentation doesn't say whether this rule applies to hsm2m.medium, or to "
@@ -163,12 +163,12 @@ static void note_clashes(struct planner *planner)
 		    COUNTED(same_id.count, "key"), name_list_text(planner, &same_id));
 }
 
-static const char *fate_of_label(const struct plan *plan, size_t remade)
+static const char *describe_label_impact(const struct plan *plan, size_t recreated)
 {
 	if (plan->kind == DESTINATION_KMS)
 		return "The label is copied to the KMS key's description, so the description will "
 		       "also contain U+FFFD.";
-	if (remade > 0)
+	if (recreated > 0)
 		return "The label of the copy will contain the replacement character, so an "
 		       "application that searches for the original label won't find the key. "
 		       "Rename the key on the source and in the application.";
@@ -180,7 +180,7 @@ static void note_inexact_labels(struct planner *planner)
 {
 	struct name_list keys = NAME_LIST_INIT;
 	const struct plan *plan = planner->plan;
-	size_t remade = 0;
+	size_t recreated = 0;
 
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		const enum route route = plan->decisions[plan->keys[i].decision].route;
@@ -188,14 +188,15 @@ static void note_inexact_labels(struct planner *planner)
 		if (!plan->keys[i].has_inexact_label || !route_moves(route))
 			continue;
 		name_list_add_key(&keys, &plan->keys[i]);
-		remade += route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP || route == ROUTE_PEM;
+		recreated +=
+		    route == ROUTE_WRAP || route == ROUTE_TRUSTED_WRAP || route == ROUTE_PEM;
 	}
 	if (keys.count > 0)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Check the label of %zu %s: %s. An inventory shows the replacement character "
 		    "U+FFFD for bytes that aren't valid UTF-8. %s",
 		    COUNTED(keys.count, "key"), name_list_text(planner, &keys),
-		    fate_of_label(plan, remade));
+		    describe_label_impact(plan, recreated));
 }
 
 /*
@@ -207,13 +208,13 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 	if (!side->cluster.twin)
 		return;
 	if (check_find(&side->checks, RULE_ONE_HSM, NULL))
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Add an HSM to the %s, or configure the client with "
 		    "--disable-key-availability-check. The cluster has only one HSM, but by "
 		    "default the client requires each key to exist on at least two HSMs.",
 		    plan_side_name(planner, side));
 	if (side->cluster.mtls_level == MTLS_CLUSTER)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Make sure that the host that runs migrate.sh has a client certificate for the "
 		    "%s, which enforces mutual TLS.",
 		    plan_side_name(planner, side));
@@ -224,18 +225,18 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 static void note_in_place(struct planner *planner)
 {
 	plan_note_client_upgrade(planner);
-	plan_note(planner, NOTE_FIRST,
+	plan_note(planner, NOTE_PREREQUISITE,
 	    "Make sure that a client has connected in the last 7 days. Every client that connected "
 	    "during those 7 days must have used Client SDK 5.9 or later. Clients need 5.13 or "
 	    "later to verify ECDSA signatures. Also make sure that no client uses a deprecated "
 	    "mechanism. If these conditions aren't met, AWS may reject or roll back the "
 	    "migration.");
-	plan_note(planner, NOTE_FIRST,
+	plan_note(planner, NOTE_PREREQUISITE,
 	    "If Terraform manages the cluster, set 'prevent_destroy', and don't run 'terraform "
 	    "apply' until you have updated 'hsm_type'. If the cluster's HSM type differs from the "
 	    "configuration, Terraform may replace the cluster, which deletes all of its keys.");
 	if (plan_may_have_key_store(&planner->source))
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "If a KMS key store is connected to the cluster, disconnect it, and have an "
 		    "admin set a new password for " KMS_USER
 		    ". AWS doesn't require this step, but migrate.sh needs the password to check "
@@ -246,7 +247,7 @@ static void note_in_place(struct planner *planner)
  * Returns the quota to plan with. For a replica of a real cluster, the result is at most the AWS
  * default, because the simulated quotas were raised to fit the replica.
  */
-static uint64_t limit_of(const struct planner *planner, uint64_t quota, uint64_t by_default)
+static uint64_t effective_quota(const struct planner *planner, uint64_t quota, uint64_t by_default)
 {
 	return planner->source.cluster.twin && quota > by_default ? by_default : quota;
 }
@@ -257,22 +258,22 @@ static uint64_t limit_of(const struct planner *planner, uint64_t quota, uint64_t
 static void note_quota(struct planner *planner, const struct estate_quotas *quotas,
     const char *region, unsigned clusters, size_t hsms)
 {
-	const uint64_t most_clusters = limit_of(planner, quotas->clusters, DEFAULT_CLUSTERS);
+	const uint64_t most_clusters = effective_quota(planner, quotas->clusters, DEFAULT_CLUSTERS);
 	const char *need = clusters > 0
 			       ? pool_format(&planner->plan->pool,
 				     "one more cluster and %zu more %s", COUNTED(hsms, "HSM"))
 			       : "the source's temporary HSM";
 
 	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
-	    quotas->hsms_used + hsms <= limit_of(planner, quotas->hsms, DEFAULT_HSMS))
+	    quotas->hsms_used + hsms <= effective_quota(planner, quotas->hsms, DEFAULT_HSMS))
 		return;
 	if (!planner->source.cluster.twin)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Raise your CloudHSM quotas in Region %s to allow for %s. On AWS, use Service "
 		    "Quotas. In the simulator, set higher limits with %s'localhsm set quota-hsms'.",
 		    region, need, clusters > 0 ? "'localhsm set quota-clusters' and " : "");
 	else
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Use Service Quotas to check that your CloudHSM quotas in Region %s allow for "
 		    "%s. The inventory doesn't show your quotas. The AWS defaults are %d clusters "
 		    "and %d HSMs per Region. For a rehearsal, raise the simulated quotas with "
@@ -295,7 +296,7 @@ static void note_quotas(struct planner *planner)
 	if (has_extra_hsm && plan_changes_region(plan))
 		note_quota(planner, &planner->source_quotas, plan->source.region, 0, 1);
 	if (most > planner->quotas.hsms_per_cluster)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "The migration needs %zu HSMs in one cluster, which exceeds the quota. %s",
 		    most,
 		    has_extra_hsm ? "To avoid adding a temporary HSM, pass a recent backup to "
@@ -309,28 +310,28 @@ static void note_new_cluster(struct planner *planner)
 
 	note_quotas(planner);
 	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "You can no longer create %s clusters on AWS, so this plan works only in the "
 		    "simulator. To plan for a supported HSM type, run the plan again without "
 		    "--hsm-type.",
 		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
 	if (plan->kind == DESTINATION_NEW_CLONE) {
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Get the cloudhsm:DeleteHsm permission, which AWS's power-user policy doesn't "
 		    "include. Without it, the temporary HSM remains in the source cluster, and you "
 		    "are billed for it.");
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Have the source's CA certificate (customerCA.crt) ready, because clients need "
 		    "it to connect to the clone.");
 	}
 	if (plan_changes_region(plan))
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Prepare subnets in Region %s, and make sure that the host that runs "
 		    "migrate.sh has a network route to them. The new cluster's security group must "
 		    "allow traffic from that host.",
 		    plan->destination.region);
 	else
-		plan_note(planner, NOTE_FIRST,
+		plan_note(planner, NOTE_PREREQUISITE,
 		    "Be ready to attach the new cluster's security group to the host that runs "
 		    "migrate.sh. The script can't reach the new HSMs until you do.");
 }
@@ -341,7 +342,7 @@ static void note_new_cluster(struct planner *planner)
  */
 static void note_freeze(struct planner *planner)
 {
-	plan_note(planner, NOTE_FIRST,
+	plan_note(planner, NOTE_PREREQUISITE,
 	    planner->plan->kind == DESTINATION_IN_PLACE
 		? "Don't change users or token (persistent) keys until the migration ends. If the "
 		  "users or keys no longer match this plan, run the plan again. To continue with "
@@ -353,15 +354,15 @@ static void note_freeze(struct planner *planner)
 		  "need a second migration to copy the new keys.");
 }
 
-void plan_note_first(struct planner *planner)
+void plan_note_prerequisites(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 
-	note_disagreement(planner, &planner->source);
-	if (plan_has_cluster(plan))
-		note_disagreement(planner, &planner->destination);
-	note_lock_outs(planner, &planner->source);
-	note_lock_outs(planner, &planner->destination);
+	note_inconsistency(planner, &planner->source);
+	if (plan_uses_existing_cluster(plan))
+		note_inconsistency(planner, &planner->destination);
+	note_lockouts(planner, &planner->source);
+	note_lockouts(planner, &planner->destination);
 	note_gaps(planner);
 	note_keys(planner);
 	note_clashes(planner);
@@ -370,9 +371,9 @@ void plan_note_first(struct planner *planner)
 	note_client(planner, &planner->destination);
 	if (plan->kind == DESTINATION_IN_PLACE)
 		note_in_place(planner);
-	if (plan_makes_cluster(plan))
+	if (plan_creates_cluster(plan))
 		note_new_cluster(planner);
-	plan_note(planner, NOTE_FIRST,
+	plan_note(planner, NOTE_PREREQUISITE,
 	    "Make sure that the host that runs migrate.sh has Python 3.7 or later, and AWS "
 	    "credentials with the required IAM permissions.");
 	note_freeze(planner);
