@@ -56,9 +56,9 @@ static int choose_source(const struct lists *lists, struct plan_request *request
 	}
 	if (count == 0)
 		rc = error_raisef(err, ERR_PLAN,
-		    "The inventory has no users or keys for a source cluster. Run the collect "
-		    "script with --cluster-id set to the ID of the source cluster. The inventory "
-		    "mentions these clusters: %s",
+		    "Can't choose a source cluster, because the inventory has no users or keys to "
+		    "migrate. Run the collect script with --cluster-id set to the ID of the source "
+		    "cluster. The inventory contains descriptions of these clusters: %s",
 		    lists_name_clusters(lists, &ids));
 	else if (count > 1)
 		rc = error_raisef(err, ERR_USAGE,

@@ -161,10 +161,10 @@ static int check_directory(const struct runbook *runbook, struct error *err)
 	 */
 	if (lstat(runbook->launcher, &status) != 0 && file_exists(runbook->plan))
 		return error_raisef(err, ERR_PLAN,
-		    "The file %s exists without a " RUNBOOK_SCRIPT
-		    " in the same directory. localhsm always writes both files, so this file might "
-		    "belong to another program. Move that file, or specify another directory with "
-		    "--runbook",
+		    "The migration script was not written, because the file %s would be "
+		    "overwritten. That file might belong to another program, because the directory "
+		    "doesn't contain " RUNBOOK_SCRIPT
+		    ". Move the file, or specify another directory with --runbook",
 		    runbook->plan);
 	rc = each_wanted_file(runbook, check_replaceable, err);
 	return rc != 0 ? rc : each_obsolete_file(runbook, check_replaceable, err);
@@ -202,8 +202,7 @@ static int remove_file(const struct runbook *runbook UNUSED, const char *path,
 	if (unlink(path) == 0 || errno == ENOENT)
 		return 0;
 	return error_raisef(err, ERR_PLAN,
-	    "Can't remove %s, which the new plan doesn't need: %s. Remove the file, and then run "
-	    "the plan again",
+	    "Can't remove the obsolete file %s: %s. Remove the file, and then create a new plan",
 	    path, strerror(errno));
 }
 

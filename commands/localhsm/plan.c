@@ -91,8 +91,9 @@ static const struct option_spec options[] = {
 	.help = "The mode of the new cluster. This option requires --to cluster"},
     [OPT_UNRELATED] = {.name = "unrelated",
 	.type = OPTION_FLAG,
-	.help = "Create an empty cluster with its own certificate instead of restoring a backup of "
-		"the source. This option requires --to cluster"},
+	.help =
+	    "Migrate to an empty cluster that is unrelated to the source, instead of restoring a "
+	    "backup. The new cluster gets its own certificate. This option requires --to cluster"},
     [OPT_REGION] = {.name = "region",
 	.type = OPTION_STRING,
 	.flags = OPTION_NOT_EMPTY,
@@ -100,8 +101,9 @@ static const struct option_spec options[] = {
 	.help = "The Region of the destination. This option requires --to"},
     [OPT_KEY_USAGE] = {.name = "key-usage",
 	CHOICES(usages),
-	.help = "The KMS key usage to assign to a private key when its attributes don't determine "
-		"a single usage. This option requires --to kms"},
+	.help = "The KMS key usage for private keys that can be used in more than one way, such as "
+		"for both signing and decryption. It also applies to private keys whose usage "
+		"attributes are all false. This option requires --to kms"},
     [OPT_HMAC_HASH] = {.name = "hmac-hash",
 	CHOICES(hashes),
 	.default_text = "sha256",
@@ -119,27 +121,28 @@ static const struct option_spec options[] = {
     [OPT_LEAVE_USER] = {.name = "leave-user",
 	.type = OPTION_LIST,
 	.metavar = "USERNAME",
-	.help = "Exclude these users from the migration, such as an admin that you will create "
-		"yourself"},
+	.help = "Exclude these users from the migration. For example, you can exclude an admin "
+		"that you plan to create yourself"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
-	.help = "Exit with status 1 if a key that you didn't exclude can't be migrated, if the "
-		"inventory is missing data, if the source needs a repair, or if the filter matches "
-		"no keys"},
+	.help = "Exit with status 1 if any key can't be migrated. This check ignores the keys that "
+		"you exclude. The check also fails if the inventory is missing data, or if the "
+		"filter matches no keys. For an in-place migration, the check fails if the "
+		"source's HSMs are inconsistent"},
     [OPT_RUNBOOK] = {.name = "runbook",
 	.type = OPTION_PATH,
 	.metavar = "DIR",
-	.help = "Also write the migration script (" RUNBOOK_SCRIPT
-		"), the plan that it follows (" RUNBOOK_PLAN "), and the " RUNBOOK_COLLECT
-		" script to this directory"},
+	.help = "The directory in which to create the migration script (" RUNBOOK_SCRIPT
+		"). The command also saves the plan (" RUNBOOK_PLAN ") and the " RUNBOOK_COLLECT
+		" script in that directory"},
 };
 
 static const struct example examples[] = {
     {"Show which keys can be migrated to KMS", "plan --source-cluster-id <CLUSTER_ID> --to kms"},
     {"Plan the migration of a real cluster, using the inventory in the directory 'lists'",
 	"plan --inventory lists --to cluster"},
-    {"Plan a clone in another Region, and write the migration script",
+    {"Plan a migration to a new cluster in another Region, and write the migration script",
 	"plan --source-cluster-id <CLUSTER_ID> --to cluster --region eu-west-1 --runbook runbook"},
     {"Check that all AES keys can be migrated to an existing cluster",
 	"plan --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
@@ -170,8 +173,8 @@ static int check_target(const struct args *args, struct error *err)
 	}
 	if (args_has(args, OPT_REGION) && !args_has(args, OPT_TO))
 		return error_raisef(err, ERR_USAGE,
-		    "--region requires --to. You don't need to specify the Region of an existing "
-		    "cluster");
+		    "--region requires --to. If you specify --destination-cluster-id, omit "
+		    "--region, because localhsm looks up the cluster's Region");
 	return 0;
 }
 
@@ -252,8 +255,9 @@ static int write_runbook(struct command_context *context, const char *directory,
 	const int rc = runbook_write(directory, plan, home_owner(&app->host.home), &saved, err);
 
 	if (saved) {
-		bytes_append_text(&text, "The earlier plan in this directory appears to have been "
-					 "used for a migration, so it was saved as ");
+		bytes_append_text(&text,
+		    "The output directory contains an earlier plan that you probably used for a "
+		    "migration. To avoid overwriting that plan, localhsm saved it as ");
 		quoted_append_word(&text, saved);
 		bytes_append_text(&text, ". Keep that file, because it may be the only record of "
 					 "the source's keys and users before the migration.");
@@ -364,9 +368,9 @@ const struct command command_plan = {
     .description =
 	"Shows which keys and users of a cluster can be migrated to a destination, and how. The "
 	"plan first shows how many keys can be migrated, and names the keys that will exist only "
-	"on the source. It then lists what to do before you start, who must attend, what changes, "
-	"the downtime, the cutover steps, how to roll back, and the required IAM permissions. The "
-	"command doesn't log in to any cluster or change it.\n\n"
+	"on the source. It then lists the preparation steps, the people who must take part, and "
+	"the settings that will change. It also describes the downtime, cutover, rollback, and "
+	"required IAM permissions. The command doesn't change any cluster or log in to any HSM.\n\n"
 	"To plan the migration of a real cluster, run the collect script on one of its client "
 	"hosts, and pass the resulting directory with --inventory. The plan reports any data that "
 	"is missing from the inventory, and lists the values that it assumed. To migrate keys that "
@@ -375,28 +379,28 @@ const struct command command_plan = {
 	"the migration of a simulated cluster.\n\n"
 	"With '--to cluster', the command chooses the migration method that preserves the most "
 	"keys and settings. If only the HSM type changes and you don't specify --region, AWS "
-	"upgrades the source cluster in place. Otherwise, the destination is a clone, which is a "
-	"new cluster that is restored from a backup of the source. If the backup can't be "
-	"restored, or if you specify --unrelated, the destination is an empty cluster, and each "
-	"key is copied separately. Only an in-place migration or a clone preserves keys that "
-	"aren't extractable.\n\n"
+	"upgrades the source cluster in place. When an in-place upgrade doesn't apply, the "
+	"destination is a clone of the source. A clone is a new cluster that is restored from a "
+	"backup. If the backup can't be restored, or if you specify --unrelated, the destination "
+	"is an empty cluster, and each key is copied separately. Only an in-place migration or a "
+	"clone preserves keys that aren't extractable.\n\n"
 	"The plan assigns a migration method to each key. The methods 'in-place', 'restore' (from "
 	"a backup), and 'replicate' preserve the key's reference. The methods 'wrap' and "
 	"'trusted-wrap' encrypt the key with a temporary wrapping key for the transfer. For "
 	"'trusted-wrap', an admin must mark the wrapping key as trusted. The method 'pem' exports "
 	"and imports a public key, and the method 'kms' imports a key into KMS.\n\n"
-	"For a key that isn't migrated, the plan shows 'rotate', 'stays', or 'undecided' as the "
-	"method. The method 'rotate' means that you must replace the key with a new one. The "
-	"method 'stays' means that the destination doesn't support the key. In JSON and CSV "
-	"output, keys that you exclude with --leave-key also have the method 'stays'. The method "
-	"'undecided' means that you must first fix the problem that the plan reports for the "
-	"key.\n\n"
+	"If a key won't be migrated, the plan shows a status instead of a method. The status "
+	"'rotate' means that you must replace the key with a new one. The status 'stays' means "
+	"that the key remains on the source because the destination doesn't support it. In JSON "
+	"and CSV output, keys that you exclude with --leave-key also have the status 'stays'. The "
+	"status 'undecided' means that you must first fix the problem that the plan reports for "
+	"the key.\n\n"
 	"With --runbook, the command also writes migrate.sh, a script that performs the migration "
 	"and verifies each key. The script requires Python 3.7 or later. To rehearse the "
 	"migration, run 'localhsm run -- bash DIR/migrate.sh --rehearsal --credentials FILE'. The "
-	"script has been tested only against localhsm, never against AWS. If you have already used "
-	"a script in that directory to change a cluster, the earlier plan is saved as "
-	"plan-DATE.json before the new plan is written.",
+	"script has been tested only against the localhsm simulator, never against AWS. If you "
+	"reuse the directory of an earlier migration, the command replaces its plan.json file. If "
+	"that migration changed a cluster, the command first saves the old file as plan-DATE.json.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -64,7 +64,7 @@ static const char *headline(struct plan *plan)
 		return plan->gaps > 0 ? "The inventory shows no keys on the source"
 				      : "The source has no keys";
 	return pool_format(&plan->pool,
-	    plan->gaps > 0 ? "%zu of %zu known %s can be migrated"
+	    plan->gaps > 0 ? "%zu of %zu %s in the inventory can be migrated"
 			   : "%zu of %zu %s can be migrated",
 	    migrated, COUNTED(total, "key"));
 }
@@ -84,29 +84,29 @@ static void describe_risks(const struct plan *plan, struct bytes *out)
 		bytes_append_text(
 		    out, " You must repair the source first, because its HSMs are inconsistent.");
 	if (plan_filter_matches_nothing(plan) && plan_carries_all_keys(plan))
-		bytes_append_text(out,
-		    " If you run this plan, every key is still migrated, but migrate.sh "
-		    "verifies none of them, because none matches the filter.");
+		bytes_append_text(out, " This migration method includes every key, regardless of "
+				       "the filter. However, migrate.sh won't verify any keys, "
+				       "because it verifies only those that match the filter.");
 	if (impossible > 0)
 		bytes_append_format(out, " %zu %s can't be migrated.", COUNTED(impossible, "key"));
 	if (excluded > 0)
 		bytes_append_format(out, " You excluded %zu %s.", COUNTED(excluded, "key"));
 	if (undecided > 0)
 		bytes_append_format(out,
-		    " %zu %s can't be migrated until you fix the problems reported for the keys "
-		    "marked 'undecided'.",
+		    " The plan marks %zu %s as 'undecided' because of problems that you must fix "
+		    "first.",
 		    COUNTED(undecided, "key"));
 	if (unknown > 0)
 		bytes_append_format(out,
-		    " The inventory has too little data to plan the migration of %zu %s.",
+		    " The inventory is missing details that are needed to migrate %zu %s.",
 		    COUNTED(unknown, "key"));
 	if (plan->n_source_only > 0)
 		bytes_append_format(out, " As a result, %zu %s will exist only on the source.",
 		    COUNTED(plan->n_source_only, "key"));
 	if (plan->n_labels_taken > 0)
 		bytes_append_format(out,
-		    " Different keys on the destination already use %zu %s from the source.",
-		    COUNTED(plan->n_labels_taken, "label"));
+		    " For %zu %s, the destination already has a different key with the same label.",
+		    COUNTED(plan->n_labels_taken, "key"));
 }
 
 void plan_write_summary(struct plan *plan)

@@ -62,8 +62,8 @@ static size_t decide_existing(
 
 	if (!plan_user_is_consistent(&planner->destination, there))
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The user is inconsistent across the destination's HSMs. Repair the user, and "
-		    "then run the plan again.");
+		    "The user is inconsistent across the destination's HSMs. Run 'localhsm check' "
+		    "to see how to fix the inconsistency, and then create a new plan.");
 	if (there->row.role != user->row.role)
 		return plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "The destination has a user with the same name but a different role. Resolve "
@@ -139,17 +139,17 @@ static int decide(
 
 	if (kind == DESTINATION_KMS)
 		*decision = plan_decide(planner, ROUTE_STAYS, NULL,
-		    "The user isn't migrated, because KMS controls access with key policies and "
-		    "IAM instead of HSM users.");
+		    "This plan doesn't migrate the user, because KMS controls access with key "
+		    "policies and IAM instead of HSM users.");
 	else if (kind != DESTINATION_CLONE && kind != DESTINATION_NEW_CLONE &&
 		 kind != DESTINATION_IN_PLACE && strcmp(user->row.name, KMS_USER) == 0)
 		*decision = plan_decide(planner, ROUTE_STAYS, NULL,
-		    "The user isn't migrated, because KMS uses this account for a KMS key store. A "
-		    "key store can be moved only to a clone of the source.");
+		    "This user is reserved for a KMS key store, and won't be migrated. A key store "
+		    "can be moved only to a clone of the source.");
 	else if (!plan_user_is_consistent(&planner->source, user))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "The user is inconsistent across the source's HSMs. Repair the user, and then "
-		    "run the plan again.");
+		    "The user is inconsistent across the source's HSMs. Run 'localhsm check' to "
+		    "see how to fix the inconsistency, and then create a new plan.");
 	else if (kind == DESTINATION_IN_PLACE)
 		*decision = plan_decide(planner, ROUTE_IN_PLACE, NULL, "The user is unchanged.");
 	else if (kind == DESTINATION_NEW_CLONE)
@@ -164,16 +164,16 @@ static int decide(
 		*decision = decide_existing(planner, user, there);
 	else if (!plan_has_admin(&planner->destination))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "Only an admin can create the user, but all admins of the destination are "
-		    "locked.");
+		    "Only an admin can create the user, but all admin accounts on the destination "
+		    "are locked.");
 	else if (!can_approve_users(&planner->destination))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
 		    "Creating a user on the destination requires quorum approval, but too few of "
 		    "the destination's admins have registered a signing key.");
 	else if (kind == DESTINATION_CLONE && !plan_has_admin(&planner->source))
 		*decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "Only an admin can replicate the user, but all admins of the source are "
-		    "locked. Create the user on the clone yourself.");
+		    "Only an admin can replicate the user, but all admin accounts on the source "
+		    "are locked. Create the user on the clone yourself.");
 	else
 		return decide_missing(planner, user, decision, err);
 	return 0;
@@ -231,7 +231,7 @@ void plan_drop_unneeded_users(struct planner *planner)
 
 		if (!planner->is_needed[i] && (route == ROUTE_CREATE || route == ROUTE_REPLICATE))
 			plan->users[i].decision = plan_decide(planner, ROUTE_STAYS, NULL,
-			    "The user isn't migrated, because this user doesn't own or have access "
-			    "to any migrated key.");
+			    "This user won't be migrated, because none of the migrated keys is "
+			    "owned by or shared with this user.");
 	}
 }

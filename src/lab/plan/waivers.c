@@ -51,7 +51,7 @@ int plan_exclude_users(struct planner *planner, struct error *err)
 		    !find_user(&planner->destination, argument))
 			return error_raisef(err, ERR_PLAN,
 			    "Can't exclude the user '%s', because no such user exists. To list all "
-			    "users, run the plan without --leave-user",
+			    "users, run 'localhsm plan' without --leave-user",
 			    argument);
 	}
 	for (size_t i = 0; i < plan->n_destination_users; i++)
@@ -123,7 +123,7 @@ int plan_find_excluded_keys(struct planner *planner, struct error *err)
 		if (!names[i].is_used)
 			return error_raisef(err, ERR_PLAN,
 			    "Can't exclude the key '%s', because the source has no key with that "
-			    "reference or label. To list all keys, run the plan without "
+			    "reference or label. To list all keys, run 'localhsm plan' without "
 			    "--leave-key",
 			    names[i].text);
 	}

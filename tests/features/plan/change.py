@@ -103,7 +103,7 @@ class Description(ChangeCase):
         self.estate.lab_command("set", "quota-hsms", "--number", "2")
         self.aws("create-hsm", "--cluster-id", self.source, "--availability-zone", "us-east-1b")
         first = said(self.to("cluster", "--region", "eu-west-1"), "first")
-        self.assertIn("quotas in Region us-east-1 to allow for the source's temporary HSM", first)
+        self.assertIn("quotas in Region us-east-1. The migration needs capacity for a temporary HSM", first)
         self.assertNotIn("quotas in Region eu-west-1", first)
 
     def test_a_long_plan_is_whole(self):
@@ -129,10 +129,10 @@ class Destination(ChangeCase):
         self.assertEqual(sorted(taken), ["<b>\x7f", "lent", "master", "open"])
         self.assertEqual(taken["master"]["label-taken-by"], [master["key"]["key-reference"]])
         self.assertIn("different key with the same label", taken["master"]["reason"])
-        self.assertIn("already use 4 labels", plan["verdict"]["summary"])
+        self.assertIn("For 4 keys, the destination already has a different key", plan["verdict"]["summary"])
         self.assertRegex(said(plan, "first"), r"label conflict for 4 keys: .*master.*Java's KeyStore")
         self.assertNotIn("<b>", json.dumps(plan["verdict"]))
-        self.assertRegex(said(plan, "cut-over"), '2 keys will have a duplicate label.*"twice".*KeyStore')
+        self.assertRegex(said(plan, "cut-over"), '2 keys will have the same label.*"twice".*KeyStore')
         self.assertEqual(sorted(key["label"] for key in plan["keys"] if "same 'id'" in key["reason"]),
                          ["one", "three", "two"])
         self.assertIn("unique key IDs", said(plan, "first"))
@@ -185,9 +185,9 @@ class Situations(ChangeCase):
                 ("first", "Terraform may replace the cluster", ["in place"]),
                 ("cut-over", "slower on hsm2m", ["in place", "clone", "unrelated"]),
                 ("way-back", "Users can't be replicated back", ["clone"]),
-                ("first", "DeleteHsm permission, which AWS's power-user policy", ["clone"]),
-                ("first", "egenerate .* KSP key reference files", ["in place"]),
-                ("cut-over", "egenerate .* KSP key reference files", ["clone", "unrelated"]),
+                ("first", "DeleteHsm permission.*policy for power users", ["clone"]),
+                ("first", "regenerate .* files that refer to keys.*KSP", ["in place"]),
+                ("cut-over", "regenerate .* files that refer to keys.*KSP", ["clone", "unrelated"]),
                 ("way-back", "any that you deleted are restored", ["in place"]),
                 ("way-back", "can't export keys from KMS.*encrypt it again", ["kms"]),
                 ("cut-over", "key store", []),

@@ -137,7 +137,7 @@ class Routes(PlanCase):
         rows = {key["label"]: key for key in plan["keys"]}
         self.assertEqual(rows["signer-public"]["private-key"], rows["signer"]["key-reference"])
         self.assertIn("This affects 2 AES keys", said(plan, "lost"))
-        self.assertIn("assumes a hash function for 2 HMAC keys", said(plan, "presumed"))
+        self.assertIn("uses a default for 2 HMAC keys", said(plan, "presumed"))
         self.assertIn("Ed25519", said(plan, "guesses"))
 
         plan, found = kinds("--hmac-hash", "sha512", "--key-usage", "KEY_AGREEMENT")
@@ -203,7 +203,7 @@ class Routes(PlanCase):
             "The HSM type changes from hsm1.medium to hsm2m.medium.", "The HSMs get new IDs.",
             "Applications can no longer use Client SDK 3."]))
         self.assertEqual(routes(self.plan(estate, "--to", "cluster", "--region", "eu-west-1")), {"sealed": "restore"})
-        self.assertIn("To migrate 1 more key, run the plan again without --mode.",
+        self.assertIn("To migrate 1 more key, run 'localhsm plan' again without --mode.",
                       said(self.plan(estate, "--to", "cluster", "--mode", "NON_FIPS"), "split"))
         estate.run("key_mgmt_util", "singlecmd", "loginHSM", "-u", "CU", "-s", "alice", "-p", PASSWORD, "findKey",
                    check=True)
@@ -223,7 +223,7 @@ class Routes(PlanCase):
         plan = self.plan(estate, "--destination-cluster-id", clone["cluster-id"])
         self.assertEqual(routes(plan), {"aes": "undecided", "sealed": "restore", "late": "replicate"})
         self.assertEqual(user_routes(plan), {"admin": "restore", "alice": "restore", "carol": "replicate"})
-        self.assertRegex(said(plan, "present"), "an admin of each cluster.*No quorum approvals")
+        self.assertRegex(said(plan, "present"), "an admin password for each cluster.*No quorum approvals")
 
     @staticmethod
     def backup(estate):
@@ -265,8 +265,8 @@ class Obstacles(PlanCase):
         self.assertEqual(rows[""]["new-label"], rows[""]["key-reference"])
         self.assertEqual([user_routes(plan)[name] for name in ("admin", "alice", "frank", "kmsuser")],
                          ["exists", "create", "undecided", "stays"])
-        self.assertRegex(said(plan, "first"), "repair .* source.*quorum can't be met.*unapproved.*missing.*locked")
-        self.assertRegex(said(plan, "present"), r"export their keys, migrate\.sh [^.]*: alice and carol\.")
+        self.assertRegex(said(plan, "first"), "problem on the source.*quorum can't be met.*unapproved.*missing.*locked")
+        self.assertRegex(said(plan, "present"), r"owner to export the key[^.]*: alice and carol\.")
         self.assertRegex(said(plan, "present"), r'"approved" requires 2 quorum approvals.*: carol and dave\.')
         self.assertRegex(said(plan, "cut-over"), r'"approved", [^.]*\. At least 2 [^.]*: carol and dave\.')
         lost = said(self.run_plan(estate, "--to", "kms").data, "lost")
@@ -313,7 +313,7 @@ class Obstacles(PlanCase):
             plan = self.plan(estate, "--destination-cluster-id", estate.clusters["destination"])
             for row in plan["keys"][0], *(user for user in plan["users"] if user["username"] == "carol"):
                 self.assertEqual(row["route"], "undecided")
-                self.assertIn(f"admins of the {side} are locked", row["reason"])
+                self.assertIn(f"admin accounts on the {side}", row["reason"])
 
     def test_enforced_mutual_tls_needs_a_certificate(self):
         estate = self.lab.estate("mtls")

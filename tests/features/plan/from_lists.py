@@ -93,7 +93,7 @@ class ThrowAway(ListsCase):
         self.assertUsage(self.run_plan(both, "--to", "kms"), "--source-cluster-id", CLUSTER, OTHER)
         self.assertIn(f"cluster {OTHER}. It contains only {CLUSTER}",
                       self.run_plan(cluster_files([]), "--destination-cluster-id", OTHER).data)
-        self.assertIn("no users or keys for a source",
+        self.assertIn("no users or keys to migrate",
                       self.run_plan(cluster_files([]), "--destination-cluster-id", CLUSTER).data)
         self.assertIn("mars-1", self.run_plan(cluster_files([]), "--to", "kms", "--region", "mars-1").data)
 
@@ -156,7 +156,7 @@ class Facts(ListsCase):
                              listed["attributes"])
         self.assertEqual(["use-quorum" in rows[label] for label in ("aes", "vague")], [True, False])
         self.assertIn("doesn't show the key's 'extractable' attribute", rows["vague"]["reason"])
-        self.assertRegex(said(plan, "unknown"), "attributes of 1 key, so the plan assumes .*extractable")
+        self.assertRegex(said(plan, "unknown"), "incomplete data for 1 key, so the plan assumes .*extractable")
         self.assertIn("assumes that no quorum approvals", said(plan, "present"))
         self.assertEqual((plan["source"]["twin"], plan["source"]["presumed"]), (True, []))
         self.assertEqual(list(routes(self.plan(cluster_files(keys), "--to", "kms", "--filter",
@@ -193,7 +193,7 @@ class Facts(ListsCase):
                 for letter in "abcdefg"]
         plan = self.plan(cluster_files([], Hsms=hsms), "--to", "cluster", "--region", "us-west-2")
         self.assertRegex(said(plan, "first"),
-                         "us-west-2 allow for.*eu-west-1 allow for the source's temporary HSM.*doesn't show")
+                         "us-west-2 in Service Quotas.*new cluster.*eu-west-1 in .*doesn't show.*temporary HSM")
 
 
 class CatchingUp(ListsCase):
@@ -235,7 +235,7 @@ class CatchingUp(ListsCase):
         plan = self.estate.lab_command("plan", "--source-cluster-id", CLUSTER, "--destination-cluster-id", OTHER).data
         row, = plan["keys"]
         self.assertEqual((row["attributes"], row["may-be-same-as"]), ({}, "0x0000000000000002"))
-        self.assertIn("from an earlier version of localhsm", said(plan, "unknown"))
+        self.assertIn("by an earlier version of localhsm", said(plan, "unknown"))
 
     def test_the_copy_of_a_key_that_can_no_longer_be_exported_must_be_kept(self):
         source = cluster_files([key(1, "k", extractable=False)])

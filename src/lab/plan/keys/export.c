@@ -24,18 +24,18 @@ int plan_step_owner_logs_in(struct candidate *candidate, struct error *err UNUSE
 		    "The key's owner, %s, is not a crypto user on the source.", name);
 	if (!plan_user_is_consistent(source, owner))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "The key's owner, %s, is inconsistent across the source's HSMs. Repair the "
-		    "user, and then run the plan again.",
+		    "The key's owner, %s, is inconsistent across the source's HSMs. Run 'localhsm "
+		    "check' to see how to fix the inconsistency, and then create a new plan.",
 		    name);
 	if (partition_user_is_locked(&owner->row))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The key's owner, %s, is locked. Have an admin unlock the user with 'user "
-		    "change-password', and then run the plan again.",
+		    "change-password', and then create a new plan.",
 		    name);
 	if (inventory_user(&source->cluster, name)->is_unlisted)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The inventory has no key list for user %s, who owns this key. Run the collect "
-		    "script with that user's password, and then run the plan again.",
+		    "script with that user's password, and then create a new plan.",
 		    name);
 	return 0;
 }
@@ -61,8 +61,8 @@ int plan_step_wrappable(struct candidate *candidate, struct error *err)
 		return rc;
 	if (rc == ERR_KEY_NOT_EXTRACTABLE)
 		return DECIDE(candidate, ROUTE_ROTATE, NULL,
-		    "The key is not extractable, so it can be copied only to a clone. You must "
-		    "replace it with a new key.");
+		    "The key is not extractable, so it can't be exported to this destination. You "
+		    "must replace it with a new key.");
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
 	    "The source can't wrap the key: %s. You must replace it with a new key.", refusal.text);
 }
@@ -98,8 +98,8 @@ int plan_step_transport_key(struct candidate *candidate, struct error *err UNUSE
 		    error_advice(&refusal).text);
 	if (candidate->needs_trust && !plan_has_admin(source))
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-		    "An admin must mark the temporary wrapping key as trusted, but all admins of "
-		    "the source are locked.");
+		    "An admin must mark the temporary wrapping key as trusted, but all admin "
+		    "accounts on the source are locked.");
 	return 0;
 }
 
@@ -119,7 +119,8 @@ int plan_step_approvers(struct candidate *candidate, struct error *err UNUSED)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 	    "Wrapping the key requires %u approvals, but too few approvers have registered a "
-	    "signing key for quorum authentication on the source. Have the key's owner and the "
-	    "users it is shared with register signing keys, and then run the plan again.",
+	    "signing key on the source. The possible approvers are the key's owner and the users "
+	    "who share the key. Ask them to register signing keys for quorum authentication, and "
+	    "then create a new plan.",
 	    needed);
 }

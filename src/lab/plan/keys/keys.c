@@ -25,8 +25,8 @@ static int step_excluded(struct candidate *candidate, struct error *err UNUSED)
 	if (plan_carries_all_keys(candidate->planner->plan))
 		return DECIDE(candidate, ROUTE_STAYS, NULL,
 		    "You excluded the key with --leave-key, so migrate.sh doesn't verify it. The "
-		    "key will still exist on the destination, because this migration method can't "
-		    "omit keys.");
+		    "key is migrated anyway, because this migration method always includes every "
+		    "key.");
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
 	    "You excluded the key with --leave-key, so migrate.sh doesn't copy or verify it.");
 }
@@ -45,14 +45,14 @@ static void check_earlier_copy(struct candidate *candidate)
 		return;
 	if (candidate->copy == COPY_EQUAL)
 		key->decision = plan_decide(planner, route, NULL,
-		    "The key can no longer be copied, but the destination already has a copy. Keep "
-		    "that copy, because it can't be re-created.");
+		    "This plan can't migrate the key, but the destination already has a copy of "
+		    "it. Keep that copy, because it can't be re-created.");
 	else if (candidate->copy >= COPY_DIFFERENT)
 		key->decision = plan_decide(planner, ROUTE_UNDECIDED, NULL,
-		    "This plan can't migrate the key. The destination has a copy, but the "
-		    "copy's attributes, sharing settings, or quorum values differ from the "
-		    "original's. Keep that copy, because it can't be re-created. Change the copy "
-		    "to match the original, or accept the difference by excluding the key with "
+		    "This plan can't migrate the key. The destination has a copy, but the copy's "
+		    "attributes, sharing settings, or quorum values differ from the original's. "
+		    "Keep that copy, because it can't be re-created. Change the copy to match the "
+		    "original. If you prefer to leave the copy unchanged, skip this key with "
 		    "--leave-key.");
 }
 
@@ -61,8 +61,8 @@ static int step_consistent(struct candidate *candidate, struct error *err UNUSED
 	if (!candidate->row->record->is_inconsistent)
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "The key is inconsistent across the source's HSMs. Repair the key, and then run the "
-	    "plan again.");
+	    "The key is inconsistent across the source's HSMs. Run 'localhsm check' to see how to "
+	    "fix the inconsistency, and then create a new plan.");
 }
 
 static void mark_involved_users(const struct candidate *candidate, bool by_owner)
@@ -156,8 +156,9 @@ static void add_caveats(struct candidate *candidate)
 		while (!(decisive & ATTRIBUTE_BIT(presumed)))
 			presumed++;
 		(void)snprintf(sentence, sizeof(sentence),
-		    "The inventory doesn't show the key's '%s' attribute, so the actual migration "
-		    "method might differ.",
+		    "The inventory doesn't show the key's '%s' attribute, so the plan assumes a "
+		    "value. If that value is wrong, the key might need a different migration "
+		    "method.",
 		    key_attribute_name(presumed));
 		plan_add_reason(planner, candidate->row, sentence);
 	}

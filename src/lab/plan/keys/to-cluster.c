@@ -109,10 +109,10 @@ static bool is_user_migrated(const struct planner *planner, const char *name)
 static int block_on_user(struct candidate *candidate, const char *name, bool is_owner)
 {
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    is_owner ? "The key's owner, %s, isn't migrated. Include that user in the migration, "
-		       "or exclude the key with --leave-key."
-		     : "The key is shared with %s, who isn't migrated. Include that user in the "
-		       "migration, or exclude the key with --leave-key.",
+	    is_owner ? "This plan doesn't migrate the key's owner, %s. Include that user in the "
+		       "migration, or exclude the key with --leave-key."
+		     : "The key is shared with %s, but this plan doesn't migrate that user. "
+		       "Include that user in the migration, or exclude the key with --leave-key.",
 	    name);
 }
 
@@ -138,7 +138,7 @@ static int step_owner_unlocked_on_destination(struct candidate *candidate, struc
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 	    "The key's owner, %s, is locked on the destination. Have an admin unlock the user with "
-	    "'user change-password', and then run the plan again.",
+	    "'user change-password', and then create a new plan.",
 	    name);
 }
 
@@ -171,8 +171,8 @@ static int step_capacity(struct candidate *candidate, struct error *err UNUSED)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The destination has a copy of the key, but the copy's attributes, sharing "
 		    "settings, or quorum values differ from the original's. Change the copy to "
-		    "match the original, or accept the difference by excluding the key with "
-		    "--leave-key.");
+		    "match the original. If you prefer to leave the copy unchanged, skip this key "
+		    "with --leave-key.");
 	candidate->is_present = candidate->copy > COPY_DIFFERENT;
 	return candidate->is_present ? 0 : reserve_capacity(candidate, &transport_keys);
 }
@@ -282,13 +282,14 @@ static int step_replica(struct candidate *candidate, struct error *err)
 	    there->holders == clone->n_partitions && is_only_stricter(candidate, replica)) {
 		candidate->is_present = true;
 		return DECIDE(candidate, ROUTE_RESTORE, NULL,
-		    "The clone already has the key, with more restrictions than on the source.");
+		    "The clone already has the key. The clone's copy has stricter attributes than "
+		    "the original, but applications can still use it.");
 	}
 	if (rc == ERR_KEY_EXISTS)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    "The clone has a different version of the key, and 'key replicate' can't "
-		    "overwrite it. To see the difference and how to fix it, run 'localhsm "
-		    "compare'.");
+		    "overwrite it. Run 'localhsm compare' to see how the two versions differ and "
+		    "how to make them match.");
 	if (rc != 0)
 		return recreate(candidate, err);
 	candidate->is_present = there != NULL;
@@ -307,8 +308,8 @@ static int step_admins_log_in(struct candidate *candidate, struct error *err UNU
 	if (has_source && plan_has_admin(&candidate->planner->destination))
 		return 0;
 	return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
-	    "All admins of the %s are locked, so migrate.sh can't replicate the key. The key's "
-	    "owner can still run 'key replicate' manually.",
+	    "All admin accounts on the %s cluster are locked, so migrate.sh can't replicate the "
+	    "key. The key's owner can still run 'key replicate' manually.",
 	    has_source ? "destination" : "source");
 }
 

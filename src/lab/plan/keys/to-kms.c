@@ -29,8 +29,8 @@ static int step_key_store(struct candidate *candidate, struct error *err UNUSED)
 	if (strcmp(candidate->key->view.owner, KMS_USER) != 0)
 		return 0;
 	return DECIDE(candidate, ROUTE_ROTATE, NULL,
-	    "The key belongs to a KMS key store, and can't be exported. Use another KMS key to "
-	    "re-encrypt the data that this key protects.");
+	    "The key belongs to a KMS key store, and can't be exported. Create a new key in KMS, "
+	    "and use the new key to re-encrypt your data.");
 }
 
 /*
@@ -51,8 +51,8 @@ static int step_public(struct candidate *candidate, struct error *err)
 	if (plan_check_wrap(candidate, true, NULL) == ERR_KEY_TYPE_MISMATCH)
 		return plan_step_wrappable(candidate, err);
 	return DECIDE(candidate, ROUTE_STAYS, NULL,
-	    "KMS can't import a public key on its own, and this plan doesn't migrate the matching "
-	    "private key.");
+	    "KMS can import a public key only as part of a key pair. This plan doesn't migrate the "
+	    "matching private key.");
 }
 
 static int step_kms_accepts(struct candidate *candidate, struct error *err UNUSED)
@@ -110,8 +110,8 @@ static int choose_hmac(struct candidate *candidate, const struct imports *import
 	return choose(candidate, chosen,
 	    request->has_hmac_hash
 		? ""
-		: " The hash function in this key spec is an assumption, because CloudHSM doesn't "
-		  "record which one an HMAC key is used with.");
+		: " CloudHSM doesn't record a hash function for HMAC keys, so confirm that this "
+		  "key spec matches the hash function that your applications use.");
 }
 
 /*
@@ -136,9 +136,9 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 	if (n_used > 1 && !chosen)
 		return DECIDE(candidate, ROUTE_UNDECIDED, NULL,
 		    wanted ? "The key allows both %s and %s, but a KMS key has only one usage. The "
-			     "value of --key-usage is neither of these. Create a separate plan for "
-			     "this key: select the key with --filter, and choose one of its usages "
-			     "with --key-usage."
+			     "key doesn't allow the usage that you specified with --key-usage. "
+			     "Create a separate plan for this key: select the key with --filter, "
+			     "and choose one of its usages with --key-usage."
 			   : "The key allows both %s and %s, but a KMS key has only one usage. "
 			     "Choose one with --key-usage.",
 		    used[0]->usage, used[1]->usage);
@@ -149,8 +149,8 @@ static int choose_usage(struct candidate *candidate, const struct imports *impor
 	tally->decrypting += chosen && ((chosen->attributes >> ATTR_DECRYPT) & 1U);
 	return chosen ? choose(candidate, chosen, "")
 		      : choose(candidate, signing,
-			    " The plan assumes that the key is for signing, because its attributes "
-			    "don't allow any KMS key usage.");
+			    " The key's attributes don't indicate how it is used, so the plan "
+			    "assumes that it is a signing key.");
 }
 
 static int step_choose(struct candidate *candidate, struct error *err UNUSED)

@@ -263,8 +263,8 @@ void plan_put_keys(struct page *page, const struct plan *plan)
 	if (filtered > 0) {
 		page_say(page, plan_carries_all_keys(plan)
 				   ? "You excluded the key, so migrate.sh doesn't verify it. The "
-				     "key will still exist on the destination, because this "
-				     "migration method can't omit keys."
+				     "key is migrated anyway, because this migration method always "
+				     "includes every key."
 				   : "You excluded the key from this plan, so migrate.sh doesn't "
 				     "copy or verify it.");
 		page_fact(page, "not selected");

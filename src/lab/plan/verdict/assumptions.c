@@ -10,15 +10,16 @@ static void note_assumed_key_settings(struct planner *planner)
 
 	if (tally->assumed_hash > 0)
 		plan_note(planner, NOTE_ASSUMPTION,
-		    "The plan assumes a hash function for %zu HMAC %s, because CloudHSM doesn't "
-		    "record one. Find out which hash function your applications use, and specify "
-		    "it with --hmac-hash.",
+		    "CloudHSM doesn't record a hash function for HMAC keys, so the plan uses a "
+		    "default for %zu HMAC %s. The default is SHA-256, or SHA-224 if a key is too "
+		    "short for SHA-256. Find out which hash function your applications use, and "
+		    "specify it with --hmac-hash.",
 		    COUNTED(tally->assumed_hash, "key"));
 	if (tally->assumed_usage > 0)
 		plan_note(planner, NOTE_ASSUMPTION,
-		    "The plan assumes the key usage SIGN_VERIFY for %zu %s whose attributes don't "
-		    "allow any KMS key usage. To choose another usage that the key type supports, "
-		    "specify it with --key-usage.",
+		    "If a private key's attributes don't indicate how it is used, the plan assumes "
+		    "the key usage SIGN_VERIFY. This assumption affects %zu %s. To choose another "
+		    "usage that the key type supports, specify it with --key-usage.",
 		    COUNTED(tally->assumed_usage, "key"));
 }
 
@@ -31,11 +32,11 @@ static void note_unknown_settings(
 
 	if (side->cluster.twin && !side->cluster.twin->has_facts) {
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The %s is a twin (a local replica of a real cluster) from an earlier version "
-		    "of localhsm, which didn't record which values were assumed. These values "
-		    "might therefore differ from the real cluster: key attributes, HSMs, backup "
-		    "retention, quorum values, mutual TLS settings, and key stores. To use the "
-		    "real values, run the plan with --inventory.",
+		    "The %s cluster is a local replica that was created by an earlier version of "
+		    "localhsm. That version didn't record which settings it copied from the real "
+		    "cluster. As a result, the following data might be inaccurate: key attributes, "
+		    "HSMs, backup retention, quorum values, mutual TLS settings, and key stores. "
+		    "To use the real cluster's data, run 'localhsm plan' with --inventory.",
 		    plan_side_name(planner, side));
 		return;
 	}
@@ -74,8 +75,8 @@ static void note_unknown_key_data(struct planner *planner)
 	}
 	if (incomplete > 0)
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The inventory is missing attributes of %zu %s, so the plan assumes default "
-		    "values for these attributes: %s.",
+		    "The inventory has incomplete data for %zu %s, so the plan assumes default "
+		    "values for the following attributes: %s.",
 		    COUNTED(incomplete, "key"), name_list_text(planner, &attributes));
 	if (without_quorum > 0 && record && record->has_facts)
 		plan_note(planner, NOTE_UNKNOWN,
@@ -101,8 +102,9 @@ static void note_unknown(struct planner *planner)
 	    plan->destination.is_twin &&
 	    (!*plan->source.certificate_sha256 || !*plan->destination.certificate_sha256))
 		plan_note(planner, NOTE_UNKNOWN,
-		    "The inventory is missing a cluster certificate, so the plan assumes that the "
-		    "destination is not a clone.");
+		    "localhsm detects clones by comparing cluster certificates, but the inventory "
+		    "is missing a cluster certificate. The plan therefore assumes that the "
+		    "destination is not a clone of the source.");
 	note_unknown_key_data(planner);
 	if (plan->source.is_twin && plan_creates_cluster(plan))
 		plan_note(planner, NOTE_UNKNOWN,
@@ -150,8 +152,8 @@ static void note_unchecked(struct planner *planner)
 	if (plan_find_user(&planner->source, KMS_USER))
 		plan_note(planner, NOTE_UNCHECKED,
 		    "While a KMS key store is connected, only KMS knows the password for " KMS_USER
-		    ". Without that password, the keys in the key store can't be fully listed or "
-		    "verified, so they are reported as missing data.");
+		    ". Without that password, localhsm can't read the details of the keys in the "
+		    "key store. It therefore reports that it can't verify those keys.");
 	plan_note_unapplied_rules(planner, &planner->source);
 	plan_note_unapplied_rules(planner, &planner->destination);
 }

@@ -68,12 +68,13 @@ static void note_versions(struct planner *planner, enum note_kind kind)
 	    hsm_type_takes_sdk3(plan->destination.type)
 		? "Check that all clients use Client SDK 3 or Client SDK 5."
 		: "Upgrade all clients, preferably to the latest release of Client SDK 5. The "
-		  "minimum is Client SDK 5.9 (5.13 to verify ECDSA signatures).",
+		  "minimum supported version is Client SDK 5.9. Clients that verify ECDSA "
+		  "signatures need version 5.13 or later.",
 	    planner->source.cluster.mtls_level != MTLS_NONE
 		? " Mutual TLS requires Client SDK 5.13 or later."
 		: "",
 	    planner->tally.with_quorum > 0
-		? " Keys that have a quorum require Client SDK 5.14 or later."
+		? " Keys that use quorum authentication require Client SDK 5.14 or later."
 		: "",
 	    planner->tally.ed25519 > 0 ? " Ed25519 keys require Client SDK 5.17 or later." : "",
 	    leaves_sdk3(plan)
@@ -103,8 +104,9 @@ static void note_certificates(struct planner *planner)
 		return;
 	}
 	plan_note(planner, NOTE_CUTOVER,
-	    "Install the destination's CA certificate on each client as customerCA.crt. Save the "
-	    "old certificate and the client's configuration files for a rollback.");
+	    "Back up each client's CA certificate and configuration files, in case you need to "
+	    "roll back. Then install the destination's CA certificate on each client as "
+	    "customerCA.crt.");
 	if (planner->source.cluster.mtls_level != MTLS_NONE)
 		plan_note(planner, NOTE_CUTOVER,
 		    "Register your mutual TLS trust anchors on the destination with 'cluster mtls "
@@ -116,14 +118,16 @@ static void note_reference_files(struct planner *planner, enum note_kind kind)
 {
 	if (planner->tally.recreated > 0)
 		plan_note(planner, kind,
-		    "Regenerate any OpenSSL reference PEM files and Windows KSP key reference "
-		    "files. Update settings that contain key references. The results CSV file from "
-		    "migrate.sh lists the new references.");
+		    "If you use OpenSSL, regenerate the PEM files that refer to keys in the HSM. "
+		    "If you use the Windows Key Storage Provider (KSP), regenerate its key "
+		    "reference files. Also update any application settings that contain key "
+		    "references. migrate.sh lists the new key references in its results CSV file.");
 	else if (hsm_type_takes_sdk3(planner->plan->source.type))
 		plan_note(planner, kind,
-		    "If you upgraded a client from Client SDK 3 to Client SDK 5, regenerate its "
-		    "OpenSSL reference PEM files and Windows KSP key reference files. The key "
-		    "references themselves don't change.");
+		    "If you upgraded a client from Client SDK 3 to Client SDK 5, regenerate the "
+		    "files that refer to keys in the HSM. These include PEM files for OpenSSL, and "
+		    "key reference files for the Windows Key Storage Provider (KSP). The migration "
+		    "itself doesn't change any key references.");
 }
 
 void plan_note_client_upgrade(struct planner *planner)
@@ -143,9 +147,9 @@ static void note_labels(struct planner *planner)
 	}
 	if (keys.count > 0)
 		plan_note(planner, NOTE_CUTOVER,
-		    "Check any applications that find keys by label. As on the source, %zu %s will "
-		    "have a duplicate label on the destination: %s. Java's KeyStore fails if a "
-		    "label matches more than one key.",
+		    "Check any applications that find keys by label. The migration preserves "
+		    "duplicate labels, so %zu %s will have the same label as another key: %s. "
+		    "Java's KeyStore fails if a label matches more than one key.",
 		    COUNTED(keys.count, "key"), name_list_text(planner, &keys));
 }
 
@@ -153,17 +157,18 @@ static void note_key_stores(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
 	const struct plan_side *source = &planner->source;
-	const char *step = "A key store can be moved only to a clone of the source, and this "
-			   "destination is not a clone. Re-encrypt the data that the key store's "
-			   "keys protect, and keep the source cluster until you have finished.";
+	const char *step =
+	    "A key store can be moved only to a clone of the source, and this destination is not a "
+	    "clone. Use a new KMS key to re-encrypt any data that depends on the key store. Keep "
+	    "the source cluster until you have finished.";
 
 	if (plan->kind == DESTINATION_IN_PLACE)
 		step = "If you disconnected the key store, set the new " KMS_USER
 		       " password with 'aws kms update-custom-key-store', and then reconnect the "
 		       "key store.";
 	else if (!plan_is_unrelated(plan) && plan->kind != DESTINATION_KMS)
-		step = "To move the key store, disconnect it, set the clone's cluster ID with 'aws "
-		       "kms update-custom-key-store', and then reconnect it.";
+		step = "To move the key store, first disconnect it. Then point it at the clone "
+		       "with 'aws kms update-custom-key-store', and reconnect it.";
 	if (source->key_stores.count > 0)
 		plan_note(planner, NOTE_CUTOVER, "The KMS key store %s uses the source cluster. %s",
 		    name_list_text(planner, &source->key_stores), step);
@@ -182,9 +187,9 @@ static void note_kms_applications(struct planner *planner)
 	    "Grant your applications access to the new KMS keys with key policies or IAM "
 	    "policies.");
 	plan_note(planner, NOTE_CUTOVER,
-	    "Change your applications to call KMS with the key ARNs in the results CSV file from "
-	    "migrate.sh. OpenSSL reference PEM files and Windows KSP key reference files don't "
-	    "work with KMS.");
+	    "Change your applications to use the new KMS keys. migrate.sh lists the key ARNs in "
+	    "its results CSV file. Key files that you created for OpenSSL or the Windows Key "
+	    "Storage Provider (KSP) don't work with KMS.");
 	if (planner->tally.symmetric > 0)
 		plan_note(planner, NOTE_CUTOVER,
 		    "Decrypt existing AES-encrypted data with the source cluster, and encrypt it "
@@ -210,7 +215,7 @@ static void note_clients(struct planner *planner)
 	note_labels(planner);
 	plan_note(planner, NOTE_CUTOVER,
 	    is_in_place
-		? "Confirm that your applications work while you can still roll back. The cluster "
+		? "Test your applications before the 24-hour rollback period ends. The cluster "
 		  "keeps its security group and certificates, so clients that you have already "
 		  "upgraded need no further changes."
 		: "Point each client library at the destination (with configure-cli, "

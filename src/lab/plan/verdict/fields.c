@@ -219,7 +219,8 @@ static struct plan_field compare_field(struct planner *planner, const struct fie
 
 	if (planner->plan->kind == DESTINATION_KMS)
 		return (struct plan_field){field->name, FATE_CHANGED,
-		    "KMS doesn't use the cluster's settings, network, certificates, or tags."};
+		    "The cluster's settings, network configuration, certificates, and tags aren't "
+		    "migrated to KMS."};
 	if (is_unknown(planner, field))
 		return (struct plan_field){field->name, FATE_UNKNOWN, field->display_name};
 	loss = field->loss(planner);

@@ -123,15 +123,16 @@ static const struct {
 	const char *advice;
 } scopes[SCOPES] = {
     [SCOPE_HSMS] = {KIND(IN_PLACE), ~KIND(IN_PLACE),
-	" To avoid this issue, migrate to a new cluster instead of in place: run the plan again "
-	"with --region set to any Region, including the current one."},
+	" To avoid this issue, migrate to a new cluster. To do so, run 'localhsm plan' again with "
+	"--region, which you can set to the current Region."},
     [SCOPE_INCONSISTENCY] = {KIND(IN_PLACE), 0,
-	" Repair this issue first, because any migration method could lose data."},
+	" Fix this issue before you migrate. Otherwise, you could lose data."},
     [SCOPE_SETTINGS] = {LIKE_SOURCE, ~LIKE_SOURCE, ""},
     [SCOPE_HSM_TYPE] = {LIKE_SOURCE, ALL_KINDS,
-	" To avoid this issue, run the plan again without --hsm-type."},
+	" To avoid this issue, run 'localhsm plan' again without --hsm-type."},
     [SCOPE_CERTIFICATE] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)),
-	" To get a new cluster certificate, run the plan again with --unrelated."},
+	" To avoid this issue, migrate to an empty cluster, which gets a new certificate. To do "
+	"so, run 'localhsm plan' again with --unrelated."},
     [SCOPE_CONTENTS] = {BY_BACKUP, ~(BY_BACKUP | KIND(CLONE)), ""},
     [SCOPE_KEY_COUNT] = {LIKE_SOURCE, ~BY_BACKUP, ""},
     [SCOPE_USERS] = {~KIND(KMS), KIND(KMS), ""},

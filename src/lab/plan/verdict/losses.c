@@ -46,8 +46,8 @@ static void note_keys(struct planner *planner)
 	if (tally->trusted_templates > 0)
 		plan_note(planner, NOTE_CHANGE,
 		    "migrate.sh marks %zu copied %s as trusted, but doesn't copy unwrap templates. "
-		    "On the destination, no template restricts the attributes of the keys that a "
-		    "trusted key unwraps.",
+		    "As a result, a trusted key on the destination can unwrap keys with any "
+		    "attributes.",
 		    COUNTED(tally->trusted_templates, "key"));
 	else if (tally->trusted > 0 && planner->plan->source.is_twin)
 		plan_note(planner, NOTE_CHANGE,
@@ -57,8 +57,8 @@ static void note_keys(struct planner *planner)
 		    COUNTED(tally->trusted, "key"));
 	if (tally->unlabeled > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "The source has %zu %s without a label. On the destination, each such key is "
-		    "labeled with its old key reference.",
+		    "The source has %zu %s without a label. When migrate.sh copies an unlabeled "
+		    "key, it uses the original key's reference as the label.",
 		    COUNTED(tally->unlabeled, "key"));
 }
 
@@ -127,7 +127,8 @@ static void note_kms_access(struct planner *planner)
 	}
 	if (with_quorum.count > 0)
 		plan_note(planner, NOTE_CHANGE,
-		    "KMS has no quorum approvals, so %zu %s will lose that protection: %s.",
+		    "KMS doesn't support quorum approvals, so %zu %s will lose that protection: "
+		    "%s.",
 		    COUNTED(with_quorum.count, "key"), name_list_text(planner, &with_quorum));
 	if (shared.count > 0)
 		plan_note(planner, NOTE_CHANGE,
@@ -148,8 +149,8 @@ static void note_kms_losses(struct planner *planner)
 		    "affects %zu AES %s.",
 		    COUNTED(tally->symmetric, "key"));
 	plan_note(planner, NOTE_CHANGE,
-	    "The keys are no longer in dedicated HSMs. HSM users, passwords, key references, and "
-	    "key attributes don't exist in KMS.");
+	    "The migrated keys will be stored in KMS instead of in dedicated HSMs. HSM users, "
+	    "passwords, key references, and key attributes don't exist in KMS.");
 	note_kms_access(planner);
 	if (tally->limited_usage > 0)
 		plan_note(planner, NOTE_CHANGE,

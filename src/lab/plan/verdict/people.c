@@ -47,15 +47,16 @@ static void note_logins(struct planner *planner)
 
 	plan_note(planner, NOTE_PARTICIPANTS,
 	    plan_uses_existing_cluster(planner->plan)
-		? "migrate.sh needs the password of an admin of each cluster."
-		: "migrate.sh needs the password of an admin of the source.");
+		? "migrate.sh needs an admin password for each cluster."
+		: "migrate.sh needs an admin password for the source cluster.");
 	if (owners.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
-		    "To export their keys, migrate.sh needs the passwords of these users: %s.",
+		    "migrate.sh logs in as each key's owner to export the key, so it needs the "
+		    "passwords of these users: %s.",
 		    name_list_text(planner, &owners));
 	if (others.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
-		    "migrate.sh needs the passwords of the following crypto users only to check "
+		    "migrate.sh needs the passwords of these crypto users so that it can check "
 		    "their keys: %s.",
 		    name_list_text(planner, &others));
 	if (planner->plan->kind == DESTINATION_IN_PLACE)
@@ -104,17 +105,18 @@ static void note_approvals(struct planner *planner)
 	if (keys.count > 0)
 		plan_note(planner, NOTE_PARTICIPANTS,
 		    BY_COUNT(keys.count,
-			"Exporting the key %s requires %u quorum approvals. A password is not "
-			"enough for an approval, so the approvers must attend with their private "
-			"signing keys. These users can approve: %s.",
-			"Exporting the keys %s requires up to %u quorum approvals for each key. A "
-			"password is not enough for an approval, so the approvers must attend with "
-			"their private signing keys. These users can approve: %s."),
+			"Exporting the key %s requires %u quorum approvals. The approvers must be "
+			"available during the migration to sign approval tokens with their private "
+			"keys. These users can approve: %s.",
+			"Exporting the keys %s requires up to %u quorum approvals for each key. "
+			"The approvers must be available during the migration to sign approval "
+			"tokens with their private keys. These users can approve: %s."),
 		    name_list_text(planner, &keys), most, name_list_text(planner, &approvers));
 	if (admins >= QUORUM_MIN)
 		plan_note(planner, NOTE_PARTICIPANTS,
-		    "%u admins of the destination must attend with their private signing keys, to "
-		    "approve the creation of each user.",
+		    "Creating a user on the destination requires approval from %u admins. These "
+		    "admins must be available during the migration to sign approval tokens with "
+		    "their private keys.",
 		    admins);
 	else if (keys.count == 0 && has_unknown_quorum(plan))
 		plan_note(planner, NOTE_PARTICIPANTS,
@@ -176,8 +178,8 @@ static void note_passwords(struct planner *planner)
 	if (theirs.count > 0)
 		plan_note(planner, NOTE_PASSWORDS,
 		    "Get the passwords of these crypto users, who exist only on the destination: "
-		    "%s. migrate.sh needs the passwords to list their keys. To skip a user, "
-		    "exclude the user with --leave-user.",
+		    "%s. migrate.sh logs in as each of these users to list that user's keys. To "
+		    "skip a user, exclude the user with --leave-user.",
 		    name_list_text(planner, &theirs));
 }
 

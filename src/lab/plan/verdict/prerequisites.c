@@ -15,11 +15,11 @@ static void note_gaps(struct planner *planner)
 	if (plan->gaps > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    plan->is_from_lists
-			? "Collect the data that the inventory is missing (%zu %s), and then run "
-			  "the plan again. Until then, this plan may omit keys or users."
+			? "Collect the data that the inventory is missing (%zu %s), and then "
+			  "create a new plan. Until then, this plan may omit keys or users."
 			: "Collect the data that 'localhsm twin' reported as missing (%zu %s). "
-			  "Then run 'localhsm twin' again to re-create the local replica, and run "
-			  "the plan again. Until then, this plan may omit keys or users.",
+			  "Then rebuild the simulated cluster with 'localhsm twin', and create a "
+			  "new plan. Until then, this plan may omit keys or users.",
 		    COUNTED(plan->gaps, "item"));
 }
 
@@ -39,12 +39,12 @@ static void note_keys(struct planner *planner)
 	}
 	if (plan_filter_matches_nothing(plan))
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Correct or remove --filter, and then run the plan again. A key is selected "
+		    "Correct or remove --filter, and then create a new plan. A key is selected "
 		    "only if it matches every condition of the filter.");
 	if (undecided.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Fix the problems that this plan reports for the keys marked as 'undecided' "
-		    "(%s), and then run the plan again.",
+		    "(%s), and then create a new plan.",
 		    name_list_text(planner, &undecided));
 	if (unseen.count > 0 && plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_PREREQUISITE,
@@ -88,8 +88,8 @@ static void note_lockouts(struct planner *planner, const struct plan_side *side)
 		add_subjects(side, rules[i], SEVERITY_CRITICAL, &names);
 		if (names.count > 0)
 			plan_note(planner, NOTE_PREREQUISITE,
-			    "Run 'localhsm check', and follow its advice to repair this problem on "
-			    "the %s cluster: %s. This affects %s.",
+			    "Fix the following problem on the %s cluster: %s. The problem affects "
+			    "%s. For instructions, run 'localhsm check'.",
 			    plan_side_name(planner, side), check_rules[rules[i]].title,
 			    name_list_text(planner, &names));
 	}
@@ -120,13 +120,13 @@ static void note_inconsistency(struct planner *planner, const struct plan_side *
 	if (parts.count == 0)
 		return;
 	if (plan->kind == DESTINATION_IN_PLACE) {
-		why = "AWS restores each new HSM from the backup of a single HSM, so anything that "
-		      "is missing from that HSM can be lost. migrate.sh won't start until the HSMs "
-		      "are consistent.";
+		why = "AWS creates the new HSMs from a backup that contains the data of a single "
+		      "HSM. Data that exists only on the other HSMs can be lost. migrate.sh won't "
+		      "start until the HSMs are consistent.";
 		plan->needs_repair = true;
 	} else if (plan->kind == DESTINATION_NEW_CLONE) {
-		why = "A backup contains the data of a single HSM, so the clone won't have "
-		      "anything that is missing from that HSM.";
+		why = "A backup contains the data of a single HSM. Data that exists only on the "
+		      "other HSMs won't be copied to the clone.";
 	}
 	plan_note(planner, NOTE_PREREQUISITE,
 	    "The HSMs of the %s cluster have inconsistent data for %s. Run 'localhsm check', and "
@@ -155,8 +155,8 @@ static void note_clashes(struct planner *planner)
 		    COUNTED(taken.count, "key"), name_list_text(planner, &taken));
 	if (same_id.count > 0)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Check the 'id' attribute of %zu %s, because it is not unique: %s. AWS "
-		    "requires unique key IDs, and may reject a key with a duplicate ID. The AWS "
+		    "Resolve the key ID conflict for %zu %s: %s. AWS requires unique key IDs, and "
+		    "may reject a key that has the same 'id' attribute as another key. The AWS "
 		    "documentation doesn't say whether this rule applies to hsm2m.medium, or to "
 		    "the two keys of a key pair. Change the IDs, or migrate one of these keys "
 		    "first to see whether AWS accepts it.",
@@ -172,8 +172,8 @@ static const char *describe_label_impact(const struct plan *plan, size_t recreat
 		return "The label of the copy will contain the replacement character, so an "
 		       "application that searches for the original label won't find the key. "
 		       "Rename the key on the source and in the application.";
-	return "The keys keep their labels, but migrate.sh and 'localhsm verify' can't compare the "
-	       "invalid bytes.";
+	return "The keys keep their labels. However, if a label isn't valid UTF-8, migrate.sh and "
+	       "'localhsm verify' can't confirm that it is unchanged.";
 }
 
 static void note_inexact_labels(struct planner *planner)
@@ -226,11 +226,11 @@ static void note_in_place(struct planner *planner)
 {
 	plan_note_client_upgrade(planner);
 	plan_note(planner, NOTE_PREREQUISITE,
-	    "Make sure that a client has connected in the last 7 days. Every client that connected "
-	    "during those 7 days must have used Client SDK 5.9 or later. Clients need 5.13 or "
-	    "later to verify ECDSA signatures. Also make sure that no client uses a deprecated "
-	    "mechanism. If these conditions aren't met, AWS may reject or roll back the "
-	    "migration.");
+	    "Check the cluster's recent client activity. At least one client must have connected "
+	    "in the last 7 days. Every client that connected during that time must have used "
+	    "Client SDK 5.9 or later. Clients need 5.13 or later to verify ECDSA signatures. Also "
+	    "make sure that no client uses a deprecated mechanism. If these conditions aren't met, "
+	    "AWS may reject or roll back the migration.");
 	plan_note(planner, NOTE_PREREQUISITE,
 	    "If Terraform manages the cluster, set 'prevent_destroy', and don't run 'terraform "
 	    "apply' until you have updated 'hsm_type'. If the cluster's HSM type differs from the "
@@ -259,25 +259,28 @@ static void note_quota(struct planner *planner, const struct estate_quotas *quot
     const char *region, unsigned clusters, size_t hsms)
 {
 	const uint64_t most_clusters = effective_quota(planner, quotas->clusters, DEFAULT_CLUSTERS);
-	const char *need = clusters > 0
-			       ? pool_format(&planner->plan->pool,
-				     "one more cluster and %zu more %s", COUNTED(hsms, "HSM"))
-			       : "the source's temporary HSM";
+	const char *need =
+	    clusters > 0
+		? pool_format(&planner->plan->pool,
+		      "The migration needs capacity for a new cluster with %zu %s.",
+		      COUNTED(hsms, "HSM"))
+		: "The migration needs capacity for a temporary HSM in the source cluster.";
 
 	if ((clusters == 0 || quotas->clusters_used + clusters <= most_clusters) &&
 	    quotas->hsms_used + hsms <= effective_quota(planner, quotas->hsms, DEFAULT_HSMS))
 		return;
 	if (!planner->source.cluster.twin)
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Raise your CloudHSM quotas in Region %s to allow for %s. On AWS, use Service "
-		    "Quotas. In the simulator, set higher limits with %s'localhsm set quota-hsms'.",
+		    "Raise your CloudHSM quotas in Region %s. %s On AWS, request an increase in "
+		    "Service Quotas. In the simulator, set higher limits with %s'localhsm set "
+		    "quota-hsms'.",
 		    region, need, clusters > 0 ? "'localhsm set quota-clusters' and " : "");
 	else
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Use Service Quotas to check that your CloudHSM quotas in Region %s allow for "
-		    "%s. The inventory doesn't show your quotas. The AWS defaults are %d clusters "
-		    "and %d HSMs per Region. For a rehearsal, raise the simulated quotas with "
-		    "'localhsm set'.",
+		    "Look up your CloudHSM quotas for Region %s in Service Quotas, because the "
+		    "inventory doesn't show them. %s The AWS defaults are %d clusters and %d HSMs "
+		    "per Region. To practice the migration in the simulator, raise the simulated "
+		    "quotas with 'localhsm set'.",
 		    region, need, DEFAULT_CLUSTERS, DEFAULT_HSMS);
 }
 
@@ -299,9 +302,10 @@ static void note_quotas(struct planner *planner)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "The migration needs %zu HSMs in one cluster, which exceeds the quota. %s",
 		    most,
-		    has_extra_hsm ? "To avoid adding a temporary HSM, pass a recent backup to "
-				    "migrate.sh with --backup-id."
-				  : "Raise the quota with 'localhsm set quota-hsms-per-cluster'.");
+		    has_extra_hsm
+			? "One of these HSMs is added temporarily to trigger a backup. To use an "
+			  "existing backup instead, pass its ID to migrate.sh with --backup-id."
+			: "Raise the quota with 'localhsm set quota-hsms-per-cluster'.");
 }
 
 static void note_new_cluster(struct planner *planner)
@@ -312,14 +316,15 @@ static void note_new_cluster(struct planner *planner)
 	if (plan->destination.type == HSM_TYPE_HSM1_MEDIUM)
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "You can no longer create %s clusters on AWS, so this plan works only in the "
-		    "simulator. To plan for a supported HSM type, run the plan again without "
-		    "--hsm-type.",
+		    "simulator. To plan for a supported HSM type, run 'localhsm plan' again "
+		    "without --hsm-type.",
 		    hsm_type_name(HSM_TYPE_HSM1_MEDIUM));
 	if (plan->kind == DESTINATION_NEW_CLONE) {
 		plan_note(planner, NOTE_PREREQUISITE,
-		    "Get the cloudhsm:DeleteHsm permission, which AWS's power-user policy doesn't "
-		    "include. Without it, the temporary HSM remains in the source cluster, and you "
-		    "are billed for it.");
+		    "Make sure that you have the cloudhsm:DeleteHsm permission. The example policy "
+		    "for power users in the AWS CloudHSM User Guide doesn't include this "
+		    "permission. Without the permission, migrate.sh can't delete the temporary HSM "
+		    "that it adds to the source, and AWS continues to bill you for that HSM.");
 		plan_note(planner, NOTE_PREREQUISITE,
 		    "Have the source's CA certificate (customerCA.crt) ready, because clients need "
 		    "it to connect to the clone.");
@@ -345,11 +350,11 @@ static void note_freeze(struct planner *planner)
 	plan_note(planner, NOTE_PREREQUISITE,
 	    planner->plan->kind == DESTINATION_IN_PLACE
 		? "Don't change users or token (persistent) keys until the migration ends. If the "
-		  "users or keys no longer match this plan, run the plan again. To continue with "
+		  "users or keys no longer match this plan, create a new plan. To continue with "
 		  "the outdated plan, pass --allow-new-keys and --allow-warnings to migrate.sh. In "
 		  "that case, new or changed keys can't be verified."
 		: "Don't create token (persistent) keys on the source until cutover. If the source "
-		  "has keys that aren't in this plan, run the plan again. To continue with the "
+		  "has keys that aren't in this plan, create a new plan. To continue with the "
 		  "outdated plan, pass --allow-new-keys to migrate.sh. In that case, you might "
 		  "need a second migration to copy the new keys.");
 }

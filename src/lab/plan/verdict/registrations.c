@@ -202,7 +202,7 @@ static void note_service(
 		plan_note(planner, NOTE_CUTOVER,
 		    "After enough admins have registered signing keys, restore the quorum on the "
 		    "destination with 'quorum token-sign set-quorum-value --service %s --value "
-		    "%u'. If you set the value earlier, the admins can be locked out.",
+		    "%u'. Setting the value too early can lock out all admins.",
 		    name, wanted);
 }
 

@@ -55,16 +55,16 @@ static void note_backup(struct planner *planner)
 
 	if (!(plan->source.presumed & SHOWN_SUBNETS) && plan_name_is_plain(plan->extra_hsm_zone))
 		plan_note(planner, NOTE_METHOD,
-		    "To trigger the backup, the script temporarily adds an HSM to the source in "
-		    "Availability Zone %s.",
+		    "To trigger the backup, the script temporarily adds an HSM to the source. That "
+		    "HSM is created in Availability Zone %s.",
 		    plan->extra_hsm_zone);
 	else
 		plan_note(planner, NOTE_METHOD,
 		    "To trigger the backup, the script temporarily adds an HSM to the source.");
 	plan_note(planner, NOTE_METHOD,
-	    "To use an existing backup instead of a new one, pass --backup-id to migrate.sh. "
-	    "Restoring an older backup also restores any users and keys that you have since "
-	    "deleted.");
+	    "To use an existing backup instead of a new one, pass --backup-id to migrate.sh. If "
+	    "you restore an older backup, the clone will include any users and keys that you "
+	    "deleted after that backup was created.");
 	if (planner->could_be_in_place)
 		plan_note(planner, NOTE_METHOD, "The source can't be migrated in place. %s",
 		    planner->in_place_refusal.text);
@@ -86,9 +86,9 @@ static void note_method(struct planner *planner)
 	    [DESTINATION_IN_PLACE] =
 		"migrate.sh asks AWS to change the cluster's HSM type in place, and AWS replaces "
 		"the HSMs one at a time. Alternatively, you can restore a backup to a new cluster "
-		"(a clone), which leaves the source unchanged. To plan a clone, run the plan again "
-		"with --region. With --region, the destination is always a new cluster, even if "
-		"you specify the current Region.",
+		"(a clone), which leaves the source unchanged. To migrate to a clone, run "
+		"'localhsm plan' again with --region. With --region, the destination is always a "
+		"new cluster, even if you specify the current Region.",
 	    [DESTINATION_KMS] = "migrate.sh wraps each secret or private key, and imports it into "
 				"a separate KMS key.",
 	};
@@ -118,7 +118,7 @@ static void note_new_destination(struct planner *planner)
 	    : plan->destination.n_hsms > plan->source.n_hsms
 		? "The new cluster has %zu HSMs, because clients require each key to exist on at "
 		  "least two HSMs."
-		: "The new cluster has %zu HSMs, like the source.",
+		: "The new cluster has %zu HSMs, which is the same number as the source.",
 	    plan->destination.n_hsms);
 	if (plan->retention_days > 0)
 		plan_note(planner, NOTE_DESTINATION, "Backups are retained for %u days.",
@@ -178,8 +178,8 @@ static void note_existing_destination(struct planner *planner)
 	    "migrate.sh doesn't change users or keys that exist only on the destination.");
 	if (plan->kind == DESTINATION_CLONE)
 		plan_note(planner, NOTE_DESTINATION,
-		    "Review those users and keys, because a clone still has everything that was "
-		    "deleted from the source after the backup.");
+		    "Review the users and keys that exist only on the clone. They might have been "
+		    "deliberately deleted from the source after the backup was created.");
 }
 
 /* Suggests how to change the command-line options so that the destination becomes a clone. */
@@ -190,8 +190,8 @@ static void advise_clone(struct planner *planner, size_t gained)
 
 	if (plan_uses_existing_cluster(plan)) {
 		plan_note(planner, NOTE_ALTERNATIVE,
-		    "To migrate %zu more %s, run the plan again with '--to cluster' instead of "
-		    "--destination-cluster-id.",
+		    "To migrate %zu more %s, run 'localhsm plan' again with '--to cluster' instead "
+		    "of --destination-cluster-id.",
 		    COUNTED(gained, "key"));
 	} else {
 		if (plan->source.mode != plan->destination.mode)
@@ -205,7 +205,7 @@ static void advise_clone(struct planner *planner, size_t gained)
 		if (options.count == 0)
 			return;
 		plan_note(planner, NOTE_ALTERNATIVE,
-		    "To migrate %zu more %s, run the plan again without %s.",
+		    "To migrate %zu more %s, run 'localhsm plan' again without %s.",
 		    COUNTED(gained, "key"), name_list_text(planner, &options));
 	}
 	plan_note(planner, NOTE_ALTERNATIVE,
@@ -236,9 +236,9 @@ static void note_alternative(struct planner *planner)
 	plan_note(planner, NOTE_ALTERNATIVE,
 	    "You can migrate %zu more %s by splitting the migration in two. First, migrate only "
 	    "the 3DES keys to a separate cluster with the options '--to cluster --mode NON_FIPS "
-	    "--filter attr.key-type=des3'. After the 3DES keys are removed from the source, you "
-	    "can clone the source to migrate the remaining keys. Keep each 3DES key on the source "
-	    "until 'localhsm verify' has verified its copy and your applications use that copy.",
+	    "--filter attr.key-type=des3'. Keep each 3DES key on the source until 'localhsm "
+	    "verify' has verified its copy and your applications use that copy. Then remove the "
+	    "3DES keys from the source, and clone the source to migrate the remaining keys.",
 	    COUNTED(left - tally->omitted_by_clone, "key"));
 	planner->assumes_des3_rejection = true;
 }
@@ -273,10 +273,10 @@ static void note_downtime(struct planner *planner)
 		    "clone.");
 	else if (kind == DESTINATION_IN_PLACE)
 		plan_note(planner, NOTE_DOWNTIME,
-		    "You must disconnect any KMS key store before you collect the inventory. The "
-		    "keys in the key store are unavailable from then until migrate.sh finishes. To "
-		    "leave the key store connected, pass --allow-connected-key-store to "
-		    "migrate.sh.");
+		    "By default, migrate.sh requires you to disconnect any KMS key store before "
+		    "you collect the inventory. The keys in the key store are unavailable until "
+		    "you reconnect it after the migration. To leave the key store connected, pass "
+		    "--allow-connected-key-store to migrate.sh.");
 }
 
 static void note_rollback(struct planner *planner)
@@ -309,10 +309,10 @@ static void note_rollback(struct planner *planner)
 	    "configuration, so that it connects to the source, and restart your applications.");
 	plan_note(planner, NOTE_ROLLBACK,
 	    plan_is_unrelated(plan)
-		? "To keep keys that you created on the destination, wrap them there and unwrap "
-		  "them on the source. This works only for extractable keys."
-		: "To keep keys that you created on the destination, copy them to the source with "
-		  "'key replicate'.");
+		? "If you created new keys on the destination, wrap them there and unwrap them on "
+		  "the source. This works only for extractable keys."
+		: "If you created new keys on the destination, copy them to the source with 'key "
+		  "replicate'.");
 	if (!plan_is_unrelated(plan) && plan->source.type == HSM_TYPE_HSM1_MEDIUM &&
 	    plan->destination.type != plan->source.type)
 		plan_note(planner, NOTE_ROLLBACK,
