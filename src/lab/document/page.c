@@ -99,24 +99,62 @@ void page_quote_command(struct page *page, const char *text)
 	page_quote(page, text);
 }
 
-static void say_markdown_words(struct page *page, char *rest)
+/*
+ * Returns the length of the word without its trailing punctuation. A closing parenthesis or
+ * quotation mark is part of the word if the word also contains the opening one.
+ */
+static size_t length_without_punctuation(const char *word)
+{
+	size_t len = strlen(word);
+
+	for (; len > 0 && strchr(".,:;)\"'", word[len - 1]); len--) {
+		const char last = word[len - 1];
+
+		if (strchr(")\"'", last) && memchr(word, last == ')' ? '(' : last, len - 1))
+			break;
+	}
+	return len;
+}
+
+/* Returns true if Markdown can't interpret the word as markup or as a link. */
+static bool is_plain_word(const char *word)
 {
 	static const char plain[] =
 	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-'\"(),;%";
+	const bool is_number = word[strspn(word, "0123456789.")] == '\0';
 
-	for (const char *word; (word = strsep(&rest, " ")) != NULL;) {
-		const char *tail = word + strspn(word, plain);
-		/*
-		 * At the start of a block, Markdown treats "-" or "1." as a list marker, so a word
-		 * there must start with a letter or consist of digits.
-		 */
-		const bool may_lead = page->block.len > 0 || isalpha((unsigned char)*word) ||
-				      word[strspn(word, "0123456789")] == '\0';
+	return is_number || word[strspn(word, plain)] == '\0';
+}
 
-		if (may_lead && tail[strspn(tail, ".:,)")] == '\0')
-			bytes_append_text(&page->block, word);
-		else
-			page_quote(page, word);
+/* Adds one word, as a code span if necessary, and keeps any punctuation outside the span. */
+static void say_markdown_word(struct page *page, char *word)
+{
+	const size_t opening = strspn(word, "(\"'");
+	/*
+	 * At the start of a block, Markdown treats "-" or "1." as a list marker. Only a letter, an
+	 * opening parenthesis or quotation mark, or a plain integer is safe there.
+	 */
+	const bool could_start_list = page->block.len == 0 && opening == 0 &&
+				      !isalpha((unsigned char)*word) &&
+				      word[strspn(word, "0123456789")] != '\0';
+	char *core = word + opening;
+	char *punctuation = core + length_without_punctuation(core);
+	const char saved = *punctuation;
+
+	bytes_append(&page->block, word, opening);
+	*punctuation = '\0';
+	if (is_plain_word(core) && !could_start_list)
+		bytes_append_text(&page->block, core);
+	else
+		page_quote(page, core);
+	*punctuation = saved;
+	bytes_append_text(&page->block, punctuation);
+}
+
+static void say_markdown_words(struct page *page, char *rest)
+{
+	for (char *word; (word = strsep(&rest, " ")) != NULL;) {
+		say_markdown_word(page, word);
 		bytes_append_text(&page->block, rest ? " " : "");
 	}
 }

@@ -82,7 +82,7 @@ void plan_put_users(struct page *page, const struct plan *plan)
 
 		page_quote(page, user->name);
 		page_say(page, " (%s): ", user_role_name(user->role));
-		plan_say(page, plan->decisions[user->decision].reason);
+		page_say_visible(page, plan->decisions[user->decision].reason);
 		page_end_block(page, PAGE_ITEM);
 	}
 }

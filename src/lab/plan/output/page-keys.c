@@ -87,7 +87,7 @@ static void say_first_keys(struct page *page, const struct plan *plan, size_t de
 
 static void say_reason(struct page *page, const struct plan_decision *decision)
 {
-	plan_say(page, decision->reason);
+	page_say_visible(page, decision->reason);
 	if (decision->guess)
 		page_say(page, " This result depends on an unconfirmed assumption about AWS (see "
 			       "the Assumptions section).");

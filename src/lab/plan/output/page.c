@@ -4,9 +4,6 @@
 #include "base/time.h"
 #include "lab/plan/words.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 /*
  * A table with more rows than this is moved to the end of the document, so that the steps are easy
  * to find.
@@ -15,38 +12,6 @@
 #define DATE_FORMAT "%F %R UTC"
 
 #define NOTES(kind) (1U << (kind))
-
-/* Escapes only the core of a word, so that punctuation stays outside of Markdown code spans. */
-static void say_word(struct page *page, char *word)
-{
-	const size_t start = strspn(word, "(\"'");
-	size_t end = strlen(word);
-	char after;
-
-	while (end > start && strchr(".,:;)\"'", word[end - 1]))
-		end--;
-	after = word[end];
-	word[end] = '\0';
-	page_say(page, "%.*s", (int)start, word);
-	if (start + strspn(word + start, "0123456789.") == end)
-		page_say(page, "%s", word + start);
-	else
-		page_say_visible(page, word + start);
-	word[end] = after;
-	page_say(page, "%s", word + end);
-}
-
-void plan_say(struct page *page, const char *text)
-{
-	char *copy = strdup(text), *rest = copy;
-
-	page->out->failed = page->out->failed || !copy;
-	for (char *word; (word = strsep(&rest, " ")) != NULL;) {
-		say_word(page, word);
-		page_say(page, "%s", rest ? " " : "");
-	}
-	free(copy);
-}
 
 static const char *destination_name(const struct plan *plan)
 {
@@ -164,7 +129,7 @@ static void put_notes(
 			continue;
 		if (count++ > 0 && block == PAGE_PARAGRAPH)
 			page_say(page, " ");
-		plan_say(page, plan->notes[i].text);
+		page_say_visible(page, plan->notes[i].text);
 		if (block != PAGE_PARAGRAPH)
 			page_end_block(page, block);
 	}
@@ -184,8 +149,9 @@ static void put_section(struct page *page, const struct plan *plan, const char *
 static void put_method(struct page *page, const struct plan *plan)
 {
 	page_put(page, PAGE_HEADING, "Migration method");
-	plan_say(page, "The migration is performed by migrate.sh, the script that 'localhsm plan "
-		       "--runbook' generates.");
+	page_say_visible(page,
+	    "The migration is performed by migrate.sh, the script that 'localhsm plan "
+	    "--runbook' generates.");
 	page_end_block(page, PAGE_PARAGRAPH);
 	put_notes(page, plan, NOTES(NOTE_METHOD), PAGE_PARAGRAPH);
 	put_notes(page, plan, NOTES(NOTE_DESTINATION), PAGE_PARAGRAPH);

@@ -5,9 +5,6 @@
 #include "lab/document/page.h"
 #include "lab/plan.h"
 
-/* Adds sentences that can contain names and labels, which are escaped for the page's format. */
-void plan_say(struct page *page, const char *text);
-
 /* Writes a few paragraphs that explain which keys won't be migrated, and why. */
 void plan_put_unmigrated_keys(struct page *page, const struct plan *plan);
 /* Writes the table of the source's keys, followed by a legend of the migration methods. */

@@ -87,6 +87,31 @@ START_TEST(markdown_quotes_in_a_longer_fence)
 }
 END_TEST
 
+static const char *markdown_sentence(const char *text)
+{
+	begin(PAGE_MARKDOWN);
+	page_say_visible(&page, text);
+	page_end_block(&page, PAGE_PARAGRAPH);
+	return end() + strlen("\n\n");
+}
+
+START_TEST(markdown_keeps_punctuation_outside_of_code_spans)
+{
+	static const char *const cases[][2] = {
+	    {"Use hsm2m.medium.", "Use `hsm2m.medium`."},
+	    {"It (hsm2m.medium, FIPS) has \"_a_\".", "It (`hsm2m.medium`, FIPS) has \"`_a_`\"."},
+	    {"See [a](b), or a=\"b\".", "See `[a](b)`, or `a=\"b\"`."},
+	    {"Use SDK 5.9 (or later).", "Use SDK 5.9 (or later)."},
+	    {"1. a", "`1`. a"},
+	    {"- a", "`-` a"},
+	    {"1 key ...", "1 key ..."},
+	};
+
+	for (size_t i = 0; i < ARRAY_LENGTH(cases); i++)
+		ck_assert_str_eq(markdown_sentence(cases[i][0]), cases[i][1]);
+}
+END_TEST
+
 START_TEST(no_form_has_control_characters_of_users)
 {
 	/* A newline, an escape, a right-to-left override, and a byte that is no UTF-8. */
@@ -198,6 +223,7 @@ int main(void)
 	tcase_add_test(tests, html_has_no_markup_of_users);
 	tcase_add_test(tests, an_html_file_has_a_plain_title_and_forbids_scripts);
 	tcase_add_test(tests, markdown_quotes_in_a_longer_fence);
+	tcase_add_test(tests, markdown_keeps_punctuation_outside_of_code_spans);
 	tcase_add_test(tests, no_form_has_control_characters_of_users);
 	tcase_add_test(tests, text_wraps_at_100_characters_but_not_in_a_quotation);
 	tcase_add_test(tests, a_table_keeps_its_columns);
