@@ -196,6 +196,18 @@ class Routes(PlanCase):
             self.assertIn("quorum value (2) for the 'user' service", lost)
             self.assertEqual("keys of these users aren't copied: admin" in lost, not is_clone)
 
+    def test_cutover_enforces_mutual_tls_on_a_clone_of_an_older_backup(self):
+        estate = self.lab.estate("mtls")
+        backup = estate.newest_backup()
+        estate.ask("cluster", "mtls", "set-enforcement", "--level", "cluster", as_user=ADMIN)
+        clone = estate.up("clone", "--source-backup-id", backup)["cluster-id"]
+        cutover = said(self.plan(estate, "--destination-cluster-id", clone), "cut-over")
+        self.assertIn("set-enforcement", cutover)
+        self.assertNotIn("register-trust-anchor", cutover)
+        self.assertNotIn("set-enforcement", said(self.plan(estate, "--to", "cluster"), "cut-over"))
+        self.assertRegex(said(self.plan(estate, "--to", "cluster", "--unrelated"), "cut-over"),
+                         "register-trust-anchor.*set-enforcement")
+
     def test_in_place_unless_sdk3_was_used(self):
         estate = self.twin(keys_of({"sealed": TABLE["sealed"]}))
         plan = self.plan(estate, "--to", "cluster")

@@ -97,21 +97,32 @@ static void note_security_group(struct planner *planner)
 
 static void note_certificates(struct planner *planner)
 {
-	if (!plan_is_unrelated(planner->plan)) {
-		plan_note(planner, NOTE_CUTOVER,
-		    "Keep the source's CA certificate (customerCA.crt) on each client, because the "
-		    "clone uses the same CA.");
-		return;
-	}
 	plan_note(planner, NOTE_CUTOVER,
-	    "Back up each client's CA certificate and configuration files, in case you need to "
-	    "roll back. Then install the destination's CA certificate on each client as "
-	    "customerCA.crt.");
-	if (planner->source.cluster.mtls_level != MTLS_NONE)
+	    plan_is_unrelated(planner->plan)
+		? "Back up each client's CA certificate and configuration files, in case you need "
+		  "to roll back. Then install the destination's CA certificate on each client as "
+		  "customerCA.crt."
+		: "Keep the source's CA certificate (customerCA.crt) on each client, because the "
+		  "clone uses the same CA.");
+}
+
+/* Even an existing clone can need these steps, if mutual TLS was set up after its backup. */
+static void note_mutual_tls(struct planner *planner)
+{
+	const struct inventory *from = &planner->source.cluster,
+			       *to = &planner->destination.cluster;
+	const bool is_enforced = from->mtls_level != MTLS_NONE;
+
+	if (plan_carries_all_keys(planner->plan))
+		return;
+	if (from->n_anchors > to->n_anchors || (is_enforced && plan_is_unrelated(planner->plan)))
 		plan_note(planner, NOTE_CUTOVER,
 		    "Register your mutual TLS trust anchors on the destination with 'cluster mtls "
-		    "register-trust-anchor'. After your clients can connect with their "
-		    "certificates, run 'cluster mtls set-enforcement'.");
+		    "register-trust-anchor'.");
+	if (is_enforced && to->mtls_level != MTLS_CLUSTER)
+		plan_note(planner, NOTE_CUTOVER,
+		    "Confirm that your clients can connect to the destination with their client "
+		    "certificates. Then enforce mutual TLS with 'cluster mtls set-enforcement'.");
 }
 
 static void note_reference_files(struct planner *planner, enum note_kind kind)
@@ -206,6 +217,7 @@ static void note_clients(struct planner *planner)
 		note_versions(planner, NOTE_CUTOVER);
 		note_security_group(planner);
 		note_certificates(planner);
+		note_mutual_tls(planner);
 		note_reference_files(planner, NOTE_CUTOVER);
 	}
 	if (leaves_sdk3(planner->plan))
