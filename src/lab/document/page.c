@@ -10,6 +10,7 @@
 
 #include "base/visible.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -246,7 +247,9 @@ static void flush_block(struct page *page, size_t hang)
 
 void page_end_block(struct page *page, enum page_block block)
 {
+	assert(block < PAGE_FACT);
 	if (block == PAGE_CELL) {
+		assert(page->n_columns > 0);
 		page_table_add(page);
 		return;
 	}

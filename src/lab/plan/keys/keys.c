@@ -6,6 +6,7 @@
 
 #include "base/utf8.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -197,6 +198,7 @@ static int decide_key(struct candidate *candidate, struct error *err)
 
 	if (rc != 0)
 		return rc;
+	assert(candidate->is_decided);
 	check_earlier_copy(candidate);
 	record_requirements(candidate);
 	add_caveats(candidate);
@@ -241,6 +243,8 @@ int plan_keys(struct planner *planner, struct error *err)
 	struct plan *plan = planner->plan;
 	int rc = 0;
 
+	/* plan_users() and plan_find_excluded_keys() must have allocated these arrays. */
+	assert(planner->is_needed && planner->is_key_excluded);
 	plan_pair_keys(planner);
 	/*
 	 * Size both arrays for the worst case. Pages that are never written don't use physical
