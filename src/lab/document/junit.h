@@ -17,6 +17,7 @@ enum junit_result { JUNIT_PASSED, JUNIT_SKIPPED, JUNIT_FAILED, JUNIT_RESULTS };
 
 struct junit {
 	/* The caller fills in these three buffers for each test, and junit_add() clears them. */
+
 	/* Must be unique in the suite, because CI systems merge tests that have the same name. */
 	struct bytes name;
 	struct bytes message; /* A one-line summary of the result. */

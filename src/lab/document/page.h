@@ -151,12 +151,11 @@ struct page_flow_edge {
 	size_t count;
 	enum page_tone tone;
 	const char *from_note, *to_note; /* Optional captions, such as "hsm1.medium, FIPS". */
-	size_t
-	    /*
-	     * The total number of keys in the source. If 0, the sum of the source's edges is used.
-	     * Set this field if a key can be counted in several edges.
-	     */
-	    from_count;
+	/*
+	 * The total number of keys in the source. If 0, the sum of the source's edges is used.
+	 * Set this field if a key can be counted in several edges.
+	 */
+	size_t from_count;
 };
 /*
  * Writes a flow diagram in HTML, or a table in the other formats. Adjacent edges with the same

@@ -71,14 +71,13 @@ struct planner {
 	 * A message that explains why the client can't copy any keys, or an empty string if it can.
 	 */
 	char obstacle[ERROR_TEXT_MAX];
-	/* The quotas and 'in_place_refusal' are set only when planning a new cluster. */
-	/* Quotas in the destination and source Regions. */
+	/* Quotas in the destination and source Regions. Set only when planning a new cluster. */
 	struct estate_quotas quotas, source_quotas;
-	struct error in_place_refusal;
+	struct error in_place_refusal; /* Set if AWS would reject an in-place migration. */
 	/* True if the HSM type, mode, and Region allow an in-place migration. */
 	bool could_be_in_place;
-	bool assumes_des3_rejection; /* True if a note assumes that FIPS clusters reject 3DES keys.
-				      */
+	/* True if a note assumes that FIPS clusters reject 3DES keys. */
+	bool assumes_des3_rejection;
 
 	bool *is_needed;       /* For each user, true if the user owns or shares a migrated key. */
 	bool *is_key_excluded; /* For each key on the source, true if --leave-key excludes it. */
@@ -113,7 +112,6 @@ void name_list_add_key_and_reference(struct name_list *list, const struct plan_k
 const char *name_list_text(struct planner *planner, const struct name_list *list);
 
 /* Counts how many of the source's keys are migrated, excluded, undecided, and so on. */
-
 void plan_count_outcomes(struct plan *plan);
 /* Sets the plan's 'headline', 'risks', and 'summary' fields. Call plan_count_outcomes() first. */
 void plan_write_summary(struct plan *plan);
@@ -154,7 +152,6 @@ const char *plan_side_name(const struct planner *planner, const struct plan_side
 /*
  * Copies the cluster's settings to 'endpoint', and records the cluster's KMS key stores in 'side'.
  */
-
 void plan_fill_endpoint(struct plan_side *side, struct plan_endpoint *endpoint);
 /* Chooses the tags, HSM count, backup retention period, and subnets for a new cluster. */
 MUST_CHECK int plan_configure_new_cluster(struct planner *planner, struct error *err);
@@ -170,7 +167,6 @@ void plan_find_assumed_settings(struct planner *planner);
 bool plan_may_have_key_store(const struct plan_side *side);
 
 /* Chooses a migration method for each user on the source. */
-
 MUST_CHECK int plan_users(struct planner *planner, struct error *err);
 /*
  * If a filter is set, omits the users who don't own or share any migrated key. Call this function
@@ -195,7 +191,6 @@ struct name_list plan_name_users(const struct planner *planner, plan_user_test *
 bool plan_has_admin(const struct plan_side *side);
 
 /* Chooses a migration method for each key that matches the filter. */
-
 MUST_CHECK int plan_keys(struct planner *planner, struct error *err);
 
 /*
@@ -257,7 +252,6 @@ void plan_list_destination_keys(struct planner *planner);
 void plan_find_clashes(struct planner *planner);
 
 /* These steps check whether a key can be exported from the source. */
-
 plan_step_fn plan_step_client_works, plan_step_owner_logs_in, plan_step_wrappable,
     plan_step_transport_key, plan_step_approvers;
 /* Returns 0 if the source's HSMs would wrap the key, or the error that they would report. */
@@ -269,7 +263,6 @@ int plan_check_capacity(
     const struct plan_side *side, const struct key_counts *more, struct error *refusal);
 
 /* These steps always make a decision, unless an internal failure occurs. */
-
 plan_step_fn plan_to_cluster, plan_to_kms;
 /*
  * Updates the counters that determine whether a clone would migrate more keys than this plan. Call
@@ -283,7 +276,6 @@ MUST_CHECK int plan_count_clone_alternative(const struct candidate *candidate, s
 void plan_pair_public_keys(struct planner *planner);
 
 /* Adds all notes to the plan. Each plan_note function below adds the notes for one topic. */
-
 void plan_add_notes(struct planner *planner);
 void plan_note_prerequisites(struct planner *planner);
 void plan_note_findings(struct planner *planner);

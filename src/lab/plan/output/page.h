@@ -13,7 +13,6 @@ void plan_put_keys(struct page *page, const struct plan *plan);
 void plan_put_destination_keys(struct page *page, const struct plan *plan);
 
 /* Lists the source's users, and explains how each user is migrated. */
-
 void plan_put_users(struct page *page, const struct plan *plan);
 void plan_put_destination_users(struct page *page, const struct plan *plan);
 void plan_put_tags(struct page *page, const struct plan *plan);

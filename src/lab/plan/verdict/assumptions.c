@@ -24,7 +24,6 @@ static void note_assumed_key_settings(struct planner *planner)
 }
 
 /* Lists the cluster settings that the plan assumes because they are missing from the inventory. */
-
 static void note_unknown_settings(
     struct planner *planner, const struct plan_side *side, const struct plan_endpoint *endpoint)
 {

@@ -58,7 +58,6 @@ static void note_keys(struct planner *planner)
  * Adds the names of the users or keys that have a finding for 'rule' with at least the given
  * severity.
  */
-
 static void add_subjects(
     const struct plan_side *side, enum rule_id rule, enum severity least, struct name_list *list)
 {
@@ -135,7 +134,6 @@ static void note_inconsistency(struct planner *planner, const struct plan_side *
 }
 
 /* Adds the steps that resolve duplicate key labels and IDs. */
-
 static void note_clashes(struct planner *planner)
 {
 	struct name_list taken = NAME_LIST_INIT, same_id = NAME_LIST_INIT;
@@ -221,7 +219,6 @@ static void note_client(struct planner *planner, const struct plan_side *side)
 }
 
 /* Adds the steps that must precede an in-place migration. */
-
 static void note_in_place(struct planner *planner)
 {
 	plan_note_client_upgrade(planner);

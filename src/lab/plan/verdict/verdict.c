@@ -21,7 +21,6 @@ static bool has_older_type(const struct plan *plan)
 }
 
 /* Explains why the new cluster can't be a clone of the source. */
-
 static void note_why_not_clone(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
@@ -107,7 +106,6 @@ static void note_method(struct planner *planner)
 }
 
 /* Describes the settings of the cluster that migrate.sh creates. */
-
 static void note_new_destination(struct planner *planner)
 {
 	const struct plan *plan = planner->plan;
