@@ -1,12 +1,13 @@
-/* What hints must say about a configuration file that the user has named. */
+/* Adapts error hints to a configuration file that the user specified explicitly. */
 #ifndef LOCALHSM_CONFIG_HINTS_H
 #define LOCALHSM_CONFIG_HINTS_H
 
 struct hint_reader;
 
 /*
- * Sets the reader's component to the one whose configure tool edits file, or its foreign_config if
- * no tool does. Does nothing if client_dir or file is NULL, or the file is missing.
+ * Determines which configure tool edits 'file', so that hints can name that tool. Sets
+ * reader->component to the tool's component, or sets reader->foreign_config if no tool edits the
+ * file. Does nothing if 'client_dir' or 'file' is NULL, or if the file doesn't exist.
  */
 void config_describe_file(const char *client_dir, const char *file, struct hint_reader *reader);
 

@@ -1,7 +1,9 @@
 /*
- * The configuration files of Client SDK 3: cloudhsm_client.cfg for key_mgmt_util, and
- * cloudhsm_mgmt_util.cfg. A path under /opt/cloudhsm means the file of the client host, if it has
- * one of that name.
+ * Reads and writes the Client SDK 3 configuration files: cloudhsm_client.cfg for key_mgmt_util, and
+ * cloudhsm_mgmt_util.cfg for cloudhsm_mgmt_util.
+ *
+ * A path under /opt/cloudhsm is redirected to the client directory if that directory contains a
+ * file with the same relative path.
  */
 #ifndef LOCALHSM_CONFIG_SDK3_H
 #define LOCALHSM_CONFIG_SDK3_H
@@ -12,36 +14,52 @@
 #define CONFIG_SDK3_SERVERS "etc/cloudhsm_mgmt_util.cfg"
 
 /*
- * file NULL: reads cloudhsm_client.cfg as one cluster. Without that file, takes the only cluster of
- * cloudhsm-cli. Otherwise reads each enabled server of the file as a cluster of its own. The result
- * must not be saved. ERR_SDK3_CONFIG.
+ * Loads a Client SDK 3 configuration. The result is for reading only, so don't save it. Returns
+ * ERR_SDK3_CONFIG if the file can't be used.
+ *
+ * If 'file' is NULL, cloudhsm_client.cfg is read as a single cluster. If that file doesn't exist
+ * either, the cloudhsm-cli configuration is used, provided that it has exactly one cluster. If
+ * 'file' is not NULL, each enabled server in the file becomes a separate cluster.
  */
 MUST_CHECK int config_load_sdk3(
     const char *client_dir, const char *file, struct config **config, struct error *err);
 
-/* Whether that file of the client host has only CONFIG_PLACEHOLDER, which loading refuses. */
+/*
+ * Returns true if the file's only server address is CONFIG_PLACEHOLDER. config_load_sdk3() rejects
+ * such a file.
+ */
 bool config_sdk3_is_template(const char *client_dir, const char *file, bool is_client);
 
-/* What is NULL stays as it is. */
+/* The settings for config_write_sdk3() to change. A NULL field leaves its setting unchanged. */
 struct sdk3_settings {
-	const char *address;        /* for key_mgmt_util */
-	const char *const *servers; /* for cloudhsm_mgmt_util */
+	const char *address;        /* HSM address for key_mgmt_util */
+	const char *const *servers; /* HSM addresses for cloudhsm_mgmt_util */
 	size_t n_servers;
-	const char *ca_file; /* replaces a default of the client host, not a user's choice */
-	const char *certificate, *key; /* of the client, in both files */
+	/*
+	 * Path of the CA certificate. It replaces a default path, but never a path that the user
+	 * chose.
+	 */
+	const char *ca_file;
+	/* Paths of the client certificate and its private key, which are written to both files. */
+	const char *certificate, *key;
 };
-/* Changes the files that the settings belong to, or none. ERR_SDK3_CONFIG, ERR_CONFIG_WRITE. */
+/*
+ * Writes the settings to the configuration files that they apply to. Both files are prepared before
+ * either one is replaced. Returns ERR_SDK3_CONFIG if an existing file is invalid, or
+ * ERR_CONFIG_WRITE if a file can't be written.
+ */
 MUST_CHECK int config_write_sdk3(const char *client_dir, const struct sdk3_settings *settings,
     const struct file_owner *owner, struct error *err);
-/* The same for a caller that holds the lock of config_edit. */
+/* Like config_write_sdk3(), but the caller must already hold the lock from config_edit(). */
 MUST_CHECK int config_write_sdk3_locked(const char *client_dir,
     const struct sdk3_settings *settings, const struct file_owner *owner, struct error *err);
 
-/* Whether a server is to be removed. */
+/* Returns true if the server should be removed from the configuration file. */
 typedef bool sdk3_server_fn(const void *context, const char *hostname);
 /*
- * As config_draft, for the file at path without some servers. The last one becomes
- * CONFIG_PLACEHOLDER. *draft stays NULL if the file has none of them.
+ * Like config_draft(), but prepares a copy of the file at 'path' without the servers that 'is_gone'
+ * selects. The last remaining server is replaced with CONFIG_PLACEHOLDER instead of being removed.
+ * Leaves *draft unchanged if no server is selected.
  */
 MUST_CHECK int config_draft_sdk3_without(const char *path, bool is_client, sdk3_server_fn *is_gone,
     const void *context, const struct file_owner *owner, struct bytes *text,

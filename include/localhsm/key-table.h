@@ -1,9 +1,10 @@
 /*
- * One row for each key type, curve, ML-DSA parameter set and attribute. The enums, the arrays below
- * and the lists of the front ends are made from these rows. A front end has a list of its own only
- * where the tool that it imitates differs.
+ * Defines the key types, elliptic curves, ML-DSA parameter sets, and key attributes as X-macro
+ * tables. The enums, the arrays below, and the lists in the front ends are generated from these
+ * tables. A front end keeps a separate list only if the tool that it imitates differs.
  *
- * Estates store the values of the enums, so new types, curves and parameter sets go to the end.
+ * The enum values are stored in the database, so add new types, curves, and parameter sets at the
+ * end of their tables.
  */
 #ifndef LOCALHSM_KEY_TABLE_H
 #define LOCALHSM_KEY_TABLE_H
@@ -14,7 +15,10 @@
 
 /* clang-format off */
 
-/* X(constant, name, alias, pkcs11, is_pair). Ed25519 keys are EC keys, as in the service. */
+/*
+ * Each row is X(constant, name, alias, pkcs11, is_pair). As in CloudHSM, Ed25519 keys have the EC
+ * key type.
+ */
 #define EACH_KEY_TYPE(X) \
 	X(KEY_AES,            "aes",            NULL,   0x1f, false) \
 	X(KEY_DES3,           "des3",           "3des", 0x15, false) \
@@ -24,7 +28,10 @@
 	X(KEY_ML_DSA,         "ml-dsa",         NULL,   0x4a, true) \
 	X(KEY_DSA,            "dsa",            NULL,   0x01, true)
 
-/* X(constant, name, alias, nid, bytes, strength, oid) */
+/*
+ * Each row is X(constant, name, alias, nid, bytes, strength, oid). See struct key_curve_row for the
+ * meaning of the columns.
+ */
 #define EACH_KEY_CURVE(X) \
 	X(CURVE_SECP224R1, "secp224r1", NULL,         713,  28, 112, "\x06\x05\x2b\x81\x04\x00\x21") \
 	X(CURVE_SECP256R1, "secp256r1", "prime256v1", 415,  32, 128, "\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07") \
@@ -33,15 +40,19 @@
 	X(CURVE_SECP521R1, "secp521r1", NULL,         716,  66, 256, "\x06\x05\x2b\x81\x04\x00\x23") \
 	X(CURVE_ED25519,   "ed25519",   NULL,         1087, 32, 128, "\x06\x03\x2b\x65\x70")
 
-/* X(constant, name, oid, public_bytes, private_bytes): RFC 9881, 2, and FIPS 204, table 2. */
+/*
+ * Each row is X(constant, name, oid, public_bytes, private_bytes). The OIDs come from RFC 9881,
+ * section 2, and the key sizes come from FIPS 204, table 2.
+ */
 #define EACH_MLDSA_ALGORITHM(X) \
 	X(MLDSA_44, "ML-DSA-44", "2.16.840.1.101.3.4.3.17", 1312, 2560) \
 	X(MLDSA_65, "ML-DSA-65", "2.16.840.1.101.3.4.3.18", 1952, 4032) \
 	X(MLDSA_87, "ML-DSA-87", "2.16.840.1.101.3.4.3.19", 2592, 4896)
 
 /*
- * X(constant, value, name, kind, pkcs11, traits), in the order in which cloudhsm-cli prints them.
- * A new attribute takes the next unused value. The numbers are those of PKCS #11 3.2.
+ * Each row is X(constant, value, name, kind, pkcs11, traits). The rows are in the order in which
+ * cloudhsm-cli prints the attributes. Assign the next unused 'value' to a new attribute. The
+ * 'pkcs11' column contains the attribute's number in PKCS #11 3.2.
  */
 #define EACH_PRINTED_ATTRIBUTE(X) \
 	X(ATTR_KEY_TYPE,          0,  "key-type",          WORD,   0x100, 0) \
@@ -109,10 +120,10 @@ enum attribute_kind {
 
 enum attribute_trait {
 	SET_AT_CREATION = 1U << 0,
-	SET_BY_OWNER = 1U << 1, /* after creation */
+	SET_BY_OWNER = 1U << 1, /* The key's owner can change the attribute after creation. */
 	SET_ANY_TIME = SET_AT_CREATION | SET_BY_OWNER,
-	TRUE_BY_DEFAULT = 1U << 2, /* for keys of every class and origin */
-	TYPE_SPECIFIC = 1U << 3,   /* some key types lack it */
+	TRUE_BY_DEFAULT = 1U << 2, /* The default is true for keys of every class and origin. */
+	TYPE_SPECIFIC = 1U << 3,   /* Only some key types have the attribute. */
 };
 
 extern const struct key_class_row {
@@ -128,10 +139,10 @@ extern const struct key_type_row {
 
 extern const struct key_curve_row {
 	const char *name, *alias;
-	uint32_t nid;      /* OpenSSL's number, which Client SDK 3 shows */
-	uint32_t bytes;    /* of a coordinate */
-	uint32_t strength; /* in bits: SP 800-57 part 1, table 2 */
-	const char *oid;   /* in DER */
+	uint32_t nid;      /* OpenSSL's numeric curve ID, which Client SDK 3 displays */
+	uint32_t bytes;    /* Size of one coordinate, in bytes */
+	uint32_t strength; /* Security strength in bits, from SP 800-57 part 1, table 2 */
+	const char *oid;   /* DER-encoded object identifier */
 	size_t oid_len;
 } key_curve_rows[KEY_CURVES];
 
@@ -149,20 +160,26 @@ extern const struct key_attribute_row {
 
 enum attribute_kind key_attribute_kind(enum key_attribute attribute);
 
-/* The name of ATTR_COUNT, CURVE_NONE and MLDSA_NONE is "". */
+/*
+ * The following functions return the name of a value. They return an empty string for ATTR_COUNT,
+ * CURVE_NONE, and MLDSA_NONE.
+ */
 const char *key_attribute_name(enum key_attribute attribute);
 const char *key_class_name(enum key_class class);
 const char *key_type_name(enum key_type type);
 const char *key_curve_name(enum key_curve curve);
 const char *mldsa_algorithm_name(enum mldsa_algorithm algorithm);
 
-/* These take a name or an alias, ignore case, and return false if no row matches. */
+/*
+ * The following functions look up a value by name or alias, ignoring case. They return false if
+ * there is no match.
+ */
 bool key_class_from_name(const char *name, enum key_class *class);
 bool key_type_from_name(const char *name, enum key_type *type);
 bool key_curve_from_name(const char *name, enum key_curve *curve);
 bool mldsa_algorithm_from_name(const char *name, enum mldsa_algorithm *algorithm);
 
-/* These return ATTR_COUNT, false or CURVE_NONE if no row matches. */
+/* The following lookup functions return ATTR_COUNT, false, or CURVE_NONE if there is no match. */
 enum key_attribute key_attribute_from_name(const char *name);
 enum key_attribute key_attribute_from_pkcs11(uint64_t number);
 bool key_class_from_pkcs11(uint64_t number, enum key_class *class);
@@ -170,7 +187,7 @@ bool key_type_from_pkcs11(uint64_t number, enum key_type *type);
 enum key_curve key_curve_from_nid(uint64_t nid);
 enum key_curve key_curve_from_oid(const void *der, size_t len);
 
-/* For sets of attributes, such as the flags of a key. */
+/* Returns the bit that represents an attribute in a 64-bit attribute set. */
 #define ATTRIBUTE_BIT(attribute) (UINT64_C(1) << (attribute))
 
 #endif

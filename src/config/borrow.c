@@ -1,4 +1,7 @@
-/* When the configuration of cloudhsm-cli may stand in for that of another program. */
+/*
+ * Decides when a program that has no configuration file may use the cloudhsm-cli configuration
+ * instead.
+ */
 #include "localhsm/config.h"
 
 #include "base/error.h"
@@ -36,7 +39,9 @@ int config_check_borrowed(const struct config *config, struct error *err)
 	return ERR_CONFIG_HOSTNAME;
 }
 
-/* Whether the only cluster has a setting that the template lacks, apart from which cluster it is.
+/*
+ * Returns true if the first cluster has any non-default setting other than its ID and servers. A
+ * custom CA file counts too, unless the caller is about to replace it ('gets_ca_file').
  */
 static bool has_settings(const struct config *config, bool gets_ca_file)
 {

@@ -1,6 +1,7 @@
 /*
- * A client host that is not where its files were written, as a volume under another mount path.
- * The format has absolute paths, and the standard ones tell where the directory was.
+ * Adjusts a configuration after its directory has moved, for example because a volume is mounted at
+ * a different path. The file format uses absolute paths, so the default CA and log file paths
+ * reveal the previous location.
  */
 #include "localhsm/config.h"
 
@@ -16,7 +17,10 @@
 static const char *const file_members[] = {"hsm_ca_file", "client_cert_path", "client_key_path",
     "client_cert_hsm_tls_path", "client_key_hsm_tls_path"};
 
-/* The length of the directory in which path is a standard CA file or log; 0 if it is neither. */
+/*
+ * If 'path' is a default CA or log file path, returns the length of its client directory prefix.
+ * Otherwise returns 0.
+ */
 static size_t host_length(const char *path)
 {
 	const char *name = path && path[0] == '/' ? strrchr(path, '/') : NULL;
@@ -31,7 +35,7 @@ static size_t host_length(const char *path)
 	return (size_t)(name - path);
 }
 
-/* The rest of a path below a directory; NULL if it is not there. */
+/* Returns the part of 'path' that is relative to 'dir', or NULL if 'path' is not inside 'dir'. */
 static const char *below(const char *path, const char *dir)
 {
 	const char *rest = path ? path_within(dir, path) : NULL;
@@ -39,7 +43,10 @@ static const char *below(const char *path, const char *dir)
 	return rest && rest[0] == '/' ? rest + 1 : NULL;
 }
 
-/* A standard path of another directory; NULL if there is none, or if any path is of this one. */
+/*
+ * Returns a default CA or log file path that points into a different client directory. Returns NULL
+ * if there is no such path, or if any CA or log file path points into the current directory.
+ */
 static const char *find_old_path(const struct config *config)
 {
 	const char *log = config_log_file(config);
@@ -58,7 +65,11 @@ static const char *find_old_path(const struct config *config)
 	return old;
 }
 
-/* A user may have copied a configuration, and mean the files of the other host. */
+/*
+ * Returns true if the client directory appears to have moved away from 'old_dir'. This check is
+ * needed because a user might have copied the configuration and still want to use the original
+ * files.
+ */
 static bool has_left(const struct config *config, const char *old_dir)
 {
 	char *etc = path_join(old_dir, "etc");
@@ -68,7 +79,11 @@ static bool has_left(const struct config *config, const char *old_dir)
 	return is_gone || config_is_shared(config) || !file_exists(config_ca_file(config, 0));
 }
 
-/* An input follows only if the file came along. Returns false when memory runs out. */
+/*
+ * Rewrites the path in the JSON field 'name' from 'old_dir' to the current client directory. The
+ * path of an input file is rewritten only if the file exists in the new location. Returns false if
+ * memory runs out.
+ */
 static bool follow(const struct config *config, const char *old_dir, struct json *object,
     const char *name, bool is_input)
 {

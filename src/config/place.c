@@ -1,4 +1,7 @@
-/* What stands on a client host, and what of another one on the same machine stands in for it. */
+/*
+ * Locates the configuration, CA, and log files in a client directory, and their fallbacks in other
+ * directories.
+ */
 #include "localhsm/config.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,13 @@
-/* What the files of the configuration share; nobody else sees it. */
+/*
+ * Internal declarations for the client configuration module.
+ *
+ * A struct config wraps the parsed JSON of one configuration file. Unknown JSON fields are
+ * preserved. The JSON tree always passes config_check(), because each edit is applied to a copy
+ * that is validated before it replaces the tree.
+ *
+ * To change a file, call config_edit(), the config_set_*() functions, config_save(), and then
+ * config_free(). Other editors are locked out from the first of these calls until the last.
+ */
 #ifndef LOCALHSM_CONFIG_PRIVATE_H
 #define LOCALHSM_CONFIG_PRIVATE_H
 
@@ -7,7 +16,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* In the file of cloudhsm-cli, once localhsm has written a cluster into it. */
+/*
+ * localhsm adds this JSON field to the cloudhsm-cli configuration when it writes a cluster there.
+ * The field allows other programs to use that configuration, even in strict mode.
+ */
 #define CONFIG_SHARED_MEMBER "localhsm_shared"
 
 #define HSM_PORT 2223
@@ -17,76 +29,110 @@ struct file_owner;
 struct json;
 
 struct config {
-	char *client_dir;    /* absolute */
-	char *path;          /* of the file */
-	struct json *root;   /* has passed config_check: what is known in it has its type */
-	const char *program; /* CONFIG_CLI, or whose it is; static */
-	int lock;            /* on the file's directory, while it is edited; -1: none */
-	/* Of config_set_fallbacks: whole paths, or NULL. */
-	char *default_ca, *other_ca; /* both or neither */
+	char *client_dir;    /* Absolute path of the client directory */
+	char *path;          /* Path of the configuration file */
+	struct json *root;   /* Parsed file contents, already validated by config_check() */
+	const char *program; /* Static name of the program, such as CONFIG_CLI */
+	int lock;            /* Locked descriptor of the file's directory during an edit, or -1 */
+	/* Full paths that config_set_fallbacks() sets. They are NULL if there is no fallback. */
+	char *default_ca, *other_ca;
 	char *other_log;
 	bool is_sdk3;
-	bool is_borrowed;       /* from cloudhsm-cli, on a client host that was set up by hand */
-	unsigned minimum_nodes; /* of Client SDK 3; 0: not set */
+	/*
+	 * True if the settings were read from a cloudhsm-cli configuration that the user created,
+	 * because this program has no configuration file.
+	 */
+	bool is_borrowed;
+	unsigned minimum_nodes; /* Client SDK 3's create_object_minimum_nodes, or 0 if not set */
 };
 
-/* Makes the directories of a client host, and keeps other editors out until config_free(*lock). */
+/*
+ * Creates the client directory and its subdirectories, and locks the configuration against other
+ * editors. Call config_free(*lock) to release the lock.
+ */
 MUST_CHECK int config_lock(const char *client_dir, const struct file_owner *owner,
     struct config **lock, struct error *err);
 /*
- * Reads and checks a file of Client SDK 3, and adds its servers to into, which may be NULL. The
- * caller frees *root, after a failure too.
+ * Reads and validates a Client SDK 3 configuration file. Adds the file's servers to 'into', unless
+ * 'into' is NULL. The caller must free *root, even on failure.
  */
 MUST_CHECK int config_read_sdk3(
     const char *path, bool is_client, struct config *into, struct json **root, struct error *err);
 
-/* borrow.c: after the file of cloudhsm-cli was read for another program. */
+/* Records that the cloudhsm-cli configuration was loaded on behalf of another program. */
 void config_note_borrowed(struct config *config);
-/* In strict mode, a borrowed configuration is as the template: ERR_CONFIG_HOSTNAME. */
+/*
+ * In strict mode, returns ERR_CONFIG_HOSTNAME if the program is using the cloudhsm-cli
+ * configuration, because on AWS the program would be unconfigured.
+ */
 MUST_CHECK int config_check_borrowed(const struct config *config, struct error *err);
 
-/* moved.c: points the paths of a client host that was moved to where it is now. ERR_MEMORY. */
+/*
+ * Updates the file paths in the configuration if the client directory has moved. Fails only if
+ * memory runs out.
+ */
 MUST_CHECK int config_follow_move(struct config *config, struct error *err);
-/* Of a standard file that does not exist, its name below the client host; otherwise NULL. */
+/*
+ * If 'path' is a default CA or log file path that doesn't exist, returns the part that is relative
+ * to its client directory. Otherwise returns NULL.
+ */
 const char *config_moved_name(const char *path);
 
-/* check.c: ERR_CONFIG_INVALID, which names the key and what it must be. */
+/*
+ * Validates a parsed configuration file. On failure, returns ERR_CONFIG_INVALID with a message that
+ * names the invalid field.
+ */
 MUST_CHECK int config_check(const struct json *root, const char *path, struct error *err);
 /*
- * Whether each cluster of a tree that config_check takes has a server to dial: without one nobody
- * can connect, but configure-cli can mend the file. ERR_CONFIG_INVALID.
+ * Returns ERR_CONFIG_INVALID if any cluster has no servers. This is separate from config_check()
+ * because configure-cli must still be able to load and repair such a file.
  */
 MUST_CHECK int config_check_servers(const struct json *root, const char *path, struct error *err);
 
-/* Files below a client host's directory, unless the configuration says otherwise. */
+/* Identifies a file that has a default location in the client directory. */
 enum config_place { CONFIG_FILE, CONFIG_LOG };
 
-/* The path of one of them, for a program; NULL when memory runs out. */
+/*
+ * Returns the default path of a program's configuration or log file, or NULL if memory runs out.
+ * The caller must free the path.
+ */
 char *config_place(const char *client_dir, enum config_place place, const char *program);
 
-/* The words of log_type, log_level and log_interval, NULL-terminated, in the order of their enums.
+/*
+ * NULL-terminated lists of the valid values for log_type, log_level, and log_interval. Each list is
+ * indexed by the corresponding enum.
  */
 extern const char *const config_log_types[];
 extern const char *const config_log_levels[];
 extern const char *const config_log_intervals[];
 
-/* Where the log goes when it cannot be written where it is by default; NULL: nowhere. */
+/*
+ * Returns the log path to use if the default log file isn't writable, or NULL if there is no
+ * fallback.
+ */
 const char *config_other_log(const struct config *config);
 
-/* The "cluster" object at an index; NULL behind the last. */
+/* Returns the "cluster" JSON object at an index, or NULL if the index is out of range. */
 const struct json *config_cluster(const struct config *config, size_t cluster);
-/* The member name of an object that may be NULL, if it is a string; NULL otherwise. */
+/*
+ * Returns the string value of a JSON field. Returns NULL if 'object' is NULL, or if the field is
+ * missing or is not a string.
+ */
 const char *config_text(const struct json *object, const char *name);
 
 /*
- * A new member of "clusters" with its keys in the order of the file format; cluster_id NULL leaves
- * that key out, ca_file NULL stands for client_dir/etc/customerCA.crt. NULL when memory runs out.
+ * Creates an element for the "clusters" JSON array. If 'cluster_id' is NULL, that field is omitted.
+ * If 'ca_file' is NULL, it defaults to etc/customerCA.crt in the client directory. Returns NULL if
+ * memory runs out.
  */
 struct json *config_cluster_new(const struct config *config, const char *cluster_id,
     const char *ca_file, const char *const *hostnames, size_t count);
-/* The same with the placeholder for its only server: a cluster that was never configured. */
+/*
+ * Like config_cluster_new(), but creates an unconfigured cluster whose only server is
+ * CONFIG_PLACEHOLDER.
+ */
 struct json *config_cluster_template(const struct config *config);
-/* A new "servers" array. NULL when memory runs out. */
+/* Creates a "servers" JSON array. Returns NULL if memory runs out. */
 struct json *config_servers_new(const char *const *hostnames, size_t count);
 
 #endif

@@ -1,4 +1,4 @@
-/* Changes the configuration files of Client SDK 3, and keeps what else they hold. */
+/* Updates the Client SDK 3 configuration files while preserving their other settings. */
 #include "localhsm/config-sdk3.h"
 
 #include "base/bytes.h"
@@ -25,7 +25,7 @@ struct change {
 	struct file_draft *draft;
 };
 
-/* Functions that return a bool or a tree fail only when memory runs out. */
+/* The helper functions in this file return false or NULL only if memory runs out. */
 
 static struct json *tree_of(const char *text)
 {
@@ -61,7 +61,10 @@ static bool edit_client(struct json *root, const struct sdk3_settings *settings)
 	       set_text(json_object_in(root, "server"), "hostname", settings->address);
 }
 
-/* Each server gets the settings of the one that was first. */
+/*
+ * Replaces the server list. Each new server inherits its other settings from the first existing
+ * server.
+ */
 static bool replace_servers(struct json *servers, const struct sdk3_settings *settings)
 {
 	size_t old = json_count(servers);

@@ -1,4 +1,7 @@
-/* Reads the configuration files of Client SDK 3 into the form that the client knows. */
+/*
+ * Parses the Client SDK 3 configuration files, and converts them to the Client SDK 5 format that
+ * the rest of the code uses.
+ */
 #include "localhsm/config-sdk3.h"
 
 #include "base/bytes.h"
@@ -20,11 +23,11 @@
 
 struct reading {
 	const char *path;
-	struct config *config; /* NULL: the file is only checked */
+	struct config *config; /* Receives the servers, or is NULL to only validate the file */
 	struct error *err;
 };
 
-/* The members that count, of all objects in both files. */
+/* Holds the JSON fields that are read from any object in either configuration file. */
 struct members {
 	const struct json *server, *servers, *client, *trust;
 	const char *hostname, *enable, *ca_file;
@@ -73,7 +76,11 @@ static int take(struct reading *reading, const struct json *object, const struct
 	return object ? json_read_object(&reader, object, fields, count, members) : 0;
 }
 
-/* NULL when memory runs out. */
+/*
+ * Resolves a configured path. A path under /opt/cloudhsm, or under a directory that has moved, is
+ * redirected to the client directory when appropriate. Returns an allocated string, or NULL if
+ * memory runs out.
+ */
 static char *locate(const struct config *config, const char *path)
 {
 	bool is_service = strncmp(path, SERVICE_PREFIX, strlen(SERVICE_PREFIX)) == 0;
@@ -161,7 +168,10 @@ int config_read_sdk3(
 	return is_client ? take_client(&reading, *root) : take_servers(&reading, *root);
 }
 
-/* Whether cloudhsm-cli has exactly one cluster. If so, its configuration replaces *config. */
+/*
+ * Replaces *config with the cloudhsm-cli configuration if that configuration has exactly one
+ * cluster. Returns true if *config was replaced.
+ */
 static bool borrow(struct config **config)
 {
 	struct error ignored = ERROR_INIT;
@@ -213,7 +223,10 @@ static int fill(struct config *config, bool is_client, struct error *err)
 	return rc;
 }
 
-/* These checks came with Client SDK 5. */
+/*
+ * Disables the key availability check and the ECDSA weak hash check, because Client SDK 3 has
+ * neither.
+ */
 static int drop_checks(struct config *config, size_t cluster, struct error *err)
 {
 	struct json *entry =

@@ -1,4 +1,4 @@
-/* The numbers and names that Client SDK 3 has for attributes. */
+/* Maps key attributes to the names and numbers that Client SDK 3 uses. */
 #include "localhsm/sdk3-numbers.h"
 
 #include <string.h>
@@ -10,7 +10,7 @@
 enum { EACH_KEY_ATTRIBUTE(NUMBER) };
 #define AS_PKCS11(attribute) PKCS11_##attribute, (attribute)
 
-/* In the order of listAttributes. */
+/* The attributes are in the order in which the listAttributes command prints them. */
 static const struct sdk3_attribute table[] = {
     {"CLASS", AS_PKCS11(ATTR_CLASS), KMU},
     {"TOKEN", AS_PKCS11(ATTR_TOKEN), KMU},

@@ -1,4 +1,9 @@
-/* The rows of key-table.h as arrays, and searches in them. */
+/*
+ * Expands the tables in key-table.h into arrays, and provides lookup functions for them.
+ *
+ * This folder describes keys: their types, curves, attributes, and filters. It has no mutable
+ * state, and it uses neither the database nor OpenSSL, so any thread can call it at any time.
+ */
 #include "localhsm/key-table.h"
 
 #include <string.h>

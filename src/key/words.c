@@ -1,4 +1,4 @@
-/* Converts classes, types, curves and algorithms to their names and back. */
+/* Converts key classes, key types, curves, and algorithms to and from their names. */
 #include "key/words.h"
 
 #include <strings.h>

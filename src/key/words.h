@@ -1,4 +1,7 @@
-/* The words that attributes of the kind ATTRIBUTE_WORD take as values. */
+/*
+ * Lists the valid values of enumerated key attributes (ATTRIBUTE_WORD), such as the key type and
+ * curve.
+ */
 #ifndef LOCALHSM_KEY_WORDS_H
 #define LOCALHSM_KEY_WORDS_H
 
@@ -8,14 +11,14 @@
 
 #define KEY_WORDS_MAX (2 * (KEY_TYPES + KEY_CURVES + MLDSA_ALGORITHMS))
 
-/* Names and aliases, in the order of their rows. */
+/* Contains the names and aliases of an attribute's values, in table order. */
 struct key_words {
 	const char *texts[KEY_WORDS_MAX];
 	int values[KEY_WORDS_MAX];
 	size_t count;
 };
 struct key_words key_attribute_words(enum key_attribute attribute);
-/* Ignores case. Returns -1 for an unknown word. */
+/* Returns the enum value for a name or alias, ignoring case. Returns -1 if the name is unknown. */
 int key_word_value(enum key_attribute attribute, const char *text);
 
 #endif

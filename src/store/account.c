@@ -1,4 +1,7 @@
-/* The estate's account, those that it had before, and its caller, as settings. */
+/*
+ * Stores the current account ID, previous account IDs, and the caller's identity in the settings
+ * table.
+ */
 #include "store/account.h"
 
 #include "base/bytes.h"
@@ -10,7 +13,7 @@
 #include <string.h>
 
 #define SETTING "account-id"
-/* Account ids, each followed by a space. */
+/* This setting lists the previous account IDs, each followed by a space. */
 #define FORMER_SETTING "former-account-ids"
 
 int store_account(struct store *store, char account[ACCOUNT_SIZE], struct error *err)

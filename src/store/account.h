@@ -1,4 +1,4 @@
-/* The AWS account that owns the resources of an estate, and who calls in it. */
+/* Stores the ID of the simulated AWS account and the IAM identity that makes API calls. */
 #ifndef LOCALHSM_STORE_ACCOUNT_H
 #define LOCALHSM_STORE_ACCOUNT_H
 
@@ -8,17 +8,30 @@
 
 #include <stdbool.h>
 
-/* Within a transaction this takes no statement of its own. */
+/*
+ * Gets the simulated AWS account ID. Inside a transaction, the value normally comes from the
+ * settings cache.
+ */
 MUST_CHECK int store_account(struct store *store, char account[ACCOUNT_SIZE], struct error *err);
-/* Whether it is the estate's account, or was so when the estate gave out ARNs. */
+/*
+ * Sets *is_own to true if 'account' is the current account ID, or a previous ID that might still
+ * appear in ARNs.
+ */
 MUST_CHECK int store_account_is_own(
     struct store *store, const char *account, bool *is_own, struct error *err);
-/* In a write transaction. keeps_old: ARNs with the present account go on resolving. */
+/*
+ * Changes the account ID. If 'keeps_old' is true, ARNs that contain the previous ID remain valid.
+ * Requires a write transaction.
+ */
 MUST_CHECK int store_account_set(
     struct store *store, const char *account, bool keeps_old, struct error *err);
 
-#define CALLER_SETTING "caller" /* an ARN that identity_read takes */
-/* As store_account. The region gives the partition. */
+/* Name of the setting that stores the caller's ARN, in a form that identity_read() accepts. */
+#define CALLER_SETTING "caller"
+/*
+ * Gets the IAM identity that makes API calls. 'region' determines the AWS partition in the
+ * identity's ARN.
+ */
 MUST_CHECK int store_caller(
     struct store *store, const char *region, struct identity *caller, struct error *err);
 

@@ -1,6 +1,10 @@
 /*
- * The file that names a shared estate. Its lines are the format, the name and a generation; the
- * rest is the database's address, and the variables. Earlier releases stop at their zero byte.
+ * Reads and writes estate.shared, the file that tells a host how to connect to a shared PostgreSQL
+ * database.
+ *
+ * The first three lines contain the format version, the estate's name, and a generation number.
+ * They are followed by the connection string, and then by the saved environment variables. Each
+ * variable starts with a NUL byte, so earlier releases stop reading before the variables.
  */
 #include "base/bytes.h"
 #include "store/private.h"
@@ -44,7 +48,10 @@ bool address_exists(const char *home)
 	return file_exists_in(home, STORE_ADDRESS_FILE) && !file_exists_in(home, "estate.db");
 }
 
-/* Returns the database's address, or NULL. */
+/*
+ * Parses the file's header lines. Returns a pointer to the connection string, or NULL if the header
+ * is malformed.
+ */
 static const char *parse(const char *text, struct store_address *address, int64_t *generation)
 {
 	char *rest;

@@ -1,7 +1,9 @@
 /*
- * The two clocks of an estate. One is shown, and can be set back, as the machine's can. The other
- * counts lives: it goes on with the first, and never back, so that nothing lives longer than it
- * would have.
+ * Implements the two simulated clocks.
+ *
+ * The wall clock, store_now(), is the time that users see. It can be set back, as the system clock
+ * can. The monotonic clock, store_monotonic_now(), advances with the wall clock but never goes
+ * backward. Lifetimes use the monotonic clock, so setting the time back doesn't extend them.
  */
 #include "store/private.h"
 
@@ -11,13 +13,22 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* An offset beyond this is nobody's: the clock stays far from where its arithmetic ends. */
+/*
+ * A clock offset of more than 1,000 years is ignored as invalid, which keeps time arithmetic from
+ * overflowing.
+ */
 #define OFFSET_MAX (INT64_C(1000) * 366 * USEC_PER_DAY)
-/* How far the clock can have been set back, all in all. */
+/* Limit on the total amount by which the clock can be set back. */
 #define BACK_MAX (100 * OFFSET_MAX)
-/* What the machine's clock may lack without having been set back: uptimes can be whole seconds. */
+/*
+ * The system clock may lag by this much before we conclude that it was set back. The tolerance is
+ * needed because uptime can be rounded to whole seconds.
+ */
 #define SLACK (2 * USEC_PER_SEC)
-/* How much of a life is not counted when the machine is started anew, and its clock is wrong. */
+/*
+ * How often the current time is saved. At most this much elapsed time is lost if the machine
+ * reboots with an incorrect clock.
+ */
 #define MARK_PERIOD (60 * USEC_PER_SEC)
 
 static const char offset_setting[] = "clock-offset-us";
@@ -65,7 +76,10 @@ void clock_forget(struct store *store)
 	store->now_is_known = store->machine_is_known = false;
 }
 
-/* The machine is asked once in each transaction. The hosts of a shared estate go by its server. */
+/*
+ * Reads the system time and uptime, once per transaction. With a shared database, all hosts use the
+ * database server's clock.
+ */
 static void ask_machine(struct store *store)
 {
 	const struct ports *ports = store->ports;
@@ -76,7 +90,10 @@ static void ask_machine(struct store *store)
 	if (!ports->uptime || !ports->uptime(ports->context, &host->uptime, &host->start))
 		*host = (struct clock_mark){.start = 0};
 	if (db_now(store->db, &store->machine_now)) {
-		/* A server has no uptime that outlives a failover: its clock stands in. */
+		/*
+		 * The server's uptime would not survive a failover, so use its wall-clock time as
+		 * the uptime.
+		 */
 		store->machine = (struct clock_mark){.uptime = store->machine_now, .start = 1};
 	} else {
 		store->machine = *host;
@@ -86,8 +103,10 @@ static void ask_machine(struct store *store)
 }
 
 /*
- * The mark as it would be now: uptime goes on whoever sets the clock, and says how late it must be
- * at least. Across two starts of the machine only its clock can say more.
+ * Returns 'mark' advanced to the present, and stores the system time in *real.
+ *
+ * Uptime is unaffected by clock changes, so it gives a lower bound for the current time. After a
+ * reboot, only the system clock can show how much time has passed.
  */
 static struct clock_mark mark_now(
     struct store *store, const struct clock_mark *mark, bool found, int64_t *real)
@@ -131,7 +150,10 @@ int store_clock_watch(struct store *store, struct error *err)
 								   : 0;
 }
 
-/* A setting that cannot be read is as good as none: whoever goes on will be told. */
+/*
+ * Loads the clock settings unless they are cached. An unreadable setting is treated as unset,
+ * because a later database access will report the error.
+ */
 static void read_settings(struct store *store, struct clock_settings *clock)
 {
 	struct error ignored = ERROR_INIT;

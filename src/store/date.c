@@ -1,11 +1,13 @@
 /*
- * Dates that users see, such as the creation of a key. Rows hold times of store_monotonic_now,
- * which is ahead of the shown clock by a skew. The skew changes when a clock is set back, and
- * differs from client to client. A date must not move with it, so each time keeps the skew that it
- * was made with.
+ * Converts between stored timestamps and the dates that users see, such as a key's creation date.
  *
- * One setting holds the estate's default skew, which never changes. A time that was made with
- * another skew has a setting of its own. An estate whose clocks were never set back has none.
+ * Rows store times from store_monotonic_now(), which is ahead of the wall clock by an amount called
+ * the skew. The skew changes when a clock is set back, and can differ between clients. A displayed
+ * date must never change, so we remember the skew at the time when each timestamp was created.
+ *
+ * One setting stores the default skew, which never changes. A timestamp that was created with a
+ * different skew gets a separate setting. If no clock was ever set back, there are no such
+ * settings.
  */
 #include "store/private.h"
 
@@ -24,7 +26,9 @@ static const char *setting_of(int64_t monotonic, char name[NAME_SIZE])
 	return name;
 }
 
-/* *skew is NO_SKEW if it is not set. */
+/*
+ * Reads a clock skew from the setting 'name'. Sets *skew to NO_SKEW if the setting doesn't exist.
+ */
 static int read_skew(struct store *store, const char *name, int64_t *skew, struct error *err)
 {
 	char *text = NULL;
@@ -54,8 +58,9 @@ int date_freeze_default(struct store *store, struct error *err)
 }
 
 /*
- * Finds the microsecond next to *monotonic that is free to stand for the date. *monotonic itself is
- * not: a client with another clock may have stored it with the default skew.
+ * Moves *monotonic to the nearest unused microsecond in the direction of 'step', and maps that
+ * timestamp to 'date'. The original timestamp can't be used, because a client with a different
+ * clock might already have stored it with the default skew.
  */
 static int pin(struct store *store, int64_t date, int step, int64_t *monotonic, struct error *err)
 {
@@ -78,11 +83,14 @@ int store_stamp(struct store *store, int64_t ahead, int64_t *monotonic, struct e
 	*monotonic = store_monotonic_now(store) + ahead;
 	if (rc != 0 || store_shown(store, *monotonic) == date)
 		return rc;
-	/* A deadline must not come later, and times of creation must keep their order. */
+	/*
+	 * Adjust deadlines downward so that they never occur late, and adjust creation times upward
+	 * so that they stay in order.
+	 */
 	return pin(store, date, ahead > 0 ? -1 : 1, monotonic, err);
 }
 
-/* As with the clock, a setting that cannot be read counts as none. */
+/* An unreadable setting is treated as unset, as it is in clock.c. */
 int64_t store_shown(struct store *store, int64_t monotonic)
 {
 	struct error ignored = ERROR_INIT;

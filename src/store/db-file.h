@@ -1,4 +1,6 @@
-/* What only an estate in SQLite has: files that are made, taken out as bytes, replaced and removed.
+/*
+ * Declares the operations that only SQLite databases support: creating, exporting, replacing, and
+ * removing the database files.
  */
 #ifndef LOCALHSM_STORE_DB_FILE_H
 #define LOCALHSM_STORE_DB_FILE_H
@@ -12,55 +14,72 @@
 struct secret;
 struct source;
 
-/* For db_create, between db_lock and db_unlock: puts the estate's files in order, and says if there
- * is a database. */
+/*
+ * Finishes any interrupted snapshot load, and sets *exists to true if a database file exists. Call
+ * this before db_create(), while holding the write lock.
+ */
 MUST_CHECK int db_prepare(struct db *handle, bool *exists, struct error *err);
 /*
- * Opens the database, or makes it. *is_fresh says that the tables were just
- * made, in a transaction that the caller fills and ends with db_commit.
+ * Opens the database, and creates it if necessary. Sets *is_fresh to true if the tables were just
+ * created. In that case a transaction is still open, and the caller must add the initial rows and
+ * call db_commit().
  */
 MUST_CHECK int db_create(struct db *handle, bool *is_fresh, struct error *err);
 
 /*
- * A copy in memory of another database, which has that schema version and is in a transaction. The
- * copy has this version's schema. The caller frees it, also on failure.
+ * Copies the database 'from' into memory, and migrates the copy from schema 'version' to the
+ * current schema. 'from' must be in a transaction. The caller must free *copy, even on failure.
  */
 MUST_CHECK int db_memory_copy(const struct db_place *place, struct db *from, int64_t version,
     struct db **copy, struct error *err);
 
 /*
- * Begins a transaction for reading, and gives the whole database as it is seen there. Outside of
- * transactions; until db_image_close there is no other one.
+ * Begins a read transaction, and exposes a consistent image of the database file through 'image'.
+ * No other transaction may be open until db_image_close().
  */
 MUST_CHECK int db_image_open(struct db *handle, struct source *image, struct error *err);
 void db_image_close(struct db *handle);
 
 /*
- * What the database can check by itself: its own structure, and that no row refers to a missing
- * one. Only for a database that nobody else has: it is mapped into memory from then on.
+ * Checks the database's structural integrity and foreign keys. Use this only on a database that no
+ * other process has open.
  */
 MUST_CHECK int db_check(struct db *handle, struct error *err);
 
-/* An estate that is about to take another one's place. Writers of that one wait until this is
- * freed. */
+/*
+ * The state of a snapshot that is being loaded to replace the current database. Other writers are
+ * blocked until this object is freed.
+ */
 struct db_loading;
-/* Without replace, ERR_LAB if place has an estate; otherwise *existed says so. */
+/*
+ * Acquires the write lock and starts loading a snapshot. Sets *existed to true if a database
+ * already exists. In that case, returns ERR_LAB unless 'replace' is true.
+ */
 MUST_CHECK int db_loading_begin(const struct db_place *place, bool replace,
     struct db_loading **loading, bool *existed, struct error *err);
-/* Writes the files of the new estate. It can then be opened at db_loading_home, and must be closed
- * before db_loading_place. */
+/*
+ * Writes the new key file and database to a staging directory. The caller can then open the
+ * database at db_loading_home(), but must close it before calling db_loading_place().
+ */
 MUST_CHECK int db_loading_fill(struct db_loading *loading, const struct secret *key,
     const struct source *image, struct error *err);
 const char *db_loading_home(const struct db_loading *loading);
-/* Moves all that was committed from side files into the database itself, and waits for the disk. */
+/*
+ * Moves all committed changes from the WAL into the main database file, and waits until they are on
+ * disk.
+ */
 MUST_CHECK int db_complete(struct db *handle, struct error *err);
+/* Atomically replaces the current database and key file with the staged ones. */
 MUST_CHECK int db_loading_place(struct db_loading *loading, struct error *err);
-/* Removes what was not placed. Takes NULL. */
+/*
+ * Releases the write lock, and removes any staged files that were not installed. 'loading' may be
+ * NULL.
+ */
 void db_loading_free(struct db_loading *loading);
 
-/* Removes the open database, and leaves the estate's key. Between db_lock and db_unlock. */
+/* Removes the open database, but keeps the key file. The caller must hold the write lock. */
 MUST_CHECK int db_retire(struct db *handle, struct error *err);
-/* Removes the estate. ERR_ESTATE_MISSING if there is none. */
+/* Removes the database and its key file. Returns ERR_ESTATE_MISSING if neither exists. */
 MUST_CHECK int db_remove(const struct db_place *place, struct error *err);
 
 #endif

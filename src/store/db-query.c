@@ -1,4 +1,7 @@
-/* Statements: collects their values for the driver, and keeps texts that are made at run time. */
+/*
+ * Collects the parameters of SQL statements for the driver, and interns SQL strings that are built
+ * at run time.
+ */
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
@@ -41,7 +44,10 @@ static void collect(struct db_query *query, const char *text, const char *format
 	}
 }
 
-/* First each number, length, or -1 for NULL; then the texts and blobs. */
+/*
+ * The encoding starts with one int64_t per value: the integer itself, the data length, or -1 for
+ * NULL. The contents of the strings and blobs follow.
+ */
 void db_encode_values(const struct db_query *query, struct bytes *encoded)
 {
 	int64_t heads[DB_VALUES_MAX] = {0};

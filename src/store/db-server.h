@@ -1,37 +1,50 @@
 /*
- * What only an estate on a server has: it is made, replaced and removed as a whole. Each of the
- * db_server_ functions works in a write transaction that the caller ends.
+ * Declares the operations that only PostgreSQL databases support: creating, replacing, and dropping
+ * the whole set of tables. The functions that modify tables run in a write transaction, which the
+ * caller must end.
  */
 #ifndef LOCALHSM_STORE_DB_SERVER_H
 #define LOCALHSM_STORE_DB_SERVER_H
 
 #include "store/db.h"
 
-/* After db_open: see estate_key_envelope. */
+/*
+ * Returns the encrypted database key that db_open() read from the server. See
+ * estate_key_envelope().
+ */
 const struct bytes *db_envelope(struct db *handle);
 
 /*
- * In the place of db_open: begins the transaction, and makes empty tables with that generation.
- * ERR_SHARE if the name is taken, unless that estate has the generation abandoned.
+ * Begins a transaction, and creates empty tables with the specified generation number. Call this
+ * instead of db_open(). Returns ERR_SHARE if the name is already in use, unless the existing tables
+ * have the generation number 'abandoned', in which case they are replaced.
  */
 MUST_CHECK int db_server_create(
     struct db *handle, int64_t generation, int64_t abandoned, struct error *err);
 /*
- * In the place of db_open: begins the transaction, whichever schema version the estate has. With
- * is_upgrade, a version that this one cannot migrate is ERR_DATABASE_SCHEMA, and
- * what db_server_inspect finds is repaired.
+ * Begins a transaction regardless of the schema version, and stores that version in *version. Call
+ * this instead of db_open().
+ *
+ * If 'is_upgrade' is true, also repairs the problems that db_server_inspect() detects, and returns
+ * ERR_DATABASE_SCHEMA if the schema is too new to migrate.
  */
 MUST_CHECK int db_server_begin(
     struct db *handle, bool is_upgrade, int64_t *version, struct error *err);
 
-/* Outside of transactions. */
+/*
+ * Checks whether any table has no replica identity, or is owned by an individual user instead of
+ * the schema's owner. Call this outside a transaction.
+ */
 MUST_CHECK int db_server_inspect(
     struct db *handle, bool *lacks_identity, bool *has_other_owner, struct error *err);
 
-/* After the next three, those who have the estate open get ERR_ESTATE_REPLACED. */
-/* Deletes all rows. Readers go on meanwhile. */
+/*
+ * After any of the next three functions, other processes that have the database open get
+ * ERR_ESTATE_REPLACED.
+ */
+/* Deletes all rows, without blocking readers. */
 MUST_CHECK int db_server_empty(struct db *handle, const struct bytes *envelope, struct error *err);
-/* Puts empty tables of this version in the place of the present ones. */
+/* Drops the tables, and re-creates them empty with the current schema. */
 MUST_CHECK int db_server_rebuild(struct db *handle, struct error *err);
 MUST_CHECK int db_server_drop(struct db *handle, struct error *err);
 

@@ -1,4 +1,4 @@
-/* Chooses the driver, and passes each call on to it. */
+/* Selects the database driver, and forwards each call to it. */
 #include "store/db.h"
 
 #include "base/error.h"
@@ -10,7 +10,10 @@
 
 int db_new(const struct db_place *place, struct db **db, struct error *err)
 {
-	/* No mount hides a database, and each way to one leads through here. */
+	/*
+	 * A fault-injection test (drill) must not modify the user's shared database. Mounts can't
+	 * hide a database server, so block access here, where every connection is created.
+	 */
 	if (place->address && sandbox_variable(TRIAL_DIRECTORY)) {
 		sandbox_report_refusal();
 		return error_raise(err, ERR_RUN,

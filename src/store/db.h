@@ -1,15 +1,19 @@
 /*
- * All that the store asks of a database. The folders sqlite and postgres have a driver each (see
- * driver.h), and the estate's place says which one is used.
+ * The database interface that the store uses. There are two drivers (see driver.h): SQLite for a
+ * local estate, and PostgreSQL for a shared one.
  *
- * The SQL that the store passes is plain: ? and ?1 for parameters, ON CONFLICT, and no names or
- * functions of one database, except instr(text, part). The tables are those of schema.h. A result
- * has only integers, texts and blobs: a sum needs CAST(… AS BIGINT).
+ * Call db_new() and db_open() first. To write, call db_lock(), db_begin(), db_commit() or
+ * db_rollback(), and then db_unlock(). To read, call db_begin_read() and then db_rollback(). After
+ * an error, a transaction can only be rolled back. Functions that can fail return 0, or return an
+ * enum error_code and fill 'err'.
  *
- * A server gets statements without rows only with the next query or the commit, which then report
- * their errors. After an error, the transaction can only be rolled back.
+ * SQL must be portable between the drivers. It can use ? and ?1 parameters, ON CONFLICT, and
+ * instr(text, part), but no other database-specific names or functions. The tables are defined in
+ * schema.h. Results can contain only integers, text, and blobs, so wrap sums in CAST(... AS
+ * BIGINT).
  *
- * Functions that can fail return 0 or an enum error_code with err filled.
+ * The PostgreSQL driver defers statements that return no rows until the next query or commit, which
+ * then reports their errors.
  */
 #ifndef LOCALHSM_STORE_DB_H
 #define LOCALHSM_STORE_DB_H
@@ -21,8 +25,8 @@
 #include <stdint.h>
 
 struct bytes;
-struct db;      /* a connection to the database of one estate */
-struct db_rows; /* a statement that is running */
+struct db;      /* A database connection */
+struct db_rows; /* A cursor over the results of a query */
 struct error;
 struct file_owner;
 struct ports;
@@ -31,138 +35,207 @@ struct store_address;
 
 struct db_place {
 	const char *home;
-	const struct file_owner *owner;      /* of files that are made; NULL: this process's */
-	const struct ports *ports;           /* borrowed as long as the connection lives */
-	const struct store_address *address; /* of a shared estate; NULL: estate.db in home */
+	const struct file_owner *owner; /* Owner of new files, or NULL for the current user */
+	const struct ports *ports;      /* Must outlive the connection */
+	/* PostgreSQL server to use, or NULL to use the file estate.db in 'home'. */
+	const struct store_address *address;
 };
 
-/* Opening */
-
-/* Makes the handle alone. */
+/* Allocates a handle without opening the database. */
 MUST_CHECK int db_new(const struct db_place *place, struct db **db, struct error *err);
-void db_free(struct db *db); /* takes NULL; rolls back what is open */
-/* Leaves the files as db_free would, but the connection stays open. Outside of transactions. */
+/* Closes the connection, and rolls back any open transaction. 'db' may be NULL. */
+void db_free(struct db *db);
+/*
+ * Checkpoints the database files as db_free() would, but keeps the connection open. Don't call this
+ * inside a transaction.
+ */
 void db_checkpoint(struct db *db);
-/* ERR_ESTATE_MISSING if there is none. */
+/* Opens an existing database. Returns ERR_ESTATE_MISSING if the database doesn't exist. */
 MUST_CHECK int db_open(struct db *db, struct error *err);
-/* ERR_ESTATE_REPLACED if a file of the open database was removed, replaced or truncated. */
+/*
+ * Returns ERR_ESTATE_REPLACED if any of the open database's files was removed, replaced, or
+ * truncated.
+ */
 MUST_CHECK int db_in_place(struct db *db, struct error *err);
-/* The same, except for truncation. It is faster, and any thread may ask at any time. */
+/*
+ * Returns false if any of the open database's files was removed or replaced. This is faster than
+ * db_in_place() and is thread-safe, but it doesn't detect truncation.
+ */
 bool db_is_in_place(struct db *db);
 
-/* Transactions */
-
-/* How long a writer waits for its turn. */
+/* How long a writer waits for the write lock, in milliseconds. */
 #define DB_WAIT_MS 30000
 
-/* The queue of writers: one at a time has the lock. ERR_ESTATE_BUSY after wait_ms, or at once if
- * the last wait has just timed out. A driver may leave the wait to db_begin. */
+/*
+ * Acquires the write lock. Returns ERR_ESTATE_BUSY after 'wait_ms' milliseconds, or immediately if
+ * the previous wait has just timed out. A driver may defer the wait until db_begin().
+ */
 MUST_CHECK int db_lock(struct db *db, int wait_ms, struct error *err);
 void db_unlock(struct db *db);
-void db_stop_waiting(struct db *db); /* as if a wait of DB_WAIT_MS had just timed out */
+/*
+ * Acts as if a wait for the write lock had just timed out, so that the next db_lock() doesn't wait.
+ */
+void db_stop_waiting(struct db *db);
 enum db_write {
-	DB_WRITE_UNFLUSHED, /* may be lost with the machine's power */
-	DB_WRITE_FLUSHED,   /* db_commit waits for the disk */
-	DB_WRITE_BUNDLE,    /* the same, and it may compute for minutes between two statements */
-	DB_WRITE_APPEND,    /* unflushed, and changes only api_call: see db_appends_unlocked */
+	DB_WRITE_UNFLUSHED, /* The commit can be lost in a power failure. */
+	DB_WRITE_FLUSHED,   /* db_commit() waits until the data is on disk. */
+	/* Like DB_WRITE_FLUSHED, but the caller may pause for minutes between statements. */
+	DB_WRITE_BUNDLE,
+	/*
+	 * Like DB_WRITE_UNFLUSHED, but only the api_call table is modified. See
+	 * db_appends_unlocked().
+	 */
+	DB_WRITE_APPEND,
 };
+/* Begins a write transaction. With SQLite, the caller must hold the write lock. */
 MUST_CHECK int db_begin(struct db *db, enum db_write kind, struct error *err);
-/* Whether DB_WRITE_APPEND passes the queue of writers. It then sees what the last transaction saw.
+/*
+ * Returns true if DB_WRITE_APPEND transactions bypass the write lock. Such a transaction reuses the
+ * results that the previous transaction cached.
  */
 bool db_appends_unlocked(const struct db *db);
-/* For reading: nothing that others commit is seen until db_rollback. */
+/*
+ * Begins a read transaction. Commits by other connections are invisible until db_rollback() ends
+ * the transaction.
+ */
 MUST_CHECK int db_begin_read(struct db *db, struct error *err);
 /*
- * While this is set, db_run fails with ERR_INTERNAL, and results that were kept are given outside
- * of transactions, too. The caller has asked db_revision whether they are valid.
+ * Turns cached-read mode on or off. In this mode, db_run() fails with ERR_INTERNAL, and cached
+ * results are returned even outside a transaction. The caller must first use db_revision() to
+ * confirm that the cache is valid.
  */
 void db_set_cached_read(struct db *db, bool is_cached_read);
-/* Rolls back if it fails. ERR_ESTATE_DOUBT if the change may still appear. */
+/*
+ * Commits the transaction, or rolls it back on failure. Returns ERR_ESTATE_DOUBT if it is unknown
+ * whether the commit took effect.
+ */
 MUST_CHECK int db_commit(struct db *db, struct error *err);
-/* The same for a transaction that has changed only logins and logs: others keep their caches. */
+/*
+ * Like db_commit(), but for a transaction that changed only logins and logs. Other connections can
+ * keep their caches.
+ */
 MUST_CHECK int db_commit_logs(struct db *db, struct error *err);
 void db_rollback(struct db *db);
-/* ERR_ESTATE_WRITE if the database has given up the transaction that db_begin began. */
+/* Returns ERR_ESTATE_WRITE if the database has aborted the current write transaction. */
 MUST_CHECK int db_check_transaction(struct db *db, struct error *err);
 
-/* Counters, to be compared with earlier values. They may also move when nothing has changed. */
+/*
+ * Counters for detecting changes. Compare them with earlier values. A counter can increase even if
+ * nothing has changed.
+ */
 struct db_changes {
-	int64_t own;    /* moves with the rows that this connection changes */
-	int64_t others; /* with each commit of another connection, of whichever program */
-	int64_t others_beyond_logs; /* with each of those that db_commit_logs has not made */
+	int64_t own;    /* Increases when this connection modifies rows. */
+	int64_t others; /* Increases when any other connection commits. */
+	/* Like 'others', but ignores commits that were made with db_commit_logs(). */
+	int64_t others_beyond_logs;
 };
-/* In a transaction they count what that transaction sees. */
+/*
+ * Returns the change counters. Inside a transaction, they reflect only the changes that the
+ * transaction can see.
+ */
 struct db_changes db_changes(struct db *db);
 int64_t db_own_changes(struct db *db);
 /*
- * Takes no lock. The revision is unknown if the driver cannot read it. resumes: the caller's
- * operation has asked before, so that an answer of the last millisecond will do.
+ * Gets the database's current revision without locking. Sets revision->is_known to false if the
+ * driver can't read the revision. Pass 'resumes' if the same operation has already checked the
+ * revision, which allows a result up to a millisecond old.
  */
 void db_revision(struct db *db, bool resumes, struct revision *revision);
-/* The server's clock in microseconds since 1970. False if the machine's clock counts. */
+/*
+ * Gets the database server's time, in microseconds since 1970. Returns false if the caller should
+ * use the local clock instead.
+ */
 bool db_now(struct db *db, int64_t *now);
 
-/* Statements */
-
 /*
- * Runs a statement that gives no rows. text must be the same pointer each time: the prepared
- * statement is kept under it. Values are bound in order, as format says: i int64_t, t const char *
- * (NULL binds NULL), b const void * and size_t, a const int64_t * and size_t for that many
- * parameters.
+ * Runs a statement that returns no rows. Prepared statements are cached by the address of 'text',
+ * so pass the same pointer each time.
+ *
+ * Each character of 'format' describes the next arguments to bind:
+ * - 'i': an int64_t
+ * - 't': a string, or NULL to bind SQL NULL
+ * - 'b': a const void pointer and a size_t length
+ * - 'a': an int64_t array and a size_t count, which bind one parameter per element
  */
 MUST_CHECK int db_run(struct db *db, struct error *err, const char *text, const char *format, ...);
-/* The same for one that gives rows. What is bound must live as long as the rows are read. */
+/*
+ * Like db_run(), but for a statement that returns rows. The bound values must remain valid while
+ * the caller reads the rows.
+ */
 MUST_CHECK int db_query(struct db *db, struct error *err, struct db_rows **rows, const char *text,
     const char *format, ...);
 /*
- * The same, but a short result is kept, and given again without a statement for the same text,
- * values and version. The caller changes the version when the rows may have changed; 0 keeps
- * nothing.
+ * Like db_query(), but caches short results. A cached result is reused if the SQL, the bound
+ * values, and 'version' are all the same. The caller must change 'version' whenever the rows might
+ * have changed. Pass 0 to bypass the cache.
  */
 MUST_CHECK int db_query_cached(struct db *db, struct error *err, struct db_rows **rows,
     int64_t version, const char *text, const char *format, ...);
 /*
- * Announces a query of this transaction. A server gets it with the next round trip, and db_query
- * then needs none.
+ * Prefetches a query that this transaction will run later. The PostgreSQL driver sends the query
+ * with the next round trip, so that db_query() doesn't have to wait for the server.
  */
 void db_expect(struct db *db, const char *text, const char *format, ...);
-/* Outside of transactions: the caller will compute for a while, and then log in. */
+/*
+ * Lets the database server prepare for a login while the caller hashes the password. Call this
+ * outside a transaction.
+ */
 void db_warm_up(struct db *db);
 /*
- * For a text that is made at run time: a copy that has the same address each time, and lives as
- * long as the connection. For few texts: all are kept. NULL: no memory.
+ * Interns an SQL string that was built at run time. Equal strings return the same pointer, which is
+ * valid until the connection is closed. Strings are never evicted, so use this only for a small set
+ * of statements. Returns NULL if memory runs out.
  */
 const char *db_keep_text(struct db *db, const char *text);
-/* Goes to the next row. *found is false after the last; then, and on failure, the statement has
- * ended. */
+/*
+ * Advances to the next row. Sets *found to false after the last row. The cursor is closed
+ * automatically after the last row or on failure.
+ */
 MUST_CHECK int db_next(struct db_rows *rows, bool *found, struct error *err);
-void db_done(struct db_rows *rows); /* ends a statement early; takes NULL, and one that has ended */
-/* The number that the database gave to the row that was inserted last. */
+/* Closes a cursor early. 'rows' may be NULL or already closed. */
+void db_done(struct db_rows *rows);
+/* Gets the ID that the database assigned to the most recently inserted row. */
 MUST_CHECK int db_last_id(struct db *db, int64_t *id, struct error *err);
-/* Appends how the database finds the rows of a statement, in its own words, for tests. */
+/* Appends the database's query plan for a statement to 'plan'. Only tests use this. */
 MUST_CHECK int db_explain(struct db_rows *rows, struct bytes *plan, struct error *err);
 
-/* Columns of the current row, from 0. Pointers are good until db_next. */
+/*
+ * The following functions read a column of the current row. Columns are numbered from 0. Returned
+ * pointers are valid until the next call to db_next().
+ */
 int64_t db_int64(struct db_rows *rows, int column);
-/* *text is NULL for NULL, and otherwise ends with a zero that *len does not count. */
+/*
+ * Reads a text column. *text is NULL for SQL NULL. Otherwise it is NUL-terminated, and *len
+ * excludes the terminator.
+ */
 MUST_CHECK int db_text(
     struct db_rows *rows, int column, const char **text, size_t *len, struct error *err);
 MUST_CHECK int db_blob(
     struct db_rows *rows, int column, const void **data, size_t *len, struct error *err);
 
 /*
- * Life signs: each process with logins holds a slot, and loses it when it ends, however it ends.
- * Slots are positive.
+ * The following functions detect whether a process is still running. Each process that has HSM
+ * logins holds a lock called a slot, which is released automatically when the process exits or
+ * crashes. Slot numbers are positive.
  */
-/* Takes one, if this process has none. */
+/* Acquires a slot (liveness lock) for this process, unless the process already has one. */
 MUST_CHECK int db_slot_take(struct db *db, struct error *err);
-/* 0 before db_slot_take, and after the connection to a server was lost. */
+/*
+ * Returns this process's slot number. Returns 0 before db_slot_take(), and after the server
+ * connection was lost.
+ */
 int64_t db_slot(const struct db *db);
-/* Before a login is used: ERR_DATABASE_LOST if the slot was lost, and no error has said so. */
+/*
+ * Returns ERR_DATABASE_LOST if the server connection was lost and no error has reported that yet.
+ * Call this before using a login, because logins end with the connection.
+ */
 MUST_CHECK int db_slot_check(struct db *db, struct error *err);
 MUST_CHECK int db_slot_alive(struct db *db, int64_t slot, bool *alive, struct error *err);
 
-/* copy.c: adds the rows of a table to the empty one of another database, with their numbers. */
+/*
+ * Copies all rows of a table into the same table of another database, preserving row IDs. The
+ * destination table must be empty.
+ */
 MUST_CHECK int db_copy_table(struct db *from, struct db *to, const char *table, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* What a driver provides for db.h, which says what each function does. */
+/* Defines the interface that a database driver implements. The functions are documented in db.h. */
 #ifndef LOCALHSM_STORE_DRIVER_H
 #define LOCALHSM_STORE_DRIVER_H
 
@@ -9,7 +9,7 @@ enum db_type { DB_NULL, DB_INTEGER, DB_TEXT, DB_BLOB };
 struct db_value {
 	enum db_type type;
 	int64_t number;
-	const void *data; /* NULL in a text that is NULL, and never in a blob */
+	const void *data; /* NULL for a NULL string, but never NULL for a blob */
 	size_t len;
 };
 
@@ -17,33 +17,46 @@ struct db_value {
 
 struct db_query {
 	const char *text;
-	int64_t version; /* see db_query_cached */
+	int64_t version; /* Cache version that was passed to db_query_cached(), or 0 */
 	size_t n_values;
 	struct db_value values[DB_VALUES_MAX];
 };
 
-/* The first member of a driver's own handle. */
+/*
+ * The base of a connection handle. Each driver embeds this struct as the first member of its own
+ * handle.
+ */
 struct db {
 	const struct db_driver *driver;
-	int64_t slot;        /* the driver sets it */
-	bool is_cached_read; /* see db_set_cached_read */
-	char **texts;        /* see db_keep_text */
+	int64_t slot;        /* Liveness lock number, which db_slot_take() sets */
+	bool is_cached_read; /* True in cached-read mode. See db_set_cached_read(). */
+	char **texts;        /* SQL strings that db_keep_text() has interned */
 	size_t n_texts;
-	struct db_query query; /* the latest; on the stack, each call would first clear all of it */
+	/*
+	 * The most recent query. It is stored here because a stack variable of this size would have
+	 * to be cleared on every call.
+	 */
+	struct db_query query;
 };
 
-/* The first member of a driver's own rows. */
+/*
+ * The base of a result cursor. Each driver embeds this struct as the first member of its own
+ * cursor.
+ */
 struct db_rows {
 	const struct db_driver *driver;
 };
 
-/* Appends the values in a form that can be compared. */
+/* Serializes the query's parameters for use as a cache key. */
 void db_encode_values(const struct db_query *query, struct bytes *encoded);
 
-/* Unique in the process: callers keep a revision when an estate is opened again. */
+/*
+ * Returns a revision number that is unique within the process. Uniqueness matters because callers
+ * keep revision numbers when they reopen a database.
+ */
 uint64_t db_new_revision(void);
 
-/* F(P, result, name, parameters) for each function that all drivers have. */
+/* Expands F(P, result, name, parameters) for each function that every driver must implement. */
 #define DB_FUNCTIONS(F, P)                                                                         \
 	F(P, int, make, (const struct db_place *place, struct db **handle, struct error *err))     \
 	F(P, void, free, (struct db * handle))                                                     \
@@ -90,10 +103,13 @@ uint64_t db_new_revision(void);
 /* NOLINTEND(bugprone-macro-parentheses) */
 #define DB_ENTRY(prefix, result, name, parameters) .name = prefix##_##name,
 
-/* A table's counter is the last number that the database has given to one of its rows. */
+/*
+ * A driver's function table. The 'counter' and 'set_counter' functions get and set the last row ID
+ * that a table has assigned.
+ */
 struct db_driver {
 	DB_FUNCTIONS(DB_MEMBER, )
-	/* These may be NULL. */
+	/* The following functions are optional and may be NULL. */
 	bool (*now)(struct db *handle, int64_t *now);
 	void (*expect)(struct db *handle, const struct db_query *query);
 	void (*checkpoint)(struct db *handle);

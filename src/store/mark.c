@@ -1,10 +1,10 @@
-/* Whether the estate has changed, for those who would read the same rows again. */
+/* Tracks database changes, so that callers can tell whether their cached rows are still valid. */
 #include "store/store.h"
 
 #include "base/revision.h"
 #include "store/private.h"
 
-/* The rows that this process has changed in the scope. */
+/* Returns the number of row changes by this connection that affect caches in 'scope'. */
 static int64_t own_changes(struct store *store, enum mark_scope scope)
 {
 	int64_t count = db_own_changes(store->db);
@@ -40,7 +40,7 @@ bool mark_only_logs(struct store *store)
 	return own_changes(store, MARK_KEYS) == store->own_at_begin;
 }
 
-/* The counters only grow, so their sum stays the same only while each of them does. */
+/* The counters never decrease, so their sum changes whenever any one of them changes. */
 int64_t mark_version(struct store *store, enum mark_scope scope)
 {
 	if (store->state == STORE_IDLE)
@@ -54,10 +54,16 @@ void store_revision(struct store *store, bool resumes, struct revision *revision
 	db_revision(store->db, resumes, revision);
 }
 
-/* Microseconds. Uptimes are whole seconds, and to read one takes longer than a short request. */
+/*
+ * Minimum interval between uptime checks, in microseconds. Reading the uptime takes longer than a
+ * short request, and its resolution is only one second.
+ */
 #define UPTIME_PERIOD 1000
 
-/* What is due has been asked in the transaction that followed store_revision. */
+/*
+ * Returns true if a scheduled task might be due. This needs no database access, because the
+ * previous transaction saved the next due time as a system uptime.
+ */
 static bool is_due(struct store *store)
 {
 	const struct ports *ports = store->ports;
@@ -65,7 +71,10 @@ static bool is_due(struct store *store)
 	int64_t uptime = 0;
 	uint64_t start = 0;
 
-	/* A clock that stands still says nothing. */
+	/*
+	 * Skip the uptime check if one ran recently. A frozen clock can't show that, so the time
+	 * must have advanced.
+	 */
 	if (now > checked && now - checked < UPTIME_PERIOD)
 		return false;
 	if (!ports->uptime || !ports->uptime(ports->context, &uptime, &start) ||
@@ -99,7 +108,10 @@ bool store_is_unchanged(struct store *store, struct store_mark *mark)
 {
 	if (mark_holds(store, mark))
 		return true;
-	/* What is written may be rolled back. */
+	/*
+	 * Leave the mark empty in a write transaction, because the changes might still be rolled
+	 * back.
+	 */
 	*mark =
 	    (struct store_mark){.is_filled = store->state == STORE_READING && !store->is_bundling,
 		.others = db_changes(store->db).others_beyond_logs,

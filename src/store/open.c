@@ -1,4 +1,4 @@
-/* Opening and closing a store: the database and the estate's key, which belong together. */
+/* Opens and closes a store, which consists of a database and the key file that protects it. */
 #include "base/secret.h"
 #include "store/db-file.h"
 #include "store/private.h"
@@ -7,14 +7,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Under the lock, so that two processes that create at once, or a crash, leave a complete estate.
+/*
+ * Opens the database, and creates it and its key file if necessary. The caller holds the write
+ * lock, so that concurrent processes can't create mismatched files.
  */
 static int create_locked(struct store *store, struct error *err)
 {
 	bool exists = false, is_fresh = false;
 	int rc = db_prepare(store->db, &exists, err);
 
-	/* It was shared while this process waited for the lock. */
+	/* Another process moved the database to a server while we were waiting for the lock. */
 	if (!rc && !exists && address_exists(store->home))
 		return error_raise(err, ERR_ESTATE_REPLACED, store->home);
 	if (!rc)
@@ -52,8 +54,10 @@ static int open_existing(struct store *store, struct error *err)
 	rc = estate_key_load(store, false, err);
 	if (!rc)
 		rc = estate_key_confirm(store, false, err);
-	/* The database and the key belong together if the database was in its place before and
-	 * after. */
+	/*
+	 * If the database file was not replaced while we read the key file, the two files belong
+	 * together.
+	 */
 	if (db_in_place(store->db, &replaced) == 0)
 		return rc;
 	*err = replaced;
@@ -95,7 +99,7 @@ static int open_once(struct db_place place, bool create, struct store **store, s
 	return rc ? rc : open_or_create(*store, err);
 }
 
-/* Times that an estate may be replaced while it is being opened. */
+/* Maximum number of attempts to open a database that other processes keep replacing. */
 #define OPEN_TRIES 3
 
 int store_open(const char *home, bool create, const struct file_owner *owner,

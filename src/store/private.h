@@ -1,4 +1,7 @@
-/* Inside the store: its handle, and what its files share. Statements go to the driver: see db.h. */
+/*
+ * Defines struct store and the functions that are internal to the store. See db.h for the interface
+ * that runs SQL statements.
+ */
 #ifndef LOCALHSM_STORE_PRIVATE_H
 #define LOCALHSM_STORE_PRIVATE_H
 
@@ -21,17 +24,23 @@ struct audit_row;
 struct bytes;
 struct secret;
 
-/* What is known of the machine's clock, as of the last time that it was looked at. */
+/* A saved reading of the system clock, which is used to detect that the clock was set back. */
 struct clock_mark {
-	int64_t back;    /* how far the estate's clock was set back since it was made */
-	int64_t machine; /* the latest time that the machine's clock has shown, or should have */
-	/* The machine's uptime then, and which start of the machine that is counted from; 0: not
-	 * known. */
+	int64_t back; /* Total amount by which the simulated clock has been set back */
+	/* The latest known system time, which is corrected if the system clock was set back. */
+	int64_t machine;
+	/*
+	 * The system uptime at the time of the reading, and an identifier of the boot that the
+	 * uptime refers to. The identifier is 0 if unknown.
+	 */
 	int64_t uptime;
 	uint64_t start;
 };
 
-/* The settings of the clock, as they were when the estate was as seen says. */
+/*
+ * A cached copy of the clock settings. It is valid until 'cache_mark' shows that the database has
+ * changed.
+ */
 struct clock_settings {
 	struct store_mark seen;
 	int64_t offset;
@@ -39,17 +48,22 @@ struct clock_settings {
 	bool has_mark;
 };
 
-/* Which changes of this process a cached row must not outlive. Each scope includes those above it.
+/*
+ * Selects which changes by this process invalidate a cached row. Each scope also includes the
+ * changes of the scopes that are listed before it.
  */
 enum mark_scope {
-	MARK_SETUP, /* all but the next two */
+	MARK_SETUP, /* Any change other than to keys, logins, or logs */
 	MARK_KEYS,
-	MARK_LOGS, /* audit logs, the journal, the record of calls, and logins that nobody is forced
-		      out of */
+	/*
+	 * Changes to the audit logs, the command journal, the API call log, and logins. A forced
+	 * logout belongs to MARK_SETUP instead.
+	 */
+	MARK_LOGS,
 	MARK_SCOPES,
 };
 
-/* rows/audit.c: the next sequence numbers of the logs that were written last. */
+/* Number of audit logs whose next sequence number is cached. */
 #define LOG_ENDS 8
 struct log_ends {
 	struct log_end {
@@ -58,182 +72,258 @@ struct log_ends {
 	} list[LOG_ENDS];
 };
 
-/* rows/key.c: see store_key_expect. */
+/* The key handles to load with a single query. See store_key_expect(). */
 struct key_batch {
-	int64_t partition; /* 0: none */
+	/* ID of the HSM partition that contains the keys, or 0 if there is no batch. */
+	int64_t partition;
 	int64_t handles[STORE_KEY_BATCH];
 };
 
 struct store {
 	struct db *db;
-	bool is_shared;  /* db is on a server */
-	struct db *copy; /* of a shared estate, between store_image_open and store_image_close */
+	bool is_shared; /* True if the database is on a PostgreSQL server */
+	/*
+	 * An in-memory copy of a PostgreSQL database. It exists only between store_image_open() and
+	 * store_image_close().
+	 */
+	struct db *copy;
 	char *home;
 	const struct ports *ports;
 	bool has_owner;
 	struct file_owner owner;
-	/* One key for each purpose, so that no use can be turned against another. */
+	/*
+	 * A separate key is derived for each purpose, so that one use of a key can't weaken
+	 * another.
+	 */
 	unsigned char seal_key[32], mac_key[32], digest_key[32];
-	struct crypto_kept_mac kept_mac; /* of mac_key */
-	struct timespec key_time;        /* ctime of estate.key, when it last was this key */
+	struct crypto_kept_mac kept_mac; /* Reusable HMAC context for 'mac_key' */
+	struct timespec key_time;        /* The ctime of the key file when it was last verified */
 	enum store_state state;
-	bool is_bundling; /* transactions are parts of one that stays open */
+	bool is_bundling; /* True while an outer transaction from store_bundle_begin() is open. */
 	struct store_settling settling;
 	bool settling_now;
-	int64_t due; /* what settling.due has said, when the estate was as due_seen says */
+	/*
+	 * The cached time at which the next task is due. It is valid until 'due_mark' shows that
+	 * the database has changed.
+	 */
+	int64_t due;
 	struct store_mark due_seen;
-	_Atomic int64_t due_uptime; /* of the machine, when that is due */
-	_Atomic uint64_t due_start; /* which start of the machine that is counted from */
-	_Atomic int64_t not_due_at; /* the machine's time when its uptime last said so */
+	_Atomic int64_t due_uptime; /* System uptime at which the next task is due */
+	_Atomic uint64_t due_start; /* Identifies the boot that 'due_uptime' refers to */
+	_Atomic int64_t not_due_at; /* System time of the last check that found no task due */
 	struct clock_settings clock;
 	bool now_is_known;
-	bool machine_is_known; /* the next two, in this transaction */
+	/* True if 'machine_now' and 'machine' were already read in this transaction. */
+	bool machine_is_known;
 	int64_t machine_now;
-	struct clock_mark machine; /* its uptime and start alone; of the server, if there is one */
-	struct clock_mark host;    /* the same of this machine */
-	int64_t now;               /* of the transaction that is open */
-	int64_t behind;            /* how far that is behind the clock that never goes back */
-	int64_t entry;             /* see store_set_entry */
-	bool is_journaled;         /* see store_set_journaled */
-	int64_t own_changes[MARK_SCOPES]; /* see mark_skip */
-	int64_t undos;                    /* see mark_undo */
-	int64_t logs_version;             /* the mark_version at which the next was read, or 0 */
+	/*
+	 * The uptime and boot ID of the database server, or of this host if the database is local.
+	 * The other fields are unused.
+	 */
+	struct clock_mark machine;
+	struct clock_mark host; /* The uptime and boot ID of this host */
+	int64_t now;            /* Simulated wall-clock time of the current transaction */
+	int64_t behind;         /* How far 'now' is behind the monotonic clock */
+	int64_t entry;          /* ID of the current journal entry. See store_set_entry(). */
+	bool is_journaled;      /* True if commands are being recorded in the journal */
+	/* Number of row changes that mark_skip() has attributed to each scope. */
+	int64_t own_changes[MARK_SCOPES];
+	int64_t undos; /* Number of rollbacks, including rollbacks to a savepoint */
+	/* The mark_version() at which 'logs_only_changes' was cached, or 0 if it is not cached. */
+	int64_t logs_version;
 	bool logs_only_changes;
-	uint64_t transactions; /* see store_transactions */
-	int64_t own_at_begin;  /* see mark_begin */
+	uint64_t transactions; /* Number of transactions that have been started */
+	int64_t own_at_begin;  /* This connection's change count when the write transaction began */
 	struct log_ends log_ends;
 	struct key_batch key_batch;
-	struct key_tallies *key_tallies; /* see rows/key-count.c; NULL: none */
-	struct audit_row *kept_audit;    /* see store_audit_keep */
+	struct key_tallies *key_tallies; /* Cached key counts (see rows/key-count.c), or NULL */
+	struct audit_row *kept_audit;    /* Audit events that store_audit_keep() has buffered */
 	size_t n_kept_audit;
 };
 
-/* mark.c */
-/* After a change that only this scope includes, with db_own_changes as it was before. */
+/*
+ * Attributes recent row changes to 'scope', so that they don't invalidate caches in narrower
+ * scopes. 'before' is the value that db_own_changes() returned before the changes.
+ */
 void mark_skip(struct store *store, enum mark_scope scope, int64_t before);
-/* As store_is_unchanged, but it leaves the mark as it is. */
+/* Like store_is_unchanged(), but never updates the mark. */
 bool mark_holds(struct store *store, const struct store_mark *mark);
-/* Outside of transactions, in an operation that resumes: it holds, and nothing has fallen due. */
+/*
+ * Returns true if the mark is still valid and no scheduled task is due. Call this outside a
+ * transaction, in an operation that has already called store_revision().
+ */
 bool mark_is_fresh(struct store *store, const struct store_mark *mark);
-/* After a rollback, of a part too. */
+/* Invalidates cached rows. Call this after every rollback, including a rollback to a savepoint. */
 void mark_undo(struct store *store);
-/* At the beginning of a write transaction, and whether it has changed only MARK_LOGS since. */
+/* Saves the change count at the start of a write transaction, for use by mark_only_logs(). */
 void mark_begin(struct store *store);
+/* Returns true if the current write transaction has changed only logins and logs. */
 bool mark_only_logs(struct store *store);
-/* For db_query_cached, of rows that are neither logins nor logs. 0 outside of transactions. */
+/*
+ * Returns the cache version to pass to db_query_cached(), or 0 outside a transaction. Don't use it
+ * for logins or logs, because changes to those rows don't affect the version.
+ */
 int64_t mark_version(struct store *store, enum mark_scope scope);
 
-/* clock.c: at the beginning and the end of each transaction. */
+/* Discards the cached current time. Call this at the start and end of each transaction. */
 void clock_forget(struct store *store);
-/* How far the estate's clock was set back in all. Earlier releases showed all dates with this skew.
+/*
+ * Returns the total amount by which the simulated clock has been set back. Earlier releases
+ * subtracted this amount from every date that they displayed.
  */
 int64_t clock_total_setback(struct store *store);
 
-/* date.c: stores the default skew of dates, unless the estate has one. */
+/*
+ * Saves the default offset between stored timestamps and displayed dates, unless it is already
+ * saved. See date.c.
+ */
 MUST_CHECK int date_freeze_default(struct store *store, struct error *err);
 
 /*
- * mac.c: rows that are believed only under their MAC. The fields are appended to data (with
- * bytes_append_*), which is freed by either call. table is for the error.
+ * These functions compute and verify the MAC that protects a row against modification. Serialize
+ * the row's fields into 'data' with the bytes_append_*() functions first. Both functions free
+ * 'data'. 'table' is used only in the error message.
  */
 MUST_CHECK int row_mac(
     struct store *store, struct bytes *data, unsigned char mac[32], struct error *err);
 MUST_CHECK int row_mac_check(struct store *store, const char *table, struct bytes *data,
     struct db_rows *rows, int column, struct error *err);
-/* A text with its length; NULL differs from "". */
+/*
+ * Appends a length-prefixed string to the MAC input. NULL and the empty string are encoded
+ * differently.
+ */
 void row_mac_text(struct bytes *data, const char *text);
-/* A field that counts only when it is not as older versions had it: its name goes with it. */
+/*
+ * Appends a field's name and value to the MAC input. Use this for a newer column only when it has a
+ * non-default value, so that MACs from older versions remain valid.
+ */
 void row_mac_field(struct bytes *data, const char *name, const char *text);
 
-/* rows/key-count.c: keeps the counts of store_key_count right. */
+/* The key_tallies_*() functions keep the counts that store_key_count() caches up to date. */
 struct key_row;
-/* After a row was added (1) or removed (-1). */
+/*
+ * Adjusts the cached key counts after a key was added ('change' is 1) or removed ('change' is -1).
+ */
 void key_tallies_add(struct store *store, int64_t partition, const struct key_row *row, int change);
-/* Whether the partition is known to have no such key. If not, and a query finds none, note it. */
+/*
+ * Returns true if the key handle is known to be unused. When a query finds that a handle is unused,
+ * cache that result with key_tallies_note_free().
+ */
 bool key_tallies_is_free(struct store *store, int64_t partition, uint64_t handle);
 void key_tallies_note_free(struct store *store, int64_t partition, uint64_t handle);
-/* After a rollback, and after any other change of keys. */
+/*
+ * Discards the cached key counts. Call this after a rollback, and after any key change that
+ * key_tallies_add() doesn't record.
+ */
 void key_tallies_drop(struct store *store);
 
-/* rows/key-version.c: opens what the columns digest and sealed hold. */
+/*
+ * Decrypts a key version. The 'digest' and 'sealed' columns must be at positions 'column' and
+ * 'column' + 1.
+ */
 MUST_CHECK int version_open(
     struct store *store, struct db_rows *s, int column, struct secret *plain, struct error *err);
 
-/* open.c: makes the handles alone. The caller closes *store, also on failure. */
+/* Allocates a store without opening its database. The caller must close *store, even on failure. */
 MUST_CHECK int store_new(const struct db_place *place, struct store **store, struct error *err);
 
-/* address.c */
+/*
+ * Returns true if 'home' is configured for a shared database, which means that it contains
+ * estate.shared but not estate.db.
+ */
 bool address_exists(const char *home);
 /*
- * The file of the address, also beside an estate.db. *generation is that of the estate that the
- * writer was about to make, or 0. The caller calls store_address_done.
+ * Reads the connection file estate.shared, even if a local database also exists. *generation is
+ * nonzero if the file was left by an unfinished store_share(), and then identifies the tables that
+ * it was creating. The caller must call store_address_done().
  */
 MUST_CHECK int address_read(const char *home, bool *found, struct store_address *address,
     int64_t *generation, struct error *err);
 MUST_CHECK int address_write(const char *home, const struct store_address *address,
     int64_t generation, const struct file_owner *owner, struct error *err);
 
-/* share.c */
-/* Puts the rows of a local estate in the place of those of the shared one. */
+/* Replaces all rows in the shared database with the rows of the local store 'from'. */
 MUST_CHECK int share_replace(const struct db_place *place, struct store *from, struct error *err);
+/* Drops the shared database's tables, after checking that this host has the correct key. */
 MUST_CHECK int share_remove(const struct db_place *place, struct error *err);
 
-/* estate-key.c */
-/* Appends the key that the rows are sealed with. */
+/* Appends the master key that protects the database rows to 'key'. */
 MUST_CHECK int estate_key_read(struct store *store, struct secret *key, struct error *err);
-/* Takes a key as estate.key has it, in the place of estate_key_load. */
+/* Like estate_key_load(), but uses 'key' instead of reading the key file. */
 MUST_CHECK int estate_key_use(struct store *store, const struct secret *key, struct error *err);
 /*
- * A shared estate that was loaded from the snapshot of another one has that one's key in an
- * envelope, sealed under the key of its hosts. The envelope stays empty if the keys are the same.
+ * Encrypts the database key 'key' with 'host_key', and appends the result to 'envelope'. This lets
+ * the hosts keep their key files when a snapshot with a different key is loaded into a shared
+ * database. Leaves 'envelope' empty if the two keys are equal.
  */
 MUST_CHECK int estate_key_envelope(const struct secret *host_key, const struct secret *key,
     struct bytes *envelope, struct error *err);
-/* Whether estate.key is still the same. What is stored without it cannot be read again. */
+/*
+ * Fails if the key file was removed or replaced. Data that is written without the key file could
+ * never be read again.
+ */
 MUST_CHECK int estate_key_in_place(struct store *store, struct error *err);
-/* Whether it is the key that the store was opened with: ERR_ESTATE_REPLACED. */
+/* Returns ERR_ESTATE_REPLACED if 'key' is not the key that the store was opened with. */
 MUST_CHECK int estate_key_belongs(struct store *store, const struct secret *key, struct error *err);
+/*
+ * Reads the key file, and derives the store's encryption and MAC keys. If 'create' is true, a
+ * missing key file is generated.
+ */
 MUST_CHECK int estate_key_load(struct store *store, bool create, struct error *err);
-/* Writes, or checks, a value that only this key gives. */
+/*
+ * Verifies that the key matches the database by comparing a stored MAC. If 'create' is true, stores
+ * that MAC instead.
+ */
 MUST_CHECK int estate_key_confirm(struct store *store, bool create, struct error *err);
 
-/* rows/rows.c: columns, checked. Text that does not fit, or a blob of another length, is
- * ERR_ESTATE_ALTERED. */
+/*
+ * The sql_*() functions read and validate columns. They return ERR_ESTATE_ALTERED if a string is
+ * too long or a blob has the wrong length.
+ */
 int sql_int(struct db_rows *rows, int column);
 MUST_CHECK int sql_text(
     struct db_rows *rows, int column, char *buffer, size_t size, struct error *err);
-/* *copy is NULL for NULL. */
+/*
+ * Reads a text column into an allocated string, which the caller must free. Sets *copy to NULL for
+ * SQL NULL.
+ */
 MUST_CHECK int sql_text_copy(struct db_rows *rows, int column, char **copy, struct error *err);
 MUST_CHECK int sql_text_equals(
     struct db_rows *rows, int column, const char *wanted, bool *equals, struct error *err);
-/* A number from 0 to max, or ERR_ESTATE_ALTERED. */
+/* Reads an integer column. Returns ERR_ESTATE_ALTERED unless the value is between 0 and 'max'. */
 MUST_CHECK int sql_enum(struct db_rows *rows, int column, int max, int *value, struct error *err);
 MUST_CHECK int sql_blob(
     struct db_rows *rows, int column, void *buffer, size_t len, struct error *err);
-/* The same for one that can be shorter than size. */
+/* Like sql_blob(), but accepts a blob of any length up to 'size'. */
 MUST_CHECK int sql_blob_within(
     struct db_rows *rows, int column, void *buffer, size_t size, size_t *len, struct error *err);
 
-/* How a row of a result becomes an item of an array. */
+/* Describes how to convert a result row into an array element. */
 struct sql_reader {
-	size_t size; /* of an item, which is zeroed beforehand */
+	size_t size; /* Size of one element. Each element is zeroed before read() is called. */
 	int (*read)(struct store *store, struct db_rows *rows, const void *context, void *item,
 	    struct error *err);
-	void (*done)(void *item); /* what an item owns; NULL: nothing */
+	void (*done)(void *item); /* Frees the memory that an element owns. May be NULL. */
 };
 struct sql_items {
-	void *items; /* the caller's, to be freed with free(); NULL if there are none */
+	void *items; /* Array that the caller must free(), or NULL if there are no rows */
 	size_t count;
 };
-/* All rows of a statement, which ends. On failure nothing is left over. */
+/*
+ * Reads all rows into an array, and closes the cursor. On failure, frees everything that it
+ * allocated.
+ */
 MUST_CHECK int sql_collect(struct store *store, struct db_rows *rows,
     const struct sql_reader *reader, const void *context, struct sql_items *items,
     struct error *err);
-/* The same. array is the address of a pointer to the reader's type; it is set on success. */
+/*
+ * Like sql_collect(), but returns the array and its length separately. 'array' is the address of
+ * the caller's array pointer, which is set only on success.
+ */
 MUST_CHECK int sql_list(struct store *store, struct db_rows *rows, const struct sql_reader *reader,
     const void *context, void *array, size_t *count, struct error *err);
 
-/* rows/quorum.c: what the MAC of a token covers. */
+/* Appends the fields of a quorum token to the MAC input. */
 struct token_row;
 void token_row_fields(struct bytes *data, int64_t partition, const struct token_row *row);
 

@@ -1,6 +1,6 @@
 /*
- * A change here needs a new SCHEMA_VERSION, and a step in sqlite/schema.c that gives older estates
- * the same columns in the same order.
+ * Defines the database tables. If you change them, increment SCHEMA_VERSION, and add a migration to
+ * sqlite/schema.c that produces the same columns in the same order.
  */
 #include "store/schema.h"
 

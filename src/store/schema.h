@@ -1,4 +1,6 @@
-/* The tables of an estate. Both drivers make theirs from this list. */
+/*
+ * Declares the database schema. The SQLite and PostgreSQL drivers both create their tables from it.
+ */
 #ifndef LOCALHSM_STORE_SCHEMA_H
 #define LOCALHSM_STORE_SCHEMA_H
 
@@ -13,14 +15,19 @@ struct schema_index {
 struct schema_table {
 	const char *name;
 	/*
-	 * Columns and constraints, with the types INTEGER, TEXT and BLOB. The database numbers the
-	 * rows of an INTEGER PRIMARY KEY; with AUTOINCREMENT it never uses a number again.
+	 * SQL for the columns and constraints, using only the types INTEGER, TEXT, and BLOB. The
+	 * database assigns the values of an INTEGER PRIMARY KEY. With AUTOINCREMENT, it never
+	 * reuses a value.
 	 */
 	const char *columns;
-	struct schema_index indexes[SCHEMA_INDEXES_MAX + 1]; /* ends with an empty one */
+	/* The table's indexes, terminated by an entry with a NULL name. */
+	struct schema_index indexes[SCHEMA_INDEXES_MAX + 1];
 };
 
-/* Each table follows those that it refers to. The list ends with an empty one. */
+/*
+ * Lists all tables, terminated by an entry with a NULL name. Each table comes after the tables that
+ * it references.
+ */
 extern const struct schema_table schema_tables[SCHEMA_TABLES + 1];
 
 #endif

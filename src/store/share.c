@@ -1,4 +1,7 @@
-/* Moves an estate to a server, points hosts to it, and replaces, upgrades and removes it there. */
+/*
+ * Moves a local database to a PostgreSQL server, and connects other hosts to it. This file also
+ * replaces, upgrades, and removes shared databases.
+ */
 #include "store/share.h"
 
 #include "base/bytes.h"
@@ -13,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Fills the empty tables of the server, and ends its transaction. */
+/* Copies every table into the server's empty tables, and commits the server's transaction. */
 static int fill(struct db *from, struct db *server, const struct ports *ports, struct error *err)
 {
 	int rc = 0;
@@ -38,8 +41,6 @@ static int remove_file(const char *home, const char *name, struct error *err)
 	return rc;
 }
 
-/* Sharing */
-
 bool store_is_shared(const struct store *store)
 {
 	return store->is_shared;
@@ -61,8 +62,9 @@ struct move {
 };
 
 /*
- * An earlier attempt that was killed may have left its estate on the server. This one takes the
- * same generation, so that the next one can replace what either has left.
+ * Creates the tables on the server, replacing any that an interrupted attempt left there. Every
+ * attempt uses the same generation number, so that the next attempt can recognize the leftover
+ * tables.
  */
 static int begin_on_server(struct move *move, struct error *err)
 {
@@ -121,7 +123,10 @@ static int move_locked(struct move *move, struct error *err)
 	db_image_close(local);
 	if (rc == 0)
 		rc = db_retire(local, err);
-	/* From now on no later attempt may take the estate on the server for an abandoned one. */
+	/*
+	 * Clear the generation number, so that a later attempt can't mistake the live tables for
+	 * leftovers and replace them.
+	 */
 	if (rc == 0 && write_address(move, 0, NULL) != 0)
 		ports_log(move->store->ports, LOG_LEVEL_WARN, "store",
 		    "Cannot write " STORE_ADDRESS_FILE " again");
@@ -148,7 +153,7 @@ int store_share(struct store *store, const struct store_address *address, store_
 	return rc;
 }
 
-/* Joining and leaving */
+/* Checks that the shared database can be opened with 'key'. */
 
 static int try_key(const struct db_place *place, const struct secret *key, struct error *err)
 {
@@ -165,7 +170,10 @@ static int try_key(const struct db_place *place, const struct secret *key, struc
 	return rc;
 }
 
-/* A key without an estate is the rest of an interrupted join or destroy, unless it is another. */
+/*
+ * Fails if 'home' contains a different key file. A matching key file is accepted, because an
+ * interrupted join or destroy command can leave one behind.
+ */
 static int check_key_file(const char *home, const struct secret *key, struct error *err)
 {
 	struct secret present = SECRET_INIT;
@@ -180,7 +188,10 @@ static int check_key_file(const char *home, const struct secret *key, struct err
 	return rc == ERR_ESTATE_KEY ? 0 : rc;
 }
 
-/* *is_same: home has this address already. */
+/*
+ * Fails if the directory already uses a different database. Sets *is_same to true if it already has
+ * the same connection settings.
+ */
 static int check_home(const struct db_place *place, bool *is_same, struct error *err)
 {
 	struct store_address present;
@@ -226,7 +237,10 @@ static int join_locked(const struct db_place *place, const struct secret *key, s
 		rc = check_key_file(place->home, key, err);
 	if (rc == 0)
 		rc = write_key(place, key, err);
-	/* Running programs would take a new file for another estate. */
+	/*
+	 * Don't rewrite an unchanged connection file, because running programs would conclude that
+	 * the database was replaced.
+	 */
 	return rc != 0 || is_same
 		   ? rc
 		   : address_write(place->home, place->address, 0, place->owner, err);
@@ -266,9 +280,10 @@ int store_leave(const char *home, struct error *err)
 	return rc != 0 ? rc : remove_file(home, "estate.lock", err);
 }
 
-/* The whole estate */
-
-/* Reads this host's key, and opens the estate with it: another team may have taken the name. */
+/*
+ * Reads this host's key, and verifies it against the server. Another team might have reused the
+ * name since this host joined.
+ */
 static int read_host_key(const struct db_place *place, struct secret *key, struct error *err)
 {
 	int rc = store_invitation_key(place->home, key, err);
@@ -276,7 +291,7 @@ static int read_host_key(const struct db_place *place, struct secret *key, struc
 	return rc != 0 ? rc : try_key(place, key, err);
 }
 
-/* Seals the new key under that of the hosts. */
+/* Encrypts the key of the store 'from' with the key that the hosts already have. */
 static int make_envelope(
     const struct db_place *place, struct store *from, struct bytes *envelope, struct error *err)
 {
@@ -311,7 +326,10 @@ int share_replace(const struct db_place *place, struct store *from, struct error
 	return rc;
 }
 
-/* An estate of another schema version can be removed, although its key cannot be tried. */
+/*
+ * Checks that this host has the correct key. The key can't be verified if the schema version
+ * differs, but removal is still allowed in that case.
+ */
 static int check_owner(const struct db_place *place, struct error *err)
 {
 	struct secret key = SECRET_INIT;

@@ -1,4 +1,4 @@
-/* Taking an estate out as bytes, and what the store can check of one by itself. */
+/* Exports, validates, loads, and removes database snapshots. */
 #include "store/snapshot.h"
 
 #include "base/secret.h"
@@ -13,7 +13,9 @@
 int store_image_open(struct store *store, struct source *image, struct error *err)
 {
 	const struct db_place place = {store->home, NULL, store->ports};
-	/* What is due is carried out before. */
+	/*
+	 * Beginning a transaction runs any tasks that are due, so the image includes their effects.
+	 */
 	int rc = store_begin_read(store, err);
 
 	if (!rc && store->is_shared)
@@ -83,12 +85,10 @@ int store_check(struct store *store, struct error *err)
 	return rc ? rc : check_settings(store, err);
 }
 
-/* Loading */
-
 struct store_loading {
 	struct db_loading *files;
 	char *home;
-	struct store *inner; /* what is loaded */
+	struct store *inner; /* The staged database, or NULL if it is not open */
 	struct file_owner owner;
 	bool has_owner;
 	const struct ports *ports;

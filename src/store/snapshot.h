@@ -1,10 +1,12 @@
 /*
- * An estate as a whole: taken out as bytes, laid down beside the one that is there, checked, and
- * put in its place; and removed.
+ * Exports, loads, and removes an entire database.
  *
- * The database and its key are two files, and a third holds what is not in the database yet: they
- * change at once for everybody, because a directory "estate.new" within the home, which is renamed
- * to that name when it is whole, takes their place before anybody opens or changes anything.
+ * To load a snapshot, call store_loading_begin() and store_loading_open(), validate the data, and
+ * then call store_loading_place(). Always finish with store_loading_free().
+ *
+ * The database, its WAL, and its key are separate files, but they must be replaced together. The
+ * new files are therefore staged in a directory that is renamed to "estate.new" when complete. Any
+ * process that finds this directory moves its files into place before opening the database.
  */
 #ifndef LOCALHSM_STORE_SNAPSHOT_H
 #define LOCALHSM_STORE_SNAPSHOT_H
@@ -16,34 +18,52 @@
 
 struct source;
 
-/* The database of this moment. Nothing else is done with the store until store_image_close. */
+/*
+ * Exposes a consistent image of the database through 'image'. Don't use the store for anything else
+ * until store_image_close().
+ */
 MUST_CHECK int store_image_open(struct store *store, struct source *image, struct error *err);
 void store_image_close(struct store *store);
-/* Appends the estate's key, the one that the store was opened with. */
+/* Appends the master key that the store was opened with to 'key'. */
 MUST_CHECK int store_estate_key(struct store *store, struct secret *key, struct error *err);
 /*
- * What the store can tell by itself: the database's own structure, and the settings. In a read, of
- * an estate that is being loaded.
+ * Checks the database's structure and the MACs of its settings. Call this in a read transaction on
+ * a snapshot that is being loaded.
  */
 MUST_CHECK int store_check(struct store *store, struct error *err);
 
-/* What is about to take an estate's place. Writers of that estate wait until it is freed. */
+/*
+ * The state of a snapshot that is being loaded to replace the current database. Other writers are
+ * blocked until this object is freed.
+ */
 struct store_loading;
 /*
- * Lays key and image down in a directory of their own within home, and opens them. Without replace
- * ERR_LAB when home has an estate; otherwise *existed says so.
+ * Acquires the write lock and starts loading a snapshot. Sets *existed to true if 'home' already
+ * contains a database. In that case, returns ERR_LAB unless 'replace' is true.
  */
 MUST_CHECK int store_loading_begin(const char *home, bool replace, const struct file_owner *owner,
     const struct ports *ports, struct store_loading **loading, bool *existed, struct error *err);
+/*
+ * Writes the key and database image to a staging directory, and opens them as *store. 'loading'
+ * owns that store, so don't close it.
+ */
 MUST_CHECK int store_loading_open(struct store_loading *loading, const struct secret *key,
     const struct source *image, struct store **store, struct error *err);
-/* Closes that store, and puts it in the place of what is there. */
+/*
+ * Replaces the current database with the staged one. Don't use the store from store_loading_open()
+ * after this call.
+ */
 MUST_CHECK int store_loading_place(struct store_loading *loading, struct error *err);
-/* Leaves nothing behind but what was placed. Takes NULL. */
+/*
+ * Releases the write lock, and removes any staged files that were not installed. 'loading' may be
+ * NULL.
+ */
 void store_loading_free(struct store_loading *loading);
 
-/* Removes the files of the estate in home, and a shared one from its database. ERR_ESTATE_MISSING
- * when there are none. */
+/*
+ * Removes the database files in 'home'. For a shared database, also drops its tables on the server.
+ * Returns ERR_ESTATE_MISSING if there is nothing to remove.
+ */
 MUST_CHECK int store_remove(
     const char *home, const struct file_owner *owner, const struct ports *ports, struct error *err);
 

@@ -1,4 +1,7 @@
-/* Transactions: one at a time, and several that become one. */
+/*
+ * Implements read and write transactions, savepoints, and bundles, which combine several
+ * transactions into one.
+ */
 #include "store/store.h"
 
 #include "store/private.h"
@@ -15,13 +18,19 @@ static bool is_due(struct store *store)
 	if (store->due <= monotonic)
 		return true;
 	store->due_start = store->host.start;
-	/* The later of them is far enough from where its arithmetic ends. */
+	/*
+	 * Convert the due time to a system uptime. INT64_MAX means that nothing is scheduled, and
+	 * would overflow the addition.
+	 */
 	store->due_uptime =
 	    store->due == INT64_MAX ? INT64_MAX : store->host.uptime + (store->due - monotonic);
 	return false;
 }
 
-/* What is not to last, such as a line in an audit log, is written often: nothing more than that. */
+/*
+ * Runs the scheduled tasks that are due. Unflushed transactions, such as audit log writes, are
+ * frequent, so they take a faster path when nothing is due.
+ */
 static int settle(struct store *store, enum store_durability durability, struct error *err)
 {
 	int rc;
@@ -38,7 +47,10 @@ static int settle(struct store *store, enum store_durability durability, struct 
 	return rc;
 }
 
-/* The lock, and the driver's transaction. */
+/*
+ * Acquires the write lock, checks that the files were not replaced, and begins a database
+ * transaction.
+ */
 static int open_whole(struct store *store, enum db_write kind, int wait_ms, struct error *err)
 {
 	int rc = db_lock(store->db, wait_ms, err);
@@ -115,8 +127,10 @@ int store_commit(struct store *store, struct error *err)
 	return rc;
 }
 
-/* Undoes what was done since the savepoint. If that fails, the transaction has been given up, and
- * the next statement reports it. */
+/*
+ * Rolls back to the savepoint. Errors are ignored, because they mean that the whole transaction was
+ * aborted, which the next statement will report.
+ */
 static void undo_step(struct store *store)
 {
 	struct error ignored = ERROR_INIT;
@@ -195,7 +209,10 @@ void store_bundle_undo(struct store *store)
 	end_transaction(store);
 }
 
-/* Where nothing can be written, what there is can still be read. */
+/*
+ * Runs the due tasks before a read. Write errors are ignored, so that a read-only database can
+ * still be read.
+ */
 static int settle_first(struct store *store, struct error *err)
 {
 	struct error reason = ERROR_INIT;
@@ -251,7 +268,7 @@ int store_begin_cached_read(struct store *store, const struct store_mark *mark, 
 
 bool store_is_current(struct store *store, const struct store_mark *mark)
 {
-	/* To ask a server takes as long as the transaction. */
+	/* Checking a database server for changes would take as long as running the transaction. */
 	if (store->is_shared)
 		return false;
 	return store->state == STORE_IDLE && !store->is_bundling && mark_holds(store, mark) &&

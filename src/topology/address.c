@@ -1,4 +1,7 @@
-/* The addresses of HSMs: IPv4, and IPv6 in clusters that have both. */
+/*
+ * Matches HSMs by IP address. Every HSM has an IPv4 address, and HSMs in dual-stack clusters also
+ * have an IPv6 address.
+ */
 #include "topology/topology.h"
 
 #include "store/rows/estate.h"
@@ -8,7 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Each subnet has a /64 whose groups are those of its IPv4 addresses. */
+/*
+ * The IPv6 address is derived from the last three octets of the IPv4 address, so each subnet maps
+ * to its own /64 prefix.
+ */
 void topology_address_v6(const char *ip, char ip_v6[40])
 {
 	unsigned char v4[4];
@@ -40,7 +46,10 @@ static int has_address(struct store *store, const struct hsm_row *hsm, const cha
 	struct cluster_row cluster;
 	int rc;
 
-	/* Only the cluster's row tells whether the HSM has an IPv6 address. */
+	/*
+	 * Assume dual-stack at first, so that the cluster's row has to be loaded only if the
+	 * address matches.
+	 */
 	*has = topology_is_address(hsm->ip, true, address);
 	rc = *has ? store_cluster_get(store, hsm->cluster_id, &cluster, has, err) : 0;
 	if (rc != 0 || !*has)

@@ -1,4 +1,7 @@
-/* When a client last connected to a cluster: one setting for any SDK, and one for SDK 3. */
+/*
+ * Records when a client last connected to each cluster. One setting covers all SDK versions, and
+ * another covers only Client SDK 3.
+ */
 #include "topology/topology.h"
 
 #include "base/error.h"
@@ -11,7 +14,7 @@
 
 #define SETTING_NAME_SIZE (sizeof("client-used:") + RESOURCE_ID_MAX)
 #define PRECISION (60 * USEC_PER_SEC)
-/* A command that only reads must not wait long for other writers. */
+/* Use a short lock timeout, so that a read-only command doesn't wait long for other writers. */
 #define WAIT_MS 2000
 
 static void setting_name(const char *cluster_id, enum client_sdk sdk, char name[SETTING_NAME_SIZE])

@@ -1,4 +1,7 @@
-/* The faults of HSMs: their names, which ones an HSM has, and counting them down. */
+/*
+ * Looks up the faults that were injected into an HSM, and counts down those that last for a limited
+ * number of requests.
+ */
 #include "localhsm/fault.h"
 
 #include "store/rows/estate.h"

@@ -1,4 +1,7 @@
-/* The HSM with which a cluster's last outage ended: one setting for each cluster that had one. */
+/*
+ * Tracks cluster outages. For each cluster that had no reachable HSM, a setting identifies the HSM
+ * that ended the most recent outage.
+ */
 #include "topology/topology.h"
 
 #include "base/error.h"
@@ -38,7 +41,7 @@ int topology_record_arrival(
 	return store_setting_set(store, name, value, err);
 }
 
-/* The ids of partitions rise, and are never used again. */
+/* Partition IDs increase and are never reused, so a greater ID means a newer HSM. */
 int topology_had_outage(struct store *store, const char *cluster_id, int64_t partition,
     bool *had_outage, struct error *err)
 {

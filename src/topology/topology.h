@@ -1,6 +1,10 @@
 /*
- * Topology: which clusters and HSMs there are and how they can be reached. The client and the
- * estate look at it, the estate changes it through the store.
+ * Reports which clusters and HSMs exist, and which HSMs a client can reach. Both the client and the
+ * control plane use this module.
+ *
+ * The module keeps no state of its own. The caller must have a store transaction open for every
+ * function that takes a store, except for topology_record_use(). Results are copies, and aren't
+ * updated when the cluster changes.
  */
 #ifndef LOCALHSM_TOPOLOGY_TOPOLOGY_H
 #define LOCALHSM_TOPOLOGY_TOPOLOGY_H
@@ -15,14 +19,18 @@ struct store;
 
 struct hsm_faults {
 	bool has[FAULT_KINDS];
-	uint32_t amount[FAULT_KINDS]; /* see fault.h */
+	/*
+	 * Delay in milliseconds or number of remaining requests, depending on the fault. See
+	 * fault.h.
+	 */
+	uint32_t amount[FAULT_KINDS];
 };
 
 struct topology_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	char ip[16];
 	int64_t partition;
-	bool reachable; /* no fault stands between a client and it */
+	bool reachable; /* False if an injected fault prevents clients from connecting */
 	bool loses_writes;
 	struct hsm_faults faults;
 };
@@ -34,77 +42,96 @@ struct topology_cluster {
 	enum cluster_state state;
 	bool is_dual_stack;
 	unsigned char lineage[16];
-	char *certificate;         /* the cluster certificate, PEM; NULL before it is initialised */
-	struct topology_hsm *hsms; /* those that are ACTIVE, in order of creation */
+	/* Cluster certificate in PEM format, or NULL if the cluster is not initialized. */
+	char *certificate;
+	struct topology_hsm *hsms; /* HSMs in the ACTIVE state, in creation order */
 	size_t n_hsms;
-	struct topology_hsm
-	    *joining; /* those that have got what they will hold, but do not serve */
+	/* HSMs that have received their users and keys, but are not serving requests yet. */
+	struct topology_hsm *joining;
 	size_t n_joining;
 };
 void topology_cluster_done(struct topology_cluster *cluster);
 
 /*
- * Finds a cluster by id (when not "") or by the address of one of its HSMs. *found false when there
- * is none. Runs inside a transaction of the store.
+ * Finds a cluster by ID, or by the address of one of its HSMs if 'cluster_id' is empty. Sets *found
+ * to false if there is no match. Call this inside a transaction, and free the result with
+ * topology_cluster_done().
  */
 MUST_CHECK int topology_find(struct store *store, const char *cluster_id,
     const char *const *addresses, size_t n_addresses, struct topology_cluster *cluster, bool *found,
     struct error *err);
 
-/* address.c */
-
-/* The IPv6 address that goes with an HSM's IPv4 one; "" for what is none. */
+/*
+ * Derives an HSM's IPv6 address from its IPv4 address. The result is empty if 'ip' is not a valid
+ * IPv4 address.
+ */
 void topology_address_v6(const char *ip, char ip_v6[40]);
-/* Whether address, in any spelling, leads to the HSM whose IPv4 address is ip. */
+/*
+ * Returns true if 'address', in any IPv4 or IPv6 notation, refers to the HSM whose IPv4 address is
+ * 'ip'.
+ */
 bool topology_is_address(const char *ip, bool is_dual_stack, const char *address);
-/* Inside a transaction. */
+/* Finds the HSM that has an IPv4 or IPv6 address. Call this inside a transaction. */
 MUST_CHECK int topology_hsm_at(
     struct store *store, const char *address, struct hsm_row *hsm, bool *found, struct error *err);
 
-/* fault.c */
-
-/* Whether a client gets through to such an HSM; whether the HSM also keeps what it is told. */
+/* Returns true if a client can reach an HSM that has these injected faults. */
 bool faults_allow_requests(const struct hsm_faults *faults);
+/* Returns true if an HSM that has these injected faults is reachable and doesn't discard writes. */
 bool faults_allow_changes(const struct hsm_faults *faults);
-/* Inside a transaction. */
+/* Gets the faults that were injected into an HSM. Call this inside a transaction. */
 MUST_CHECK int topology_faults(
     struct store *store, const char *hsm_id, struct hsm_faults *faults, struct error *err);
 /*
- * Counts a request on each HSM of the cluster that has this fault, and ends those that run out.
- * *is_met: whether there was one. Inside a write transaction.
+ * Counts one request against an injected fault on each of the cluster's HSMs, and clears the fault
+ * when its count reaches zero. Sets *is_met to true if any HSM had the fault. Requires a write
+ * transaction.
  */
 MUST_CHECK int topology_count_request(struct store *store, const char *cluster_id,
     enum fault_kind kind, bool *is_met, struct error *err);
 
 /*
- * outage.c: whether a cluster was without HSMs for a while. The control plane records it for
- * clients that made no request meanwhile. These run inside a transaction.
+ * The following functions track periods in which a cluster had no reachable HSM. The control plane
+ * records each outage, so that a client that was idle at the time can detect it later. Call them
+ * inside a transaction.
  */
 
-/* After the HSM with this partition has become ACTIVE in a cluster that was in use before. */
+/*
+ * Records the end of an outage if the new HSM is the cluster's only reachable HSM. Call this after
+ * an HSM becomes ACTIVE in a cluster that was already in use.
+ */
 MUST_CHECK int topology_record_arrival(
     struct store *store, const char *cluster_id, int64_t partition, struct error *err);
-/* Whether an HSM that is newer than this partition arrived while no other one could be reached. */
+/*
+ * Sets *had_outage to true if the cluster has had an outage since the HSM with this partition ID
+ * was created.
+ */
 MUST_CHECK int topology_had_outage(struct store *store, const char *cluster_id, int64_t partition,
     bool *had_outage, struct error *err);
-/* When the cluster is deleted. */
+/* Removes the cluster's outage record. Call this when the cluster is deleted. */
 MUST_CHECK int topology_forget_outages(
     struct store *store, const char *cluster_id, struct error *err);
 
 /*
- * client-use.c: when a client last connected to a cluster. The client records it, and a migration
- * in place reads it.
+ * Selects which clients a last-connection time applies to. Clients record that time, and the
+ * control plane reads it before it changes a cluster's HSM type.
  */
 
 enum client_sdk { CLIENT_ANY_SDK, CLIENT_SDK3 };
 
-/* Inside a transaction. *at: a time of store_monotonic_now; 0 if none was recorded. */
+/*
+ * Gets the store_monotonic_now() time at which a client last connected to the cluster, or 0 if none
+ * has connected. Call this inside a transaction.
+ */
 MUST_CHECK int topology_last_use(struct store *store, const char *cluster_id, enum client_sdk sdk,
     int64_t *at, struct error *err);
-/* Inside a transaction: records a use at this moment. */
+/* Records that a client is using the cluster now. Requires a write transaction. */
 MUST_CHECK int topology_put_use(
     struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err);
-/* Outside of transactions. It writes once a minute at most. */
+/*
+ * Like topology_put_use(), but manages its own transactions, and writes at most once per minute.
+ * Call this outside a transaction.
+ */
 MUST_CHECK int topology_record_use(
     struct store *store, const char *cluster_id, enum client_sdk sdk, struct error *err);
 

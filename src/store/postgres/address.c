@@ -1,4 +1,7 @@
-/* What may be shown of a database's address. libpq's own errors quote it with the password. */
+/*
+ * Parses a connection string, and describes it without revealing the password. libpq's parse errors
+ * are never shown, because they can quote the password.
+ */
 #include "store/postgres/private.h"
 
 #include "base/redact.h"
@@ -34,8 +37,9 @@ static const char *value_of(const struct options *options, const char *keyword)
 }
 
 /*
- * After a wrong separator or an empty value, "password=..." is part of another value. In
- * "//host:5432?password=a@b", libpq takes "5432?password=a" for the password and "b" for the host.
+ * Returns true if a password appears to have been parsed as part of another option. A wrong
+ * separator or an empty value can cause this. For example, in "//host:5432?password=a@b", libpq
+ * treats "5432?password=a" as the password and "b" as the host.
  */
 static bool has_stray_password(const PQconninfoOption *option)
 {
@@ -50,7 +54,10 @@ static bool has_stray_password(const PQconninfoOption *option)
 	return false;
 }
 
-/* A password with an unescaped @ or / ends up in one of these. */
+/*
+ * Returns true if libpq appears to have misparsed the connection string. An unescaped '@' or '/' in
+ * a password puts part of the password into the host, port, or database name.
+ */
 static bool is_misread(PQconninfoOption *given)
 {
 	const char *host = find(given, "host"), *port = find(given, "port");
@@ -59,7 +66,10 @@ static bool is_misread(PQconninfoOption *given)
 	       strspn(port, "0123456789,") != strlen(port) || has_stray_password(given);
 }
 
-/* An empty host is the default socket. */
+/*
+ * Returns true if any host in the comma-separated list is not a Unix socket path. An empty host
+ * means the default socket.
+ */
 static bool has_tcp_host(const char *hosts)
 {
 	for (const char *at = hosts; *at != '\0'; at++) {
@@ -81,7 +91,7 @@ static void describe(const struct options *options, struct store_server *server)
 				  strcmp(target, "prefer-standby") == 0;
 	if (host[0] == '\0')
 		host = numeric;
-	/* A service's file may name any host. */
+	/* A service file can specify any host, so assume that it uses TCP. */
 	server->uses_tcp =
 	    has_tcp_host(host) || numeric[0] != '\0' || (service[0] != '\0' && host[0] == '\0');
 	if (host[0] == '\0' && service[0] != '\0')

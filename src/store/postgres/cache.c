@@ -1,6 +1,7 @@
 /*
- * Results that are given again without a round trip, until one of their tables changes. A change by
- * this connection counts when it is queued, and one by another when head shows it.
+ * Caches query results to avoid round trips. A result is valid until one of the tables that it
+ * reads changes. Our own changes invalidate the cache as soon as they are queued. Changes by other
+ * connections are detected when we read the 'head' table.
  */
 #include "store/postgres/private.h"
 
@@ -45,7 +46,10 @@ static bool answers(const struct pg_result *result, const struct pg_statement *s
 		   0;
 }
 
-/* The place of the valid result, or else an empty one. */
+/*
+ * Returns the cache slot that contains a valid result for the query. If there is none, frees a slot
+ * and returns it.
+ */
 static struct pg_result **find(
     struct pg_db *db, const struct pg_statement *statement, const struct bytes *parameters)
 {
@@ -79,7 +83,10 @@ struct pg_result *pg_cached(
 	}
 	place = find(db, statement, &parameters);
 	result = *place ? *place : pg_queue_result(db, query);
-	/* Without head, nothing says which state of the tables a new result shows. */
+	/*
+	 * Don't cache results in an append-only transaction. It doesn't read the 'head' table, so
+	 * we can't tell how current its results are.
+	 */
 	if (result && !*place && db->state != PG_APPENDING) {
 		result->statement = statement;
 		result->parameters = parameters;

@@ -1,15 +1,21 @@
 /*
- * Commits, and finds out what became of a commit whose answer was lost. Each lasting change writes
- * a receipt. pg_xact_status cannot tell: after a crash, a transaction's id is used again.
+ * Commits transactions, and determines the outcome if the connection is lost during a commit.
+ *
+ * Each durable transaction inserts a row into the 'receipt' table, which we look for after
+ * reconnecting. pg_xact_status() can't be used instead, because transaction IDs can be reused after
+ * a server crash.
  */
 #include "store/postgres/private.h"
 
 #include "base/time.h"
 
-/* For a server to come back, or for another to take over. */
+/* How long to wait for the server to restart or fail over, in milliseconds. */
 #define RECONNECT_MS 10000
 #define RECONNECT_PAUSE_MS 200
-/* Receipts are kept for twice as long, and one commit in PURGE_PERIOD removes the older ones. */
+/*
+ * Maximum age at which a missing commit receipt proves that the commit failed. Receipts are kept
+ * twice as long, and about one in every PURGE_PERIOD commits deletes the expired ones.
+ */
 #define RECEIPT_AGE (1800 * USEC_PER_SEC)
 #define PURGE_PERIOD 256
 
@@ -25,7 +31,10 @@ static void queue_no_flush(struct pg_db *db)
 	pg_queue(db, PLAIN("SELECT set_config('synchronous_commit', 'off', true)"));
 }
 
-/* After an error, COMMIT succeeds with the tag ROLLBACK. */
+/*
+ * Sends COMMIT and checks the command tag, because PostgreSQL reports success with the tag ROLLBACK
+ * if the transaction had already failed.
+ */
 static int send_commit(struct pg_db *db)
 {
 	struct pg_result *result = NULL;
@@ -39,8 +48,9 @@ static int send_commit(struct pg_db *db)
 }
 
 /*
- * Under the writers' lock, the lost session has ended. The commit here waits for a synchronous
- * replica, which may not have had the lost one yet.
+ * Reconnects and looks for a commit receipt. Acquiring the write lock guarantees that the lost
+ * session has ended. If the receipt exists, we commit again to wait for any synchronous replica,
+ * which might not have received the original commit yet.
  */
 static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 {
@@ -52,7 +62,7 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 		rc = pg_lock(db, pg_wait);
 	if (rc != 0)
 		return rc;
-	/* A standby may not have the receipt yet. */
+	/* Reject a standby server, because it might not have replicated the commit receipt yet. */
 	if (pg_ask_integer(db, PLAIN("SELECT " IS_READ_ONLY), &is_read_only) == 0 && is_read_only)
 		pg_fail_read_only(db, "it is read-only");
 	rc = pg_ask_integer(db, PLAIN("SELECT to_regclass('receipt') IS NOT NULL"), &has_table);
@@ -67,7 +77,10 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 	return rc;
 }
 
-/* Leaves no failure if the change was made, ERR_DATABASE_LOST if it was not, or ERR_ESTATE_DOUBT.
+/*
+ * Determines the outcome of a commit whose response was lost. Clears db->failure if the commit
+ * succeeded. Otherwise sets it to ERR_DATABASE_LOST if the commit failed, or ERR_ESTATE_DOUBT if
+ * the outcome is unknown.
  */
 static void resolve(struct pg_db *db, int64_t mark, int64_t sent_at)
 {
@@ -93,7 +106,10 @@ static void resolve(struct pg_db *db, int64_t mark, int64_t sent_at)
 				   "from this host.");
 }
 
-/* A record must not reach an estate that was loaded meanwhile: its MAC would not hold there. */
+/*
+ * Commits an append-only transaction. If a snapshot was loaded in the meantime, the new row's MAC
+ * would be invalid, so the first query aborts the transaction by dividing by zero.
+ */
 static void commit_append(struct pg_db *db)
 {
 	pg_queue(db, QUERY("SELECT 1 / count(*) FROM head WHERE generation = ? AND version = ?", 2,
@@ -102,7 +118,10 @@ static void commit_append(struct pg_db *db)
 	(void)send_commit(db);
 }
 
-/* Only logins and logs are committed without a flush: a spent approval must stay spent. */
+/*
+ * Commits a transaction that modified rows. Only logins and logs may skip the disk flush, so that a
+ * crash can't make a used quorum approval valid again.
+ */
 static void commit_changes(struct pg_db *db, bool only_logs)
 {
 	bool lasts = !only_logs || db->kind != DB_WRITE_UNFLUSHED;

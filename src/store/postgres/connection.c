@@ -1,22 +1,34 @@
-/* Connects to the server, refuses a pooler in transaction mode, and sets the session up. */
+/*
+ * Connects to the PostgreSQL server and configures the session. Connection poolers in transaction
+ * mode are rejected.
+ */
 #include "store/postgres/private.h"
 
 #include "base/descriptor.h"
 #include "base/text.h"
 
-/* For a pooler to give a second client a session. One in session mode may have none to spare. */
+/*
+ * How long to wait for a pooler to serve a second test connection. A pooler in session mode might
+ * have no free session.
+ */
 #define POOLER_MS 300
-/* In one round, a third client can keep two others on their backends by chance. */
+/*
+ * The pooler test is repeated, because another client's activity can make a single round pass by
+ * chance.
+ */
 #define POOLER_ROUNDS 6
 
-/* It has plan_cache_mode. */
+/* PostgreSQL 12 is the first version that supports plan_cache_mode. */
 #define OLDEST_SERVER 12
-/* A refusal that comes this soon is no timeout. */
+/* A connection that fails within this many milliseconds was refused, and didn't time out. */
 #define REFUSAL_MS 1000
-/* The server's statement_timeout can end the statement that turns it off. */
+/*
+ * Session setup is retried, because a short statement_timeout can cancel the statement that
+ * disables that timeout.
+ */
 #define SESSION_TRIES 20
 
-/* With SQL_ASCII, the server converts nothing. */
+/* Connects with the SQL_ASCII client encoding, which stops the server from converting text. */
 static PGconn *dial_options(const struct secret *options)
 {
 	static const char *const keywords[] = {"dbname", "client_encoding", NULL};
@@ -25,7 +37,10 @@ static PGconn *dial_options(const struct secret *options)
 	return pq.connectdbParams(keywords, values, 1);
 }
 
-/* PGPASSWORD hides the password file, and may be for the application's database. */
+/*
+ * Connects to the server. If the PGPASSWORD password fails, retries without it. PGPASSWORD
+ * overrides the password file, and might be intended for the application's own database.
+ */
 static PGconn *dial(const struct pg_db *db)
 {
 	static const char no_password[] = "password=''";
@@ -50,7 +65,10 @@ static PGconn *dial(const struct pg_db *db)
 	return connection;
 }
 
-/* Only a second attempt can have the code of a refusal, whose message may be translated. */
+/*
+ * Checks whether the server refused the connection because it has too many clients. The message
+ * might be translated, so we reconnect with a verbosity setting that reports the SQLSTATE code.
+ */
 static void find_refusal(struct pg_db *db)
 {
 	const struct descriptor_fillers fillers = descriptor_fill_standard();
@@ -80,7 +98,9 @@ static int check_server(struct pg_db *db)
 	return 0;
 }
 
-/* libpq would print it on the application's standard error. */
+/*
+ * Discards server notices, which libpq would otherwise print to the application's standard error.
+ */
 static void ignore_notice(void *context UNUSED, const char *message UNUSED)
 {
 }
@@ -88,8 +108,9 @@ static void ignore_notice(void *context UNUSED, const char *message UNUSED)
 static const char ask_backend[] = "SELECT pg_backend_pid()";
 
 /*
- * The backend that serves another client; 0 if that is not known yet. While the question of an
- * earlier call is open, libpq sends no new one.
+ * Returns the ID of the backend process that serves the connection 'other', or 0 if the response
+ * has not arrived yet. If the query from a previous call is still pending, libpq doesn't send a new
+ * one.
  */
 static int64_t other_backend(PGconn *other, const struct deadline *deadline)
 {
@@ -110,7 +131,10 @@ static int64_t other_backend(PGconn *other, const struct deadline *deadline)
 	return backend;
 }
 
-/* In transaction mode, clients share backends. If this misses it, reading head will not. */
+/*
+ * Detects a pooler in transaction mode by checking whether two connections share a backend process.
+ * If this test misses such a pooler, pg_head_read() detects it later.
+ */
 static int check_pooler(struct pg_db *db)
 {
 	struct deadline deadline;
@@ -134,10 +158,14 @@ static int check_pooler(struct pg_db *db)
 }
 
 /*
- * The keep-alives end the session of a host that is cut off after 10 s. Every query has an index,
- * and the tables grow faster than their statistics. Only db->backend is changed, so that no other
- * client of a pooler gets these settings. Older servers lack some of them. As a replica, a session
- * would not cascade deletions: a role that may not change that is refused.
+ * Applies our session settings, skipping any that the server doesn't support. They are applied only
+ * if the backend process is db->backend, so that they can't affect another client of a pooler.
+ *
+ * - TCP keepalives end the session of an unreachable host after 10 seconds.
+ * - Sequential scans are disabled, because every query has an index and the planner's statistics
+ *   are often out of date.
+ * - The "replica" replication role is turned off, because it disables cascading deletes. The
+ *   connection fails if the user isn't allowed to change it.
  */
 static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 {
@@ -173,7 +201,10 @@ static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 	return rc;
 }
 
-/* A pooler gives its clients a process id of its own. */
+/*
+ * Configures a new connection. A pooler reports a fake backend process ID, so the first attempt to
+ * apply the settings fails if there is a pooler.
+ */
 static int set_up(struct pg_db *db)
 {
 	bool is_done = false, is_published = false;
@@ -183,7 +214,10 @@ static int set_up(struct pg_db *db)
 	db->socket = descriptor_adopt(pq.socket(db->connection));
 	if (!db->socket || !pq.enterPipelineMode(db->connection))
 		return error_raise(&db->failure, ERR_MEMORY);
-	/* So that a write ends at its deadline. Older libpq mishandles partial writes of GSS. */
+	/*
+	 * Use nonblocking mode so that writes can time out. GSS connections stay blocking, because
+	 * older versions of libpq mishandle their partial writes.
+	 */
 	pq.setnonblocking(db->connection, !pq.gssEncInUse(db->connection));
 	db->backend = pq.backendPID(db->connection);
 	rc = set_session(db, &is_done, &is_published);
@@ -194,7 +228,10 @@ static int set_up(struct pg_db *db)
 	if (rc == 0 && !is_done)
 		return error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	if (is_published) {
-		/* A role that does not own the tables can still read them. */
+		/*
+		 * Try to add missing replica identities. Errors are ignored, because a role that
+		 * doesn't own the tables can still read them.
+		 */
 		pg_queue(db, PLAIN("SELECT set_config('lock_timeout', '2000', true)"));
 		pg_queue_identities(db);
 		if (pg_wait(db) != ERR_DATABASE_LOST)
@@ -207,7 +244,7 @@ int pg_connect(struct pg_db *db)
 {
 	const struct deadline soon = deadline_after(REFUSAL_MS);
 
-	/* The application may have closed the socket. */
+	/* Reconnect if the application has closed our socket. */
 	if (db->connection && !descriptor_verify(db->socket))
 		pg_disconnect(db);
 	if (db->connection)
@@ -228,8 +265,9 @@ int pg_connect(struct pg_db *db)
 }
 
 /*
- * A new backend takes milliseconds to read the catalogs of the tables that a login and its command
- * use. The next round trip reads the answer. head comes first, as in a transaction.
+ * Sends a dummy query so that a new backend loads the catalog entries for the tables that a login
+ * uses, which takes several milliseconds. The next round trip reads the response. The 'head' table
+ * is locked first, as in every transaction.
  */
 void postgres_warm_up(struct db *handle)
 {
@@ -256,7 +294,9 @@ void pg_disconnect(struct pg_db *db)
 
 	if (!db->connection)
 		return;
-	/* Otherwise the number may name another file, and libpq would write to that and close it.
+	/*
+	 * Call PQfinish() only if we still own the socket. Otherwise the descriptor might refer to
+	 * another file, which libpq would write to and close.
 	 */
 	is_own = !db->socket || pq.socket(db->connection) < 0 || descriptor_verify(db->socket);
 	descriptor_disown(db->socket);

@@ -1,4 +1,4 @@
-/* The driver for an estate on a PostgreSQL server: its handle. */
+/* Creates, opens, and frees connection handles for the PostgreSQL driver. */
 #include "store/postgres/private.h"
 
 #include "base/descriptor.h"
@@ -47,7 +47,10 @@ void postgres_free(struct db *handle)
 {
 	struct pg_db *db = pg_of(handle);
 
-	/* The server logs a connection that is closed with unread answers. */
+	/*
+	 * Read any pending responses first, because the server logs an error if we disconnect
+	 * without reading them.
+	 */
 	if (db->state == PG_IDLE && descriptor_verify(db->socket))
 		(void)pg_wait(db);
 	pg_disconnect(db);
@@ -77,7 +80,10 @@ int postgres_open(struct db *handle, struct error *err)
 	return pg_report(db, err);
 }
 
-/* The host may have left, or joined another estate. Changes on the server show in head. */
+/*
+ * Checks that the connection file is unchanged, because this host might have switched to another
+ * database. Replacement on the server is detected separately, by pg_head_read().
+ */
 bool postgres_is_in_place(struct db *handle)
 {
 	const struct pg_db *db = pg_of(handle);

@@ -1,4 +1,6 @@
-/* Answers of PostgreSQL as errors of localhsm. Only the first failure of a transaction counts. */
+/*
+ * Converts PostgreSQL errors to localhsm errors. Only the first error in a transaction is reported.
+ */
 #include "store/postgres/private.h"
 
 #include "base/text.h"
@@ -10,7 +12,10 @@
 
 #define REASON_SIZE 512
 
-/* One line, without libpq's indented questions and a closing full stop. */
+/*
+ * Converts a libpq message to a single line of safe characters. Removes libpq's indented hints and
+ * the final period.
+ */
 static void flatten(const char *message, char reason[REASON_SIZE])
 {
 	size_t len = 0;
@@ -37,7 +42,7 @@ static void flatten(const char *message, char reason[REASON_SIZE])
 	}
 }
 
-/* Whether the last server that libpq has tried had this setting on. */
+/* Returns true if the last server that libpq tried reported the parameter 'name' as "on". */
 static bool has_reported(const struct pg_db *db, const char *name)
 {
 	const char *value = pq.parameterStatus(db->connection, name);
@@ -45,7 +50,7 @@ static bool has_reported(const struct pg_db *db, const char *name)
 	return value && strcmp(value, "on") == 0;
 }
 
-/* libpq has no code for a refused connection. */
+/* Classifies a connection failure by its message, because libpq provides no error code for it. */
 void pg_fail_connect(struct pg_db *db, const char *message)
 {
 	static const char *const full[] = {"too many clients", "too many connections",
@@ -79,7 +84,10 @@ void pg_fail_read_only(struct pg_db *db, const char *reason)
 		pg_disconnect(db);
 }
 
-/* A pooler lets a client in, and then queues it until a connection to the server is free. */
+/*
+ * Reports that a pooler accepted our connection but provided no session. A pooler queues its
+ * clients until a server connection is free.
+ */
 void pg_fail_no_session(struct pg_db *db, const char *message)
 {
 	char reason[REASON_SIZE];
@@ -133,7 +141,10 @@ void pg_fail_missing(struct pg_db *db)
 		    &db->failure, ERR_DATABASE_NO_ESTATE, db->server.text, db->address.name);
 }
 
-/* The codes are in appendix A of PostgreSQL's manual. */
+/*
+ * Classifies an error by its SQLSTATE code. The codes are listed in appendix A of the PostgreSQL
+ * manual.
+ */
 void pg_fail(struct pg_db *db, const PGresult *result)
 {
 	const char *state = pq.resultErrorField(result, PG_DIAG_SQLSTATE);
@@ -159,7 +170,10 @@ void pg_fail(struct pg_db *db, const PGresult *result)
 		error_raise(failure, ERR_ESTATE_WRITE, db->server.text, reason);
 	else
 		error_raise(failure, ERR_DATABASE, db->server.text, reason);
-	/* A table without a replica identity, in a publication that is newer than this session. */
+	/*
+	 * This error occurs if a table has no replica identity, and was added to a publication
+	 * after this session started.
+	 */
 	if (starts_with(state, "55000"))
 		error_advise(failure, "If the database has a publication, run 'localhsm upgrade'.");
 }

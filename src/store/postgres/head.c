@@ -1,28 +1,35 @@
-/* The row that each transaction reads first: which estate it is, what has changed, and the time. */
+/*
+ * Reads and writes the single row of the 'head' table. Each transaction reads this row first, to
+ * check that the database was not replaced, to find out which tables have changed, and to get the
+ * server's time.
+ */
 #include "store/postgres/private.h"
 
 #include "base/real-time.h"
 #include "base/revision.h"
 #include "base/time.h"
 
-/* PostgreSQL counts from 2000. */
+/* PostgreSQL timestamps start at the year 2000, so add this offset to get Unix time. */
 #define EPOCH_OFFSET (INT64_C(946684800) * USEC_PER_SEC)
-/* Microseconds for which head counts as just read: by the same operation, and for its clock. */
+/*
+ * Maximum age of the cached 'head' row, in microseconds. RESUME_AGE applies within one operation,
+ * and IDLE_AGE applies to change checks between transactions.
+ */
 #define RESUME_AGE 1000
 #define IDLE_AGE 20000
 /*
- * Microseconds for which a request for head also answers for later operations. A writer waits as
- * long after its commit, so no host misses a change that has been acknowledged. All releases that
- * share an estate must agree on this.
+ * After requesting the 'head' row, a reader can trust its cache for this many microseconds. A
+ * writer waits equally long after each commit, so no host misses an acknowledged change. All
+ * releases that share a database must use the same value.
  */
 #define LEASE 500
 
-/* Microseconds between two looks at the settings of the database and the role. */
+/* Interval between checks of the database and role settings, in microseconds. */
 #define SETTINGS_AGE 100000
 
 enum column { VERSION, GENERATION, COMMIT_MARK, DATA_MARK, MARKS, ENVELOPE, NOW, PID, READ_ONLY };
 
-/* This clock goes on while the machine is suspended. */
+/* CLOCK_BOOTTIME keeps running while the machine is suspended. */
 int64_t pg_uptime(void)
 {
 	return real_time(CLOCK_BOOTTIME);
@@ -57,7 +64,11 @@ void pg_head_outwait_leases(void)
 	real_sleep(LEASE);
 }
 
-/* Marks of another length, as after an edit by hand, count as changes of all tables. */
+/*
+ * Updates the per-table change markers, and returns the set of tables that changed. If the stored
+ * list is too short, for example after a manual edit, every commit invalidates the tables that have
+ * no marker.
+ */
 static uint64_t read_table_marks(struct pg_head *head, const PGresult *row)
 {
 	struct bytes_reader reader;
@@ -99,8 +110,8 @@ static void take(struct pg_db *db, const PGresult *row, int64_t asked_at)
 }
 
 /*
- * ALTER DATABASE and ALTER ROLE reach only new sessions, so this one has to look whether it would
- * be read-only by now. The row comes with the next round trip. NULL if it is too early to ask.
+ * Queues a query that checks whether a new session would be read-only. This is needed because ALTER
+ * DATABASE and ALTER ROLE don't affect existing sessions. Returns NULL if the check ran recently.
  */
 static struct pg_result *queue_settings(struct pg_db *db)
 {
@@ -180,8 +191,10 @@ void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_hea
 	bytes_done(&marks);
 }
 
-/* Reads head outside of transactions, unless it is that young. The next transaction reports a
- * failure. */
+/*
+ * Rereads the 'head' row if no transaction is open and the cached row is older than 'age'. Returns
+ * false on failure, and leaves the error for the next transaction to report.
+ */
 static bool observe(struct pg_db *db, int64_t age)
 {
 	if (db->state != PG_IDLE || is_younger(db->head_time, age))
@@ -197,7 +210,7 @@ struct db_changes postgres_changes(struct db *handle)
 {
 	struct pg_db *db = pg_of(handle);
 
-	/* Only a transaction waits for a new connection. */
+	/* Don't reconnect here, because only a transaction should wait for a new connection. */
 	if (db->connection)
 		(void)observe(db, IDLE_AGE);
 	return db->changes;

@@ -1,4 +1,4 @@
-/* Loads libpq, and finds its functions. */
+/* Loads libpq at run time and resolves its functions. */
 #include "store/postgres/libpq.h"
 
 #include "base/error.h"

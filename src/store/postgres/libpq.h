@@ -1,4 +1,5 @@
-/* libpq, loaded when it is first needed: linked, it would double the time that a program starts in.
+/*
+ * Loads libpq on first use. Linking to it directly would double the startup time of every program.
  */
 #ifndef LOCALHSM_STORE_POSTGRES_LIBPQ_H
 #define LOCALHSM_STORE_POSTGRES_LIBPQ_H
@@ -9,7 +10,7 @@
 
 struct error;
 
-/* An older header will do for the build. */
+/* Declare the pipeline API ourselves, so that the code builds with older libpq headers. */
 #ifndef LIBPQ_HAS_PIPELINING
 #define PGRES_PIPELINE_SYNC 10
 int PQenterPipelineMode(PGconn *conn);
@@ -56,7 +57,9 @@ int PQpipelineSync(PGconn *conn);
 	F(sslInUse)                                                                                \
 	F(status)
 
-/* pq.clear is PQclear. */
+/*
+ * Pointers to libpq's functions, named without the PQ prefix. For example, pq.clear is PQclear().
+ */
 struct libpq {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member. */
 #define LIBPQ_MEMBER(name) __typeof__(PQ##name) *name;
@@ -65,7 +68,7 @@ struct libpq {
 };
 extern struct libpq pq;
 
-/* Fills pq. ERR_DATABASE_LIBRARY. */
+/* Loads libpq and fills in the function table 'pq'. Returns ERR_DATABASE_LIBRARY on failure. */
 MUST_CHECK int libpq_load(struct error *err);
 
 #endif

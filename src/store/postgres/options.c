@@ -1,6 +1,7 @@
 /*
- * Completes an address with the service file, the variables and our defaults, in that order. libpq
- * would put our defaults first, and would follow variables that are meant for the application.
+ * Fills in missing connection options from the service file, the environment, and our defaults, in
+ * that order. We can't leave this to libpq. It would let our defaults override the other sources,
+ * and would use environment variables that are intended for the application's own database.
  */
 #include "store/postgres/private.h"
 
@@ -11,7 +12,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* These choose the server and the session. An application may set them for its own database. */
+/*
+ * These environment variables select the server and session. An application might set them for its
+ * own database.
+ */
 static const char *const steering[] = {"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGUSER",
     "PGSERVICE", "PGSERVICEFILE", "PGOPTIONS"};
 
@@ -24,7 +28,10 @@ static const struct {
     {"sslcrl", NULL, ".postgresql/root.crl"}, {"sslcert", NULL, ".postgresql/postgresql.crt"},
     {"sslkey", NULL, ".postgresql/postgresql.key"}};
 
-/* Variables as they were when this code was loaded: a server may clear those of its workers. */
+/*
+ * A copy of the relevant environment variables, saved when this library is loaded. Some servers
+ * clear the environment of their worker processes.
+ */
 static char at_load[8192];
 static size_t at_load_len;
 
@@ -41,7 +48,10 @@ __attribute__((constructor)) static void keep_variables(void)
 	}
 }
 
-/* Zero bytes divide the list. */
+/*
+ * Returns the value of 'name' in a list of NUL-separated NAME=VALUE entries, or NULL if it is not
+ * in the list.
+ */
 static const char *look_up(const char *list, size_t len, const char *name)
 {
 	for (size_t at = 0; at < len; at += strlen(list + at) + 1) {
@@ -83,7 +93,7 @@ struct completion {
 	const struct secret *kept;
 	struct store_server *server;
 	PQconninfoOption *options;
-	bool follows; /* the present steering variables */
+	bool follows; /* True if the current environment may select the server */
 	char path[PATH_MAX];
 };
 
@@ -115,14 +125,17 @@ static const char *variable(const struct completion *c, const char *name)
 	return kept;
 }
 
-/* NULL unless this user can read it. */
+/* Returns the path of the file 'name' in 'directory', or NULL if the file is not readable. */
 static const char *file_in(struct completion *c, const char *directory, const char *name)
 {
 	(void)snprintf(c->path, sizeof(c->path), "%s/%s", directory ? directory : "", name);
 	return directory && access(c->path, R_OK) == 0 ? c->path : NULL;
 }
 
-/* Whether the file has the service, and all its lines are plain options. */
+/*
+ * Applies the options for 'service' from a service file. Returns true if the file defines the
+ * service, and the definition contains only ordinary options.
+ */
 static bool read_service(struct completion *c, const char *path, const char *service)
 {
 	FILE *file = path ? fopen(path, "re") : NULL;
@@ -155,7 +168,11 @@ static bool read_service(struct completion *c, const char *path, const char *ser
 	return is_found && is_plain;
 }
 
-/* Returns a service that is left to libpq, which knows LDAP and its own directory; or NULL. */
+/*
+ * Applies the options from the connection's service definition. If we can't resolve the service,
+ * returns its name so that libpq can try, because libpq also supports LDAP and its own
+ * configuration directory. Otherwise returns NULL.
+ */
 static const char *take_service(struct completion *c)
 {
 	const char *service = pg_option(c->options, "service")->val;
@@ -172,7 +189,10 @@ static const char *take_service(struct completion *c)
 	return service;
 }
 
-/* libpq refuses a PGSERVICE that is not defined, unless it gets a service that it can find. */
+/*
+ * Returns true if we must pass 'service' to libpq to override PGSERVICE. Without an override, libpq
+ * fails if PGSERVICE names an undefined service.
+ */
 static bool hides_variable(struct completion *c, const char *service)
 {
 	const char *path = getenv("PGSERVICEFILE");
@@ -182,7 +202,10 @@ static bool hides_variable(struct completion *c, const char *service)
 		   c, path ? path : file_in(c, getenv("HOME"), ".pg_service.conf"), service);
 }
 
-/* For an option that neither the address nor its service has. */
+/*
+ * Returns the value for an option that neither the connection string nor the service file sets, or
+ * NULL to leave it unset.
+ */
 static const char *fill(struct completion *c, const PQconninfoOption *option, bool has_service)
 {
 	const char *name = option->envvar, *value = name && !has_service ? variable(c, name) : NULL;
@@ -191,7 +214,10 @@ static const char *fill(struct completion *c, const PQconninfoOption *option, bo
 		c->server->has_variable_password = value != NULL;
 	if (has_service && name && getenv(name))
 		return NULL;
-	/* A worker that has become another user reads that user's files. */
+	/*
+	 * Ignore a saved PGPASSFILE that is no longer readable, so that a worker process that has
+	 * switched users reads its own password file.
+	 */
 	if (value && strcmp(name, "PGPASSFILE") == 0 && !getenv(name) && access(value, R_OK) != 0)
 		value = NULL;
 	for (size_t i = 0; !value && i < ARRAY_LENGTH(defaults); i++) {
@@ -231,7 +257,10 @@ bool pg_options_complete(const struct store_address *address, PQconninfoOption *
 			continue;
 		if (!value)
 			value = fill(&c, option, service != NULL);
-		/* Only a value keeps libpq from a variable, or from the application's service. */
+		/*
+		 * Pass an explicit default. Otherwise libpq would take the value from the
+		 * application's environment or service file.
+		 */
 		if (!value && !service && implied[i].val &&
 		    (getenv("PGSERVICE") ||
 			(option->envvar && getenv(option->envvar) &&

@@ -1,4 +1,4 @@
-/* Queues statements, sends them together, and matches the answers to them. */
+/* Queues SQL statements, sends them in batches, and matches each response to its statement. */
 #include "store/postgres/private.h"
 
 #include "base/real-time.h"
@@ -7,12 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A statement takes two places, and a sync one. */
+/*
+ * Number of queue entries to keep free. A statement needs up to two entries, and a pipeline sync
+ * needs one.
+ */
 #define QUEUE_RESERVE 4
-/* How often a wait looks at its deadline, and for the rest of a record. */
+/* Polling interval for checking the deadline and any buffered encrypted data, in milliseconds. */
 #define POLL_MS 20
 
-/* Values in PostgreSQL's binary format. */
+/* Statement parameters in PostgreSQL's binary format. */
 struct parameters {
 	Oid types[DB_VALUES_MAX];
 	const char *values[DB_VALUES_MAX];
@@ -23,7 +26,7 @@ struct parameters {
 
 static void convert(struct pg_db *db, const struct db_query *query, struct parameters *parameters)
 {
-	/* The server finds the type of DB_NULL itself. */
+	/* DB_NULL maps to OID 0, which lets the server infer the type. */
 	static const Oid types[] = {
 	    [DB_INTEGER] = OID_INT8, [DB_TEXT] = OID_TEXT, [DB_BLOB] = OID_BYTEA};
 
@@ -46,7 +49,7 @@ static void convert(struct pg_db *db, const struct db_query *query, struct param
 	}
 }
 
-/* Whether another statement can be queued. */
+/* Flushes the queue if it is full. Returns true if another statement can be queued. */
 static bool has_room(struct pg_db *db)
 {
 	if (db->failure.code == ERR_OK && !db->connection)
@@ -146,8 +149,8 @@ void pg_send(struct pg_db *db)
 }
 
 /*
- * libpq may read only a part of a record of TLS or GSS. The rest then lies decrypted in a buffer,
- * where poll does not see it. One more read takes all of that rest.
+ * libpq might read only part of a TLS or GSS record. The remainder then stays in a buffer that
+ * poll() can't see, so encrypted connections need an extra read.
  */
 bool pg_await(PGconn *connection, const struct deadline *deadline)
 {
@@ -163,8 +166,10 @@ bool pg_await(PGconn *connection, const struct deadline *deadline)
 		if (unsent < 0 || socket.fd < 0 ||
 		    ((is_ready || is_encrypted) && !pq.consumeInput(connection)))
 			return false;
-		/* After this process was stopped, the answer is there although the deadline has
-		 * passed. */
+		/*
+		 * Check for a response before checking the deadline. If this process was suspended,
+		 * the response might have arrived in time.
+		 */
 		if (!is_ready && pq.isBusy(connection) && deadline_has_passed(deadline))
 			return false;
 		may_have_rest = is_encrypted && is_ready;
@@ -196,7 +201,10 @@ static int patience_ms(const struct pg_db *db)
 	return db->state == PG_WRITING && db->kind == DB_WRITE_BUNDLE ? LONG_IDLE_MS : ANSWER_MS;
 }
 
-/* Of a session's first request. PgBouncer gives all its own errors the code 08P01. */
+/*
+ * Checks whether a session's first request failed because a pooler had no free connection.
+ * PgBouncer uses SQLSTATE 08P01 for all of its own errors.
+ */
 static void check_pool(struct pg_db *db, const PGresult *answer, const struct deadline *deadline)
 {
 	const char *state = pq.resultErrorField(answer, PG_DIAG_SQLSTATE);
@@ -208,7 +216,7 @@ static void check_pool(struct pg_db *db, const PGresult *answer, const struct de
 		pg_fail_no_session(db, message);
 }
 
-/* False if the connection is of no more use. */
+/* Reads the response to one request. Returns false if the connection is no longer usable. */
 static bool receive(struct pg_db *db, const struct pg_request *request)
 {
 	const struct deadline deadline = deadline_after(patience_ms(db));
@@ -217,7 +225,7 @@ static bool receive(struct pg_db *db, const struct pg_request *request)
 	const char *severity = pq.resultErrorField(answer, PG_DIAG_SEVERITY_NONLOCALIZED);
 	ExecStatusType status = pq.resultStatus(answer);
 
-	/* An error without a severity is libpq's own. */
+	/* An error without a severity comes from libpq itself, not from the server. */
 	if (!answer ||
 	    (status == PGRES_FATAL_ERROR && (!severity || strcmp(severity, "ERROR") != 0))) {
 		if (!db->is_ready)
@@ -230,7 +238,7 @@ static bool receive(struct pg_db *db, const struct pg_request *request)
 		return status == PGRES_PIPELINE_SYNC;
 	}
 	take(db, request, answer);
-	/* The answer to a statement ends with NULL. */
+	/* libpq terminates the results of each statement with NULL. */
 	answer = pq.getResult(db->connection);
 	pq.clear(answer);
 	return !answer;

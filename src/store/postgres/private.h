@@ -1,6 +1,9 @@
 /*
- * Inside the PostgreSQL driver. Its cost is round trips, so the connection is a pipeline:
- * statements are queued, and sent when an answer is needed. See "Shared estates" in
+ * Internal declarations for the PostgreSQL driver.
+ *
+ * Round trips dominate the cost, so the driver uses libpq's pipeline mode. Statements are queued,
+ * and are sent only when a result is needed. The first error in a transaction is saved in
+ * db->failure, and nothing more is queued until the transaction ends. See "Shared estates" in
  * docs/design/storage.md.
  */
 #ifndef LOCALHSM_STORE_POSTGRES_PRIVATE_H
@@ -18,17 +21,25 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* The types that parameters and results have, as pg_type numbers them. */
+/* OIDs of the data types that we use, from the pg_type catalog. */
 enum { OID_BYTEA = 17, OID_INT8 = 20, OID_TEXT = 25 };
 
-/* Milliseconds that the server and this process wait for each other in a transaction. */
+/* How long the server lets a write transaction stay idle, in milliseconds. */
 #define WRITER_IDLE_MS 10000
-#define LONG_IDLE_MS 300000 /* of a bundle, and of a reader */
+/* Idle timeout for read transactions and long-running write transactions, in milliseconds. */
+#define LONG_IDLE_MS 300000
+/* How long to wait for a response from the server, in milliseconds. */
 #define ANSWER_MS 30000
-/* For the first answer of a session, which waits for no lock. */
+/*
+ * Timeout for a session's first response. It can be short because the first request doesn't wait
+ * for a lock.
+ */
 #define SET_UP_MS 10000
 
-/* Unlike transaction_read_only, this is the same in each kind of transaction. */
+/*
+ * An SQL expression that is true if the server is read-only. Unlike transaction_read_only, it
+ * doesn't depend on the current transaction's mode.
+ */
 #define IS_READ_ONLY                                                                               \
 	"(pg_is_in_recovery() OR CAST(current_setting('default_transaction_read_only') AS "        \
 	"boolean))"
@@ -36,52 +47,63 @@ enum { OID_BYTEA = 17, OID_INT8 = 20, OID_TEXT = 25 };
 #define QUEUE_MAX 512
 #define CACHE_MAX 128
 
-/* A bit for each of schema_tables. */
+/* A set of tables is a bit mask with one bit for each entry in schema_tables. */
 _Static_assert(SCHEMA_TABLES <= 64, "a set of tables is a uint64_t");
 #define TABLE_BIT(index) (UINT64_C(1) << (index))
 
-/* The answer to a statement, which the queue, the cache and open rows share. */
+/*
+ * A reference-counted query result, which is shared by the request queue, the cache, and open
+ * cursors.
+ */
 struct pg_result {
-	PGresult *pq; /* NULL while it is in the queue, and if the statement has failed */
+	PGresult *pq; /* NULL while the statement is pending, or if it failed */
 	int references;
-	/* In the cache */
+	/* The remaining fields are set only for cached results. */
 	const struct pg_statement *statement;
 	struct bytes parameters;
-	uint64_t tick; /* when it was queued: see changed_at */
+	/*
+	 * Logical time at which the query was queued. The result is stale if a table that it reads
+	 * has a later 'changed_at' value.
+	 */
+	uint64_t tick;
 	uint64_t used;
 };
 
 struct pg_rows {
 	struct db_rows base;
-	struct pg_result *result; /* NULL after the end; the struct then serves the next query */
+	/* NULL after the cursor is closed, which makes this struct available for reuse. */
+	struct pg_result *result;
 	int row;
 	struct pg_rows *next;
 };
 
 struct pg_statement {
-	const char *text; /* the caller's pointer */
-	char *sql;        /* in PostgreSQL's dialect */
+	const char *text; /* The caller's SQL string, whose address is the lookup key */
+	char *sql;        /* The SQL translated for PostgreSQL */
 	char name[16];
 	bool is_prepared;
-	bool undoes;      /* it goes back to a savepoint */
-	bool is_volatile; /* its result is not to be kept */
+	bool undoes;      /* True if the statement rolls back to a savepoint */
+	bool is_volatile; /* True if the result must not be cached */
 	uint64_t reads, writes;
 	struct pg_rows *rows;
 	struct pg_statement *next;
 };
 
-/* Something that the server has to answer. */
+/* A queued request that is waiting for the server's response. */
 struct pg_request {
 	bool is_sync;
 	struct pg_statement *prepares;
 	struct pg_result *result;
 };
 
-/* The row of table head. Marks are random: a counter would go back after a crash. */
+/*
+ * The single row of the 'head' table, which tracks changes. The change markers are random numbers,
+ * because a counter could repeat a value after a server crash.
+ */
 struct pg_head {
 	int64_t version, generation;
-	int64_t commit_mark; /* changes with each commit under the writers' lock */
-	int64_t data_mark;   /* with those that change more than logins and logs */
+	int64_t commit_mark; /* Changes with every commit that holds the write lock */
+	int64_t data_mark;   /* Changes with every commit that modifies more than logins and logs */
 	int64_t table_marks[SCHEMA_TABLES];
 };
 
@@ -91,41 +113,48 @@ struct pg_db {
 	struct db base;
 	const struct ports *ports;
 	char *home, *address_path;
-	struct stat address_file; /* as it was when the estate was opened; zeros: there was none */
+	/*
+	 * Status of the connection file when the database was opened, or all zeros if the file
+	 * didn't exist.
+	 */
+	struct stat address_file;
 	struct store_address address;
 	struct store_server server;
-	char schema[STORE_NAME_MAX + 16]; /* quoted */
+	char schema[STORE_NAME_MAX + 16]; /* Schema name as a quoted SQL identifier */
 	_Atomic bool is_replaced;
 
-	PGconn *connection; /* NULL: connect before the next transaction */
+	PGconn *connection; /* NULL if we must connect before the next transaction */
 	struct descriptor *socket;
 	int64_t backend;
-	bool is_ready; /* the session is set up, and may keep prepared statements */
+	bool is_ready; /* True once the session is configured and can use prepared statements */
 	bool is_warm;
-	bool is_utf8;      /* the database: see text.c */
-	bool is_read_only; /* the server, when head was read */
-	bool
-	    has_unreported_loss; /* logins have ended with a connection, and no error has said so */
+	bool is_utf8;      /* True if the database encoding is UTF8. See text.c. */
+	bool is_read_only; /* True if the server was read-only at the last check */
+	/* True if a disconnect ended our logins, and no error has reported that yet. */
+	bool has_unreported_loss;
 	struct pg_statement *statements;
 	struct pg_request queue[QUEUE_MAX];
 	size_t n_queued;
 
 	enum pg_state state;
 	enum db_write kind;
-	bool is_dropping;     /* the estate, with head and the receipts */
-	struct error failure; /* the first of this transaction */
+	/* True if this transaction drops all tables, including 'head' and 'receipt'. */
+	bool is_dropping;
+	struct error failure; /* The first error in the current transaction */
 	int wait_ms;
-	struct deadline no_wait; /* until then, a writer does not queue */
-	uint64_t written;        /* tables, in this transaction */
-	struct pg_result *slots; /* those that are alive, in this transaction */
+	struct deadline no_wait; /* Until this deadline, writers don't wait for the write lock. */
+	uint64_t written;        /* Set of tables that the current transaction has modified */
+	/* The liveness locks of all running clients, cached for the current transaction. */
+	struct pg_result *slots;
 
 	bool has_head;
 	struct pg_head head;
 	struct bytes envelope;
-	int64_t head_time;     /* pg_uptime when head was read; 0: it is not known any more */
-	int64_t asked_at;      /* the same when it was asked for, which begins the lease */
-	int64_t settings_time; /* the same for the settings of the database and the role */
-	int64_t clock_offset;  /* from pg_uptime to the clock of the server */
+	int64_t head_time; /* Uptime when the 'head' row was received, or 0 if it is stale */
+	/* Uptime when the 'head' row was requested, which starts the cache lease. */
+	int64_t asked_at;
+	int64_t settings_time; /* Uptime when the database and role settings were last checked */
+	int64_t clock_offset;  /* The server's time minus pg_uptime() */
 	struct db_changes changes;
 	uint64_t revision;
 
@@ -138,7 +167,10 @@ static inline struct pg_db *pg_of(struct db *handle)
 	return (struct pg_db *)handle;
 }
 
-/* The driver's own statements. text must be the same pointer each time. */
+/*
+ * These macros build the driver's internal queries. Statements are cached by address, so the SQL
+ * must be a static string.
+ */
 #define INTEGER(value)                                                                             \
 	{                                                                                          \
 		DB_INTEGER, (value)                                                                \
@@ -154,119 +186,166 @@ static inline struct pg_db *pg_of(struct db *handle)
 #define PLAIN(sql) (&(const struct db_query){.text = (sql)})
 #define QUERY(sql, count, ...) (&(const struct db_query){(sql), 0, (count), {__VA_ARGS__}})
 
-/* The functions of postgres_driver. */
+/* Declares the functions that implement postgres_driver. */
 DB_FUNCTIONS(DB_PROTOTYPE, postgres)
 bool postgres_now(struct db *handle, int64_t *now);
 int postgres_slot_check(struct db *handle, struct error *err);
 void postgres_expect(struct db *handle, const struct db_query *query);
 void postgres_warm_up(struct db *handle);
 
-/* address.c */
-PQconninfoOption *pg_option(PQconninfoOption *options, const char *keyword); /* or NULL */
-/* As store_address_describe, and appends all options for libpq. */
+/* Returns the connection option that has the specified keyword, or NULL if there is none. */
+PQconninfoOption *pg_option(PQconninfoOption *options, const char *keyword);
+/*
+ * Like store_address_describe(), but also appends the complete libpq connection string to 'text'.
+ */
 MUST_CHECK int pg_address_complete(const struct store_address *address, struct store_server *server,
     struct secret *text, struct error *err);
 
-/* options.c: implied is what libpq would take. given gets those of the service. False: no memory.
+/*
+ * Appends the complete connection string to 'text'. 'given' contains the user's options, and
+ * receives the options from the service file. 'implied' contains libpq's defaults. Returns false if
+ * memory runs out.
  */
 bool pg_options_complete(const struct store_address *address, PQconninfoOption *given,
     const PQconninfoOption *implied, struct store_server *server, struct secret *text);
 
-/* text.c */
-/* Points text into wide, unless it is ASCII. */
+/*
+ * Converts Latin-1 text to UTF-8 in 'wide', and points *text to the result. ASCII text is left
+ * unchanged.
+ */
 void pg_text_widen(const char **text, int *len, struct bytes *wide);
-/* In place, so PQgetlength is no longer the length of a text. */
+/*
+ * Converts the text columns of a result from UTF-8 to Latin-1 in place. Afterward, PQgetlength() is
+ * no longer valid for those columns.
+ */
 void pg_text_narrow(PGresult *result);
 
-/* schema.c: queues what lets a publication take the tables of earlier releases. */
+/*
+ * Queues a statement that sets a replica identity on each table that has none. Logical replication
+ * requires one.
+ */
 void pg_queue_identities(struct pg_db *db);
 
-/* connection.c */
-/* Outside of transactions. Does nothing if there is a connection. Returns the code of db->failure.
+/*
+ * Connects to the server unless already connected. Call this outside a transaction. Returns
+ * db->failure.code.
  */
 MUST_CHECK int pg_connect(struct pg_db *db);
 void pg_disconnect(struct pg_db *db);
 
 /*
- * pipeline.c. Nothing here returns an error: the first one is kept in db->failure, and from then on
- * nothing is queued.
+ * Queues a statement, and discards its result. An error is saved in db->failure, and nothing more
+ * is queued after that.
  */
 void pg_queue(struct pg_db *db, const struct db_query *query);
-/* The same, and the caller releases the result. NULL after a failure. */
+/* Like pg_queue(), but returns a result that the caller must release. Returns NULL on failure. */
 struct pg_result *pg_queue_result(struct pg_db *db, const struct db_query *query);
-/* A statement that is run once, as it is. It frees the text. */
+/* Queues a one-time statement without translating or preparing it, and frees 'sql'. */
 void pg_queue_once(struct pg_db *db, struct bytes *sql);
-/* Sends the queue. The answers are read by the next pg_wait. */
+/* Sends the queued statements without waiting. The next pg_wait() reads the responses. */
 void pg_send(struct pg_db *db);
-/* A round trip. Returns the code of db->failure. */
+/* Sends the queued statements and reads all responses. Returns db->failure.code. */
 int pg_wait(struct pg_db *db);
-/* Queues and waits. *result is NULL on failure. */
+/* Queues a query and waits for its result. Sets *result to NULL on failure. */
 int pg_ask(struct pg_db *db, const struct db_query *query, struct pg_result **result);
-/* Whether the next result of a connection has arrived by the deadline. */
+/*
+ * Waits for the connection's next result. Returns false if the deadline passes or the connection
+ * fails.
+ */
 bool pg_await(PGconn *connection, const struct deadline *deadline);
 void pg_queue_clear(struct pg_db *db);
 
-/* query.c: as pg_ask, for the first value of the result; 0 if there is none. */
+/* Like pg_ask(), but returns only the first column of the first row, or 0 if there are no rows. */
 int pg_ask_integer(struct pg_db *db, const struct db_query *query, int64_t *value);
 
-/* error.c */
+/* The pg_fail*() functions record an error in db->failure. */
 void pg_fail(struct pg_db *db, const PGresult *result);
-void pg_fail_lost(struct pg_db *db); /* also disconnects */
-/* These two disconnect as well. */
+void pg_fail_lost(struct pg_db *db); /* Records that the connection was lost, and disconnects. */
+/* These two functions record an error and also disconnect. */
 void pg_fail_read_only(struct pg_db *db, const char *reason);
 void pg_fail_no_session(struct pg_db *db, const char *message);
 void pg_fail_memory(struct pg_db *db);
 void pg_fail_connect(struct pg_db *db, const char *message);
 void pg_fail_version(struct pg_db *db);
 void pg_fail_busy(struct pg_db *db);
-void pg_fail_missing(struct pg_db *db); /* there is no estate, or no longer this one */
-/* Returns the code of db->failure, and copies it. Outside of transactions it is then forgotten. */
+/* Records that the tables on the server don't exist or were replaced. */
+void pg_fail_missing(struct pg_db *db);
+/*
+ * Copies db->failure to 'err', and returns its code. Outside a transaction, also clears
+ * db->failure.
+ */
 int pg_report(struct pg_db *db, struct error *err);
 
-/* statement.c */
-struct pg_statement *pg_statement_of(struct pg_db *db, const char *text); /* NULL: no memory */
+/*
+ * Returns the cached statement for an SQL string, and creates it if necessary. Returns NULL if
+ * memory runs out.
+ */
+struct pg_statement *pg_statement_of(struct pg_db *db, const char *text);
 void pg_statements_free(struct pg_db *db);
-/* Appends the columns with PostgreSQL's types. A table's counter is the sequence <table>_counter.
+/*
+ * Appends a table's column definitions, translated to PostgreSQL types. Row IDs come from a
+ * sequence named <table>_counter.
  */
 void pg_translate_columns(const struct schema_table *table, struct bytes *sql);
 
-/* rows.c */
-void pg_result_release(struct pg_result *result); /* takes NULL */
+/* Releases a reference to a result. 'result' may be NULL. */
+void pg_result_release(struct pg_result *result);
 int64_t pg_integer(const PGresult *result, int row, int column);
-/* Takes the reference over. False: no memory. */
+/*
+ * Opens a cursor on 'result', and takes ownership of the caller's reference. Returns false if
+ * memory runs out.
+ */
 bool pg_rows_open(struct pg_statement *statement, struct pg_result *result, struct db_rows **rows);
 
-/* cache.c */
-/* The result from the cache, or else a queued one. The caller releases it. NULL after a failure. */
+/*
+ * Returns the cached result of a query, or queues the query if no result is cached. The caller must
+ * release the result. Returns NULL on failure.
+ */
 struct pg_result *pg_cached(
     struct pg_db *db, const struct pg_statement *statement, const struct db_query *query);
 void pg_cache_invalidate(struct pg_db *db, uint64_t tables);
 void pg_cache_clear(struct pg_db *db);
-/* After a result has arrived: a long one is not kept. The caller has a reference. */
+/*
+ * Evicts 'result' from the cache if it has too many rows. Call this after the result has arrived,
+ * while holding a reference to it.
+ */
 void pg_cache_trim(struct pg_db *db, const struct pg_result *result);
 
-/* head.c */
-int64_t pg_uptime(void); /* microseconds */
-/* Ends a round trip by reading head. Returns the code of db->failure. */
-int pg_head_read(struct pg_db *db);
-/* The same, and ERR_DATABASE_SCHEMA unless the estate has this version's schema. */
-int pg_head_check(struct pg_db *db);
-/* Queues the write of head for a commit with that mark, and gives the new row. */
-void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_head *head);
-/* After a commit: returns when no host can still use what it read before. */
-void pg_head_outwait_leases(void);
-void pg_head_forget(struct pg_db *db); /* anything may have changed */
-
-/* transaction.c */
+/* Returns the system uptime in microseconds. */
+int64_t pg_uptime(void);
 /*
- * Connects, and takes a first step. If a connection turns out to be broken or read-only, it takes
- * the step again with a new one. Returns the code of db->failure.
+ * Sends the queued statements together with a query for the 'head' row, and waits for the results.
+ * Returns db->failure.code.
+ */
+int pg_head_read(struct pg_db *db);
+/*
+ * Like pg_head_read(), but also returns ERR_DATABASE_SCHEMA if the schema version differs from
+ * ours.
+ */
+int pg_head_check(struct pg_db *db);
+/*
+ * Queues the update of the 'head' row for a commit that is identified by 'mark', and stores the new
+ * row in *head.
+ */
+void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_head *head);
+/* Sleeps after a commit until the cache leases of all other hosts have expired. */
+void pg_head_outwait_leases(void);
+/* Invalidates all cached data, because anything in the database might have changed. */
+void pg_head_forget(struct pg_db *db);
+
+/*
+ * Connects if necessary, and calls 'step'. If an existing connection turns out to be broken or
+ * read-only, reconnects and calls 'step' again. Returns db->failure.code.
  */
 int pg_start(struct pg_db *db, int (*step)(struct pg_db *db));
-/* Begins a transaction of db->kind with the writers' lock. step ends the first round trip. */
+/*
+ * Begins a transaction of type db->kind, and acquires the write lock. 'step' must send the queued
+ * statements and wait for their results.
+ */
 int pg_lock(struct pg_db *db, int (*step)(struct pg_db *db));
-/* Rolls back, and keeps db->failure. */
+/* Rolls back the transaction, but preserves db->failure. */
 void pg_abort(struct pg_db *db);
+/* Resets the driver's transaction state, without contacting the server. */
 void pg_end(struct pg_db *db);
 
 #endif

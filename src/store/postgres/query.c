@@ -1,7 +1,10 @@
-/* The store's statements. */
+/* Runs the store's SQL statements on PostgreSQL. */
 #include "store/postgres/private.h"
 
-/* NULL if the transaction has failed. */
+/*
+ * Looks up the statement for a query, and connects if necessary. Returns NULL if the transaction
+ * has failed.
+ */
 static struct pg_statement *begin_statement(struct pg_db *db, const struct db_query *query)
 {
 	struct pg_statement *statement = pg_statement_of(db, query->text);
@@ -30,7 +33,7 @@ int postgres_run(struct db *handle, const struct db_query *query, struct error *
 	return pg_report(db, err);
 }
 
-/* Returns the code of db->failure. */
+/* Runs a query, or uses its cached result, and opens a cursor. Returns db->failure.code. */
 static int ask(struct pg_db *db, const struct db_query *query, struct db_rows **out)
 {
 	struct pg_statement *statement = begin_statement(db, query);
@@ -46,7 +49,10 @@ static int ask(struct pg_db *db, const struct db_query *query, struct db_rows **
 	return (int)db->failure.code;
 }
 
-/* Outside of transactions, a query may be the first to meet a connection that broke while idle. */
+/*
+ * Outside a transaction, a query is retried once, because the connection might have broken while it
+ * was idle.
+ */
 int postgres_query(
     struct db *handle, const struct db_query *query, struct db_rows **out, struct error *err)
 {

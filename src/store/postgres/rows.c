@@ -1,4 +1,4 @@
-/* Reads the rows of a result, which is in PostgreSQL's binary format. */
+/* Reads the rows of a query result in PostgreSQL's binary format. */
 #include "store/postgres/private.h"
 
 #include <stdlib.h>
@@ -12,7 +12,10 @@ void pg_result_release(struct pg_result *result)
 	free(result);
 }
 
-/* Integers of all sizes, booleans and times are big-endian and signed. NULL is 0. */
+/*
+ * Decodes an integer, Boolean, or timestamp, all of which are signed and big-endian. Returns 0 for
+ * NULL.
+ */
 int64_t pg_integer(const PGresult *result, int row, int column)
 {
 	const unsigned char *bytes = (const unsigned char *)pq.getvalue(result, row, column);
@@ -88,7 +91,7 @@ int64_t postgres_integer(struct db_rows *handle, int column)
 	return pg_integer(rows->result->pq, rows->row, column);
 }
 
-/* libpq ends every value with a zero. */
+/* libpq NUL-terminates every value, so no copy is needed. */
 int postgres_text(
     struct db_rows *handle, int column, const char **text, size_t *len, struct error *err UNUSED)
 {

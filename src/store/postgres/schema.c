@@ -1,4 +1,4 @@
-/* Makes, empties and drops the tables of an estate. */
+/* Creates, empties, and drops the tables on a PostgreSQL server. */
 #include "store/db-server.h"
 #include "store/postgres/private.h"
 
@@ -23,14 +23,23 @@ static void queue_format(struct pg_db *db, const char *format, ...)
 #define TABLES                                                                                     \
 	" FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace"                             \
 	" WHERE nspname = current_schema() AND relkind = 'r'"
-/* In a publication, such a table refuses UPDATE and DELETE. */
+/*
+ * Selects the tables that have no replica identity. PostgreSQL rejects UPDATE and DELETE on such a
+ * table if it belongs to a publication.
+ */
 #define WITHOUT_IDENTITY                                                                           \
 	TABLES " AND relreplident = 'd'"                                                           \
 	       " AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)"
-/* Earlier releases gave the tables to the member that made them. */
+/*
+ * Selects the tables that are owned by a member of the schema owner's role. Earlier releases made
+ * the user who created a table its owner.
+ */
 #define OF_A_MEMBER TABLES " AND relowner <> nspowner AND pg_has_role(relowner, nspowner, 'USAGE')"
 
-/* Runs the statements that an expression gives for the rows. */
+/*
+ * Queues a loop that evaluates the SQL expression 'statement' for each row, and executes the
+ * resulting string.
+ */
 static void queue_each(struct pg_db *db, const char *statement, const char *rows)
 {
 	queue_format(db,
@@ -38,7 +47,7 @@ static void queue_each(struct pg_db *db, const char *statement, const char *rows
 	    statement, rows);
 }
 
-/* head comes first, as in a transaction. */
+/* The 'head' table is altered first, which matches the lock order of other transactions. */
 void pg_queue_identities(struct pg_db *db)
 {
 	queue_each(db, "format('ALTER TABLE %I REPLICA IDENTITY FULL', relname)",
@@ -59,9 +68,9 @@ int db_server_inspect(
 }
 
 /*
- * What a member makes would be closed to the other members. So the transaction takes the role from
- * which it has its right: the owner of the schema, or else a role that may make one. A superuser
- * has that right by itself.
+ * Switches to the shared role for this transaction, so that all of the role's members can access
+ * the new tables. That role is the schema's owner. If the schema doesn't exist yet, it is a role
+ * that may create one. A superuser doesn't need to switch roles to create the schema.
  */
 static void act_as_team(struct pg_db *db)
 {
@@ -78,7 +87,10 @@ static void act_as_team(struct pg_db *db)
 		  " ORDER BY rolname <> current_user, rolname LIMIT 1"));
 }
 
-/* head and receipt keep their form in all versions: every version must be able to read them. */
+/*
+ * Never change the columns of 'head' or 'receipt', because every release must be able to read those
+ * tables.
+ */
 static void create_tables(struct pg_db *db, int64_t generation)
 {
 	queue_format(db, "CREATE TABLE head (version bigint NOT NULL, generation bigint NOT NULL, "
@@ -103,8 +115,11 @@ static void create_tables(struct pg_db *db, int64_t generation)
 	pg_queue_identities(db);
 }
 
-/* Those who add to api_call hold no writers' lock, and read head afterwards. Readers begin with
- * head. */
+/*
+ * Locks the tables in an order that avoids deadlocks. Connections that append to api_call don't
+ * hold the write lock, and they read 'head' afterward, so api_call is locked first. Locking 'head'
+ * blocks readers.
+ */
 static void lock_tables(struct pg_db *db, bool with_readers)
 {
 	queue_format(db, "SET LOCAL lock_timeout = %d", DB_WAIT_MS);
@@ -114,8 +129,8 @@ static void lock_tables(struct pg_db *db, bool with_readers)
 }
 
 /*
- * The schema stays, with the rights that were granted on it. Receipts stay as long as the estate:
- * a host may be about to look for one.
+ * Drops all tables except 'receipt', which another host might still need to find out whether its
+ * commit succeeded. The schema is kept, so that its grants are preserved.
  */
 static void drop_tables(struct pg_db *db)
 {
@@ -125,7 +140,10 @@ static void drop_tables(struct pg_db *db)
 			 "= current_schema() AND tablename <> 'receipt'); END $$");
 }
 
-/* The schema may have been made for a role that cannot make one. */
+/*
+ * Ensures that the schema exists and is available for new tables. An empty schema is accepted,
+ * because an administrator might have created it for a role that can't create schemas.
+ */
 static int claim_name(struct pg_db *db, int64_t abandoned)
 {
 	int64_t has_schema = 0, tables = 0, generation = 0, has_head = 0;
@@ -215,7 +233,10 @@ static int64_t new_generation(struct pg_db *db)
 		   : 0;
 }
 
-/* Not TRUNCATE: a running reader would see empty tables. */
+/*
+ * Use DELETE instead of TRUNCATE, because TRUNCATE would make the tables appear empty to a
+ * concurrent reader.
+ */
 int db_server_empty(struct db *handle, const struct bytes *envelope, struct error *err)
 {
 	struct pg_db *db = pg_of(handle);
@@ -234,7 +255,7 @@ int db_server_rebuild(struct db *handle, struct error *err)
 	struct pg_db *db = pg_of(handle);
 	int64_t generation = new_generation(db);
 
-	/* The new tables get the owner and the grants of the old ones. */
+	/* Give the new tables the same owner and grants as the old ones. */
 	pg_queue(db, PLAIN("SELECT set_config('role', pg_get_userbyid(relowner), true)" TABLES
 			   " AND relname = 'head'"));
 	pg_queue(db,
@@ -257,7 +278,7 @@ int db_server_drop(struct db *handle, struct error *err)
 	db->is_dropping = true;
 	drop_tables(db);
 	queue_format(db, "DROP TABLE IF EXISTS receipt");
-	/* It stays if it is another role's, or holds something else. */
+	/* Keep the schema if another role owns it, or if it contains other objects. */
 	queue_format(db,
 	    "DO $$ BEGIN DROP SCHEMA %s; EXCEPTION WHEN insufficient_privilege OR "
 	    "dependent_objects_still_exist THEN NULL; END $$",
@@ -265,7 +286,10 @@ int db_server_drop(struct db *handle, struct error *err)
 	return finish(db, err);
 }
 
-/* Counters. Tables without one have no such sequence, and these functions of NULL are NULL. */
+/*
+ * Gets the last row ID that a table has assigned. If the table has no sequence, the query returns
+ * NULL, which is read as 0.
+ */
 
 int postgres_counter(struct db *handle, const char *table, int64_t *last, struct error *err)
 {
@@ -277,10 +301,16 @@ int postgres_counter(struct db *handle, const char *table, int64_t *last, struct
 	return pg_report(db, err);
 }
 
-/* Without statistics, the planner expects a few keys in a partition, and reads all to find 32. */
+/*
+ * Run ANALYZE after copying a table with at least this many rows. Without statistics, the planner
+ * underestimates the number of keys, and scans all of them to find a few.
+ */
 #define ANALYZED_ROWS 1000
 
-/* This ends the copy of a table. After RESTART a rollback undoes setval, too. */
+/*
+ * Sets a table's last row ID after the table has been copied. Restarting the sequence first makes
+ * setval() transactional, so that a rollback undoes it.
+ */
 int postgres_set_counter(struct db *handle, const char *table, int64_t last, struct error *err)
 {
 	struct pg_db *db = pg_of(handle);

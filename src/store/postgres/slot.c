@@ -1,4 +1,6 @@
-/* Life signs of processes: each holds an advisory lock, which the server releases with its session.
+/*
+ * Detects which client processes are still running. Each process holds an advisory lock, which the
+ * server releases when the session ends.
  */
 #include "store/postgres/private.h"
 
@@ -43,8 +45,10 @@ int postgres_slot_take(struct db *handle, struct error *err)
 	return pg_report(db, err);
 }
 
-/* A process takes its slot before it adds a login, so this list lacks none that the transaction
- * sees. */
+/*
+ * The list of liveness locks can be cached for the whole transaction. A process acquires its lock
+ * before it adds a login, so the list covers every login that the transaction can see.
+ */
 int postgres_slot_alive(struct db *handle, int64_t slot, bool *alive, struct error *err)
 {
 	static const char sql[] =

@@ -1,4 +1,7 @@
-/* The store's SQL in PostgreSQL's dialect, and the tables that a statement reads and writes. */
+/*
+ * Translates the store's SQL for PostgreSQL, and determines which tables each statement reads and
+ * writes.
+ */
 #include "store/postgres/private.h"
 
 #include <ctype.h>
@@ -6,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A word, a string, a parameter, or one other character. */
+/* An SQL token: a word, a string literal, a parameter, or any other single character. */
 struct token {
 	const char *at;
 	size_t len;
@@ -47,7 +50,9 @@ static bool is(const struct token *token, const char *word)
 	return strncmp(token->at, word, token->len) == 0 && word[token->len] == '\0';
 }
 
-/* Whether the text goes on with these words, which the token then includes. */
+/*
+ * If the text at the token starts with 'words', extends the token to cover them and returns true.
+ */
 static bool extend(struct token *token, const char *words)
 {
 	if (strncmp(token->at, words, strlen(words)) != 0)
@@ -86,7 +91,8 @@ void pg_translate_columns(const struct schema_table *table, struct bytes *sql)
 			    table->name);
 		else if (is(&token, "INTEGER"))
 			bytes_append_text(sql, "bigint");
-		else if (is(&token, "TEXT")) /* Callers search sorted lists with strcmp. */
+		else if (is(&token, "TEXT"))
+			/* Use byte order, because callers search sorted results with strcmp(). */
 			bytes_append_text(sql, "text COLLATE \"C\"");
 		else if (is(&token, "BLOB"))
 			bytes_append_text(sql, "bytea");
@@ -106,7 +112,7 @@ static uint64_t table_of(const struct token *word)
 	return 0;
 }
 
-/* Adds the tables that a deletion may cascade to. */
+/* Returns 'tables' plus every table that a cascading delete could affect. */
 static uint64_t with_dependents(uint64_t tables)
 {
 	for (size_t i = 0; tables != 0 && i < SCHEMA_TABLES; i++) {
@@ -121,7 +127,10 @@ static uint64_t with_dependents(uint64_t tables)
 	return tables;
 }
 
-/* A column that has the name of a table counts as a read of that, which does no harm. */
+/*
+ * Finds the tables that a statement reads and writes. A column with the same name as a table is
+ * counted as a read of that table, which is harmless.
+ */
 static void find_tables(struct pg_statement *statement)
 {
 	struct token word = {statement->text, 0}, last = word, second_last = word;
@@ -135,7 +144,10 @@ static void find_tables(struct pg_statement *statement)
 		else if (is(&second_last, "DELETE"))
 			statement->writes |= with_dependents(table);
 		statement->undoes = statement->undoes || is(&word, "ROLLBACK");
-		/* Its rows come without the writers' lock, and so without a mark. */
+		/*
+		 * Never cache api_call queries. Rows are added to that table without the write
+		 * lock, so its changes are not tracked.
+		 */
 		statement->is_volatile = statement->is_volatile || is(&word, "api_call");
 	}
 }

@@ -1,6 +1,8 @@
 /*
- * Labels need not be UTF-8, so a UTF8 database stores each byte as its character in Latin-1. The
- * server could convert that, but a translated error would then lose its code to the conversion.
+ * Converts text for databases that use the UTF8 encoding. Key labels can contain arbitrary bytes,
+ * so each byte is stored as the corresponding Latin-1 character. We don't let the server do this
+ * conversion, because it would also convert translated error messages, and a failure to do so would
+ * hide the original error code.
  */
 #include "store/postgres/private.h"
 

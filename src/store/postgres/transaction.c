@@ -1,4 +1,4 @@
-/* Begins and ends transactions, and queues for the writers' lock. */
+/* Begins and ends PostgreSQL transactions, and acquires the write lock. */
 #include "store/postgres/private.h"
 
 #include "base/names.h"
@@ -6,11 +6,14 @@
 #include <string.h>
 
 /*
- * A writer leaves the queue after this long, and joins it again. Otherwise each stopped process in
- * the queue would get the lock in turn, and hold it for WRITER_IDLE_MS.
+ * A writer gives up its place in the lock queue after this many milliseconds, and then retries.
+ * Otherwise, each suspended process in the queue would acquire the lock in turn and hold it for
+ * WRITER_IDLE_MS.
  */
 #define QUEUE_MS 2000
-/* A command has several transactions. Those that follow a timeout this closely do not wait again.
+/*
+ * After a lock timeout, transactions that start within this many milliseconds don't wait. This
+ * keeps a command that has several transactions from timing out repeatedly.
  */
 #define SAME_WAIT_MS 1000
 
@@ -32,7 +35,10 @@ void pg_abort(struct pg_db *db)
 {
 	struct error failure;
 
-	/* What follows an error in the same round trip would be skipped. */
+	/*
+	 * Flush the queue first, because the server would skip a ROLLBACK that follows an error in
+	 * the same batch.
+	 */
 	if (pg_wait(db) != 0)
 		pg_cache_clear(db);
 	failure = db->failure;
@@ -40,7 +46,10 @@ void pg_abort(struct pg_db *db)
 	if (db->connection) {
 		struct bytes sql = BYTES_INIT;
 
-		/* Not prepared: that may be what has failed. */
+		/*
+		 * Don't use a prepared statement here, because preparing a statement might be what
+		 * failed.
+		 */
 		bytes_append_text(&sql, "ROLLBACK");
 		pg_queue_once(db, &sql);
 	}
@@ -59,19 +68,26 @@ void pg_end(struct pg_db *db)
 	db->state = PG_IDLE;
 }
 
-/* Advisory locks belong to the whole database: FNV-1a tells the estates apart. */
+/*
+ * Hashes the estate's name with FNV-1a to get its lock ID. Advisory locks are database-wide, so
+ * each estate needs a different ID.
+ */
 static int64_t lock_number(const struct pg_db *db)
 {
 	return names_hash(db->address.name, strlen(db->address.name)) >> 1;
 }
 
-/* Advisory locks of two numbers: the writers' lock, and the sign that its holder is a bundle. */
+/*
+ * The first keys of our two-key advisory locks. One is for the write lock. The other signals that
+ * the writer is in a long-running transaction.
+ */
 #define WRITERS_CLASS "1818784621"
 #define BUNDLE_CLASS "1818784622"
 
 /*
- * The server has no timeout for a client that stops halfway through a request or an answer, so
- * those who wait end that session. They can only if they have the rights of its role.
+ * Terminates the session of a lock holder that has stalled. The server has no timeout for a client
+ * that stops in the middle of a request or response. This works only if we have the privileges of
+ * the stalled session's role.
  */
 static void end_stalled_writer(struct pg_db *db)
 {
@@ -92,7 +108,10 @@ static void end_stalled_writer(struct pg_db *db)
 	db->failure = busy;
 }
 
-/* READ COMMITTED, so that the statements after the wait see what was committed during it. */
+/*
+ * Begins a transaction, and tries to acquire the write lock. READ COMMITTED isolation lets the
+ * transaction see changes that were committed while it waited.
+ */
 static int try_lock(struct pg_db *db, int wait_ms, int (*step)(struct pg_db *db))
 {
 	static const char sql[] =
@@ -140,7 +159,7 @@ int postgres_lock(struct db *handle, int wait_ms, struct error *err UNUSED)
 	return 0;
 }
 
-/* The lock ends with its transaction. */
+/* The server releases the lock when the transaction ends, so only the timeout needs to be reset. */
 void postgres_unlock(struct db *handle)
 {
 	pg_of(handle)->wait_ms = DB_WAIT_MS;
@@ -165,7 +184,7 @@ static int begin_write(struct pg_db *db)
 	return pg_lock(db, check_writable);
 }
 
-/* Takes no round trip. */
+/* Begins an append-only transaction without waiting for the server. */
 static int begin_append(struct pg_db *db)
 {
 	pg_queue(db, PLAIN("BEGIN ISOLATION LEVEL READ COMMITTED"));
@@ -215,7 +234,7 @@ void postgres_rollback(struct db *handle)
 	struct pg_db *db = pg_of(handle);
 
 	if (db->state == PG_READING && db->n_queued == 0 && db->failure.code == ERR_OK) {
-		/* Nobody needs to wait for the end of a read. */
+		/* A read transaction changes nothing, so don't wait for the response to COMMIT. */
 		pg_queue(db, PLAIN("COMMIT"));
 		pg_send(db);
 		pg_end(db);

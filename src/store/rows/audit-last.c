@@ -1,4 +1,7 @@
-/* The last that each HSM wrote down of users and of keys: whoever was told later knows better. */
+/*
+ * Finds the last audit event that each HSM logged for each user or key. When HSMs disagree, these
+ * events show which HSM has the most recent change.
+ */
 #include "store/rows/audit.h"
 
 #include "store/private.h"
@@ -19,7 +22,10 @@ static int read_word(
 	return rc ? rc : sql_enum(s, 4, INT_MAX, &word->opcode, err);
 }
 
-/* The last row of each group. */
+/*
+ * An SQL fragment that selects the last successful event in each group. The caller appends the
+ * GROUP BY clause.
+ */
 #define LAST_FROM                                                                                  \
 	", partition, number, opcode FROM audit WHERE number IN (SELECT max(number) FROM audit"    \
 	" WHERE (?1 >> CAST(opcode AS INTEGER)) & 1 = 1 AND response = 0"                          \
@@ -50,7 +56,10 @@ int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t 
 	    partition, opcodes, words, err);
 }
 
-/* An event is about one key: the handle of the other kind is 0. */
+/*
+ * Each event refers to a single key, so one of the two handles is 0, and a bitwise OR yields the
+ * other.
+ */
 int store_audit_words_of_keys(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err)
 {

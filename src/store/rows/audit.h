@@ -1,4 +1,7 @@
-/* Rows of the HSMs' audit logs, each under a MAC. Nothing removes them: a log outlives its HSM. */
+/*
+ * Stores the HSM audit logs. Each row is protected by a MAC. Rows are never deleted, so a log
+ * remains available after its HSM is deleted.
+ */
 #ifndef LOCALHSM_STORE_ROWS_AUDIT_H
 #define LOCALHSM_STORE_ROWS_AUDIT_H
 
@@ -8,68 +11,80 @@
 #include "store/store.h"
 
 struct audit_row {
-	int64_t number; /* output: the later, the higher, whichever the log */
-	int64_t entry;  /* output: of the journal, see store_set_entry; 0: none */
+	int64_t number; /* Assigned by the store, and increases across all logs */
+	/*
+	 * ID of the journal entry that caused the event, or 0. The store sets this field. See
+	 * store_set_entry().
+	 */
+	int64_t entry;
 	int64_t partition;
-	uint64_t sequence;    /* output: store_audit_add gives the next one of the partition */
-	int64_t at;           /* microseconds since 1970 */
-	int opcode, response; /* the partition's numbers */
+	uint64_t sequence;    /* Position in this HSM's log, assigned by store_audit_add() */
+	int64_t at;           /* Event time, in microseconds since 1970 */
+	int opcode, response; /* Operation and result codes, which the partition layer defines */
 	int64_t session;
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
 	uint64_t secret_handle, public_handle;
-	/* Output of store_audit_list. */
+	/* These IDs are filled in when the log is read, and are ignored when a row is added. */
 	char cluster_id[RESOURCE_ID_MAX + 1], hsm_id[RESOURCE_ID_MAX + 1];
 };
 MUST_CHECK int store_audit_add(struct store *store, const struct audit_row *row, struct error *err);
-/* Reads the number of the next row, which store_audit_add then knows. In a transaction. */
+/* Caches the log's next sequence number for store_audit_add(). Call this inside a transaction. */
 MUST_CHECK int store_audit_find_end(struct store *store, int64_t partition, struct error *err);
-/* Announces one of these calls: see db_expect. */
+/* Prefetches the query for store_audit_find_end(). See db_expect(). */
 void store_audit_expect(struct store *store, int64_t partition);
 /*
- * Keeps a row in memory until store_audit_write_kept, for what a transaction that is undone, or
- * only reads, has to say. Without memory it is lost.
+ * Buffers an audit event in memory until store_audit_write_kept() is called. Use this in a read
+ * transaction, or in a transaction that will be rolled back. The event is dropped if memory runs
+ * out.
  */
 void store_audit_keep(struct store *store, const struct audit_row *row);
 /*
- * Writes the rows that are kept, in a transaction of its own, as of now; they are forgotten
- * whatever happens. A log takes AUDIT_ALIKE_MAX of them with one opcode and response in a row, and
- * no more until something else is written there, so that nobody fills the disk by being refused.
+ * A buffered audit event is dropped if the log already ends with this many events that have the
+ * same opcode and response. This keeps repeated failed requests from filling the disk.
  */
 #define AUDIT_ALIKE_MAX 16
-MUST_CHECK int store_audit_write_kept(struct store *store, struct error *err);
 /*
- * audit-last.c: the last event about a user, or a key, that succeeded and is of some opcodes,
- * in the log of each HSM that the partition's cluster ever had.
+ * Writes the buffered audit events in a new transaction, with the current time as their timestamp.
+ * The buffer is cleared even on failure.
  */
+MUST_CHECK int store_audit_write_kept(struct store *store, struct error *err);
+/* The most recent successful audit event for one user or key on one HSM. */
 struct audit_word {
 	char username[USERNAME_MAX + 1];
 	uint64_t handle;
-	int64_t partition; /* whose log has it */
-	int64_t number;    /* the later, the higher, whichever the log */
+	int64_t partition; /* Partition ID of the HSM that logged the event */
+	int64_t number; /* Orders the events across all logs. Later events have greater numbers. */
 	int opcode;
 };
 struct audit_words {
-	struct audit_word *items; /* for free() */
+	struct audit_word *items; /* The caller must free() this array. */
 	size_t count;
 };
-/* In order of usernames. */
+/*
+ * Lists each user's most recent successful event on every past or present HSM in the partition's
+ * cluster, sorted by username. 'opcodes' is a bit mask of the operations to consider.
+ */
 MUST_CHECK int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err);
-/* In order of handles. */
+/* Like store_audit_words_of_users(), but lists the events for keys, sorted by key handle. */
 MUST_CHECK int store_audit_words_of_keys(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err);
-/* Whose log the partition writes; the first call holds. */
+/*
+ * Associates a partition's audit log with a cluster and HSM. Later calls for the same partition
+ * have no effect.
+ */
 MUST_CHECK int store_audit_stream_put(struct store *store, int64_t partition,
     const char *cluster_id, const char *hsm_id, struct error *err);
 /*
- * The logs of a cluster's HSMs, or of one (hsm_id, or NULL), or of all (both NULL), in the order in
- * which they were written; *found whether there ever was such an HSM. *rows is for free(). A log
- * with a gap is ERR_ESTATE_ALTERED.
+ * Lists audit events in the order in which they were written. Pass NULL for 'hsm_id' to include all
+ * of the cluster's HSMs, or NULL for both IDs to include all clusters. Sets *found to false if no
+ * such HSM ever existed. The caller must free *rows. Returns ERR_ESTATE_ALTERED if a log is missing
+ * events.
  */
 MUST_CHECK int store_audit_list(struct store *store, const char *cluster_id, const char *hsm_id,
     struct audit_row **rows, size_t *count, bool *found, struct error *err);
-/* Reads the logs of all HSMs that there ever were, and keeps nothing. */
+/* Verifies the MACs and sequence numbers of all audit logs, including those of deleted HSMs. */
 MUST_CHECK int store_audit_check(struct store *store, struct error *err);
 
 #endif

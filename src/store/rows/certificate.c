@@ -1,4 +1,4 @@
-/* Rows of certificates that applications keep in an HSM. */
+/* Reads and writes the certificate objects that applications save in an HSM. */
 #include "store/rows/certificate.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,11 @@
-/* Rows of what the control plane knows: clusters, HSMs, backups, subnets, tags, faults, events. */
+/*
+ * Stores the control plane's data: clusters, HSMs, backups, subnets, tags, injected faults, and
+ * scheduled tasks.
+ *
+ * A *_get() function returns 0 and sets *found to false if the row doesn't exist. The caller must
+ * free the array that a *_list() function returns. Use the row type's *_rows_free() function if
+ * there is one, and otherwise use free().
+ */
 #ifndef LOCALHSM_STORE_ROWS_ESTATE_H
 #define LOCALHSM_STORE_ROWS_ESTATE_H
 
@@ -6,7 +13,7 @@
 #include "localhsm/estate.h"
 #include "store/store.h"
 
-/* Where everything is that was made before there were regions. */
+/* The Region of resources that were created before localhsm supported multiple Regions. */
 #define STORE_REGION_DEFAULT "us-east-1"
 
 struct cluster_row {
@@ -15,30 +22,34 @@ struct cluster_row {
 	enum cluster_mode mode;
 	enum cluster_state state;
 	char state_message[301];
-	int64_t created, deleted; /* by store_monotonic_now; 0: not */
+	/*
+	 * Creation and deletion times from store_monotonic_now(). 'deleted' is 0 until the cluster
+	 * is deleted.
+	 */
+	int64_t created, deleted;
 	unsigned retention_days;
 	char source_backup_id[RESOURCE_ID_MAX + 1];
 	char security_group[32], vpc_id[32];
 	bool dual_stack;
 	char region[REGION_MAX + 1];
-	/* After a migration in place: until when, and to which backup, it can be taken back; 0:
-	 * there was none. */
+	/*
+	 * The deadline for rolling back an HSM type migration, and the backup that a rollback
+	 * restores. The deadline is 0 if there was no migration.
+	 */
 	int64_t rollback_until;
 	char rollback_backup[RESOURCE_ID_MAX + 1];
-	unsigned char lineage[16]; /* clones share it */
-	/* PEM; NULL where there is none; freed by cluster_row_done */
+	unsigned char lineage[16]; /* Identifier that a cluster shares with its clones */
+	/* These PEM strings are NULL if absent. cluster_row_done() frees them. */
 	char *csr, *hsm_certificate, *aws_hardware_certificate, *manufacturer_hardware_certificate,
 	    *cluster_certificate, *trust_anchor;
-	void *sealed_key; /* the private key of the cluster's certificate, by store_seal */
+	void *sealed_key; /* Private key of the cluster certificate, encrypted with store_seal() */
 	size_t sealed_key_len;
 };
 void cluster_row_done(struct cluster_row *row);
 
-/* Get answers *found false, and 0, when there is none. Lists are in the order of the times of
- * creation, of one time in that of making; *rows is the caller's, with row_done on each where there
- * is one. */
-MUST_CHECK int store_cluster_put(struct store *store, const struct cluster_row *row,
-    struct error *err); /* inserts or replaces */
+/* Inserts a cluster, or replaces the existing cluster that has the same ID. */
+MUST_CHECK int store_cluster_put(
+    struct store *store, const struct cluster_row *row, struct error *err);
 MUST_CHECK int store_cluster_get(struct store *store, const char *cluster_id,
     struct cluster_row *row, bool *found, struct error *err);
 MUST_CHECK int store_cluster_list(
@@ -51,16 +62,23 @@ struct hsm_row {
 	enum hsm_state state;
 	char state_message[301];
 	int64_t created;
-	int64_t partition; /* 0: none yet */
+	/* ID of the partition that contains the HSM's users and keys, or 0 if it has none yet. */
+	int64_t partition;
 };
 MUST_CHECK int store_hsm_put(struct store *store, const struct hsm_row *row, struct error *err);
-/* In the place, and with the number, of the HSM old, whose faults go with it. */
+/*
+ * Replaces the HSM whose ID is 'old' with 'row', which keeps the old HSM's position in listings.
+ * The old HSM's injected faults are deleted.
+ */
 MUST_CHECK int store_hsm_succeed(
     struct store *store, const char *old, const struct hsm_row *row, struct error *err);
 MUST_CHECK int store_hsm_delete(struct store *store, const char *hsm_id, struct error *err);
 MUST_CHECK int store_hsm_get(
     struct store *store, const char *hsm_id, struct hsm_row *row, bool *found, struct error *err);
-/* Of one cluster, or of all when cluster_id is NULL. *rows is for the caller to free(). */
+/*
+ * Lists the HSMs of one cluster, or of all clusters if 'cluster_id' is NULL. The caller must free
+ * *rows.
+ */
 MUST_CHECK int store_hsm_list(struct store *store, const char *cluster_id, struct hsm_row **rows,
     size_t *count, struct error *err);
 MUST_CHECK int store_hsm_by_ip(
@@ -78,7 +96,11 @@ struct backup_row {
 	char source_backup[RESOURCE_ID_MAX + 1], source_cluster[RESOURCE_ID_MAX + 1],
 	    source_region[REGION_MAX + 1];
 	char region[REGION_MAX + 1];
-	int64_t partition; /* the frozen one, which other backups may share; 0: none any more */
+	/*
+	 * ID of the read-only partition that contains the backup's data, or 0 if the data was
+	 * deleted. Several backups can share one partition.
+	 */
+	int64_t partition;
 };
 MUST_CHECK int store_backup_put(
     struct store *store, const struct backup_row *row, struct error *err);
@@ -87,23 +109,26 @@ MUST_CHECK int store_backup_get(struct store *store, const char *backup_id, stru
 MUST_CHECK int store_backup_list(
     struct store *store, struct backup_row **rows, size_t *count, struct error *err);
 
-/* A place in the order of store_backup_list. */
+/* A position in the list of backups, which is sorted by creation time. */
 struct backup_cursor {
 	bool ascends;
-	int64_t created; /* the next backup was made then, or comes after that time */
-	int64_t skipped; /* so many from that time have been read */
+	int64_t created; /* Creation time at which to resume */
+	int64_t skipped; /* Number of backups with that creation time that were already returned */
 };
-/* The next backups, at most so many. It moves the cursor past them. */
+/* Lists up to 'most' backups, and advances the cursor past them. */
 MUST_CHECK int store_backup_list_next(struct store *store, struct backup_cursor *cursor,
     size_t most, struct backup_row **rows, size_t *count, struct error *err);
 
-/* Of one cluster, except those that are deleted and those that were copied from it. */
+/* Lists a cluster's backups, excluding deleted backups and copies of backups. */
 MUST_CHECK int store_backup_list_of(struct store *store, const char *cluster_id,
     struct backup_row **rows, size_t *count, struct error *err);
-/* One of those: the newest, after skipping so many. */
+/*
+ * Gets the newest backup that store_backup_list_of() would return, after skipping the newest
+ * 'skipped' backups.
+ */
 MUST_CHECK int store_backup_newest_of(struct store *store, const char *cluster_id, size_t skipped,
     struct backup_row *row, bool *found, struct error *err);
-/* How many backups have frozen this partition. */
+/* Counts the backups whose data is stored in this partition. */
 MUST_CHECK int store_backup_count_of(
     struct store *store, int64_t partition, uint64_t *count, struct error *err);
 
@@ -114,7 +139,7 @@ struct subnet_row {
 };
 MUST_CHECK int store_subnet_list(
     struct store *store, struct subnet_row **rows, size_t *count, struct error *err);
-/* Which subnets a cluster spans. */
+/* Associates a subnet with a cluster. */
 MUST_CHECK int store_cluster_subnet_put(
     struct store *store, const char *cluster_id, const char *subnet_id, struct error *err);
 MUST_CHECK int store_cluster_subnet_list(struct store *store, const char *cluster_id,
@@ -127,25 +152,29 @@ MUST_CHECK int store_tag_remove(
 MUST_CHECK int store_tag_list(struct store *store, const char *resource_id, struct tag **tags,
     size_t *count, struct error *err);
 
-/* Faults are met by the client where the network would fail. */
+/*
+ * Checks whether a fault of this type was injected into the HSM. Faults that have a nonzero amount
+ * are not found.
+ */
 MUST_CHECK int store_fault_exists(
     struct store *store, const char *hsm_id, const char *kind, bool *exists, struct error *err);
 struct fault_row {
 	char kind[32];
-	uint32_t amount; /* 0: none. store_fault_exists finds only those */
+	/* Delay in milliseconds or number of remaining requests, or 0 if not specified. */
+	uint32_t amount;
 };
-/* *rows is for the caller to free. */
+/* Lists the faults that were injected into an HSM. The caller must free *rows. */
 MUST_CHECK int store_fault_list(struct store *store, const char *hsm_id, struct fault_row **rows,
     size_t *count, struct error *err);
-/* Announces that call: see db_expect. */
+/* Prefetches the query for store_fault_list(). See db_expect(). */
 void store_fault_expect(struct store *store, const char *hsm_id);
-/* Replaces a fault of the same kind. */
+/* Adds an injected fault to an HSM, replacing any existing fault of the same type. */
 MUST_CHECK int store_fault_put(
     struct store *store, const char *hsm_id, const char *kind, uint32_t amount, struct error *err);
 MUST_CHECK int store_fault_remove(
     struct store *store, const char *hsm_id, const char *kind, struct error *err);
 
-/* Events that partitions leave behind, for settling. */
+/* Events that an HSM records for the control plane to process in a later transaction. */
 enum event_kind { EVENT_ACTIVATED = 1 };
 struct event_row {
 	int64_t id, partition, at;
@@ -153,68 +182,81 @@ struct event_row {
 };
 MUST_CHECK int store_event_add(
     struct store *store, int64_t partition, enum event_kind kind, struct error *err);
-/* The oldest. */
+/* Gets the oldest unprocessed event. */
 MUST_CHECK int store_event_next(
     struct store *store, struct event_row *event, bool *found, struct error *err);
 MUST_CHECK int store_event_remove(struct store *store, int64_t id, struct error *err);
 
 /*
- * What falls due: at most one task of a kind for a resource. The numbers are the store's; rows are
- * read in the order of their time, those of one time in the order in which they were put.
+ * Types of scheduled task. A resource has at most one task of each type. Tasks run in order of
+ * their due time, and then in insertion order. These values are stored in the database, so don't
+ * renumber them.
  */
 enum task_kind {
 	TASK_CLUSTER_CREATED = 1,
 	TASK_CLUSTER_INITIALIZED,
 	TASK_CLUSTER_ACTIVATED,
 	TASK_CLUSTER_DELETED,
-	TASK_CLUSTER_BACKUP,   /* the periodic one */
-	TASK_CLUSTER_EXPIRY,   /* of the next of its backups */
-	TASK_CLUSTER_SYNC,     /* of token keys among its HSMs */
-	TASK_CLUSTER_MODIFIED, /* the next HSM of a migration, or of its rollback */
+	TASK_CLUSTER_BACKUP,   /* Creates the periodic backup. */
+	TASK_CLUSTER_EXPIRY,   /* Expires the cluster's next backup. */
+	TASK_CLUSTER_SYNC,     /* Synchronizes token keys between the cluster's HSMs. */
+	TASK_CLUSTER_MODIFIED, /* Replaces the next HSM in a migration or rollback. */
 	TASK_HSM_SNAPSHOT,
 	TASK_HSM_ACTIVE,
 	TASK_HSM_DELETED,
 	TASK_HSM_REPLACED,
 	TASK_BACKUP_READY,
 	TASK_BACKUP_PURGED,
-	TASK_KMS_KEY, /* its deletion, the expiry of its material, or its rotation */
+	TASK_KMS_KEY, /* Deletes or rotates a KMS key, or expires its key material. */
 	TASK_KINDS
 };
 struct task_row {
-	int64_t id, due; /* by store_monotonic_now */
+	int64_t id, due; /* 'due' is a time from store_monotonic_now(). */
 	enum task_kind kind;
 	char resource_id[RESOURCE_ID_MAX + 1];
 };
-/* Puts one, in the place of the one that there may be. */
+/* Schedules a task, replacing any existing task of the same type for the resource. */
 MUST_CHECK int store_task_put(struct store *store, enum task_kind kind, const char *resource_id,
     int64_t due, struct error *err);
-/* The first that is due by then. Its kind is TASK_KINDS if it is none of these. */
+/*
+ * Gets the earliest task that is due at or before the time 'by'. If the stored type is unknown,
+ * task->kind is set to TASK_KINDS.
+ */
 MUST_CHECK int store_task_next(
     struct store *store, int64_t by, struct task_row *task, bool *found, struct error *err);
 MUST_CHECK int store_task_get(struct store *store, enum task_kind kind, const char *resource_id,
     struct task_row *task, bool *found, struct error *err);
 MUST_CHECK int store_task_remove(struct store *store, int64_t id, struct error *err);
-/* All tasks of a resource that is gone. */
+/* Removes all scheduled tasks for a deleted resource. */
 MUST_CHECK int store_task_drop(struct store *store, const char *resource_id, struct error *err);
 
-/* Resource policies, JSON. *policy is for the caller to free, NULL when there is none. */
+/*
+ * Gets a resource policy as a JSON string that the caller must free. Sets *policy to NULL if the
+ * resource has no policy.
+ */
 MUST_CHECK int store_policy_get(
     struct store *store, const char *resource_id, char **policy, struct error *err);
 MUST_CHECK int store_policy_put(
     struct store *store, const char *resource_id, const char *policy, struct error *err);
 MUST_CHECK int store_policy_remove(struct store *store, const char *resource_id, struct error *err);
 
-/* The record of the control plane's calls, as JSON of the caller's making. Old ones make room. */
+/* Appends a JSON record to the API call log, and periodically deletes old records. */
 MUST_CHECK int store_api_call_add(
     struct store *store, const char *region, const char *record, struct error *err);
-/* The time of the oldest record if the cap has dropped some before it, or 0. */
+/*
+ * If the API call log's size limit has caused records to be dropped, sets *before to the time of
+ * the oldest remaining record. Otherwise sets it to 0.
+ */
 MUST_CHECK int store_api_call_dropped(struct store *store, int64_t *before, struct error *err);
 struct api_call_row {
 	int64_t number, at;
 	char region[REGION_MAX + 1];
-	char *record; /* freed by api_call_rows_free */
+	char *record; /* JSON string, which api_call_rows_free() frees */
 };
-/* Those after a number, or backwards those before it: the nearest first, at most so many. */
+/*
+ * Lists up to 'most' API calls that follow the record number 'beyond'. If 'backwards' is true,
+ * lists the preceding calls instead, newest first.
+ */
 MUST_CHECK int store_api_call_list(struct store *store, int64_t beyond, bool backwards, size_t most,
     struct api_call_row **rows, size_t *count, struct error *err);
 void api_call_rows_free(struct api_call_row *rows, size_t count);

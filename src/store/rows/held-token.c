@@ -1,4 +1,4 @@
-/* Rows of tokens that an HSM holds with their approvers. */
+/* Reads and writes quorum tokens that an HSM keeps together with their approvals. */
 #include "store/rows/held-token.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-/* Rows of the journal. */
+/* Reads and writes the journal (the command history) and its notes. */
 #include "store/rows/journal.h"
 
 #include "base/bytes.h"
@@ -151,7 +151,7 @@ int store_audit_last(struct store *store, int64_t *number, struct error *err)
 	return rc;
 }
 
-/* Notes */
+/* Serializes a note's fields as the input for its MAC. */
 
 static void note_fields(struct bytes *data, const struct note_row *row, const char *name)
 {

@@ -1,9 +1,12 @@
 /*
- * How many keys a partition holds. Counting takes as long as there are keys, and each new key asks,
- * so the counts are kept: changes by this process are added to them, and they are dropped when
- * another process has changed more than logins and logs, and when this one takes anything back.
- * The same holds for the handles that were last found free: a new key asks for its own three times.
- * Most HSMs are far from full. There a bound that takes no counting shows that a key has room.
+ * Counts the keys in a partition, and caches the counts.
+ *
+ * Every key creation checks the HSM's capacity, and counting takes linear time. The cached counts
+ * are adjusted for this process's changes. They are discarded after a rollback, or when another
+ * process changes anything other than logins and logs. The most recent unused handles are cached
+ * too, because creating a key checks its handle three times.
+ *
+ * Most HSMs are far from full, so a cheap upper bound usually makes counting unnecessary.
  */
 #include "store/private.h"
 #include "store/rows/partition.h"
@@ -14,19 +17,27 @@ struct key_tally {
 	int64_t partition;
 	bool is_counted;
 	struct key_counts counts;
-	uint64_t free_handles[2]; /* of a pair; 0: none */
+	/* Handles that are known to be unused, or 0. A key pair needs two. */
+	uint64_t free_handles[2];
 };
 
-/* As many HSMs as a cluster can have, and a few more. */
+/*
+ * Number of partitions to cache, which is slightly more than the maximum number of HSMs in a
+ * cluster.
+ */
 #define TALLIES_MAX 32
 
 struct key_tallies {
 	struct key_tally list[TALLIES_MAX];
 	size_t count;
-	int64_t others; /* others_beyond_logs of db_changes when they were true */
+	int64_t others; /* Value of db_changes().others_beyond_logs when the counts were valid */
 	bool has_bound;
-	uint64_t bound;    /* no partition has more keys */
-	bool needs_counts; /* a caller has asked for more than the bound, and will again */
+	uint64_t bound; /* Upper bound on the number of keys in any partition */
+	/*
+	 * True once a caller has needed exact counts, which makes it likely that the upper bound
+	 * won't be enough next time.
+	 */
+	bool needs_counts;
 };
 
 void key_tallies_drop(struct store *store)
@@ -48,7 +59,10 @@ static struct key_tally *tally_of(struct store *store, int64_t partition)
 	return NULL;
 }
 
-/* The tally that is true now, or a new one. NULL without memory: then nothing is kept. */
+/*
+ * Returns the partition's cache entry, and creates an empty entry if there is no valid one. Returns
+ * NULL if memory runs out, in which case nothing is cached.
+ */
 static struct key_tally *current_tally(struct store *store, int64_t partition)
 {
 	int64_t others = db_changes(store->db).others_beyond_logs;
@@ -93,7 +107,7 @@ void key_tallies_note_free(struct store *store, int64_t partition, uint64_t hand
 void key_tallies_add(struct store *store, int64_t partition, const struct key_row *row, int change)
 {
 	struct key_tally *tally = tally_of(store, partition);
-	uint64_t more = (uint64_t)(int64_t)change; /* -1 wraps around, as it should */
+	uint64_t more = (uint64_t)(int64_t)change; /* Unsigned wraparound makes -1 subtract one. */
 
 	if (store->key_tallies && change > 0)
 		store->key_tallies->bound += more;
@@ -110,7 +124,7 @@ void key_tallies_add(struct store *store, int64_t partition, const struct key_ro
 		tally->counts.des3 += more;
 }
 
-/* Each count is a range of index key_class. */
+/* Each subquery scans only one range of the key_class index. */
 static const char count_keys[] =
     "SELECT (SELECT count(*) FROM key WHERE partition = ?1), (SELECT count(*) FROM key WHERE "
     "partition = ?1 AND class IN (?2, ?3)), (SELECT count(*) FROM key WHERE partition = ?1 AND "
@@ -137,7 +151,10 @@ static int count_rows(
 	return rc;
 }
 
-/* The rows of all partitions have different numbers, from 1 on. */
+/*
+ * Row numbers are unique and start at 1, so the largest one is an upper bound on the number of
+ * keys.
+ */
 static const char last_number[] = "SELECT coalesce(max(number), 0) FROM key";
 
 static int read_bound(struct store *store, struct key_tallies *tallies, struct error *err)

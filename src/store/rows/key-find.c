@@ -1,4 +1,4 @@
-/* Finding keys of a partition by their columns, and by comparison with another partition. */
+/* Searches for keys by attribute, and compares the keys of two partitions. */
 #include "base/array.h"
 #include "store/private.h"
 #include "store/rows/partition.h"
@@ -6,15 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A label or an id is found by an index of its own, and all else by handle, in its order. */
+/*
+ * Returns true if the query uses the label or ID index. Other queries use the handle index, which
+ * returns the rows already sorted.
+ */
 static bool is_named(const struct key_query *query)
 {
 	return !query->by_handle && (query->label || query->id);
 }
 
 /*
- * Only the conditions that are asked for are in the text; each has its number whichever they are.
- * Additions of nothing keep the database from indexes that do not help.
+ * Builds the SQL for a key search from the conditions that are set. Each condition has a fixed
+ * parameter number. No-op expressions, such as "class + 0", stop the planner from choosing a less
+ * selective index.
  */
 static void find_text(const struct key_query *query, char *text)
 {
@@ -39,7 +43,7 @@ static void find_text(const struct key_query *query, char *text)
 		stpcpy(end, " ORDER BY handle");
 }
 
-/* "|alice|": a whole name within a row's sharees. */
+/* A search pattern, such as "|alice|", that matches one whole username in the 'sharees' column. */
 struct needle {
 	char text[USERNAME_MAX + 3];
 };
@@ -55,12 +59,14 @@ static struct needle needle_of(const char *name)
 	return needle;
 }
 
-/* Bound are the numbers up to the last that the text has; needles must live as long as the
- * statement. */
+/*
+ * Starts a key search. Parameters are bound only up to the highest number that the SQL uses.
+ * 'needles' must outlive the statement.
+ */
 static int find_open(struct store *store, int64_t partition, const struct key_query *query,
     int64_t version, struct needle needles[2], struct db_rows **statement, struct error *err)
 {
-	char made[512]; /* twice the longest */
+	char made[512]; /* About twice the length of the longest possible query */
 	const char *text;
 
 	find_text(query, made);
@@ -96,7 +102,7 @@ static int read_ref(
 	return 0;
 }
 
-/* Takes rows of handle and version, and ends the statement. */
+/* Reads (handle, version) rows into an array, and closes the cursor. */
 static int read_refs(
     struct store *store, struct db_rows *s, struct key_ref **refs, size_t *count, struct error *err)
 {
@@ -108,7 +114,9 @@ static int read_refs(
 int store_key_find(struct store *store, int64_t partition, const struct key_query *query,
     struct key_ref **refs, size_t *count, struct error *err)
 {
-	/* Other results are long. */
+	/*
+	 * Cache only searches by handle, label, or ID, because other searches return too many rows.
+	 */
 	int64_t version = query->by_handle || is_named(query) ? mark_version(store, MARK_KEYS) : 0;
 	struct needle needles[2];
 	struct db_rows *s = NULL;
@@ -116,7 +124,7 @@ int store_key_find(struct store *store, int64_t partition, const struct key_quer
 
 	if (!rc)
 		rc = read_refs(store, s, refs, count, err);
-	/* Most often there is one: less work than a database makes of sorting it. */
+	/* There is usually only one match, so sorting here is cheaper than using ORDER BY. */
 	if (!rc && is_named(query) && *count > 1)
 		qsort(*refs, *count, sizeof(**refs), compare_references);
 	return rc;
@@ -134,8 +142,6 @@ int store_key_find_plan(struct store *store, int64_t partition, const struct key
 	db_done(s);
 	return rc;
 }
-
-/* Comparing two partitions */
 
 int store_key_fingerprint(
     struct store *store, int64_t partition, struct key_fingerprint *fingerprint, struct error *err)

@@ -1,18 +1,26 @@
-/* Key versions: each is sealed once, and shared by all partitions that hold the same key. */
+/*
+ * Stores key versions. A version is an immutable, encrypted copy of a key that is shared by all
+ * partitions that contain the key.
+ */
 #include "base/bytes.h"
 #include "base/secret.h"
 #include "crypto/crypto.h"
 #include "store/private.h"
 #include "store/rows/partition.h"
 
-/* What is authenticated with a version: its purpose and its digest, which tie the row together. */
+/*
+ * The additional authenticated data for an encrypted key. It binds the ciphertext to the row's
+ * digest.
+ */
 struct version_tag {
 	char purpose[24];
 	unsigned char digest[32];
 };
 
-/* A MAC of the contents: equal keys on several HSMs become one version, and the digest tells
- * nothing. */
+/*
+ * Computes the digest that identifies a key version. Identical keys get the same digest, so they
+ * are stored only once. The digest is a MAC, so it reveals nothing about the key.
+ */
 static int version_tag(
     struct store *store, const void *plain, size_t len, struct version_tag *tag, struct error *err)
 {
@@ -53,7 +61,7 @@ int store_version_add(
 		rc =
 		    db_run(store->db, err, "INSERT INTO key_version (digest, sealed) VALUES (?, ?)",
 			"bb", tag.digest, sizeof(tag.digest), sealed.data, sealed.len);
-	/* The next HSM asks for the same version. */
+	/* Prefetch this lookup, because the next HSM in the cluster will store the same key. */
 	db_expect(store->db, find_version, "b", tag.digest, sizeof(tag.digest));
 	if (!rc)
 		rc = db_last_id(store->db, version, err);

@@ -1,4 +1,6 @@
-/* Rows of keys: each says that a partition holds a version, and has the columns that are searched.
+/*
+ * Reads and writes key rows. Each row links a partition to an encrypted key version, and duplicates
+ * the searchable attributes as plain columns.
  */
 #include "base/secret.h"
 #include "store/private.h"
@@ -6,7 +8,7 @@
 
 #include <string.h>
 
-/* A version that no partition and no backup holds any more is not kept. */
+/* Deletes a key version if no HSM or backup references it anymore. */
 static int version_release(struct store *store, int64_t version, struct error *err)
 {
 	return db_run(store->db, err,
@@ -120,14 +122,19 @@ static bool is_expected(const struct key_batch *batch, int64_t partition, uint64
 	return false;
 }
 
-/* A row without a version has an empty one, which does not open. */
+/*
+ * The LEFT JOIN returns a key even if its version is missing, so that decryption reports the
+ * corruption.
+ */
 #define LOAD_WHERE_HANDLE                                                                          \
 	"SELECT handle, version, type, class, label, key_id, owner, sharees, digest, sealed"       \
 	" FROM key LEFT JOIN key_version ON id = version WHERE partition = ? AND handle"
 #define EIGHT "?, ?, ?, ?, ?, ?, ?, ?"
 _Static_assert(STORE_KEY_BATCH == 4 * 8, "the statement has a parameter for each handle");
 
-/* Goes to the row of a key. */
+/*
+ * Queries a key together with its encrypted contents, and positions the cursor on that key's row.
+ */
 static int find_loaded(struct store *store, int64_t partition, uint64_t handle,
     struct db_rows **rows, bool *found, struct error *err)
 {

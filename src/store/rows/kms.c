@@ -1,4 +1,4 @@
-/* Rows of what KMS holds. */
+/* Reads and writes the rows that store KMS resources. */
 #include "store/rows/kms.h"
 
 #include "store/private.h"
@@ -86,7 +86,7 @@ static int read_row(struct store *store, struct db_rows *s, const void *context 
 
 #define COLUMNS "SELECT number, kind, region, name, owner, record, mac FROM kms WHERE "
 
-/* The only row of a statement, which ends. */
+/* Reads at most one row, and closes the cursor. */
 static int read_one(
     struct store *store, struct db_rows *s, struct kms_row *row, bool *found, struct error *err)
 {

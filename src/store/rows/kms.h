@@ -1,4 +1,7 @@
-/* Rows of what KMS holds. What a record says, the layer kms knows. Each row carries a MAC. */
+/*
+ * Stores KMS resources. Each record is an opaque blob that the KMS layer encodes, and each row is
+ * protected by a MAC.
+ */
 #ifndef LOCALHSM_STORE_ROWS_KMS_H
 #define LOCALHSM_STORE_ROWS_KMS_H
 
@@ -11,24 +14,26 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Stored by these numbers. */
+/* These values are stored in the database, so don't renumber them. */
 enum kms_kind { KMS_KEY = 1, KMS_MATERIAL, KMS_ALIAS, KMS_KEY_STORE, KMS_GRANT };
 
 #define KMS_NAME_MAX 256
 
 struct kms_row {
-	int64_t number; /* in the order of creation; 0: it is not stored yet */
+	int64_t number; /* Row ID, assigned in creation order, or 0 if not yet stored */
 	enum kms_kind kind;
 	char region[REGION_MAX + 1];
-	char name[KMS_NAME_MAX + 1]; /* one of a kind in a region */
-	int64_t owner;               /* the number of the row that it goes with; 0: none */
+	char name[KMS_NAME_MAX + 1]; /* Unique for each combination of type and Region */
+	int64_t owner;               /* Row ID of the parent resource, or 0 if there is none */
 	struct bytes record;
 };
 void kms_row_done(struct kms_row *row);
 
-/* Adds the row, and gives it its number, or replaces the one of that number. */
+/* Inserts the row and sets row->number if that field is 0. Otherwise updates the existing row. */
 MUST_CHECK int store_kms_put(struct store *store, struct kms_row *row, struct error *err);
-/* *row is the caller's if it is found. */
+/*
+ * Gets a row by type, Region, and name. If the row is found, the caller must call kms_row_done().
+ */
 MUST_CHECK int store_kms_get(struct store *store, enum kms_kind kind, const char *region,
     const char *name, struct kms_row *row, bool *found, struct error *err);
 MUST_CHECK int store_kms_at(
@@ -36,27 +41,36 @@ MUST_CHECK int store_kms_at(
 
 struct kms_query {
 	enum kms_kind kind;
-	const char *region; /* ignored with an owner and no name; with a name, NULL is any */
-	const char *name;   /* NULL: any */
-	int64_t owner;      /* 0: whatever it goes with */
-	int64_t after;      /* a number; 0: from the first one */
-	uint64_t most;      /* 0: all */
+	/*
+	 * If 'name' is set, NULL matches any Region. Otherwise, this field is ignored when 'owner'
+	 * is set.
+	 */
+	const char *region;
+	const char *name; /* NULL matches any name. */
+	int64_t owner;    /* Row ID of the parent resource, or 0 to match any parent */
+	int64_t after;    /* Only rows with a greater row ID match. */
+	uint64_t most;    /* Maximum number of rows, or 0 for no limit */
 };
-/* In the order of creation; for kms_rows_free. */
+/* Lists the matching rows in creation order. Free the result with kms_rows_free(). */
 MUST_CHECK int store_kms_list(struct store *store, const struct kms_query *query,
     struct kms_row **rows, size_t *count, struct error *err);
 void kms_rows_free(struct kms_row *rows, size_t count);
 
-/* The next row of any kind, for who reads them all. *row is the caller's if it is found. */
+/*
+ * Gets the first row of any type whose ID is greater than 'after'. If a row is found, the caller
+ * must call kms_row_done().
+ */
 MUST_CHECK int store_kms_next(
     struct store *store, int64_t after, struct kms_row *row, bool *found, struct error *err);
 
-/* The newest row of this kind and owner that owns a row itself. *row is the caller's if it is
- * found. */
+/*
+ * Gets the newest child row of 'owner' that has the specified type and has children of its own. If
+ * a row is found, the caller must call kms_row_done().
+ */
 MUST_CHECK int store_kms_last_owning(struct store *store, enum kms_kind kind, int64_t owner,
     struct kms_row *row, bool *found, struct error *err);
 
-/* The row, the rows that it owns, and theirs. */
+/* Deletes a row together with its children and grandchildren. */
 MUST_CHECK int store_kms_remove(struct store *store, int64_t number, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* Rows of CloudHSM Classic. */
+/* Reads and writes the rows that store CloudHSM Classic (Luna) resources. */
 #include "store/rows/luna.h"
 
 #include "base/bytes.h"
@@ -11,7 +11,7 @@
 #define PURPOSE_SIZE (LUNA_ROW_NAME_MAX + 96)
 #define SELECT "SELECT number, kind, owner, name, size, sealed FROM luna"
 
-/* The columns that the seal of a record covers. */
+/* Formats the row's columns as the additional authenticated data for its encrypted record. */
 static void purpose_of(const struct luna_row *row, char purpose[PURPOSE_SIZE])
 {
 	(void)snprintf(purpose, PURPOSE_SIZE, "luna %" PRId64 " %d %" PRId64 " %" PRIu64 " %s",
@@ -30,7 +30,10 @@ void luna_rows_free(struct luna_row *rows, size_t count)
 	free(rows);
 }
 
-/* The seal covers the number, so a new row gets that first. */
+/*
+ * Inserts an empty row to obtain its ID. The ID is needed first, because it is authenticated when
+ * the record is encrypted.
+ */
 static int reserve(struct store *store, struct luna_row *row, struct error *err)
 {
 	int rc = db_run(store->db, err, "INSERT INTO luna (kind, owner, size) VALUES (?, ?, 0)",
@@ -196,7 +199,7 @@ int store_luna_count(
 	return rc;
 }
 
-/* Deletes the rows that a query finds, and all rows below them. */
+/* Builds SQL that deletes the rows that the query 'roots' selects, and all of their descendants. */
 #define DELETE_TREES(roots)                                                                        \
 	"WITH RECURSIVE gone (number) AS (" roots                                                  \
 	" UNION SELECT luna.number FROM luna JOIN gone ON luna.owner = gone.number)"               \

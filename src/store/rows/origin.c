@@ -1,4 +1,7 @@
-/* The setting "origin:<partition>". Settings need no new schema. */
+/*
+ * Stores the description of a backup's origin in a setting named "origin:<partition>", which avoids
+ * a schema change.
+ */
 #include "store/rows/origin.h"
 
 #include "store/store.h"

@@ -1,4 +1,7 @@
-/* How a frozen partition was made, if the HSMs of its cluster disagreed: a text of the estate's. */
+/*
+ * Stores a description of how a backup was created from HSMs that had different contents. The
+ * control plane defines the format of the description.
+ */
 #ifndef LOCALHSM_STORE_ROWS_ORIGIN_H
 #define LOCALHSM_STORE_ROWS_ORIGIN_H
 
@@ -7,7 +10,10 @@
 
 MUST_CHECK int store_origin_put(
     struct store *store, int64_t partition, const char *text, struct error *err);
-/* *text is for free(); NULL if there is none. */
+/*
+ * Gets a backup's description as a string that the caller must free. Sets *text to NULL if there is
+ * none.
+ */
 MUST_CHECK int store_origin_get(
     struct store *store, int64_t partition, char **text, struct error *err);
 MUST_CHECK int store_origin_remove(struct store *store, int64_t partition, struct error *err);

@@ -1,9 +1,10 @@
 /*
- * Rows of what the HSMs hold: partitions, users, keys, logins; quorum tokens, trust anchors and
- * audit logs are in quorum.h and audit.h.
+ * Stores the contents of HSMs: users, keys, and logins. A partition is the contents of one HSM or
+ * one backup. See quorum.h for quorum tokens and trust anchors, and audit.h for audit logs.
  *
- * A key is an immutable version, sealed once; a partition holds thin rows that point to versions
- * and carry the columns that are searched by. Partition and user rows carry a MAC.
+ * Each key is encrypted and stored once, as an immutable version. A partition has a small row for
+ * each key, which references the version and contains the searchable attributes. Partition rows and
+ * user rows are protected by a MAC.
  */
 #ifndef LOCALHSM_STORE_ROWS_PARTITION_H
 #define LOCALHSM_STORE_ROWS_PARTITION_H
@@ -21,58 +22,74 @@ struct partition_row {
 	enum hsm_type type;
 	enum cluster_mode mode;
 	unsigned char lineage[16];
-	unsigned quorum[QUORUM_VALUES]; /* QUORUM_OFF, or how many must approve */
-	enum mtls_level mtls_level;     /* MTLS_NONE, MTLS_CLUSTER */
-	uint64_t tokens_made;           /* quorum tokens, ever */
-	bool limited_write;             /* its cluster is being migrated: changes are refused */
+	/* Number of approvals that each service requires, or QUORUM_OFF. */
+	unsigned quorum[QUORUM_VALUES];
+	enum mtls_level mtls_level; /* MTLS_NONE or MTLS_CLUSTER */
+	uint64_t tokens_made;       /* Total number of quorum tokens ever generated */
+	/* True while the cluster is being migrated, which makes the HSM reject changes. */
+	bool limited_write;
 };
-/* Writes the new id to row->id. */
+/* Inserts a partition, and stores its new ID in row->id. */
 MUST_CHECK int store_partition_add(
     struct store *store, struct partition_row *row, struct error *err);
 MUST_CHECK int store_partition_get(
     struct store *store, int64_t id, struct partition_row *row, struct error *err);
-/* Writes the policies, that is all but type, mode and lineage. */
+/* Updates a partition's policies. The type, mode, and lineage can't be changed. */
 MUST_CHECK int store_partition_update(
     struct store *store, const struct partition_row *row, struct error *err);
 /*
- * Copies users, keys, trust anchors and certificates of from into the fresh partition to; logins,
- * tokens and the audit log are not copied.
+ * Copies all users, keys, trust anchors, and certificates into the empty partition 'to'. Logins,
+ * quorum tokens, and the audit log are not copied.
  */
 MUST_CHECK int store_partition_copy_contents(
     struct store *store, int64_t from, int64_t to, struct error *err);
-/* Removes its users, keys, anchors, logins and tokens. The partition stays, and so does its log. */
+/*
+ * Deletes a partition's users, keys, trust anchors, certificates, logins, and quorum tokens. The
+ * partition itself and its audit log are kept.
+ */
 MUST_CHECK int store_partition_clear(struct store *store, int64_t id, struct error *err);
-/* Removes the partition with its users, keys and logins, and versions that nobody holds any more.
+/*
+ * Deletes a partition and its contents, including any key versions that are no longer referenced.
  */
 MUST_CHECK int store_partition_remove(struct store *store, int64_t id, struct error *err);
 
-/* How a password is known: scrypt (RFC 7914), r=8, p=1. */
+/* A password hash, computed with scrypt (RFC 7914) using r=8 and p=1. */
 struct password_verifier {
-	uint64_t cost; /* N */
+	uint64_t cost; /* The scrypt cost parameter N */
 	unsigned char salt[16];
 	unsigned char hash[32];
 };
 
-/* SubjectPublicKeyInfo of RSA-2048: 292 bytes, and a few more where the exponent is long. */
+/*
+ * Maximum size of a user's RSA-2048 SubjectPublicKeyInfo. It needs 292 bytes, plus a few more for a
+ * long exponent.
+ */
 #define USER_PUBLIC_KEY_MAX 320
 
 struct user_row {
 	char name[USERNAME_MAX + 1];
 	enum user_role role;
-	struct password_verifier verifier; /* cost 0: nobody can log in as this user */
-	unsigned failures;                 /* wrong passwords since the last right one */
-	bool mfa, quorum;                  /* what the public key is registered for */
-	unsigned char public_key[USER_PUBLIC_KEY_MAX]; /* SubjectPublicKeyInfo */
-	size_t public_key_len;                         /* 0: none */
-	/* From 1. A new user keeps it if it is free, or else gets the lowest. It never changes. */
+	/* The password hash. If its cost is 0, nobody can log in as this user. */
+	struct password_verifier verifier;
+	unsigned failures; /* Number of consecutive failed login attempts */
+	bool mfa, quorum; /* True if the public key is registered for MFA or quorum, respectively */
+	unsigned char public_key[USER_PUBLIC_KEY_MAX]; /* DER-encoded SubjectPublicKeyInfo */
+	size_t public_key_len;                         /* 0 if no public key is registered */
+	/*
+	 * The user ID, which starts at 1 and never changes. store_user_add() uses this value if it
+	 * is available, and otherwise assigns the lowest unused ID.
+	 */
 	unsigned id;
 };
-/* In order of creation. *rows is for the caller to free(). */
+/* Lists the users in creation order. The caller must free *rows. */
 MUST_CHECK int store_user_list(struct store *store, int64_t partition, struct user_row **rows,
     size_t *count, struct error *err);
 MUST_CHECK int store_user_get(struct store *store, int64_t partition, const char *name,
     struct user_row *row, bool *found, struct error *err);
-/* For logs: name if any HSM or backup has such a user, else REDACTED, as it may be a password. */
+/*
+ * Returns 'name' if any HSM or backup has a user with that name. Otherwise returns REDACTED,
+ * because the name might be a mistyped password that must not be logged.
+ */
 const char *store_user_logged_name(struct store *store, const char *name);
 MUST_CHECK int store_user_add(
     struct store *store, int64_t partition, const struct user_row *row, struct error *err);
@@ -84,8 +101,8 @@ MUST_CHECK int store_user_count(
     struct store *store, int64_t partition, size_t *count, struct error *err);
 
 /*
- * Seals plain as a key version, or finds the version with the same contents. The caller knows the
- * layout; the store does not.
+ * Encrypts and stores a serialized key, and returns its version ID in *version. If an identical key
+ * is already stored, returns the existing ID. The store treats 'plain' as opaque.
  */
 MUST_CHECK int store_version_add(
     struct store *store, const void *plain, size_t len, int64_t *version, struct error *err);
@@ -101,47 +118,64 @@ struct key_row {
 	unsigned char id[KEY_ID_MAX];
 	size_t id_len;
 	char owner[USERNAME_MAX + 1];
-	const char *sharees; /* "|alice|bob|", "" for none; borrowed when putting, NULL when read */
+	/*
+	 * Users with whom the key is shared, in the form "|alice|bob|", or an empty string.
+	 * store_key_put() doesn't take ownership of the string, and store_key_get() sets this field
+	 * to NULL.
+	 */
+	const char *sharees;
 };
-/* Inserts, or replaces the row of the same handle; the version that nobody holds any more goes. */
+/*
+ * Inserts a key, or replaces the key that has the same handle. The previous key version is deleted
+ * if it is no longer referenced.
+ */
 MUST_CHECK int store_key_put(
     struct store *store, int64_t partition, const struct key_row *row, struct error *err);
 MUST_CHECK int store_key_get(struct store *store, int64_t partition, uint64_t handle,
     struct key_row *row, bool *found, struct error *err);
-/* Whether a key has one of these handles. The answer is kept until keys change. */
+/*
+ * Checks whether any key has a handle between 'first' and 'last', inclusive. The result is cached
+ * until the keys change.
+ */
 MUST_CHECK int store_key_any_between(struct store *store, int64_t partition, uint64_t first,
     uint64_t last, bool *found, struct error *err);
 /*
- * The same, with the row's sharees, for free(), and the contents of its version, as
- * store_version_get gives them. ERR_ESTATE_ALTERED without a version.
+ * Like store_key_get(), but also returns the decrypted key in 'plain' and its shared users in
+ * *sharees. The caller must free *sharees. Returns ERR_ESTATE_ALTERED if the key version is
+ * missing.
  */
 MUST_CHECK int store_key_load(struct store *store, int64_t partition, uint64_t handle,
     struct key_row *row, char **sharees, struct secret *plain, bool *found, struct error *err);
 /*
- * Announces up to STORE_KEY_BATCH keys that store_key_load will be asked for, so that one query
- * reads them all. A count of 0 ends that.
+ * Specifies up to STORE_KEY_BATCH keys that the caller is about to load, so that store_key_load()
+ * can read them all with one query. Pass a count of 0 to clear the batch.
  */
 void store_key_expect(
     struct store *store, int64_t partition, const uint64_t *handles, size_t count);
-/*
- * Gives take all rows of keys there are, of all partitions, with the lineage of the partition.
- * Those of one version follow each other; its contents come with the first, and plain is NULL for
- * the others.
- */
+/* A key as store_key_each() reports it, together with the lineage of its partition. */
 struct kept_key {
-	struct key_row row; /* with its sharees */
+	struct key_row row; /* Includes the list of shared users */
 	unsigned char lineage[16];
 	const struct secret *plain;
 };
+/*
+ * Calls 'take' for every key in every partition. Rows that share a key version are reported
+ * consecutively. Only the first of those rows includes the decrypted key, and the others have
+ * 'plain' set to NULL.
+ */
 MUST_CHECK int store_key_each(struct store *store,
     int (*take)(void *context, const struct kept_key *stored, struct error *err), void *context,
     struct error *err);
 MUST_CHECK int store_key_remove(
     struct store *store, int64_t partition, uint64_t handle, struct error *err);
 
-/* Conditions that an index serves, and whose keys are seen; all that are set must hold. */
+/* The conditions for a key search. A key must match every condition that is set. */
 struct key_query {
-	const char *viewer; /* keys owned by, shared with, and public ones; NULL: all keys */
+	/*
+	 * If not NULL, matches only public keys and keys that this user owns or that are shared
+	 * with this user.
+	 */
+	const char *viewer;
 	const char *shared_with;
 	const char *label;
 	const unsigned char *id;
@@ -154,29 +188,44 @@ struct key_query {
 	enum key_type type;
 };
 struct key_ref {
-	uint64_t handle; /* first, for compare_references */
+	uint64_t handle; /* Must be the first field, because compare_references() relies on that. */
 	int64_t version;
 };
-/* In ascending order of handle. *refs is for the caller to free(). */
+/* Finds the matching keys, sorted by handle. The caller must free *refs. */
 MUST_CHECK int store_key_find(struct store *store, int64_t partition, const struct key_query *query,
     struct key_ref **refs, size_t *count, struct error *err);
-/* The query plan of store_key_find, for the test that wants an index used. Appended to plan. */
+/*
+ * Appends the query plan of store_key_find() to 'plan'. Tests use this to check that the query uses
+ * an index.
+ */
 MUST_CHECK int store_key_find_plan(struct store *store, int64_t partition,
     const struct key_query *query, struct bytes *plan, struct error *err);
 
-/* How many keys there are, and the sum of their handles: equal where the handles are. */
+/*
+ * A cheap summary of a partition's keys: their count and the sum of their handles. Partitions that
+ * have the same handles have equal fingerprints.
+ */
 struct key_fingerprint {
 	int64_t count, sum;
 };
 MUST_CHECK int store_key_fingerprint(
     struct store *store, int64_t partition, struct key_fingerprint *fingerprint, struct error *err);
-/* Those of from that to has not, in ascending order of handle. *refs is for free(). */
+/*
+ * Lists the keys that exist in partition 'from' but not in partition 'to', sorted by handle. The
+ * caller must free *refs.
+ */
 MUST_CHECK int store_key_missing(struct store *store, int64_t from, int64_t to,
     struct key_ref **refs, size_t *count, struct error *err);
-/* Those of from that to has in another version, in ascending order of handle. */
+/*
+ * Lists the keys that exist in both partitions but have different versions, sorted by handle. The
+ * caller must free *refs.
+ */
 MUST_CHECK int store_key_differing(struct store *store, int64_t from, int64_t to,
     struct key_ref **refs, size_t *count, struct error *err);
-/* The same version under the same handle, which is free in to. */
+/*
+ * Copies a key to another partition, keeping its handle and version. The handle must be unused in
+ * partition 'to'.
+ */
 MUST_CHECK int store_key_copy(
     struct store *store, int64_t from, int64_t to, uint64_t handle, struct error *err);
 
@@ -185,56 +234,78 @@ struct key_counts {
 };
 MUST_CHECK int store_key_count(
     struct store *store, int64_t partition, struct key_counts *counts, struct error *err);
-/* Counts that are no lower than those, and that may take much less time. */
+/*
+ * Like store_key_count(), but may return upper bounds instead of exact counts, which is much
+ * faster.
+ */
 MUST_CHECK int store_key_count_bound(
     struct store *store, int64_t partition, struct key_counts *counts, struct error *err);
 MUST_CHECK int store_key_owned_by(
     struct store *store, int64_t partition, const char *owner, uint64_t *count, struct error *err);
 
 /*
- * Logins. A login lives while the process that made it lives: each process holds a lock on a byte
- * of its own, and a row whose byte nobody holds is dead, however it died.
+ * The following functions manage HSM logins. A login is valid only while the process that created
+ * it is running. Each process holds a liveness lock, which is released when the process exits or
+ * crashes.
  */
-/* Takes the process's byte, if that has not been done: what is slow comes before the transaction.
+/*
+ * Acquires this process's liveness lock if necessary. This can be slow, so call it before beginning
+ * the transaction.
  */
 MUST_CHECK int store_login_prepare(struct store *store, struct error *err);
 MUST_CHECK int store_login_add(struct store *store, int64_t partition, const char *username,
     enum user_role role, int64_t *login, struct error *err);
-/* Ends a login whose holder does not know of that. */
+/*
+ * Forcibly ends a login. This invalidates the caches of other processes, so that the login's owner
+ * notices.
+ */
 MUST_CHECK int store_login_remove(struct store *store, int64_t login, struct error *err);
-/* Ends one that its holder has logged out of, or whose process is gone. Caches stay valid. */
+/*
+ * Deletes a login after a normal logout, or after its process has exited. This doesn't invalidate
+ * any caches.
+ */
 MUST_CHECK int store_login_close(struct store *store, int64_t login, struct error *err);
-/* Ends the logins of a user, in all processes. */
+/* Forcibly ends all of a user's logins, in every process. */
 MUST_CHECK int store_login_remove_all(
     struct store *store, int64_t partition, const char *username, struct error *err);
 struct login_row {
 	int64_t id;
-	bool is_own; /* of this process */
+	bool is_own; /* True if the login belongs to this process */
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
 };
-/* Logins whose process is gone, and with own those of this process, to be removed; *rows is for the
- * caller to free(). */
+/*
+ * Lists the logins whose process has exited, so that the caller can remove them. If 'own' is true,
+ * also lists this process's logins. The caller must free *rows.
+ */
 MUST_CHECK int store_login_ended(struct store *store, int64_t partition, bool own,
     struct login_row **rows, size_t *count, struct error *err);
-/* What the login's session keys take of its HSM's room; des3 is not kept. */
+/* Records how much of the HSM's capacity a login's session keys use. counts->des3 is not stored. */
 MUST_CHECK int store_login_set_keys(
     struct store *store, int64_t login, const struct key_counts *counts, struct error *err);
-/* Adds to counts the session keys of all live logins except one. */
+/* Adds the session keys of all active logins to 'counts', excluding the login 'except'. */
 MUST_CHECK int store_login_count_keys(struct store *store, int64_t partition, int64_t except,
     struct key_counts *counts, struct error *err);
-/* Whether the row is still there, and is of that login. */
+/*
+ * Checks that a login still exists, belongs to this process, and has the specified user and role.
+ */
 MUST_CHECK int store_login_exists(struct store *store, int64_t login, int64_t partition,
     const char *username, enum user_role role, bool *exists, struct error *err);
-/* How many live. */
+/* Counts the logins whose process is still running. */
 MUST_CHECK int store_login_count(
     struct store *store, int64_t partition, size_t *count, struct error *err);
 MUST_CHECK int store_login_alive(
     struct store *store, int64_t partition, const char *username, bool *alive, struct error *err);
 
-/* Before a password is hashed: a database server gets ready for the login meanwhile. */
+/*
+ * Lets the database server prepare for a login. Call this before hashing the password, so that the
+ * two overlap.
+ */
 void store_login_warm_up(struct store *store);
-/* These announce calls of the same transaction, which then take no round trip: see db_expect. */
+/*
+ * The following functions prefetch queries that the current transaction will run later, which saves
+ * round trips. See db_expect().
+ */
 void store_key_get_expect(struct store *store, int64_t partition, uint64_t handle);
 void store_key_count_expect(struct store *store, int64_t partition);
 void store_partition_expect(struct store *store, int64_t id);

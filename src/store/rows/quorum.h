@@ -1,5 +1,4 @@
-/* Rows of what a quorum and mutual TLS need in an HSM: tokens, trust anchors. Each carries a MAC.
- */
+/* Stores an HSM's quorum tokens and mutual TLS trust anchors. Each row is protected by a MAC. */
 #ifndef LOCALHSM_STORE_ROWS_QUORUM_H
 #define LOCALHSM_STORE_ROWS_QUORUM_H
 
@@ -9,37 +8,44 @@
 #include "localhsm/user.h"
 #include "store/store.h"
 
-/* What an HSM writes into a token file of each of its tokens; the partition knows the layout. */
+/*
+ * Size of the record that an HSM writes to a token file for each token. The partition layer defines
+ * the record's format.
+ */
 #define TOKEN_RECORD_LEN 80
 
-/* A token lives at the most as long as the login that made it: the row goes with the login's. */
+/* A quorum token. It is deleted automatically when the login that generated it ends. */
 struct token_row {
 	int64_t id, login;
 	enum quorum_service service;
-	uint64_t handle; /* of a key; 0 for admin services */
+	uint64_t handle; /* Key handle, or 0 for admin services */
 	char username[USERNAME_MAX + 1];
-	int64_t created; /* by store_monotonic_now */
+	int64_t created; /* Creation time from store_monotonic_now() */
 	unsigned char record[TOKEN_RECORD_LEN];
-	bool is_alive; /* output: whether the login's process lives */
+	bool is_alive; /* Set when the row is read. True if the login's process is still running. */
 };
 MUST_CHECK int store_token_add(
     struct store *store, int64_t partition, const struct token_row *row, struct error *err);
-/* In the order in which they were made. *rows is for the caller to free(). */
+/* Lists the quorum tokens in creation order. The caller must free *rows. */
 MUST_CHECK int store_token_list(struct store *store, int64_t partition, struct token_row **rows,
     size_t *count, struct error *err);
-/* How many there are, and when the oldest was made, without reading them. */
+/*
+ * Gets the number of quorum tokens and the creation time of the oldest one, without loading the
+ * tokens.
+ */
 MUST_CHECK int store_token_count(
     struct store *store, int64_t partition, size_t *count, int64_t *oldest, struct error *err);
 MUST_CHECK int store_token_remove(struct store *store, int64_t id, struct error *err);
 
 struct anchor_row {
 	unsigned reference;
-	char *certificate; /* PEM */
+	char *certificate; /* CA certificate in PEM format */
 };
-void anchor_rows_free(struct anchor_row *rows, size_t count); /* takes NULL */
+/* Frees an array of trust anchors. 'rows' may be NULL. */
+void anchor_rows_free(struct anchor_row *rows, size_t count);
 MUST_CHECK int store_anchor_add(
     struct store *store, int64_t partition, const struct anchor_row *row, struct error *err);
-/* In order of reference; for anchor_rows_free. */
+/* Lists the trust anchors, sorted by reference. Free the result with anchor_rows_free(). */
 MUST_CHECK int store_anchor_list(struct store *store, int64_t partition, struct anchor_row **rows,
     size_t *count, struct error *err);
 MUST_CHECK int store_anchor_remove(

@@ -1,4 +1,4 @@
-/* Rows as the store reads them: columns that are checked, and whole results as arrays. */
+/* Provides helpers that read and validate columns, and that collect query results into arrays. */
 #include "store/private.h"
 
 #include "base/array.h"

@@ -1,4 +1,7 @@
-/* Queries that sum up keys. Those of logs and tasks are with the readers of their rows. */
+/*
+ * Implements the KMS summary query. The other queries in summary.h are implemented in the source
+ * files for their tables.
+ */
 #include "store/rows/summary.h"
 
 #include "store/private.h"

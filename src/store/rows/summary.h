@@ -1,4 +1,7 @@
-/* Queries that sum up an estate. Lists are for free(), unless they say otherwise. */
+/*
+ * Declares the queries that status reports use. Free the returned arrays with free(), unless noted
+ * otherwise.
+ */
 #ifndef LOCALHSM_STORE_ROWS_SUMMARY_H
 #define LOCALHSM_STORE_ROWS_SUMMARY_H
 
@@ -6,17 +9,26 @@
 #include "store/rows/audit.h"
 #include "store/rows/estate.h"
 
-/* All tasks, the next one first. */
+/* Lists all scheduled tasks, sorted by due time. */
 MUST_CHECK int store_task_list(
     struct store *store, struct task_row **rows, size_t *count, struct error *err);
 
-/* The newest events of all HSMs that failed, or have one of the opcodes (bits 1 << opcode). */
+/*
+ * Lists up to 'most' recent audit events from all HSMs, newest first. Includes failed events, and
+ * events whose opcode is in the bit mask 'opcodes'.
+ */
 MUST_CHECK int store_audit_latest(struct store *store, uint64_t opcodes, size_t most,
     struct audit_row **rows, size_t *count, struct error *err);
-/* The last event of a partition before that number: of this session and opcode; 0: any. */
+/*
+ * Gets a partition's last audit event before the event 'number'. If 'session' is not 0, only events
+ * with that session and 'opcode' are considered.
+ */
 MUST_CHECK int store_audit_before(struct store *store, int64_t partition, int64_t number,
     int64_t session, int opcode, struct audit_row *row, bool *found, struct error *err);
-/* The newest calls that are not read-only, among the last 10,000. For api_call_rows_free. */
+/*
+ * Lists up to 'most' recent API calls that are not read-only, searching only the last 10,000 calls.
+ * Free the result with api_call_rows_free().
+ */
 MUST_CHECK int store_api_call_latest(
     struct store *store, size_t most, struct api_call_row **rows, size_t *count, struct error *err);
 
@@ -24,7 +36,7 @@ struct kms_region_row {
 	char region[REGION_MAX + 1];
 	uint64_t aliases;
 };
-/* The regions that have keys or key stores of KMS, by name. */
+/* Lists the Regions that contain KMS keys, aliases, or custom key stores, sorted by name. */
 MUST_CHECK int store_kms_regions(
     struct store *store, struct kms_region_row **rows, size_t *count, struct error *err);
 

@@ -1,6 +1,7 @@
 /*
- * The setting "trace" holds "<on> <count>", and "trace:<index>" holds "<time> <base64>". Settings
- * need no new schema, so earlier releases still open the estate.
+ * Stores key traces in the settings table, which avoids a schema change, so earlier releases can
+ * still open the database. The setting "trace" contains "<on> <count>", and each setting
+ * "trace:<index>" contains "<time> <base64>".
  */
 #include "store/rows/trace.h"
 
@@ -42,7 +43,10 @@ static void name_row(uint64_t index, char name[NAME_SIZE])
 	(void)snprintf(name, NAME_SIZE, "trace:%" PRIu64, index);
 }
 
-/* *text is for free(), and has a blank. */
+/*
+ * Reads one trace into a string that the caller must free. On success, the string is guaranteed to
+ * contain a space.
+ */
 static int read_row(struct store *store, uint64_t index, char **text, struct error *err)
 {
 	char name[NAME_SIZE];

@@ -1,11 +1,13 @@
 /*
- * What other connections have committed, found without a statement.
+ * Detects commits by other connections without running an SQL statement.
  *
- * Every commit, by any program, changes the header of the log's index, which all connections map.
- * An epoch is a run of headers between which only logins and logs have changed. A header begins an
- * epoch of its own, unless the note in estate.lock says that it continues one. Only db_commit_logs
- * writes such a note. Earlier releases and sqlite3 do not, so each of their commits begins an
- * epoch, and so does a commit whose note is lost.
+ * Every commit changes the header of the WAL index, which all connections map into memory. Commits
+ * that change only logins and logs don't invalidate caches, so we group consecutive headers into
+ * epochs. A new header starts a new epoch, unless a note in estate.lock says that it continues the
+ * previous one.
+ *
+ * Only db_commit_logs() writes such a note. Commits by earlier releases or by the sqlite3 shell
+ * therefore start a new epoch, and so does any commit whose note is lost.
  */
 #include "store/sqlite/private.h"
 
@@ -19,7 +21,11 @@
 
 struct note {
 	uint64_t epoch;
-	uint64_t check; /* binds the epoch to one header, and shows a note that is half written */
+	/*
+	 * A hash that binds the epoch to one WAL index header, and detects a partially written
+	 * note.
+	 */
+	uint64_t check;
 };
 
 void wal_header_read(const struct sqlite_db *db, struct wal_header *header)
@@ -37,7 +43,7 @@ static bool is_same(const struct wal_header *a, const struct wal_header *b)
 	return a->is_known && b->is_known && memcmp(a->words, b->words, sizeof(a->words)) == 0;
 }
 
-/* A step of SplitMix64. */
+/* Mixes 'value' into 'hash' with one step of SplitMix64. */
 uint64_t hash_add(uint64_t hash, uint64_t value)
 {
 	uint64_t sum = hash + value + UINT64_C(0x9e3779b97f4a7c15);
@@ -58,7 +64,10 @@ static uint64_t hash(const struct wal_header *header, uint64_t seed)
 
 static uint64_t epoch_of(struct sqlite_db *db, const struct wal_header *header)
 {
-	/* A process whose files were closed has lost its logins, and must find that out. */
+	/*
+	 * If the application closed our files, its logins are gone. Ignore the note in that case,
+	 * so that the caches are invalidated and the loss is detected.
+	 */
 	bool is_open = db->is_locked || (descriptor_verify(db->lock) && vfs_verify(&db->vfs));
 	struct note note;
 
@@ -91,8 +100,9 @@ void changes_observe(struct sqlite_db *db, const struct wal_header *before)
 }
 
 /*
- * Takes the present header as this connection's work, if no more than its own commits lie between
- * that and the known one: sqlite3 does not wait for the writers' lock.
+ * Accepts the current WAL index header as the result of our own writes, provided that the commit
+ * counter advanced by exactly 'commits'. The counter must be checked because the sqlite3 shell
+ * doesn't take our write lock.
  */
 static void adopt(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 {
@@ -115,7 +125,10 @@ static void adopt(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 void changes_begin_write(struct sqlite_db *db)
 {
 	changes_observe(db, NULL);
-	/* The note may have been written, or its file opened, after this header was first seen. */
+	/*
+	 * Recompute the epoch, because the lock file might have been updated or opened since we
+	 * first saw this header.
+	 */
 	db->shared_epoch = db->epoch = epoch_of(db, &db->header);
 }
 
@@ -130,7 +143,10 @@ void changes_checkpointed(struct sqlite_db *db)
 	adopt(db, 0, db->shared_epoch != hash(&db->header, 0));
 }
 
-/* One operation asks many times. A look holds for about as long as it takes to truncate a file. */
+/*
+ * One operation calls this many times, so a check is reused for 20 microseconds, which is about how
+ * long truncating a file takes.
+ */
 bool index_is_cut(struct sqlite_db *db, bool resumes)
 {
 	const int64_t period_us = 20, now = real_time(CLOCK_MONOTONIC);
@@ -144,7 +160,10 @@ bool index_is_cut(struct sqlite_db *db, bool resumes)
 	return false;
 }
 
-/* What a transaction sees was observed when it began. */
+/*
+ * Checks for commits by other connections, unless a transaction is open. An open transaction
+ * already checked when it began.
+ */
 static void observe_if_idle(struct sqlite_db *db, bool resumes)
 {
 	if (db->is_writing || db->snapshot)

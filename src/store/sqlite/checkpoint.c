@@ -1,26 +1,38 @@
 /*
- * Moving what was committed from SQLite's log to the database. A log that is only copied goes on
- * growing where each command is a process of its own: the next one cannot tell how much of it was
- * copied, reads all of it, and writes after its end. So it is emptied, too, where nobody reads in
- * it.
+ * Checkpoints the write-ahead log (WAL), which copies committed changes into the main database
+ * file.
+ *
+ * We also truncate the WAL when it has no readers. Otherwise it would grow without limit when each
+ * command is a separate process, because a new process can't tell how much of the WAL was
+ * checkpointed and therefore appends to it.
  */
 #include "store/sqlite/private.h"
 
-/* About forty logins: one of them waits for the disk. */
+/*
+ * Number of WAL frames that triggers a checkpoint. This is about 40 logins, so only one login in 40
+ * waits for the disk.
+ */
 #define FRAMES_MAX 256
 /*
- * A process that goes on writing waits less often: it knows its log, and empties it when it ends.
- * The next one has to read at most 8 MiB if this one is killed.
+ * After COMMITS_FEW commits, a process is treated as long-running, and lets the WAL grow to
+ * BYTES_MAX_LATER between checkpoints. It truncates the WAL when it exits. If it is killed, the
+ * next process has to read at most 8 MiB.
  */
 #define COMMITS_FEW 16
 #define BYTES_MAX_LATER (INT64_C(8) << 20)
-/* For the writers' lock. If it is held longer, the checkpoint is left to a later writer. */
+/*
+ * How long a checkpoint waits for the write lock. After a timeout, the checkpoint is left to a
+ * later writer.
+ */
 #define WAIT_MS 250
 
 static void checkpoint_locked(struct sqlite_db *db, int mode)
 {
 	changes_begin_write(db);
-	/* Does not wait for readers: the next checkpoint will do. */
+	/*
+	 * Disable the busy handler so that we don't wait for readers. A later checkpoint can finish
+	 * the work.
+	 */
 	sqlite3_busy_handler(db->sqlite, NULL, NULL);
 	if (sqlite3_wal_checkpoint_v2(db->sqlite, NULL, mode, NULL, NULL) == SQLITE_OK)
 		vfs_claim(&db->vfs, false);
@@ -30,13 +42,19 @@ static void checkpoint_locked(struct sqlite_db *db, int mode)
 	db->has_long_log = mode != SQLITE_CHECKPOINT_TRUNCATE;
 }
 
-/* Under the writers' lock, so that nobody restarts the log or replaces the files meanwhile. */
+/*
+ * The write lock is held during the checkpoint, so that no other process can restart the WAL or
+ * replace the files.
+ */
 void checkpoint(struct sqlite_db *db)
 {
 	if (db->is_locked) {
 		checkpoint_locked(db, SQLITE_CHECKPOINT_TRUNCATE);
 	} else if (db_in_place(&db->base, NULL) == 0 && lock_try(db, WAIT_MS)) {
-		/* Again: files may have gone during the wait. */
+		/*
+		 * Check again, because the files might have been removed while we waited for the
+		 * lock.
+		 */
 		if (db_in_place(&db->base, NULL) == 0)
 			checkpoint_locked(db, SQLITE_CHECKPOINT_TRUNCATE);
 		db_unlock(&db->base);
@@ -59,7 +77,10 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 	db->commits += db->commits < COMMITS_FEW;
 	if (!is_long(db, frames))
 		return SQLITE_OK;
-	/* To write over a file takes less time than to make it grow. */
+	/*
+	 * Restart the WAL instead of truncating it, because overwriting a file is faster than
+	 * growing it.
+	 */
 	if (db->commits == COMMITS_FEW && db->is_locked)
 		checkpoint_locked(db, SQLITE_CHECKPOINT_RESTART);
 	else
@@ -67,7 +88,10 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 	return SQLITE_OK;
 }
 
-/* Another writer may have had to leave its changes in the log, because this connection was busy. */
+/*
+ * Returns true if this connection might have blocked another writer's checkpoint, which would have
+ * left that writer's changes in the WAL.
+ */
 static bool may_have_hindered(struct sqlite_db *db)
 {
 	if (!db->header.is_known || index_is_cut(db, false))

@@ -1,4 +1,7 @@
-/* The last number that a table has given to a row. SQLite stores it only with AUTOINCREMENT. */
+/*
+ * Gets and sets the last row ID that a table has assigned. SQLite stores this value only for
+ * AUTOINCREMENT tables.
+ */
 #include "store/sqlite/private.h"
 
 #include <stdio.h>

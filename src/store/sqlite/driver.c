@@ -1,4 +1,4 @@
-/* The driver for an estate in a file. */
+/* Defines the function table of the SQLite driver, which stores the database in a local file. */
 #include "store/sqlite/private.h"
 
 const struct db_driver sqlite_driver = {

@@ -1,12 +1,14 @@
-/* Results of SQLite as errors of localhsm. */
+/* Converts SQLite result codes to localhsm errors. */
 #include "store/sqlite/private.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-/* What the processes of an estate share lies in a file that is mapped into their memory, and in
- * locks. */
+/*
+ * Returns true if the error involves shared memory or file locks, which suggests that the file
+ * system doesn't support them.
+ */
 static bool is_about_sharing(int result)
 {
 	switch (result) {
@@ -25,7 +27,7 @@ static bool is_about_sharing(int result)
 	}
 }
 
-/* An operation on the files failed; number is errno, or 0. */
+/* Reports an I/O error. 'number' is the errno value, or 0 if it is unknown. */
 static int fail_by_system(
     struct sqlite_db *db, int result, int number, const char *reason, struct error *err)
 {
@@ -76,11 +78,17 @@ int sqlite_fail(struct sqlite_db *db, int result, struct error *err)
 	case SQLITE_PROTOCOL:
 		return fail_by_system(db, result, number, reason, err);
 	case SQLITE_CANTOPEN:
-		/* Want of descriptors or rights is no damage. */
+		/*
+		 * Running out of file descriptors or lacking permission doesn't mean that the
+		 * database is corrupt.
+		 */
 		return number == ENOMEM ? error_raise(err, ERR_MEMORY)
 					: error_raise(err, ERR_ESTATE_READ, db->path,
 					      number ? strerror(number) : reason);
-	case SQLITE_ERROR: /* our texts are right for our schema: a table or column is gone */
+	/*
+	 * Our SQL is valid for our schema, so SQLITE_ERROR means that a table or column is missing.
+	 */
+	case SQLITE_ERROR:
 	case SQLITE_CONSTRAINT:
 	case SQLITE_MISMATCH:
 		return error_raise(err, ERR_ESTATE_ALTERED, reason);

@@ -1,7 +1,7 @@
 /*
- * Finds a log that does not belong to its database, as after estate.db was put back from a copy.
- * SQLite does not tie the two together: it lays the log's pages over any database. The proof is
- * that the database is sound alone, and damaged with the log.
+ * Detects a WAL that belongs to a different database, for example after estate.db was restored from
+ * a copy. SQLite applies a WAL to any database without checking. We blame the WAL if the database
+ * is intact without it but corrupt with it.
  */
 #include "store/sqlite/private.h"
 
@@ -32,7 +32,7 @@ static enum soundness examine(sqlite3 *sqlite)
 	return found;
 }
 
-/* False if the log is missing or empty. */
+/* Calls stat() on the WAL. Returns false if the WAL is missing or empty. */
 static bool stat_log(const struct sqlite_db *db, struct stat *log)
 {
 	char path[PATH_MAX];
@@ -56,7 +56,10 @@ bool log_is_cause_of_damage(const struct sqlite_db *db)
 	return is_sound;
 }
 
-/* Each commit in the log has the size of the database, and so has its first page. */
+/*
+ * Returns true if the database size in the WAL's last commit differs from the page count in the
+ * database header. They are equal if the WAL belongs to this database.
+ */
 static bool sizes_differ(struct sqlite_db *db)
 {
 	struct error ignored = ERROR_INIT;
@@ -76,7 +79,10 @@ int log_confirm(struct sqlite_db *db, struct error *err)
 {
 	struct stat database, log;
 
-	/* Usually the log is newer, and that saves reading the whole estate. */
+	/*
+	 * Skip the expensive integrity check in the usual case, where the WAL is newer than the
+	 * database.
+	 */
 	if (!stat_log(db, &log) || stat(db->path, &database) != 0 ||
 	    file_time_is_later(&log.st_mtim, &database.st_ctim))
 		return 0;

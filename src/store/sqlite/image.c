@@ -1,4 +1,4 @@
-/* The database as a whole: its pages, and what SQLite can check of them. */
+/* Exports the raw pages of a SQLite database, and checks its integrity. */
 #include "base/source.h"
 #include "store/db-file.h"
 #include "store/sqlite/private.h"
@@ -6,11 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The versions for writing and reading: see SQLite's "Database File Format". */
+/*
+ * Offset of the write and read version bytes in the database header. See SQLite's "Database File
+ * Format".
+ */
 #define FILE_FORMAT_OFFSET 18
 #define FILE_FORMAT_WAL 2
 
-/* By the file that SQLite has open: another may have taken its name. */
+/*
+ * Reads through SQLite's open file handle, because the path might refer to a different file by now.
+ */
 static int read_file(void *context, uint64_t at, void *data, size_t len, struct error *err)
 {
 	struct sqlite_db *db = context;
@@ -31,8 +36,8 @@ static int read_copy(void *context, uint64_t at, void *data, size_t len, struct 
 }
 
 /*
- * Whether the log is empty. Then the file is what this transaction reads, and stays so: nobody
- * moves pages to it that a reader does not have yet.
+ * Returns true if the WAL is empty. In that case, the main file contains exactly what this
+ * transaction sees, and no checkpoint can modify it until the transaction ends.
  */
 static bool is_in_file(struct sqlite_db *db)
 {
@@ -45,13 +50,19 @@ static bool is_in_file(struct sqlite_db *db)
 	       (log->pMethods->xFileSize(log, &len) == SQLITE_OK && len == 0);
 }
 
-/* Where others read or write at this moment, all pages are held. */
+/*
+ * Copies all pages into memory. This is necessary for an in-memory database, or if other
+ * connections prevented us from emptying the WAL.
+ */
 static int copy_pages(struct sqlite_db *db, struct source *image, struct error *err)
 {
 	sqlite3_int64 len = 0;
 
 	db->copy = sqlite3_serialize(db->sqlite, "main", &len, 0);
-	/* An estate's file has a write-ahead log, and a database in memory none. */
+	/*
+	 * An in-memory database doesn't use WAL mode, but the exported file must, so patch its
+	 * header.
+	 */
 	if (db->copy && db->is_in_memory)
 		memset(db->copy + FILE_FORMAT_OFFSET, FILE_FORMAT_WAL, 2);
 	*image = (struct source){(uint64_t)len, read_copy, db};
@@ -94,8 +105,8 @@ void db_image_close(struct db *handle)
 }
 
 /*
- * Whether an index has an entry for each row. What is in the entries would take longer to compare
- * than all else together.
+ * Checks that an index has as many entries as its table has rows. Comparing the contents of the
+ * entries would take longer than all other checks combined.
  */
 static int check_index(
     struct sqlite_db *db, const char *table, const char *index, struct error *err)
@@ -137,7 +148,7 @@ int db_check(struct db *handle, struct error *err)
 {
 	struct sqlite_db *db = sqlite_of(handle);
 	char word[128];
-	/* The first fault, or "ok". */
+	/* The pragma returns "ok", or a description of the first problem that it finds. */
 	int rc = sqlite_word(db, "PRAGMA quick_check(1)", word, sizeof(word), err);
 
 	if (!rc && strcmp(word, "ok") != 0)

@@ -1,4 +1,7 @@
-/* Loading an estate beside the one that is there, until it is complete and takes its place. */
+/*
+ * Stages a snapshot in a temporary directory, and then atomically replaces the current database
+ * with it.
+ */
 #include "base/secret.h"
 #include "base/source.h"
 #include "store/db-file.h"
@@ -11,7 +14,10 @@
 #include <unistd.h>
 
 struct db_loading {
-	struct sqlite_db *outer; /* the home, with the lock of its writers; no database */
+	/*
+	 * A handle that holds the destination directory's write lock. Its database is never opened.
+	 */
+	struct sqlite_db *outer;
 	char *dir;
 	bool made_home;
 };
@@ -102,7 +108,7 @@ const char *db_loading_home(const struct db_loading *loading)
 	return loading->dir;
 }
 
-/* What SQLite and the queue of writers put beside a database. */
+/* Removes the WAL, the WAL index, and the lock file from the staging directory. */
 static int remove_side_files(struct db_loading *loading, struct error *err)
 {
 	static const char *const names[] = {"estate.db-wal", "estate.db-shm", "estate.lock"};
@@ -113,7 +119,10 @@ static int remove_side_files(struct db_loading *loading, struct error *err)
 	return rc;
 }
 
-/* Makes what was loaded the estate, for good; if it fails, nothing has changed. */
+/*
+ * Commits the load by renaming the staging directory and flushing that change to disk. On failure,
+ * the current database remains in effect.
+ */
 static int make_pending(const struct db_loading *loading, const char *pending, struct error *err)
 {
 	int number;
@@ -121,7 +130,10 @@ static int make_pending(const struct db_loading *loading, const char *pending, s
 	if (rename(loading->dir, pending) != 0)
 		return home_write_error(loading->outer, err);
 	number = home_sync(loading->outer);
-	/* If it cannot be taken back either, it is the estate. */
+	/*
+	 * If the flush fails and the rename can't be undone, the new database is in effect, so
+	 * report success.
+	 */
 	if (number == 0 || rename(pending, loading->dir) != 0)
 		return 0;
 	return error_raise(err, ERR_ESTATE_WRITE, loading->outer->home, strerror(number));
@@ -140,7 +152,10 @@ int db_loading_place(struct db_loading *loading, struct error *err)
 	if (rc)
 		return rc;
 	loading->made_home = false;
-	/* What fails here is done by the next process that opens the estate. */
+	/*
+	 * Ignore errors here, because the next process that opens the database will finish moving
+	 * the files.
+	 */
 	if (replacement_finish(outer, &postponed) != 0)
 		error_clear(&postponed);
 	return 0;

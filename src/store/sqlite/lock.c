@@ -1,4 +1,7 @@
-/* The queue of writers: one file lock, held by who writes. Also the wait for SQLite's own locks. */
+/*
+ * Implements the write lock, which is a file lock that serializes writers. This file also handles
+ * waiting for SQLite's own locks.
+ */
 #include "store/sqlite/private.h"
 
 #include "base/descriptor.h"
@@ -10,7 +13,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-/* A command has several transactions. Those that follow a timeout this closely do not wait again.
+/*
+ * After a lock timeout, transactions that start within this many milliseconds don't wait. This
+ * keeps a command that has several transactions from timing out repeatedly.
  */
 #define SAME_WAIT_MS 1000
 
@@ -50,7 +55,10 @@ int lock_wait_for_sqlite(void *context, int attempts)
 {
 	struct sqlite_db *db = context;
 
-	/* A writer has one deadline for both locks. */
+	/*
+	 * A writer uses a single deadline for our write lock and SQLite's lock, so start a new
+	 * deadline only for readers.
+	 */
 	if (attempts == 0 && !db->is_locked)
 		begin_wait(db, DB_WAIT_MS);
 	return deadline_pause(&db->wait);
@@ -76,7 +84,10 @@ static int lock_open(struct sqlite_db *db, struct error *err)
 	return 0;
 }
 
-/* Succeeds without the lock if the deadline passes. */
+/*
+ * Tries to acquire the write lock before the deadline. A timeout is not an error, so the caller
+ * must check db->is_locked.
+ */
 static int lock_until(struct sqlite_db *db, struct deadline *deadline, struct error *err)
 {
 	for (int tries = 0; tries < 3; tries++) {
@@ -92,7 +103,10 @@ static int lock_until(struct sqlite_db *db, struct deadline *deadline, struct er
 			return error_raise(err, ERR_ESTATE_UNSHARED, db->home, strerror(number));
 		if (number)
 			return error_raise(err, ERR_ESTATE_WRITE, db->home, strerror(number));
-		/* A lock on a file that was removed keeps nobody out. */
+		/*
+		 * Check that the lock file still exists, because a lock on a deleted file doesn't
+		 * exclude other writers.
+		 */
 		db->is_locked = descriptor_is_at(db->lock, db->lock_path);
 		if (db->is_locked) {
 			while (db->is_locked && !vfs_guard(&db->vfs, true)) {

@@ -1,5 +1,4 @@
-/* Opening an estate where nothing can be written, and SQLite cannot make the files that it wants.
- */
+/* Opens a database in a read-only directory, where SQLite can't create its WAL or WAL index. */
 #include "base/bytes.h"
 #include "store/sqlite/private.h"
 
@@ -13,11 +12,14 @@ enum medium medium_of(const struct sqlite_db *db)
 		return MEDIUM_WRITABLE;
 	if (!file_exists_in(db->home, "estate.db-wal"))
 		return MEDIUM_WITHOUT_LOG;
-	/* Somebody may be writing elsewhere: SQLite reads both, and locks. */
+	/*
+	 * If the WAL index exists, another process might be writing, so open the database normally
+	 * with locking.
+	 */
 	return file_exists_in(db->home, "estate.db-shm") ? MEDIUM_WRITABLE : MEDIUM_WITH_LOG;
 }
 
-/* The file alone is the whole database, and nobody changes it. */
+/* Opens the main database file as immutable, which makes SQLite ignore the WAL and skip locking. */
 static int open_alone(struct sqlite_db *db)
 {
 	static const char reserved[] = "%?#";
@@ -45,7 +47,10 @@ int medium_open(struct sqlite_db *db, enum medium medium)
 
 	if (medium == MEDIUM_WITHOUT_LOG)
 		return open_alone(db);
-	/* Alone with the log it keeps the index of it in its own memory. */
+	/*
+	 * In exclusive locking mode, SQLite keeps the WAL index in private memory instead of
+	 * creating a file.
+	 */
 	db->vfs.skips_locks = true;
 	result = vfs_connect(&db->vfs, db->path, SQLITE_OPEN_READONLY, &db->sqlite);
 	if (result == SQLITE_OK)

@@ -1,4 +1,7 @@
-/* A copy in memory of a shared estate: snapshots and migrations work on SQLite alone. */
+/*
+ * Copies a PostgreSQL database into an in-memory SQLite database, because snapshots and schema
+ * migrations are implemented only for SQLite.
+ */
 #include "store/db-file.h"
 #include "store/sqlite/private.h"
 

@@ -1,4 +1,4 @@
-/* Opening and closing an estate's database, and making it where there is none. */
+/* Creates, opens, and closes the SQLite database. */
 #include "store/sqlite/private.h"
 
 #include "base/descriptor.h"
@@ -50,7 +50,10 @@ int sqlite_make(const struct db_place *place, struct db **handle, struct error *
 	return rc;
 }
 
-/* By another connection, for one that has lost its side files. */
+/*
+ * Runs a checkpoint through a new connection. This is necessary if the WAL or WAL index of 'db' was
+ * removed.
+ */
 static void checkpoint_anew(const struct sqlite_db *db)
 {
 	const struct db_place place = {db->home, db->has_owner ? &db->owner : NULL, db->ports};
@@ -73,8 +76,9 @@ static bool lacks_side_file(const struct sqlite_db *db, const char *suffix)
 }
 
 /*
- * A script that stops a program often removes its estate without waiting for it. If a side file has
- * gone, the database may go next, and a file that is put back meanwhile makes 'rm -r' fail.
+ * Waits briefly if the directory appears to be in the process of being deleted. Scripts often stop
+ * a program and delete its files without waiting for it to exit. If we re-created the WAL at that
+ * moment, 'rm -r' would fail.
  */
 static void let_removal_finish(struct sqlite_db *db)
 {
@@ -88,12 +92,15 @@ static void let_removal_finish(struct sqlite_db *db)
 		continue;
 }
 
-/* A writer leaves a database that is complete by itself, for those who copy it or open it next. */
+/*
+ * Checkpoints the WAL after writing, so that the main database file is complete for anyone who
+ * copies it.
+ */
 void sqlite_checkpoint(struct db *handle)
 {
 	struct sqlite_db *db = sqlite_of(handle);
 
-	/* A child process lets go of what its parent has opened, and nothing more. */
+	/* A forked child must not touch the files that its parent opened. */
 	if (!vfs_verify(&db->vfs))
 		return;
 	db_rollback(&db->base);
@@ -133,13 +140,17 @@ int database_confirm(const struct sqlite_db *db, struct error *err)
 {
 	if (access(db->path, F_OK) == 0)
 		return 0;
-	/* The database may be where this user cannot look: it is missing only if that is certain.
+	/*
+	 * Report a missing database only if that is certain. It might be in a directory that this
+	 * user can't access.
 	 */
 	return errno == ENOENT || errno == ENOTDIR ? error_raise(err, ERR_ESTATE_MISSING, db->home)
 						   : directory_refuse(err, db->home, errno);
 }
 
-/* Which file is open, to be told from one that is put in its place later. */
+/*
+ * Records the identity of the database file, so that we can later detect whether it was replaced.
+ */
 static int identify(struct sqlite_db *db, struct error *err)
 {
 	if (!file_id_read(AT_FDCWD, db->path, &db->file))
@@ -147,7 +158,9 @@ static int identify(struct sqlite_db *db, struct error *err)
 	return 0;
 }
 
-/* What is written to a file that nobody will open again is lost. */
+/*
+ * Writes must check this first, because data that is written to a deleted or replaced file is lost.
+ */
 int sqlite_in_place(struct db *handle, struct error *err)
 {
 	struct sqlite_db *db = sqlite_of(handle);
@@ -168,7 +181,9 @@ bool database_is_in_place(const struct sqlite_db *db)
 	return file_id_matches(&db->file, AT_FDCWD, db->path) && !replacement_is_pending(db);
 }
 
-/* Whether a later change must give another time. Some file systems count only every other second.
+/*
+ * Returns true if 'time' is old enough that any later modification would get a different timestamp.
+ * Some file systems have a resolution of only two seconds.
  */
 static bool is_past(const struct timespec *time)
 {
@@ -181,7 +196,10 @@ static bool is_past(const struct timespec *time)
 	       step;
 }
 
-/* Whatever replaces or removes a file changes its directory, unless the name is a link. */
+/*
+ * Removing or replacing a file changes its directory's ctime, so one stat() of the directory is
+ * usually enough. This shortcut is not used if the database is a symbolic link.
+ */
 bool sqlite_is_in_place(struct db *handle)
 {
 	struct sqlite_db *db = sqlite_of(handle);
@@ -215,7 +233,10 @@ static int configure(struct sqlite_db *db, struct error *err)
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_DQS_DDL, 0, NULL);
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
-	/* A command that reads must not pay for a checkpoint's disk flush when it leaves. */
+	/*
+	 * Disable the checkpoint on close, so that a read-only command doesn't have to wait for a
+	 * disk flush.
+	 */
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
 	checkpoint_start(db);
 	db->flushes = false;
@@ -232,7 +253,10 @@ static int connect_to(struct sqlite_db *db, enum medium medium, struct error *er
 	return rc ? rc : log_confirm(db, err);
 }
 
-/* Those of a database that is gone: they must not be taken for the new one's. */
+/*
+ * Removes the WAL and WAL index of a deleted database, so that SQLite doesn't apply them to the new
+ * database.
+ */
 static void remove_side_files(const struct sqlite_db *db)
 {
 	static const char *const names[] = {"estate.db-wal", "estate.db-shm"};
@@ -246,7 +270,10 @@ static void remove_side_files(const struct sqlite_db *db)
 	}
 }
 
-/* Made by us first: its side files get the owner and mode of this one. */
+/*
+ * Creates the empty database file with the correct owner and mode. The WAL and WAL index later
+ * inherit both from this file.
+ */
 static int make_file(struct sqlite_db *db, struct error *err)
 {
 	int fd = open(db->path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -304,7 +331,10 @@ int sqlite_open(struct db *handle, struct error *err)
 	if (rc)
 		return rc;
 	rc = open_identified(db, err);
-	/* Files that do not belong together can fail in any way, and this is why. */
+	/*
+	 * Mismatched files can cause any kind of error, so if the database was replaced, report
+	 * that instead.
+	 */
 	if (!rc || db_in_place(&db->base, &replaced) == 0)
 		return rc;
 	*err = replaced;

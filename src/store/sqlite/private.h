@@ -1,4 +1,10 @@
-/* Inside the SQLite driver: its handle, and what its files share. */
+/*
+ * Internal declarations for the SQLite driver.
+ *
+ * The database uses a write-ahead log (WAL). Writers and checkpoints hold an exclusive lock on the
+ * file estate.lock, which we call the write lock. Users can delete or replace any of the files at
+ * any time, so a writer first checks that the files that it has open are still in place.
+ */
 #ifndef LOCALHSM_STORE_SQLITE_PRIVATE_H
 #define LOCALHSM_STORE_SQLITE_PRIVATE_H
 
@@ -25,20 +31,20 @@
 struct sqlite_rows {
 	struct db_rows base;
 	struct sqlite_db *db;
-	const char *text; /* the caller's pointer */
+	const char *text; /* The caller's SQL string, whose address is the lookup key */
 	sqlite3_stmt *statement;
-	struct result *result; /* in the place of statement, for a result that is kept */
+	struct result *result; /* Cached result to read instead of 'statement', or NULL */
 };
 
 struct result {
-	struct sqlite_rows rows; /* its text is NULL in a free place */
+	struct sqlite_rows rows; /* rows.text is NULL if this cache slot is unused. */
 	struct bytes parameters;
 	int64_t version;
-	sqlite3_value **values; /* row after row */
+	sqlite3_value **values; /* All column values, in row-major order */
 	size_t n_values, n_columns;
 	bool is_open;
-	size_t next;   /* the first value of the next row */
-	uint64_t used; /* the greater, the later */
+	size_t next;   /* Index in 'values' at which the next row starts */
+	uint64_t used; /* Logical time of the last use, for LRU eviction */
 };
 
 struct wal_header {
@@ -54,35 +60,40 @@ struct sqlite_db {
 	const struct ports *ports;
 	bool has_owner;
 	struct file_owner owner;
-	struct file_id file;           /* of the open database: another may take its place */
-	_Atomic uint64_t checked_home; /* see db_is_in_place */
-	struct descriptor *lock;       /* estate.lock */
+	struct file_id file; /* Identity of the open database file, for detecting replacement */
+	/* A hash of the directory's status at the last successful sqlite_is_in_place() check. */
+	_Atomic uint64_t checked_home;
+	struct descriptor *lock; /* The lock file, estate.lock */
 	bool is_locked;
-	struct deadline wait;          /* for a lock */
-	struct deadline after_timeout; /* until then, wait is not begun again */
+	struct deadline wait; /* Deadline of the current wait for a lock */
+	/* After a lock timeout, no new wait starts until this deadline. */
+	struct deadline after_timeout;
 	bool is_in_memory;
 	bool is_writing;
-	bool flushes;        /* PRAGMA synchronous is FULL */
-	bool has_flushed;    /* something was committed that is to last */
-	int commits;         /* those that this process has made, up to some */
-	bool has_long_log;   /* the log's file was reused, and not emptied since */
-	int frames;          /* pages in the log after the last of them */
-	unsigned char *copy; /* see db_image_open; of SQLite's memory */
+	bool flushes;      /* True if PRAGMA synchronous is FULL */
+	bool has_flushed;  /* True if this connection has committed a durable transaction */
+	int commits;       /* Number of commits by this connection, capped at COMMITS_FEW */
+	bool has_long_log; /* True if the WAL was restarted, and has not been truncated since */
+	int frames;        /* Number of WAL frames after our last commit */
+	/* The database image for db_image_open(). Free it with sqlite3_free(). */
+	unsigned char *copy;
 	struct sqlite_rows cache[STATEMENT_CACHE];
 	size_t n_cached, next_evicted;
 	struct result results[RESULT_CACHE];
 	uint64_t result_uses;
-	struct bytes parameters;  /* of the query that is looked up in results */
-	struct db_rows *snapshot; /* the running statement that holds a read transaction open */
-	/* See changes.c. */
-	struct wal_header header; /* the last one that was seen */
-	uint64_t epoch;           /* of that header */
-	uint64_t shared_epoch;    /* as all connections know it, when this one began to write */
-	bool has_seen_change;     /* another connection has changed more than logins and logs */
-	bool commits_logs;        /* during db_commit_logs */
+	struct bytes parameters;  /* Scratch buffer for the cache key of the current query */
+	struct db_rows *snapshot; /* The open cursor that keeps a read transaction active */
+	/* The remaining fields track commits by other connections. See changes.c. */
+	struct wal_header header; /* The most recently observed WAL index header */
+	uint64_t epoch;           /* The cache epoch that 'header' belongs to */
+	/* The cache epoch that was current when this connection began writing */
+	uint64_t shared_epoch;
+	/* True if another connection has changed anything other than logins and logs. */
+	bool has_seen_change;
+	bool commits_logs; /* True while db_commit_logs() is running */
 	struct db_changes changes;
 	uint64_t revision;
-	int64_t index_seen_at; /* see index_is_cut */
+	int64_t index_seen_at; /* Time when the WAL index was last checked for truncation */
 };
 
 static inline struct sqlite_db *sqlite_of(struct db *handle)
@@ -95,124 +106,171 @@ static inline struct sqlite_rows *rows_of(struct db_rows *handle)
 	return (struct sqlite_rows *)handle;
 }
 
-/* The functions of sqlite_driver. */
+/* Declares the functions that implement sqlite_driver. */
 DB_FUNCTIONS(DB_PROTOTYPE, sqlite)
 void sqlite_checkpoint(struct db *handle);
 int sqlite_explain(struct db_rows *handle, struct bytes *plan, struct error *err);
 
-/* error.c: turns a result of SQLite into an error, and returns its code. */
+/* Converts a SQLite result code to a localhsm error, and returns the error code. */
 int sqlite_fail(struct sqlite_db *db, int result, struct error *err);
 
-/* statement.c: for pragmas and transactions. */
+/* Runs one or more SQL statements without caching them. Use this for pragmas and schema changes. */
 MUST_CHECK int sqlite_script(struct sqlite_db *db, const char *text, struct error *err);
-/* One statement, kept as those of db_run are. Returns a result of SQLite. */
+/* Runs one statement through the prepared statement cache. Returns a SQLite result code. */
 int sqlite_step(struct sqlite_db *db, const char *text);
-/* The first column of the first row as a number; 0 if there is none. */
+/*
+ * Runs a query, and gets the first column of the first row as an integer. The value is 0 if there
+ * are no rows.
+ */
 MUST_CHECK int sqlite_number(
     struct sqlite_db *db, const char *text, int64_t *value, struct error *err);
-/* The same as text; "" if there is none. */
+/*
+ * Like sqlite_number(), but gets the value as a string. The string is empty if there are no rows.
+ */
 MUST_CHECK int sqlite_word(
     struct sqlite_db *db, const char *text, char *word, size_t size, struct error *err);
 void statements_free(struct sqlite_db *db);
 
-/* results.c */
-/* The result that is kept for this query, or else an empty place; NULL if all are being read. */
+/*
+ * Returns the cached result of a query, or an empty cache slot if there is none. Returns NULL if
+ * every slot is in use.
+ */
 struct result *result_find(
     struct sqlite_db *db, int64_t version, const char *text, const struct bytes *parameters);
-/* Reads all rows into an empty place. On success it takes parameters over. */
+/* Reads all rows into an empty cache slot. On success, takes ownership of 'parameters'. */
 MUST_CHECK int result_fill(struct result *result, struct sqlite_rows *rows, int64_t version,
     struct bytes *parameters, struct error *err);
 struct sqlite_rows *result_open(struct result *result);
-bool result_next(struct result *result); /* closes it after the last row */
+/* Advances to the next cached row. After the last row, closes the result and returns false. */
+bool result_next(struct result *result);
 sqlite3_value *result_value(const struct result *result, int column);
 void result_close(struct result *result);
 void results_free(struct sqlite_db *db);
 
-/* changes.c */
 uint64_t hash_add(uint64_t hash, uint64_t value);
 void wal_header_read(const struct sqlite_db *db, struct wal_header *header);
-/* As vfs_index_is_cut. With resumes, a look of a moment ago will do. */
+/* Like vfs_index_is_truncated(), but may reuse a very recent check if 'resumes' is true. */
 bool index_is_cut(struct sqlite_db *db, bool resumes);
-/* Counts what others have committed. before: the header before a snapshot was taken, or NULL. */
+/*
+ * Updates the change counters for commits by other connections. 'before' is the WAL index header
+ * from just before the read transaction began, or NULL.
+ */
 void changes_observe(struct sqlite_db *db, const struct wal_header *before);
-/* Under the writers' lock: before a transaction's first change or a checkpoint, and after them. */
+/*
+ * Call changes_begin_write() before a transaction's first write or before a checkpoint. Call one of
+ * the other two functions afterward. All three require the write lock.
+ */
 void changes_begin_write(struct sqlite_db *db);
 void changes_committed(struct sqlite_db *db);
 void changes_checkpointed(struct sqlite_db *db);
 
-/* open.c */
+/* Allocates a handle without opening the database. */
 MUST_CHECK int sqlite_new(const struct db_place *place, struct sqlite_db **db, struct error *err);
-/* 0 if there is a database; else ERR_ESTATE_MISSING, or ERR_HOME_UNUSABLE if this
- * user cannot look. */
+/*
+ * Checks that the database file exists. Returns ERR_ESTATE_MISSING if it doesn't, or
+ * ERR_HOME_UNUSABLE if its directory is inaccessible.
+ */
 MUST_CHECK int database_confirm(const struct sqlite_db *db, struct error *err);
-bool database_is_in_place(const struct sqlite_db *db); /* whatever became of its side files */
+/*
+ * Returns true if the main database file has not been replaced. The WAL and WAL index are not
+ * checked.
+ */
+bool database_is_in_place(const struct sqlite_db *db);
 
-/* restore.c: does nothing unless the log was removed or replaced. */
+/* Restores the WAL from our open descriptor if its file was removed or replaced. */
 void log_restore(struct sqlite_db *db);
 bool file_time_is_later(const struct timespec *a, const struct timespec *b);
 
-/* foreign-log.c */
-/* For a new connection, before it writes: ERR_ESTATE_LOG if the log ruins the database. */
+/*
+ * Returns ERR_ESTATE_LOG if the WAL belongs to a different database and would corrupt this one.
+ * Call this on a new connection before writing.
+ */
 MUST_CHECK int log_confirm(struct sqlite_db *db, struct error *err);
-/* After SQLite has met damage. */
+/*
+ * Returns true if the database is intact without its WAL. Call this after SQLite reports
+ * corruption.
+ */
 bool log_is_cause_of_damage(const struct sqlite_db *db);
 
-/* medium.c: media that cannot be written. */
+/* Describes how the database can be opened, which depends on whether its directory is writable. */
 enum medium {
-	MEDIUM_WRITABLE,    /* or all that SQLite needs to read is there */
-	MEDIUM_WITHOUT_LOG, /* the database alone */
-	MEDIUM_WITH_LOG,    /* a log, but not the memory that its readers share */
+	MEDIUM_WRITABLE,    /* The directory is writable, or the WAL and WAL index already exist. */
+	MEDIUM_WITHOUT_LOG, /* The directory is read-only, and has no WAL. */
+	MEDIUM_WITH_LOG,    /* The directory is read-only, and has a WAL but no WAL index. */
 };
 enum medium medium_of(const struct sqlite_db *db);
-int medium_open(struct sqlite_db *db, enum medium medium); /* a result of SQLite */
+/* Opens the database read-only. Returns a SQLite result code. */
+int medium_open(struct sqlite_db *db, enum medium medium);
 
-/* replace.c: another estate that is complete and waits to take the place of this one. */
+/* Returns true if a fully loaded snapshot is waiting to replace the database. */
 bool replacement_is_pending(const struct sqlite_db *db);
-/* Puts it there, and removes what an interrupted loading has left. Under the lock. */
+/*
+ * Installs a pending snapshot, and removes the files of an interrupted load. The caller must hold
+ * the write lock.
+ */
 MUST_CHECK int replacement_finish(struct sqlite_db *db, struct error *err);
-/* The same before the estate is opened. Waits for the lock only if there is something to put. */
+/*
+ * Like replacement_finish(), but acquires the write lock itself. It waits for the lock only if a
+ * snapshot is pending. Call this before opening the database.
+ */
 MUST_CHECK int replacement_settle(struct sqlite_db *db, struct error *err);
 
-#define LOADING_NAME                                                                               \
-	"estate.loading" /* a directory in the home: still being written or checked                \
-			  */
-#define PENDING_NAME                                                                               \
-	"estate.new" /* complete: the next process that opens the estate puts it in place */
+/* The staging directory for a snapshot that is still being written or validated. */
+#define LOADING_NAME "estate.loading"
+/*
+ * The directory of a fully loaded snapshot. The next process that opens the database installs it.
+ */
+#define PENDING_NAME "estate.new"
 
-/* Also there, files of a home: errors name the home. dir is "" or one of these directories. */
-int home_write_error(const struct sqlite_db *db, struct error *err); /* for errno */
-char *home_path(
-    const struct sqlite_db *db, const char *dir, const char *name); /* NULL: no memory */
+/* Raises ERR_ESTATE_WRITE for the database directory, with the current errno as the reason. */
+int home_write_error(const struct sqlite_db *db, struct error *err);
+/*
+ * Returns the allocated path of a file in the database directory, or NULL if memory runs out. 'dir'
+ * is "", LOADING_NAME, or PENDING_NAME.
+ */
+char *home_path(const struct sqlite_db *db, const char *dir, const char *name);
 bool home_has_estate(const struct sqlite_db *db);
-/* These two succeed if there is nothing to remove. */
+/* These two functions succeed if the file or directory doesn't exist. */
 MUST_CHECK int home_remove_file(
     const struct sqlite_db *db, const char *dir, const char *name, struct error *err);
 MUST_CHECK int home_remove_directory(
     const struct sqlite_db *db, const char *name, struct error *err);
-/* Makes renamed files last through a crash, where the file system can do that. 0, or errno. */
+/* Flushes the database directory, so that renames survive a crash. Returns 0 or an errno value. */
 int home_sync(const struct sqlite_db *db);
 
-/* lock.c */
-bool lock_try(struct sqlite_db *db, int wait_ms); /* as db_lock, for work that can be left out */
-int lock_wait_for_sqlite(void *context, int attempts); /* SQLite's busy handler */
-/* Raises ERR_ESTATE_BUSY. */
+/* Like db_lock(), but for optional work. Returns true if the write lock was acquired. */
+bool lock_try(struct sqlite_db *db, int wait_ms);
+/* SQLite's busy handler. Returns nonzero to retry, until the deadline passes. */
+int lock_wait_for_sqlite(void *context, int attempts);
+/* Raises ERR_ESTATE_BUSY with a message that identifies the process that holds the lock. */
 int lock_timeout(struct sqlite_db *db, struct lock_holder holder, struct error *err);
-void lock_end_timeout(
-    struct sqlite_db *db); /* the estate is free again: the next wait is a whole one */
+/* Forgets a recent lock timeout, so that the next wait uses the full time limit. */
+void lock_end_timeout(struct sqlite_db *db);
 
-/* checkpoint.c: of an open database, outside of transactions. If it fails, all stays in the
- * log. */
+/*
+ * Checkpoints and truncates the WAL. Call this outside a transaction. On failure, the changes
+ * safely remain in the WAL.
+ */
 void checkpoint(struct sqlite_db *db);
-/* From now on, after each commit that leaves a long log. */
+/* Installs a hook that runs a checkpoint whenever a commit makes the WAL too large. */
 void checkpoint_start(struct sqlite_db *db);
-/* Before the database is closed, or the process ends. */
+/*
+ * Runs a final checkpoint if one is needed. Call this before the database is closed or the process
+ * exits.
+ */
 void checkpoint_end(struct sqlite_db *db);
 
-/* schema.c */
-/* In a transaction: runs the steps between two versions. 0 is an empty database. */
+/*
+ * Migrates the schema from version 'from' to version 'to'. Version 0 is an empty database. Requires
+ * a write transaction.
+ */
 MUST_CHECK int schema_migrate(struct sqlite_db *db, int64_t from, int64_t to, struct error *err);
+/*
+ * Checks that the database belongs to localhsm, and migrates it if its schema is old. Sets
+ * *is_empty to true if it has no tables.
+ */
 MUST_CHECK int schema_check(struct sqlite_db *db, bool *is_empty, struct error *err);
-/* Leaves its transaction open. */
+/* Creates the tables, and leaves the transaction open for the caller to commit. */
 MUST_CHECK int schema_create(struct sqlite_db *db, struct error *err);
 
 #endif

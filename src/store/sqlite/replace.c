@@ -1,4 +1,4 @@
-/* Putting an estate that was loaded in the place of the one that is there, and removing one. */
+/* Replaces the database files with those of a loaded snapshot, or removes them. */
 #include "store/db-file.h"
 #include "store/share.h"
 #include "store/sqlite/private.h"
@@ -28,7 +28,10 @@ char *home_path(const struct sqlite_db *db, const char *dir, const char *name)
 static bool is_there(const struct sqlite_db *db, const char *name)
 {
 	char *path = home_path(db, "", name);
-	/* The next call reports that memory has run out. */
+	/*
+	 * If memory runs out, assume that the file exists, so that the caller's next step reports
+	 * the error.
+	 */
 	bool there = !path || access(path, F_OK) == 0;
 
 	free(path);
@@ -81,7 +84,10 @@ int home_sync(const struct sqlite_db *db)
 	return number;
 }
 
-/* A file of the pending estate goes where it belongs, unless an earlier attempt has moved it. */
+/*
+ * Moves a file from the pending snapshot into the database directory. Succeeds if an earlier
+ * attempt has already moved it.
+ */
 static int move_in(const struct sqlite_db *db, const char *name, struct error *err)
 {
 	char *from = home_path(db, PENDING_NAME, name), *to = home_path(db, "", name);
@@ -102,17 +108,19 @@ static int flush_home(const struct sqlite_db *db, struct error *err)
 }
 
 /*
- * Moves the pending estate into place, or completes a move that was interrupted.
+ * Moves the pending snapshot's files into place, or completes a move that was interrupted.
  *
  * After a power failure, a file system can keep a later rename and lose an earlier one. The flush
- * after each move ensures that the new database never appears with the old key or the old log, and
+ * after each move ensures that the new database never appears with the old key or the old WAL, and
  * that the pending directory is removed only after both of its files are safely in place.
  */
 static int move_all_in(const struct sqlite_db *db, struct error *err)
 {
 	int rc = 0;
 
-	/* Until the new database has been moved, the log and its index belong to the old one. */
+	/*
+	 * Until the new database has been moved, the WAL and WAL index belong to the old database.
+	 */
 	if (is_there(db, PENDING_NAME "/estate.db")) {
 		rc = home_remove_file(db, "", "estate.db-wal", err);
 		if (!rc)
@@ -156,7 +164,10 @@ int replacement_settle(struct sqlite_db *db, struct error *err)
 		db_unlock(&db->base);
 		return rc;
 	}
-	/* A process that loads holds the lock: if it is free, the loading was interrupted. */
+	/*
+	 * A process that is loading a snapshot holds the write lock. If the lock is free, the load
+	 * was interrupted, so clean up after it.
+	 */
 	if (is_there(db, LOADING_NAME) && lock_try(db, 0)) {
 		if (replacement_finish(db, &ignored) != 0)
 			error_clear(&ignored);
@@ -170,15 +181,24 @@ bool home_has_estate(const struct sqlite_db *db)
 	return is_there(db, "estate.db") || is_there(db, "estate.key");
 }
 
-/* The database first: without it there is no estate, however far this comes. */
+/*
+ * Removes all of the files, starting with the database, so that an interruption can't leave a
+ * database without its key.
+ */
 static int remove_all(struct sqlite_db *db, struct error *err)
 {
 	static const char *const names[] = {
 	    "estate.db", "estate.db-wal", "estate.db-shm", "estate.key", "estate.lock"};
-	/* One that waits is the estate: the one before it must not come back. */
+	/*
+	 * Install any pending snapshot first, so that an interruption can't bring back the database
+	 * that the snapshot replaced.
+	 */
 	int rc = replacement_finish(db, err);
 
-	/* Without estate.db, what an interrupted move to a server has left would be the estate. */
+	/*
+	 * Remove any connection file that an interrupted store_share() left behind. It would take
+	 * effect as soon as estate.db is gone.
+	 */
 	if (!rc)
 		rc = home_remove_file(db, "", STORE_ADDRESS_FILE, err);
 	if (!rc)
@@ -225,7 +245,10 @@ int db_retire(struct db *handle, struct error *err)
 	if (rc)
 		return rc;
 	(void)home_sync(db);
-	/* They mean nothing without the database, and making another one removes them. */
+	/*
+	 * Failure is harmless here, because these files are ignored without a database and are
+	 * removed when a new one is created.
+	 */
 	if (home_remove_file(db, "", "estate.db-wal", NULL) != 0 ||
 	    home_remove_file(db, "", "estate.db-shm", NULL) != 0)
 		ports_log(

@@ -1,4 +1,4 @@
-/* Putting back a log that was removed while this process had it open. */
+/* Restores a WAL file that was removed while this process had it open. */
 #include "base/descriptor.h"
 #include "store/sqlite/private.h"
 
@@ -34,7 +34,10 @@ static int copy(int fd, const char *path, const struct stat *database, struct er
 	return rc;
 }
 
-/* Returns false if it should be tried again. */
+/*
+ * Copies the WAL from our open descriptor back to its path, if that is safe. Returns false if the
+ * attempt should be repeated later.
+ */
 static bool restore(struct sqlite_db *db)
 {
 	const struct vfs *vfs = &db->vfs;
@@ -46,14 +49,20 @@ static bool restore(struct sqlite_db *db)
 	(void)snprintf(path, sizeof(path), "%s-wal", vfs->path);
 	if (fstat(descriptor_fd(vfs->database), &database) != 0 || fstat(fd, &log) != 0)
 		return false;
-	/* The log would ruin a database that has gone on without it. */
+	/*
+	 * Don't restore an empty or outdated WAL. It would corrupt a database that has been
+	 * modified or replaced since.
+	 */
 	if (!database_is_in_place(db) || log.st_size == 0 ||
 	    file_time_is_later(&database.st_ctim, &log.st_mtim))
 		return true;
 	if (file_exists(path) &&
 	    !(vfs_index_is_in_place(vfs) && vfs_log_state(vfs) == VFS_LOG_AS_INDEXED))
 		return true;
-	/* Emptied, so that nobody else who has it puts it back later. */
+	/*
+	 * Truncate the deleted WAL after copying it, so that no other process that has it open
+	 * restores it again.
+	 */
 	return copy(fd, path, &database, &ignored) == 0 && ftruncate(fd, 0) == 0;
 }
 

@@ -1,4 +1,7 @@
-/* Results of queries that are kept, to be read again without a statement: see db_query_cached. */
+/*
+ * Caches query results, so that they can be reread without running the statement. See
+ * db_query_cached().
+ */
 #include "store/sqlite/private.h"
 
 #include "base/array.h"
@@ -6,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A longer result is freed after it was read. */
+/* A result with more rows than this is freed after it has been read. */
 #define ROWS_MAX 64
 
 static void clear(struct result *result)
@@ -15,7 +18,10 @@ static void clear(struct result *result)
 		sqlite3_value_free(result->values[i]);
 	free((void *)result->values);
 	bytes_done(&result->parameters);
-	/* db_done may still be called for its rows. */
+	/*
+	 * Keep the driver pointer valid, because the caller might still pass this cursor to
+	 * db_done().
+	 */
 	*result = (struct result){.rows.base = {&sqlite_driver}, .parameters = BYTES_INIT};
 }
 

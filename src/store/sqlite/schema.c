@@ -1,16 +1,16 @@
-/* Makes the tables, and turns a database of an older version into one of this version. */
+/* Creates the SQLite tables, and migrates databases from older schema versions. */
 #include "store/rows/estate.h"
 #include "store/sqlite/private.h"
 
 #include <stdio.h>
 
-/* "lhsm": tells our files from other SQLite files. */
+/* The ASCII codes of "lhsm", which identify a SQLite file as a localhsm database. */
 #define APPLICATION_ID 0x6c68736d
 
 static const char version_1[] =
     "CREATE TABLE setting (name TEXT PRIMARY KEY, value TEXT NOT NULL, mac BLOB NOT NULL) STRICT;"
 
-    /* What the control plane knows. */
+    /* The following tables store the control plane's resources. */
     "CREATE TABLE subnet (subnet_id TEXT PRIMARY KEY, zone TEXT NOT NULL, cidr TEXT NOT NULL)"
     " STRICT;"
     "CREATE TABLE cluster (number INTEGER PRIMARY KEY, cluster_id TEXT NOT NULL UNIQUE,"
@@ -44,7 +44,7 @@ static const char version_1[] =
     "CREATE TABLE event (id INTEGER PRIMARY KEY AUTOINCREMENT, partition INTEGER NOT NULL,"
     " kind INTEGER NOT NULL, at INTEGER NOT NULL) STRICT;"
 
-    /* What the HSMs hold. */
+    /* The following tables store the contents of the HSMs. */
     "CREATE TABLE partition (id INTEGER PRIMARY KEY AUTOINCREMENT, type INTEGER NOT NULL,"
     " mode INTEGER NOT NULL, lineage BLOB NOT NULL, mac BLOB NOT NULL) STRICT;"
     "CREATE TABLE user (number INTEGER PRIMARY KEY, partition INTEGER NOT NULL"
@@ -68,14 +68,14 @@ static const char version_1[] =
     " slot INTEGER NOT NULL) STRICT;"
     "CREATE INDEX login_user ON login (partition, username);";
 
-/* How many session keys a login has on its HSM: they take room there as others' do. */
+/* Version 2 records each login's number of session keys, which count toward the HSM's capacity. */
 static const char version_2[] =
     "ALTER TABLE login ADD COLUMN keys INTEGER NOT NULL DEFAULT 0;"
     "ALTER TABLE login ADD COLUMN asymmetric_keys INTEGER NOT NULL DEFAULT 0;";
 
 /*
- * Second factors, quorum, mutual TLS, and the audit log. What rows of older versions lack is what a
- * MAC leaves out when it has its default, so that theirs still hold.
+ * Version 3 adds MFA, quorum authentication, mutual TLS, and audit logs. Existing MACs remain
+ * valid, because a MAC excludes the new columns while they have their default values.
  */
 static const char version_3[] =
     "ALTER TABLE user ADD COLUMN public_key BLOB NOT NULL DEFAULT x'';"
@@ -96,7 +96,10 @@ static const char version_3[] =
     "CREATE TABLE anchor (number INTEGER PRIMARY KEY, partition INTEGER NOT NULL"
     " REFERENCES partition (id) ON DELETE CASCADE, reference INTEGER NOT NULL,"
     " certificate TEXT NOT NULL, mac BLOB NOT NULL, UNIQUE (partition, reference)) STRICT;"
-    /* Whose log a partition writes; both outlive it. */
+    /*
+     * This table maps a partition to its cluster and HSM. Its rows and the audit events are kept
+     * after the partition is deleted.
+     */
     "CREATE TABLE audit_stream (partition INTEGER PRIMARY KEY, cluster_id TEXT NOT NULL,"
     " hsm_id TEXT NOT NULL, mac BLOB NOT NULL) STRICT;"
     "CREATE INDEX audit_stream_cluster ON audit_stream (cluster_id, hsm_id);"
@@ -107,8 +110,9 @@ static const char version_3[] =
     " mac BLOB NOT NULL, UNIQUE (partition, sequence)) STRICT;";
 
 /*
- * The estate in time: what falls due when, regions, migrations in place, resource policies, and the
- * record of the control plane's calls. MACs leave out what is as older versions had it.
+ * Version 4 adds scheduled tasks, Regions, HSM type migrations, resource policies, and the API call
+ * log. Existing MACs remain valid, because a MAC excludes the new columns while they have their
+ * default values.
  */
 static const char version_4[] =
     "ALTER TABLE partition ADD COLUMN limited_write INTEGER NOT NULL DEFAULT 0;"
@@ -121,7 +125,10 @@ static const char version_4[] =
     " kind INTEGER NOT NULL, resource_id TEXT NOT NULL, UNIQUE (kind, resource_id)) STRICT;"
     "CREATE INDEX task_due ON task (due, id);"
     "CREATE INDEX task_resource ON task (resource_id);"
-    /* What goes on for ever in clusters that are active (4): TASK_CLUSTER_BACKUP and _SYNC. */
+    /*
+     * Schedule the recurring backup (5) and key synchronization (7) tasks for each active (4)
+     * cluster.
+     */
     "INSERT INTO task (due, kind, resource_id)"
     " SELECT coalesce(max(backup.created), cluster.created) + kinds.column2, kinds.column1,"
     " cluster.cluster_id FROM cluster LEFT JOIN backup ON backup.cluster_id = cluster.cluster_id,"
@@ -133,8 +140,9 @@ static const char version_4[] =
     " region TEXT NOT NULL, record TEXT NOT NULL, mac BLOB NOT NULL) STRICT;";
 
 /*
- * The journal. What was written down before belongs to none of its entries. And one index less to
- * write for each key, which only the deletion of a user has read.
+ * Version 5 adds the journal (the command history). Existing audit events belong to no journal
+ * entry. It also drops the key_owner index, which slowed every key write and was used only when
+ * deleting a user.
  */
 static const char version_5[] =
     "DROP INDEX key_owner;"
@@ -147,13 +155,13 @@ static const char version_5[] =
     " kind INTEGER NOT NULL, cluster_id TEXT NOT NULL, name TEXT NOT NULL, count INTEGER NOT NULL,"
     " mac BLOB NOT NULL) STRICT;";
 
-/* Certificates that applications keep beside their keys. */
+/* Version 6 adds the certificate objects that applications store in an HSM. */
 static const char version_6[] =
     "CREATE TABLE certificate (number INTEGER PRIMARY KEY, partition INTEGER NOT NULL"
     " REFERENCES partition (id) ON DELETE CASCADE, reference INTEGER NOT NULL,"
     " attributes BLOB NOT NULL, mac BLOB NOT NULL, UNIQUE (partition, reference)) STRICT;";
 
-/* What KMS holds: keys, the materials of each, and aliases. */
+/* Version 7 adds KMS keys, key material, and aliases. */
 static const char version_7[] =
     "CREATE TABLE kms (number INTEGER PRIMARY KEY AUTOINCREMENT, kind INTEGER NOT NULL,"
     " region TEXT NOT NULL, name TEXT NOT NULL, owner INTEGER NOT NULL, record BLOB NOT NULL,"
@@ -162,8 +170,9 @@ static const char version_7[] =
     "CREATE INDEX kms_owner ON kms (owner, kind);";
 
 /*
- * User ids, and tokens that outlive a login. Existing users are numbered in order of creation, with
- * one id for a name in all clones and backups. Their MACs cover the id after their next change.
+ * Version 8 adds user IDs, and quorum tokens that outlive a login. Existing users are numbered in
+ * creation order, and a username gets the same ID in all clones and backups. A user's MAC includes
+ * the ID after that user's next update.
  */
 static const char version_8[] =
     "ALTER TABLE user ADD COLUMN id INTEGER NOT NULL DEFAULT 0;"
@@ -181,7 +190,7 @@ static const char version_8[] =
     " FOREIGN KEY (partition, username) REFERENCES user (partition, name) ON DELETE CASCADE)"
     " STRICT;";
 
-/* CloudHSM Classic. */
+/* Version 9 adds CloudHSM Classic. */
 static const char version_9[] =
     "CREATE TABLE luna (number INTEGER PRIMARY KEY AUTOINCREMENT, kind INTEGER NOT NULL,"
     " owner INTEGER NOT NULL, name TEXT, size INTEGER NOT NULL, sealed BLOB,"
@@ -189,15 +198,16 @@ static const char version_9[] =
     "CREATE INDEX luna_owner ON luna (owner, kind, number, size);";
 
 /*
- * Multi-Region keys of KMS, which are found by their id in all regions. Earlier releases must not
- * open such an estate: they would rotate and delete one of these keys without the others.
+ * Version 10 adds an index for looking up KMS multi-Region keys across Regions. The new version
+ * number also locks out earlier releases, which would rotate or delete one replica without the
+ * others.
  */
 static const char version_10[] = "CREATE INDEX kms_name ON kms (kind, name);";
 
 _Static_assert(CLUSTER_ACTIVE == 4 && TASK_CLUSTER_BACKUP == 5 && TASK_CLUSTER_SYNC == 7,
     "version 4 has these as numbers");
 
-/* migrations[n] turns version n into version n + 1. */
+/* migrations[n] upgrades the schema from version n to version n + 1. */
 static const char *const migrations[SCHEMA_VERSION] = {version_1, version_2, version_3, version_4,
     version_5, version_6, version_7, version_8, version_9, version_10};
 
@@ -219,14 +229,20 @@ int schema_migrate(struct sqlite_db *db, int64_t from, int64_t to, struct error 
 	return rc ? rc : set_version(db, to, err);
 }
 
-/* The version is read again in the transaction: another process may have been here first. */
+/*
+ * Migrates the schema. The version is read again inside the transaction, because another process
+ * might have migrated it first.
+ */
 static int migrate(struct sqlite_db *db, struct error *err)
 {
 	int64_t from = 0;
 	bool was_locked = db->is_locked;
 	int rc = was_locked ? 0 : db_lock(&db->base, DB_WAIT_MS, err);
 
-	/* What was opened while another took its place is not migrated in that one's log. */
+	/*
+	 * If the database was replaced after we opened it, stop, so that we don't write to the new
+	 * database's WAL.
+	 */
 	if (!rc && !was_locked)
 		rc = db_in_place(&db->base, err);
 	if (!rc)
@@ -244,7 +260,10 @@ static int migrate(struct sqlite_db *db, struct error *err)
 	return rc;
 }
 
-/* A trigger or view is foreign: it would change what our statements do. */
+/*
+ * Counts all schema objects in *tables, and triggers and views in *foreign. localhsm never creates
+ * triggers or views, and they could change the effect of our statements.
+ */
 static int count_tables(struct sqlite_db *db, int64_t *tables, int64_t *foreign, struct error *err)
 {
 	struct db_rows *rows = NULL;
@@ -300,7 +319,10 @@ int schema_check(struct sqlite_db *db, bool *is_empty, struct error *err)
 int schema_create(struct sqlite_db *db, struct error *err)
 {
 	struct bytes script = BYTES_INIT;
-	/* A commit writes a whole page for each table and index, and most rows are short. */
+	/*
+	 * Use small pages, because most rows are short and a commit writes a whole page for each
+	 * modified table and index.
+	 */
 	int rc = sqlite_script(db, "PRAGMA page_size = 1024; PRAGMA journal_mode = WAL", err);
 
 	for (const struct schema_table *table = schema_tables; table->name; table++) {

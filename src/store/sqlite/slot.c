@@ -1,6 +1,7 @@
 /*
- * Life signs of processes: each locks a byte far after the end of the database file, and the kernel
- * releases the lock however the process ends. Nobody removes that file without ending the estate.
+ * Detects which client processes are still running. Each process locks one byte far beyond the end
+ * of the database file, and the kernel releases the lock when the process exits. We lock the
+ * database file because, unlike the other files, it can't be removed without destroying the data.
  */
 #include "store/sqlite/private.h"
 
@@ -10,7 +11,10 @@
 #include <fcntl.h>
 #include <string.h>
 
-/* After the largest file that SQLite makes, and after the bytes that it locks. */
+/*
+ * The liveness locks start beyond the largest possible SQLite database, and beyond the bytes that
+ * SQLite locks.
+ */
 #define SLOT_BASE (INT64_C(1) << 50)
 
 int sqlite_slot_take(struct db *handle, struct error *err)

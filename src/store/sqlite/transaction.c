@@ -1,4 +1,4 @@
-/* Transactions of SQLite, and what is done when the disk refuses a commit. */
+/* Implements SQLite transactions, including recovery from a commit that the disk rejects. */
 #include "store/sqlite/private.h"
 
 #include <stdio.h>
@@ -23,7 +23,10 @@ int sqlite_begin(struct db *handle, enum db_write kind, struct error *err)
 
 	if (rc)
 		return rc;
-	/* An index that was built again for an empty log looks the same, whatever came between. */
+	/*
+	 * Drop SQLite's page cache if the WAL index was rebuilt for an empty WAL. Such an index
+	 * always looks the same, so SQLite can't tell whether the database has changed.
+	 */
 	if (db->header.is_known && wal_page_size(db->header.words) == 0)
 		sqlite3_db_release_memory(db->sqlite);
 	result = sqlite_step(db, "BEGIN IMMEDIATE");
@@ -35,7 +38,10 @@ int sqlite_begin(struct db *handle, enum db_write kind, struct error *err)
 	return 0;
 }
 
-/* A statement that has given a row holds its snapshot until it ends: BEGIN would add nothing. */
+/*
+ * A statement that has returned a row keeps its read snapshot until it is reset, so we leave one
+ * open instead of running BEGIN.
+ */
 int sqlite_begin_read(struct db *handle, struct error *err)
 {
 	struct sqlite_db *db = sqlite_of(handle);
@@ -57,7 +63,9 @@ int sqlite_begin_read(struct db *handle, struct error *err)
 	return 0;
 }
 
-/* SQLite may give up a transaction by itself. Statements after that would be committed one by one.
+/*
+ * SQLite can roll back a transaction automatically after an error. We must detect that, or later
+ * statements would be committed individually.
  */
 int sqlite_check_transaction(struct db *handle, struct error *err)
 {
@@ -71,15 +79,20 @@ int sqlite_check_transaction(struct db *handle, struct error *err)
 }
 
 /*
- * SQLite writes a change to its log, and then flushes the log. If only the flush fails, SQLite
- * forgets the change, but the next process that reads the log from its beginning finds it there,
- * complete. Another change in its place ends that: one page, which needs no more room on the disk.
+ * Ensures that a failed commit can't take effect later. Returns false if that can't be guaranteed.
+ *
+ * If SQLite writes a commit to the WAL but the flush fails, the next process that recovers the WAL
+ * would still apply the commit. To prevent that, we overwrite it with a one-page transaction, which
+ * needs no additional disk space.
  */
 static bool take_back(struct sqlite_db *db, int result)
 {
 	char script[128];
 
-	/* If writing failed, the change in the log is not complete. */
+	/*
+	 * If the write itself failed, the commit in the WAL is incomplete and will never be
+	 * applied.
+	 */
 	if ((result & 0xff) == SQLITE_FULL || result == SQLITE_IOERR_WRITE)
 		return true;
 	(void)snprintf(script, sizeof(script),
@@ -106,7 +119,7 @@ static int commit(struct sqlite_db *db, struct error *err)
 		error_after_change(&doubt);
 		rc = error_raise(err, ERR_ESTATE_DOUBT, doubt.text);
 	}
-	/* take_back has changed it. */
+	/* Restore the synchronous setting, which overwrite_failed_commit() changed. */
 	db->flushes = false;
 	sqlite3_exec(db->sqlite, "PRAGMA synchronous = NORMAL", NULL, NULL, NULL);
 	return rc;
@@ -131,7 +144,7 @@ int sqlite_commit(struct db *handle, bool only_logs, struct error *err)
 	}
 	db->is_writing = false;
 	db->has_flushed = db->has_flushed || flushed;
-	/* Files that went meanwhile may have taken the change with them. */
+	/* If the files were removed or replaced during the commit, the change might be lost. */
 	if (flushed && db->is_locked && sqlite_in_place(handle, &doubt) != 0)
 		return error_raise(err, ERR_ESTATE_DOUBT, doubt.text);
 	return 0;

@@ -1,4 +1,4 @@
-/* The VFS: reads, writes and flushes the database and its log. */
+/* Implements the VFS methods that read, write, and flush the database and its WAL. */
 #include "store/sqlite/vfs/private.h"
 
 #include "base/files.h"
@@ -68,7 +68,10 @@ static int vfs_sync(sqlite3_file *base, int flags UNUSED)
 {
 	struct vfs_file *file = (struct vfs_file *)base;
 
-	/* The estate of a drill's trial need not survive a crash of the machine. */
+	/*
+	 * Skip the flush during a fault-injection test (drill), because its temporary database
+	 * doesn't need to survive a crash.
+	 */
 	if (sandbox_variable(TRIAL_DIRECTORY))
 		return SQLITE_OK;
 	if (fdatasync(fd_of(base)) != 0)
@@ -99,13 +102,16 @@ static int vfs_sector_size(sqlite3_file *file UNUSED)
 	return SECTOR_SIZE;
 }
 
-/* What SQLite's own VFS presumes, too. */
+/* SQLite's default VFS reports the same capability. */
 static int vfs_characteristics(sqlite3_file *file UNUSED)
 {
 	return SQLITE_IOCAP_POWERSAFE_OVERWRITE;
 }
 
-/* Version 2 does not map the database: a mapping would keep its locks alive in a child. */
+/*
+ * Version 2 of the methods disables memory-mapped I/O. A mapping would keep the file's locks alive
+ * in a forked child.
+ */
 const sqlite3_io_methods vfs_file_methods = {
     .iVersion = 2,
     .xClose = vfs_close,

@@ -1,4 +1,4 @@
-/* The VFS: SQLite's five lock levels, on the bytes that its file format reserves for them. */
+/* Implements SQLite's five lock levels, using the lock bytes that its file format reserves. */
 #include "store/sqlite/vfs/private.h"
 
 #include <errno.h>
@@ -31,7 +31,10 @@ static int set(struct vfs *vfs, short type, off_t start, off_t len)
 	return vfs_lock_range(vfs, vfs->database, type, start, len);
 }
 
-/* A writer that waits for the readers holds the pending byte, which keeps new ones out. */
+/*
+ * Acquires a shared lock. A writer that is waiting for readers holds the pending byte, which blocks
+ * new readers here.
+ */
 static int lock_shared(struct vfs *vfs)
 {
 	int result = set(vfs, F_RDLCK, PENDING_BYTE, 1);
@@ -74,7 +77,10 @@ int vfs_lock(sqlite3_file *file, int level)
 	return result;
 }
 
-/* Releases only SQLite's bytes: the slot (store/sqlite/slot.c) is a lock of the same open file. */
+/*
+ * Unlock only SQLite's byte ranges, because our liveness lock (see slot.c) is on the same open
+ * file.
+ */
 int vfs_unlock(sqlite3_file *file, int level)
 {
 	struct vfs *vfs = vfs_of(file);

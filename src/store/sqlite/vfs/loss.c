@@ -1,6 +1,7 @@
 /*
- * The VFS: notices that the log or its index was removed, replaced or truncated. What connections
- * tell each other about that are locks on the database, the one file that they are sure to share.
+ * Detects that the WAL or WAL index was removed, replaced, or truncated. Connections coordinate
+ * through byte-range locks on the main database file, because it is the only file that they are
+ * certain to share.
  */
 #include "store/sqlite/vfs/private.h"
 
@@ -12,11 +13,14 @@
 #include <string.h>
 #include <unistd.h>
 
-/* After the largest database, and before the slots (store/sqlite/slot.c). */
+/*
+ * These lock bytes are beyond the largest possible database, and below the liveness locks in
+ * slot.c.
+ */
 #define GUARD_BYTE (INT64_C(1) << 49)
 #define CLAIM_BYTE (GUARD_BYTE + 1)
 
-/* From SQLite's "WAL-mode File Format". */
+/* These constants come from SQLite's "WAL-mode File Format". */
 #define LOG_HEADER_SIZE 32
 #define FRAME_HEADER_SIZE 24
 #define FRAME_SALT_OFFSET 8
@@ -44,7 +48,10 @@ bool vfs_index_is_in_place(const struct vfs *vfs)
 	return is_at(vfs, vfs->shm.locks, "-shm");
 }
 
-/* By reading, which does no harm if the application has given the number to another file. */
+/*
+ * Returns true if the file is shorter than 'size'. The check only reads, so it is harmless even if
+ * the application has reused the descriptor for another file.
+ */
 static bool is_shorter(const struct descriptor *file, int64_t size)
 {
 	char last;
@@ -74,7 +81,10 @@ static bool has_frames_of(const struct vfs *vfs, const uint32_t *header)
 		   memcmp(salt, header + WAL_HEADER_SALT, sizeof(salt)) == 0);
 }
 
-/* Needs no lock: a writer changes the header before it removes frames, and after it adds some. */
+/*
+ * No lock is needed, because a writer updates the header after adding WAL frames and before
+ * removing them.
+ */
 enum vfs_log vfs_log_state(const struct vfs *vfs)
 {
 	const int fd = descriptor_fd(vfs->shm.locks);
@@ -114,7 +124,10 @@ bool vfs_is_guarded_by_other(const struct vfs *vfs)
 	return is_held_by_other(vfs, GUARD_BYTE);
 }
 
-/* A claim also locks a byte that tells which file it is for. */
+/*
+ * Returns a lock byte that is derived from the WAL's inode number. Locking it tells other
+ * connections which WAL file we are using.
+ */
 static off_t byte_of_log(const struct vfs *vfs)
 {
 	struct file_id log = {.inode = 0};

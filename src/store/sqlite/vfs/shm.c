@@ -1,4 +1,4 @@
-/* The VFS: the index of the log, which all connections map, and its locks. */
+/* Implements the VFS methods for the WAL index, which all connections map into shared memory. */
 #include "store/sqlite/vfs/private.h"
 
 #include "base/array.h"
@@ -12,12 +12,15 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* From SQLite's "WAL-mode File Format". */
+/* These constants come from SQLite's "WAL-mode File Format". */
 #define FIRST_LOCK_BYTE 120
 #define CHECKPOINT_BIT 2U
 #define RECOVERY_BIT 4U
 #define IN_USE_BYTE (FIRST_LOCK_BYTE + SQLITE_SHM_NLOCK)
-/* Shorter than a header. The first page stays, so that vfs_wal_index never leads to SIGBUS. */
+/*
+ * Resetting the WAL index truncates it to this size, which invalidates the header. The size is
+ * nonzero so that reading the first mapped page never raises SIGBUS.
+ */
 #define RESET_SIZE 3
 #define DISK_BLOCK 4096
 
@@ -31,11 +34,14 @@ static void close_files(struct vfs_shm *shm)
 static int open_files(struct vfs *vfs)
 {
 	struct vfs_shm *shm = &vfs->shm;
-	char path[PATH_MAX]; /* SQLite's limit for the database's is far below it */
+	char path[PATH_MAX]; /* SQLite limits the database path to much less than PATH_MAX. */
 
 	(void)snprintf(path, sizeof(path), "%s-shm", vfs->path);
 	shm->locks = vfs_open_beside(vfs, path, &shm->is_read_only);
-	/* The flags differ from those above, so that neither file is reused as the other. */
+	/*
+	 * Open the file again with different flags, so that descriptor_open() never reuses one
+	 * descriptor for both purposes.
+	 */
 	if (shm->locks)
 		shm->mapped = descriptor_open(path, shm->is_read_only ? O_RDONLY : O_RDWR, 0);
 	if (shm->mapped && descriptor_is_at(shm->locks, path))
@@ -44,7 +50,10 @@ static int open_files(struct vfs *vfs)
 	return SQLITE_CANTOPEN;
 }
 
-/* An index that nobody uses may be left from a crash. SQLite builds it again from the log. */
+/*
+ * Resets a WAL index that no connection is using, because a crash might have left it inconsistent.
+ * SQLite then rebuilds it from the WAL.
+ */
 static int reset(struct vfs *vfs)
 {
 	int result;
@@ -59,7 +68,10 @@ static int reset(struct vfs *vfs)
 	return SQLITE_IOERR_SHMOPEN;
 }
 
-/* The same for an index that others use, but whose log has lost frames. */
+/*
+ * Forces SQLite to rebuild a WAL index that other connections are using, because the WAL has lost
+ * frames.
+ */
 static int invalidate(struct vfs *vfs)
 {
 	static const uint32_t zeros[2 * WAL_HEADER_WORDS];
@@ -85,7 +97,10 @@ static int attach(struct vfs *vfs)
 	other = lock_range_test(descriptor_fd(vfs->shm.locks), IN_USE_BYTE, 1);
 	if (other < 0)
 		return SQLITE_IOERR_LOCK;
-	/* A process with the write lock may die before it has reset the index. */
+	/*
+	 * Trust the index only if another connection holds a read lock. A process that holds the
+	 * write lock could crash before it finishes resetting the index.
+	 */
 	if (other != F_RDLCK)
 		result = reset(vfs);
 	else if (vfs_log_state(vfs) == VFS_LOG_NOT_AS_INDEXED)
@@ -96,7 +111,10 @@ static int attach(struct vfs *vfs)
 	return result;
 }
 
-/* Writes to each block: on a full disk, a hole in a mapping ends the process with SIGBUS. */
+/*
+ * Grows the file by writing to every block. If the disk is full, accessing a hole in a mapped file
+ * would raise SIGBUS.
+ */
 static int grow(int fd, off_t size, off_t wanted)
 {
 	for (off_t last = size | (DISK_BLOCK - 1); last < wanted; last += DISK_BLOCK) {
@@ -106,7 +124,10 @@ static int grow(int fd, off_t size, off_t wanted)
 	return SQLITE_OK;
 }
 
-/* How far into a page of memory the region begins. Pages can be larger than regions. */
+/*
+ * Returns the region's offset within its memory page. The offset can be nonzero if pages are larger
+ * than regions.
+ */
 static size_t page_offset(const struct vfs_shm *shm, size_t region)
 {
 	return region * shm->region_size % (size_t)sysconf(_SC_PAGESIZE);
@@ -131,7 +152,10 @@ static int map_next(struct vfs_shm *shm)
 	return SQLITE_OK;
 }
 
-/* Maps nothing if the file is too short and may not grow. */
+/*
+ * Maps the first 'count' regions of the WAL index. Maps nothing if the file is too short and
+ * 'extends' is false.
+ */
 static int map_regions(struct vfs_shm *shm, size_t count, bool extends)
 {
 	int fd = descriptor_verify(shm->mapped) ? descriptor_fd(shm->mapped) : -1;
@@ -171,7 +195,10 @@ int vfs_shm_lock(sqlite3_file *file, int first, int count, int flags)
 	int result;
 
 	if (flags & SQLITE_SHM_LOCK) {
-		/* Every transaction and checkpoint begins here, before it uses a file. */
+		/*
+		 * Every transaction and checkpoint takes its first lock here, so check that our
+		 * file descriptors are still valid.
+		 */
 		if (vfs->shm.held == 0 && !vfs->is_guarded && !vfs_verify(vfs))
 			return SQLITE_IOERR_SHMLOCK;
 		if (recovers && vfs_is_guarded_by_other(vfs))
@@ -185,7 +212,10 @@ int vfs_shm_lock(sqlite3_file *file, int first, int count, int flags)
 		vfs->shm.held &= ~bits;
 	else if (result == SQLITE_OK)
 		vfs->shm.held |= bits;
-	/* A checkpoint would move some pages only, and leave a database that needs its log. */
+	/*
+	 * Abort a checkpoint that a reader is blocking. A partial checkpoint would leave a database
+	 * file that is inconsistent without its WAL.
+	 */
 	else if (result == SQLITE_BUSY && bits > RECOVERY_BIT &&
 		 (vfs->shm.held & (CHECKPOINT_BIT | RECOVERY_BIT)) == CHECKPOINT_BIT && !recovers)
 		return SQLITE_ABORT;
@@ -197,7 +227,7 @@ void vfs_shm_barrier(sqlite3_file *file UNUSED)
 	__sync_synchronize();
 }
 
-/* The file always stays: the next connection resets it. */
+/* We never delete the WAL index file, because the next connection resets it. */
 int vfs_shm_unmap(sqlite3_file *file, int removes UNUSED)
 {
 	struct vfs_shm *shm = &vfs_of(file)->shm;

@@ -1,4 +1,4 @@
-/* The VFS: opens a connection and its files. */
+/* Registers the custom VFS, and opens the database and WAL files through it. */
 #include "store/sqlite/vfs/private.h"
 
 #include <errno.h>
@@ -7,7 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Opens for writing, or else for reading. errno is that of the first attempt. */
+/*
+ * Opens a file for writing, and falls back to read-only access. Preserves errno from the first
+ * attempt.
+ */
 static struct descriptor *open_file(const char *path, int flags, mode_t mode, bool *is_read_only)
 {
 	struct descriptor *descriptor = descriptor_open(path, O_RDWR | O_NOFOLLOW | flags, mode);
@@ -20,7 +23,10 @@ static struct descriptor *open_file(const char *path, int flags, mode_t mode, bo
 	return descriptor;
 }
 
-/* Every user of the database needs the file, whichever user and umask have made it. */
+/*
+ * Copies the database's mode and owner to a new file. Everyone who can use the database needs
+ * access, regardless of the creator's user ID and umask.
+ */
 static void copy_permissions(int fd, const struct stat *database)
 {
 	struct stat status;
@@ -44,7 +50,9 @@ struct descriptor *vfs_open_beside(const struct vfs *vfs, const char *path, bool
 	descriptor = open_file(path, O_CREAT, database.st_mode & ACCESSPERMS, is_read_only);
 	if (!descriptor)
 		return NULL;
-	/* If another database has taken the place of ours, the file belongs to that one. */
+	/*
+	 * If the database was replaced, the file that we just opened belongs to the new database.
+	 */
 	if (!descriptor_is_at(vfs->database, vfs->path)) {
 		descriptor_close(descriptor);
 		errno = ESTALE;
@@ -88,7 +96,7 @@ int vfs_connect(struct vfs *vfs, const char *name, int flags, sqlite3 **sqlite)
 {
 	int result;
 
-	/* It is missing only if SQLite could not start. */
+	/* The default VFS is missing only if SQLite failed to initialize. */
 	vfs->system = sqlite3_vfs_find("unix");
 	if (!vfs->system)
 		return SQLITE_NOMEM;
@@ -99,11 +107,14 @@ int vfs_connect(struct vfs *vfs, const char *name, int flags, sqlite3 **sqlite)
 	vfs->base.xOpen = vfs_open;
 	if (vfs->base.szOsFile < (int)sizeof(struct vfs_file))
 		vfs->base.szOsFile = (int)sizeof(struct vfs_file);
-	/* Registered only for this call: SQLite's list outlives a library that is unloaded. */
+	/*
+	 * Register the VFS only during this call. SQLite's global list would otherwise keep a
+	 * dangling pointer after our library is unloaded.
+	 */
 	result = sqlite3_vfs_register(&vfs->base, 0);
 	if (result != SQLITE_OK)
 		return result;
-	/* One thread at a time uses a store. */
+	/* SQLite's mutex is unnecessary, because only one thread uses a store at a time. */
 	result = sqlite3_open_v2(
 	    name, sqlite, flags | SQLITE_OPEN_PRIVATECACHE | SQLITE_OPEN_NOMUTEX, vfs->name);
 	sqlite3_vfs_unregister(&vfs->base);

@@ -1,10 +1,14 @@
 /*
- * Our VFS: how SQLite opens and locks the database, its write-ahead log and the log's index.
+ * A custom SQLite VFS that opens and locks the database, its write-ahead log (WAL), and the WAL
+ * index.
  *
- * SQLite's own VFS takes POSIX locks. A process loses those when it closes any descriptor of the
- * file, and a library cannot keep an application from doing that. This VFS takes OFD locks on the
- * same bytes. They conflict with POSIX locks, so sqlite3 and earlier releases can work beside us.
- * Its files are lasting descriptors (descriptor.h). Temporary files are left to SQLite's VFS.
+ * SQLite's default VFS uses POSIX locks. A process loses those locks when it closes any descriptor
+ * for the file, and a library can't stop its host application from doing that. This VFS uses open
+ * file description (OFD) locks on the same bytes. They conflict with POSIX locks, so the sqlite3
+ * shell and earlier releases can still use the database safely.
+ *
+ * Files are opened through descriptor.h, which detects forks and closed descriptors. Temporary
+ * files are left to the default VFS.
  */
 #ifndef LOCALHSM_STORE_SQLITE_VFS_VFS_H
 #define LOCALHSM_STORE_SQLITE_VFS_VFS_H
@@ -16,67 +20,90 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The header of the log's index: see SQLite's "WAL-mode File Format". */
+/* Size of the WAL index header, in 32-bit words. See SQLite's "WAL-mode File Format". */
 #define WAL_HEADER_WORDS 12
-#define WAL_HEADER_COMMITS 2 /* the word that counts commits */
+#define WAL_HEADER_COMMITS 2 /* Index of the header word that counts commits */
 #define WAL_HEADER_FRAMES 4
-#define WAL_HEADER_PAGES 5 /* of the database */
+#define WAL_HEADER_PAGES 5 /* Index of the header word that contains the database size in pages */
 #define WAL_HEADER_SALT 8
 
-/* The index of the log, estate.db-shm. */
+/* The state of the WAL index file, estate.db-shm. */
 struct vfs_shm {
 	struct descriptor *locks;
-	/* A second open file: a mapping keeps the locks of its file alive, also in a child. */
+	/*
+	 * A second descriptor that is used only for mmap(). Mapping the locked descriptor would
+	 * keep its locks alive in a forked child.
+	 */
 	struct descriptor *mapped;
 	bool is_read_only;
-	bool is_attached; /* holds the lock that marks the content as in use */
-	unsigned held;    /* a bit for each of SQLite's locks that it holds */
+	bool is_attached; /* True if we hold the lock that marks the index as in use */
+	unsigned held;    /* Bit mask of the WAL locks that this connection holds */
 	char **regions;
 	size_t n_regions, region_size;
 };
 
-/* Each connection has its own VFS. It starts as zeros, and must not move. */
+/*
+ * Each connection has its own VFS instance. It must be zero-initialized, and must not move in
+ * memory.
+ */
 struct vfs {
 	sqlite3_vfs base;
 	sqlite3_vfs *system;
 	char name[32];
-	bool skips_locks; /* set before vfs_connect, for a medium that nobody can write */
-	const char *path; /* of the database */
+	bool skips_locks; /* Set this before vfs_connect() to disable locking on read-only media. */
+	const char *path; /* Path of the database file */
 	struct descriptor *database, *wal;
-	int read_only_cause; /* errno, if the database could not be opened for writing */
-	int lock_level;      /* of the database: SQLITE_LOCK_… */
+	/* The errno value if the database couldn't be opened for writing, or 0 */
+	int read_only_cause;
+	int lock_level; /* The SQLITE_LOCK_* level that we hold on the database */
 	struct vfs_shm shm;
-	int refused_fd; /* the last lock that another connection held */
+	int refused_fd; /* The file and byte offset of the last lock that we failed to acquire */
 	off_t refused_byte;
 	bool is_guarded, has_claim;
-	bool lacks_log; /* another connection claims a log that is gone */
+	bool lacks_log; /* True if another connection has changes in a WAL that was removed */
 };
 
-/* As sqlite3_open_v2, for a database that exists. */
+/* Like sqlite3_open_v2(), but uses this VFS. The database file must already exist. */
 int vfs_connect(struct vfs *vfs, const char *name, int flags, sqlite3 **sqlite);
-/* False in a forked child, and if the application has closed one of the files. */
+/* Returns false in a forked child, or if the application has closed one of our file descriptors. */
 bool vfs_verify(struct vfs *vfs);
-/* After SQLITE_BUSY: see lock_holder. */
+/* Identifies the process that holds the lock that caused the last SQLITE_BUSY. */
 struct lock_holder vfs_lock_holder(const struct vfs *vfs);
-/* The start of the log's index; NULL if it is not shared with other processes. */
+/* Returns the start of the mapped WAL index, or NULL if the index is not in shared memory. */
 const volatile uint32_t *vfs_wal_index(const struct vfs *vfs);
-/* 0 in the header of an empty log that was just indexed. */
+/*
+ * Returns the page size from a WAL index header. The size is 0 if the index was just built for an
+ * empty WAL.
+ */
 int64_t wal_page_size(const uint32_t *header);
 
-/* Whether the name still leads to the open file. Any thread may ask. */
+/*
+ * These functions return true if the path of the WAL or WAL index still refers to the file that we
+ * have open. They are thread-safe.
+ */
 bool vfs_log_is_in_place(const struct vfs *vfs);
 bool vfs_index_is_in_place(const struct vfs *vfs);
-/* Whether it was truncated. Then SQLite and vfs_wal_index would lead to SIGBUS. */
+/*
+ * Returns true if the WAL index file was truncated. Accessing the mapped index would then raise
+ * SIGBUS.
+ */
 bool vfs_index_is_cut(const struct vfs *vfs);
-/* Whether the log has the frames that the index counts. It is unknown if there are none. */
+/*
+ * Describes whether the WAL contains all of the frames that its index lists. The state is unknown
+ * if the index lists no frames.
+ */
 enum vfs_log { VFS_LOG_UNKNOWN, VFS_LOG_AS_INDEXED, VFS_LOG_NOT_AS_INDEXED };
 enum vfs_log vfs_log_state(const struct vfs *vfs);
 /*
- * For a writer. Meanwhile nobody builds another index, which would lack what it writes. False if
- * another writer has the guard, because estate.lock was removed under it.
+ * Acquires or releases a lock that stops other connections from rebuilding the WAL index while we
+ * write. Returns false if another writer holds this lock, which can happen if estate.lock was
+ * deleted.
  */
 bool vfs_guard(struct vfs *vfs, bool is_on);
-/* While the log has changes of this connection, others do not go on without that log. */
+/*
+ * Acquires or releases a lock that signals that the WAL contains our committed changes. If the WAL
+ * is deleted while we hold this lock, other connections refuse to continue without it.
+ */
 void vfs_claim(struct vfs *vfs, bool is_on);
 
 #endif
