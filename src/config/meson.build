@@ -1,4 +1,4 @@
-# The client's configuration file and its log.
+# This layer reads and edits the client's configuration file, and writes the client's log.
 
 sources = files(
   'borrow.c',

@@ -1,4 +1,4 @@
-# Key types, curves, attributes and filters. This layer uses neither the store nor OpenSSL.
+# This layer defines key types, curves, attributes, and filters. It uses neither the store nor OpenSSL.
 
 sources = files(
   'attribute.c',

@@ -1,4 +1,4 @@
-# Rows and transactions: the only SQL.
+# The store persists rows and manages transactions. No other layer contains SQL.
 
 subdir('postgres')
 subdir('sqlite')

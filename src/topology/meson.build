@@ -1,4 +1,4 @@
-# Finds clusters and HSMs.
+# This layer finds clusters, and determines which HSMs a client can reach.
 
 sources = files(
   'address.c',

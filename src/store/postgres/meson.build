@@ -1,4 +1,4 @@
-# The driver for PostgreSQL.
+# This driver stores a shared estate on a PostgreSQL server.
 
 sources = files(
   'address.c',

@@ -1,4 +1,4 @@
-# The driver for SQLite.
+# This driver stores a local estate in a SQLite file.
 
 sources = files(
   'changes.c',
