@@ -21,7 +21,7 @@ static const char *const file_members[] = {"hsm_ca_file", "client_cert_path", "c
  * If 'path' is a default CA or log file path, returns the length of its client directory prefix.
  * Otherwise returns 0.
  */
-static size_t host_length(const char *path)
+static size_t client_dir_length(const char *path)
 {
 	const char *name = path && path[0] == '/' ? strrchr(path, '/') : NULL;
 	const size_t folder = strlen("/etc");
@@ -36,7 +36,7 @@ static size_t host_length(const char *path)
 }
 
 /* Returns the part of 'path' that is relative to 'dir', or NULL if 'path' is not inside 'dir'. */
-static const char *below(const char *path, const char *dir)
+static const char *relative_path(const char *path, const char *dir)
 {
 	const char *rest = path ? path_within(dir, path) : NULL;
 
@@ -50,16 +50,16 @@ static const char *below(const char *path, const char *dir)
 static const char *find_old_path(const struct config *config)
 {
 	const char *log = config_log_file(config);
-	const char *old = host_length(log) > 0 ? log : NULL;
+	const char *old = client_dir_length(log) > 0 ? log : NULL;
 
-	if (below(log, config->client_dir))
+	if (relative_path(log, config->client_dir))
 		return NULL;
 	for (size_t i = 0; i < config_cluster_count(config); i++) {
 		const char *ca_file = config_text(config_cluster(config, i), "hsm_ca_file");
 
-		if (below(ca_file, config->client_dir))
+		if (relative_path(ca_file, config->client_dir))
 			return NULL;
-		if (!old && host_length(ca_file) > 0)
+		if (!old && client_dir_length(ca_file) > 0)
 			old = ca_file;
 	}
 	return old;
@@ -70,7 +70,7 @@ static const char *find_old_path(const struct config *config)
  * needed because a user might have copied the configuration and still want to use the original
  * files.
  */
-static bool has_left(const struct config *config, const char *old_dir)
+static bool has_moved(const struct config *config, const char *old_dir)
 {
 	char *etc = path_join(old_dir, "etc");
 	bool is_gone = etc && !file_exists(etc);
@@ -84,10 +84,10 @@ static bool has_left(const struct config *config, const char *old_dir)
  * path of an input file is rewritten only if the file exists in the new location. Returns false if
  * memory runs out.
  */
-static bool follow(const struct config *config, const char *old_dir, struct json *object,
+static bool relocate_path(const struct config *config, const char *old_dir, struct json *object,
     const char *name, bool is_input)
 {
-	const char *rest = below(config_text(object, name), old_dir);
+	const char *rest = relative_path(config_text(object, name), old_dir);
 	char *path = rest ? path_join(config->client_dir, rest) : NULL;
 	bool ok = !rest || path;
 
@@ -97,17 +97,17 @@ static bool follow(const struct config *config, const char *old_dir, struct json
 	return ok;
 }
 
-static bool follow_all(struct config *config, const char *old_dir)
+static bool relocate_all(struct config *config, const char *old_dir)
 {
 	struct json *clusters = json_member_mutable(config->root, "clusters");
-	bool ok = follow(
+	bool ok = relocate_path(
 	    config, old_dir, json_member_mutable(config->root, "logging"), "log_file", false);
 
 	for (size_t i = 0; i < json_count(clusters); i++) {
 		struct json *cluster = json_member_mutable(json_at_mutable(clusters, i), "cluster");
 
 		for (size_t j = 0; ok && j < ARRAY_LENGTH(file_members); j++)
-			ok = follow(config, old_dir, cluster, file_members[j], true);
+			ok = relocate_path(config, old_dir, cluster, file_members[j], true);
 	}
 	return ok;
 }
@@ -120,15 +120,15 @@ int config_follow_move(struct config *config, struct error *err)
 
 	if (!old_path)
 		return 0;
-	old_dir = strndup(old_path, host_length(old_path));
-	ok = old_dir && (!has_left(config, old_dir) || follow_all(config, old_dir));
+	old_dir = strndup(old_path, client_dir_length(old_path));
+	ok = old_dir && (!has_moved(config, old_dir) || relocate_all(config, old_dir));
 	free(old_dir);
 	return ok ? 0 : error_raise(err, ERR_MEMORY);
 }
 
 const char *config_moved_name(const char *path)
 {
-	size_t len = host_length(path);
+	size_t len = client_dir_length(path);
 
 	return len > 0 && !file_exists(path) ? path + len + 1 : NULL;
 }

@@ -139,7 +139,7 @@ char *config_ca_file_of(const char *client_dir, const char *cluster_id)
 	return path;
 }
 
-static bool holds(const char *path, const char *text)
+static bool file_equals(const char *path, const char *text)
 {
 	struct bytes contents = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
@@ -157,7 +157,7 @@ char *config_find_ca_file(const char *client_dir, const char *cluster_id, const 
 	char *found = NULL;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(paths); i++) {
-		if (!found && paths[i] && holds(paths[i], anchor))
+		if (!found && paths[i] && file_equals(paths[i], anchor))
 			found = paths[i];
 		else
 			free(paths[i]);

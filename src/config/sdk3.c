@@ -68,8 +68,8 @@ static int refuse(void *context, const struct json_fault *fault)
 	return error_raise(reading->err, ERR_SDK3_CONFIG, reading->path, reason, FIX);
 }
 
-static int take(struct reading *reading, const struct json *object, const struct json_field *fields,
-    size_t count, struct members *members)
+static int read_fields(struct reading *reading, const struct json *object,
+    const struct json_field *fields, size_t count, struct members *members)
 {
 	const struct json_reader reader = {refuse, reading, 0};
 
@@ -102,10 +102,10 @@ static int add_server(struct reading *reading, const struct json *server, const 
 	    .trust = trust, .enable = "yes", .ca_file = SERVICE_PREFIX CONFIG_CA_FILE};
 	struct config *config = reading->config;
 	char *ca_file;
-	int rc = take(reading, server, server_fields, ARRAY_LENGTH(server_fields), &members);
+	int rc = read_fields(reading, server, server_fields, ARRAY_LENGTH(server_fields), &members);
 
 	if (rc == 0)
-		rc = take(
+		rc = read_fields(
 		    reading, members.trust, trust_fields, ARRAY_LENGTH(trust_fields), &members);
 	if (rc != 0 || !config || strcmp(members.enable, "no") == 0)
 		return rc;
@@ -117,23 +117,23 @@ static int add_server(struct reading *reading, const struct json *server, const 
 	return rc;
 }
 
-static int take_client(struct reading *reading, const struct json *root)
+static int read_client_file(struct reading *reading, const struct json *root)
 {
 	struct members members = {NULL};
-	int rc = take(reading, root, client_file, ARRAY_LENGTH(client_file), &members);
+	int rc = read_fields(reading, root, client_file, ARRAY_LENGTH(client_file), &members);
 
 	if (rc == 0)
-		rc = take(
+		rc = read_fields(
 		    reading, members.client, client_fields, ARRAY_LENGTH(client_fields), &members);
 	if (reading->config)
 		reading->config->minimum_nodes = (unsigned)members.minimum_nodes;
 	return rc == 0 ? add_server(reading, members.server, members.trust) : rc;
 }
 
-static int take_servers(struct reading *reading, const struct json *root)
+static int read_servers_file(struct reading *reading, const struct json *root)
 {
 	struct members members = {NULL};
-	int rc = take(reading, root, servers_file, ARRAY_LENGTH(servers_file), &members);
+	int rc = read_fields(reading, root, servers_file, ARRAY_LENGTH(servers_file), &members);
 
 	if (rc != 0)
 		return rc;
@@ -165,7 +165,7 @@ int config_read_sdk3(
 		return refuse_file(path, is_client, error_reason(&cause, path).text, err);
 	if (!*root)
 		return error_raise(err, ERR_SDK3_CONFIG, path, reason, FIX);
-	return is_client ? take_client(&reading, *root) : take_servers(&reading, *root);
+	return is_client ? read_client_file(&reading, *root) : read_servers_file(&reading, *root);
 }
 
 /*
@@ -227,7 +227,7 @@ static int fill(struct config *config, bool is_client, struct error *err)
  * Disables the key availability check and the ECDSA weak hash check, because Client SDK 3 has
  * neither.
  */
-static int drop_checks(struct config *config, size_t cluster, struct error *err)
+static int disable_sdk5_checks(struct config *config, size_t cluster, struct error *err)
 {
 	struct json *entry =
 	    json_at_mutable(json_member_mutable(config->root, "clusters"), cluster);
@@ -255,7 +255,7 @@ int config_load_sdk3(
 	else if (file || file_exists(made->path) || !borrow(&made))
 		rc = fill(made, !file, err);
 	for (size_t i = 0; rc == 0 && i < config_cluster_count(made); i++)
-		rc = drop_checks(made, i, err);
+		rc = disable_sdk5_checks(made, i, err);
 	if (rc == 0)
 		*config = made;
 	else

@@ -19,7 +19,7 @@
 #define FILE_MAX 65536
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
-static bool take_name(struct store_address *address, const char *text, size_t len)
+static bool copy_valid_name(struct store_address *address, const char *text, size_t len)
 {
 	if (len == 0 || len > STORE_NAME_MAX || strspn(text, NAME_CHARACTERS) != len)
 		return false;
@@ -30,7 +30,7 @@ static bool take_name(struct store_address *address, const char *text, size_t le
 
 int store_address_set_name(struct store_address *address, const char *name, struct error *err)
 {
-	if (take_name(address, name, strlen(name)))
+	if (copy_valid_name(address, name, strlen(name)))
 		return 0;
 	return error_raisef(err, ERR_SHARE,
 	    "The name of a shared estate must have 1 to %d letters, digits, '-', '_' and '.'",
@@ -61,7 +61,7 @@ static const char *parse(const char *text, struct store_address *address, int64_
 		return NULL;
 	text += strlen(FORMAT);
 	len = strcspn(text, "\n");
-	if (text[len] != '\n' || !take_name(address, text, len))
+	if (text[len] != '\n' || !copy_valid_name(address, text, len))
 		return NULL;
 	*generation = strtoll(text + len + 1, &rest, 10);
 	return *rest == '\n' ? rest + 1 : NULL;

@@ -19,7 +19,7 @@
  */
 #define OFFSET_MAX (INT64_C(1000) * 366 * USEC_PER_DAY)
 /* Limit on the total amount by which the clock can be set back. */
-#define BACK_MAX (100 * OFFSET_MAX)
+#define SETBACK_MAX (100 * OFFSET_MAX)
 /*
  * The system clock may lag by this much before we conclude that it was set back. The tolerance is
  * needed because uptime can be rounded to whole seconds.
@@ -42,10 +42,10 @@ static int read_mark(struct store *store, struct clock_mark *mark, bool *found, 
 	*mark = (struct clock_mark){0};
 	*found = !rc && text;
 	if (*found) {
-		mark->back = strtoll(text, &at, 10);
+		mark->setback = strtoll(text, &at, 10);
 		mark->machine = strtoll(at, &at, 10);
 		mark->uptime = strtoll(at, &at, 10);
-		mark->start = strtoull(at, &at, 16);
+		mark->boot_id = strtoull(at, &at, 16);
 	}
 	free(text);
 	return rc;
@@ -56,7 +56,7 @@ static int write_mark(struct store *store, const struct clock_mark *mark, struct
 	char text[96];
 
 	(void)snprintf(text, sizeof(text), "%" PRId64 " %" PRId64 " %" PRId64 " %" PRIx64,
-	    mark->back, mark->machine, mark->uptime, mark->start);
+	    mark->setback, mark->machine, mark->uptime, mark->boot_id);
 	return store_setting_set(store, mark_setting, text, err);
 }
 
@@ -71,7 +71,7 @@ int store_clock_offset(struct store *store, int64_t *offset, struct error *err)
 	return rc;
 }
 
-void clock_forget(struct store *store)
+void clock_invalidate(struct store *store)
 {
 	store->now_is_known = store->machine_is_known = false;
 }
@@ -80,21 +80,21 @@ void clock_forget(struct store *store)
  * Reads the system time and uptime, once per transaction. With a shared database, all hosts use the
  * database server's clock.
  */
-static void ask_machine(struct store *store)
+static void read_system_clock(struct store *store)
 {
 	const struct ports *ports = store->ports;
 	struct clock_mark *host = &store->host;
 
 	if (store->machine_is_known)
 		return;
-	if (!ports->uptime || !ports->uptime(ports->context, &host->uptime, &host->start))
-		*host = (struct clock_mark){.start = 0};
+	if (!ports->uptime || !ports->uptime(ports->context, &host->uptime, &host->boot_id))
+		*host = (struct clock_mark){.boot_id = 0};
 	if (db_now(store->db, &store->machine_now)) {
 		/*
 		 * The server's uptime would not survive a failover, so use its wall-clock time as
 		 * the uptime.
 		 */
-		store->machine = (struct clock_mark){.uptime = store->machine_now, .start = 1};
+		store->machine = (struct clock_mark){.uptime = store->machine_now, .boot_id = 1};
 	} else {
 		store->machine = *host;
 		store->machine_now = ports->now(ports->context);
@@ -108,17 +108,17 @@ static void ask_machine(struct store *store)
  * Uptime is unaffected by clock changes, so it gives a lower bound for the current time. After a
  * reboot, only the system clock can show how much time has passed.
  */
-static struct clock_mark mark_now(
+static struct clock_mark current_mark(
     struct store *store, const struct clock_mark *mark, bool found, int64_t *real)
 {
 	int64_t expected = mark->machine;
 	struct clock_mark now;
 
-	ask_machine(store);
+	read_system_clock(store);
 	*real = store->machine_now;
 	now = store->machine;
-	now.back = mark->back;
-	if (now.start != 0 && now.start == mark->start && now.uptime > mark->uptime)
+	now.setback = mark->setback;
+	if (now.boot_id != 0 && now.boot_id == mark->boot_id && now.uptime > mark->uptime)
 		expected += now.uptime - mark->uptime;
 	now.machine = found && expected - *real > SLACK ? expected : *real;
 	return now;
@@ -128,9 +128,9 @@ static bool is_outdated(const struct clock_mark *mark, const struct clock_mark *
 {
 	int64_t passed = now->uptime - mark->uptime;
 
-	if (now->start == 0)
+	if (now->boot_id == 0)
 		return now->machine != mark->machine;
-	return now->start != mark->start || passed < 0 || passed > MARK_PERIOD ||
+	return now->boot_id != mark->boot_id || passed < 0 || passed > MARK_PERIOD ||
 	       now->machine - mark->machine > passed + SLACK;
 }
 
@@ -141,11 +141,11 @@ int store_clock_watch(struct store *store, struct error *err)
 	int64_t real;
 	int rc = 0;
 
-	if (!store_is_unchanged(store, &clock->seen))
+	if (!store_is_unchanged(store, &clock->cache_mark))
 		rc = read_mark(store, &clock->mark, &clock->has_mark, err);
 	if (rc)
 		return rc;
-	now = mark_now(store, &clock->mark, clock->has_mark, &real);
+	now = current_mark(store, &clock->mark, clock->has_mark, &real);
 	return !clock->has_mark || is_outdated(&clock->mark, &now) ? write_mark(store, &now, err)
 								   : 0;
 }
@@ -159,15 +159,15 @@ static void read_settings(struct store *store, struct clock_settings *clock)
 	struct error ignored = ERROR_INIT;
 	bool failed;
 
-	if (store_is_unchanged(store, &clock->seen))
+	if (store_is_unchanged(store, &clock->cache_mark))
 		return;
 	failed = store_clock_offset(store, &clock->offset, &ignored) != 0;
 	failed = read_mark(store, &clock->mark, &clock->has_mark, &ignored) != 0 || failed;
 	if (failed)
-		clock->seen.is_filled = false;
+		clock->cache_mark.is_filled = false;
 }
 
-static void look(struct store *store)
+static void update_now(struct store *store)
 {
 	struct clock_settings *clock = &store->clock;
 	struct clock_mark now;
@@ -176,9 +176,9 @@ static void look(struct store *store)
 	if (store->now_is_known)
 		return;
 	read_settings(store, clock);
-	now = mark_now(store, &clock->mark, clock->has_mark, &real);
+	now = current_mark(store, &clock->mark, clock->has_mark, &real);
 	store->now = real + clock->offset;
-	store->behind = now.machine - real + now.back;
+	store->clock_skew = now.machine - real + now.setback;
 	store->now_is_known = store->state != STORE_IDLE;
 }
 
@@ -196,10 +196,10 @@ int store_clock_set_offset(struct store *store, int64_t offset, struct error *er
 		rc = read_mark(store, &mark, &found, err);
 	if (rc)
 		return rc;
-	now = mark_now(store, &mark, found, &real);
+	now = current_mark(store, &mark, found, &real);
 	if (offset < before)
-		now.back += before - offset;
-	if (now.back > BACK_MAX)
+		now.setback += before - offset;
+	if (now.setback > SETBACK_MAX)
 		return error_raisef(err, ERR_LAB,
 		    "The clock was set back by 100,000 years in all, and cannot be set back again");
 	rc = write_mark(store, &now, err);
@@ -213,24 +213,24 @@ void store_pretend_now(struct store *store, int64_t monotonic)
 	store->now_is_known = false;
 	if (monotonic == INT64_MIN)
 		return;
-	look(store);
-	store->now = monotonic - store->behind;
+	update_now(store);
+	store->now = monotonic - store->clock_skew;
 }
 
 int64_t store_now(struct store *store)
 {
-	look(store);
+	update_now(store);
 	return store->now;
 }
 
 int64_t store_monotonic_now(struct store *store)
 {
-	look(store);
-	return store->now + store->behind;
+	update_now(store);
+	return store->now + store->clock_skew;
 }
 
 int64_t clock_total_setback(struct store *store)
 {
-	look(store);
-	return store->clock.mark.back;
+	update_now(store);
+	return store->clock.mark.setback;
 }

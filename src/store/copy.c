@@ -4,7 +4,7 @@
 #include "store/driver.h"
 
 /* Interns the SQL in 'text' with db_keep_text(), and frees 'text'. */
-static int keep(struct db *db, struct bytes *text, const char **kept, struct error *err)
+static int intern_sql(struct db *db, struct bytes *text, const char **kept, struct error *err)
 {
 	*kept = bytes_failed(text) ? NULL : db_keep_text(db, bytes_text(text));
 	bytes_done(text);
@@ -18,7 +18,7 @@ static int open_source(struct db *from, const char *table, struct db_rows **rows
 	int rc;
 
 	bytes_append_format(&text, "SELECT * FROM \"%s\"", table);
-	rc = keep(from, &text, &select, err);
+	rc = intern_sql(from, &text, &select, err);
 	return rc != 0 ? rc : db_query(from, err, rows, select, "");
 }
 
@@ -34,7 +34,7 @@ static int make_insert(
 		bytes_append_text(&text, ", ?");
 	bytes_append_char(&text, ')');
 	insert->n_values = n_columns;
-	return keep(to, &text, &insert->text, err);
+	return intern_sql(to, &text, &insert->text, err);
 }
 
 static int read_value(struct db_rows *rows, int column, struct db_value *value, struct error *err)

@@ -62,7 +62,8 @@ int date_freeze_default(struct store *store, struct error *err)
  * timestamp to 'date'. The original timestamp can't be used, because a client with a different
  * clock might already have stored it with the default skew.
  */
-static int pin(struct store *store, int64_t date, int step, int64_t *monotonic, struct error *err)
+static int assign_timestamp(
+    struct store *store, int64_t date, int step, int64_t *monotonic, struct error *err)
 {
 	char name[NAME_SIZE];
 	int64_t skew;
@@ -87,7 +88,7 @@ int store_stamp(struct store *store, int64_t ahead, int64_t *monotonic, struct e
 	 * Adjust deadlines downward so that they never occur late, and adjust creation times upward
 	 * so that they stay in order.
 	 */
-	return pin(store, date, ahead > 0 ? -1 : 1, monotonic, err);
+	return assign_timestamp(store, date, ahead > 0 ? -1 : 1, monotonic, err);
 }
 
 /* An unreadable setting is treated as unset, as it is in clock.c. */

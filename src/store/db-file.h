@@ -30,7 +30,7 @@ MUST_CHECK int db_create(struct db *handle, bool *is_fresh, struct error *err);
  * Copies the database 'from' into memory, and migrates the copy from schema 'version' to the
  * current schema. 'from' must be in a transaction. The caller must free *copy, even on failure.
  */
-MUST_CHECK int db_memory_copy(const struct db_place *place, struct db *from, int64_t version,
+MUST_CHECK int db_memory_copy(const struct db_location *place, struct db *from, int64_t version,
     struct db **copy, struct error *err);
 
 /*
@@ -55,7 +55,7 @@ struct db_loading;
  * Acquires the write lock and starts loading a snapshot. Sets *existed to true if a database
  * already exists. In that case, returns ERR_LAB unless 'replace' is true.
  */
-MUST_CHECK int db_loading_begin(const struct db_place *place, bool replace,
+MUST_CHECK int db_loading_begin(const struct db_location *place, bool replace,
     struct db_loading **loading, bool *existed, struct error *err);
 /*
  * Writes the new key file and database to a staging directory. The caller can then open the
@@ -68,7 +68,7 @@ const char *db_loading_home(const struct db_loading *loading);
  * Moves all committed changes from the WAL into the main database file, and waits until they are on
  * disk.
  */
-MUST_CHECK int db_complete(struct db *handle, struct error *err);
+MUST_CHECK int db_flush_wal(struct db *handle, struct error *err);
 /* Atomically replaces the current database and key file with the staged ones. */
 MUST_CHECK int db_loading_place(struct db_loading *loading, struct error *err);
 /*
@@ -78,8 +78,8 @@ MUST_CHECK int db_loading_place(struct db_loading *loading, struct error *err);
 void db_loading_free(struct db_loading *loading);
 
 /* Removes the open database, but keeps the key file. The caller must hold the write lock. */
-MUST_CHECK int db_retire(struct db *handle, struct error *err);
+MUST_CHECK int db_remove_keeping_key(struct db *handle, struct error *err);
 /* Removes the database and its key file. Returns ERR_ESTATE_MISSING if neither exists. */
-MUST_CHECK int db_remove(const struct db_place *place, struct error *err);
+MUST_CHECK int db_remove(const struct db_location *place, struct error *err);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-int db_new(const struct db_place *place, struct db **db, struct error *err)
+int db_new(const struct db_location *place, struct db **db, struct error *err)
 {
 	/*
 	 * A fault-injection test (drill) must not modify the user's shared database. Mounts can't

@@ -33,7 +33,7 @@ struct ports;
 struct revision;
 struct store_address;
 
-struct db_place {
+struct db_location {
 	const char *home;
 	const struct file_owner *owner; /* Owner of new files, or NULL for the current user */
 	const struct ports *ports;      /* Must outlive the connection */
@@ -42,7 +42,7 @@ struct db_place {
 };
 
 /* Allocates a handle without opening the database. */
-MUST_CHECK int db_new(const struct db_place *place, struct db **db, struct error *err);
+MUST_CHECK int db_new(const struct db_location *place, struct db **db, struct error *err);
 /* Closes the connection, and rolls back any open transaction. 'db' may be NULL. */
 void db_free(struct db *db);
 /*

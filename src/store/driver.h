@@ -58,7 +58,7 @@ uint64_t db_new_revision(void);
 
 /* Expands F(P, result, name, parameters) for each function that every driver must implement. */
 #define DB_FUNCTIONS(F, P)                                                                         \
-	F(P, int, make, (const struct db_place *place, struct db **handle, struct error *err))     \
+	F(P, int, make, (const struct db_location *place, struct db **handle, struct error *err))  \
 	F(P, void, free, (struct db * handle))                                                     \
 	F(P, int, open, (struct db * handle, struct error * err))                                  \
 	F(P, int, in_place, (struct db * handle, struct error * err))                              \

@@ -69,7 +69,7 @@ static bool is_due(struct store *store)
 	const struct ports *ports = store->ports;
 	int64_t now = ports->now(ports->context), checked = store->not_due_at;
 	int64_t uptime = 0;
-	uint64_t start = 0;
+	uint64_t boot_id = 0;
 
 	/*
 	 * Skip the uptime check if one ran recently. A frozen clock can't show that, so the time
@@ -77,8 +77,8 @@ static bool is_due(struct store *store)
 	 */
 	if (now > checked && now - checked < UPTIME_PERIOD)
 		return false;
-	if (!ports->uptime || !ports->uptime(ports->context, &uptime, &start) ||
-	    start != store->due_start || uptime >= store->due_uptime)
+	if (!ports->uptime || !ports->uptime(ports->context, &uptime, &boot_id) ||
+	    boot_id != store->due_boot_id || uptime >= store->due_uptime)
 		return true;
 	store->not_due_at = now;
 	return false;
@@ -89,7 +89,7 @@ bool store_is_settled(struct store *store)
 	return !is_due(store) && db_is_in_place(store->db);
 }
 
-bool mark_holds(struct store *store, const struct store_mark *mark)
+bool mark_is_valid(struct store *store, const struct store_mark *mark)
 {
 	return mark->is_filled && mark->others == db_changes(store->db).others_beyond_logs &&
 	       mark->own == own_changes(store, MARK_SETUP);
@@ -100,13 +100,13 @@ bool mark_is_fresh(struct store *store, const struct store_mark *mark)
 	struct revision revision;
 
 	store_revision(store, true, &revision);
-	return revision.is_known && mark_holds(store, mark) &&
-	       mark_holds(store, &store->due_seen) && !is_due(store);
+	return revision.is_known && mark_is_valid(store, mark) &&
+	       mark_is_valid(store, &store->due_mark) && !is_due(store);
 }
 
 bool store_is_unchanged(struct store *store, struct store_mark *mark)
 {
-	if (mark_holds(store, mark))
+	if (mark_is_valid(store, mark))
 		return true;
 	/*
 	 * Leave the mark empty in a write transaction, because the changes might still be rolled

@@ -64,7 +64,7 @@ static int open_existing(struct store *store, struct error *err)
 	return ERR_ESTATE_REPLACED;
 }
 
-int store_new(const struct db_place *place, struct store **out, struct error *err)
+int store_new(const struct db_location *place, struct store **out, struct error *err)
 {
 	struct store *store = calloc(1, sizeof(*store));
 
@@ -81,7 +81,7 @@ int store_new(const struct db_place *place, struct store **out, struct error *er
 	return store->home ? db_new(place, &store->db, err) : error_raise(err, ERR_MEMORY);
 }
 
-static int open_once(struct db_place place, bool create, struct store **store, struct error *err)
+static int open_once(struct db_location place, bool create, struct store **store, struct error *err)
 {
 	struct store_address address;
 	bool is_shared = false;
@@ -105,7 +105,7 @@ static int open_once(struct db_place place, bool create, struct store **store, s
 int store_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct store **out, struct error *err)
 {
-	const struct db_place place = {home, owner, ports};
+	const struct db_location place = {home, owner, ports};
 	int rc = ERR_ESTATE_REPLACED;
 
 	for (int tries = 0; rc == ERR_ESTATE_REPLACED && tries < OPEN_TRIES; tries++) {

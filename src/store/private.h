@@ -26,7 +26,7 @@ struct secret;
 
 /* A saved reading of the system clock, which is used to detect that the clock was set back. */
 struct clock_mark {
-	int64_t back; /* Total amount by which the simulated clock has been set back */
+	int64_t setback; /* Total amount by which the simulated clock has been set back */
 	/* The latest known system time, which is corrected if the system clock was set back. */
 	int64_t machine;
 	/*
@@ -34,7 +34,7 @@ struct clock_mark {
 	 * uptime refers to. The identifier is 0 if unknown.
 	 */
 	int64_t uptime;
-	uint64_t start;
+	uint64_t boot_id;
 };
 
 /*
@@ -42,7 +42,7 @@ struct clock_mark {
  * changed.
  */
 struct clock_settings {
-	struct store_mark seen;
+	struct store_mark cache_mark;
 	int64_t offset;
 	struct clock_mark mark;
 	bool has_mark;
@@ -101,16 +101,16 @@ struct store {
 	enum store_state state;
 	bool is_bundling; /* True while an outer transaction from store_bundle_begin() is open. */
 	struct store_settling settling;
-	bool settling_now;
+	bool is_settling;
 	/*
 	 * The cached time at which the next task is due. It is valid until 'due_mark' shows that
 	 * the database has changed.
 	 */
 	int64_t due;
-	struct store_mark due_seen;
-	_Atomic int64_t due_uptime; /* System uptime at which the next task is due */
-	_Atomic uint64_t due_start; /* Identifies the boot that 'due_uptime' refers to */
-	_Atomic int64_t not_due_at; /* System time of the last check that found no task due */
+	struct store_mark due_mark;
+	_Atomic int64_t due_uptime;   /* System uptime at which the next task is due */
+	_Atomic uint64_t due_boot_id; /* Identifies the boot that 'due_uptime' refers to */
+	_Atomic int64_t not_due_at;   /* System time of the last check that found no task due */
 	struct clock_settings clock;
 	bool now_is_known;
 	/* True if 'machine_now' and 'machine' were already read in this transaction. */
@@ -123,7 +123,7 @@ struct store {
 	struct clock_mark machine;
 	struct clock_mark host; /* The uptime and boot ID of this host */
 	int64_t now;            /* Simulated wall-clock time of the current transaction */
-	int64_t behind;         /* How far 'now' is behind the monotonic clock */
+	int64_t clock_skew;     /* How far 'now' is behind the monotonic clock */
 	int64_t entry;          /* ID of the current journal entry. See store_set_entry(). */
 	bool is_journaled;      /* True if commands are being recorded in the journal */
 	/* Number of row changes that mark_skip() has attributed to each scope. */
@@ -147,7 +147,7 @@ struct store {
  */
 void mark_skip(struct store *store, enum mark_scope scope, int64_t before);
 /* Like store_is_unchanged(), but never updates the mark. */
-bool mark_holds(struct store *store, const struct store_mark *mark);
+bool mark_is_valid(struct store *store, const struct store_mark *mark);
 /*
  * Returns true if the mark is still valid and no scheduled task is due. Call this outside a
  * transaction, in an operation that has already called store_revision().
@@ -166,7 +166,7 @@ bool mark_only_logs(struct store *store);
 int64_t mark_version(struct store *store, enum mark_scope scope);
 
 /* Discards the cached current time. Call this at the start and end of each transaction. */
-void clock_forget(struct store *store);
+void clock_invalidate(struct store *store);
 /*
  * Returns the total amount by which the simulated clock has been set back. Earlier releases
  * subtracted this amount from every date that they displayed.
@@ -221,11 +221,11 @@ void key_tallies_drop(struct store *store);
  * Decrypts a key version. The 'digest' and 'sealed' columns must be at positions 'column' and
  * 'column' + 1.
  */
-MUST_CHECK int version_open(
+MUST_CHECK int key_version_decrypt(
     struct store *store, struct db_rows *s, int column, struct secret *plain, struct error *err);
 
 /* Allocates a store without opening its database. The caller must close *store, even on failure. */
-MUST_CHECK int store_new(const struct db_place *place, struct store **store, struct error *err);
+MUST_CHECK int store_new(const struct db_location *place, struct store **store, struct error *err);
 
 /*
  * Returns true if 'home' is configured for a shared database, which means that it contains
@@ -243,9 +243,10 @@ MUST_CHECK int address_write(const char *home, const struct store_address *addre
     int64_t generation, const struct file_owner *owner, struct error *err);
 
 /* Replaces all rows in the shared database with the rows of the local store 'from'. */
-MUST_CHECK int share_replace(const struct db_place *place, struct store *from, struct error *err);
+MUST_CHECK int share_replace(
+    const struct db_location *place, struct store *from, struct error *err);
 /* Drops the shared database's tables, after checking that this host has the correct key. */
-MUST_CHECK int share_remove(const struct db_place *place, struct error *err);
+MUST_CHECK int share_remove(const struct db_location *place, struct error *err);
 
 /* Appends the master key that protects the database rows to 'key'. */
 MUST_CHECK int estate_key_read(struct store *store, struct secret *key, struct error *err);

@@ -17,7 +17,8 @@
 #include <unistd.h>
 
 /* Copies every table into the server's empty tables, and commits the server's transaction. */
-static int fill(struct db *from, struct db *server, const struct ports *ports, struct error *err)
+static int copy_tables_and_commit(
+    struct db *from, struct db *server, const struct ports *ports, struct error *err)
 {
 	int rc = 0;
 
@@ -104,7 +105,7 @@ static int move_image(const struct move *move, const struct source *image, struc
 	secret_done(&key);
 	if (rc == 0)
 		rc = write_address(move, move->generation, err);
-	return rc != 0 ? rc : fill(store->db, move->server, store->ports, err);
+	return rc != 0 ? rc : copy_tables_and_commit(store->db, move->server, store->ports, err);
 }
 
 static int move_locked(struct move *move, struct error *err)
@@ -122,7 +123,7 @@ static int move_locked(struct move *move, struct error *err)
 	rc = move_image(move, &image, err);
 	db_image_close(local);
 	if (rc == 0)
-		rc = db_retire(local, err);
+		rc = db_remove_keeping_key(local, err);
 	/*
 	 * Clear the generation number, so that a later attempt can't mistake the live tables for
 	 * leftovers and replace them.
@@ -136,7 +137,7 @@ static int move_locked(struct move *move, struct error *err)
 int store_share(struct store *store, const struct store_address *address, store_keep_fn *keep,
     void *context, struct error *err)
 {
-	const struct db_place place = {store->home, NULL, store->ports, address};
+	const struct db_location place = {store->home, NULL, store->ports, address};
 	struct move move = {store, address, keep, context};
 	int rc;
 
@@ -155,7 +156,7 @@ int store_share(struct store *store, const struct store_address *address, store_
 
 /* Checks that the shared database can be opened with 'key'. */
 
-static int try_key(const struct db_place *place, const struct secret *key, struct error *err)
+static int try_key(const struct db_location *place, const struct secret *key, struct error *err)
 {
 	struct store *store = NULL;
 	int rc = store_new(place, &store, err);
@@ -192,7 +193,7 @@ static int check_key_file(const char *home, const struct secret *key, struct err
  * Fails if the directory already uses a different database. Sets *is_same to true if it already has
  * the same connection settings.
  */
-static int check_home(const struct db_place *place, bool *is_same, struct error *err)
+static int check_home(const struct db_location *place, bool *is_same, struct error *err)
 {
 	struct store_address present;
 	char *database = path_join(place->home, "estate.db");
@@ -218,7 +219,7 @@ static int check_home(const struct db_place *place, bool *is_same, struct error 
 	return rc;
 }
 
-static int write_key(const struct db_place *place, const struct secret *key, struct error *err)
+static int write_key(const struct db_location *place, const struct secret *key, struct error *err)
 {
 	char *path = path_join(place->home, "estate.key");
 	int rc = path ? file_write(path, key->data, key->len, 0600, place->owner, err)
@@ -228,7 +229,7 @@ static int write_key(const struct db_place *place, const struct secret *key, str
 	return rc;
 }
 
-static int join_locked(const struct db_place *place, const struct secret *key, struct error *err)
+static int join_locked(const struct db_location *place, const struct secret *key, struct error *err)
 {
 	bool is_same = false;
 	int rc = check_home(place, &is_same, err);
@@ -249,7 +250,8 @@ static int join_locked(const struct db_place *place, const struct secret *key, s
 int store_join(const char *home, const struct store_address *address, const struct secret *key,
     const struct file_owner *owner, const struct ports *ports, struct error *err)
 {
-	const struct db_place place = {home, owner, ports, address}, local = {home, owner, ports};
+	const struct db_location place = {home, owner, ports, address},
+				 local = {home, owner, ports};
 	struct db *files = NULL;
 	int rc = try_key(&place, key, err);
 
@@ -284,7 +286,7 @@ int store_leave(const char *home, struct error *err)
  * Reads this host's key, and verifies it against the server. Another team might have reused the
  * name since this host joined.
  */
-static int read_host_key(const struct db_place *place, struct secret *key, struct error *err)
+static int read_host_key(const struct db_location *place, struct secret *key, struct error *err)
 {
 	int rc = store_invitation_key(place->home, key, err);
 
@@ -293,7 +295,7 @@ static int read_host_key(const struct db_place *place, struct secret *key, struc
 
 /* Encrypts the key of the store 'from' with the key that the hosts already have. */
 static int make_envelope(
-    const struct db_place *place, struct store *from, struct bytes *envelope, struct error *err)
+    const struct db_location *place, struct store *from, struct bytes *envelope, struct error *err)
 {
 	struct secret host_key = SECRET_INIT, key = SECRET_INIT;
 	int rc = read_host_key(place, &host_key, err);
@@ -307,7 +309,7 @@ static int make_envelope(
 	return rc;
 }
 
-int share_replace(const struct db_place *place, struct store *from, struct error *err)
+int share_replace(const struct db_location *place, struct store *from, struct error *err)
 {
 	struct bytes envelope = BYTES_INIT;
 	struct db *server = NULL;
@@ -320,7 +322,7 @@ int share_replace(const struct db_place *place, struct store *from, struct error
 	if (rc == 0)
 		rc = db_server_empty(server, &envelope, err);
 	if (rc == 0)
-		rc = fill(from->db, server, place->ports, err);
+		rc = copy_tables_and_commit(from->db, server, place->ports, err);
 	db_free(server);
 	bytes_done(&envelope);
 	return rc;
@@ -330,7 +332,7 @@ int share_replace(const struct db_place *place, struct store *from, struct error
  * Checks that this host has the correct key. The key can't be verified if the schema version
  * differs, but removal is still allowed in that case.
  */
-static int check_owner(const struct db_place *place, struct error *err)
+static int check_owner(const struct db_location *place, struct error *err)
 {
 	struct secret key = SECRET_INIT;
 	int rc = read_host_key(place, &key, err);
@@ -339,7 +341,7 @@ static int check_owner(const struct db_place *place, struct error *err)
 	return rc == ERR_DATABASE_SCHEMA ? 0 : rc;
 }
 
-int share_remove(const struct db_place *place, struct error *err)
+int share_remove(const struct db_location *place, struct error *err)
 {
 	struct db *server = NULL;
 	int64_t version;
@@ -357,7 +359,7 @@ int share_remove(const struct db_place *place, struct error *err)
 	return rc;
 }
 
-static int upgrade(const struct db_place *place, int64_t *version, struct error *err)
+static int upgrade(const struct db_location *place, int64_t *version, struct error *err)
 {
 	struct db *server = NULL, *copy = NULL;
 	int rc = db_new(place, &server, err);
@@ -369,7 +371,7 @@ static int upgrade(const struct db_place *place, int64_t *version, struct error 
 		if (rc == 0)
 			rc = db_server_rebuild(server, err);
 		if (rc == 0)
-			rc = fill(copy, server, place->ports, err);
+			rc = copy_tables_and_commit(copy, server, place->ports, err);
 	} else if (rc == 0) {
 		rc = db_commit(server, err);
 	}
@@ -382,7 +384,7 @@ int store_upgrade(
     const char *home, const struct ports *ports, int *from, int *to, struct error *err)
 {
 	struct store_address address;
-	const struct db_place place = {home, NULL, ports, &address};
+	const struct db_location place = {home, NULL, ports, &address};
 	int64_t version = 0;
 	bool is_shared = false;
 	int rc = store_address_read(home, &is_shared, &address, err);

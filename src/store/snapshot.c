@@ -12,7 +12,7 @@
 
 int store_image_open(struct store *store, struct source *image, struct error *err)
 {
-	const struct db_place place = {store->home, NULL, store->ports};
+	const struct db_location place = {store->home, NULL, store->ports};
 	/*
 	 * Beginning a transaction runs any tasks that are due, so the image includes their effects.
 	 */
@@ -97,7 +97,7 @@ struct store_loading {
 int store_loading_begin(const char *home, bool replace, const struct file_owner *owner,
     const struct ports *ports, struct store_loading **out, bool *existed, struct error *err)
 {
-	const struct db_place place = {home, owner, ports};
+	const struct db_location place = {home, owner, ports};
 	struct store_loading *loading = calloc(1, sizeof(*loading));
 	int rc;
 
@@ -133,7 +133,7 @@ int store_loading_open(struct store_loading *loading, const struct secret *key,
 
 static int place_files(struct store_loading *loading, struct error *err)
 {
-	int rc = db_complete(loading->inner->db, err);
+	int rc = db_flush_wal(loading->inner->db, err);
 
 	store_close(loading->inner);
 	loading->inner = NULL;
@@ -143,7 +143,7 @@ static int place_files(struct store_loading *loading, struct error *err)
 int store_loading_place(struct store_loading *loading, struct error *err)
 {
 	struct store_address address;
-	const struct db_place place = {loading->home, NULL, loading->ports, &address};
+	const struct db_location place = {loading->home, NULL, loading->ports, &address};
 	bool is_shared = false;
 	int rc = store_address_read(loading->home, &is_shared, &address, err);
 
@@ -168,7 +168,7 @@ int store_remove(
     const char *home, const struct file_owner *owner, const struct ports *ports, struct error *err)
 {
 	struct store_address address;
-	struct db_place place = {home, owner, ports, &address};
+	struct db_location place = {home, owner, ports, &address};
 	bool is_shared = false;
 	int rc = store_address_read(home, &is_shared, &address, err);
 

@@ -12,12 +12,12 @@ static bool is_due(struct store *store)
 
 	if (!store->settling.due)
 		return false;
-	if (!store_is_unchanged(store, &store->due_seen))
+	if (!store_is_unchanged(store, &store->due_mark))
 		store->due = store->settling.due(store->settling.context);
 	monotonic = store_monotonic_now(store);
 	if (store->due <= monotonic)
 		return true;
-	store->due_start = store->host.start;
+	store->due_boot_id = store->host.boot_id;
 	/*
 	 * Convert the due time to a system uptime. INT64_MAX means that nothing is scheduled, and
 	 * would overflow the addition.
@@ -35,15 +35,15 @@ static int settle(struct store *store, enum store_durability durability, struct 
 {
 	int rc;
 
-	if (!store->settling.settle || store->settling_now)
+	if (!store->settling.settle || store->is_settling)
 		return 0;
 	if (durability == STORE_APPEND && db_appends_unlocked(store->db))
 		return 0;
 	if (durability != STORE_FLUSH && store->settling.due && !is_due(store))
 		return store_clock_watch(store, err);
-	store->settling_now = true;
+	store->is_settling = true;
 	rc = store->settling.settle(store->settling.context, err);
-	store->settling_now = false;
+	store->is_settling = false;
 	return rc;
 }
 
@@ -51,7 +51,7 @@ static int settle(struct store *store, enum store_durability durability, struct 
  * Acquires the write lock, checks that the files were not replaced, and begins a database
  * transaction.
  */
-static int open_whole(struct store *store, enum db_write kind, int wait_ms, struct error *err)
+static int begin_outermost(struct store *store, enum db_write kind, int wait_ms, struct error *err)
 {
 	int rc = db_lock(store->db, wait_ms, err);
 
@@ -78,13 +78,13 @@ int store_begin_within(
 	if (store->state != STORE_IDLE)
 		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
 	rc = store->is_bundling ? db_run(store->db, err, "SAVEPOINT step", "")
-				: open_whole(store, kinds[durability], wait_ms, err);
+				: begin_outermost(store, kinds[durability], wait_ms, err);
 	if (rc)
 		return rc;
 	store->state = STORE_WRITING;
 	store->transactions++;
 	mark_begin(store);
-	clock_forget(store);
+	clock_invalidate(store);
 	rc = settle(store, durability, err);
 	if (rc)
 		store_rollback(store);
@@ -104,7 +104,7 @@ void store_stop_waiting(struct store *store)
 static void end_transaction(struct store *store)
 {
 	store->state = STORE_IDLE;
-	clock_forget(store);
+	clock_invalidate(store);
 	if (!store->is_bundling)
 		db_unlock(store->db);
 }
@@ -166,7 +166,7 @@ static int begin_bundle(struct store *store, enum db_write kind, struct error *e
 
 	if (store->state != STORE_IDLE || store->is_bundling)
 		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
-	rc = open_whole(store, kind, DB_WAIT_MS, err);
+	rc = begin_outermost(store, kind, DB_WAIT_MS, err);
 	store->is_bundling = rc == 0;
 	return rc;
 }
@@ -233,7 +233,7 @@ static int open_read(struct store *store, struct error *err)
 	if (!rc)
 		store->state = STORE_READING;
 	store->transactions++;
-	clock_forget(store);
+	clock_invalidate(store);
 	return rc;
 }
 
@@ -249,7 +249,7 @@ int store_begin_read(struct store *store, struct error *err)
 	if (rc || !is_due(store))
 		return rc;
 	store_end_read(store);
-	store->due_seen.is_filled = false;
+	store->due_mark.is_filled = false;
 	rc = settle_first(store, err);
 	return rc ? rc : open_read(store, err);
 }
@@ -271,8 +271,9 @@ bool store_is_current(struct store *store, const struct store_mark *mark)
 	/* Checking a database server for changes would take as long as running the transaction. */
 	if (store->is_shared)
 		return false;
-	return store->state == STORE_IDLE && !store->is_bundling && mark_holds(store, mark) &&
-	       mark_holds(store, &store->due_seen) && !is_due(store) && db_is_in_place(store->db);
+	return store->state == STORE_IDLE && !store->is_bundling && mark_is_valid(store, mark) &&
+	       mark_is_valid(store, &store->due_mark) && !is_due(store) &&
+	       db_is_in_place(store->db);
 }
 
 void store_end_read(struct store *store)
@@ -283,7 +284,7 @@ void store_end_read(struct store *store)
 	if (!store->is_bundling)
 		db_rollback(store->db);
 	store->state = STORE_IDLE;
-	clock_forget(store);
+	clock_invalidate(store);
 }
 
 uint64_t store_transactions(const struct store *store)

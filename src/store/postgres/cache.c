@@ -38,7 +38,7 @@ static bool is_valid(const struct pg_db *db, const struct pg_result *result)
 	return true;
 }
 
-static bool answers(const struct pg_result *result, const struct pg_statement *statement,
+static bool matches_query(const struct pg_result *result, const struct pg_statement *statement,
     const struct bytes *parameters)
 {
 	return result->statement == statement && result->parameters.len == parameters->len &&
@@ -56,7 +56,7 @@ static struct pg_result **find(
 	struct pg_result **oldest = db->cache;
 
 	for (struct pg_result **place = db->cache; place < db->cache + CACHE_MAX; place++) {
-		if (*place && answers(*place, statement, parameters)) {
+		if (*place && matches_query(*place, statement, parameters)) {
 			if (is_valid(db, *place))
 				return place;
 			oldest = place;

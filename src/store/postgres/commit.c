@@ -82,7 +82,7 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
  * succeeded. Otherwise sets it to ERR_DATABASE_LOST if the commit failed, or ERR_ESTATE_DOUBT if
  * the outcome is unknown.
  */
-static void resolve(struct pg_db *db, int64_t mark, int64_t sent_at)
+static void resolve_lost_commit(struct pg_db *db, int64_t mark, int64_t sent_at)
 {
 	const struct deadline deadline = deadline_after(RECONNECT_MS);
 	const struct error lost = db->failure;
@@ -124,7 +124,7 @@ static void commit_append(struct pg_db *db)
  */
 static void commit_changes(struct pg_db *db, bool only_logs)
 {
-	bool lasts = !only_logs || db->kind != DB_WRITE_UNFLUSHED;
+	bool is_durable = !only_logs || db->kind != DB_WRITE_UNFLUSHED;
 	int64_t mark = 0, sent_at = pg_uptime();
 	struct pg_head head = db->head;
 
@@ -132,7 +132,7 @@ static void commit_changes(struct pg_db *db, bool only_logs)
 		return;
 	if (!db->is_dropping)
 		pg_head_write(db, mark, only_logs, &head);
-	if (!lasts)
+	if (!is_durable)
 		queue_no_flush(db);
 	else if (!db->is_dropping)
 		queue_receipt(db, mark);
@@ -140,11 +140,11 @@ static void commit_changes(struct pg_db *db, bool only_logs)
 		return;
 	if (send_commit(db) == 0)
 		db->head = head;
-	else if (db->failure.code == ERR_DATABASE_LOST && lasts)
-		resolve(db, mark, sent_at);
+	else if (db->failure.code == ERR_DATABASE_LOST && is_durable)
+		resolve_lost_commit(db, mark, sent_at);
 	db->revision = db_new_revision();
 	if (!only_logs)
-		pg_head_outwait_leases();
+		pg_head_wait_for_leases();
 }
 
 int postgres_commit(struct db *handle, bool only_logs, struct error *err)

@@ -69,7 +69,7 @@ static PGconn *dial(const struct pg_db *db)
  * Checks whether the server refused the connection because it has too many clients. The message
  * might be translated, so we reconnect with a verbosity setting that reports the SQLSTATE code.
  */
-static void find_refusal(struct pg_db *db)
+static void detect_too_many_clients(struct pg_db *db)
 {
 	const struct descriptor_fillers fillers = descriptor_fill_standard();
 
@@ -105,7 +105,7 @@ static void ignore_notice(void *context UNUSED, const char *message UNUSED)
 {
 }
 
-static const char ask_backend[] = "SELECT pg_backend_pid()";
+static const char backend_query[] = "SELECT pg_backend_pid()";
 
 /*
  * Returns the ID of the backend process that serves the connection 'other', or 0 if the response
@@ -118,7 +118,7 @@ static int64_t other_backend(PGconn *other, const struct deadline *deadline)
 
 	if (pq.status(other) != CONNECTION_OK)
 		return 0;
-	(void)pq.sendQueryParams(other, ask_backend, 0, NULL, NULL, NULL, NULL, 1);
+	(void)pq.sendQueryParams(other, backend_query, 0, NULL, NULL, NULL, NULL, 1);
 	while (pg_await(other, deadline)) {
 		PGresult *result = pq.getResult(other);
 
@@ -139,7 +139,7 @@ static int check_pooler(struct pg_db *db)
 {
 	struct deadline deadline;
 	PGconn *other;
-	int rc = pg_ask_integer(db, PLAIN(ask_backend), &db->backend);
+	int rc = pg_ask_integer(db, PLAIN(backend_query), &db->backend);
 
 	if (rc != 0)
 		return rc;
@@ -149,7 +149,7 @@ static int check_pooler(struct pg_db *db)
 		const bool is_shared = other_backend(other, &deadline) == db->backend;
 		int64_t again = 0;
 
-		rc = pg_ask_integer(db, PLAIN(ask_backend), &again);
+		rc = pg_ask_integer(db, PLAIN(backend_query), &again);
 		if (rc == 0 && (is_shared || again != db->backend))
 			rc = error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	}
@@ -192,7 +192,7 @@ static int set_session(struct pg_db *db, bool *is_done, bool *is_published)
 		error_clear(&db->failure);
 		rc = pg_ask(db,
 		    QUERY(sql, 4, TEXT(db->schema), INTEGER(LONG_IDLE_MS),
-			INTEGER(ANSWER_MS - 5000), INTEGER(db->backend)),
+			INTEGER(RESPONSE_MS - 5000), INTEGER(db->backend)),
 		    &result);
 	}
 	*is_done = rc == 0 && pq.ntuples(result->pq) == 1;
@@ -258,7 +258,7 @@ int pg_connect(struct pg_db *db)
 		db->is_ready = check_server(db) == 0 && set_up(db) == 0;
 	if (db->failure.code == ERR_DATABASE_CONNECT &&
 	    pq.status(db->connection) != CONNECTION_OK && !deadline_has_passed(&soon))
-		find_refusal(db);
+		detect_too_many_clients(db);
 	if (!db->is_ready)
 		pg_disconnect(db);
 	return (int)db->failure.code;
@@ -311,5 +311,5 @@ void pg_disconnect(struct pg_db *db)
 	for (struct pg_statement *statement = db->statements; statement;
 	     statement = statement->next)
 		statement->is_prepared = false;
-	pg_head_forget(db);
+	pg_head_invalidate(db);
 }

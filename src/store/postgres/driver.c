@@ -15,7 +15,7 @@ const struct db_driver postgres_driver = {.now = postgres_now,
     .appends_unlocked = true,
     DB_FUNCTIONS(DB_ENTRY, postgres)};
 
-int postgres_make(const struct db_place *place, struct db **handle, struct error *err)
+int postgres_make(const struct db_location *place, struct db **handle, struct error *err)
 {
 	struct pg_db *db = calloc(1, sizeof(*db));
 	int rc;

@@ -51,7 +51,7 @@ static void count_change(struct pg_db *db, bool only_logs)
 	db->revision = db_new_revision();
 }
 
-void pg_head_forget(struct pg_db *db)
+void pg_head_invalidate(struct pg_db *db)
 {
 	pg_cache_clear(db);
 	count_change(db, false);
@@ -59,7 +59,7 @@ void pg_head_forget(struct pg_db *db)
 	db->asked_at = 0;
 }
 
-void pg_head_outwait_leases(void)
+void pg_head_wait_for_leases(void)
 {
 	real_sleep(LEASE);
 }
@@ -87,7 +87,7 @@ static uint64_t read_table_marks(struct pg_head *head, const PGresult *row)
 	return changed;
 }
 
-static void take(struct pg_db *db, const PGresult *row, int64_t asked_at)
+static void apply_head_row(struct pg_db *db, const PGresult *row, int64_t asked_at)
 {
 	struct pg_head *head = &db->head;
 
@@ -155,7 +155,7 @@ int pg_head_read(struct pg_db *db)
 		pg_fail_read_only(db, "it is read-only");
 	else if (exists &&
 		 (!db->has_head || pg_integer(result->pq, 0, GENERATION) == db->head.generation))
-		take(db, result->pq, asked_at);
+		apply_head_row(db, result->pq, asked_at);
 	else if (rc == 0)
 		pg_fail_missing(db);
 	pg_result_release(result);
@@ -195,14 +195,14 @@ void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_hea
  * Rereads the 'head' row if no transaction is open and the cached row is older than 'age'. Returns
  * false on failure, and leaves the error for the next transaction to report.
  */
-static bool observe(struct pg_db *db, int64_t age)
+static bool refresh_head(struct pg_db *db, int64_t age)
 {
 	if (db->state != PG_IDLE || is_younger(db->head_time, age))
 		return true;
 	if (pg_start(db, pg_head_check) == 0)
 		return true;
 	error_clear(&db->failure);
-	pg_head_forget(db);
+	pg_head_invalidate(db);
 	return false;
 }
 
@@ -212,7 +212,7 @@ struct db_changes postgres_changes(struct db *handle)
 
 	/* Don't reconnect here, because only a transaction should wait for a new connection. */
 	if (db->connection)
-		(void)observe(db, IDLE_AGE);
+		(void)refresh_head(db, IDLE_AGE);
 	return db->changes;
 }
 
@@ -226,7 +226,7 @@ void postgres_revision(struct db *handle, bool resumes, struct revision *revisio
 	struct pg_db *db = pg_of(handle);
 
 	revision->is_known = db->connection && (is_younger(db->asked_at, LEASE) ||
-						   observe(db, resumes ? RESUME_AGE : 0));
+						   refresh_head(db, resumes ? RESUME_AGE : 0));
 	revision->number = db->revision;
 }
 

@@ -16,8 +16,8 @@
  * These environment variables select the server and session. An application might set them for its
  * own database.
  */
-static const char *const steering[] = {"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE", "PGUSER",
-    "PGSERVICE", "PGSERVICEFILE", "PGOPTIONS"};
+static const char *const server_variables[] = {"PGHOST", "PGHOSTADDR", "PGPORT", "PGDATABASE",
+    "PGUSER", "PGSERVICE", "PGSERVICEFILE", "PGOPTIONS"};
 
 static const struct {
 	const char *keyword, *value, *in_home;
@@ -32,8 +32,8 @@ static const struct {
  * A copy of the relevant environment variables, saved when this library is loaded. Some servers
  * clear the environment of their worker processes.
  */
-static char at_load[8192];
-static size_t at_load_len;
+static char saved_environment[8192];
+static size_t saved_environment_len;
 
 __attribute__((constructor)) static void keep_variables(void)
 {
@@ -41,9 +41,9 @@ __attribute__((constructor)) static void keep_variables(void)
 		const size_t size = strlen(*entry) + 1;
 
 		if ((starts_with(*entry, "PG") || starts_with(*entry, "HOME=")) &&
-		    size <= sizeof(at_load) - at_load_len) {
-			memcpy(at_load + at_load_len, *entry, size);
-			at_load_len += size;
+		    size <= sizeof(saved_environment) - saved_environment_len) {
+			memcpy(saved_environment + saved_environment_len, *entry, size);
+			saved_environment_len += size;
 		}
 	}
 }
@@ -61,12 +61,12 @@ static const char *look_up(const char *list, size_t len, const char *name)
 	return NULL;
 }
 
-static const char *present(const char *name)
+static const char *current_variable(const char *name)
 {
 	const char *value = getenv(name);
 
 	if (!value)
-		value = look_up(at_load, at_load_len, name);
+		value = look_up(saved_environment, saved_environment_len, name);
 	return value && value[0] != '\0' ? value : NULL;
 }
 
@@ -75,11 +75,12 @@ int store_address_keep_variables(struct store_address *address, struct error *er
 	struct secret *kept = &address->variables;
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(steering); i++) {
-		const char *value = present(steering[i]);
+	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(server_variables); i++) {
+		const char *value = current_variable(server_variables[i]);
 
 		if (value && (secret_append(kept, "", 1) != 0 ||
-				 secret_append(kept, steering[i], strlen(steering[i])) != 0 ||
+				 secret_append(
+				     kept, server_variables[i], strlen(server_variables[i])) != 0 ||
 				 secret_append(kept, "=", 1) != 0 ||
 				 secret_append(kept, value, strlen(value)) != 0))
 			rc = ERR_MEMORY;
@@ -93,7 +94,7 @@ struct completion {
 	const struct secret *kept;
 	struct store_server *server;
 	PQconninfoOption *options;
-	bool follows; /* True if the current environment may select the server */
+	bool uses_environment; /* True if the current environment may select the server */
 	char path[PATH_MAX];
 };
 
@@ -107,16 +108,17 @@ static void note(char names[STORE_SERVER_SIZE], const char *name)
 static const char *variable(const struct completion *c, const char *name)
 {
 	static const char *const replicas[] = {"read-only", "standby", "prefer-standby"};
-	const char *value = present(name),
+	const char *value = current_variable(name),
 		   *kept = look_up(secret_text(c->kept), c->kept->len, name);
 
 	if (!value)
 		return kept;
 	if (strcmp(name, "PGTARGETSESSIONATTRS") == 0
 		? !text_is_among(value, replicas, ARRAY_LENGTH(replicas))
-		: !text_is_among(name, steering, ARRAY_LENGTH(steering)))
+		: !text_is_among(name, server_variables, ARRAY_LENGTH(server_variables)))
 		return value;
-	if (c->follows && text_is_among(name, steering, ARRAY_LENGTH(steering))) {
+	if (c->uses_environment &&
+	    text_is_among(name, server_variables, ARRAY_LENGTH(server_variables))) {
 		note(c->server->followed, name);
 		return value;
 	}
@@ -173,16 +175,17 @@ static bool read_service(struct completion *c, const char *path, const char *ser
  * returns its name so that libpq can try, because libpq also supports LDAP and its own
  * configuration directory. Otherwise returns NULL.
  */
-static const char *take_service(struct completion *c)
+static const char *apply_service(struct completion *c)
 {
 	const char *service = pg_option(c->options, "service")->val;
 
 	if (!service)
 		service = variable(c, "PGSERVICE");
 	if (!service || read_service(c, variable(c, "PGSERVICEFILE"), service) ||
-	    read_service(c, file_in(c, present("HOME"), ".pg_service.conf"), service) ||
-	    read_service(c, present("PGSERVICEFILE"), service) ||
-	    read_service(c, file_in(c, present("PGSYSCONFDIR"), "pg_service.conf"), service) ||
+	    read_service(c, file_in(c, current_variable("HOME"), ".pg_service.conf"), service) ||
+	    read_service(c, current_variable("PGSERVICEFILE"), service) ||
+	    read_service(
+		c, file_in(c, current_variable("PGSYSCONFDIR"), "pg_service.conf"), service) ||
 	    read_service(c, "/etc/postgresql-common/pg_service.conf", service) ||
 	    read_service(c, "/etc/pg_service.conf", service))
 		return NULL;
@@ -193,7 +196,7 @@ static const char *take_service(struct completion *c)
  * Returns true if we must pass 'service' to libpq to override PGSERVICE. Without an override, libpq
  * fails if PGSERVICE names an undefined service.
  */
-static bool hides_variable(struct completion *c, const char *service)
+static bool must_override_pgservice(struct completion *c, const char *service)
 {
 	const char *path = getenv("PGSERVICEFILE");
 
@@ -206,7 +209,8 @@ static bool hides_variable(struct completion *c, const char *service)
  * Returns the value for an option that neither the connection string nor the service file sets, or
  * NULL to leave it unset.
  */
-static const char *fill(struct completion *c, const PQconninfoOption *option, bool has_service)
+static const char *default_value(
+    struct completion *c, const PQconninfoOption *option, bool has_service)
 {
 	const char *name = option->envvar, *value = name && !has_service ? variable(c, name) : NULL;
 
@@ -225,7 +229,7 @@ static const char *fill(struct completion *c, const PQconninfoOption *option, bo
 			continue;
 		value = defaults[i].value;
 		if (!value && !has_service && !getenv("HOME"))
-			value = file_in(c, present("HOME"), defaults[i].in_home);
+			value = file_in(c, current_variable("HOME"), defaults[i].in_home);
 	}
 	return value;
 }
@@ -246,25 +250,25 @@ bool pg_options_complete(const struct store_address *address, PQconninfoOption *
 {
 	struct completion c = {&address->variables, server, given,
 	    address->variables.len == 0 || (address->variables.len > 1 && !server->is_named)};
-	const char *service = take_service(&c);
+	const char *service = apply_service(&c);
 	bool is_done = !service || append_option(text, "service", service);
 
 	for (size_t i = 0; is_done && given[i].keyword; i++) {
 		const PQconninfoOption *option = &given[i];
 		const char *value = option->val;
 
-		if (strcmp(option->keyword, "service") == 0 && !hides_variable(&c, value))
+		if (strcmp(option->keyword, "service") == 0 && !must_override_pgservice(&c, value))
 			continue;
 		if (!value)
-			value = fill(&c, option, service != NULL);
+			value = default_value(&c, option, service != NULL);
 		/*
 		 * Pass an explicit default. Otherwise libpq would take the value from the
 		 * application's environment or service file.
 		 */
 		if (!value && !service && implied[i].val &&
-		    (getenv("PGSERVICE") ||
-			(option->envvar && getenv(option->envvar) &&
-			    text_is_among(option->envvar, steering, ARRAY_LENGTH(steering)))))
+		    (getenv("PGSERVICE") || (option->envvar && getenv(option->envvar) &&
+						text_is_among(option->envvar, server_variables,
+						    ARRAY_LENGTH(server_variables)))))
 			value = option->compiled ? option->compiled : "";
 		is_done = !value || append_option(text, option->keyword, value);
 	}

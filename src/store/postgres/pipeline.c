@@ -50,7 +50,7 @@ static void convert(struct pg_db *db, const struct db_query *query, struct param
 }
 
 /* Flushes the queue if it is full. Returns true if another statement can be queued. */
-static bool has_room(struct pg_db *db)
+static bool can_queue(struct pg_db *db)
 {
 	if (db->failure.code == ERR_OK && !db->connection)
 		pg_fail_lost(db);
@@ -103,7 +103,7 @@ static void queue(struct pg_db *db, const struct db_query *query, struct pg_resu
 	if (!statement)
 		pg_fail_memory(db);
 	convert(db, query, &p);
-	if (statement && has_room(db))
+	if (statement && can_queue(db))
 		send_query(db, statement, &p, (int)query->n_values, result);
 	for (size_t i = 0; i < query->n_values; i++)
 		bytes_done(&p.wide[i]);
@@ -134,7 +134,7 @@ void pg_queue_once(struct pg_db *db, struct bytes *sql)
 {
 	if (bytes_failed(sql))
 		pg_fail_memory(db);
-	if (has_room(db))
+	if (can_queue(db))
 		add(db,
 		    pq.sendQueryParams(
 			db->connection, bytes_text(sql), 0, NULL, NULL, NULL, NULL, 1),
@@ -177,40 +177,40 @@ bool pg_await(PGconn *connection, const struct deadline *deadline)
 	return true;
 }
 
-static void take(struct pg_db *db, const struct pg_request *request, PGresult *answer)
+static void handle_response(struct pg_db *db, const struct pg_request *request, PGresult *response)
 {
-	ExecStatusType status = pq.resultStatus(answer);
+	ExecStatusType status = pq.resultStatus(response);
 	bool is_good = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK;
 
 	if (!is_good && request->prepares)
 		request->prepares->is_prepared = false;
 	if (!is_good)
-		pg_fail(db, answer);
+		pg_fail(db, response);
 	if (is_good && db->is_utf8)
-		pg_text_narrow(answer);
+		pg_text_narrow(response);
 	if (is_good && request->result)
-		request->result->pq = answer;
+		request->result->pq = response;
 	else
-		pq.clear(answer);
+		pq.clear(response);
 }
 
-static int patience_ms(const struct pg_db *db)
+static int response_timeout_ms(const struct pg_db *db)
 {
 	if (!db->is_ready)
 		return SET_UP_MS;
-	return db->state == PG_WRITING && db->kind == DB_WRITE_BUNDLE ? LONG_IDLE_MS : ANSWER_MS;
+	return db->state == PG_WRITING && db->kind == DB_WRITE_BUNDLE ? LONG_IDLE_MS : RESPONSE_MS;
 }
 
 /*
  * Checks whether a session's first request failed because a pooler had no free connection.
  * PgBouncer uses SQLSTATE 08P01 for all of its own errors.
  */
-static void check_pool(struct pg_db *db, const PGresult *answer, const struct deadline *deadline)
+static void check_pool(struct pg_db *db, const PGresult *response, const struct deadline *deadline)
 {
-	const char *state = pq.resultErrorField(answer, PG_DIAG_SQLSTATE);
-	const char *message = pq.resultErrorField(answer, PG_DIAG_MESSAGE_PRIMARY);
+	const char *state = pq.resultErrorField(response, PG_DIAG_SQLSTATE);
+	const char *message = pq.resultErrorField(response, PG_DIAG_MESSAGE_PRIMARY);
 
-	if (!answer && deadline_has_passed(deadline))
+	if (!response && deadline_has_passed(deadline))
 		pg_fail_no_session(db, "no answer");
 	else if (state && message && (strcmp(state, "08P01") == 0 || strcmp(state, "53300") == 0))
 		pg_fail_no_session(db, message);
@@ -219,29 +219,29 @@ static void check_pool(struct pg_db *db, const PGresult *answer, const struct de
 /* Reads the response to one request. Returns false if the connection is no longer usable. */
 static bool receive(struct pg_db *db, const struct pg_request *request)
 {
-	const struct deadline deadline = deadline_after(patience_ms(db));
-	PGresult *answer =
+	const struct deadline deadline = deadline_after(response_timeout_ms(db));
+	PGresult *response =
 	    pg_await(db->connection, &deadline) ? pq.getResult(db->connection) : NULL;
-	const char *severity = pq.resultErrorField(answer, PG_DIAG_SEVERITY_NONLOCALIZED);
-	ExecStatusType status = pq.resultStatus(answer);
+	const char *severity = pq.resultErrorField(response, PG_DIAG_SEVERITY_NONLOCALIZED);
+	ExecStatusType status = pq.resultStatus(response);
 
 	/* An error without a severity comes from libpq itself, not from the server. */
-	if (!answer ||
+	if (!response ||
 	    (status == PGRES_FATAL_ERROR && (!severity || strcmp(severity, "ERROR") != 0))) {
 		if (!db->is_ready)
-			check_pool(db, answer, &deadline);
-		pq.clear(answer);
+			check_pool(db, response, &deadline);
+		pq.clear(response);
 		return false;
 	}
 	if (request->is_sync) {
-		pq.clear(answer);
+		pq.clear(response);
 		return status == PGRES_PIPELINE_SYNC;
 	}
-	take(db, request, answer);
+	handle_response(db, request, response);
 	/* libpq terminates the results of each statement with NULL. */
-	answer = pq.getResult(db->connection);
-	pq.clear(answer);
-	return !answer;
+	response = pq.getResult(db->connection);
+	pq.clear(response);
+	return !response;
 }
 
 int pg_wait(struct pg_db *db)

@@ -29,7 +29,7 @@ enum { OID_BYTEA = 17, OID_INT8 = 20, OID_TEXT = 25 };
 /* Idle timeout for read transactions and long-running write transactions, in milliseconds. */
 #define LONG_IDLE_MS 300000
 /* How long to wait for a response from the server, in milliseconds. */
-#define ANSWER_MS 30000
+#define RESPONSE_MS 30000
 /*
  * Timeout for a session's first response. It can be short because the first request doesn't wait
  * for a lock.
@@ -329,9 +329,9 @@ int pg_head_check(struct pg_db *db);
  */
 void pg_head_write(struct pg_db *db, int64_t mark, bool only_logs, struct pg_head *head);
 /* Sleeps after a commit until the cache leases of all other hosts have expired. */
-void pg_head_outwait_leases(void);
+void pg_head_wait_for_leases(void);
 /* Invalidates all cached data, because anything in the database might have changed. */
-void pg_head_forget(struct pg_db *db);
+void pg_head_invalidate(struct pg_db *db);
 
 /*
  * Connects if necessary, and calls 'step'. If an existing connection turns out to be broken or

@@ -34,7 +34,8 @@ static void queue_format(struct pg_db *db, const char *format, ...)
  * Selects the tables that are owned by a member of the schema owner's role. Earlier releases made
  * the user who created a table its owner.
  */
-#define OF_A_MEMBER TABLES " AND relowner <> nspowner AND pg_has_role(relowner, nspowner, 'USAGE')"
+#define OWNED_BY_MEMBER                                                                            \
+	TABLES " AND relowner <> nspowner AND pg_has_role(relowner, nspowner, 'USAGE')"
 
 /*
  * Queues a loop that evaluates the SQL expression 'statement' for each row, and executes the
@@ -58,12 +59,13 @@ int db_server_inspect(
     struct db *handle, bool *lacks_identity, bool *has_other_owner, struct error *err)
 {
 	struct pg_db *db = pg_of(handle);
-	int64_t without_identity = 0, of_a_member = 0;
+	int64_t without_identity = 0, owned_by_member = 0;
 
 	if (pg_ask_integer(db, PLAIN("SELECT count(*)" WITHOUT_IDENTITY), &without_identity) == 0)
-		(void)pg_ask_integer(db, PLAIN("SELECT count(*)" OF_A_MEMBER), &of_a_member);
+		(void)pg_ask_integer(
+		    db, PLAIN("SELECT count(*)" OWNED_BY_MEMBER), &owned_by_member);
 	*lacks_identity = without_identity > 0;
-	*has_other_owner = of_a_member > 0;
+	*has_other_owner = owned_by_member > 0;
 	return pg_report(db, err);
 }
 
@@ -72,7 +74,7 @@ int db_server_inspect(
  * the new tables. That role is the schema's owner. If the schema doesn't exist yet, it is a role
  * that may create one. A superuser doesn't need to switch roles to create the schema.
  */
-static void act_as_team(struct pg_db *db)
+static void assume_shared_role(struct pg_db *db)
 {
 	pg_queue(db,
 	    PLAIN("SELECT set_config('role', rolname, true) FROM pg_roles r, (SELECT nspowner AS id"
@@ -150,7 +152,7 @@ static int claim_name(struct pg_db *db, int64_t abandoned)
 	int rc = pg_ask_integer(db, PLAIN("SELECT current_schema() IS NOT NULL"), &has_schema);
 
 	if (rc == 0 && has_schema == 0) {
-		act_as_team(db);
+		assume_shared_role(db);
 		queue_format(db, "CREATE SCHEMA %s", db->schema);
 		return pg_wait(db);
 	}
@@ -163,7 +165,7 @@ static int claim_name(struct pg_db *db, int64_t abandoned)
 	if (rc == 0 && has_head != 0 && abandoned != 0)
 		rc = pg_ask_integer(db, PLAIN("SELECT generation FROM head"), &generation);
 	if (rc == 0 && tables == 0)
-		act_as_team(db);
+		assume_shared_role(db);
 	if (rc != 0 || tables == 0)
 		return rc;
 	if (generation == 0 || generation != abandoned)
@@ -172,7 +174,7 @@ static int claim_name(struct pg_db *db, int64_t abandoned)
 		    "or join that one with its invitation",
 		    db->server.text, db->address.name);
 	drop_tables(db);
-	act_as_team(db);
+	assume_shared_role(db);
 	return 0;
 }
 
@@ -218,7 +220,7 @@ int db_server_begin(struct db *handle, bool is_upgrade, int64_t *version, struct
 		lock_tables(db, false);
 	if (is_upgrade) {
 		queue_each(db, "format('ALTER TABLE %I OWNER TO %s', relname, nspowner::regrole)",
-		    OF_A_MEMBER " ORDER BY relname <> 'api_call', relname <> 'head'");
+		    OWNED_BY_MEMBER " ORDER BY relname <> 'api_call', relname <> 'head'");
 		pg_queue_identities(db);
 	}
 	return finish(db, err);

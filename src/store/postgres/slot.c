@@ -4,7 +4,7 @@
  */
 #include "store/postgres/private.h"
 
-static int take(struct pg_db *db)
+static int acquire_slot(struct pg_db *db)
 {
 	uint64_t random = 0;
 	int64_t is_taken = 0;
@@ -39,9 +39,9 @@ int postgres_slot_take(struct db *handle, struct error *err)
 	struct pg_db *db = pg_of(handle);
 
 	if (db->state == PG_IDLE)
-		(void)pg_start(db, take);
+		(void)pg_start(db, acquire_slot);
 	else if (db->failure.code == ERR_OK)
-		(void)take(db);
+		(void)acquire_slot(db);
 	return pg_report(db, err);
 }
 

@@ -15,7 +15,7 @@
  * After a lock timeout, transactions that start within this many milliseconds don't wait. This
  * keeps a command that has several transactions from timing out repeatedly.
  */
-#define SAME_WAIT_MS 1000
+#define AFTER_TIMEOUT_MS 1000
 
 int pg_start(struct pg_db *db, int (*step)(struct pg_db *db))
 {
@@ -167,7 +167,7 @@ void postgres_unlock(struct db *handle)
 
 void postgres_stop_waiting(struct db *handle)
 {
-	pg_of(handle)->no_wait = deadline_after(SAME_WAIT_MS);
+	pg_of(handle)->no_wait = deadline_after(AFTER_TIMEOUT_MS);
 }
 
 static int check_writable(struct pg_db *db)

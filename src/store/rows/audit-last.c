@@ -8,7 +8,7 @@
 
 #include <limits.h>
 
-static int read_word(
+static int read_event(
     struct store *store, struct db_rows *s, const void *context, void *item, struct error *err)
 {
 	struct audit_word *word = item;
@@ -32,10 +32,10 @@ static int read_word(
 	" AND partition IN (SELECT others.partition FROM audit_stream AS own"                      \
 	" JOIN audit_stream AS others USING (cluster_id) WHERE own.partition = ?2)"
 
-static int list_words(struct store *store, const char *sql, int64_t partition, uint64_t opcodes,
+static int list_events(struct store *store, const char *sql, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err)
 {
-	static const struct sql_reader reader = {sizeof(struct audit_word), read_word, NULL};
+	static const struct sql_reader reader = {sizeof(struct audit_word), read_event, NULL};
 	struct sql_items items = {NULL, 0};
 	struct db_rows *s = NULL;
 	int rc = db_query(store->db, err, &s, sql, "ii", (int64_t)opcodes, partition);
@@ -50,7 +50,7 @@ static int list_words(struct store *store, const char *sql, int64_t partition, u
 int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err)
 {
-	return list_words(store,
+	return list_events(store,
 	    "SELECT username, 0" LAST_FROM " GROUP BY username, partition)"
 	    " ORDER BY username, partition",
 	    partition, opcodes, words, err);
@@ -63,7 +63,7 @@ int store_audit_words_of_users(struct store *store, int64_t partition, uint64_t 
 int store_audit_words_of_keys(struct store *store, int64_t partition, uint64_t opcodes,
     struct audit_words *words, struct error *err)
 {
-	return list_words(store,
+	return list_events(store,
 	    "SELECT '', secret_handle | public_handle" LAST_FROM
 	    " GROUP BY secret_handle | public_handle, partition)"
 	    " ORDER BY secret_handle | public_handle, partition",

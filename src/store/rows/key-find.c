@@ -10,7 +10,7 @@
  * Returns true if the query uses the label or ID index. Other queries use the handle index, which
  * returns the rows already sorted.
  */
-static bool is_named(const struct key_query *query)
+static bool uses_label_or_id(const struct key_query *query)
 {
 	return !query->by_handle && (query->label || query->id);
 }
@@ -39,7 +39,7 @@ static void find_text(const struct key_query *query, char *text)
 	if (query->viewer)
 		end = stpcpy(
 		    end, " AND (owner || '' = ?8 OR class + 0 = ?9 OR instr(sharees, ?10) > 0)");
-	if (!is_named(query))
+	if (!uses_label_or_id(query))
 		stpcpy(end, " ORDER BY handle");
 }
 
@@ -117,7 +117,8 @@ int store_key_find(struct store *store, int64_t partition, const struct key_quer
 	/*
 	 * Cache only searches by handle, label, or ID, because other searches return too many rows.
 	 */
-	int64_t version = query->by_handle || is_named(query) ? mark_version(store, MARK_KEYS) : 0;
+	int64_t version =
+	    query->by_handle || uses_label_or_id(query) ? mark_version(store, MARK_KEYS) : 0;
 	struct needle needles[2];
 	struct db_rows *s = NULL;
 	int rc = find_open(store, partition, query, version, needles, &s, err);
@@ -125,7 +126,7 @@ int store_key_find(struct store *store, int64_t partition, const struct key_quer
 	if (!rc)
 		rc = read_refs(store, s, refs, count, err);
 	/* There is usually only one match, so sorting here is cheaper than using ORDER BY. */
-	if (!rc && is_named(query) && *count > 1)
+	if (!rc && uses_label_or_id(query) && *count > 1)
 		qsort(*refs, *count, sizeof(**refs), compare_references);
 	return rc;
 }

@@ -70,7 +70,7 @@ int store_version_add(
 	return rc;
 }
 
-int version_open(
+int key_version_decrypt(
     struct store *store, struct db_rows *s, int column, struct secret *plain, struct error *err)
 {
 	struct version_tag tag = {.purpose = "localhsm key version 1"};
@@ -95,7 +95,7 @@ int store_version_get(struct store *store, int64_t version, struct secret *plain
 	if (!rc && !found)
 		rc = error_raise(err, ERR_ESTATE_ALTERED, "a key is missing");
 	if (!rc)
-		rc = version_open(store, s, 0, plain, err);
+		rc = key_version_decrypt(store, s, 0, plain, err);
 	db_done(s);
 	return rc;
 }

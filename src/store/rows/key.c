@@ -164,7 +164,7 @@ int store_key_load(struct store *store, int64_t partition, uint64_t handle, stru
 	if (!rc && *found)
 		rc = read_key(s, row, err);
 	if (!rc && *found)
-		rc = version_open(store, s, 8, plain, err);
+		rc = key_version_decrypt(store, s, 8, plain, err);
 	if (!rc && *found)
 		rc = sql_text_copy(s, 7, sharees, err);
 	db_done(s);
@@ -186,7 +186,7 @@ static int read_stored(struct store *store, struct db_rows *s, struct kept_key *
 	if (rc || stored->row.version == before)
 		return rc;
 	stored->plain = plain;
-	return version_open(store, s, 8, plain, err);
+	return key_version_decrypt(store, s, 8, plain, err);
 }
 
 int store_key_each(struct store *store,

@@ -44,7 +44,7 @@ static bool is_same(const struct wal_header *a, const struct wal_header *b)
 }
 
 /* Mixes 'value' into 'hash' with one step of SplitMix64. */
-uint64_t hash_add(uint64_t hash, uint64_t value)
+uint64_t hash_combine(uint64_t hash, uint64_t value)
 {
 	uint64_t sum = hash + value + UINT64_C(0x9e3779b97f4a7c15);
 
@@ -58,7 +58,7 @@ static uint64_t hash(const struct wal_header *header, uint64_t seed)
 	uint64_t value = seed;
 
 	for (size_t i = 0; i < WAL_HEADER_WORDS; i++)
-		value = hash_add(value, header->words[i]);
+		value = hash_combine(value, header->words[i]);
 	return value;
 }
 
@@ -104,7 +104,7 @@ void changes_observe(struct sqlite_db *db, const struct wal_header *before)
  * counter advanced by exactly 'commits'. The counter must be checked because the sqlite3 shell
  * doesn't take our write lock.
  */
-static void adopt(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
+static void adopt_header(struct sqlite_db *db, uint32_t commits, bool continues_epoch)
 {
 	struct wal_header now;
 	struct note note;
@@ -134,29 +134,29 @@ void changes_begin_write(struct sqlite_db *db)
 
 void changes_committed(struct sqlite_db *db)
 {
-	adopt(db, 1, db->commits_logs);
+	adopt_header(db, 1, db->commits_logs);
 	db->revision = db_new_revision();
 }
 
 void changes_checkpointed(struct sqlite_db *db)
 {
-	adopt(db, 0, db->shared_epoch != hash(&db->header, 0));
+	adopt_header(db, 0, db->shared_epoch != hash(&db->header, 0));
 }
 
 /*
  * One operation calls this many times, so a check is reused for 20 microseconds, which is about how
  * long truncating a file takes.
  */
-bool index_is_cut(struct sqlite_db *db, bool resumes)
+bool wal_index_is_truncated(struct sqlite_db *db, bool resumes)
 {
 	const int64_t period_us = 20, now = real_time(CLOCK_MONOTONIC);
 
-	if (resumes && now >= db->index_seen_at && now - db->index_seen_at < period_us)
+	if (resumes && now >= db->index_checked_at && now - db->index_checked_at < period_us)
 		return false;
-	db->index_seen_at = 0;
-	if (vfs_index_is_cut(&db->vfs))
+	db->index_checked_at = 0;
+	if (vfs_index_is_truncated(&db->vfs))
 		return true;
-	db->index_seen_at = now;
+	db->index_checked_at = now;
 	return false;
 }
 
@@ -168,7 +168,7 @@ static void observe_if_idle(struct sqlite_db *db, bool resumes)
 {
 	if (db->is_writing || db->snapshot)
 		return;
-	if (!index_is_cut(db, resumes)) {
+	if (!wal_index_is_truncated(db, resumes)) {
 		changes_observe(db, NULL);
 		return;
 	}

@@ -46,7 +46,7 @@ static void checkpoint_locked(struct sqlite_db *db, int mode)
  * The write lock is held during the checkpoint, so that no other process can restart the WAL or
  * replace the files.
  */
-void checkpoint(struct sqlite_db *db)
+void checkpoint_run(struct sqlite_db *db)
 {
 	if (db->is_locked) {
 		checkpoint_locked(db, SQLITE_CHECKPOINT_TRUNCATE);
@@ -84,7 +84,7 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
 	if (db->commits == COMMITS_FEW && db->is_locked)
 		checkpoint_locked(db, SQLITE_CHECKPOINT_RESTART);
 	else
-		checkpoint(db);
+		checkpoint_run(db);
 	return SQLITE_OK;
 }
 
@@ -92,22 +92,22 @@ static int committed(void *context, sqlite3 *sqlite UNUSED, const char *name UNU
  * Returns true if this connection might have blocked another writer's checkpoint, which would have
  * left that writer's changes in the WAL.
  */
-static bool may_have_hindered(struct sqlite_db *db)
+static bool may_have_blocked_checkpoint(struct sqlite_db *db)
 {
-	if (!db->header.is_known || index_is_cut(db, false))
+	if (!db->header.is_known || wal_index_is_truncated(db, false))
 		return false;
 	changes_observe(db, NULL);
 	return db->has_seen_change && db->header.words[WAL_HEADER_FRAMES] > 0;
 }
 
-void checkpoint_end(struct sqlite_db *db)
+void checkpoint_before_close(struct sqlite_db *db)
 {
 	if (db->has_flushed || db->has_long_log || db->frames >= FRAMES_MAX ||
-	    may_have_hindered(db))
-		checkpoint(db);
+	    may_have_blocked_checkpoint(db))
+		checkpoint_run(db);
 }
 
-void checkpoint_start(struct sqlite_db *db)
+void checkpoint_install_hook(struct sqlite_db *db)
 {
 	sqlite3_wal_hook(db->sqlite, committed, db);
 }

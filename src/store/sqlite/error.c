@@ -9,7 +9,7 @@
  * Returns true if the error involves shared memory or file locks, which suggests that the file
  * system doesn't support them.
  */
-static bool is_about_sharing(int result)
+static bool is_lock_or_shm_error(int result)
 {
 	switch (result) {
 	case SQLITE_IOERR_SHMOPEN:
@@ -28,14 +28,14 @@ static bool is_about_sharing(int result)
 }
 
 /* Reports an I/O error. 'number' is the errno value, or 0 if it is unknown. */
-static int fail_by_system(
+static int fail_io(
     struct sqlite_db *db, int result, int number, const char *reason, struct error *err)
 {
 	if (result == SQLITE_IOERR_NOMEM || number == ENOMEM)
 		return error_raise(err, ERR_MEMORY);
 	if (number == ENOSPC || number == EDQUOT)
 		return error_raise(err, ERR_ESTATE_WRITE, db->path, strerror(number));
-	if (is_about_sharing(result))
+	if (is_lock_or_shm_error(result))
 		return error_raise(
 		    err, ERR_ESTATE_UNSHARED, db->home, number ? strerror(number) : reason);
 	return error_raise(err, ERR_ESTATE_WRITE, db->path, reason);
@@ -59,7 +59,7 @@ int sqlite_fail(struct sqlite_db *db, int result, struct error *err)
 
 	if (!vfs_verify(&db->vfs))
 		return error_raise(err, ERR_ESTATE_CLOSED, db->home);
-	if (db->vfs.lacks_log)
+	if (db->vfs.is_log_missing)
 		return fail_without_log(db, err);
 	if (vfs_log_state(&db->vfs) == VFS_LOG_NOT_AS_INDEXED && db->vfs.shm.is_attached)
 		return error_raise(err, ERR_ESTATE_REPLACED, db->home);
@@ -76,7 +76,7 @@ int sqlite_fail(struct sqlite_db *db, int result, struct error *err)
 		return error_raise(err, ERR_ESTATE_WRITE, db->path, "it is read-only");
 	case SQLITE_IOERR:
 	case SQLITE_PROTOCOL:
-		return fail_by_system(db, result, number, reason, err);
+		return fail_io(db, result, number, reason, err);
 	case SQLITE_CANTOPEN:
 		/*
 		 * Running out of file descriptors or lacking permission doesn't mean that the
@@ -93,7 +93,7 @@ int sqlite_fail(struct sqlite_db *db, int result, struct error *err)
 	case SQLITE_MISMATCH:
 		return error_raise(err, ERR_ESTATE_ALTERED, reason);
 	default:
-		if ((result & 0xff) == SQLITE_CORRUPT && log_is_cause_of_damage(db))
+		if ((result & 0xff) == SQLITE_CORRUPT && wal_causes_corruption(db))
 			return error_raise(err, ERR_ESTATE_LOG, db->home);
 		return error_raise(err, ERR_ESTATE_DAMAGED, db->path, reason);
 	}

@@ -41,9 +41,9 @@ static bool stat_log(const struct sqlite_db *db, struct stat *log)
 	return stat(path, log) == 0 && log->st_size > 0;
 }
 
-bool log_is_cause_of_damage(const struct sqlite_db *db)
+bool wal_causes_corruption(const struct sqlite_db *db)
 {
-	const struct db_place place = {db->home, NULL, db->ports};
+	const struct db_location place = {db->home, NULL, db->ports};
 	struct sqlite_db *alone = NULL;
 	struct stat log;
 	bool is_sound;
@@ -75,7 +75,7 @@ static bool sizes_differ(struct sqlite_db *db)
 	       pages != before.words[WAL_HEADER_PAGES];
 }
 
-int log_confirm(struct sqlite_db *db, struct error *err)
+int wal_check_matches_database(struct sqlite_db *db, struct error *err)
 {
 	struct stat database, log;
 
@@ -86,7 +86,7 @@ int log_confirm(struct sqlite_db *db, struct error *err)
 	if (!stat_log(db, &log) || stat(db->path, &database) != 0 ||
 	    file_time_is_later(&log.st_mtim, &database.st_ctim))
 		return 0;
-	if ((sizes_differ(db) || examine(db->sqlite) == DAMAGED) && log_is_cause_of_damage(db))
+	if ((sizes_differ(db) || examine(db->sqlite) == DAMAGED) && wal_causes_corruption(db))
 		return error_raise(err, ERR_ESTATE_LOG, db->home);
 	return 0;
 }

@@ -81,7 +81,7 @@ int db_image_open(struct db *handle, struct source *image, struct error *err)
 
 	if (db->is_in_memory)
 		return copy_pages(db, image, err);
-	checkpoint(db);
+	checkpoint_run(db);
 	rc = db_begin_read(&db->base, err);
 	if (!rc)
 		rc = sqlite_number(db, "PRAGMA page_count", &pages, err);
@@ -162,7 +162,7 @@ int db_check(struct db *handle, struct error *err)
 	return rc;
 }
 
-int db_complete(struct db *handle, struct error *err)
+int db_flush_wal(struct db *handle, struct error *err)
 {
 	struct sqlite_db *db = sqlite_of(handle);
 	int result =

@@ -44,7 +44,7 @@ static int prepare_home(struct db_loading *loading, bool replace, bool *existed,
 	return 0;
 }
 
-int db_loading_begin(const struct db_place *place, bool replace, struct db_loading **out,
+int db_loading_begin(const struct db_location *place, bool replace, struct db_loading **out,
     bool *existed, struct error *err)
 {
 	struct db_loading *loading = calloc(1, sizeof(*loading));

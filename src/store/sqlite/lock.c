@@ -17,7 +17,7 @@
  * After a lock timeout, transactions that start within this many milliseconds don't wait. This
  * keeps a command that has several transactions from timing out repeatedly.
  */
-#define SAME_WAIT_MS 1000
+#define AFTER_TIMEOUT_MS 1000
 
 static void begin_wait(struct sqlite_db *db, int wait_ms)
 {
@@ -37,7 +37,7 @@ void sqlite_stop_waiting(struct db *handle)
 	struct sqlite_db *db = sqlite_of(handle);
 
 	db->wait = (struct deadline){.limit_ms = DB_WAIT_MS, .slept_ms = DB_WAIT_MS};
-	db->after_timeout = deadline_after(SAME_WAIT_MS);
+	db->after_timeout = deadline_after(AFTER_TIMEOUT_MS);
 }
 
 int lock_timeout(struct sqlite_db *db, struct lock_holder holder, struct error *err)
@@ -45,7 +45,7 @@ int lock_timeout(struct sqlite_db *db, struct lock_holder holder, struct error *
 	char seconds[16];
 
 	if (deadline_has_passed(&db->after_timeout))
-		db->after_timeout = deadline_after(SAME_WAIT_MS);
+		db->after_timeout = deadline_after(AFTER_TIMEOUT_MS);
 	(void)snprintf(seconds, sizeof(seconds), "%d", db->wait.limit_ms / 1000);
 	return error_classify(err, error_raise(err, ERR_ESTATE_BUSY, holder.name, seconds),
 	    holder.is_stopped ? CAUSE_HOLDER_STOPPED : CAUSE_NONE, holder.process);

@@ -20,7 +20,7 @@ enum medium medium_of(const struct sqlite_db *db)
 }
 
 /* Opens the main database file as immutable, which makes SQLite ignore the WAL and skip locking. */
-static int open_alone(struct sqlite_db *db)
+static int open_immutable(struct sqlite_db *db)
 {
 	static const char reserved[] = "%?#";
 	struct bytes uri = BYTES_INIT;
@@ -46,7 +46,7 @@ int medium_open(struct sqlite_db *db, enum medium medium)
 	int result;
 
 	if (medium == MEDIUM_WITHOUT_LOG)
-		return open_alone(db);
+		return open_immutable(db);
 	/*
 	 * In exclusive locking mode, SQLite keeps the WAL index in private memory instead of
 	 * creating a file.

@@ -28,8 +28,8 @@ static int copy_tables(struct db *from, struct db *to, struct error *err)
 	return rc;
 }
 
-int db_memory_copy(const struct db_place *place, struct db *from, int64_t version, struct db **copy,
-    struct error *err)
+int db_memory_copy(const struct db_location *place, struct db *from, int64_t version,
+    struct db **copy, struct error *err)
 {
 	struct sqlite_db *db = NULL;
 	int result, rc = sqlite_new(place, &db, err);

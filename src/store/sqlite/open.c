@@ -17,7 +17,7 @@
 
 #define REMOVAL_WAIT_MS 250
 
-int sqlite_new(const struct db_place *place, struct sqlite_db **out, struct error *err)
+int sqlite_new(const struct db_location *place, struct sqlite_db **out, struct error *err)
 {
 	struct sqlite_db *db = calloc(1, sizeof(*db));
 
@@ -40,7 +40,7 @@ int sqlite_new(const struct db_place *place, struct sqlite_db **out, struct erro
 	return 0;
 }
 
-int sqlite_make(const struct db_place *place, struct db **handle, struct error *err)
+int sqlite_make(const struct db_location *place, struct db **handle, struct error *err)
 {
 	struct sqlite_db *db = NULL;
 	int rc = sqlite_new(place, &db, err);
@@ -54,16 +54,16 @@ int sqlite_make(const struct db_place *place, struct db **handle, struct error *
  * Runs a checkpoint through a new connection. This is necessary if the WAL or WAL index of 'db' was
  * removed.
  */
-static void checkpoint_anew(const struct sqlite_db *db)
+static void checkpoint_with_new_connection(const struct sqlite_db *db)
 {
-	const struct db_place place = {db->home, db->has_owner ? &db->owner : NULL, db->ports};
+	const struct db_location place = {db->home, db->has_owner ? &db->owner : NULL, db->ports};
 	struct error ignored = ERROR_INIT;
 	struct sqlite_db *fresh = NULL;
 
 	if (sqlite_new(&place, &fresh, &ignored) != 0)
 		return;
 	if (db_open(&fresh->base, &ignored) == 0)
-		checkpoint(fresh);
+		checkpoint_run(fresh);
 	db_free(&fresh->base);
 }
 
@@ -106,10 +106,10 @@ void sqlite_checkpoint(struct db *handle)
 	db_rollback(&db->base);
 	if (db->has_flushed || !vfs_log_is_in_place(&db->vfs))
 		let_removal_finish(db);
-	checkpoint_end(db);
-	log_restore(db);
+	checkpoint_before_close(db);
+	wal_restore(db);
 	if (db->has_flushed && database_is_in_place(db) && !sqlite_is_in_place(handle))
-		checkpoint_anew(db);
+		checkpoint_with_new_connection(db);
 }
 
 void sqlite_free(struct db *handle)
@@ -136,7 +136,7 @@ int db_prepare(struct db *handle, bool *exists, struct error *err)
 	return rc;
 }
 
-int database_confirm(const struct sqlite_db *db, struct error *err)
+int database_check_exists(const struct sqlite_db *db, struct error *err)
 {
 	if (access(db->path, F_OK) == 0)
 		return 0;
@@ -167,9 +167,9 @@ int sqlite_in_place(struct db *handle, struct error *err)
 	struct vfs *vfs = &db->vfs;
 
 	if (!sqlite_is_in_place(handle))
-		log_restore(db);
+		wal_restore(db);
 	else if (!vfs->shm.is_attached ||
-		 (!vfs_index_is_cut(vfs) && vfs_log_state(vfs) != VFS_LOG_NOT_AS_INDEXED))
+		 (!vfs_index_is_truncated(vfs) && vfs_log_state(vfs) != VFS_LOG_NOT_AS_INDEXED))
 		return 0;
 	else if (!vfs_verify(vfs))
 		return error_raise(err, ERR_ESTATE_CLOSED, db->home);
@@ -185,7 +185,7 @@ bool database_is_in_place(const struct sqlite_db *db)
  * Returns true if 'time' is old enough that any later modification would get a different timestamp.
  * Some file systems have a resolution of only two seconds.
  */
-static bool is_past(const struct timespec *time)
+static bool is_old_enough(const struct timespec *time)
 {
 	const int64_t step = time->tv_nsec == 0 ? 3 * USEC_PER_SEC : USEC_PER_SEC / 10;
 	struct timespec now = {0, 0};
@@ -209,13 +209,13 @@ bool sqlite_is_in_place(struct db *handle)
 
 	if (stat(db->home, &home) != 0)
 		return false;
-	state = hash_add(hash_add(hash_add(hash_add(0, home.st_dev), home.st_ino),
-			     (uint64_t)home.st_ctim.tv_sec),
+	state = hash_combine(hash_combine(hash_combine(hash_combine(0, home.st_dev), home.st_ino),
+				 (uint64_t)home.st_ctim.tv_sec),
 	    (uint64_t)home.st_ctim.tv_nsec);
 	if (state == db->checked_home)
 		return true;
 	can_remember =
-	    is_past(&home.st_ctim) && lstat(db->path, &file) == 0 && S_ISREG(file.st_mode);
+	    is_old_enough(&home.st_ctim) && lstat(db->path, &file) == 0 && S_ISREG(file.st_mode);
 	if (!database_is_in_place(db) || !vfs_log_is_in_place(&db->vfs) ||
 	    !vfs_index_is_in_place(&db->vfs))
 		return false;
@@ -238,7 +238,7 @@ static int configure(struct sqlite_db *db, struct error *err)
 	 * disk flush.
 	 */
 	sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-	checkpoint_start(db);
+	checkpoint_install_hook(db);
 	db->flushes = false;
 	return sqlite_script(db, "PRAGMA synchronous = NORMAL", err);
 }
@@ -250,7 +250,7 @@ static int connect_to(struct sqlite_db *db, enum medium medium, struct error *er
 			 : medium_open(db, medium);
 	int rc = result == SQLITE_OK ? configure(db, err) : sqlite_fail(db, result, err);
 
-	return rc ? rc : log_confirm(db, err);
+	return rc ? rc : wal_check_matches_database(db, err);
 }
 
 /*
@@ -322,10 +322,10 @@ int sqlite_open(struct db *handle, struct error *err)
 {
 	struct sqlite_db *db = sqlite_of(handle);
 	struct error replaced = ERROR_INIT;
-	int rc = replacement_settle(db, err);
+	int rc = replacement_recover(db, err);
 
 	if (!rc)
-		rc = database_confirm(db, err);
+		rc = database_check_exists(db, err);
 	if (!rc)
 		rc = identify(db, err);
 	if (rc)

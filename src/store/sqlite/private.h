@@ -93,7 +93,7 @@ struct sqlite_db {
 	bool commits_logs; /* True while db_commit_logs() is running */
 	struct db_changes changes;
 	uint64_t revision;
-	int64_t index_seen_at; /* Time when the WAL index was last checked for truncation */
+	int64_t index_checked_at; /* Time when the WAL index was last checked for truncation */
 };
 
 static inline struct sqlite_db *sqlite_of(struct db *handle)
@@ -147,10 +147,10 @@ sqlite3_value *result_value(const struct result *result, int column);
 void result_close(struct result *result);
 void results_free(struct sqlite_db *db);
 
-uint64_t hash_add(uint64_t hash, uint64_t value);
+uint64_t hash_combine(uint64_t hash, uint64_t value);
 void wal_header_read(const struct sqlite_db *db, struct wal_header *header);
 /* Like vfs_index_is_truncated(), but may reuse a very recent check if 'resumes' is true. */
-bool index_is_cut(struct sqlite_db *db, bool resumes);
+bool wal_index_is_truncated(struct sqlite_db *db, bool resumes);
 /*
  * Updates the change counters for commits by other connections. 'before' is the WAL index header
  * from just before the read transaction began, or NULL.
@@ -165,12 +165,13 @@ void changes_committed(struct sqlite_db *db);
 void changes_checkpointed(struct sqlite_db *db);
 
 /* Allocates a handle without opening the database. */
-MUST_CHECK int sqlite_new(const struct db_place *place, struct sqlite_db **db, struct error *err);
+MUST_CHECK int sqlite_new(
+    const struct db_location *place, struct sqlite_db **db, struct error *err);
 /*
  * Checks that the database file exists. Returns ERR_ESTATE_MISSING if it doesn't, or
  * ERR_HOME_UNUSABLE if its directory is inaccessible.
  */
-MUST_CHECK int database_confirm(const struct sqlite_db *db, struct error *err);
+MUST_CHECK int database_check_exists(const struct sqlite_db *db, struct error *err);
 /*
  * Returns true if the main database file has not been replaced. The WAL and WAL index are not
  * checked.
@@ -178,19 +179,19 @@ MUST_CHECK int database_confirm(const struct sqlite_db *db, struct error *err);
 bool database_is_in_place(const struct sqlite_db *db);
 
 /* Restores the WAL from our open descriptor if its file was removed or replaced. */
-void log_restore(struct sqlite_db *db);
+void wal_restore(struct sqlite_db *db);
 bool file_time_is_later(const struct timespec *a, const struct timespec *b);
 
 /*
  * Returns ERR_ESTATE_LOG if the WAL belongs to a different database and would corrupt this one.
  * Call this on a new connection before writing.
  */
-MUST_CHECK int log_confirm(struct sqlite_db *db, struct error *err);
+MUST_CHECK int wal_check_matches_database(struct sqlite_db *db, struct error *err);
 /*
  * Returns true if the database is intact without its WAL. Call this after SQLite reports
  * corruption.
  */
-bool log_is_cause_of_damage(const struct sqlite_db *db);
+bool wal_causes_corruption(const struct sqlite_db *db);
 
 /* Describes how the database can be opened, which depends on whether its directory is writable. */
 enum medium {
@@ -213,7 +214,7 @@ MUST_CHECK int replacement_finish(struct sqlite_db *db, struct error *err);
  * Like replacement_finish(), but acquires the write lock itself. It waits for the lock only if a
  * snapshot is pending. Call this before opening the database.
  */
-MUST_CHECK int replacement_settle(struct sqlite_db *db, struct error *err);
+MUST_CHECK int replacement_recover(struct sqlite_db *db, struct error *err);
 
 /* The staging directory for a snapshot that is still being written or validated. */
 #define LOADING_NAME "estate.loading"
@@ -251,14 +252,14 @@ void lock_end_timeout(struct sqlite_db *db);
  * Checkpoints and truncates the WAL. Call this outside a transaction. On failure, the changes
  * safely remain in the WAL.
  */
-void checkpoint(struct sqlite_db *db);
+void checkpoint_run(struct sqlite_db *db);
 /* Installs a hook that runs a checkpoint whenever a commit makes the WAL too large. */
-void checkpoint_start(struct sqlite_db *db);
+void checkpoint_install_hook(struct sqlite_db *db);
 /*
  * Runs a final checkpoint if one is needed. Call this before the database is closed or the process
  * exits.
  */
-void checkpoint_end(struct sqlite_db *db);
+void checkpoint_before_close(struct sqlite_db *db);
 
 /*
  * Migrates the schema from version 'from' to version 'to'. Version 0 is an empty database. Requires

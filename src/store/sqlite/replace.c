@@ -152,7 +152,7 @@ int replacement_finish(struct sqlite_db *db, struct error *err)
 	return rc;
 }
 
-int replacement_settle(struct sqlite_db *db, struct error *err)
+int replacement_recover(struct sqlite_db *db, struct error *err)
 {
 	struct error ignored = ERROR_INIT;
 	int rc;
@@ -219,7 +219,7 @@ static int remove_all(struct sqlite_db *db, struct error *err)
 	return rc;
 }
 
-int db_remove(const struct db_place *place, struct error *err)
+int db_remove(const struct db_location *place, struct error *err)
 {
 	struct sqlite_db *db = NULL;
 	int rc = sqlite_new(place, &db, err);
@@ -227,7 +227,7 @@ int db_remove(const struct db_place *place, struct error *err)
 	if (rc)
 		return rc;
 	if (!home_has_estate(db) && !replacement_is_pending(db))
-		rc = database_confirm(db, err);
+		rc = database_check_exists(db, err);
 	if (!rc)
 		rc = db_lock(&db->base, DB_WAIT_MS, err);
 	if (!rc)
@@ -237,7 +237,7 @@ int db_remove(const struct db_place *place, struct error *err)
 	return rc;
 }
 
-int db_retire(struct db *handle, struct error *err)
+int db_remove_keeping_key(struct db *handle, struct error *err)
 {
 	const struct sqlite_db *db = sqlite_of(handle);
 	int rc = home_remove_file(db, "", "estate.db", err);

@@ -66,7 +66,7 @@ static bool restore(struct sqlite_db *db)
 	return copy(fd, path, &database, &ignored) == 0 && ftruncate(fd, 0) == 0;
 }
 
-void log_restore(struct sqlite_db *db)
+void wal_restore(struct sqlite_db *db)
 {
 	const bool was_locked = db->is_locked;
 

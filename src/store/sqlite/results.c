@@ -32,7 +32,8 @@ void results_free(struct sqlite_db *db)
 	bytes_done(&db->parameters);
 }
 
-static bool answers(const struct result *result, const char *text, const struct bytes *parameters)
+static bool matches_query(
+    const struct result *result, const char *text, const struct bytes *parameters)
 {
 	return result->rows.text == text && result->parameters.len == parameters->len &&
 	       (parameters->len == 0 ||
@@ -47,7 +48,7 @@ struct result *result_find(
 	for (struct result *result = db->results; result < db->results + RESULT_CACHE; result++) {
 		if (result->is_open)
 			continue;
-		if (answers(result, text, parameters)) {
+		if (matches_query(result, text, parameters)) {
 			if (result->version == version)
 				return result;
 			oldest = result;

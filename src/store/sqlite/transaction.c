@@ -71,7 +71,7 @@ int sqlite_check_transaction(struct db *handle, struct error *err)
 {
 	struct sqlite_db *db = sqlite_of(handle);
 
-	if (db->vfs.shm.held == 0 && index_is_cut(db, true))
+	if (db->vfs.shm.held == 0 && wal_index_is_truncated(db, true))
 		return sqlite_in_place(handle, err);
 	if (!db->is_writing || !sqlite3_get_autocommit(db->sqlite))
 		return 0;
@@ -85,7 +85,7 @@ int sqlite_check_transaction(struct db *handle, struct error *err)
  * would still apply the commit. To prevent that, we overwrite it with a one-page transaction, which
  * needs no additional disk space.
  */
-static bool take_back(struct sqlite_db *db, int result)
+static bool overwrite_failed_commit(struct sqlite_db *db, int result)
 {
 	char script[128];
 
@@ -114,7 +114,7 @@ static int commit(struct sqlite_db *db, struct error *err)
 		return 0;
 	rc = sqlite_fail(db, result, err);
 	sqlite3_exec(db->sqlite, "ROLLBACK", NULL, NULL, NULL);
-	if (!take_back(db, result)) {
+	if (!overwrite_failed_commit(db, result)) {
 		doubt = *err;
 		error_after_change(&doubt);
 		rc = error_raise(err, ERR_ESTATE_DOUBT, doubt.text);

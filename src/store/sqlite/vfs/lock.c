@@ -16,14 +16,14 @@ int vfs_lock_range(
 
 	if (number != EWOULDBLOCK)
 		return number == 0 ? SQLITE_OK : SQLITE_IOERR_LOCK;
-	vfs->refused_fd = descriptor_fd(descriptor);
-	vfs->refused_byte = start;
+	vfs->busy_fd = descriptor_fd(descriptor);
+	vfs->busy_byte = start;
 	return SQLITE_BUSY;
 }
 
 struct lock_holder vfs_lock_holder(const struct vfs *vfs)
 {
-	return lock_holder(vfs->refused_fd, vfs->refused_byte);
+	return lock_holder(vfs->busy_fd, vfs->busy_byte);
 }
 
 static int set(struct vfs *vfs, short type, off_t start, off_t len)

@@ -59,7 +59,7 @@ static bool is_shorter(const struct descriptor *file, int64_t size)
 	return pread(descriptor_fd(file), &last, 1, size - 1) == 0;
 }
 
-bool vfs_index_is_cut(const struct vfs *vfs)
+bool vfs_index_is_truncated(const struct vfs *vfs)
 {
 	const struct vfs_shm *shm = &vfs->shm;
 
@@ -149,9 +149,9 @@ void vfs_claim(struct vfs *vfs, bool is_on)
 
 bool vfs_find_claim(struct vfs *vfs)
 {
-	vfs->lacks_log = is_held_by_other(vfs, CLAIM_BYTE) &&
-			 !(vfs->wal && is_held_by_other(vfs, byte_of_log(vfs)));
-	vfs->refused_fd = descriptor_fd(vfs->database);
-	vfs->refused_byte = CLAIM_BYTE;
-	return vfs->lacks_log;
+	vfs->is_log_missing = is_held_by_other(vfs, CLAIM_BYTE) &&
+			      !(vfs->wal && is_held_by_other(vfs, byte_of_log(vfs)));
+	vfs->busy_fd = descriptor_fd(vfs->database);
+	vfs->busy_byte = CLAIM_BYTE;
+	return vfs->is_log_missing;
 }

@@ -100,7 +100,7 @@ int vfs_connect(struct vfs *vfs, const char *name, int flags, sqlite3 **sqlite)
 	vfs->system = sqlite3_vfs_find("unix");
 	if (!vfs->system)
 		return SQLITE_NOMEM;
-	vfs->refused_fd = -1;
+	vfs->busy_fd = -1;
 	(void)snprintf(vfs->name, sizeof(vfs->name), "localhsm-%p", (void *)vfs);
 	vfs->base = *vfs->system;
 	vfs->base.zName = vfs->name;

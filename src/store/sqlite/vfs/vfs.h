@@ -57,10 +57,10 @@ struct vfs {
 	int read_only_cause;
 	int lock_level; /* The SQLITE_LOCK_* level that we hold on the database */
 	struct vfs_shm shm;
-	int refused_fd; /* The file and byte offset of the last lock that we failed to acquire */
-	off_t refused_byte;
+	int busy_fd; /* The file and byte offset of the last lock that we failed to acquire */
+	off_t busy_byte;
 	bool is_guarded, has_claim;
-	bool lacks_log; /* True if another connection has changes in a WAL that was removed */
+	bool is_log_missing; /* True if another connection has changes in a WAL that was removed */
 };
 
 /* Like sqlite3_open_v2(), but uses this VFS. The database file must already exist. */
@@ -87,7 +87,7 @@ bool vfs_index_is_in_place(const struct vfs *vfs);
  * Returns true if the WAL index file was truncated. Accessing the mapped index would then raise
  * SIGBUS.
  */
-bool vfs_index_is_cut(const struct vfs *vfs);
+bool vfs_index_is_truncated(const struct vfs *vfs);
 /*
  * Describes whether the WAL contains all of the frames that its index lists. The state is unknown
  * if the index lists no frames.
