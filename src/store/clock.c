@@ -9,6 +9,7 @@
 
 #include "base/time.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -141,6 +142,7 @@ int store_clock_watch(struct store *store, struct error *err)
 	int64_t real;
 	int rc = 0;
 
+	assert(store->state == STORE_WRITING);
 	if (!store_is_unchanged(store, &clock->cache_mark))
 		rc = read_mark(store, &clock->mark, &clock->has_mark, err);
 	if (rc)
@@ -190,6 +192,7 @@ int store_clock_set_offset(struct store *store, int64_t offset, struct error *er
 	char text[24];
 	int rc = store_clock_offset(store, &before, err);
 
+	assert(store->state == STORE_WRITING);
 	if (!rc)
 		rc = date_freeze_default(store, err);
 	if (!rc)
@@ -210,6 +213,7 @@ int store_clock_set_offset(struct store *store, int64_t offset, struct error *er
 
 void store_pretend_now(struct store *store, int64_t monotonic)
 {
+	assert(store->state == STORE_WRITING);
 	store->now_is_known = false;
 	if (monotonic == INT64_MIN)
 		return;

@@ -7,6 +7,7 @@
 #include "store/schema.h"
 #include "store/share.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -147,6 +148,7 @@ int store_loading_place(struct store_loading *loading, struct error *err)
 	bool is_shared = false;
 	int rc = store_address_read(loading->home, &is_shared, &address, err);
 
+	assert(loading->inner);
 	if (!rc)
 		rc = is_shared ? share_replace(&place, loading->inner, err)
 			       : place_files(loading, err);

@@ -6,6 +6,8 @@
 
 #include "store/private.h"
 
+#include <assert.h>
+
 static bool is_due(struct store *store)
 {
 	int64_t monotonic;
@@ -118,8 +120,10 @@ static int commit(struct store *store, struct error *err)
 
 int store_commit(struct store *store, struct error *err)
 {
-	int rc = commit(store, err);
+	int rc;
 
+	assert(store->state == STORE_WRITING);
+	rc = commit(store, err);
 	if (rc)
 		store_rollback(store);
 	else
@@ -183,8 +187,10 @@ int store_bundle_begin_brief(struct store *store, struct error *err)
 
 int store_bundle_commit(struct store *store, struct error *err)
 {
-	int rc = db_commit(store->db, err);
+	int rc;
 
+	assert(store->is_bundling);
+	rc = db_commit(store->db, err);
 	if (rc) {
 		store_bundle_undo(store);
 		return rc;
@@ -294,18 +300,22 @@ uint64_t store_transactions(const struct store *store)
 
 int store_part_begin(struct store *store, struct error *err)
 {
+	assert(store->state == STORE_WRITING);
 	return db_run(store->db, err, "SAVEPOINT part", "");
 }
 
 int store_part_keep(struct store *store, struct error *err)
 {
+	assert(store->state == STORE_WRITING);
 	return db_run(store->db, err, "RELEASE SAVEPOINT part", "");
 }
 
 int store_part_undo(struct store *store, struct error *err)
 {
-	int rc = db_run(store->db, err, "ROLLBACK TO SAVEPOINT part", "");
+	int rc;
 
+	assert(store->state == STORE_WRITING);
+	rc = db_run(store->db, err, "ROLLBACK TO SAVEPOINT part", "");
 	mark_undo(store);
 	return rc ? rc : store_part_keep(store, err);
 }

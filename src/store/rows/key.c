@@ -6,6 +6,7 @@
 #include "store/private.h"
 #include "store/rows/partition.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* Deletes a key version if no HSM or backup references it anymore. */
@@ -108,6 +109,7 @@ void store_key_expect(struct store *store, int64_t partition, const uint64_t *ha
 {
 	struct key_batch *batch = &store->key_batch;
 
+	assert(count <= STORE_KEY_BATCH);
 	batch->partition = count > 1 ? partition : 0;
 	for (size_t i = 0; count > 1 && i < STORE_KEY_BATCH; i++)
 		batch->handles[i] = (int64_t)handles[i < count ? i : 0];
