@@ -181,8 +181,10 @@ int config_draft_sdk3_without(const char *path, bool is_client, sdk3_server_fn *
 	bool is_changed = false, ok = true;
 	int rc = config_read_sdk3(path, is_client, NULL, &root, err);
 
-	if (rc != 0)
+	if (rc != 0) {
+		json_free(root);
 		return rc;
+	}
 	servers = json_member_mutable(root, is_client ? "server" : "servers");
 	for (size_t i = is_client ? 1 : json_count(servers); i-- > 0;) {
 		struct json *server = is_client ? servers : json_at_mutable(servers, i);

@@ -2,6 +2,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/files.h"
+#include "localhsm/config-sdk3.h"
 #include "localhsm/config.h"
 #include "unit.h"
 
@@ -541,6 +542,29 @@ START_TEST(file_that_cannot_be_written_is_named)
 }
 END_TEST
 
+static bool remove_every_server(const void *context UNUSED, const char *hostname UNUSED)
+{
+	return true;
+}
+
+/* The file is valid JSON, so the sanitizers also check that its parsed form is freed. */
+START_TEST(invalid_sdk3_file_is_not_rewritten)
+{
+	struct error err = ERROR_INIT;
+	struct bytes text = BYTES_INIT;
+	struct file_draft *draft = NULL;
+	char *path = path_join(host, "etc/cloudhsm-cli.cfg");
+
+	write_config("{\"servers\": 1}");
+	ck_assert_int_eq(config_draft_sdk3_without(
+			     path, false, remove_every_server, NULL, NULL, &text, &draft, &err),
+	    ERR_SDK3_CONFIG);
+	ck_assert_ptr_null(draft);
+	bytes_done(&text);
+	free(path);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("config");
@@ -563,6 +587,7 @@ int main(void)
 	tcase_add_test(tests, paths_become_absolute);
 	tcase_add_test(tests, forbidden_edit_changes_nothing);
 	tcase_add_test(tests, file_that_cannot_be_written_is_named);
+	tcase_add_test(tests, invalid_sdk3_file_is_not_rewritten);
 	suite_add_tcase(suite, tests);
 	return unit_run(suite);
 }
