@@ -151,7 +151,7 @@ const char *config_server(const struct config *config, size_t cluster, size_t se
 bool config_server_has_wrong_port(const struct config *config, size_t cluster, size_t server);
 /* Whether no cluster was ever configured here: the only one is that of the shipped template. */
 bool config_is_template(const struct config *config);
-/* Appends the ids of all clusters: "cluster-a, cluster-b". A cluster without an id is "one by address". */
+/* Appends the ids of all clusters: "cluster-a, cluster-b". A cluster without an ID gets a description. */
 void config_list_ids(const struct config *config, struct bytes *out);
 /* Paths of the client certificate and key of mTLS, and whether the key is in the file at all. */
 const char *config_mtls_certificate(const struct config *config, size_t cluster, bool *present);

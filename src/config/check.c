@@ -116,7 +116,8 @@ static int refuse_fault(void *context, const struct json_fault *fault)
 	char what[REASON_MAX];
 
 	if (!fault->name)
-		return refuse(check, check->place[0] ? "" : "it", "must be an object");
+		return refuse(
+		    check, check->place[0] ? "" : "the top-level value", "must be an object");
 	if (fault->kind == JSON_FAULT_MISSING)
 		return refuse(check, fault->name, "is missing");
 	if (fault->kind == JSON_FAULT_TYPE)
@@ -131,7 +132,7 @@ static int refuse_unknown(void *context, const struct json_fault *fault)
 {
 	return strcmp(fault->name, CONFIG_SHARED_MEMBER) == 0 || guess_holds(GUESS_CONFIG_MEMBERS)
 		   ? 0
-		   : refuse(context, fault->name, "is unknown");
+		   : refuse(context, fault->name, "is not a known field");
 }
 
 /* For an object without other faults: what only the guess CONFIG_MEMBERS allows. */
@@ -206,11 +207,12 @@ static int check_ids(struct check *check, const struct json *clusters)
 		snprintf(check->place, PLACE_MAX, "clusters[%zu].cluster", i);
 		if (!id || !id[0])
 			return refuse(check, "cluster_id",
-			    "is missing, which each of several clusters must have");
+			    "is missing. This field is required if the file lists more than one"
+			    " cluster");
 		for (size_t j = 0; j < i; j++) {
 			if (strcmp(cluster_id_of(clusters, j), id) != 0)
 				continue;
-			snprintf(what, sizeof(what), "is the same as that of clusters[%zu]", j);
+			snprintf(what, sizeof(what), "duplicates the ID of clusters[%zu]", j);
 			return refuse(check, "cluster_id", what);
 		}
 	}

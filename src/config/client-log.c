@@ -22,8 +22,8 @@
 #define FILE_MODE 0600
 
 static const char cannot_write[] =
-    "Error writing to log file. Nothing is logged: check log_file in the configuration and the "
-    "permissions of that file";
+    "Error writing to log file. Logging is disabled. Check the log_file setting in the "
+    "configuration, and the permissions of the log file";
 
 struct client_log {
 	struct ports clock; /* a copy: the caller puts the log itself into its own */

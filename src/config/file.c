@@ -83,7 +83,7 @@ static int read_text(const struct config *config, struct bytes *text, struct err
 		if (errno == EACCES && strncmp(path, config->client_dir, len) == 0)
 			return directory_refuse(err, config->client_dir, errno);
 	} else if (status.st_size > (off_t)CONFIG_SIZE_MAX) {
-		return error_raise(err, ERR_CONFIG_INVALID, path, "it is larger than 1 MiB");
+		return error_raise(err, ERR_CONFIG_INVALID, path, "the file is larger than 1 MiB");
 	}
 	if (file_read_regular(path, CONFIG_SIZE_MAX, text, &cause) == 0)
 		return 0;
@@ -395,7 +395,8 @@ static int lock_directory(const char *client_dir, int *lock, struct error *err)
 	if (number == 0)
 		return 0;
 	if (number == EWOULDBLOCK)
-		(void)snprintf(reason, sizeof(reason), "%s is changing it", lock_holder(*lock, 0).name);
+		(void)snprintf(reason, sizeof(reason), "%s is currently editing the configuration",
+		    lock_holder(*lock, 0).name);
 	if (*lock >= 0)
 		close(*lock);
 	return error_raise(err, ERR_CONFIG_WRITE, client_dir,

@@ -184,7 +184,7 @@ void config_list_ids(const struct config *config, struct bytes *out)
 	for (size_t i = 0; i < config_cluster_count(config); i++) {
 		const char *id = config_cluster_id(config, i);
 
-		bytes_append_format(
-		    out, "%s%s", i > 0 ? ", " : "", id[0] != '\0' ? id : "one by address");
+		bytes_append_format(out, "%s%s", i > 0 ? ", " : "",
+		    id[0] != '\0' ? id : "a cluster configured by IP address");
 	}
 }

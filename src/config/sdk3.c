@@ -19,7 +19,7 @@
 #define FILE_MAX ((size_t)1024 * 1024)
 #define NODES_MAX 32
 #define CONFIGURE(option) "'" SERVICE_PREFIX "bin/configure " option " <HSM IP>'"
-#define FIX "Fix it, or move it away and run " CONFIGURE("-a")
+#define FIX "Correct the file, or rename it and run " CONFIGURE("-a")
 
 struct reading {
 	const char *path;
@@ -60,7 +60,7 @@ static int refuse(void *context, const struct json_fault *fault)
 {
 	const struct reading *reading = context;
 	const struct json_field *field = fault->field;
-	char reason[128] = "the file and each server must be an object";
+	char reason[128] = "the top-level value and each server entry must be JSON objects";
 
 	if (field)
 		(void)snprintf(reason, sizeof(reason), "%s must be %s", field->name,
@@ -219,7 +219,8 @@ static int fill(struct config *config, bool is_client, struct error *err)
 	int rc = read_servers(config, is_client, err);
 
 	if (rc == 0 && (config_cluster_count(config) == 0 || config_is_template(config)))
-		rc = refuse_file(config->path, is_client, "It names no enabled server", err);
+		rc = refuse_file(
+		    config->path, is_client, "The file doesn't list any enabled server", err);
 	return rc;
 }
 

@@ -21,11 +21,11 @@ static int unknown_attribute(const char *word, const char *name, struct error *e
 	near = names_nearest(name, names, ATTR_COUNT);
 	if (near)
 		return error_raisef(err, ERR_USAGE,
-		    "invalid attribute '%s': there is no key attribute '%s', a similar one is '%s'",
+		    "invalid attribute '%s': there is no key attribute '%s'. Did you mean '%s'?",
 		    word, name, near);
 	return error_raisef(err, ERR_USAGE,
-	    "invalid attribute '%s': there is no key attribute '%s', see KEY ATTRIBUTES in"
-	    " cloudhsm-cli(1)",
+	    "invalid attribute '%s': there is no key attribute '%s'. See KEY ATTRIBUTES in "
+	    "cloudhsm-cli(1)",
 	    word, name);
 }
 
@@ -43,15 +43,17 @@ static int parse_value(
 		value->flag = strcmp(text, "true") == 0;
 		if (!value->flag && strcmp(text, "false") != 0)
 			return error_raisef(err, ERR_USAGE,
-			    "invalid attribute '%s': %s takes true or false, not '%s'", word, name,
-			    text);
+			    "invalid attribute '%s': the value of %s must be true or false, not "
+			    "'%s'",
+			    word, name, text);
 		break;
 	case ATTRIBUTE_HEX:
 		if (strncmp(text, "0x", 2) != 0 ||
 		    !bytes_from_hex(&value->binary, text, strlen(text)))
 			return error_raisef(err, ERR_USAGE,
-			    "invalid attribute '%s': %s takes bytes in hex, such as 0x01", word,
-			    name);
+			    "invalid attribute '%s': the value of %s must be hexadecimal bytes,"
+			    " such as 0x01",
+			    word, name);
 		break;
 	case ATTRIBUTE_TEXT:
 	case ATTRIBUTE_NUMBER:
@@ -103,7 +105,8 @@ int attribute_list_parse(
 	for (size_t i = 0; !rc && i < count; i++) {
 		rc = parse_attribute(words[i], &parsed.values[i], err);
 		if (!rc && is_repeated(&parsed, i))
-			rc = error_raisef(err, ERR_USAGE, "attribute '%s' is given more than once",
+			rc = error_raisef(err, ERR_USAGE,
+			    "attribute '%s' is specified more than once",
 			    key_attribute_name(parsed.values[i].attribute));
 	}
 	if (rc)

@@ -20,7 +20,8 @@ static int parse_reference(
 	condition->reference = strtoull(text, &end, strncasecmp(text, "0x", 2) == 0 ? 16 : 10);
 	if (errno || *end || !isdigit((unsigned char)*text))
 		return error_raisef(err, ERR_USAGE,
-		    "invalid filter '%s': a key reference is a number such as 0x00000000001c0686",
+		    "invalid filter '%s': a key reference must be a number, such as "
+		    "0x00000000001c0686",
 		    word);
 	condition->is_reference = true;
 	return 0;
@@ -29,7 +30,7 @@ static int parse_reference(
 static int bad_value(
     const char *word, enum key_attribute attribute, const char *wanted, struct error *err)
 {
-	return error_raisef(err, ERR_USAGE, "invalid filter '%s': attr.%s takes %s", word,
+	return error_raisef(err, ERR_USAGE, "invalid filter '%s': attr.%s must be %s", word,
 	    key_attribute_name(attribute), wanted);
 }
 
@@ -47,7 +48,7 @@ static int bad_word(const char *word, const struct key_condition *condition, str
 					  : " or ",
 		    known.texts[i]);
 	if (near)
-		bytes_append_format(&wanted, ", a similar one is '%s'", near);
+		bytes_append_format(&wanted, ". Did you mean '%s'?", near);
 	rc = bad_value(word, condition->attribute, bytes_text(&wanted), err);
 	bytes_done(&wanted);
 	return rc;
@@ -95,7 +96,7 @@ static int parse_hex_value(const char *word, struct key_condition *condition, st
 			return bad_value(word, condition->attribute, "a smaller number", err);
 		bytes_append_u64(&condition->binary, exponent);
 	} else if (!bytes_from_hex(&condition->binary, text, strlen(text))) {
-		return bad_value(word, condition->attribute, "bytes in hex", err);
+		return bad_value(word, condition->attribute, "hexadecimal bytes", err);
 	}
 	return bytes_failed(&condition->binary) ? error_raise(err, ERR_MEMORY) : 0;
 }
@@ -125,7 +126,7 @@ static int parse_attribute_value(
 	case ATTRIBUTE_TEXT:
 		if (condition->attribute != ATTR_LABEL)
 			return error_raisef(err, ERR_USAGE,
-			    "invalid filter '%s': keys cannot be selected by %s", word,
+			    "invalid filter '%s': keys can't be filtered by the %s attribute", word,
 			    key_attribute_name(condition->attribute));
 		return 0;
 	}
@@ -142,7 +143,7 @@ static int unknown_name(const char *word, const char *name, struct error *err)
 	near = names_nearest(name, names, ATTR_COUNT);
 	return error_raisef(err, ERR_USAGE,
 	    "invalid filter '%s': there is no key attribute '%s'%s%s%s", word, name,
-	    near ? ", a similar one is '" : "", near ? near : "", near ? "'" : "");
+	    near ? ". Did you mean '" : "", near ? near : "", near ? "'?" : "");
 }
 
 static int bad_form(const char *word, struct error *err)
@@ -155,7 +156,8 @@ static int bad_form(const char *word, struct error *err)
 		return error_raise(err, ERR_MEMORY);
 	if (key_attribute_from_name(name) != ATTR_COUNT)
 		rc = error_raisef(err, ERR_USAGE,
-		    "invalid filter '%s': write attr.%s, such as 'attr.%s'", word, name, word);
+		    "invalid filter '%s': the attribute name %s needs the 'attr.' prefix, as in"
+		    " 'attr.%s'", word, name, word);
 	else
 		rc = error_raisef(err, ERR_USAGE,
 		    "invalid filter '%s': it must have the form key-reference=<reference> or"

@@ -81,7 +81,8 @@ int store_caller(
 	if (rc == 0)
 		rc = store_setting_get(store, CALLER_SETTING, &arn, err);
 	if (rc == 0 && !identity_read(arn ? arn : IDENTITY_DEFAULT, region, account, caller))
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "the caller is no ARN");
+		rc =
+		    error_raise(err, ERR_ESTATE_ALTERED, "the 'caller' setting is not a valid ARN");
 	free(arn);
 	return rc;
 }

@@ -33,7 +33,8 @@ int store_address_set_name(struct store_address *address, const char *name, stru
 	if (copy_valid_name(address, name, strlen(name)))
 		return 0;
 	return error_raisef(err, ERR_SHARE,
-	    "The name of a shared estate must have 1 to %d letters, digits, '-', '_' and '.'",
+	    "The name of a shared estate must have 1 to %d characters. It can contain only "
+	    "letters, digits, hyphens, underscores, and periods",
 	    STORE_NAME_MAX);
 }
 
@@ -79,8 +80,9 @@ static int read_file(
 		return error_raise(err, ERR_ESTATE_READ, path, error_reason(&reason, path).text);
 	database = parse(secret_text(&text), address, generation);
 	if (!database) {
-		rc = error_raise(err, ERR_ESTATE_READ, path, "it is damaged");
-		error_append(err, "{advice}. Run 'localhsm leave', and join again");
+		rc = error_raise(err, ERR_ESTATE_READ, path, "the file is damaged");
+		error_append(
+		    err, "{advice}. Run 'localhsm leave', and then join the shared estate again");
 	} else if (secret_set_text(&address->database, database) != 0 ||
 		   secret_set(&address->variables, database + strlen(database),
 		       text.len - strlen(secret_text(&text))) != 0) {

@@ -204,7 +204,8 @@ int store_clock_set_offset(struct store *store, int64_t offset, struct error *er
 		now.setback += before - offset;
 	if (now.setback > SETBACK_MAX)
 		return error_raisef(err, ERR_LAB,
-		    "The clock was set back by 100,000 years in all, and cannot be set back again");
+		    "The clock can't be set back any further. The limit is a total of 100,000 "
+		    "years for each estate");
 	rc = write_mark(store, &now, err);
 	(void)snprintf(text, sizeof(text), "%" PRId64, offset);
 	store->now_is_known = false;

@@ -80,7 +80,8 @@ int db_run(struct db *db, struct error *err, const char *text, const char *forma
 	va_list values;
 
 	if (db->is_cached_read)
-		return error_raise(err, ERR_INTERNAL, "a change outside of a write transaction");
+		return error_raise(
+		    err, ERR_INTERNAL, "the database was modified outside a write transaction");
 	va_start(values, format);
 	collect(&db->query, text, format, values);
 	va_end(values);

@@ -17,8 +17,9 @@ int db_new(const struct db_location *place, struct db **db, struct error *err)
 	if (place->address && sandbox_variable(TRIAL_DIRECTORY)) {
 		sandbox_report_refusal();
 		return error_raise(err, ERR_RUN,
-		    "A command under localhsm drill must not use a shared estate. Join it before "
-		    "the drill, which then gives each run a copy");
+		    "A command that runs under 'localhsm drill' can't connect to a shared estate. "
+		    "Join the shared estate before you start the drill, so that each trial gets "
+		    "its own copy");
 	}
 	return (place->address ? &postgres_driver : &sqlite_driver)->make(place, db, err);
 }
@@ -183,8 +184,9 @@ void db_done(struct db_rows *rows)
 
 int db_explain(struct db_rows *rows, struct bytes *plan, struct error *err)
 {
-	return rows->driver->explain ? rows->driver->explain(rows, plan, err)
-				     : error_raise(err, ERR_INTERNAL, "this driver shows no plans");
+	return rows->driver->explain
+		   ? rows->driver->explain(rows, plan, err)
+		   : error_raise(err, ERR_INTERNAL, "this database driver can't show query plans");
 }
 
 uint64_t db_new_revision(void)

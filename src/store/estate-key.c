@@ -47,7 +47,7 @@ static int key_read(const char *path, bool is_shared, struct secret *key, struct
 	/* Want of descriptors or rights is no loss of the key. */
 	if (file_read_secret(path, KEY_LEN + 1, key, &reason) != 0)
 		return error_raise(err, ERR_ESTATE_READ, path, error_reason(&reason, path).text);
-	return key->len == KEY_LEN ? 0 : key_error(path, "does not have 32 bytes", err);
+	return key->len == KEY_LEN ? 0 : key_error(path, "is not 32 bytes long", err);
 }
 
 static int key_make(struct store *store, const char *path, struct secret *key, struct error *err)
@@ -107,8 +107,8 @@ int estate_key_envelope(const struct secret *host_key, const struct secret *key,
 static int refuse_foreign_key(const struct store *store, struct error *err)
 {
 	return key_error(store->home,
-	    store->is_shared ? "does not belong to the shared estate, or a setting there was edited"
-			     : "does not belong to its estate.db, or a setting there was edited",
+	    store->is_shared ? "does not belong to the shared estate, or the database was edited"
+			     : "does not belong to estate.db, or the database was edited",
 	    err);
 }
 
@@ -140,7 +140,7 @@ int estate_key_read(struct store *store, struct secret *key, struct error *err)
 int estate_key_use(struct store *store, const struct secret *host_key, struct error *err)
 {
 	struct secret key = SECRET_INIT;
-	int rc = host_key->len == KEY_LEN ? 0 : key_error(store->home, "does not have 32 bytes", err);
+	int rc = host_key->len == KEY_LEN ? 0 : key_error(store->home, "is not 32 bytes long", err);
 
 	if (!rc && secret_copy(&key, host_key) != 0)
 		rc = error_raise(err, ERR_MEMORY);

@@ -31,13 +31,13 @@ int row_mac_check(struct store *store, const char *table, struct bytes *data,
     struct db_rows *statement, int column, struct error *err)
 {
 	unsigned char stored[32], computed[32];
-	char what[64];
+	char what[96];
 	int rc = row_mac(store, data, computed, err);
 
 	if (!rc)
 		rc = sql_blob(statement, column, stored, sizeof(stored), err);
 	if (rc || secret_bytes_equal(stored, computed, sizeof(stored)))
 		return rc;
-	snprintf(what, sizeof(what), "a row of table %s", table);
+	snprintf(what, sizeof(what), "a row in the '%s' table failed its integrity check", table);
 	return error_raise(err, ERR_ESTATE_ALTERED, what);
 }

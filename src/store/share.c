@@ -130,7 +130,7 @@ static int move_locked(struct move *move, struct error *err)
 	 */
 	if (rc == 0 && write_address(move, 0, NULL) != 0)
 		ports_log(move->store->ports, LOG_LEVEL_WARN, "store",
-		    "Cannot write " STORE_ADDRESS_FILE " again");
+		    "The estate is now shared, but " STORE_ADDRESS_FILE " could not be updated");
 	return rc;
 }
 
@@ -143,7 +143,7 @@ int store_share(struct store *store, const struct store_address *address, store_
 
 	if (store->is_shared)
 		return error_raisef(
-		    err, ERR_SHARE, "The estate at %s is shared already", store->home);
+		    err, ERR_SHARE, "The estate at %s is already shared", store->home);
 	rc = db_new(&place, &move.server, err);
 	if (rc == 0)
 		rc = db_lock(store->db, DB_WAIT_MS, err);
@@ -182,8 +182,8 @@ static int check_key_file(const char *home, const struct secret *key, struct err
 
 	if (rc == 0 && !secret_equal(&present, key))
 		rc = error_raisef(err, ERR_JOIN,
-		    "%s has the key of another estate. Run 'localhsm %s' first, or set "
-		    "LOCALHSM_HOME to another directory",
+		    "The directory %s contains the key of another estate. Run 'localhsm %s' first, "
+		    "or set LOCALHSM_HOME to another directory",
 		    home, address_exists(home) ? "leave" : "destroy");
 	secret_done(&present);
 	return rc == ERR_ESTATE_KEY ? 0 : rc;
@@ -204,13 +204,13 @@ static int check_home(const struct db_location *place, bool *is_same, struct err
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0 && file_exists(database))
 		rc = error_raisef(err, ERR_JOIN,
-		    "%s has a local estate. Set LOCALHSM_HOME to another directory, or run "
-		    "'localhsm destroy' first",
+		    "The directory %s already contains a local estate. Set LOCALHSM_HOME to "
+		    "another directory, or run 'localhsm destroy' to delete the local estate first",
 		    place->home);
 	if (rc == 0 && is_shared && strcmp(present.name, place->address->name) != 0)
 		rc = error_raisef(err, ERR_JOIN,
-		    "%s has the shared estate '%s'. Run 'localhsm leave' first, or set "
-		    "LOCALHSM_HOME to another directory",
+		    "The directory %s is already connected to the shared estate '%s'. Run "
+		    "'localhsm leave' first, or set LOCALHSM_HOME to another directory",
 		    place->home, present.name);
 	*is_same = is_shared && secret_equal(&present.database, &place->address->database) &&
 		   secret_equal(&present.variables, &place->address->variables);
@@ -269,7 +269,8 @@ int store_join(const char *home, const struct store_address *address, const stru
 
 static int refuse_local(const char *home, struct error *err)
 {
-	return error_raisef(err, ERR_SHARE, "%s has no shared estate", home);
+	return error_raisef(
+	    err, ERR_SHARE, "The directory %s is not connected to a shared estate", home);
 }
 
 int store_leave(const char *home, struct error *err)

@@ -78,7 +78,7 @@ int store_begin_within(
 	int rc;
 
 	if (store->state != STORE_IDLE)
-		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
+		return error_raise(err, ERR_INTERNAL, "a database transaction is already open");
 	rc = store->is_bundling ? db_run(store->db, err, "SAVEPOINT step", "")
 				: begin_outermost(store, kinds[durability], wait_ms, err);
 	if (rc)
@@ -169,7 +169,7 @@ static int begin_bundle(struct store *store, enum db_write kind, struct error *e
 	int rc;
 
 	if (store->state != STORE_IDLE || store->is_bundling)
-		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
+		return error_raise(err, ERR_INTERNAL, "a database transaction is already open");
 	rc = begin_outermost(store, kind, DB_WAIT_MS, err);
 	store->is_bundling = rc == 0;
 	return rc;
@@ -248,7 +248,7 @@ int store_begin_read(struct store *store, struct error *err)
 	int rc;
 
 	if (store->state != STORE_IDLE)
-		return error_raise(err, ERR_INTERNAL, "a transaction is open already");
+		return error_raise(err, ERR_INTERNAL, "a database transaction is already open");
 	rc = db_is_in_place(store->db) ? 0 : db_in_place(store->db, err);
 	if (!rc)
 		rc = open_read(store, err);

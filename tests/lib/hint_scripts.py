@@ -416,7 +416,7 @@ ADVISED = [
     ("connect-hints.c", "may differ from the password on", "CREDENTIALS of a user with two passwords"),
     ("connect-hints.c", "also lists clusters", "MANY_CLUSTERS of which one is gone"),
     ("connect-hints.c", "--hsm-ca-cert", ("terminal/next_steps.py", "test_the_certificate_of_the_ca")),
-    ("error.c", "has a publication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
+    ("error.c", "uses logical replication", ("postgres/surroundings.py", "test_a_publication_that_is_newer")),
     ("host.c", "--cluster-id <CLUSTER ID>", "CONFIG_HOSTNAME in the file of a library"),
     ("host.c", "to configure all clusters", "CONFIG_HOSTNAME without a cluster"),
     ("hsm.c", "Set it with", ("applications/openssl-commands.sh", "Set it with")),

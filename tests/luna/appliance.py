@@ -82,7 +82,7 @@ class ApplianceTest(lab.LabTest):
             with self.subTest(change=change):
                 self.setUp()
                 self.estate.sql(f"UPDATE luna SET {change} WHERE name = '150001001'")
-                self.assertIn("a row of table luna", self.lunash("partition list", check=False).stdout)
+                self.assertIn("the 'luna' table", self.lunash("partition list", check=False).stdout)
                 result = self.estate.shell("localhsm snapshot save s && localhsm snapshot load s --replace",
                                            check=False)
                 self.assertIn("had been altered from outside", result.stdout)

@@ -124,7 +124,7 @@ class SharingTest(lab.LabTest):
         os.chmod(second.work, 0o2770)
         second.lab_command("share", "--invitation", "copy.json", env={"LOCALHSM_DATABASE": "dbname=other"})
         self.assertEqual((second.read("copy.json"), mode_of(second.path("copy.json"))), (text, 0o600))
-        self.assertFails(second, "share", "--name", "other", "--invitation", "x.json", saying="shared already")
+        self.assertFails(second, "share", "--name", "other", "--invitation", "x.json", saying="already shared")
 
     def test_share_keeps_another_file(self):
         self.make_cluster()
@@ -275,7 +275,7 @@ class SharingTest(lab.LabTest):
         second = self.host()
         second.lab_command("set", "password-cost", "fast")
         self.assertFails(second, "leave", "--yes", saying="local estate, use 'localhsm destroy'")
-        self.assertFails(second, "join", self.invitation, saying="run 'localhsm destroy' first")
+        self.assertFails(second, "join", self.invitation, saying="run 'localhsm destroy' to delete")
         second.lab_command("destroy", "--yes")
         self.assertEqual(files_of(second), [])
         second.lab_command("set", "password-cost", "fast")
@@ -284,7 +284,7 @@ class SharingTest(lab.LabTest):
         second.lab_command("leave", "--yes")
         second.lab_command("join", self.invitation)
         pathlib.Path(second.home, "estate.shared").write_bytes(b"")
-        self.assertFails(second, "status", saying="Run 'localhsm leave', and join again")
+        self.assertFails(second, "status", saying="Run 'localhsm leave', and then join")
         second.lab_command("leave", "--yes")
         second.lab_command("join", self.invitation)
         self.assertUsers(second)
@@ -356,7 +356,7 @@ class SharingTest(lab.LabTest):
         for script in ("localhsm destroy --yes; localhsm join team.json",
                        f'rm "$LOCALHSM_HOME"/estate.*; cp {state}/copy/* "$LOCALHSM_HOME"'):
             result = self.first.run("localhsm", "drill", "--", "sh", "-c", f"{script}; {create}", env=ADMIN)
-            self.assertIn("must not use a shared estate", result.stdout + result.stderr)
+            self.assertIn("can't connect to a shared estate", result.stdout + result.stderr)
         self.assertUsers(self.first)
 
     def test_examples_of_the_manual(self):

@@ -202,7 +202,7 @@ class StaleTest(SharedTest):
             standby.ask("user", "list")
         self.assertIn("the server is read-only", said(standby.run("localhsm", "doctor")))
         for url in new.url, new.url + "&target_session_attrs=any":
-            self.assertIn("A read-only server may lack", said(self.team.host().run(
+            self.assertIn("A read-only server might be missing", said(self.team.host().run(
                 "localhsm", "join", self.team.invitation, "--database", url)))
         flushed = old.sql("CHECKPOINT; SELECT pg_current_wal_flush_lsn()")
         postgres.wait_until(lambda: new.sql(f"SELECT pg_last_wal_replay_lsn() >= '{flushed}'") == "t", "it has the key")
@@ -219,7 +219,7 @@ class StaleTest(SharedTest):
         program = self.reader(host)
         self.server.sql("ALTER DATABASE old SET default_transaction_read_only = on")
         postgres.wait_until(lambda: program.ask("name key").startswith("refused"), "the library leaves")
-        self.assertRegex(said(host.run("localhsm", "doctor")), "is read-only.*default_transaction_read_only off")
+        self.assertRegex(said(host.run("localhsm", "doctor")), "is read-only.*default_transaction_read_only is off")
 
 
 class ForkTest(SharedTest):

@@ -119,7 +119,7 @@ class SurroundingsTest(SharedTest):
         self.addCleanup(self.sql, "ALTER ROLE bob RESET ALL")
         self.refuses("session is read-only", host.cli("user", "list"))
         # Now libpq accepts the server, and the refusal is ours.
-        self.refuses(": it is read-only", host.cli("user", "list", env={"PGTARGETSESSIONATTRS": "any"}))
+        self.refuses(": the server is read-only", host.cli("user", "list", env={"PGTARGETSESSIONATTRS": "any"}))
         self.refuses("connect_timeout", host.cli("user", "list", env={"PGCONNECT_TIMEOUT": "soon"}))
         host.write(".pg_service.conf",
                    "[hsm]\n# A comment\ntarget_session_attrs=read-only\n" + self.address("bob").replace(" ", "\n"))
@@ -174,7 +174,7 @@ class SurroundingsTest(SharedTest):
                 host = team.host(self.snapshot)
                 result = host.run("localhsm", *team.share_words(self.address(database=name)))
                 if not stored:
-                    self.refuses("has the encoding EUC_JP", result)
+                    self.refuses("uses the EUC_JP encoding", result)
                     continue
                 self.exercise(host)
                 self.assertEqual(self.sql("SELECT DISTINCT encode(convert_to(label, getdatabaseencoding()), 'hex') "
@@ -211,7 +211,7 @@ class SurroundingsTest(SharedTest):
 
     def test_an_old_server(self):
         address = self.stand_in([(b"R", bytes(4)), (b"S", b"server_version\x0011.22\0"), (b"Z", b"I")])
-        self.refuses("has PostgreSQL 11. Use a server of version 12 or newer",
+        self.refuses("runs on PostgreSQL 11, which is too old. Use PostgreSQL 12 or later",
                      self.team.host().run("localhsm", *self.team.share_words(address)))
 
     def test_a_full_server_in_another_language(self):

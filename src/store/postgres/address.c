@@ -134,7 +134,8 @@ int pg_address_complete(const struct store_address *address, struct store_server
 	if (!options.given && !reason)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (!options.given || is_misread(options.given))
-		rc = error_raise(err, ERR_DATABASE_ADDRESS, "is none that libpq can read");
+		rc = error_raise(
+		    err, ERR_DATABASE_ADDRESS, "is not a valid PostgreSQL connection string");
 	else
 		rc = complete(address, &options, server, text, err);
 	pq.freemem(reason);

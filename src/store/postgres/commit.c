@@ -41,8 +41,8 @@ static int send_commit(struct pg_db *db)
 
 	if (pg_ask(db, PLAIN("COMMIT"), &result) == 0 &&
 	    strcmp(pq.cmdStatus(result->pq), "COMMIT") != 0)
-		error_raise(
-		    &db->failure, ERR_DATABASE, db->server.text, "it has rolled the change back");
+		error_raise(&db->failure, ERR_DATABASE, db->server.text,
+		    "the server rolled back the transaction");
 	pg_result_release(result);
 	return (int)db->failure.code;
 }
@@ -64,7 +64,7 @@ static int find_receipt(struct pg_db *db, int64_t mark, int64_t *count)
 		return rc;
 	/* Reject a standby server, because it might not have replicated the commit receipt yet. */
 	if (pg_ask_integer(db, PLAIN("SELECT " IS_READ_ONLY), &is_read_only) == 0 && is_read_only)
-		pg_fail_read_only(db, "it is read-only");
+		pg_fail_read_only(db, "the server is read-only");
 	rc = pg_ask_integer(db, PLAIN("SELECT to_regclass('receipt') IS NOT NULL"), &has_table);
 	if (rc == 0 && has_table != 0)
 		rc = pg_ask_integer(db,

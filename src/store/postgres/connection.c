@@ -88,12 +88,13 @@ static int check_server(struct pg_db *db)
 	db->is_utf8 = !encoding || strcmp(encoding, "UTF8") == 0;
 	if (version < OLDEST_SERVER)
 		return error_raisef(&db->failure, ERR_SHARE,
-		    "The database %s has PostgreSQL %d. Use a server of version %d or newer",
+		    "The database %s runs on PostgreSQL %d, which is too old. Use PostgreSQL %d or "
+		    "later",
 		    db->server.text, version, OLDEST_SERVER);
 	if (!db->is_utf8 && (starts_with(encoding, "EUC_") || starts_with(encoding, "MULE_")))
 		return error_raisef(&db->failure, ERR_SHARE,
-		    "The database %s has the encoding %s, which cannot hold every label. Use a "
-		    "database with the encoding UTF8",
+		    "The database %s uses the %s encoding, which can't store all key labels. Use a "
+		    "database with the UTF8 encoding",
 		    db->server.text, encoding);
 	return 0;
 }

@@ -77,9 +77,9 @@ void pg_fail_lost(struct pg_db *db)
 void pg_fail_read_only(struct pg_db *db, const char *reason)
 {
 	error_raise(&db->failure, ERR_DATABASE_CONNECT, db->server.text, reason);
-	error_append(&db->failure,
-	    ". A read-only server may lack changes: use a primary with "
-	    "default_transaction_read_only off, and target_session_attrs=read-write");
+	error_append(&db->failure, ". A read-only server might be missing recent changes. Connect "
+				   "to the primary server with target_session_attrs=read-write, "
+				   "and make sure that default_transaction_read_only is off");
 	if (db->is_ready)
 		pg_disconnect(db);
 }
@@ -96,8 +96,9 @@ void pg_fail_no_session(struct pg_db *db, const char *message)
 	pg_disconnect(db);
 	error_raise(&db->failure, ERR_DATABASE_FULL, db->server.text);
 	error_append(&db->failure,
-	    ". Its pooler gave no session (%s): the pool is full (raise default_pool_size in "
-	    "PgBouncer), or cannot reach the server",
+	    ". The connection pooler didn't provide a session (%s). Either the pool is full, or "
+	    "the pooler can't reach the server. If the pool is full, increase default_pool_size in "
+	    "PgBouncer",
 	    reason);
 }
 
@@ -112,7 +113,7 @@ void pg_fail_busy(struct pg_db *db)
 	char seconds[16];
 
 	(void)snprintf(seconds, sizeof(seconds), "%d", db->wait_ms / 1000);
-	error_raise(&db->failure, ERR_ESTATE_BUSY, "a process on one of its hosts", seconds);
+	error_raise(&db->failure, ERR_ESTATE_BUSY, "a process on this or another host", seconds);
 }
 
 void pg_fail_version(struct pg_db *db)
@@ -123,11 +124,11 @@ void pg_fail_version(struct pg_db *db)
 	(void)snprintf(ours, sizeof(ours), "%d", SCHEMA_VERSION);
 	error_raise(&db->failure, ERR_DATABASE_SCHEMA, db->address.name, theirs, ours);
 	if (db->head.version > SCHEMA_VERSION) {
-		error_append(&db->failure, ". Install a newer localhsm on this host");
+		error_append(&db->failure, ". Install a newer version of localhsm on this host");
 		return;
 	}
-	error_append(
-	    &db->failure, "{advice}. Run 'localhsm upgrade' when all hosts have this version");
+	error_append(&db->failure, "{advice}. Run 'localhsm upgrade' after you install this "
+				   "version of localhsm on all hosts");
 	db->failure.cause = CAUSE_SCHEMA_OLDER;
 }
 
@@ -154,7 +155,7 @@ void pg_fail(struct pg_db *db, const PGresult *result)
 
 	if (failure->code != ERR_OK)
 		return;
-	flatten(message ? message : "no reason was given", reason);
+	flatten(message ? message : "the server reported no reason", reason);
 	if (!state)
 		state = "";
 	if (starts_with(state, "55P03"))
@@ -175,7 +176,8 @@ void pg_fail(struct pg_db *db, const PGresult *result)
 	 * after this session started.
 	 */
 	if (starts_with(state, "55000"))
-		error_advise(failure, "If the database has a publication, run 'localhsm upgrade'.");
+		error_advise(failure, "If the database uses logical replication, run 'localhsm "
+				      "upgrade' to add replica identities to the tables.");
 }
 
 int pg_report(struct pg_db *db, struct error *err)

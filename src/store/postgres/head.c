@@ -152,7 +152,7 @@ int pg_head_read(struct pg_db *db)
 	if (exists && pg_integer(result->pq, 0, PID) != db->backend)
 		error_raise(&db->failure, ERR_DATABASE_POOLER, db->server.text);
 	else if (exists && db->is_read_only && !db->server.wants_read_only)
-		pg_fail_read_only(db, "it is read-only");
+		pg_fail_read_only(db, "the server is read-only");
 	else if (exists &&
 		 (!db->has_head || pg_integer(result->pq, 0, GENERATION) == db->head.generation))
 		apply_head_row(db, result->pq, asked_at);

@@ -211,7 +211,7 @@ static void check_pool(struct pg_db *db, const PGresult *response, const struct 
 	const char *message = pq.resultErrorField(response, PG_DIAG_MESSAGE_PRIMARY);
 
 	if (!response && deadline_has_passed(deadline))
-		pg_fail_no_session(db, "no answer");
+		pg_fail_no_session(db, "no response");
 	else if (state && message && (strcmp(state, "08P01") == 0 || strcmp(state, "53300") == 0))
 		pg_fail_no_session(db, message);
 }

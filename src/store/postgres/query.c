@@ -22,7 +22,8 @@ int postgres_run(struct db *handle, const struct db_query *query, struct error *
 	const struct pg_statement *statement;
 
 	if (db->state != PG_WRITING && db->state != PG_APPENDING)
-		return error_raise(err, ERR_INTERNAL, "a change outside of a write transaction");
+		return error_raise(
+		    err, ERR_INTERNAL, "the database was modified outside a write transaction");
 	statement = begin_statement(db, query);
 	if (!statement)
 		return pg_report(db, err);

@@ -170,8 +170,8 @@ static int claim_name(struct pg_db *db, int64_t abandoned)
 		return rc;
 	if (generation == 0 || generation != abandoned)
 		return error_raisef(&db->failure, ERR_SHARE,
-		    "The database %s has an estate '%s' already. Choose another name with --name, "
-		    "or join that one with its invitation",
+		    "The database %s already contains an estate named '%s'. Choose another name "
+		    "with --name, or run 'localhsm join' to use the existing estate",
 		    db->server.text, db->address.name);
 	drop_tables(db);
 	assume_shared_role(db);
@@ -215,7 +215,7 @@ int db_server_begin(struct db *handle, bool is_upgrade, int64_t *version, struct
 	if (is_upgrade && *version > SCHEMA_VERSION)
 		pg_fail_version(db);
 	else if (is_upgrade && *version < 1)
-		error_raise(&db->failure, ERR_ESTATE_ALTERED, "its schema version is missing");
+		error_raise(&db->failure, ERR_ESTATE_ALTERED, "the database has no schema version");
 	else if (is_upgrade && *version < SCHEMA_VERSION)
 		lock_tables(db, false);
 	if (is_upgrade) {

@@ -318,7 +318,7 @@ static int read_audit(
 	struct stream *stream = stream_of(context, row->partition);
 
 	if (!rc && (!stream || row->sequence != stream->next++))
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "the audit log of an HSM has a gap");
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "an HSM's audit log is missing events");
 	return rc;
 }
 

@@ -64,7 +64,7 @@ static int read_backup_numbers(struct db_rows *s, struct backup_row *row, struct
 	if (state < 0 || state > BACKUP_PENDING_DELETION || type < 0 ||
 	    type > HSM_TYPE_HSM2M_MEDIUM || mode < 0 || mode > CLUSTER_MODE_NON_FIPS)
 		return error_raise(
-		    err, ERR_ESTATE_ALTERED, "a backup's state is none that we know");
+		    err, ERR_ESTATE_ALTERED, "a backup has an unknown state, HSM type, or mode");
 	row->state = (enum backup_state)state;
 	row->type = (enum hsm_type)type;
 	row->mode = (enum cluster_mode)mode;

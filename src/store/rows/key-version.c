@@ -93,7 +93,7 @@ int store_version_get(struct store *store, int64_t version, struct secret *plain
 	if (!rc)
 		rc = db_next(s, &found, err);
 	if (!rc && !found)
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a key is missing");
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a key's encrypted data is missing");
 	if (!rc)
 		rc = key_version_decrypt(store, s, 0, plain, err);
 	db_done(s);

@@ -57,7 +57,7 @@ static int read_key(struct db_rows *s, struct key_row *row, struct error *err)
 	if (!rc)
 		rc = db_blob(s, 5, &id, &row->id_len, err);
 	if (!rc && row->id_len > sizeof(row->id))
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a row of table key");
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a key's ID is too long");
 	if (!rc && row->id_len)
 		memcpy(row->id, id, row->id_len);
 	return rc ? rc : sql_text(s, 6, row->owner, sizeof(row->owner), err);

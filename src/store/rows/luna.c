@@ -100,7 +100,8 @@ static int open_row(struct store *store, struct db_rows *s, const void *context 
 	if (rc == 0)
 		rc = store_unseal(store, purpose, sealed, len, &row->record, err);
 	return rc == ERR_ESTATE_ALTERED
-		   ? error_raise(err, ERR_ESTATE_ALTERED, "a row of table luna")
+		   ? error_raise(err, ERR_ESTATE_ALTERED,
+			 "a row in the 'luna' table failed its integrity check")
 		   : rc;
 }
 
@@ -244,7 +245,8 @@ int store_luna_begin(
 
 	*tx = (struct luna_transaction){store, access, false};
 	if (store->state == STORE_READING && access == LUNA_WRITE)
-		return error_raise(err, ERR_INTERNAL, "a change in a transaction for reading");
+		return error_raise(
+		    err, ERR_INTERNAL, "the database was modified in a read-only transaction");
 	if (store->state != STORE_IDLE)
 		return 0;
 	rc = access == LUNA_WRITE ? store_begin(store, STORE_FLUSH, err)

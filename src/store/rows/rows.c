@@ -20,7 +20,8 @@ int sql_text(struct db_rows *rows, int column, char *buffer, size_t size, struct
 	if (rc)
 		return rc;
 	if (len >= size || (text && strlen(text) != len))
-		return error_raise(err, ERR_ESTATE_ALTERED, "a text does not fit its column");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "a stored string is too long or contains a NUL byte");
 	memcpy(buffer, text ? text : "", len);
 	buffer[len] = '\0';
 	return 0;
@@ -55,7 +56,7 @@ int sql_enum(struct db_rows *rows, int column, int max, int *value, struct error
 	int64_t number = db_int64(rows, column);
 
 	if (number < 0 || number > max)
-		return error_raise(err, ERR_ESTATE_ALTERED, "a state is none that we know");
+		return error_raise(err, ERR_ESTATE_ALTERED, "a stored number is out of range");
 	*value = (int)number;
 	return 0;
 }
@@ -69,7 +70,7 @@ int sql_blob_within(
 	if (rc)
 		return rc;
 	if (*len > size)
-		return error_raise(err, ERR_ESTATE_ALTERED, "a value does not have its length");
+		return error_raise(err, ERR_ESTATE_ALTERED, "a stored value has the wrong length");
 	if (*len)
 		memcpy(buffer, data, *len);
 	return 0;
@@ -81,7 +82,7 @@ int sql_blob(struct db_rows *rows, int column, void *buffer, size_t len, struct 
 	int rc = sql_blob_within(rows, column, buffer, len, &stored, err);
 
 	if (!rc && stored != len)
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a value does not have its length");
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a stored value has the wrong length");
 	return rc;
 }
 

@@ -58,7 +58,7 @@ static int read_row(struct store *store, uint64_t index, char **text, struct err
 		return rc;
 	free(*text);
 	*text = NULL;
-	return error_raise(err, ERR_ESTATE_ALTERED, "a record of the journal is missing");
+	return error_raise(err, ERR_ESTATE_ALTERED, "a journal record is missing");
 }
 
 int store_trace_begin(struct store *store, struct error *err)
@@ -129,7 +129,7 @@ static int take_row(const char *text, store_trace_fn *take, void *context, struc
 	else if (bytes_failed(&blob))
 		rc = error_raise(err, ERR_MEMORY);
 	else
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a record of the journal");
+		rc = error_raise(err, ERR_ESTATE_ALTERED, "a journal record is malformed");
 	bytes_done(&blob);
 	return rc;
 }

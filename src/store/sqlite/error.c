@@ -43,11 +43,12 @@ static int fail_io(
 
 static int fail_without_log(const struct sqlite_db *db, struct error *err)
 {
-	char reason[320];
+	char reason[384];
 
 	(void)snprintf(reason, sizeof(reason),
-	    "its log, estate.db-wal, was removed or replaced, and %s has changes in it. That "
-	    "process puts the log back when it next uses the estate, or closes it. Try again then",
+	    "the write-ahead log, estate.db-wal, was removed or replaced while it contained "
+	    "changes from %s. That process will restore the log when it next uses or closes the "
+	    "estate. Try again after that",
 	    vfs_lock_holder(&db->vfs).name);
 	return error_raise(err, ERR_ESTATE_READ, db->path, reason);
 }
@@ -73,7 +74,7 @@ int sqlite_fail(struct sqlite_db *db, int result, struct error *err)
 		return error_raise(err, ERR_ESTATE_WRITE, db->path, "no space is left on the disk");
 	case SQLITE_READONLY:
 	case SQLITE_PERM:
-		return error_raise(err, ERR_ESTATE_WRITE, db->path, "it is read-only");
+		return error_raise(err, ERR_ESTATE_WRITE, db->path, "the database is read-only");
 	case SQLITE_IOERR:
 	case SQLITE_PROTOCOL:
 		return fail_io(db, result, number, reason, err);

@@ -158,7 +158,8 @@ int db_check(struct db *handle, struct error *err)
 	if (!rc)
 		rc = sqlite_word(db, "PRAGMA foreign_key_check", word, sizeof(word), err);
 	if (!rc && word[0])
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a row refers to one that is missing");
+		rc = error_raise(
+		    err, ERR_ESTATE_ALTERED, "a database row refers to a row that doesn't exist");
 	return rc;
 }
 

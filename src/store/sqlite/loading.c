@@ -38,8 +38,8 @@ static int prepare_home(struct db_loading *loading, bool replace, bool *existed,
 	*existed = home_has_estate(outer);
 	if (*existed && !replace)
 		return error_raisef(err, ERR_LAB,
-		    "There is an estate at %s. With --replace the snapshot takes its place, and "
-		    "what is there now is lost",
+		    "An estate already exists at %s. To permanently replace it with the snapshot, "
+		    "use --replace",
 		    outer->home);
 	return 0;
 }

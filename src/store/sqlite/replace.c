@@ -211,8 +211,8 @@ static int remove_all(struct sqlite_db *db, struct error *err)
 		if (home_remove_file(db, "", names[i], &cause) != 0 && !rc) {
 			error_after_change(&cause);
 			rc = error_raisef(err, ERR_LAB,
-			    "The estate is gone, but its file %s is still there. %s", names[i],
-			    cause.text);
+			    "The estate was deleted, but its file %s could not be removed. %s",
+			    names[i], cause.text);
 		}
 	}
 	(void)home_sync(db);
@@ -251,7 +251,7 @@ int db_remove_keeping_key(struct db *handle, struct error *err)
 	 */
 	if (home_remove_file(db, "", "estate.db-wal", NULL) != 0 ||
 	    home_remove_file(db, "", "estate.db-shm", NULL) != 0)
-		ports_log(
-		    db->ports, LOG_LEVEL_WARN, "store", "The log of estate.db is still there");
+		ports_log(db->ports, LOG_LEVEL_WARN, "store",
+		    "Could not remove estate.db-wal or estate.db-shm, which are no longer needed");
 	return 0;
 }

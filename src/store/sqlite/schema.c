@@ -296,15 +296,16 @@ int schema_check(struct sqlite_db *db, bool *is_empty, struct error *err)
 		return 0;
 	if (application != APPLICATION_ID)
 		return error_raise(
-		    err, ERR_ESTATE_DAMAGED, db->path, "it is not a database of localhsm");
+		    err, ERR_ESTATE_DAMAGED, db->path, "the file is not a localhsm database");
 	if (version > SCHEMA_VERSION) {
 		(void)snprintf(number, sizeof(number), "%lld", (long long)version);
 		return error_raise(err, ERR_ESTATE_NEWER, db->path, number);
 	}
 	if (foreign)
-		return error_raise(err, ERR_ESTATE_ALTERED, "its schema has triggers or views");
+		return error_raise(err, ERR_ESTATE_ALTERED,
+		    "the database contains triggers or views that localhsm didn't create");
 	if (version < 1)
-		return error_raise(err, ERR_ESTATE_ALTERED, "its schema version is missing");
+		return error_raise(err, ERR_ESTATE_ALTERED, "the database has no schema version");
 	if (version == SCHEMA_VERSION)
 		return 0;
 	rc = migrate(db, err);

@@ -71,7 +71,8 @@ static int prepare(
 	place = cache_place(db);
 	if (!place) {
 		sqlite3_finalize(statement);
-		return error_raise(err, ERR_INTERNAL, "too many SQL statements at once");
+		return error_raise(err, ERR_INTERNAL,
+		    "too many SQL statements are running at the same time");
 	}
 	*place = (struct sqlite_rows){
 	    .base = {&sqlite_driver}, .db = db, .text = text, .statement = statement};

@@ -75,7 +75,7 @@ int sqlite_check_transaction(struct db *handle, struct error *err)
 		return sqlite_in_place(handle, err);
 	if (!db->is_writing || !sqlite3_get_autocommit(db->sqlite))
 		return 0;
-	return error_raise(err, ERR_ESTATE_WRITE, db->path, "the transaction was given up");
+	return error_raise(err, ERR_ESTATE_WRITE, db->path, "the database aborted the transaction");
 }
 
 /*

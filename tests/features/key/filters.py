@@ -254,44 +254,44 @@ class FiltersTest(LabTest):
                 self.assertUsage(self.estate.cli("key", "list", *words, as_user=ALICE), text)
 
     MALFORMED = (
-        ("attr.lable=x", "there is no key attribute 'lable'", "a similar one is 'label'"),
+        ("attr.lable=x", "there is no key attribute 'lable'", "Did you mean 'label'?"),
         ("attr.Label=x", "there is no key attribute 'Label'"),
         ("attr.=x", "there is no key attribute ''"),
         ("attr.nothing-like-it=x", "there is no key attribute 'nothing-like-it'"),
         ("attr." + "x" * 200 + "=x", "there is no key attribute"),
-        ("label=x", "write attr.label, such as 'attr.label=x'"),
+        ("label=x", "needs the 'attr.' prefix, as in 'attr.label=x'"),
         ("x", "must have the form key-reference=<reference> or attr.<name>=<value>"),
         ("attr.label", "must have the form"),
         ("", "must have the form"), ("=", "must have the form"), ("=x", "must have the form"),
         ("key-reference", "must have the form"), ("reference=0x1", "must have the form"),
-        ("key-reference=", "a key reference is a number"),
-        ("key-reference=null", "a key reference is a number"),
-        ("key-reference=0x", "a key reference is a number"),
-        ("key-reference=-1", "a key reference is a number"),
-        ("key-reference=+1", "a key reference is a number"),
-        ("key-reference= 1", "a key reference is a number"),
-        ("key-reference=1 ", "a key reference is a number"),
-        ("key-reference=0xg", "a key reference is a number"),
-        ("key-reference=0x-1", "a key reference is a number"),
-        ("key-reference=0x0x1", "a key reference is a number"),
-        ("key-reference=1e3", "a key reference is a number"),
-        ("key-reference=0x10000000000000000", "a key reference is a number"),
-        ("key-reference=18446744073709551616", "a key reference is a number"),
+        ("key-reference=", "a key reference must be a number"),
+        ("key-reference=null", "a key reference must be a number"),
+        ("key-reference=0x", "a key reference must be a number"),
+        ("key-reference=-1", "a key reference must be a number"),
+        ("key-reference=+1", "a key reference must be a number"),
+        ("key-reference= 1", "a key reference must be a number"),
+        ("key-reference=1 ", "a key reference must be a number"),
+        ("key-reference=0xg", "a key reference must be a number"),
+        ("key-reference=0x-1", "a key reference must be a number"),
+        ("key-reference=0x0x1", "a key reference must be a number"),
+        ("key-reference=1e3", "a key reference must be a number"),
+        ("key-reference=0x10000000000000000", "a key reference must be a number"),
+        ("key-reference=18446744073709551616", "a key reference must be a number"),
         ("attr.public-exponent=18446744073709551616", "a smaller number"),
         ("attr.class=privat-key", "secret-key, public-key or private-key",
-         "a similar one is 'private-key'"),
+         "Did you mean 'private-key'?"),
         ("attr.class=", "secret-key, public-key or private-key"),
         ("attr.key-type=des", "aes, des3, 3des, generic-secret, rsa, ec, ml-dsa or dsa"),
-        ("attr.curve=p-256", "attr.curve takes secp224r1"),
+        ("attr.curve=p-256", "attr.curve must be secp224r1"),
         ("attr.mldsa-algorithm=44", "ML-DSA-44, ML-DSA-65 or ML-DSA-87"),
-        *((f"attr.{name}={value}", f"attr.{name} takes true or false")
+        *((f"attr.{name}={value}", f"attr.{name} must be true or false")
           for name in FLAGS for value in ("maybe", "")),
-        *((f"attr.{name}={value}", f"attr.{name} takes a whole number")
+        *((f"attr.{name}={value}", f"attr.{name} must be a whole number")
           for name in NUMBERS for value in ("", "-1", "+1", "0x20", "3.5", "2048 ",
                                             "99999999999999999999")),
-        *((f"attr.{name}={value}", f"attr.{name} takes bytes in hex")
+        *((f"attr.{name}={value}", f"attr.{name} must be hexadecimal bytes")
           for name in HEX for value in ("0xzz", "0x 1", "key", "0x0x")),
-        *((f"attr.{name}=x", f"keys cannot be selected by {name}") for name in NEVER_PRINTED))
+        *((f"attr.{name}=x", f"keys can't be filtered by the {name}") for name in NEVER_PRINTED))
 
     def test_malformed_words_are_named(self):
         for word, *texts in self.MALFORMED:

@@ -304,7 +304,7 @@ OTHER_ANSWERS = {
                             "approve token admin officer1; say quorum token-sign set-quorum-value --service quorum "
                             "--value 2 --approval token; end_session"),
     "DEREGISTER_VALUE": ("(?s)^status 2$.*a value is required",),
-    "CONFIG_MEMBERS": ("(?s)colour is unknown.*port is missing",),
+    "CONFIG_MEMBERS": ("(?s)colour is not a known field.*port is missing",),
     "HSM2M_MODEL": ('"model": "MARVELL',),
     "CLI_EXIT_STATUS": (r'(?s)"error_code": 1.*^status 0$',),
     "SESSION_PROMPTS": (r"INFO .*\naws-cloudhsm > \{",),

@@ -196,7 +196,7 @@ END_TEST
 static const struct {
 	const char *text, *reason;
 } wrong[] = {
-    {"[]", "it must be an object"},
+    {"[]", "the top-level value must be an object"},
     {"{}", "clusters is missing"},
     {"{\"clusters\": {}}", "clusters must be an array, not an object"},
     {"{\"clusters\": []}", "clusters is empty"},
@@ -225,10 +225,11 @@ static const struct {
 	"logging.log_level must be one of error, warn, info, debug, trace"},
     {"{\"clusters\": [{\"cluster\": {\"cluster_id\": \"cluster-a\", " SERVERS
      "}}, {\"cluster\": {" SERVERS "}}]}",
-	"clusters[1].cluster.cluster_id is missing, which each of several clusters must have"},
+	"clusters[1].cluster.cluster_id is missing. This field is required if the file lists "
+	"more than one cluster"},
     {"{\"clusters\": [{\"cluster\": {\"cluster_id\": \"cluster-a\", " SERVERS
      "}}, {\"cluster\": {\"cluster_id\": \"cluster-a\", " SERVERS "}}]}",
-	"clusters[1].cluster.cluster_id is the same as that of clusters[0]"},
+	"clusters[1].cluster.cluster_id duplicates the ID of clusters[0]"},
 };
 
 START_TEST(wrong_file_is_refused)
@@ -270,7 +271,7 @@ START_TEST(large_file_is_refused)
 	text[len] = '\0';
 	write_config(text);
 	ck_assert_int_eq(config_load(host, &config, &err), ERR_CONFIG_INVALID);
-	ck_assert_ptr_nonnull(strstr(err.text, "it is larger than 1 MiB"));
+	ck_assert_ptr_nonnull(strstr(err.text, "the file is larger than 1 MiB"));
 	free(text);
 }
 END_TEST

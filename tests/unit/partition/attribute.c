@@ -303,15 +303,15 @@ static const struct {
 	const char *part;
 } bad_lists[] = {
     {{"sign"}, "it must have the form <name>=<value>"},
-    {{"sgin=true"}, "a similar one is 'sign'"},
+    {{"sgin=true"}, "Did you mean 'sign'?"},
     {{"=true"}, "there is no key attribute ''"},
     {{"attr.sign=true"}, "so write 'sign=true'"},
     {{"sign=true,verify=true"}, "separate attributes with spaces"},
-    {{"sign=yes"}, "sign takes true or false, not 'yes'"},
-    {{"sign=TRUE"}, "sign takes true or false, not 'TRUE'"},
-    {{"id=01"}, "id takes bytes in hex, such as 0x01"},
-    {{"id=0xzz"}, "id takes bytes in hex, such as 0x01"},
-    {{"sign=true", "sign=true"}, "attribute 'sign' is given more than once"},
+    {{"sign=yes"}, "sign must be true or false, not 'yes'"},
+    {{"sign=TRUE"}, "sign must be true or false, not 'TRUE'"},
+    {{"id=01"}, "id must be hexadecimal bytes, such as 0x01"},
+    {{"id=0xzz"}, "id must be hexadecimal bytes, such as 0x01"},
+    {{"sign=true", "sign=true"}, "attribute 'sign' is specified more than once"},
 };
 
 START_TEST(bad_lists_are_usage_errors)

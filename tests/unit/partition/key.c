@@ -249,8 +249,8 @@ START_TEST(a_misspelt_word_is_told_what_there_is)
 
 	refuse(key_filter_parse(&word, 1, &filter, &err), ERR_USAGE);
 	ck_assert_str_eq(err.text,
-	    "invalid filter 'attr.mldsa-algorithm=ML-DSA-4': attr.mldsa-algorithm takes ML-DSA-44,"
-	    " ML-DSA-65 or ML-DSA-87, a similar one is 'ML-DSA-44'");
+	    "invalid filter 'attr.mldsa-algorithm=ML-DSA-4': attr.mldsa-algorithm must be ML-DSA-44,"
+	    " ML-DSA-65 or ML-DSA-87. Did you mean 'ML-DSA-44'?");
 }
 END_TEST
 

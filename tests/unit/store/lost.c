@@ -186,7 +186,7 @@ START_TEST(others_wait_until_the_log_is_put_back)
 	if (kind == RENAME)
 		harm("estate.db-shm", REMOVE);
 	ck_assert_int_eq(reopen(&other), ERR_ESTATE_READ);
-	ck_assert_ptr_nonnull(strstr(err.text, "estate.db-wal, was removed or replaced, and "));
+	ck_assert_ptr_nonnull(strstr(err.text, "estate.db-wal, was removed or replaced while "));
 	if (_i % 2 == 0)
 		ck_assert_int_eq(store_begin_read(holder, &err), ERR_ESTATE_REPLACED);
 	else
