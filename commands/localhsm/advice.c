@@ -1,5 +1,4 @@
-/* The next steps after up, apply and snapshot load, with the ids and paths that are really there.
- */
+/* Suggests next steps after a command adds clusters to the client configuration. */
 #include "commands/localhsm/advice.h"
 
 #include "base/bytes.h"
@@ -17,7 +16,7 @@ size_t advice_count_clusters(const struct config *config)
 	return config_is_template(config) ? 0 : config_cluster_count(config);
 }
 
-/* What cannot be looked up is taken to be there. */
+/* Returns true if the cluster no longer exists. If the lookup fails, assumes that it exists. */
 static bool is_gone(struct estate *estate, const char *cluster_id)
 {
 	struct error ignored = ERROR_INIT;
@@ -79,7 +78,10 @@ const char *advice_next_zone(const struct cluster_view *cluster)
 	return best;
 }
 
-/* configure-cli changes the settings of an only cluster, and refuses where there are several. */
+/*
+ * Explains how to use keys in a cluster with only one HSM. The configure-cli command is suggested
+ * only if a single cluster is configured, because it fails otherwise.
+ */
 static void advise_single_hsm(
     struct command_context *context, const struct cluster_view *cluster, bool is_only)
 {
@@ -93,7 +95,7 @@ static void advise_single_hsm(
 	bytes_append_format(&text,
 	    "'localhsm cloudhsmv2 create-hsm --cluster-id %s --availability-zone %s",
 	    cluster->cluster_id, zone);
-	/* A zone is its region and a letter. */
+	/* An Availability Zone's name is the Region name followed by one letter. */
 	if (strncmp(zone, estate_region_at(0), strlen(zone) - 1) != 0)
 		bytes_append_format(&text, " --region %.*s", (int)strlen(zone) - 1, zone);
 	bytes_append_char(&text, '\'');

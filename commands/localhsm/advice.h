@@ -1,4 +1,4 @@
-/* What a person has to know once clusters have come into the configuration of the client host. */
+/* Prints hints and warnings after clusters are added to the client configuration. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_ADVICE_H
 #define LOCALHSM_COMMANDS_LOCALHSM_ADVICE_H
 
@@ -12,18 +12,23 @@ struct command_context;
 struct config;
 struct estate;
 
-/* Clusters that the configuration names; the template's, which stands for none, is not counted. */
+/*
+ * Returns the number of configured clusters, not counting the placeholder in a new configuration.
+ */
 size_t advice_count_clusters(const struct config *config);
 /*
- * A warning that commands must say which cluster they mean, with the ids, if there are several now
- * and more than there were before. Of those that the estate does not have it says how they are
- * taken out.
+ * Warns that cloudhsm-cli now requires --cluster-id, if the configuration has several clusters and
+ * their number is greater than 'before'. The warning lists the cluster IDs, and shows how to remove
+ * any clusters that no longer exist.
  */
 void advise_several(struct command_context *context, struct estate *estate,
     const struct config *config, size_t before);
-/* The zone that has the fewest HSMs of a cluster. The cluster must have a subnet. */
+/*
+ * Returns the Availability Zone in which the cluster has the fewest HSMs. The cluster must have at
+ * least one subnet.
+ */
 const char *advice_next_zone(const struct cluster_view *cluster);
-/* Hints for a terminal: how to begin with the cluster that up has made. */
+/* Prints hints on how to start using a cluster that 'localhsm up' has just created. */
 void advise_beginning(struct command_context *context, const struct config *config,
     const struct cluster_view *cluster, bool has_new_admin);
 

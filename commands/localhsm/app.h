@@ -1,4 +1,4 @@
-/* localhsm: what its commands share. */
+/* Declares the state and helper functions that all localhsm commands share. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_APP_H
 #define LOCALHSM_COMMANDS_LOCALHSM_APP_H
 
@@ -17,41 +17,56 @@
 struct error;
 
 struct app {
-	struct host host;   /* closed after each command */
-	bool is_unrecorded; /* the command gets no entry in the journal */
+	struct host host;   /* The host is closed after each command. */
+	bool is_unrecorded; /* True if the command is omitted from the command history. */
 	struct renewal renewal;
-	/* LOCALHSM_ADMIN_PASSWORD; empty when it is not set. */
+	/* The value of LOCALHSM_ADMIN_PASSWORD, or empty if the variable is not set. */
 	struct secret admin_password;
 	struct aws_settings
-	    aws; /* of commands that answer as AWS CLI; its region is --region's, if given */
-	struct inheritance inheritance; /* for the command that run starts */
-	int exit_status;                /* of that command */
+	    /*
+	     * The AWS profile settings for commands that imitate the AWS CLI. The --region option
+	     * overrides the profile's Region.
+	     */
+	    aws;
+	/* The process state that 'localhsm run' passes on to its child process. */
+	struct inheritance inheritance;
+	int exit_status; /* The exit status of the child process of 'localhsm run'. */
 };
 ASSERT_HOST_FIRST(struct app);
 
-/* Takes the password out of the environment, where others could read it. ERR_MEMORY. */
+/*
+ * Initializes 'app'. Copies LOCALHSM_ADMIN_PASSWORD and wipes it from the environment, where other
+ * processes could read it. Can fail with ERR_MEMORY.
+ */
 MUST_CHECK int app_init(struct app *app, struct error *err);
 void app_done(struct app *app);
-/* Sets the variable again, for getenv and for child processes. ERR_MEMORY. */
+/*
+ * Restores LOCALHSM_ADMIN_PASSWORD, so that getenv() and child processes can read it. Can fail with
+ * ERR_MEMORY.
+ */
 MUST_CHECK int app_export_password(const struct app *app, struct error *err);
 
 /*
- * Opens the configuration to add clusters. They replace those that are gone: in the configurations
- * of libraries and old tools too, when the command finishes.
+ * Opens the client configuration so that clusters can be added. The new clusters replace any that
+ * no longer exist. The configurations of the libraries and the Client SDK 3 tools are updated when
+ * the command finishes.
  */
 MUST_CHECK int app_edit_config(struct app *app, struct error *err);
 
-/* For the functions of the lab: the estate is open, and the configuration is being edited. */
+/*
+ * Returns the context that the lab_*() functions require. Open the simulated account and the client
+ * configuration first.
+ */
 struct lab app_lab(const struct app *app);
 
-/* The hooks of struct program. */
+/* These functions implement the callbacks in struct program. */
 int app_settings(struct command_context *context, const struct args *args, const char **output,
     struct error *err);
 int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void app_finish(struct command_context *context, const struct command *command);
 void app_record(struct command_context *context, const struct command_result *result);
-/* Ports whose context is the command's. */
+/* Callbacks for warnings and progress. 'context' must point to the struct command_context. */
 void app_warn(void *context, const char *text);
 void app_show_progress(void *context, const char *what, size_t done, size_t total);
 

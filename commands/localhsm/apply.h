@@ -1,4 +1,4 @@
-/* localhsm apply, for commands that begin with it. */
+/* Lets other commands, such as 'localhsm serve', run 'localhsm apply' as their first step. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_APPLY_H
 #define LOCALHSM_COMMANDS_LOCALHSM_APPLY_H
 
@@ -9,8 +9,9 @@ struct error;
 struct reply;
 
 /*
- * Makes what the file declares, and the estate if there is none. Leaves the estate and the
- * configuration open. reply NULL: there is no answer and no advice.
+ * Creates the resources that the file declares, after creating the simulated account if necessary.
+ * Leaves the account and the client configuration open. If 'reply' is NULL, no result or advice is
+ * printed.
  */
 MUST_CHECK int apply_file(
     struct command_context *context, const char *path, struct reply *reply, struct error *err);

@@ -1,4 +1,4 @@
-/* approve: signs a token file in place. */
+/* Implements 'localhsm approve', which signs a token file in place. */
 #include "lab/approve.h"
 
 #include "cli/args.h"

@@ -1,4 +1,6 @@
-/* Fits a client host to the clusters of an estate, or says what does. */
+/*
+ * Updates the client configuration to match the existing clusters, or tells the user how to do so.
+ */
 #include "commands/localhsm/client-host.h"
 
 #include "base/bytes.h"
@@ -15,15 +17,15 @@
 #include <string.h>
 #include <unistd.h>
 
-/* What is to be done with each cluster that a client can use. */
+/* The state of an iteration over the clusters that a client can connect to. */
 struct visit {
 	struct app *app;
-	struct lab lab; /* in the region of the cluster */
+	struct lab lab; /* The context for the current cluster's Region. */
 	int (*take)(struct visit *visit, const struct cluster_view *cluster, struct error *err);
-	size_t n_new;          /* clusters that the configuration did not have */
-	bool by_address;       /* it has one of an only cluster, and no ids */
-	struct bytes ca_files; /* their paths, each with its '\0' */
-	struct bytes commands; /* what the user has to run */
+	size_t n_new;    /* Number of clusters that weren't configured yet. */
+	bool by_address; /* True if the configuration identifies its cluster only by IP address. */
+	struct bytes ca_files; /* The new CA files, as a sequence of NUL-terminated paths. */
+	struct bytes commands; /* The commands to suggest to the user. */
 };
 
 struct walk {
@@ -63,7 +65,7 @@ static int visit_cluster(
 	return lab_can_enter(cluster) ? visit->take(visit, cluster, err) : 0;
 }
 
-/* No configuration yet */
+/* Creating a new configuration */
 
 static int enter(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
@@ -99,7 +101,7 @@ static int configure(struct visit *visit, struct error *err)
 	return rc;
 }
 
-/* A configuration that stays */
+/* Suggesting changes to an existing configuration */
 
 static int advise_adding(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
@@ -119,7 +121,10 @@ static int advise_adding(struct visit *visit, const struct cluster_view *cluster
 	rc = lab_write_ca_file(&visit->lab, cluster->cluster_id, &ca_file, err);
 	if (rc != 0)
 		return rc;
-	/* What was set by address alone, and leads nowhere, makes room for the first. */
+	/*
+	 * If the configuration has only an IP address that matches no cluster, the first command
+	 * replaces that entry instead of adding a cluster.
+	 */
 	bytes_append_text(&visit->commands, "\n  ");
 	quoted_append_words(&visit->commands, "configure-cli");
 	if (has_ids || visit->n_new > 0)
@@ -163,7 +168,10 @@ static int advise(struct command_context *context, struct visit *visit, struct e
 	rc = client_host_each_cluster(visit->app, visit_cluster, visit, err);
 	if (rc == 0)
 		rc = advise_removing(visit, err);
-	/* A user who configured one cluster by its address wants that one. */
+	/*
+	 * Don't warn if the user configured a single cluster by IP address, because that was a
+	 * deliberate choice.
+	 */
 	if (rc != 0 || visit->by_address || visit->commands.len == 0)
 		return rc;
 	bytes_append_format(&text,

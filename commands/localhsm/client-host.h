@@ -1,4 +1,7 @@
-/* The client host of an estate whose clusters it did not make: from a snapshot, or shared. */
+/*
+ * Configures clients for clusters that were created elsewhere, such as the clusters in a snapshot
+ * or a shared database.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_CLIENT_HOST_H
 #define LOCALHSM_COMMANDS_LOCALHSM_CLIENT_HOST_H
 
@@ -13,20 +16,24 @@ struct command_context;
 struct error;
 struct lab;
 
-/* Calls take with each cluster of each region, and with the lab in that region. */
+/*
+ * The callback for client_host_each_cluster(), which visits every cluster in every Region. 'lab' is
+ * set to the cluster's Region.
+ */
 typedef int client_host_take_fn(
     void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err);
 MUST_CHECK int client_host_each_cluster(
     const struct app *app, client_host_take_fn *take, void *taker, struct error *err);
 
-/* Removes CA files after a failure. The list has their paths, each with its '\0'. */
+/* Deletes new CA files after a failure. 'ca_files' is a sequence of NUL-terminated paths. */
 void client_host_take_back(const struct bytes *ca_files);
 
 /*
- * Configures the client host for all clusters of the open estate that a client can use, as up would
- * have done, where it has no configuration or only the template; *done says whether it did. One
- * that is there stays as it is, and if it does not fit the estate, a warning has the commands that
- * make it fit.
+ * If no cluster is configured yet, adds every usable cluster to the client configuration, and sets
+ * *done to true if there were any.
+ *
+ * An existing configuration is left unchanged. If it doesn't match the clusters, a warning shows
+ * the commands that would update it.
  */
 MUST_CHECK int client_host_configure(
     struct command_context *context, struct app *app, bool *done, struct error *err);

@@ -1,4 +1,4 @@
-/* Finds the cluster that an option names, or the only one. */
+/* Finds the cluster that an option specifies, or defaults to the only cluster. */
 #include "commands/localhsm/cluster-choice.h"
 
 #include "base/error.h"

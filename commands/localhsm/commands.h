@@ -1,4 +1,4 @@
-/* Every command of localhsm, each in the file of its name, and what else the table joins. */
+/* Declares the localhsm commands and man page sections that table.c combines into the program. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_COMMANDS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_COMMANDS_H
 
@@ -10,7 +10,7 @@
 #undef COMMAND
 #undef HEADING
 
-/* Sections of the manual page that no table can tell. */
+/* The handwritten sections of the man page. All other sections are generated. */
 #define MANUAL_SECTIONS 7
 extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 

@@ -1,4 +1,4 @@
-/* down: removes one cluster, with its HSMs and its configuration. */
+/* Implements 'localhsm down', which deletes a cluster, its HSMs, and its client configuration. */
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"
@@ -165,7 +165,10 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = cluster_choose(lab.estate, "--cluster-id", &choice, &cluster_id, err);
 	if (rc == 0)
 		rc = lab_down_check(&lab, cluster_id, &is_deleted, err);
-	/* No lock is held while the question is open. */
+	/*
+	 * Ask for confirmation before taking any lock, so that other commands aren't blocked
+	 * meanwhile.
+	 */
 	if (rc == 0 && !args_has(args, OPT_YES))
 		rc = confirm(context, cluster_id, share.is_shared, is_deleted, err);
 	return rc == 0 ? remove_cluster(context, cluster_id, share.is_shared, reply, err) : rc;

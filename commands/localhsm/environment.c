@@ -36,7 +36,10 @@ int environment_remove(const char *const *patterns, size_t count, struct error *
 		if (matches(name, patterns, count))
 			(void)unsetenv(name);
 		free(name);
-		/* After a removal, the next entry has moved here. */
+		/*
+		 * If the variable was removed, the next entry has moved to index i, so don't
+		 * advance.
+		 */
 		if (environ[i] == entry)
 			i++;
 	}

@@ -1,4 +1,7 @@
-/* Changes the environment of this process, which the command then inherits. All: ERR_MEMORY. */
+/*
+ * Changes this process's environment, which child processes inherit. Each function can fail with
+ * ERR_MEMORY.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_ENVIRONMENT_H
 #define LOCALHSM_COMMANDS_LOCALHSM_ENVIRONMENT_H
 
@@ -13,7 +16,10 @@ struct scratch;
 MUST_CHECK int environment_set(const char *name, const char *value, struct error *err);
 /* Removes the variables whose names match one of the shell patterns. */
 MUST_CHECK int environment_remove(const char *const *patterns, size_t count, struct error *err);
-/* As run_put_programs_first, with the programs beside this one. */
+/*
+ * Calls run_put_programs_first() with the directory of the running executable, so that localhsm's
+ * programs come first on PATH.
+ */
 MUST_CHECK int environment_put_programs_first(const struct scratch *scratch, struct error *err);
 
 extern const struct run_variables environment_variables;

@@ -1,4 +1,4 @@
-/* The --inventory option of check, plan, and verify, and its synonym --lists. */
+/* Defines the --inventory option of check, plan, and verify, and its synonym --lists. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_INVENTORY_OPTION_H
 #define LOCALHSM_COMMANDS_LOCALHSM_INVENTORY_OPTION_H
 

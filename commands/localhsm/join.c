@@ -1,4 +1,7 @@
-/* join: configures this host for the clusters of an estate that exists, here or in a database. */
+/*
+ * Implements 'localhsm join', which configures this host to use existing clusters. The clusters can
+ * be stored locally or in a shared database.
+ */
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"
@@ -65,15 +68,15 @@ static const struct reply_node answer = OBJECT_NODE("", members);
 struct joining {
 	struct command_context *context;
 	struct app *app;
-	const char *cluster_id; /* NULL: all */
-	const char *invitation; /* NULL: none */
+	const char *cluster_id; /* The cluster to configure, or NULL for all clusters. */
+	const char *invitation; /* Path of the connection file from 'localhsm share', or NULL. */
 	enum share_change share_change;
 	struct share_view view;
 	size_t n_usable;
-	size_t n_before;       /* clusters that the configuration had, and keeps */
-	bool is_changed;       /* the configuration */
-	struct bytes skipped;  /* ids of clusters that no client can use */
-	struct bytes ca_files; /* the new ones, for client_host_take_back */
+	size_t n_before;       /* Number of previously configured clusters that are kept. */
+	bool is_changed;       /* True if the client configuration was modified. */
+	struct bytes skipped;  /* IDs of the clusters that clients can't connect to. */
+	struct bytes ca_files; /* Paths of the new CA files, which are deleted on failure. */
 };
 
 static bool is_wanted(const struct joining *joining, const struct cluster_view *cluster)
@@ -82,7 +85,7 @@ static bool is_wanted(const struct joining *joining, const struct cluster_view *
 	       (!joining->cluster_id || strcmp(joining->cluster_id, cluster->cluster_id) == 0);
 }
 
-/* Checks that come before any file is written */
+/* These checks run before any client file is written. */
 
 static int count_cluster(void *taker, const struct lab *lab UNUSED,
     const struct cluster_view *cluster, struct error *err UNUSED)
@@ -106,7 +109,10 @@ static int check_estate(struct joining *joining, struct error *err)
 
 	if (rc != 0 || joining->n_usable > 0)
 		return rc;
-	/* The host can make the first cluster itself. */
+	/*
+	 * A host may join a shared database that has no clusters, because the host can create the
+	 * first one.
+	 */
 	if (joining->invitation && !joining->cluster_id)
 		return 0;
 	if (joining->skipped.len > 0)
@@ -138,7 +144,10 @@ static int refuse_foreign(const struct config *config, const char *cluster, stru
 	    cluster[0] != '\0' ? cluster : "a cluster without an ID or address");
 }
 
-/* Gives each configured cluster its id. One of another estate, or of AWS, is refused. */
+/*
+ * Fills in missing cluster IDs in the configuration. Fails if the configuration refers to an
+ * unknown cluster, which may belong to another simulated account or to AWS.
+ */
 static int check_config(const struct host *host, struct error *err)
 {
 	enum naming naming;
@@ -157,9 +166,12 @@ static int check_config(const struct host *host, struct error *err)
 	return rc;
 }
 
-/* The configuration */
+/* Client configuration */
 
-/* What localhsm wrote for an estate that is gone makes room, as when a volume was made again. */
+/*
+ * Opens the client configuration. Entries that localhsm wrote for clusters that no longer exist are
+ * dropped. Such entries occur, for example, after a container volume is re-created.
+ */
 static int open_config(struct joining *joining, struct error *err)
 {
 	struct app *app = joining->app;
@@ -209,7 +221,7 @@ static int configure(struct joining *joining, struct error *err)
 	return rc;
 }
 
-/* The shared estate */
+/* Shared database */
 
 static int accept_invitation(struct joining *joining, const struct args *args, struct error *err)
 {
@@ -226,7 +238,10 @@ static int accept_invitation(struct joining *joining, const struct args *args, s
 	return rc;
 }
 
-/* After a failure. A new address stays, because it is known to work. */
+/*
+ * Undoes the join after a failure. If the host had already joined and only its connection string
+ * changed, the new string is kept, because it is known to work.
+ */
 static void take_back(const struct joining *joining, struct error *err)
 {
 	struct host *host = &joining->app->host;
@@ -245,7 +260,7 @@ static void take_back(const struct joining *joining, struct error *err)
 			  "configuration wasn't updated");
 }
 
-/* The answer */
+/* Output */
 
 static bool is_public(const char *path)
 {

@@ -1,4 +1,7 @@
-/* Times and spans of time as the lab's commands read them. */
+/*
+ * Parses the times and durations in command-line options. Each function returns ERR_USAGE for
+ * invalid input.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_LAB_TIME_H
 #define LOCALHSM_COMMANDS_LOCALHSM_LAB_TIME_H
 
@@ -7,13 +10,16 @@
 #include <stdint.h>
 
 /*
- * Microseconds since 1970 of a time in UTC, as RFC 3339 writes it: 2026-12-01T09:30:00Z, or a date
- * alone, which is its first moment. ERR_USAGE.
+ * Parses an RFC 3339 time in UTC, such as 2026-12-01T09:30:00Z, into microseconds since the Unix
+ * epoch. A date without a time means midnight.
  */
 MUST_CHECK int lab_time_read(const char *text, int64_t *time, struct error *err);
-/* Microseconds of a span: numbers of w, d, h, m, s and ms, the larger first. ERR_USAGE. */
+/*
+ * Parses a duration such as "1h30m" into microseconds. The units are w, d, h, m, s, and ms, and
+ * must appear in that order.
+ */
 MUST_CHECK int lab_span_read(const char *text, int64_t *span, struct error *err);
-/* A span of 1s to 1d. A number without a unit counts seconds. ERR_USAGE. */
+/* Parses a timeout between one second and one day. A number without a unit is in seconds. */
 MUST_CHECK int lab_timeout_read(const char *text, unsigned *seconds, struct error *err);
 
 #define SINCE_OPTION(things)                                                                       \
@@ -24,7 +30,7 @@ MUST_CHECK int lab_timeout_read(const char *text, unsigned *seconds, struct erro
 			" since this time on the estate's clock. Specify a duration such as 10m, " \
 			"or a UTC time such as 2026-12-01 or 2026-12-01T09:30:00Z"                 \
 	}
-/* The value of that option: a time, or a span before now. ERR_USAGE. */
+/* Parses the value of --since, which is either an absolute time or a duration before 'now'. */
 MUST_CHECK int lab_since_read(const char *text, int64_t now, int64_t *since, struct error *err);
 
 #endif

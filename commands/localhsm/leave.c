@@ -1,4 +1,7 @@
-/* leave: this host stops using a shared estate, which stays for the others. */
+/*
+ * Implements 'localhsm leave', which disconnects this host from a shared database without affecting
+ * other hosts.
+ */
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"
@@ -32,7 +35,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct error damage = ERROR_INIT;
 	struct share_view view;
 
-	/* A host whose address is damaged can leave, too. */
+	/* Ignore errors, so that a host can leave even if its connection file is corrupt. */
 	if (share_describe(home, &view, &damage) == 0 && !view.is_shared)
 		return error_raisef(err, ERR_SHARE,
 		    "There is no shared estate at %s. To delete a local estate, use 'localhsm "

@@ -1,4 +1,4 @@
-/* Names the clusters that cannot be used as they are. */
+/* Finds clusters that aren't ready to use, and suggests what to do about them. */
 #include "commands/localhsm/leftover.h"
 
 #include "base/bytes.h"
@@ -12,8 +12,8 @@
 struct leftovers {
 	struct estate *estate;
 	const struct config *config;
-	struct bytes unfinished, unknown; /* ids, each with a blank before it */
-	bool has_only_unknown;            /* the configuration has none of the clusters */
+	struct bytes unfinished, unknown; /* Lists of cluster IDs, with a space before each ID. */
+	bool has_only_unknown; /* True if none of the clusters is in the configuration. */
 };
 
 static bool is_unfinished(const struct cluster_view *cluster)
@@ -43,7 +43,10 @@ static int take(void *taker, const struct cluster_view *cluster, struct error *e
 	return 0;
 }
 
-/* The only cluster of such a configuration leaves no room beside it. */
+/*
+ * Returns true if the configuration identifies its cluster only by IP address. No other cluster can
+ * be added to such a configuration.
+ */
 static bool is_by_address(const struct config *config)
 {
 	return config && !config_is_template(config) && config_cluster_id(config, 0)[0] == '\0';

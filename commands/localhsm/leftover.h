@@ -1,4 +1,4 @@
-/* Clusters that somebody began and did not finish, or that this client host does not know. */
+/* Reports clusters that are unfinished or are missing from the client configuration. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_LEFTOVER_H
 #define LOCALHSM_COMMANDS_LOCALHSM_LEFTOVER_H
 
@@ -8,9 +8,10 @@ struct command_context;
 struct estate;
 
 /*
- * Hints for a terminal that name those of the estate's region, as a command that was killed can
- * leave them, with what to do. Reads the configuration of the client host where app has none.
- * If screen is not NULL, they are appended to it, and not written to standard error.
+ * Prints hints about unfinished or unconfigured clusters in the current Region, which a killed
+ * command can leave behind. Loads the client configuration if 'app' doesn't have it open.
+ *
+ * If 'screen' is not NULL, the hints are appended to it instead of being written to standard error.
  */
 void leftover_report(struct command_context *context, const struct app *app, struct estate *estate,
     struct bytes *screen);

@@ -1,4 +1,4 @@
-/* How audit-log and api-log say what the setting logs has left out. */
+/* Reports omitted log entries for the audit-log and api-log commands. */
 #include "commands/localhsm/log-gap.h"
 
 #include "base/bytes.h"

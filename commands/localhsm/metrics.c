@@ -1,4 +1,4 @@
-/* metrics: what Amazon CloudWatch shows of HSMs. */
+/* Implements 'localhsm metrics', which prints the CloudWatch metrics of the simulated HSMs. */
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"

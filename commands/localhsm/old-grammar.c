@@ -1,4 +1,4 @@
-/* Passes on what the shell of the old tools has parsed, in the types of translate. */
+/* Runs the Client SDK 3 command parsers, and converts their results to the translator's types. */
 #include "commands/localhsm/old-grammar.h"
 
 #include "cli/args.h"

@@ -1,4 +1,4 @@
-/* Lets translate parse with the tables of key_mgmt_util and cloudhsm_mgmt_util. */
+/* Makes the parsers of key_mgmt_util and cloudhsm_mgmt_util available to 'localhsm translate'. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_OLD_GRAMMAR_H
 #define LOCALHSM_COMMANDS_LOCALHSM_OLD_GRAMMAR_H
 

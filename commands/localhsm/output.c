@@ -1,4 +1,4 @@
-/* Chooses between a document and JSON, by --output and the terminal. */
+/* Selects the output format, based on --output and on whether standard output is a terminal. */
 #include "commands/localhsm/output.h"
 
 #include "base/text.h"

@@ -1,4 +1,4 @@
-/* The option --output of localhsm's own commands, and the documents that it asks for. */
+/* Implements the --output option of localhsm's own commands. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_OUTPUT_H
 #define LOCALHSM_COMMANDS_LOCALHSM_OUTPUT_H
 
@@ -17,7 +17,7 @@ enum output_format {
 
 extern const char *const output_text_aliases[];
 
-/* Each command offers FORMATS_BASIC or FORMATS_PAGE, and may add others. */
+/* Each command supports either FORMATS_BASIC or FORMATS_PAGE, and may add other formats. */
 #define FORMATS_BASIC                                                                              \
 	{"text", "Plain text for reading in a terminal", output_text_aliases},                     \
 	{                                                                                          \
@@ -46,20 +46,28 @@ extern const char *const output_text_aliases[];
 #define OUTPUT_OPTION(formats) OUTPUT_OPTION_OF(formats, "text on a terminal, otherwise json")
 #define OUTPUT_OPTION_JSON(formats) OUTPUT_OPTION_OF(formats, "json")
 
-/* For is_text of each command that has the option. */
+/*
+ * Returns true unless the output format is JSON. Commands with an --output option use this function
+ * as their 'is_text' callback.
+ */
 bool output_is_text(const struct args *args);
 bool output_is_terminal(void);
 
 struct output {
 	enum output_format format;
-	struct page_medium medium; /* of a page */
+	struct page_medium medium; /* The markup format and line width for rendering a document. */
 	struct bytes text;
 };
 
+/*
+ * Returns the format selected by --output or by the command's default. Most commands default to
+ * text on a terminal, and to JSON otherwise.
+ */
 enum output_format output_format(const struct args *args);
 /*
- * Between these two, a command writes JSON to reply_members, and any other format to text. Text for
- * a terminal may have the marks of screen_fit.
+ * Call output_begin() before writing a command's output, and output_end() afterward. Write JSON to
+ * reply_members(), and all other formats to output.text. Text for a terminal may contain the
+ * formatting marks that screen_fit() interprets.
  */
 struct output output_begin(const struct args *args, struct reply *reply);
 void output_end(struct output *output, struct reply *reply);

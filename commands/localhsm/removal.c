@@ -1,4 +1,7 @@
-/* What destroy and leave do to the client host, and their answer. */
+/*
+ * Cleans up the client configuration for 'localhsm destroy' and 'localhsm leave', and prints the
+ * result.
+ */
 #include "commands/localhsm/removal.h"
 
 #include "base/bytes.h"
@@ -31,7 +34,7 @@ static const struct reply_node members[] = {
 
 const struct reply_node removal_answer = OBJECT_NODE("", members);
 
-/* Ids of clusters, as texts that are freed one by one. */
+/* An array of cluster IDs. Each string is allocated separately. */
 struct ids {
 	char **at;
 	size_t count;
@@ -55,7 +58,7 @@ static int take_id(struct ids *ids, const char *id, struct error *err)
 	return 0;
 }
 
-/* Those of a configuration that are in the estate. */
+/* Collects the IDs of the configured clusters that belong to this simulated account. */
 static int list_known(
     struct app *app, const struct config *config, struct ids *ids, struct error *err)
 {
@@ -77,8 +80,9 @@ static int list_known(
 }
 
 /*
- * Without a configuration, or of an estate that does not open, there are none. Returns false if the
- * configuration names a cluster, and the estate could not be asked about it.
+ * Collects the IDs of the clusters to remove from the configuration. The list is empty if the
+ * configuration or the database can't be opened. Returns false if clusters are configured but
+ * couldn't be looked up.
  */
 static bool list_configured(struct app *app, struct ids *ids)
 {
@@ -99,21 +103,24 @@ static bool list_configured(struct app *app, struct ids *ids)
 	return rc == 0 || !has_clusters;
 }
 
-/* They stand in the configuration no more. */
+/* Removes the clusters from the client configuration, and saves the file. */
 static int take_out(struct app *app, const struct ids *ids, struct error *err)
 {
 	int rc = host_edit_config(&app->host, err);
 
 	for (size_t i = 0; rc == 0 && i < ids->count; i++) {
 		rc = config_remove_cluster(app->host.config, ids->at[i], err);
-		/* Somebody else was faster. */
+		/* Another process has already removed the cluster. */
 		if (rc == ERR_CONFIG_NO_CLUSTER)
 			rc = 0;
 	}
 	return rc == 0 ? host_save_config(&app->host, err) : rc;
 }
 
-/* A configuration that cannot be written stays as it is: the estate is gone all the same. */
+/*
+ * A failure to update the configuration is only a warning, because the removal has already
+ * succeeded.
+ */
 static void clean_config(struct command_context *context, struct ids *ids)
 {
 	struct error error = ERROR_INIT;
@@ -138,7 +145,10 @@ static void show_kept_key(void *context, const char *path)
 	reply_string(listing->reply, NULL, path);
 }
 
-/* These keys are kept on purpose: snapshots and other hosts can still have the users. */
+/*
+ * Lists the signing keys that remain on disk. They are kept on purpose, because their users may
+ * still exist in a snapshot or on another host.
+ */
 static void show_kept_keys(struct command_context *context, const char *home, struct reply *reply)
 {
 	struct key_listing listing = {reply, 0};

@@ -1,4 +1,4 @@
-/* Removes the estate from this host, and its clusters from the configuration. */
+/* Declares the code that 'localhsm destroy' and 'localhsm leave' share. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_REMOVAL_H
 #define LOCALHSM_COMMANDS_LOCALHSM_REMOVAL_H
 
@@ -13,10 +13,16 @@ struct share_view;
 
 extern const struct reply_node removal_answer;
 
-/* Replaces the advice of ERR_ESTATE_MISSING: a user who removes things wants no new estate. */
+/*
+ * Rewrites the advice in an ERR_ESTATE_MISSING error. The default advice is to create a cluster,
+ * which is unhelpful for a user who is deleting resources.
+ */
 void removal_explain_missing(struct error *err);
 
-/* Calls remove with the estate closed, and fills the answer. view is the estate's, from before. */
+/*
+ * Closes the database, calls 'remove', removes the clusters from the client configuration, and
+ * fills in 'reply'. 'view' describes how the database was shared before the removal.
+ */
 MUST_CHECK int removal_run(struct command_context *context,
     int (*remove)(const struct host *host, struct error *err), const struct share_view *view,
     struct reply *reply, struct error *err);

@@ -1,4 +1,4 @@
-/* serve: an endpoint for AWS CLI, SDKs and Terraform. */
+/* Implements 'localhsm serve', which runs an HTTP endpoint for the AWS CLI, SDKs, and Terraform. */
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"
@@ -23,7 +23,10 @@
 #define SECRET_VARIABLE "LOCALHSM_SECRET_ACCESS_KEY"
 #define SECRET_MAX 1024
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]"
-/* A signal that comes just before a sleep is noticed after it. */
+/*
+ * Keep this interval short, because a signal that arrives just before a sleep isn't noticed until
+ * the sleep ends.
+ */
 #define SLEEP_MS 250
 
 enum option {
@@ -123,9 +126,12 @@ static int check(const struct args *args, struct error *err)
 	return check_hosts(args, err);
 }
 
-/* The secret */
+/* Secret access key */
 
-/* NULL if it is not set or empty, or if an option overrules it. */
+/*
+ * Returns the secret access key from the environment. Returns NULL if the variable is unset or
+ * empty, or if an option overrides it.
+ */
 static char *secret_variable(const struct args *args)
 {
 	char *value = getenv(SECRET_VARIABLE);
@@ -149,7 +155,7 @@ static int read_secret_file(const char *path, struct secret *secret, struct erro
 	return secret_resize(secret, len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-/* The secret stays empty if there is none. */
+/* Loads the secret access key, and leaves 'secret' empty if none is configured. */
 static int read_secret(const struct args *args, struct secret *secret, struct error *err)
 {
 	char *value = secret_variable(args);
@@ -179,9 +185,12 @@ static int require_loopback(const struct server_addresses *addresses, struct err
 	return 0;
 }
 
-/* Settings of clients */
+/* Client settings */
 
-/* A word for the shell, which reads the secret itself: it is never printed. */
+/*
+ * Appends a shell expression that expands to the secret access key, so that the key itself is never
+ * printed.
+ */
 static void append_secret_word(struct bytes *text, const struct args *args)
 {
 	if (args_has(args, OPT_SECRET_FILE)) {
@@ -194,7 +203,10 @@ static void append_secret_word(struct bytes *text, const struct args *args)
 	}
 }
 
-/* Old clients know none of the variables, and need the alias. */
+/*
+ * Generates the output of --print-env. The output includes a shell alias, because older versions of
+ * the AWS CLI ignore the endpoint variables.
+ */
 static void fill_environment(struct reply *reply, const struct args *args, const char *address)
 {
 	const bool has_secret = args_has(args, OPT_SECRET_FILE) || secret_variable(args);
@@ -258,7 +270,10 @@ static int prepare_estate(struct command_context *context, const char *plan, str
 		rc = app_export_password(app, err);
 		if (rc == 0)
 			rc = apply_file(context, plan, NULL, err);
-		/* Other programs need the configurations while the server runs. */
+		/*
+		 * Release the configuration lock, because other programs need it while the server
+		 * runs.
+		 */
 		app_finish(context, &command_serve);
 		host_reset(&app->host);
 	}
@@ -284,7 +299,10 @@ static int print_addresses(
 	return rc;
 }
 
-/* On standard error, because scripts read the endpoint from standard output. */
+/*
+ * Prints the status page URL on standard error, because scripts read the endpoint URL from standard
+ * output.
+ */
 static void print_page_address(
     struct command_context *context, const struct server_address *first, const char *token)
 {

@@ -1,4 +1,7 @@
-/* share: moves the estate to a PostgreSQL database, and writes the invitation for other hosts. */
+/*
+ * Implements 'localhsm share', which moves the simulated account to PostgreSQL and writes a
+ * connection file for other hosts.
+ */
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"
@@ -58,7 +61,10 @@ static int check(const struct args *args, struct error *err)
 	return sharing_check(args, invitation, err);
 }
 
-/* A shared estate has its address, whatever the environment says. */
+/*
+ * Determines the database connection string. An account that is already shared keeps its saved
+ * connection string, regardless of the environment.
+ */
 static int find_database(struct share_request *request, struct secret *storage, struct error *err)
 {
 	struct share_view view;

@@ -1,4 +1,4 @@
-/* The database's address and the answer, for the commands about shared estates. */
+/* Handles the --database option and the output fields that describe a shared database. */
 #include "commands/localhsm/sharing.h"
 
 #include "base/error.h"

@@ -1,4 +1,6 @@
-/* What the commands about shared estates have in common: the database's address, and the answer. */
+/*
+ * Declares the options and output fields for commands that work with a shared PostgreSQL database.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_SHARING_H
 #define LOCALHSM_COMMANDS_LOCALHSM_SHARING_H
 
@@ -16,7 +18,7 @@ struct reply;
 		.name = "database", .type = OPTION_SECRET, .metavar = "URL", .help = (help_text),  \
 	}
 
-/* Members that only the answer about a shared estate has. */
+/* These output fields appear only if the simulated account is shared. */
 #define SHARING_REPLY_FIELDS                                                                       \
 	{.name = "shared", .type = REPLY_BOOL, .flags = REPLY_OPTIONAL},                           \
 	    {.name = "name", .type = REPLY_STRING, .flags = REPLY_OPTIONAL},                       \
@@ -25,13 +27,17 @@ struct reply;
 	}
 void sharing_reply_fill(struct reply *reply, const struct share_view *view);
 
-/* ERR_USAGE if --database is empty, or an address stands in the place of the invitation. */
+/*
+ * Returns ERR_USAGE if --database is empty, or if another argument looks like a connection string.
+ */
 MUST_CHECK int sharing_check(const struct args *args, const char *invitation, struct error *err);
 
-/* A request with the app's home, and with the value of --database if it is given. */
+/* Builds a request from the app's directories and the --database option. */
 struct share_request sharing_request(
     const struct app *app, const struct args *args, const char *invitation);
-/* Gives a request without a database that of the environment, if any, which is copied to storage.
+/*
+ * If the request has no connection string, uses the value of LOCALHSM_DATABASE, if any. The value
+ * is copied to 'storage', which must outlive the request.
  */
 MUST_CHECK int sharing_use_environment(
     struct share_request *request, struct secret *storage, struct error *err);

@@ -1,4 +1,6 @@
-/* translate: shows the commands of cloudhsm-cli for those of the tools of Client SDK 3. */
+/*
+ * Implements 'localhsm translate', which converts Client SDK 3 commands to cloudhsm-cli commands.
+ */
 #include "lab/translate.h"
 
 #include "base/files.h"
@@ -64,7 +66,10 @@ static void take_arguments(const struct args *args, struct translation *translat
 	bytes_wipe(&line);
 }
 
-/* The only argument, if it names a file or standard input, and is no command. Otherwise NULL. */
+/*
+ * Returns the path of the script to translate, or NULL if the arguments are a command. A path must
+ * be the only argument, and must be an existing file or "-".
+ */
 static const char *script_path(const struct args *args)
 {
 	size_t count = 0;
@@ -91,7 +96,10 @@ static int take_input(const char *path, struct translation *translation, struct 
 	return rc;
 }
 
-/* A file gets the script's own bytes. A terminal must not obey them. */
+/*
+ * Prints the translation and its warnings. Control characters are escaped on a terminal, but are
+ * preserved when the output is redirected.
+ */
 static int show(struct command_context *context, struct translation *translation, struct error *err)
 {
 	struct bytes *text = &translation->text, visible = BYTES_INIT;

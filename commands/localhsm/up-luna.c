@@ -1,4 +1,4 @@
-/* up --hsm-type luna: appliances of CloudHSM Classic, ready for use. */
+/* Implements 'localhsm up --hsm-type luna', which creates CloudHSM Classic appliances. */
 #include "commands/localhsm/up-luna.h"
 
 #include "cli/args.h"

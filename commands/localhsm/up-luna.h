@@ -1,4 +1,4 @@
-/* up --hsm-type luna. */
+/* Declares the handling of 'localhsm up --hsm-type luna'. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_UP_LUNA_H
 #define LOCALHSM_COMMANDS_LOCALHSM_UP_LUNA_H
 
@@ -7,8 +7,9 @@
 #define UP_LUNA_DOMAIN "localhsm"
 
 bool up_is_luna(const struct args *args);
-/* Refuses options that belong to the other kind of HSM. */
+/* Rejects cluster options if the HSM type is "luna", and rejects Luna options otherwise. */
 int up_luna_check(const struct args *args, struct error *err);
+/* Creates the Luna appliances that 'args' specifies, and describes them in 'reply'. */
 MUST_CHECK int up_luna(struct command_context *context, const struct args *args,
     const struct secret *password, const char *region, struct reply *reply, struct error *err);
 

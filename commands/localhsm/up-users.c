@@ -1,4 +1,4 @@
-/* up --crypto-user: reads the names and passwords. */
+/* Parses the usernames and passwords that are passed to 'localhsm up --crypto-user'. */
 #include "commands/localhsm/up-users.h"
 
 #include "base/array.h"

@@ -1,4 +1,4 @@
-/* up --crypto-user. */
+/* Parses the --crypto-user option of 'localhsm up'. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_UP_USERS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_UP_USERS_H
 
@@ -13,12 +13,15 @@ struct lab_user;
 struct up_users {
 	struct lab_user *at;
 	size_t count;
-	unsigned admins; /* as in lab_cluster_request: their names are taken */
+	unsigned admins; /* The value of --admins. Crypto users can't use the admins' names. */
 };
 
 /*
- * Reads and checks the values of the option. An error names a value by its position, because any
- * part of it may be a password. The caller sets only admins, and frees users in any case.
+ * Parses and validates the option's values. Errors identify a value by its position, because any
+ * part of the value may be a password.
+ *
+ * The caller must set users->admins and zero the other fields, and must call up_users_done() even
+ * after a failure.
  */
 MUST_CHECK int up_users_read(
     const struct args *args, unsigned option, struct up_users *users, struct error *err);

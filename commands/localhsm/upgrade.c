@@ -1,4 +1,4 @@
-/* upgrade: brings the estate to the schema of this version. */
+/* Implements 'localhsm upgrade', which upgrades the database schema to the current version. */
 #include "commands/localhsm/commands.h"
 
 #include "cli/reply.h"

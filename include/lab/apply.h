@@ -1,6 +1,9 @@
 /*
- * An estate as a document declares it: clusters, and the users, keys and quorum values in them;
- * networks; KMS keys and key stores. share/estate.schema.json describes the document.
+ * Implements 'localhsm apply', which creates the resources that a JSON document declares: clusters
+ * with their users, keys, and quorum values, networks, KMS keys, and key stores. The format is
+ * described in share/estate.schema.json.
+ *
+ * Call lab_plan_read() to parse the document into a plan, and then pass the plan to lab_apply().
  */
 #ifndef LOCALHSM_LAB_APPLY_H
 #define LOCALHSM_LAB_APPLY_H
@@ -11,33 +14,38 @@
 struct json;
 struct lab_plan;
 
-/* The value of an environment variable, as getenv returns it; NULL: there is none. */
+/* Returns the value of an environment variable, or NULL if it is not set, as getenv() does. */
 typedef char *lab_variable_fn(const char *name);
 
 /*
- * Reads a document and checks everything that can be checked without the estate. variable is for
- * members such as password-env; NULL: there are no variables. Errors are ERR_LAB, with the path,
- * the line and the member, and ERR_FILE_READ. The path "-" is standard input. The caller
- * frees *plan.
+ * Parses the document at 'path' ("-" for standard input), and performs all validation that doesn't
+ * depend on existing resources. The caller must free *plan.
+ *
+ * The 'variable' callback resolves fields such as "password-env". If the callback is NULL, all
+ * environment variables are treated as unset.
+ *
+ * Returns ERR_FILE_READ if the file is unreadable. Returns ERR_LAB if the document is invalid, with
+ * the path, line, and field in the error message.
  */
 MUST_CHECK int lab_plan_read(
     const char *path, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
-/* What errors call the document at that path. */
+/* Returns the name that error messages should use for the document at 'path'. */
 const char *lab_plan_name(const char *path);
 /*
- * As lab_plan_read, for a document that the caller has made: errors have the member, but no path
- * and line. Takes the document over, and frees it on failure.
+ * Works like lab_plan_read(), but accepts a JSON document that is already in memory. Error messages
+ * name the field, but no path or line. Takes ownership of 'document', even on failure.
  */
 MUST_CHECK int lab_plan_take(
     struct json *document, lab_variable_fn *variable, struct lab_plan **plan, struct error *err);
-void lab_plan_free(struct lab_plan *plan); /* takes NULL; wipes passwords */
+/* Frees a plan and wipes its passwords. Does nothing if 'plan' is NULL. */
+void lab_plan_free(struct lab_plan *plan);
 
 enum lab_action {
 	LAB_UNCHANGED,
 	LAB_CREATED,
 	LAB_CHANGED,
-	LAB_REMADE,  /* created in place of a cluster that was never finished */
-	LAB_UNTRIED, /* unchanged; a password, or the state of a KMS key, could not be tested */
+	LAB_REMADE,  /* An unfinished cluster was deleted and created again. */
+	LAB_UNTRIED, /* Nothing changed, but a password or a KMS key's state couldn't be checked. */
 };
 enum lab_kind {
 	LAB_CLUSTER,
@@ -51,23 +59,30 @@ enum lab_kind {
 	LAB_SECURITY_GROUP,
 };
 
-/* What was done, also if lab_apply failed halfway. Texts belong to the plan. */
+/*
+ * Describes the changes that lab_apply() made, even if it failed partway. The strings point into
+ * the plan, so the plan must outlive the report.
+ */
 struct lab_report {
 	struct pool pool;
-	size_t created, changed, unchanged; /* remade items are created, untried ones unchanged */
-	size_t removed;                     /* clusters that were never finished */
+	/* LAB_REMADE items count as created, and LAB_UNTRIED items count as unchanged. */
+	size_t created, changed, unchanged;
+	size_t removed; /* Number of unfinished clusters that were deleted. */
 	struct lab_item {
-		const char *cluster; /* NULL for networks, and for a KMS key outside a key store */
+		/*
+		 * The cluster name. NULL for networks and for KMS keys that aren't in a key store.
+		 */
+		const char *cluster;
 		enum lab_kind kind;
 		const char *name;
 		enum lab_action action;
-	} * items; /* one for everything that the document declares, in the order of the work */
+	} * items; /* One item per declared resource, in processing order. */
 	size_t n_items;
 	struct lab_named_cluster {
-		const char *name, *cluster_id; /* "": it was not made */
-	} * clusters;                          /* in the order of the document */
+		const char *name, *cluster_id; /* The ID is empty if the cluster wasn't created. */
+	} * clusters;                          /* The clusters are listed in document order. */
 	size_t n_clusters;
-	/* Both are NULL unless the document has the member kms. */
+	/* 'key_stores' and 'kms_keys' are NULL unless the document has a "kms" field. */
 	struct lab_key_store {
 		const char *name, *id;
 	} * key_stores;
@@ -83,11 +98,13 @@ struct lab_report {
 void lab_report_done(struct lab_report *report);
 
 /*
- * Makes and changes what the estate lacks of the plan. Differences that cannot be changed are
- * ERR_LAB, with the member, before anything is done. If a later step fails, or ERR_INTERRUPTED ends
- * the work, what was done before stays, and the report says what that is. The report must be
- * initialised, and is freed by the caller in any case. A plan can be applied once: read it again
- * for another time.
+ * Creates and updates resources until they match the plan. A plan can be applied only once.
+ *
+ * If an existing resource differs in a way that can't be changed, returns ERR_LAB before making any
+ * change. If a later step fails or is interrupted, the earlier changes are kept and are listed in
+ * the report.
+ *
+ * The caller must initialize 'report' and must free it, even after a failure.
  */
 MUST_CHECK int lab_apply(
     const struct lab *lab, struct lab_plan *plan, struct lab_report *report, struct error *err);

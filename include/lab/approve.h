@@ -1,4 +1,4 @@
-/* approve: signs a token file of cloudhsm-cli in place, as its approvers would. */
+/* Implements 'localhsm approve', which adds approvers' signatures to a cloudhsm-cli token file. */
 #ifndef LOCALHSM_LAB_APPROVE_H
 #define LOCALHSM_LAB_APPROVE_H
 
@@ -8,19 +8,28 @@
 struct json;
 
 struct approve {
-	const char *path, *home;           /* home: the estate's directory */
-	const char *key_path, *cluster_id; /* may be NULL */
-	const char *const *names;          /* none: approve_file chooses */
+	/* The token file, and the directory that stores the simulated account. */
+	const char *path, *home;
+	/* The values of --key and --cluster-id. Either may be NULL. */
+	const char *key_path, *cluster_id;
+	/* The users to sign as. If there are none, approve_file() chooses the users. */
+	const char *const *names;
 	size_t n_names;
-	/* The result, which begins as zeros: */
-	const char *service;                /* as quorum_service_name, or "mfa" */
-	char found_in[RESOURCE_ID_MAX + 1]; /* the cluster of a service token */
-	struct json *signed_by;             /* array of names; for json_free, also on failure */
+	/* The remaining fields are outputs. The caller must initialize them to zero. */
+	/* The name of the token's quorum service, or "mfa" for an MFA token. */
+	const char *service;
+	char found_in[RESOURCE_ID_MAX + 1]; /* The ID of the cluster that issued a quorum token. */
+	/* A JSON array of the signers' names. The caller must free it, even after a failure. */
+	struct json *signed_by;
 	unsigned signatures, required;
-	bool is_key_new; /* the user has not registered the key that signed an MFA token */
+	/* True if an MFA token was signed with a key that the user hasn't registered. */
+	bool is_key_new;
 };
 
-/* Changes the file only on success, which takes at least one new signature. */
+/*
+ * Signs the token file in place. Fails, and leaves the file unchanged, if no signature can be
+ * added.
+ */
 MUST_CHECK int approve_file(struct estate *estate, struct approve *request, struct error *err);
 
 #endif

@@ -1,32 +1,38 @@
-/* Removes a cluster from the estate and from the client host. */
+/* Implements 'localhsm down', which deletes a cluster and its client configuration. */
 #ifndef LOCALHSM_LAB_DOWN_H
 #define LOCALHSM_LAB_DOWN_H
 
 #include "lab/up.h"
 #include "localhsm/estate.h"
 
-/* Zero it to begin. The lists hold texts, each with its '\0'. */
+/*
+ * Describes what lab_down() did. Initialize the struct to zero before use. Each list is a sequence
+ * of NUL-terminated strings.
+ */
 struct down_report {
-	char region[REGION_MAX + 1];        /* "": the cluster was deleted before */
-	struct cluster_key_store key_store; /* one that stays, without a cluster */
+	/* The cluster's Region. Empty if the cluster had already been deleted. */
+	char region[REGION_MAX + 1];
+	/* The KMS key store that used the cluster, if any. The key store is not deleted. */
+	struct cluster_key_store key_store;
 	struct bytes hsms;
-	struct bytes backups;  /* those that stay, the newest first */
-	struct bytes configs;  /* paths of those that had the cluster */
-	struct bytes ca_files; /* paths of those that were removed */
+	struct bytes backups;  /* IDs of the remaining backups, newest first. */
+	struct bytes configs;  /* Paths of the configuration files that listed the cluster. */
+	struct bytes ca_files; /* Paths of the CA certificate files that were deleted. */
 };
 void down_report_done(struct down_report *report);
 
 /*
- * Whether the cluster, of any region, can be removed now, and whether it was deleted before.
- * ERR_LAB. Does not use lab->config.
+ * Returns ERR_LAB if the cluster, which may be in any Region, can't be deleted now. Otherwise, sets
+ * *is_deleted to true if the cluster has already been deleted. Doesn't use lab->config.
  */
 MUST_CHECK int lab_down_check(
     const struct lab *lab, const char *cluster_id, bool *is_deleted, struct error *err);
 
 /*
- * Deletes the cluster and its HSMs, removes it from all configurations of the client host, and
- * removes its CA file. For a cluster that was deleted before, only the client host changes. After a
- * failure nothing has changed, unless the error says that the cluster is deleted.
+ * Deletes the cluster and its HSMs, removes the cluster from all client configuration files, and
+ * deletes its CA certificate file. If the cluster has already been deleted, only the client files
+ * are updated. A failure changes nothing, unless the error message says that the cluster was
+ * deleted.
  */
 MUST_CHECK int lab_down(
     const struct lab *lab, const char *cluster_id, struct down_report *report, struct error *err);

@@ -1,6 +1,6 @@
 /*
- * A repair command: one line for a shell, whose steps run while they succeed. Its words are quoted
- * as in base/quoted.h.
+ * Builds the shell commands that localhsm suggests for repairing a problem. A repair command is a
+ * single line of steps that are joined with &&. Arguments are quoted with base/quoted.h.
  */
 #ifndef LOCALHSM_LAB_STEPS_H
 #define LOCALHSM_LAB_STEPS_H
@@ -10,25 +10,34 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Who runs a repair command, and where. Zeros: anybody, in a shell. */
+/*
+ * Describes the prerequisites for running a repair command. If all fields are zero, anyone can run
+ * the command in a shell.
+ */
 struct repair_terms {
-	const char *user;     /* who logs in for it, or NULL */
-	const char *approval; /* the service whose quorum approves it, or NULL */
-	bool needs_session;   /* it is then one line for 'cloudhsm-cli interactive' */
+	const char *user;     /* The HSM user who must log in, or NULL. */
+	const char *approval; /* The quorum service that must approve the command, or NULL. */
+	bool needs_session; /* True if the command must be entered in 'cloudhsm-cli interactive'. */
 };
 
-/* JSON and CSV have a line for a session after the program's name, as all releases have had it. */
+/*
+ * Appends a repair command to 'text' for JSON or CSV output. An interactive command is prefixed
+ * with "cloudhsm-cli", for compatibility with earlier releases.
+ */
 void steps_append_with_program(struct bytes *text, const char *line, bool needs_session);
 
-/* Adds a step with these words. quoted_append_words adds more words to it. */
+/*
+ * Appends a step that consists of the given arguments. To add more arguments to the step, call
+ * quoted_append_words().
+ */
 #define steps_add(line, ...) quoted_append_words(steps_next(line), __VA_ARGS__)
-/* Begins a step without words, and returns line. */
+/* Starts a new, empty step, and returns 'line'. */
 struct bytes *steps_next(struct bytes *line);
-/* Ends the line with steps that undo the first ones, and that also run if the line has failed. */
+/* Appends the cleanup commands in 'undo', which run whether or not the earlier steps succeed. */
 void steps_finally(struct bytes *line, const char *undo);
 /*
- * Returns the length of the step at *rest together with what joins it to the next, and moves *rest
- * to that step or to the end.
+ * Returns the length of the step at *rest, including the operator that follows the step. Advances
+ * *rest to the next step or to the end of the line.
  */
 size_t steps_take(const char **rest);
 

@@ -1,4 +1,7 @@
-/* Turns commands of key_mgmt_util and cloudhsm_mgmt_util into those of cloudhsm-cli. */
+/*
+ * Translates Client SDK 3 commands (key_mgmt_util and cloudhsm_mgmt_util) into cloudhsm-cli
+ * commands.
+ */
 #ifndef LOCALHSM_LAB_TRANSLATE_H
 #define LOCALHSM_LAB_TRANSLATE_H
 
@@ -10,62 +13,81 @@ struct error;
 
 enum old_tool { OLD_KMU = 1U << 0, OLD_CMU = 1U << 1 };
 
-/* A command of an old tool, as that tool has parsed it. */
+/* A Client SDK 3 command, as parsed by the tool that it belongs to. */
 struct old_command {
 	const char *name;
-	bool is_login; /* it comes before the command of singlecmd */
-	/* All that the command has, in the order of its table. */
+	/* True for the login that precedes the actual command in a singlecmd call. */
+	bool is_login;
+	/* Every option that the command supports, in the order of the command's option table. */
 	struct old_option {
-		const char *name; /* NULL: a positional argument */
-		const char *word; /* as it was typed; NULL: it is not given */
+		const char *name; /* NULL for a positional argument. */
+		/* The value as it was typed, or NULL if the option was omitted. */
+		const char *word;
 		const char
-		    *text; /* NULL also for a secret, and where a shell will replace the word */
+		    /*
+		     * The unquoted value. NULL if the value is omitted, is secret, or contains a
+		     * shell variable.
+		     */
+		    *text;
 		uint64_t number;
 	} options[64];
 	size_t n_options;
 };
 
-/* The words of a command in a script, with their quotes. */
+/* The arguments of a command in a script. Quotes have not been removed. */
 struct old_words {
 	char *const *at;
 	size_t count;
-	bool is_single; /* they follow singlecmd */
-	bool expands;   /* a shell replaces the variables in them */
+	bool is_single; /* True if the arguments follow "singlecmd". */
+	bool expands;   /* True if a shell expands variables in the arguments. */
 };
 
 typedef int old_command_fn(void *to, const struct old_command *command, struct error *err);
 
-/* The port to the parsers of the old tools. */
+/* Callbacks that give the translator access to the parsers of the Client SDK 3 tools. */
 struct old_grammar {
 	const char *(*name)(enum old_tool tool);
 	const char *(*prompt)(enum old_tool tool);
-	const char *(*command)(enum old_tool tool, size_t index); /* NULL after the last */
-	/* Calls take for each command in the words. ERR_USAGE. */
+	/* Returns the name of a tool's command, or NULL if 'index' is out of range. */
+	const char *(*command)(enum old_tool tool, size_t index);
+	/*
+	 * Parses 'words', and calls 'handle' for each command. Returns ERR_USAGE on a syntax error.
+	 */
 	int (*parse)(enum old_tool tool, const struct old_words *words, old_command_fn *take,
 	    void *to, struct error *err);
 };
 
 struct translation {
 	const struct old_grammar *grammar;
-	const char *users; /* names by id: "3=alice,4=bob"; or NULL */
+	const char *users; /* Maps user IDs to names, as in "3=alice,4=bob". May be NULL. */
 	bool reads_no_files;
-	struct bytes text;  /* the result. It may hold passwords */
-	struct bytes notes; /* lines for the user */
-	size_t line;        /* the number that notes begin with; 0: none */
-	size_t n_open;      /* commands that the user must finish by hand */
+	struct bytes text;  /* The translated text, which may contain passwords. */
+	struct bytes notes; /* Warnings for the user, one per line. */
+	size_t line;   /* The input line number that prefixes new warnings, or 0 for no prefix. */
+	size_t n_open; /* Number of problems that the user must resolve by hand. */
 };
 
-/* A shell script, or the lines of a session. What cannot be translated stays as it is. */
+/*
+ * Translates a shell script or a list of interactive commands. Lines that can't be translated are
+ * copied unchanged.
+ */
 void translate_script(struct translation *translation, const char *script);
-/* One line of either kind. There is no result if it cannot be translated. */
+/*
+ * Translates a single shell command or interactive command. If that fails, translation->text is
+ * left empty.
+ */
 void translate_line(struct translation *translation, const char *line);
-/* Whether the text begins with a command of the tools, and not of the shell. */
+/*
+ * Returns true if 'text' begins with an interactive Client SDK 3 command rather than a shell
+ * command.
+ */
 bool translate_is_session(const struct old_grammar *grammar, const char *text);
 void translation_done(struct translation *translation);
 
+/* Returns true if 'users' is NULL or has the form "3=alice,4=bob". */
 bool translate_users_are_valid(const char *users);
 
-/* Appends the table of --table. */
+/* Appends the Markdown reference that 'localhsm translate --table' prints. */
 void translate_print_page(const struct old_grammar *grammar, struct bytes *out);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Makes whole clusters that are ready for use. That takes many steps of the control plane, of a
- * client and on the client host.
+ * Creates ready-to-use clusters. These functions combine the control plane calls, HSM commands, and
+ * client configuration that an operator would otherwise handle one at a time.
  */
 #ifndef LOCALHSM_LAB_UP_H
 #define LOCALHSM_LAB_UP_H
@@ -18,17 +18,21 @@ struct error;
 struct file_owner;
 struct ports;
 
-/* What the lab works on. All borrowed; clusters are those of the estate's region.
+/*
+ * The context for creating and deleting clusters. The struct doesn't own any of its pointers.
+ * Operations apply to the Region that is selected in 'estate'.
  */
 struct lab {
 	struct estate *estate;
-	struct config *config;          /* of the client host, from config_edit */
-	const struct file_owner *owner; /* who gets the files on the client host; NULL: the user */
-	const struct ports *ports;      /* for progress and interrupts */
-	const char *home;               /* the estate's directory, for the keys of users */
+	struct config *config; /* The client configuration, opened with config_edit(). */
+	/* The owner of new client files, or NULL for the current user. */
+	const struct file_owner *owner;
+	const struct ports *ports; /* Callbacks for reporting progress and detecting interrupts. */
+	/* The directory of the simulated account, where users' signing keys are saved. */
+	const char *home;
 };
 
-/* HSMs of a cluster if nobody asks for another number: token keys need two. */
+/* The default number of HSMs in a cluster. Clients require a token key to exist on two HSMs. */
 #define LAB_HSMS_DEFAULT 2
 
 struct lab_user {
@@ -36,73 +40,94 @@ struct lab_user {
 	struct secret password;
 };
 
-/* A cluster to make. All borrowed. */
+/* The parameters for a new cluster. The struct doesn't own any of its pointers. */
 struct lab_cluster_request {
 	const char *hsm_type;
-	const char *mode;                    /* NULL: FIPS, or that of the backup */
-	const char *source_backup_id;        /* id or ARN; NULL: none */
-	uint64_t hsms;                       /* 1 or more */
-	const struct secret *password;       /* of the first admin; not used with a backup */
-	const char *name;                    /* the tag Name; NULL: none */
-	const struct lab_user *crypto_users; /* not used with a backup */
+	/* If NULL, the cluster uses the backup's mode, or FIPS if there is no backup. */
+	const char *mode;
+	const char *source_backup_id; /* The ID or ARN of the backup to restore, or NULL. */
+	uint64_t hsms;                /* Must be at least 1. */
+	/* The first admin's password. Ignored when restoring a backup. */
+	const struct secret *password;
+	const char *name; /* The value of the Name tag, or NULL for no tag. */
+	/* The crypto users to create. Ignored when restoring a backup. */
+	const struct lab_user *crypto_users;
 	size_t n_crypto_users;
-	const char *vpc_id; /* as for network_choose_subnets */
-	unsigned admins;    /* admin, admin2, ..., each with a kept key; 0: admin, without one */
-	unsigned quorum;    /* of all services; 0: none */
+	const char *vpc_id; /* Selects the VPC. See network_choose_subnets(). */
+	/*
+	 * Number of admins to create, each with a saved signing key. If 0, a single admin is
+	 * created without a signing key.
+	 */
+	unsigned admins;
+	unsigned quorum; /* The quorum value for all services, or 0 for no quorum. */
 };
 
-/* "admin" for 1, and then "admin2" and so on. */
+/* Generates the username of the nth admin: "admin", "admin2", "admin3", and so on. */
 void lab_admin_name(unsigned number, char name[USERNAME_MAX + 1]);
 
 /*
- * Checks whether the configuration can have one more cluster. lab_make_cluster checks it as well:
- * this is for a caller that would make an estate first. Errors as config_add_cluster.
+ * Checks that another cluster can be added to the client configuration. Returns the same errors as
+ * config_add_cluster(). lab_make_cluster() performs this check too, but a caller can use this
+ * function to fail before it creates the simulated account.
  */
 MUST_CHECK int lab_check_config(const struct config *config, struct error *err);
 
 /*
- * Makes the cluster with its HSMs and a CA, initialises and activates it (unless it comes from a
- * backup), and adds it to the configuration of the client host, which is saved. If a step fails,
- * nothing is left of the cluster. *cluster is the caller's, to be freed with cluster_view_done.
+ * Creates a cluster and its HSMs, adds the cluster to the client configuration, and saves the
+ * configuration. Unless the cluster is restored from a backup, also generates a CA, and initializes
+ * and activates the cluster.
+ *
+ * If a step fails, no cluster is created, unless the error message says otherwise. On success, the
+ * caller must free *cluster with cluster_view_done().
  */
 MUST_CHECK int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *request,
     struct cluster_view *cluster, struct error *err);
 
-/* Adds HSMs to a cluster that has `present` of them until it has `wanted`, in one zone after the
- * other. */
+/*
+ * Adds HSMs to a cluster to increase their number from 'present' to 'wanted'. The HSMs are
+ * distributed across Availability Zones in round-robin order.
+ */
 MUST_CHECK int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint64_t present,
     uint64_t wanted, struct error *err);
 
 /*
- * Deletes a cluster that was never active with its HSMs, without a backup, and removes it from the
- * configuration of the client host.
+ * Deletes an unfinished cluster and its HSMs, and removes the cluster from the client
+ * configuration. No backup is created for a cluster that was never activated.
  */
 MUST_CHECK int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
 
-/* The id of a configured cluster, looked up by its addresses if need be; "" if that finds none. */
+/*
+ * Finds the ID of the configured cluster at index 'cluster'. If the configuration has no ID, looks
+ * up the cluster by its HSM addresses. Sets 'id' to an empty string if no cluster matches.
+ */
 MUST_CHECK int lab_identify(const struct lab *lab, const struct config *config, size_t cluster,
     char id[RESOURCE_ID_MAX + 1], struct error *err);
-/* Whether the cluster is initialized, and has an HSM to connect to. */
+/* Returns true if clients can connect to the cluster, which must be initialized and have an HSM. */
 bool lab_can_enter(const struct cluster_view *cluster);
 /*
- * Adds a cluster that has been active to the configuration in memory, which the caller saves, and
- * writes its CA file. The caller frees *ca_file, the path; it is NULL if the configuration had the
- * cluster already.
+ * Adds an existing cluster to the in-memory client configuration, and writes the cluster's CA
+ * certificate file. The caller must save the configuration.
+ *
+ * Sets *ca_file to the path of the new file, which the caller must free. If the cluster was already
+ * configured, does nothing and sets *ca_file to NULL.
  */
 MUST_CHECK int lab_enter_cluster(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err);
 
 /*
- * The same, and repairs a cluster that the configuration has: a standard CA file that is missing or
- * wrong, or addresses none of which is the cluster's. Sets *is_changed if there was anything to do.
- * The caller frees *ca_file, the path of a file that was written or NULL, also after a failure.
+ * Works like lab_enter_cluster(), but also repairs the entry of a cluster that is already
+ * configured. The entry is repaired if its CA file is missing or wrong, or if none of its IP
+ * addresses belongs to the cluster. An existing CA file with a custom name is never replaced.
+ *
+ * Sets *is_changed to true if anything was changed. Sets *ca_file to the path of the CA file that
+ * was written, or to NULL. The caller must free *ca_file, even after a failure.
  */
 MUST_CHECK int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster,
     bool *is_changed, char **ca_file, struct error *err);
 
 /*
- * Writes the CA file of a cluster that the configuration does not have, beside those of others. The
- * caller frees the path.
+ * Writes a cluster's CA certificate file without adding the cluster to the configuration. The file
+ * name includes the cluster ID. The caller must free the path in *ca_file.
  */
 MUST_CHECK int lab_write_ca_file(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err);

@@ -1,4 +1,4 @@
-/* set access: who else on this machine may use the estate. */
+/* Implements 'localhsm set access', which lets a Unix group use the simulated account. */
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-/* set account-id: the AWS account that owns the estate's resources. */
+/* Implements 'localhsm set account-id', which sets the ID of the simulated AWS account. */
 #include "commands/localhsm/commands.h"
 
 #include "cli/args.h"

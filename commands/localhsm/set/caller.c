@@ -1,4 +1,6 @@
-/* set caller: the IAM user or role that makes the calls. */
+/*
+ * Implements 'localhsm set caller', which sets the IAM identity that API calls are attributed to.
+ */
 #include "commands/localhsm/commands.h"
 
 #include "cli/args.h"
@@ -41,7 +43,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = estate_caller(app->host.estate, estate_region_at(0), &caller, err);
 	if (rc != 0)
 		return rc;
-	/* A role that was given without a session is shown without one. */
+	/* If the user specified a role rather than a role session, show the role's ARN. */
 	if (!arn && caller.kind == IDENTITY_ROLE && !caller.is_path_unknown)
 		arn = caller.principal;
 	reply_object(reply, NULL);

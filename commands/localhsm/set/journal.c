@@ -1,4 +1,4 @@
-/* set journal: whether the estate keeps a journal of what is run in it. */
+/* Implements 'localhsm set journal', which turns the command history on or off. */
 #include "commands/localhsm/commands.h"
 
 #include "base/error.h"

@@ -1,4 +1,4 @@
-/* set lag, set strict and the like without their word: the setting as it is. */
+/* Implements the commands that show a setting, such as 'localhsm set lag' without a value. */
 #include "commands/localhsm/set/show.h"
 
 #include "cli/args.h"

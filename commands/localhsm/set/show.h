@@ -1,4 +1,4 @@
-/* A setting that is given no value shows itself, and makes no estate. */
+/* Prints the current value of a setting when a 'localhsm set' command is run without a value. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_SET_SHOW_H
 #define LOCALHSM_COMMANDS_LOCALHSM_SET_SHOW_H
 
@@ -8,9 +8,12 @@
 	"If you don't specify a value, the command prints the current setting. If the estate "     \
 	"doesn't exist yet, it prints the default."
 
-/* Opens the estate. If there is none, that of the host stays NULL. */
+/*
+ * Opens the simulated account without creating it. If the account doesn't exist, succeeds and
+ * leaves host.estate NULL.
+ */
 MUST_CHECK int setting_open_estate(struct command_context *context, struct error *err);
-/* Answers with one member, which has the setting's name. */
+/* Writes the setting's value to 'reply', as an object with a single field named 'name'. */
 MUST_CHECK int setting_show(
     struct command_context *context, const char *name, struct reply *reply, struct error *err);
 

@@ -1,4 +1,7 @@
-/* set lag, logs, password-cost, sdk3-dialect and strict: the settings that take a word. */
+/*
+ * Implements the settings whose value is a keyword: lag, logs, password-cost, sdk3-dialect, and
+ * strict.
+ */
 #include "commands/localhsm/commands.h"
 
 #include "cli/args.h"

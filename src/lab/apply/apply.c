@@ -1,4 +1,13 @@
-/* Applies a plan, and keeps the report of what was done. */
+/*
+ * Applies a plan, which is the parsed form of a 'localhsm apply' document. There are three phases:
+ *
+ * 1. The read*.c files parse and validate the document.
+ * 2. apply_find() records which resources already exist, and rejects impossible changes.
+ * 3. apply_make() and apply_make_kms() create or update the remaining resources.
+ *
+ * No resource is changed before the third phase. During that phase, each declared resource is added
+ * to the report exactly once.
+ */
 #include "lab/apply/make.h"
 
 #include "base/error.h"
@@ -29,7 +38,10 @@ static size_t count_items(const struct lab_plan *plan)
 	return plan->kms ? count + plan->kms->n_stores + plan->kms->n_keys : count;
 }
 
-/* Has room for all items, and names the clusters, which get their ids later. */
+/*
+ * Allocates the report's arrays and fills in the cluster names. The cluster IDs point into the
+ * plan, where they are set later.
+ */
 static int begin_report(const struct work *work, struct error *err)
 {
 	const struct lab_plan *plan = work->plan;

@@ -1,4 +1,4 @@
-/* Finds the keys of a declared cluster, and what of them is to be changed. */
+/* Compares a cluster's declared keys with its existing keys, and records the required changes. */
 #include "lab/apply/find.h"
 
 #include "base/error.h"
@@ -15,7 +15,7 @@ static bool is_meant(const struct declared_cluster *cluster, const struct declar
 	       strcmp(view->label, half->label) == 0 && key_view_flag(view, ATTR_TOKEN);
 }
 
-/* Type and size. */
+/* Checks that the existing key has the declared type, and the declared size or curve. */
 static int check_kind(
     const struct declared_key *key, const struct key_view *view, struct error *err)
 {
@@ -113,7 +113,10 @@ static const struct key_sharee *find_sharee(const struct key_view *view, const c
 	return NULL;
 }
 
-/* The key may be shared with others, too. A share that some HSMs lack is made again. */
+/*
+ * Marks the declared users that the key still has to be shared with. A share that is missing from
+ * some HSMs is created again. Existing shares with other users are kept.
+ */
 static int find_sharees(struct declared_key *key, const struct key_view *view, struct error *err)
 {
 	size_t added = 0;
@@ -132,7 +135,7 @@ static int find_sharees(struct declared_key *key, const struct key_view *view, s
 	    view->n_sharees + added, KEY_SHAREES_MAX);
 }
 
-/* A change of a key with a quorum takes approvals, which nobody has given. */
+/* Rejects changes to a key that is protected by a quorum, because we have no approvals. */
 static int check_approval(const struct declared_key *key, const struct declared_half *half,
     const struct key_view *view, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* Finds the clusters of a declared estate, and their users. */
+/* Compares the declared clusters and users with the ones that already exist. */
 #include "lab/apply/find.h"
 
 #include "base/error.h"
@@ -42,7 +42,10 @@ static int check_shape(
 	return 0;
 }
 
-/* The first HSM of a cluster from a backup leaves a backup of that cluster. */
+/*
+ * Checks whether a cluster was restored from a backup but has never had an HSM. Adding the first
+ * HSM creates a backup, so such a cluster has neither HSMs nor backups.
+ */
 static int find_unused_clone(
     struct estate *estate, const struct cluster_view *view, bool *is_unused, struct error *err)
 {
@@ -63,8 +66,11 @@ static int find_unused_clone(
 	return rc;
 }
 
-/* A cluster that has never served, such as one of a command that was interrupted, holds nothing
- * that could be lost. An HSM of a cluster that is being initialised cannot be deleted. */
+/*
+ * Checks whether a cluster has never been usable, for example because a command was interrupted.
+ * Such a cluster contains no data, so it is safe to delete. A cluster that is being initialized is
+ * excluded, because its HSM can't be deleted.
+ */
 static int find_unfinished(
     struct estate *estate, const struct cluster_view *view, bool *is_unfinished, struct error *err)
 {
@@ -144,7 +150,10 @@ static int take_user(const struct user_view *view, struct declared_user *user, s
 		return place_refuse_member(&user->place, "role", err,
 		    "the role of %s is %s, which cannot be changed", user->username,
 		    user_role_name(view->role));
-	/* If some HSMs lack the user, creating it again adds it there. */
+	/*
+	 * Treat a user who is missing from some HSMs as new. Creating the user again repairs those
+	 * HSMs.
+	 */
 	user->is_there = view->cluster_coverage == COVERAGE_FULL;
 	user->has_other_password = view->locked != USER_UNLOCKED;
 	user->is_registered = view->quorum != STRATEGY_NONE;
@@ -170,13 +179,19 @@ static int find_users(
 	return rc;
 }
 
-/* Only a login can test a password. That of a user with a second factor needs the key, too. */
+/*
+ * Tests the declared password by logging in as the user. For a user with MFA, the test also
+ * requires the user's private key.
+ */
 static int find_password(
     const char *home, struct connection *connection, struct declared_user *user, struct error *err)
 {
 	int rc;
 
-	/* A wrong login would count towards a lock-out, and a new password would shut KMS out. */
+	/*
+	 * Don't test or reset a password that KMS manages. A failed login would count toward a
+	 * lockout, and a new password would prevent KMS from logging in.
+	 */
 	if (user->is_left_to_kms) {
 		user->is_untried = !user->is_there || user->has_other_password;
 		user->is_there = true;
@@ -196,7 +211,10 @@ static int find_password(
 	return 0;
 }
 
-/* Changes that a quorum guards take approvals, and a new key takes its owner's login. */
+/*
+ * Rejects changes that need credentials we don't have: either quorum approvals, or the MFA key of a
+ * new key's owner.
+ */
 static int check_guards(const struct declared_cluster *cluster, struct error *err)
 {
 	const struct place quorum = {.within = &cluster->place, .name = "quorum-values"};
@@ -275,7 +293,10 @@ static int check_new(
 	    cluster->source == PLAN_NONE ? NULL : &plan->clusters[cluster->source];
 	unsigned admins = 1;
 
-	/* If the source exists, its newest backup may have another password than it has now. */
+	/*
+	 * Compare the passwords only if the source cluster is also new. The newest backup of an
+	 * existing cluster may contain an older password.
+	 */
 	if (source && !source->is_there &&
 	    !secret_equal(&cluster->admin.password, &source->admin.password))
 		return place_refuse_member(&cluster->place, "admin-password", err,
@@ -299,7 +320,10 @@ static int check_new(
 
 /* Quotas */
 
-/* Adds what is to be made for a cluster to what is used. Unfinished clusters are deleted first. */
+/*
+ * Adds a declared cluster's new resources to the quota usage. An unfinished cluster is replaced, so
+ * its resources aren't counted twice.
+ */
 static void use_quotas(const struct declared_cluster *cluster, struct estate_quotas *quotas)
 {
 	quotas->clusters_used += !cluster->is_there && cluster->unfinished_id[0] == '\0';
@@ -307,7 +331,10 @@ static void use_quotas(const struct declared_cluster *cluster, struct estate_quo
 	quotas->hsms_used -= cluster->hsms_there;
 }
 
-/* used: with this cluster and those before it; needed: with all clusters of the plan. */
+/*
+ * Checks one cluster against the quotas. 'used' counts the clusters up to and including this one.
+ * 'needed' counts all clusters in the plan, and determines the quota that the error suggests.
+ */
 static int check_quota(const struct declared_cluster *cluster, const char *region,
     const struct estate_quotas *used, const struct estate_quotas *needed, struct error *err)
 {
@@ -349,7 +376,7 @@ static int check_quotas(const struct lab *lab, const struct lab_plan *plan, stru
 	return rc;
 }
 
-/* The client host */
+/* Client configuration */
 
 static int enter_clusters(const struct lab *lab, struct lab_plan *plan, struct error *err)
 {
@@ -365,7 +392,7 @@ static int enter_clusters(const struct lab *lab, struct lab_plan *plan, struct e
 	return rc;
 }
 
-/* The configuration that names them has not been saved. */
+/* Deletes the new CA files after a failure. No saved configuration refers to them yet. */
 static void take_back_ca_files(const struct lab_plan *plan)
 {
 	for (size_t i = 0; i < plan->n_clusters; i++) {

@@ -1,4 +1,4 @@
-/* Finding what exists already of a plan, and checking that the rest can be made. */
+/* Determines which declared resources already exist, and checks that the rest can be created. */
 #ifndef LOCALHSM_LAB_APPLY_FIND_H
 #define LOCALHSM_LAB_APPLY_FIND_H
 
@@ -6,23 +6,30 @@
 
 struct client;
 struct connection;
-#define BY_HAND                                                                                    \
-	". Make this change with cloudhsm-cli and its --approval option" /* ends the refusal of a  \
-									    guarded change */
+/* Advice that is appended to an error when a change requires quorum approval. */
+#define BY_HAND ". Make this change with cloudhsm-cli and its --approval option"
 
 /*
- * Finds the clusters by their tag Name, and what they hold, and notes it in the plan. Changes
- * nothing, except that logins are logged and counted. Puts clusters into the configuration in
- * memory that the client host does not have, and writes their CA files. ERR_LAB, with the place,
- * for a difference that cannot be changed.
+ * Looks up the declared clusters by their Name tag, and records their existing users, keys, and
+ * settings in the plan. Returns ERR_LAB if a resource differs in a way that can't be changed.
+ *
+ * No resource is modified, although the HSMs log and count the login attempts. If an existing
+ * cluster is missing from the client configuration, this function adds the cluster in memory and
+ * writes its CA certificate file.
  */
 MUST_CHECK int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err);
 
-/* The same for the contents of one cluster, which the client's configuration has. */
+/*
+ * Records the existing users, keys, and quorum values of one cluster in the plan. The cluster must
+ * be in the client's configuration.
+ */
 MUST_CHECK int apply_find_contents(
     const char *home, struct client *client, struct declared_cluster *cluster, struct error *err);
 
-/* find-key.c: the same for its keys. The admin is logged in. */
+/*
+ * Records which of a cluster's declared keys exist, and how they differ from the declaration. An
+ * admin must be logged in.
+ */
 MUST_CHECK int apply_find_keys(
     struct connection *connection, struct declared_cluster *cluster, struct error *err);
 

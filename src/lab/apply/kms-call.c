@@ -1,4 +1,4 @@
-/* Calls KMS for a place in a document, and reads its answers. */
+/* Calls the KMS API, and attributes any error to a location in the document. */
 #include "lab/apply/kms.h"
 
 #include "localhsm/api-model.h"
@@ -26,7 +26,10 @@ static struct json *make_input(const struct lab_call *call)
 	return NULL;
 }
 
-/* Some exceptions have no text, so the refusal names the exception too. */
+/*
+ * Reports a failed call. The message includes the exception name, because some KMS exceptions have
+ * no message of their own.
+ */
 static int refuse(const struct lab_call *call, struct error *err)
 {
 	if (error_class_of(err->code) != CLASS_API)

@@ -1,4 +1,4 @@
-/* Makes a KMS key as a document declares it, or changes the one that has its id or aliases. */
+/* Creates a declared KMS key, or updates the existing key that has the same ID or alias. */
 #include "lab/apply/kms.h"
 
 #include "base/bytes.h"
@@ -10,7 +10,8 @@ struct key_work {
 	struct estate *estate;
 	struct declared_kms_key *key;
 	bool is_rehearsal;
-	struct json *described; /* the answer of DescribeKey or CreateKey; NULL: there is no key */
+	/* The DescribeKey or CreateKey response, or NULL if the key doesn't exist. */
+	struct json *described;
 	bool is_enabled;
 };
 
@@ -31,7 +32,7 @@ static int change(const struct key_work *work, const struct lab_call *call, stru
 	return lab_call_kms(work->estate, call, NULL, err);
 }
 
-/* A call whose input is the key's id. */
+/* Builds a request whose only parameter is the key ID. */
 static struct lab_call about(
     const struct declared_kms_key *key, const char *operation, const char *member)
 {
@@ -40,7 +41,7 @@ static struct lab_call about(
 
 /* Finding and creating */
 
-/* name: an alias or an id. *answer is NULL if there is no such key. */
+/* Calls DescribeKey with an alias or key ID. Sets *response to NULL if the key doesn't exist. */
 static int describe(const struct key_work *work, const struct place *place, const char *name,
     struct json **answer, struct error *err)
 {
@@ -61,7 +62,7 @@ static int check_state(const struct key_work *work, struct error *err)
 		return place_refuse(&key->place, err,
 		    "the key %s is pending deletion. Cancel the deletion, or %s", id,
 		    key->declared_id ? "declare another key-id" : "delete its aliases");
-	/* These states do not say whether the key is enabled or has its material. */
+	/* In these states, KMS doesn't report whether the key is enabled or has key material. */
 	if (has(work, "KeyState", "Creating") || has(work, "KeyState", "Updating"))
 		return place_refuse(&key->place, err,
 		    "the key %s is in the state %s. Try again in a few seconds", id,
@@ -120,7 +121,10 @@ static int create(
 	return api_kms_declare_key_id(work->estate, NULL, err) == 0 ? rc : ERR_MEMORY;
 }
 
-/* Keys of two regions have one id only if one is a replica of the other. */
+/*
+ * Creates the key as a replica of the key in 'home_region'. Keys in two Regions can have the same
+ * ID only if one is a replica of the other.
+ */
 static int replicate(struct key_work *work, const char *home_region, struct error *err)
 {
 	const struct declared_kms_key *key = work->key;
@@ -157,8 +161,9 @@ static int create_key(struct key_work *work, struct error *err)
 	if (!work->is_rehearsal)
 		return create(work, "AWS_CLOUDHSM", store->id, err);
 	/*
-	 * The key store may not exist yet. KMS checks the request before it looks for the store,
-	 * and an ordinary key stands in for the rest of the rehearsal.
+	 * During the dry run, the key store may not exist yet. KMS validates a request before it
+	 * looks up the key store, so send the request with a dummy key store ID. Then create an
+	 * ordinary key for the rest of the dry run.
 	 */
 	store->gets_keys = true;
 	rc = create(work, "AWS_CLOUDHSM", "cks-none", err);
@@ -187,7 +192,7 @@ static int find_or_create(struct key_work *work, struct error *err)
 	return 0;
 }
 
-/* Aliases, description and tags */
+/* Aliases, description, and tags */
 
 static int provide_aliases(struct key_work *work, struct error *err)
 {
@@ -224,7 +229,7 @@ static int provide_description(struct key_work *work, struct error *err)
 		   : change(work, &call, err);
 }
 
-/* The member Tags of TagResource for one tag; NULL when memory runs out. */
+/* Builds the Tags parameter of TagResource for a single tag. Returns NULL if memory runs out. */
 static struct json *tag_list(const struct json *tag)
 {
 	struct json *list = json_new_array();
@@ -265,7 +270,7 @@ static int provide_tags(struct key_work *work, struct error *err)
 	return rc;
 }
 
-/* Material */
+/* Key material */
 
 static int import(const struct key_work *work, const struct json *parameters, struct error *err)
 {
@@ -290,7 +295,10 @@ static int import(const struct key_work *work, const struct json *parameters, st
 	return rc;
 }
 
-/* A rehearsal also imports into a key that has material: KMS refuses if it is not the same. */
+/*
+ * Imports the declared key material if the key has none. A dry run always attempts the import, so
+ * that KMS detects material that doesn't match the existing key.
+ */
 static int provide_material(struct key_work *work, struct error *err)
 {
 	const struct declared_kms_key *key = work->key;
@@ -345,7 +353,10 @@ static bool has_rotation(const struct declared_kms_key *key, const struct json *
 		   days == key->rotation_days);
 }
 
-/* KMS changes the rotation of enabled keys only. provide_state disables the key again. */
+/*
+ * KMS can change the rotation setting only for an enabled key, so enable the key first.
+ * ensure_state() disables the key again if necessary.
+ */
 static int set_rotation(struct key_work *work, struct error *err)
 {
 	const struct declared_kms_key *key = work->key;
@@ -370,7 +381,8 @@ static int provide_rotation(struct key_work *work, struct error *err)
 
 	if (work->key->rotation == FLAG_UNDECLARED)
 		return 0;
-	call.tolerated = ERR_KMS_UNSUPPORTED; /* such a key does not rotate */
+	/* This error means that the key doesn't support rotation. */
+	call.tolerated = ERR_KMS_UNSUPPORTED;
 	rc = lab_call_kms(work->estate, &call, &status, err);
 	if (rc == 0 && !has_rotation(work->key, status))
 		rc = set_rotation(work, err);
@@ -386,13 +398,13 @@ static int provide_state(struct key_work *work, struct error *err)
 		return set_enabled(work, has(work, "KeyState", "Enabled"), NULL, err);
 	if (!has(work, "KeyState", "Unavailable"))
 		return set_enabled(work, key->enabled == FLAG_TRUE, "enabled", err);
-	/* KMS does not say whether a key of a disconnected key store is enabled. */
+	/* KMS doesn't report whether a key is enabled while its key store is disconnected. */
 	if (key->action == LAB_UNCHANGED)
 		key->action = LAB_UNTRIED;
 	return 0;
 }
 
-/* Sets work->estate. */
+/* Sets work->estate to a handle for the key's Region. */
 static int enter_region(struct estate *estate, struct key_work *work, struct error *err)
 {
 	const struct declared_kms_key *key = work->key;

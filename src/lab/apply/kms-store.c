@@ -1,4 +1,4 @@
-/* Finds, makes and connects the key stores of a document. */
+/* Finds, creates, and connects the declared KMS custom key stores. */
 #include "lab/apply/kms.h"
 
 #include "base/bytes.h"
@@ -19,7 +19,10 @@ static int take_store(struct declared_store *store, const struct json *found, st
 	return 0;
 }
 
-/* *count is the number of key stores that the region will have. */
+/*
+ * Looks up a declared key store by name. If the key store is new, increments *count, which is the
+ * number of key stores that the Region will have.
+ */
 static int find_store(
     struct declared_store *store, const struct json *all, size_t *count, struct error *err)
 {
@@ -84,7 +87,10 @@ static int create(struct estate *estate, const struct declared_store *store, con
 	return rc;
 }
 
-/* password is NULL for the one that KMS has. failure gets the ConnectionErrorCode, or "". */
+/*
+ * Tries to connect the key store, after updating its password unless 'password' is NULL. Stores the
+ * ConnectionErrorCode in 'failure', or an empty string if the connection succeeded.
+ */
 static int try_connect(struct estate *estate, const struct declared_store *store,
     const char *password, char failure[PLAN_KMS_NAME_SIZE], struct error *err)
 {
@@ -110,7 +116,7 @@ static bool must_connect(const struct declared_store *store)
 	return !store->is_connected && (store->connected || store->gets_keys);
 }
 
-/* Rehearsing */
+/* Dry run */
 
 static int rehearse_new(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err)
@@ -121,7 +127,9 @@ static int rehearse_new(struct estate *estate, const struct lab_plan *plan,
 	bool gets_hsms = !cluster->is_there || cluster->hsms_there < cluster->hsms;
 	int rc = lab_call_kms(estate, &check_name, NULL, err);
 
-	/* The source stands in for a clone that does not exist yet. */
+	/*
+	 * If the cluster is a clone that doesn't exist yet, test with its source cluster instead.
+	 */
 	while (!cluster->is_there && cluster->source != PLAN_NONE)
 		cluster = &plan->clusters[cluster->source];
 	if (rc != 0 || !cluster->is_there)
@@ -140,16 +148,16 @@ int apply_rehearse_store(struct estate *estate, const struct lab_plan *plan,
 		return rehearse_new(estate, plan, store, err);
 	if (must_connect(store)) {
 		rc = try_connect(estate, store, NULL, failure, err);
-		/* The login must not outlive the bundle. */
+		/* Disconnect again, so that the HSM login doesn't outlive the transaction. */
 		if (rc == 0)
 			rc = apply_disconnect_store(estate, store, err);
 	}
-	/* kmsuser gets the declared password again only if KMS has to log in, and cannot. */
+	/* Reset the kmsuser password only if KMS needs to connect and the connection fails. */
 	store->user->is_left_to_kms = failure[0] == '\0';
 	return rc;
 }
 
-/* Making */
+/* Creating and connecting */
 
 static int connect_store(struct estate *estate, struct declared_store *store, struct error *err)
 {

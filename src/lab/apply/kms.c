@@ -1,4 +1,4 @@
-/* The order of the work on key stores and KMS keys, its bundles, and its report. */
+/* Processes the declared key stores and KMS keys in order, and adds the results to the report. */
 #include "lab/apply/kms.h"
 
 #include "base/error.h"
@@ -7,9 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Rehearsing. Each key has a bundle of its own, so that other writers do not wait long. */
+/*
+ * The dry run uses a separate transaction for each key, so that other writers aren't blocked for
+ * long.
+ */
 
-/* Both are rehearsed. A replica has the id of its primary key, and another ARN. */
+/*
+ * Rejects two entries that resolve to the same key. ARNs are compared because a replica has the
+ * same ID as its primary key. Both entries must have completed their dry run.
+ */
 static int check_distinct(
     const struct declared_kms_key *key, const struct declared_kms_key *other, struct error *err)
 {
@@ -20,7 +26,10 @@ static int check_distinct(
 	    other->place.index);
 }
 
-/* A replica needs its primary key, so this rehearses the first earlier key with its id again. */
+/*
+ * Repeats the dry run of the first earlier entry with the same key ID. A replica can be created
+ * only while its primary key exists, and the primary key's own dry run was rolled back.
+ */
 static int rehearse_primary(const struct lab *lab, const struct declared_kms *kms,
     const struct declared_kms_key *key, struct error *err)
 {
@@ -54,7 +63,7 @@ static int rehearse_key(const struct lab *lab, const struct declared_kms *kms,
 int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *err)
 {
 	struct declared_kms *kms = plan->kms;
-	/* In a bundle, a call that only reads leaves no record either. */
+	/* Roll back even these read-only calls, so that they don't appear in the API log. */
 	int rc = estate_bundle_begin(lab->estate, err);
 
 	if (rc != 0)
@@ -73,7 +82,7 @@ int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *e
 	return rc;
 }
 
-/* Making */
+/* Creating and updating */
 
 static int open_store(const struct work *work, struct declared_store *store, struct error *err)
 {
@@ -109,7 +118,10 @@ static int provide_key(const struct work *work, struct declared_kms_key *key, st
 	    alias ? alias : key->id, key->action, err);
 }
 
-/* Disconnects the reported key stores that are declared so, also after the failure rc. */
+/*
+ * Disconnects the processed key stores that are declared as disconnected. This also runs after a
+ * failure, in which case the earlier error in 'rc' is returned.
+ */
 static int close_stores(const struct work *work, int rc, struct error *err)
 {
 	for (size_t i = 0; i < work->report->n_key_stores; i++) {

@@ -1,6 +1,8 @@
 /*
- * The member kms of a document. The lab calls KMS as any client does. To find what KMS refuses
- * before anything is changed, it rehearses the calls in bundles that it undoes.
+ * Applies the "kms" field of a document by calling the simulated KMS API, as a client would.
+ *
+ * To detect errors before anything is changed, the calls are first made as a dry run, in
+ * transactions that are rolled back.
  */
 #ifndef LOCALHSM_LAB_APPLY_KMS_H
 #define LOCALHSM_LAB_APPLY_KMS_H
@@ -8,22 +10,26 @@
 #include "lab/apply/make.h"
 #include "localhsm/api-kms.h"
 
-#define PLAN_KMS_NAME_SIZE 160 /* of an id or ARN */
+#define PLAN_KMS_NAME_SIZE 160 /* Buffer size for a KMS ID or ARN. */
 
 struct declared_store {
 	struct place place;
 	const char *name;
 	struct declared_cluster *cluster;
-	struct declared_user *user; /* kmsuser, among the users of the cluster */
+	struct declared_user *user; /* Points to kmsuser in the cluster's array of users. */
 	bool connected;
-	/* found, or made */
-	char id[PLAN_KMS_NAME_SIZE]; /* "": it does not exist */
+	/* The remaining fields are set when the key store is found or created. */
+	char id[PLAN_KMS_NAME_SIZE]; /* Empty if the key store doesn't exist yet. */
 	bool is_connected, has_failed;
-	bool gets_keys; /* new ones, for which it must be connected */
+	/* True if keys will be created in the key store, which requires a connection. */
+	bool gets_keys;
 	enum lab_action action;
 };
 
-/* Texts and trees are the document's. NULL and 0: not declared. */
+/*
+ * A declared KMS key. The strings and JSON values point into the document. Omitted fields are NULL
+ * or 0.
+ */
 struct declared_kms_key {
 	struct place place, aliases_place;
 	const struct json *aliases, *tags;
@@ -31,9 +37,10 @@ struct declared_kms_key {
 	enum declared_flag enabled, rotation, multi_region;
 	uint64_t rotation_days;
 	struct declared_store *store;
-	const char *material_member; /* "material-file" */
+	/* The field that supplied the key material, such as "material-file". */
+	const char *material_member;
 	struct secret material;
-	/* found, or made */
+	/* The remaining fields are set when the key is found or created. */
 	char id[PLAN_KMS_NAME_SIZE], arn[PLAN_KMS_NAME_SIZE];
 	enum lab_action action;
 };
@@ -46,46 +53,68 @@ struct declared_kms {
 	size_t n_keys;
 };
 
-/* read-kms.c: sets plan->kms, also on failure. The clusters have been read. */
+/*
+ * Parses the "kms" field into plan->kms, which lab_plan_free() releases even after a failure. The
+ * clusters must already have been parsed.
+ */
 MUST_CHECK int apply_read_kms(struct lab_plan *plan, const struct json *object, struct error *err);
-void declared_kms_free(struct declared_kms *kms); /* takes NULL */
+void declared_kms_free(struct declared_kms *kms); /* Does nothing if 'kms' is NULL. */
 
 /* kms.c */
-/* Finds what exists, and refuses what cannot be made. The clusters have been found. */
+/*
+ * Looks up the existing keys and key stores, and uses a dry run to reject invalid declarations. The
+ * clusters must already have been looked up.
+ */
 MUST_CHECK int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *err);
-/* Makes the rest, after the clusters and their users. */
+/* Creates or updates the key stores and KMS keys. The clusters and users must already exist. */
 MUST_CHECK int apply_make_kms(const struct work *work, struct error *err);
 
 /* kms-store.c */
+/* Records the IDs and connection states of the declared key stores that already exist. */
 MUST_CHECK int apply_find_stores(
     struct estate *estate, struct declared_kms *kms, struct error *err);
-/* In a bundle that will be undone, after the keys were rehearsed. */
+/*
+ * Checks that a key store can be created or connected. Call this after the dry run of the keys, in
+ * a transaction that will be rolled back.
+ */
 MUST_CHECK int apply_rehearse_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err);
-/* Makes the key store, and connects it if the document or a new key needs that. */
+/*
+ * Creates the key store if it is missing. Connects the key store if the document asks for that, or
+ * if a new key will be created in it.
+ */
 MUST_CHECK int apply_open_store(
     struct estate *estate, struct declared_store *store, struct error *err);
 MUST_CHECK int apply_disconnect_store(
     struct estate *estate, const struct declared_store *store, struct error *err);
 
-/* kms-key.c: makes the key as it is declared, in a bundle. Sets its id, ARN and action. */
+/*
+ * Creates or updates a KMS key to match its declaration, and sets key->id, key->arn, and
+ * key->action. The caller must have started a transaction.
+ */
 MUST_CHECK int apply_provide_kms_key(
     struct estate *estate, struct declared_kms_key *key, bool is_rehearsal, struct error *err);
 
 /* kms-call.c */
 
+/* Describes one KMS API request. */
 struct lab_call {
 	const char *operation;
-	const struct place *place; /* a refusal names it, */
-	const char *member;        /* and this member of it, unless that is NULL */
+	const struct place *place; /* The location in the document that errors refer to. */
+	const char *member;        /* The field at that location that errors refer to, or NULL. */
 	struct {
-		const char *name, *value; /* a value of NULL is left out */
+		/* A string parameter, which is omitted if its value is NULL. */
+		const char *name, *value;
 	} texts[4];
-	const char *other_name; /* of a member of the input that is no text; NULL: none */
-	struct json *other;     /* its value, which the call frees */
-	int tolerated;          /* an error that counts as success without an answer; 0: none */
+	/* The name of an additional parameter that isn't a string, or NULL. */
+	const char *other_name;
+	struct json *other; /* The value of the additional parameter. lab_call_kms() frees it. */
+	int tolerated;      /* An error code to treat as success with no response, or 0. */
 };
-/* answer may be NULL; otherwise the caller frees *answer. A refusal is ERR_LAB. */
+/*
+ * Calls KMS, and returns ERR_LAB if KMS rejects the request. If 'response' is not NULL, the caller
+ * must free *response.
+ */
 MUST_CHECK int lab_call_kms(
     struct estate *estate, const struct lab_call *call, struct json **answer, struct error *err);
 bool lab_answer_is(const struct json *object, const char *member, const char *text);

@@ -1,4 +1,4 @@
-/* Makes the keys of a declared cluster, and changes those that differ. */
+/* Creates a cluster's declared keys, and updates existing keys that differ from the declaration. */
 #include "lab/apply/make.h"
 
 #include "base/error.h"
@@ -12,7 +12,7 @@
 
 /* Copying */
 
-/* The source's key of the same label, owner and type; NULL: it has none. */
+/* Returns the source cluster's key that has the same label, owner, and type, or NULL. */
 static const struct declared_key *find_in_source(
     const struct target *target, const struct declared_key *key)
 {
@@ -45,7 +45,10 @@ static int copy_half(
 	return 0;
 }
 
-/* Both halves of a pair, or none: apply refuses a pair of which it finds one half. */
+/*
+ * Replicates both keys of a pair in one transaction, because a later run rejects an incomplete
+ * pair.
+ */
 static int copy_key(const struct target *target, const struct declared_key *key,
     const struct declared_key *source, struct error *err)
 {
@@ -59,7 +62,10 @@ static int copy_key(const struct target *target, const struct declared_key *key,
 	return estate_bundle_end(estate, rc, err);
 }
 
-/* A copy has the attributes of the source's key, and the plan may declare others here. */
+/*
+ * Looks up the keys again after replication. A replicated key has the source key's attributes,
+ * which may differ from the attributes declared for this cluster.
+ */
 static int find_again(const struct target *target, struct error *err)
 {
 	struct declared_cluster *cluster = target->cluster;
@@ -86,16 +92,16 @@ int apply_copy_keys(const struct target *target, struct error *err)
 		if (rc != 0)
 			return place_blame(&key->place, NULL, err);
 		key->is_copied = true;
-		/* It gets its item later. */
+		/* Count the key now, in case a later step fails before the key is reported. */
 		target->work->report->created++;
 		is_any = true;
 	}
 	return rc == 0 && is_any ? find_again(target, err) : rc;
 }
 
-/* Making */
+/* Creating */
 
-/* The two halves as they are to be made. It points into itself. */
+/* The templates for a new key or key pair. The first template points to 'sharees'. */
 struct order {
 	struct key_template templates[2];
 	const char **sharees;
@@ -232,7 +238,10 @@ static int share(struct connection *connection, const struct declared_key *key, 
 	return rc;
 }
 
-/* modifiable last: after it nothing can be set. */
+/*
+ * Shares a key and updates its attributes. The 'modifiable' attribute is set last, because no
+ * attribute can be changed once it is false.
+ */
 static int change_key(
     struct connection *connection, const struct declared_key *key, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* Makes the clusters, users and quorum values that a plan declares, and has its keys made. */
+/* Creates the clusters, users, and quorum values in a plan. Keys are handled in make-key.c. */
 #include "lab/apply/make.h"
 
 #include "base/error.h"
@@ -13,7 +13,7 @@
 
 /* Clusters */
 
-/* The newest that a cluster can be made from. */
+/* Finds the source cluster's newest backup that is in the READY state. */
 static int find_backup(const struct lab *lab, const struct declared_cluster *source,
     char backup_id[RESOURCE_ID_MAX + 1], struct error *err)
 {
@@ -65,8 +65,8 @@ static int make_cluster(
 }
 
 /*
- * Saves the configuration with the clusters that the client host did not have. They count as
- * changed from now on, and get their items later.
+ * Saves the client configuration if apply_find() added existing clusters to it. Those clusters are
+ * counted as changed immediately, in case a later step fails before they are reported.
  */
 static int save_entered(const struct work *work, struct error *err)
 {
@@ -84,7 +84,7 @@ static int save_entered(const struct work *work, struct error *err)
 	return rc;
 }
 
-/* Before anything is made, so that the quotas have room for it. */
+/* Deletes the unfinished clusters. This runs before any cluster is created, to free up quota. */
 static int remove_unfinished(const struct work *work, struct error *err)
 {
 	for (size_t i = 0; i < work->plan->n_clusters; i++) {
@@ -140,7 +140,10 @@ static int login_admin(const struct work *work, struct connection *connection,
 	return rc == 0 ? 0 : place_blame(&cluster->place, "admin-password", err);
 }
 
-/* A new password takes the registration for the quorum from a user with a second factor. */
+/*
+ * Returns true if the user must register a signing key for quorum approval or MFA. Changing the
+ * password of a user with MFA removes the user's quorum registration.
+ */
 static bool needs_key(const struct declared_cluster *cluster, const struct declared_user *user)
 {
 	bool approves = user->quorum || user->mfa;
@@ -152,7 +155,10 @@ static bool needs_key(const struct declared_cluster *cluster, const struct decla
 	       (user->mfa && !user->has_mfa);
 }
 
-/* Only users themselves can register, so the admin logs out meanwhile. */
+/*
+ * Registers a user's signing key. Users can register only their own keys, so the admin is logged
+ * out temporarily.
+ */
 static int register_key(
     const struct target *target, const struct declared_user *user, struct error *err)
 {
@@ -169,7 +175,10 @@ static int register_key(
 	return rc == 0 ? login_admin(target->work, target->connection, target->cluster, err) : rc;
 }
 
-/* Whether the source has the same user, who can be copied with the hash of the password. */
+/*
+ * Returns true if the source cluster declares an identical user, who can then be replicated along
+ * with the password hash.
+ */
 static bool source_has_user(const struct target *target, const struct declared_user *user)
 {
 	size_t index =
@@ -216,7 +225,10 @@ static int provide_user(
 	return work_report(target->work, target->cluster, LAB_USER, user->username, action, err);
 }
 
-/* Quorum values are set last: what they guard could not be made after that. */
+/*
+ * Sets one quorum value. Call this after creating the users and keys, because later changes would
+ * require approval.
+ */
 
 static int provide_quorum_value(
     const struct target *target, enum quorum_service service, struct error *err)
@@ -266,7 +278,10 @@ static int make_as_admin(const struct target *target, struct error *err)
 	const struct declared_user *admin = &target->cluster->admin;
 	int rc = login_admin(target->work, target->connection, target->cluster, err);
 
-	/* Without admin-mfa the first admin has no item: the registration is part of a value's. */
+	/*
+	 * The first admin is reported as an item only if "admin-mfa" is set. Otherwise, registering
+	 * the admin's key counts as part of setting a quorum value.
+	 */
 	if (rc == 0 && admin->mfa)
 		rc = provide_user(target, admin, err);
 	else if (rc == 0 && needs_key(target->cluster, admin))
@@ -286,7 +301,10 @@ static int set_quorum(const struct target *target, struct error *err)
 {
 	int rc = login_admin(target->work, target->connection, target->cluster, err);
 
-	/* The value quorum guards all of them, itself included: after it none could be set. */
+	/*
+	 * Set the value for the 'quorum' service last, because it makes every later change to a
+	 * quorum value require approval.
+	 */
 	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
 		if (i != QUORUM_QUORUM)
 			rc = provide_quorum_value(target, i, err);
@@ -300,7 +318,7 @@ static int provide_contents(const struct work *work, struct client *client,
     struct declared_cluster *cluster, struct error *err)
 {
 	struct target target = {.work = work, .cluster = cluster};
-	/* A clone has what its backup had. */
+	/* A new cluster may already contain users and keys from its backup. */
 	int rc = cluster->is_there ? 0 : apply_find_contents(work->lab->home, client, cluster, err);
 
 	if (rc == 0)

@@ -1,4 +1,4 @@
-/* Making and changing what the estate lacks of a plan. */
+/* Creates and updates clusters, users, and keys so that they match a plan. */
 #ifndef LOCALHSM_LAB_APPLY_MAKE_H
 #define LOCALHSM_LAB_APPLY_MAKE_H
 
@@ -6,38 +6,49 @@
 
 struct connection;
 
-/* One call of lab_apply. */
+/* The state of one call to lab_apply(). */
 struct work {
 	const struct lab *lab;
 	struct lab_plan *plan;
 	struct lab_report *report;
-	size_t n_items; /* that the plan declares: the report will have as many */
+	size_t n_items; /* Number of resources that the plan declares. */
 };
 
-/* apply.c: puts an item into the report, and tells the user how far the work is. */
+/*
+ * Adds an item to the report and updates the progress indicator. Returns ERR_INTERRUPTED if the
+ * user has interrupted the command.
+ */
 MUST_CHECK int work_report(const struct work *work, const struct declared_cluster *cluster,
     enum lab_kind kind, const char *name, enum lab_action action, struct error *err);
 
-/* make.c: the clusters and what they hold, after apply_find. */
+/* Creates or updates the networks, clusters, users, and keys. Call apply_find() first. */
 MUST_CHECK int apply_make(const struct work *work, struct error *err);
 
-/* certificate-storage.c: applies the cluster's option, and saves the configuration if it changed.
+/*
+ * Applies the cluster's "certificate-storage" option, and saves the client configuration if it
+ * changed.
  */
 MUST_CHECK int apply_set_certificate_storage(const struct lab *lab,
     const struct declared_cluster *cluster, bool *is_changed, struct error *err);
 
-/* The cluster that is being filled, and the one that it was cloned from. */
+/* The cluster whose users and keys are being created, and the cluster that it was cloned from. */
 struct target {
 	const struct work *work;
 	struct declared_cluster *cluster;
-	const struct declared_cluster *source; /* NULL: none */
+	const struct declared_cluster *source; /* NULL if the cluster is not a clone. */
 	struct connection *connection, *source_connection;
 };
 
 /* make-key.c */
-/* Copies keys that the source has, too. The admin is logged in to both clusters. */
+/*
+ * Replicates the missing keys that the source cluster also declares. An admin must be logged in to
+ * both clusters.
+ */
 MUST_CHECK int apply_copy_keys(const struct target *target, struct error *err);
-/* Makes and changes the others, each as its owner: nobody may be logged in. */
+/*
+ * Creates or updates the cluster's keys, logging in as each key's owner. No user may be logged in
+ * when this function is called.
+ */
 MUST_CHECK int apply_make_keys(const struct target *target, struct error *err);
 
 #endif

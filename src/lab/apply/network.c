@@ -1,4 +1,4 @@
-/* Declares the networks of a plan: first in a bundle that is undone, and later for good. */
+/* Creates the declared networks, first as a dry run that is rolled back, and then permanently. */
 #include "lab/apply/network.h"
 
 #include "base/error.h"
@@ -54,7 +54,10 @@ static int declare_all(struct estate *estate, const struct lab_plan *plan, struc
 	return rc;
 }
 
-/* KMS would refuse the key store only after its cluster has been made. */
+/*
+ * Checks that each new cluster with a key store will span enough Availability Zones. KMS would
+ * detect this problem only after the cluster had been created.
+ */
 static int check_zones(const struct lab *lab, const struct lab_plan *plan, struct error *err)
 {
 	struct subnet_choice choice;

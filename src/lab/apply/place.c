@@ -1,4 +1,4 @@
-/* Reads objects strictly, and names the place of what is wrong with them. */
+/* Validates JSON objects, and reports the line and field of each error. */
 #include "lab/apply/place.h"
 
 #include "base/bytes.h"
@@ -23,7 +23,7 @@ static const char *const type_names[] = {
     [JSON_OBJECT] = "an object",
 };
 
-/* The value at a place; NULL: there is none. */
+/* Returns the JSON value at the given location, or NULL if it doesn't exist. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static const struct json *find(const struct place *place)
 {
@@ -40,7 +40,9 @@ static const struct json *find(const struct place *place)
 	return element;
 }
 
-/* The line of the value, or of the nearest one around it that exists. */
+/*
+ * Returns the line number of a value. If the value is missing, uses its nearest existing ancestor.
+ */
 static size_t line_of(const struct place *place)
 {
 	const struct json *value = find(place);
@@ -71,7 +73,7 @@ static void put_path(struct bytes *out, const struct place *place)
 		bytes_append_format(out, "[%zu]", place->index);
 }
 
-/* Puts the line and the path of the member before the text of an error. */
+/* Prefixes the error message with the line number and the path of the field. */
 static int name_place(const struct place *place, const char *member, struct error *err)
 {
 	const struct place of_member = {.within = place, .name = member};
@@ -112,13 +114,15 @@ int place_refuse_member(
 
 int place_blame(const struct place *place, const char *member, struct error *err)
 {
-	/* What failed by itself, or was ended, is no mistake in the file. */
+	/*
+	 * An internal error or an interrupt isn't caused by the document, so don't add a location.
+	 */
 	if (error_is_fault(err->code) || err->code == ERR_INTERRUPTED)
 		return (int)err->code;
 	return name_place(place, member, err);
 }
 
-/* An object that is being read. */
+/* The context for reporting errors while a JSON object is parsed. */
 struct place_reading {
 	const struct place *place;
 	const struct json_field *fields;
@@ -140,7 +144,7 @@ static int refuse_unknown(const struct place_reading *reading, const char *name)
 	return place_refuse_member(reading->place, name, reading->err, "unknown field");
 }
 
-/* "it must be FIPS or NON_FIPS" */
+/* Reports an invalid value by listing the allowed values, such as "FIPS or NON_FIPS". */
 static int refuse_word(const struct place_reading *reading, const struct json_field *field)
 {
 	const char *const *words = field->words;

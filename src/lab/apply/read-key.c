@@ -1,4 +1,4 @@
-/* Reads a key of a declared estate. */
+/* Parses and validates the declaration of one HSM key. */
 #include "lab/apply/plan.h"
 
 #include "base/error.h"
@@ -10,10 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORD_MAX (2 * KEY_ID_MAX + 64) /* "wrap-with-trusted=false", "id=0x…" */
+/* Buffer size for an attribute assignment, such as "wrap=true" or "id=0x01". */
+#define WORD_MAX (2 * KEY_ID_MAX + 64)
 
 struct key_members {
-	const char *labels[2], *owner; /* labels: in the order of the halves */
+	/* labels[0] is for the secret or private key, and labels[1] is for the public key. */
+	const char *labels[2], *owner;
 	uint64_t size, exponent;
 	enum key_curve curve;
 	const struct json *attributes[2], *shared_with, *quorum;
@@ -27,7 +29,7 @@ static bool take_curve(const struct json *value, void *place)
 	return key_curve_from_name(json_string(value), place);
 }
 
-/* Also for sizes that the HSMs' limits refuse. */
+/* These messages are used both for malformed numbers and for sizes that the HSM doesn't support. */
 #define AES_REASON "it must be " AES_BYTES_TEXT
 #define SECRET_REASON "it must be a whole number from " GENERIC_SECRET_BYTES_TEXT
 #define RSA_REASON "it must be " RSA_BITS_TEXT
@@ -105,7 +107,7 @@ static const struct json_field ec_fields[] = {
     QUORUM_FIELD,
 };
 
-/* The types that can be made. */
+/* The fields of each key type that a document can declare. */
 static const struct kind {
 	const struct json_field *fields;
 	size_t n_fields;
@@ -122,7 +124,7 @@ static bool can_be_made(const char *name, enum key_type *type)
 	       *type < ARRAY_LENGTH(kinds) && kinds[*type].fields;
 }
 
-/* The type decides which other members there are. */
+/* Reads the "key-type" field first, because the type determines which other fields are allowed. */
 static int read_type(const struct json *object, struct declared_key *key, struct error *err)
 {
 	const struct json *value = json_member(object, "key-type");
@@ -241,7 +243,7 @@ static bool is_hex_id(const char *text)
 	       strspn(text + 2, "0123456789abcdefABCDEF") == len - 2;
 }
 
-/* "wrap=true", as it would be typed. */
+/* Formats an attribute in cloudhsm-cli syntax, such as "wrap=true". */
 static int write_word(
     const struct place *place, const struct json *value, char word[WORD_MAX], struct error *err)
 {
@@ -256,7 +258,10 @@ static int write_word(
 	return 0;
 }
 
-/* The attributes that a key can be made with: id is a string, the others are true or false. */
+/*
+ * Builds a field table of the attributes that can be set on a new key. The "id" attribute is a
+ * string, and all others are booleans.
+ */
 static size_t list_attributes(struct json_field fields[ATTR_COUNT])
 {
 	size_t count = 0;
@@ -343,7 +348,7 @@ static int read_halves(
 	return rc;
 }
 
-/* People */
+/* Owners and shared users */
 
 static int find_crypto_user(const struct declared_cluster *cluster, const struct place *place,
     const char *name, size_t *index, struct error *err)
@@ -415,7 +420,10 @@ static const struct json_field quorum_fields[] = {
 	.min = QUORUM_MIN, .max = QUORUM_MAX},
 };
 
-/* The owner and the sharees may approve. */
+/*
+ * Reads a key's quorum values. The possible approvers are the key's owner and the users that the
+ * key is shared with.
+ */
 static int read_quorum(const struct json *object, struct declared_key *key, struct error *err)
 {
 	const struct place place = {.within = &key->place, .name = "key-quorum-values"};
@@ -437,7 +445,7 @@ static int read_quorum(const struct json *object, struct declared_key *key, stru
 	return 0;
 }
 
-/* A key is known by its label, class and owner. */
+/* Keys are identified by their label, class, and owner. */
 static bool is_same(const struct declared_key *a, size_t i, const struct declared_key *b, size_t j)
 {
 	return a->owner == b->owner && a->halves[i].class == b->halves[j].class &&

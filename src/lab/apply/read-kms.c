@@ -1,4 +1,4 @@
-/* Reads the member kms of a document. KMS itself judges the values later. */
+/* Parses the "kms" field of a document. Most values are validated later by KMS itself. */
 #include "lab/apply/kms.h"
 
 #include "base/error.h"
@@ -71,7 +71,7 @@ static int check_cluster(
 	return 0;
 }
 
-/* kmsuser is found and made like the other users of the cluster. */
+/* Adds kmsuser to the cluster's declared users, so that it is created like any other user. */
 static int add_user(const struct lab_plan *plan, struct declared_store *store,
     const char *const password[2], struct error *err)
 {
@@ -119,7 +119,7 @@ static int read_store(struct lab_plan *plan, const struct json *value, struct er
 	return rc == 0 ? add_user(plan, store, members.password, err) : rc;
 }
 
-/* Where the material of a key comes from */
+/* Key material origin */
 
 static int read_origin(const struct lab_plan *plan, const struct json *object,
     struct declared_kms_key *key, struct error *err)
@@ -141,7 +141,7 @@ static int read_origin(const struct lab_plan *plan, const struct json *object,
 
 /* Keys */
 
-/* Whether the document has the same alias before this one, in the same region. */
+/* Returns true if the same alias appears earlier in the document for the same Region. */
 static bool is_repeated(
     const struct declared_kms *kms, const char *region, const struct json *alias)
 {
@@ -170,11 +170,14 @@ static int check_aliases(
 	     at = json_next(at), place.index++) {
 		const char *name = json_string(at);
 
-		/* DescribeKey would take any other text for an id or an ARN. */
+		/* Without this prefix, DescribeKey would interpret the alias as a key ID or ARN. */
 		if (!name || strncmp(name, "alias/", strlen("alias/")) != 0)
 			return place_refuse(
 			    &place, err, "it must be a string that begins with alias/");
-		/* DescribeKey would find an AWS managed key, or make one. */
+		/*
+		 * DescribeKey would resolve such an alias to an AWS managed key, and might create
+		 * that key.
+		 */
 		if (strncmp(name, "alias/aws/", strlen("alias/aws/")) == 0)
 			return place_refuse(
 			    &place, err, "aliases that begin with alias/aws/ are reserved for AWS");
@@ -184,7 +187,9 @@ static int check_aliases(
 	return 0;
 }
 
-/* The form of the id says whether it is a multi-Region key. */
+/*
+ * Validates the key ID, and sets key->multi_region according to whether the ID begins with "mrk-".
+ */
 static int check_id(const struct declared_kms *kms, struct declared_kms_key *key, struct error *err)
 {
 	const char *id = key->declared_id;
@@ -220,14 +225,16 @@ static int check_settings(const struct declared_kms_key *key, struct error *err)
 	if (key->rotation_days != 0 && key->rotation != FLAG_TRUE)
 		return place_refuse_member(&key->place, "rotation-period-in-days", err,
 		    "this field requires \"rotation\": true");
-	/* A rehearsal cannot find this: the cluster may not exist yet. */
+	/*
+	 * The dry run can't detect this error, because the key store's cluster may not exist yet.
+	 */
 	if (key->store && key->rotation == FLAG_TRUE)
 		return place_refuse_member(
 		    &key->place, "rotation", err, "KMS can't rotate a key in a custom key store");
 	return 0;
 }
 
-/* Of a member that the operation has. */
+/* Returns the API model's definition of a request parameter. The parameter must exist. */
 static const struct api_shape *shape_of(const char *operation, const char *name)
 {
 	const struct api_member *member = api_operation_find(&api_kms, operation)->input.members;
@@ -284,7 +291,7 @@ static int read_key(struct lab_plan *plan, const struct json *object, struct err
 	return rc == 0 ? check_settings(key, err) : rc;
 }
 
-/* The member kms */
+/* The top-level "kms" object */
 
 struct kms_members {
 	const struct json *stores, *keys;

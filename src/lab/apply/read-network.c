@@ -1,4 +1,4 @@
-/* Reads the member networks of a document. */
+/* Parses and validates the "networks" field of a document. */
 #include "base/error.h"
 #include "lab/apply/network.h"
 #include "localhsm/hsm-rules.h"
@@ -31,7 +31,9 @@ static const struct json_field subnet_fields[] = {
     {"availability-zone", JSON_STRING, JSON_REQUIRED, offsetof(struct planned_subnet, zone)},
 };
 
-/* Looks in the network that is being read, too. */
+/*
+ * Returns true if the subnet is already declared in an earlier network or in the current network.
+ */
 static bool has_subnet(const struct lab_plan *plan, const char *subnet_id)
 {
 	for (size_t i = 0; i <= plan->n_networks; i++) {

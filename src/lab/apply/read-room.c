@@ -1,11 +1,11 @@
-/* Checks that the HSMs of a declared cluster can hold its users and keys. */
+/* Checks that a cluster's declared users and keys don't exceed the capacity of an HSM. */
 #include "lab/apply/plan.h"
 
 #include "localhsm/hsm-rules.h"
 
 #include <inttypes.h>
 
-/* admin and app_user, whom every HSM has. */
+/* Every HSM has two built-in users, admin and app_user. */
 #define OTHER_USERS 2
 
 int apply_check_users(const struct declared_cluster *cluster, struct error *err)
@@ -25,7 +25,7 @@ int apply_check_keys(const struct declared_cluster *cluster, struct error *err)
 {
 	const struct hsm_limits *limits = hsm_limits(cluster->type);
 	const char *type = hsm_type_name(cluster->type);
-	size_t keys = 0, halves = 0; /* halves of pairs are keys, too */
+	size_t keys = 0, halves = 0; /* A key pair counts as two keys. */
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		keys += cluster->keys[i].n_halves;

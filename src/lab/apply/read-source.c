@@ -1,4 +1,7 @@
-/* Checks keys that a declared cluster has from its source: what a copy cannot be is refused. */
+/*
+ * Validates the keys that are declared for both a clone and its source cluster. These keys are
+ * replicated, so the two declarations can differ only in properties that can be changed later.
+ */
 #include "lab/apply/plan.h"
 
 #include "base/error.h"
@@ -9,7 +12,10 @@
 
 #define COPIED "the key is copied from %s"
 
-/* A key of the cluster, and what the source has of the same label, class and owner. */
+/*
+ * A key that is declared for the clone ('key'), and a source cluster key to compare it with
+ * ('source_key').
+ */
 struct pair {
 	const struct declared_cluster *cluster, *source;
 	const struct declared_key *key, *other;
@@ -32,7 +38,7 @@ static bool is_common(const struct pair *pair)
 	return strcmp(owner, other) == 0 && (is_copy(pair, 0) || is_copy(pair, 1));
 }
 
-/* Type, label of the other half, and size */
+/* Type, size, and key material */
 
 static int check_size(const struct pair *pair, struct error *err)
 {
@@ -77,7 +83,7 @@ static int check_kind(const struct pair *pair, struct error *err)
 	return check_size(pair, err);
 }
 
-/* Quorum and people */
+/* Quorum values and shared users */
 
 static int check_quorum(const struct pair *pair, struct error *err)
 {
@@ -100,7 +106,10 @@ static bool has_sharee(const struct declared_key *key, const char *username)
 	return false;
 }
 
-/* A key is copied with its shares, and goes only where there are the users. */
+/*
+ * A replicated key keeps its shares, so the clone must have every user that the source key is
+ * shared with.
+ */
 static int check_sharees(const struct pair *pair, struct error *err)
 {
 	const struct declared_key *key = pair->key, *other = pair->other;

@@ -1,4 +1,4 @@
-/* Reads a declared estate: clusters and users. */
+/* Parses the top level of a 'localhsm apply' document, including its clusters and users. */
 #include "lab/apply/plan.h"
 
 #include "base/error.h"
@@ -192,7 +192,7 @@ struct cluster_members {
 	enum declared_flag certificate_storage;
 	const struct json *quorum, *users, *keys;
 };
-/* Of the enumerations in estate.h, in their order. */
+/* These names must be in the same order as the HSM type and cluster mode enums. */
 static const char *const types[] = {"hsm1.medium", "hsm2m.medium", NULL};
 static const char *const modes[] = {"FIPS", "NON_FIPS", NULL};
 static const char *const cluster_password[] = {"admin-password", "admin-password-env"};
@@ -237,7 +237,7 @@ static int read_name(const struct lab_plan *plan, const char *name,
 	return 0;
 }
 
-/* Type and mode, which a clone has from its source. */
+/* Reads and validates the HSM type and the cluster mode. A clone defaults to its source's mode. */
 static int read_shape(const struct lab_plan *plan, const struct cluster_members *members,
     struct declared_cluster *cluster, struct error *err)
 {
@@ -246,7 +246,7 @@ static int read_shape(const struct lab_plan *plan, const struct cluster_members 
 
 	cluster->type = HSM_TYPE_HSM2M_MEDIUM;
 	cluster->mode = source ? source->mode : CLUSTER_MODE_FIPS;
-	/* The table has checked the names. */
+	/* These lookups can't fail, because the names were validated against 'cluster_fields'. */
 	if (members->hsm_type)
 		(void)hsm_type_from_name(members->hsm_type, &cluster->type);
 	if (members->mode)
@@ -381,7 +381,10 @@ static const struct json_field document_fields[] = {
     {"kms", JSON_OBJECT, 0, offsetof(struct document_members, kms)},
 };
 
-/* Takes the document over. has_lines: it was parsed from the text that the user has. */
+/*
+ * Builds a plan, and takes ownership of 'document'. If 'has_lines' is true, the document came from
+ * the user's file, and error messages include line numbers.
+ */
 static int read_document(struct json *document, bool has_lines, lab_variable_fn *variable,
     struct lab_plan **plan, struct error *err)
 {

@@ -1,4 +1,10 @@
-/* Finds who may sign a token file, and signs it with their keys. */
+/*
+ * Signs a quorum, registration, or MFA token file on behalf of HSM users.
+ *
+ * approve_file() reads the file, finds the eligible signers in the HSMs, and signs with either
+ * their saved private keys or the key given by --key. The file is rewritten only if a signature was
+ * added. The HSMs are never modified.
+ */
 #include "lab/approve.h"
 
 #include "base/error.h"
@@ -24,12 +30,15 @@ struct approval_job {
 	struct approve *request;
 	struct error *err;
 	struct token_file file;
-	struct partition hsm;   /* the first that has the service token */
-	struct key_object key;  /* that the token is for, unless its reference is 0 */
-	struct user_row *users; /* of that HSM, or else of all HSMs */
+	struct partition hsm; /* The first HSM that stores the quorum token. */
+	/* The key that the token applies to. Its reference is 0 if there is no such key. */
+	struct key_object key;
+	/* For a quorum token, the users of 'hsm'. For other tokens, the users of all HSMs. */
+	struct user_row *users;
 	size_t n_users;
-	struct secret material; /* of --key, or the kept key that was found last */
-	struct bytes spki;      /* of --key */
+	/* The private key from --key, or the saved key that was loaded most recently. */
+	struct secret material;
+	struct bytes spki; /* The public key that corresponds to --key. */
 };
 
 static int add_users(struct approval_job *job, const struct partition *hsm)
@@ -80,7 +89,10 @@ static int look_for_token(
 				 "which doesn't need approval");
 }
 
-/* No HSM stores a registration or MFA token, so it may be for a user of any cluster. */
+/*
+ * Collects the possible signers. HSMs don't store registration or MFA tokens, so the signer of such
+ * a token may belong to any cluster.
+ */
 static int read_hsms(struct approval_job *job, struct store *store)
 {
 	const char *cluster_id = job->request->cluster_id;
@@ -137,7 +149,10 @@ static bool find_key(struct approval_job *job, const struct user_row *user)
 	return job->material.len > 0;
 }
 
-/* Why the user cannot sign; NULL if the user can, and then the job has the key. */
+/*
+ * Returns the reason why the user can't sign. If the user can sign, returns NULL and leaves the
+ * user's private key in job->material.
+ */
 static const char *obstacle(struct approval_job *job, const struct user_row *user)
 {
 	if (!user->quorum && (job->file.approval || !user->mfa))
@@ -159,7 +174,10 @@ static const char *obstacle(struct approval_job *job, const struct user_row *use
 		     "key with --key";
 }
 
-/* By name, or else by --key, or else by a second factor. *found may stay NULL only with --key. */
+/*
+ * Selects a user by name if one is given, or else by the key given with --key, or else by having
+ * MFA enabled. On success, *found can be NULL only if --key was specified.
+ */
 static int find_user(struct approval_job *job, const char *name, const struct user_row **found)
 {
 	const bool is_keyed = job->request->key_path != NULL;
@@ -182,14 +200,17 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 	}
 	if (rc == 0 && name && !*found)
 		return REFUSE(job, "There is no user %s. See 'cloudhsm-cli user list'", wanted);
-	/* A wrong signature counts like a wrong password, so the key is never guessed. */
+	/* Never guess which key to use, because a wrong signature counts as a failed login. */
 	if (rc == 0 && !is_keyed && (is_open || !*found))
 		return REFUSE(job, "The token file doesn't identify its %s. Specify %s or --key",
 		    name ? "cluster" : "user", name ? "--cluster-id" : "--as");
 	return rc;
 }
 
-/* Counts the signature unless old is the same: a key always makes the same one of a digest. */
+/*
+ * Signs a digest and stores the signature in 'object'. RSA PKCS #1 signatures are deterministic, so
+ * a signature that equals 'old' is not counted as new.
+ */
 static int sign(struct approval_job *job, const unsigned char *digest, const struct bytes *old,
     struct json *object)
 {
@@ -206,7 +227,10 @@ static int sign(struct approval_job *job, const unsigned char *digest, const str
 	return rc;
 }
 
-/* Passes over a user who has signed. So it does over one who cannot, unless that one is named. */
+/*
+ * Adds a user's signature to a quorum token, unless the user has already signed. A user who can't
+ * sign is skipped, or causes an error if 'is_named' is true.
+ */
 static int sign_as(struct approval_job *job, const struct user_row *user, bool is_named)
 {
 	const struct bytes *data = &job->file.approval->data;
@@ -282,7 +306,10 @@ static int sign_service(struct approval_job *job)
 		    "approver. Specify a key with --key");
 }
 
-/* A registration or MFA token. The key of --key may be a new one, so it need not be anybody's. */
+/*
+ * Signs a registration or MFA token. The key given with --key doesn't have to be registered,
+ * because the user may be about to register it.
+ */
 static int sign_proofs(struct approval_job *job)
 {
 	struct approve *request = job->request;
@@ -319,7 +346,7 @@ static int sign_file(struct approval_job *job, struct store *store, const struct
 {
 	const struct file_owner owner = {old->st_uid, old->st_gid, false};
 	struct bytes text = BYTES_INIT;
-	const mode_t mask = umask(0); /* the file keeps its mode */
+	const mode_t mask = umask(0); /* Clear the umask so that the file keeps its mode. */
 	int rc = token_file_read_any(job->request->path, &job->file, job->err);
 
 	if (rc == 0)
@@ -352,7 +379,10 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 		    "%s cannot be signed in place, because it isn't a regular file. Specify a "
 		    "regular file",
 		    request->path);
-	/* Nothing is stored. The lock keeps two approvers from losing each other's signatures. */
+	/*
+	 * This transaction is used only as a lock, so that concurrent approvers don't overwrite
+	 * each other's signatures.
+	 */
 	if (rc == 0)
 		rc = store_begin(estate_store(estate), STORE_NO_FLUSH, err);
 	if (rc == 0)

@@ -1,4 +1,4 @@
-/* Finds the rule for a parsed command, and fills in its pattern. */
+/* Translates one parsed command by finding the matching rule and expanding the rule's pattern. */
 #include "lab/translate/rule.h"
 
 #include "base/sentence.h"
@@ -12,7 +12,7 @@
 struct filling {
 	struct rule_step *step;
 	const struct old_command *command;
-	uint64_t used; /* a bit for each option that the rule has dealt with */
+	uint64_t used; /* Bit i is set if the rule has consumed option i. */
 	struct error *err;
 };
 
@@ -29,7 +29,10 @@ void translate_note(struct translation *translation, const char *format, ...)
 	bytes_append_format(&translation->notes, "%s\n", text);
 }
 
-/* The value of the option whose name or position is at the beginning of reference. */
+/*
+ * Returns the value of an option, and marks the option as used. 'reference' begins with the
+ * option's name, or with the index of a positional argument.
+ */
 static struct operand take(struct filling *filling, const char *reference)
 {
 	size_t len = strcspn(reference, "=:} ");
@@ -41,7 +44,9 @@ static struct operand take(struct filling *filling, const char *reference)
 
 		if (strlen(title) == len && strncmp(title, reference, len) == 0) {
 			filling->used |= UINT64_C(1) << i;
-			/* A quorum of 0 or 1 is none. */
+			/*
+			 * A quorum value of 0 or 1 means no quorum, so treat the option as omitted.
+			 */
 			if (strcmp(title, "m_value") == 0 && option->text && option->number < 2)
 				break;
 			return (struct operand){option->word, option->text};
@@ -63,7 +68,7 @@ static int refuse_value(const struct filling *filling, const struct operand *val
 	    (int)strcspn(value->text, "\n"), value->text);
 }
 
-/* values: "=21|31". */
+/* Returns true if 'text' is one of the alternatives in 'values', which has the form "=21|31". */
 static bool is_among(const char *text, const char *values)
 {
 	while (*values == '=' || *values == '|') {

@@ -1,6 +1,7 @@
 /*
- * Output goes to the nearest pipe, substitution or file around a command, and from a function to
- * each of its callers. A file counts as read if the script names it for anything except writing.
+ * Traces a command's output to the nearest enclosing pipe, substitution, or file redirection. The
+ * output of a function is traced through each of its callers. A file is assumed to be read if the
+ * script mentions it for any purpose other than writing.
  */
 #include "lab/translate/flow.h"
 
@@ -12,7 +13,7 @@
 #define MENTION_COST 256
 #define CALLERS_MAX 1024
 
-/* The commands whose output is still to be followed, and those that were. */
+/* A work list of the commands to trace. Traced commands stay in the list, to prevent cycles. */
 struct trail {
 	size_t commands[CALLERS_MAX];
 	size_t count;
@@ -46,7 +47,7 @@ static bool follows(const struct flow *flow, const char *at, const char *charact
 	return at > flow->text && strchr(characters, at[-1]);
 }
 
-/* The next place that has the name as a whole word; NULL if there is none. */
+/* Returns the next occurrence of 'name' as a whole word, or NULL if there is none. */
 static const char *next_mention(struct flow *flow, struct span name, const char *from)
 {
 	while (name.len > 0 && from < flow->end) {
@@ -64,7 +65,10 @@ static const char *next_mention(struct flow *flow, struct span name, const char 
 	return NULL;
 }
 
-/* What all spellings of a path have in common: "keys.txt" of "$dir"/keys.txt, "out" of "${out}". */
+/*
+ * Returns the last name in a path, so that different spellings of the path can be matched. For
+ * example, "$dir"/keys.txt yields keys.txt, and "${out}" yields out.
+ */
 static struct span last_name(struct span path)
 {
 	const char *end = path.at + path.len, *start;
@@ -91,7 +95,7 @@ static bool is_in_comment(struct flow *flow, const char *at)
 	return spend(flow, (size_t)(at - line)) && line[strspn(line, " \t")] == '#';
 }
 
-/* Whether the name of a file at this place is one that may be read. */
+/* Returns true if the command that mentions a file name at 'at' might read the file. */
 static bool may_read(struct flow *flow, const char *at)
 {
 	const struct outline_command *commands = flow->outline.commands;
@@ -107,7 +111,7 @@ static bool may_read(struct flow *flow, const char *at)
 	return !is_in_comment(flow, at);
 }
 
-/* Whether the script reads the name in any other place than its own. */
+/* Returns true if another occurrence of 'name' in the script might read the file. */
 static bool is_name_read(struct flow *flow, struct span name)
 {
 	const bool is_variable = follows(flow, name.at, "${");
@@ -120,7 +124,10 @@ static bool is_name_read(struct flow *flow, struct span name)
 	return false;
 }
 
-/* A variable's file may also be read by the path that was assigned to it. */
+/*
+ * Returns true if the script might read the file. If 'path' is a variable, also checks the paths
+ * that are assigned to the variable.
+ */
 static bool is_file_read(struct flow *flow, struct span path)
 {
 	const struct span name = last_name(path);
@@ -152,7 +159,10 @@ static void add_to_trail(struct flow *flow, struct trail *trail, size_t command)
 		trail->commands[trail->count++] = command;
 }
 
-/* A function may also be an argument, as in "retry find_key". */
+/*
+ * Adds a function's callers to the work list. Any mention of the name counts as a call, because a
+ * function can be passed as an argument, as in "retry find_key".
+ */
 static void add_callers(struct flow *flow, struct trail *trail, struct span name)
 {
 	for (const char *at = flow->text; (at = next_mention(flow, name, at)); at += name.len) {
@@ -161,7 +171,10 @@ static void add_callers(struct flow *flow, struct trail *trail, struct span name
 	}
 }
 
-/* exec >file sends the output of the rest of the script there. */
+/*
+ * Returns true if the script redirects its own output with "exec >file", and then reads that
+ * output.
+ */
 static bool is_script_read(struct flow *flow)
 {
 	for (size_t i = 1; spend(flow, 1) && i < flow->outline.count; i++) {

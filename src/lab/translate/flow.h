@@ -1,4 +1,4 @@
-/* Follows the output of a command through a shell script, to see whether the script reads it. */
+/* Traces a command's output through a shell script, to determine whether the script reads it. */
 #ifndef LOCALHSM_LAB_TRANSLATE_FLOW_H
 #define LOCALHSM_LAB_TRANSLATE_FLOW_H
 
@@ -7,20 +7,21 @@
 struct flow {
 	const char *text, *end;
 	struct outline outline;
-	bool is_lost;  /* the script cannot be followed */
-	size_t budget; /* bytes that may still be searched */
-	/* Whether the script's own output is read, after the first command that writes to it. */
+	bool is_lost;  /* True if the script is too complex to analyze. */
+	size_t budget; /* Number of bytes that may still be searched before giving up. */
+	/* Caches whether the script redirects its own standard output and then reads it. */
 	bool is_script_checked, is_script_read;
 };
 
 enum flow_verdict {
 	FLOW_UNREAD,
-	FLOW_READ,    /* by a pipe, a substitution, or from a file */
-	FLOW_UNKNOWN, /* the script is too deep or too long */
+	FLOW_READ,    /* The output is read through a pipe, a substitution, or a file. */
+	FLOW_UNKNOWN, /* The script is too long or too deeply nested to analyze. */
 };
 
+/* Prepares to analyze the script in 'text', which must remain valid until flow_done(). */
 void flow_init(struct flow *flow, const char *text);
-/* For the command that begins at this place of the text. */
+/* Determines whether the script reads the output of the command that starts at 'at'. */
 enum flow_verdict flow_follow(struct flow *flow, const char *at);
 void flow_done(struct flow *flow);
 

@@ -1,4 +1,6 @@
-/* One pass over a shell script, with as much of the grammar as it takes to follow output. */
+/*
+ * Parses a shell script in one pass. Only the syntax that affects output redirection is recognized.
+ */
 #include "lab/translate/outline.h"
 
 #include "base/array.h"
@@ -7,18 +9,18 @@
 #include <string.h>
 
 #define DEPTH_MAX 64
-#define BY_KEYWORD '}' /* closes the levels of {, if, for, while and case */
+#define BY_KEYWORD '}' /* Marks a nesting level that is closed by }, fi, done, or esac. */
 
 enum role { ARGUMENT, OUTPUT, ERRORS, DELIMITER, IGNORED };
 
-/* The script, or the inside of a block or a substitution. */
+/* The parser state for one nesting level: the whole script, a block, or a substitution. */
 struct level {
 	char closer;
-	size_t owner;     /* the parent of its commands */
-	size_t command;   /* that is being read; 0: none */
-	size_t function;  /* whose body is the next command; 0: none */
-	const char *word; /* that is being read, or NULL */
-	enum role role;   /* of that word, or of the next */
+	size_t owner;     /* Index of the parent of the commands at this level. */
+	size_t command;   /* Index of the current command, or 0 between commands. */
+	size_t function;  /* Index of the function whose body comes next, or 0. */
+	const char *word; /* Start of the current word, or NULL between words. */
+	enum role role;   /* How to interpret the current or next word. */
 	bool is_quoted;
 };
 
@@ -26,7 +28,8 @@ struct outline_reader {
 	struct outline *outline;
 	const char *at;
 	struct level levels[DEPTH_MAX], *level;
-	struct span delimiter; /* of the here-document after this line */
+	/* The delimiter of the here-document that starts on the next line. */
+	struct span delimiter;
 	bool has_failed;
 };
 
@@ -49,7 +52,7 @@ static size_t add_command(struct outline_reader *reader, size_t parent)
 	return outline->pool.failed ? 0 : outline->count - 1;
 }
 
-/* The command that is being read. It begins here if there is none. */
+/* Returns the current command. If there is none, starts a new command at the current position. */
 static struct outline_command *current(struct outline_reader *reader)
 {
 	struct level *level = reader->level;
@@ -135,7 +138,7 @@ static void end_word(struct outline_reader *reader)
 		take_argument(reader, word);
 }
 
-/* Each of the following takes an operator, and returns its length. */
+/* Each of the following functions consumes one shell operator and returns its length. */
 
 static size_t take_output(struct outline_reader *reader)
 {
@@ -183,7 +186,7 @@ static size_t take_bracket(struct outline_reader *reader)
 	return blanks + 2;
 }
 
-/* With the here-document that follows. */
+/* Consumes a newline, along with any here-document that follows it. */
 static size_t take_line_break(struct outline_reader *reader)
 {
 	const char *line = reader->at + 1, *word = reader->delimiter.at;
@@ -228,7 +231,7 @@ static size_t take_operator(struct outline_reader *reader)
 	return strncmp(at, "||", 2) == 0 ? 2 : 1;
 }
 
-/* Takes a part of a word, and returns its length. */
+/* Consumes the next part of a word, and returns the number of bytes consumed. */
 static size_t take_text(struct outline_reader *reader)
 {
 	const char *at = reader->at;

@@ -1,4 +1,4 @@
-/* The commands of a whole shell script, how they nest, and where their output goes. */
+/* Parses a shell script into a tree of commands, and records where each command's output goes. */
 #ifndef LOCALHSM_LAB_TRANSLATE_OUTLINE_H
 #define LOCALHSM_LAB_TRANSLATE_OUTLINE_H
 
@@ -7,34 +7,41 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* A part of the script; len is 0 if there is none. */
+/* A substring of the script. A length of 0 means that the substring is absent. */
 struct span {
 	const char *at;
 	size_t len;
 };
-/* Whether it is one of the words of a list, which has a blank before and after each. */
+/*
+ * Returns true if 'span' is one of the words in 'list'. Each word in the list must have a space
+ * before and after it.
+ */
 bool span_is_among(struct span span, const char *list);
 
-/* A simple command, a block, a function or a substitution. */
+/* A simple command, block, function definition, or substitution. */
 struct outline_command {
-	const char *start, *end;    /* end: of its last argument */
-	size_t parent;              /* the command that contains it */
-	struct span name;           /* of the program, or of the function that it defines */
-	struct span output, errors; /* the files of > and 2> */
+	const char *start, *end;    /* 'end' points just past the last argument. */
+	size_t parent;              /* Index of the enclosing command. */
+	struct span name;           /* Name of the program, or of the function being defined. */
+	struct span output, errors; /* The targets of the > and 2> redirections. */
 	bool is_function;
-	bool is_captured; /* a pipe, a substitution or a descriptor above 2 takes its output */
+	/* True if the output goes to a pipe, a substitution, or a file descriptor above 2. */
+	bool is_captured;
 };
 
-/* The commands are in the order of their starts. The first is the script itself. */
+/* The commands of a script, sorted by start position. Index 0 represents the script itself. */
 struct outline {
 	struct pool pool;
 	struct outline_command *commands;
 	size_t count;
 };
 
-/* False if memory runs out, or the script nests too deep. The caller ends the pool anyway. */
+/*
+ * Parses a script. Returns false if memory runs out or the script is nested too deeply. The caller
+ * must free outline->pool, even after a failure.
+ */
 bool outline_read(const char *text, struct outline *outline);
-/* The last command that starts at this place or before it. */
+/* Returns the index of the last command that starts at or before 'at'. */
 size_t outline_find(const struct outline *outline, const char *at);
 
 #endif

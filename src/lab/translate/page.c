@@ -1,4 +1,4 @@
-/* Prints the table of --table: the example of each rule, and what translate makes of it. */
+/* Generates the output of 'localhsm translate --table' by translating each rule's example. */
 #include "lab/translate.h"
 
 #include "lab/translate/rule.h"

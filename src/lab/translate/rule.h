@@ -1,4 +1,4 @@
-/* The rules of translate, and how one is applied to a command. */
+/* Defines the rules that map Client SDK 3 commands to cloudhsm-cli commands. */
 #ifndef LOCALHSM_LAB_TRANSLATE_RULE_H
 #define LOCALHSM_LAB_TRANSLATE_RULE_H
 
@@ -9,57 +9,73 @@
 #define CMU OLD_CMU
 
 /*
- * A rule names an option by its name, and a positional argument by its position from 0. The first
- * rule of a command whose condition holds is applied.
+ * A translation rule. If a command has several rules, the first rule whose condition matches is
+ * applied. Rules refer to options by name, and to positional arguments by zero-based index.
  */
 struct rule {
 	unsigned tools;
-	const char *example; /* begins with the command that the rule is for */
-	/* All of these, divided by blanks: "sess" is given, "t=21|31" has one of the values. */
+	/* An example command line. Its first word is the command that the rule applies to. */
+	const char *example;
+	/*
+	 * Space-separated conditions, all of which must match. For example, "sess" requires the
+	 * -sess option, and "t=21|31" requires -t to be 21 or 31.
+	 */
 	const char *when;
 	/*
-	 * {l} is a value as it was typed, {k:key} one that is converted, and {nex:} nothing. What
-	 * is in [] is left out unless its options are given. NULL: cloudhsm-cli has no such
-	 * command.
+	 * The template for the cloudhsm-cli command, or NULL if there is no equivalent command.
+	 * - {l} inserts the value of the -l option as it was typed.
+	 * - {k:key} inserts the value of -k after applying the conversion named "key".
+	 * - {nex:} consumes the -nex option and inserts nothing.
+	 * - Text in square brackets is omitted unless its first option was specified.
 	 */
 	const char *pattern;
 	const char *note;
-	bool is_open; /* the result alone does not do the same */
+	bool is_open; /* True if the user must finish the translation by hand. */
 };
 
-/* A conversion by a list: "2=sha1,3=sha256". The entry "=sha1" is for an option that is not given.
+/*
+ * A lookup table that converts option values, written as "2=sha1,3=sha256". An entry with an empty
+ * key, such as "=sha1", supplies the default for an omitted option.
  */
 struct numbering {
 	const char *name, *pairs;
-	const char *title; /* on the page; NULL: not there */
+	const char *title; /* The row title in the --table output, or NULL to omit the row. */
 };
 
-/* Both end with an empty row. */
+/* Each of these arrays ends with an all-zero entry. */
 extern const struct rule translate_rules[];
 extern const struct numbering translate_numberings[];
-/* loginHSM of singlecmd. */
+/* The rule that translates the login in a singlecmd call into environment variables. */
 extern const struct rule translate_preset;
 
-/* One command on its way. */
+/* The state of the command that is being translated. */
 struct rule_step {
 	struct translation *translation;
 	enum old_tool tool;
-	bool expands;        /* a shell reads the result, and replaces $NAME and $(command) */
-	const char *program; /* what runs a single command; NULL in a session */
+	bool expands;        /* True if a shell will expand $NAME and $(command) in the result. */
+	const char *program; /* The program to invoke, or NULL in an interactive session. */
 	struct bytes text;
 	bool is_open, has_command;
 };
 
+/* Adds a warning for the user, prefixed with the current line number. */
 void translate_note(struct translation *translation, const char *format, ...) PRINTF_LIKE(2, 3);
-/* Appends the translation to the text of a struct rule_step. ERR_USAGE says why there is none. */
+/*
+ * Translates a command and appends the result to the struct rule_step that 'to' points to. If the
+ * command can't be translated, returns ERR_USAGE with the reason.
+ */
 old_command_fn translate_command;
 
-/* A value of an option. word and text are NULL if it is not given. */
+/* The value of an option. Both fields are NULL if the option was omitted. */
 struct operand {
-	const char *word; /* as it was typed */
-	const char *text; /* NULL also for a secret, and where a shell will replace the word */
+	const char *word; /* The value as it was typed, including any quotes. */
+	/* The unquoted value, or NULL if the value is secret or contains a shell variable. */
+	const char *text;
 };
-/* Appends the converted value to the step. False if cloudhsm-cli has no word for it. */
+/*
+ * Converts a value and appends it to step->text. Returns false if cloudhsm-cli has no equivalent
+ * value.
+ */
 bool translate_value(struct rule_step *step, const char *conversion, const struct operand *operand);
 
 #endif

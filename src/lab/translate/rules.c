@@ -1,4 +1,4 @@
-/* What each command of key_mgmt_util and cloudhsm_mgmt_util is in cloudhsm-cli. */
+/* Lists the cloudhsm-cli equivalent of each key_mgmt_util and cloudhsm_mgmt_util command. */
 #include "lab/translate/rule.h"
 
 #define BOTH (KMU | CMU)

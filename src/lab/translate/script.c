@@ -1,4 +1,10 @@
-/* Goes through a script, and replaces the commands of the old tools where they stand. */
+/*
+ * Translates a script line by line, replacing Client SDK 3 commands and copying all other text.
+ *
+ * The translator is in one of two modes. In shell mode, it searches each line for calls to the
+ * Client SDK 3 tools. In session mode, each line is an interactive command. A here-document that is
+ * passed to one of the tools switches to session mode until its delimiter.
+ */
 #include "lab/translate.h"
 
 #include "lab/translate/flow.h"
@@ -10,14 +16,15 @@
 
 struct script {
 	struct translation *translation;
-	const char *at, *end;    /* the line */
-	const char *document;    /* its first "<<"; or NULL */
-	unsigned tools;          /* whose session this may be; 0: the line is for a shell */
-	char delimiter[64];      /* of the here-document that holds the session; or "" */
-	bool expands;            /* the shell replaces variables in that document */
-	enum old_tool last_tool; /* it gets a command that both tools have */
+	const char *at, *end; /* The start and end of the current line. */
+	const char *document; /* The first "<<" in the current line, or NULL. */
+	/* Bit mask of the tools that the session may belong to, or 0 in shell mode. */
+	unsigned tools;
+	char delimiter[64]; /* The delimiter of the current here-document, or an empty string. */
+	bool expands;       /* True if the shell expands variables in the here-document. */
+	enum old_tool last_tool; /* The tool to assume for a command that exists in both tools. */
 	size_t n_replaced;
-	size_t passwords; /* lines that follow, and answer -hpswd */
+	size_t passwords; /* Number of upcoming lines that are passwords for the -hpswd prompt. */
 	struct flow flow;
 };
 
@@ -32,7 +39,10 @@ static void leave_open(struct script *script, const char *reason)
 	script->translation->n_open++;
 }
 
-/* Appends the translation of the words from first on, or notes why there is none. */
+/*
+ * Translates the command that starts at word index 'first', and appends the result. If that fails,
+ * adds a warning and returns false.
+ */
 static bool replace(
     struct script *script, struct rule_step *step, const struct script_words *words, size_t first)
 {
@@ -73,7 +83,10 @@ static bool is_remark(const char *line)
 	return strchr("#\n", line[strspn(line, SCRIPT_BLANKS)]) != NULL;
 }
 
-/* A line from a wiki may begin with the prompt, which also names the tool. */
+/*
+ * Skips the prompt at the start of a pasted line, and sets *tools to the tool that uses that
+ * prompt.
+ */
 static const char *skip_prompt(const struct old_grammar *grammar, const char *line, unsigned *tools)
 {
 	line += strspn(line, SCRIPT_BLANKS);
@@ -101,7 +114,10 @@ static bool knows(const struct old_grammar *grammar, enum old_tool tool, const c
 	return false;
 }
 
-/* Where both tools have the command, key_mgmt_util is the one whose arguments have dashes. */
+/*
+ * Determines which tool a command belongs to. If both tools have the command, a first argument that
+ * begins with a dash indicates key_mgmt_util.
+ */
 static unsigned tools_of(const struct old_grammar *grammar, const struct script_words *words)
 {
 	if (!knows(grammar, KMU, words->at[0]))
@@ -150,7 +166,10 @@ static bool mentions(const struct script *script, const char *text)
 	return memmem(script->at, (size_t)(script->end - script->at), text, strlen(text)) != NULL;
 }
 
-/* The lines after this one that answer -hpswd. The late dialect asks for a new password twice. */
+/*
+ * Returns how many of the following lines are passwords for the -hpswd prompt. Later versions of
+ * the tools prompt twice for a new password.
+ */
 static size_t count_passwords(const struct script *script)
 {
 	const struct old_grammar *grammar = script->translation->grammar;
@@ -189,7 +208,10 @@ static void take_session_entry(struct script *script)
 				   "answers to -hpswd are left out: add --password");
 }
 
-/* cloudhsm-cli asks for no confirmation, so answers are dropped. */
+/*
+ * Translates one line of an interactive session. Replies to y/n prompts are dropped, because
+ * cloudhsm-cli doesn't ask for confirmation.
+ */
 static void take_session_line(struct script *script)
 {
 	if (script->delimiter[0] != '\0' && line_is(script->at, script->delimiter)) {
@@ -204,7 +226,7 @@ static void take_session_line(struct script *script)
 	}
 }
 
-/* Whether the word is the name, or a path that ends with it. It may be in quotes. */
+/* Returns true if 'word' is the file name 'name' or a path to such a file. Quotes are ignored. */
 static bool names(const char *word, const char *name)
 {
 	const char *slash = strrchr(word, '/'),
@@ -270,14 +292,17 @@ static bool replace_call(struct script *script, const struct script_words *words
 	return strcmp(program, SERVICE_BIN "configure") == 0 && replace_configure(script, words);
 }
 
-/* Whether a pipe or a command substitution takes the output of the command that ends here. */
+/* Returns true if the command that ends at 'end' writes to a pipe or a command substitution. */
 static bool is_read(const char *end)
 {
 	end += strspn(end, SCRIPT_BLANKS "12>&");
 	return (end[0] == '|' && end[1] != '|') || end[0] == ')' || end[0] == '`';
 }
 
-/* The line itself may be in a here-document, which the flow does not enter. */
+/*
+ * Warns if the script reads the command's output. The current line is checked separately, because
+ * flow_follow() doesn't look inside here-documents.
+ */
 static void check_readers(struct script *script, const char *start, const char *end)
 {
 	const enum flow_verdict verdict =
@@ -297,7 +322,7 @@ static bool mentions_any(const struct script *script, const char *const *texts)
 	return *texts != NULL;
 }
 
-/* Whether the line searches a text for words of the old tools, in either dialect. */
+/* Returns true if the line searches for text that only the Client SDK 3 tools print. */
 static bool looks_for_old_words(const struct script *script)
 {
 	static const char *const searches[] = {
@@ -311,7 +336,9 @@ static bool looks_for_old_words(const struct script *script)
 	return mentions_any(script, searches) && mentions_any(script, words);
 }
 
-/* cron takes % for a line break, and converted variables have one. */
+/*
+ * Warns if a translated crontab line contains a printf format, because cron treats % as a newline.
+ */
 static void check_crontab(struct script *script, size_t from)
 {
 	const char *line = bytes_text(&script->translation->text) + from;
@@ -383,7 +410,7 @@ bool translate_is_session(const struct old_grammar *grammar, const char *text)
 	return tools != 0 || knows(grammar, KMU, text) || knows(grammar, CMU, text);
 }
 
-/* Returns how many commands were replaced. */
+/* Translates every line of 'text', and returns the number of commands that were replaced. */
 static size_t take_lines(struct translation *translation, const char *text, unsigned tools)
 {
 	struct script script = {translation, text, .tools = tools, .last_tool = KMU};

@@ -1,4 +1,4 @@
-/* Converts values of the old tools: handles, numbers for names, user ids, files. */
+/* Converts Client SDK 3 values, such as key handles and user IDs, to their cloudhsm-cli form. */
 #include "lab/translate/rule.h"
 
 #include "base/files.h"
@@ -96,7 +96,10 @@ static void append_users(struct rule_step *step, const struct operand *ids)
 	}
 }
 
-/* The old tool takes the type from the file. The new one must be told. */
+/*
+ * Appends the type of a public key. key_mgmt_util detects the type from the PEM file, but
+ * cloudhsm-cli requires it as an argument.
+ */
 static void append_public(struct rule_step *step, const struct operand *path)
 {
 	static const char rsa[] = "\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01",
@@ -125,7 +128,10 @@ static void append_public(struct rule_step *step, const struct operand *path)
 	bytes_wipe(&pem);
 }
 
-/* cloudhsm-cli takes a value that begins with a dash only after "=". */
+/*
+ * Appends a value as it was typed. If the value begins with a dash, cloudhsm-cli requires the form
+ * --option=value.
+ */
 static void append_typed(struct rule_step *step, const struct operand *value)
 {
 	struct bytes *text = &step->text;

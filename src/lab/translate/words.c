@@ -1,4 +1,4 @@
-/* As much of the shell's grammar as it takes to find a command and its end. */
+/* Implements just enough shell syntax to find where each command starts and ends. */
 #include "lab/translate/words.h"
 
 #include "base/attributes.h"
@@ -40,7 +40,10 @@ static char closer_for(const char *at, char inner)
 	return '\0';
 }
 
-/* Returns the place after the character or escape at this one. */
+/*
+ * Advances past one character or escape sequence, and updates the stack of open quotes and
+ * brackets.
+ */
 static const char *advance(struct script_nesting *nesting, const char *at)
 {
 	char inner = nesting->closers[nesting->depth], closer = closer_for(at, inner);
@@ -58,7 +61,7 @@ static const char *advance(struct script_nesting *nesting, const char *at)
 
 static bool ends_word(const char *at, enum context context)
 {
-	/* A backquote that has no partner in the line closes the command. */
+	/* A backquote ends the command unless a matching backquote follows on the same line. */
 	if (*at == '`' && context != IN_BACKQUOTES && at[1 + strcspn(at + 1, "`\n")] == '`')
 		return false;
 	return continuation(at) > 0 ||
@@ -120,7 +123,10 @@ void script_words_done(struct script_words *words)
 	words->count = 0;
 }
 
-/* Whether a command follows the word. "*" ends the times of a crontab. */
+/*
+ * Returns true if a command can follow this word. "*" is included because it usually ends the
+ * schedule in a crontab line.
+ */
 static bool is_opener(const char *word, size_t len)
 {
 	static const char *const openers[] = {

@@ -1,4 +1,4 @@
-/* Finds the words of a command in a script. They keep their quotes and variables. */
+/* Splits a command in a script into words, without removing quotes or expanding variables. */
 #ifndef LOCALHSM_LAB_TRANSLATE_WORDS_H
 #define LOCALHSM_LAB_TRANSLATE_WORDS_H
 
@@ -11,36 +11,38 @@
 struct script_words {
 	char *at[SCRIPT_WORDS_MAX];
 	size_t count;
-	const char *end; /* of the last word, in the script */
-	bool is_cut;     /* there were too many words, or too little memory */
+	const char *end; /* Points just past the last word in the script. */
+	bool is_cut;     /* True if there were too many words, or if memory ran out. */
 };
 
-/* The quotes and brackets that are open, by the characters that close them. */
+/* A stack of the closing characters for the quotes and brackets that are currently open. */
 struct script_nesting {
 	char closers[32];
 	size_t depth;
 };
 
-/* One pass over a line for a shell. */
+/* The state of a scan through one line of a shell script. */
 struct script_scanner {
 	const char *line, *at, *end;
-	const char *word; /* where the current word began */
+	const char *word; /* Start of the current word. */
 	struct script_nesting nesting;
 	bool expects_command;
 };
 void script_scanner_init(struct script_scanner *scanner, const char *line, const char *end);
-/* Moves to the first command that begins at from or later. False if there is none. */
+/* Advances to the first command that starts at or after 'from'. Returns false if there is none. */
 bool script_next_command(struct script_scanner *scanner, const char *from);
-/* Whether the scanner gave up, because the line has too many levels of quotes and brackets. */
+/* Returns true if the scanner stopped because quotes and brackets were nested too deeply. */
 bool script_is_too_deep(const struct script_scanner *scanner);
 
-/* Reads the command at the scanner, up to an operator or a comment. */
+/*
+ * Splits the shell command at the scanner's position into words. Stops at an operator or comment.
+ */
 void script_words_of_command(struct script_words *words, const struct script_scanner *scanner);
-/* Reads a line of a session. */
+/* Splits one line of an interactive session into words. */
 void script_words_of_line(struct script_words *words, const char *text);
 void script_words_done(struct script_words *words);
 
-/* The length of the line, with the lines that continue it and with its line break. */
+/* Returns the length of a line, including its continuation lines and the final newline. */
 size_t script_line_length(const char *text);
 
 #endif

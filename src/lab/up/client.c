@@ -1,4 +1,4 @@
-/* What a client host needs for a cluster: its CA file, and its place in the configuration. */
+/* Writes a cluster's CA certificate file, and adds the cluster to the client configuration. */
 #include "lab/up/private.h"
 
 #include "base/bytes.h"
@@ -34,7 +34,10 @@ int lab_check_config(const struct config *config, struct error *err)
 	return rc;
 }
 
-/* The first cluster's CA file gets the name that the client looks for by default, if it is free. */
+/*
+ * Chooses the path of the CA file. The first cluster uses the client's default file name, unless
+ * that file already exists.
+ */
 static int name_ca_file(const struct job *job, char **path, struct error *err)
 {
 	const char *dir = config_client_dir(job->lab->config);
@@ -158,7 +161,10 @@ static bool has_address(
 	return false;
 }
 
-/* Sets job->ca_file: the user's own, a standard one that holds the CA, or else a new one. */
+/*
+ * Sets job->ca_file. Prefers a file that the user configured, and then an existing file that
+ * contains the cluster's CA. If neither exists, writes a new file and returns its path in *written.
+ */
 static int provide_ca_file(struct job *job, size_t index, char **written, struct error *err)
 {
 	const struct config *config = job->lab->config;
@@ -183,7 +189,7 @@ static int provide_ca_file(struct job *job, size_t index, char **written, struct
 	return rc == 0 && !*written ? error_raise(err, ERR_MEMORY) : rc;
 }
 
-/* Gives a configured cluster its addresses and its CA file, and keeps its other settings. */
+/* Updates the IP addresses and CA file of a configured cluster, and keeps its other settings. */
 static int repair(const struct job *job, size_t index, struct error *err)
 {
 	struct config *config = job->lab->config, *fresh = NULL;

@@ -1,4 +1,11 @@
-/* Makes a cluster ready for use, as one change of the estate. */
+/*
+ * Creates a ready-to-use cluster: creates its HSMs, signs its certificate, activates it, and
+ * creates its users.
+ *
+ * All of these steps run in one transaction, so a failure leaves no partial cluster. The new client
+ * configuration is written to a temporary file, which is renamed only after the transaction
+ * commits.
+ */
 #include "lab/up/private.h"
 
 #include "base/bytes.h"
@@ -39,8 +46,6 @@ int job_describe(const struct job *job, struct cluster_view *cluster, struct err
 	return error_raise(err, ERR_CLUSTER_ABSENT, id);
 }
 
-/* The steps */
-
 static const char *mode_of_backup(struct estate *estate, const char *id_or_arn)
 {
 	const char *slash = strrchr(id_or_arn, '/');
@@ -51,7 +56,7 @@ static const char *mode_of_backup(struct estate *estate, const char *id_or_arn)
 	char *next_token = NULL;
 	size_t count = 0;
 
-	/* create-cluster reports what is wrong with the backup. */
+	/* Ignore errors here, because estate_create_cluster() reports an invalid backup. */
 	if (estate_describe_backups(estate, &request, &backups, &count, &next_token, &ignored) != 0)
 		return NULL;
 	if (count == 1)
@@ -98,7 +103,10 @@ static int create_cluster(struct job *job, struct error *err)
 	return 0;
 }
 
-/* Makes the HSMs first to last - 1, in one zone after the other. */
+/*
+ * Creates the HSMs numbered 'first' to 'last' - 1, assigning Availability Zones in round-robin
+ * order.
+ */
 static int create_hsms(struct job *job, uint64_t first, uint64_t last, struct error *err)
 {
 	uint64_t all = job->request ? job->request->hsms : last;
@@ -123,7 +131,7 @@ static int create_hsms(struct job *job, uint64_t first, uint64_t last, struct er
 	return rc;
 }
 
-/* What an operator does with openssl: makes a CA, and signs the cluster's certificate with it. */
+/* Generates a CA, signs the cluster's CSR with it, and initializes the cluster. */
 static int claim(struct job *job, struct error *err)
 {
 	struct bytes ca = BYTES_INIT, certificate = BYTES_INIT;
@@ -154,7 +162,9 @@ void lab_admin_name(unsigned number, char name[USERNAME_MAX + 1])
 
 static int create_users(const struct job *job, struct connection *connection, struct error *err)
 {
-	/* The last one guards the others. */
+	/*
+	 * QUORUM_QUORUM must be last. Once it is set, changing any quorum value requires approval.
+	 */
 	static const enum quorum_service services[] = {QUORUM_USER, QUORUM_CLUSTER, QUORUM_QUORUM};
 	const struct lab_cluster_request *request = job->request;
 	char name[USERNAME_MAX + 1];
@@ -189,7 +199,10 @@ static int create_users(const struct job *job, struct connection *connection, st
 	return rc;
 }
 
-/* With a configuration of its own: that of the client host is written when everything is done. */
+/*
+ * Activates the cluster and creates its users. This uses a temporary client configuration, because
+ * the real configuration isn't updated until the cluster is complete.
+ */
 static int activate(struct job *job, struct error *err)
 {
 	struct connection *connection = NULL;
@@ -222,7 +235,10 @@ static int make_new(struct job *job, struct error *err)
 	return rc == 0 ? activate(job, err) : rc;
 }
 
-/* Everything but the last step: the file of the configuration has yet to take its place. */
+/*
+ * Builds the cluster, and writes the new client configuration to a temporary file. The caller must
+ * rename that file into place.
+ */
 static int make(struct job *job, struct cluster_view *cluster, struct error *err)
 {
 	const struct lab *lab = job->lab;
@@ -242,7 +258,10 @@ static int make(struct job *job, struct cluster_view *cluster, struct error *err
 	return rc == 0 ? job_describe(job, cluster, err) : rc;
 }
 
-/* The cluster was made, and only its configuration failed: the user can add that. */
+/*
+ * Reports that the cluster was created but the client configuration couldn't be saved, and tells
+ * the user how to configure the cluster.
+ */
 static int report_unconfigured(const struct job *job, struct error *err)
 {
 	struct bytes command = BYTES_INIT;
@@ -259,8 +278,8 @@ static int report_unconfigured(const struct job *job, struct error *err)
 }
 
 /*
- * Makes the cluster, its HSMs and its admin in one change of the estate, without the simulated
- * delays, and the configuration after that. If anything fails before, there is no cluster.
+ * Builds the cluster in a single transaction, without simulated delays. The client configuration is
+ * installed after the transaction commits.
  */
 static int make_at_once(struct job *job, struct cluster_view *cluster, struct error *err)
 {
@@ -278,7 +297,10 @@ static int make_at_once(struct job *job, struct cluster_view *cluster, struct er
 		file_draft_drop(job->config);
 		if (job->ca_file)
 			(void)unlink(job->ca_file);
-		/* In doubt, the cluster may exist, and nobody could administer it without them. */
+		/*
+		 * Keep the admins' signing keys if the outcome of the commit is unknown. The
+		 * cluster may exist, and it couldn't be administered without those keys.
+		 */
 		if (job->request->admins > 0 && job->cluster_id[0] && rc != ERR_ESTATE_DOUBT)
 			kept_keys_remove(job->lab->home, job->cluster_id, NULL);
 	} else if (file_draft_place(job->config, err) != 0) {

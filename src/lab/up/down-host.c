@@ -1,4 +1,4 @@
-/* Removes a cluster from the configurations of a client host, and its CA file. */
+/* Removes a cluster from the client configuration files, and deletes its CA certificate file. */
 #include "lab/up/down-host.h"
 
 #include "base/error.h"
@@ -60,7 +60,10 @@ static int draft_library(
 	return rc;
 }
 
-/* If the estate cannot be read, the deletion that follows fails, too. */
+/*
+ * Returns true if 'hostname' is an HSM of the cluster being deleted. Lookup errors can be ignored,
+ * because they would also make the deletion fail.
+ */
 static bool is_own_server(const void *context, const char *hostname)
 {
 	const struct host_change *change = context;
@@ -109,7 +112,10 @@ static bool needs_ca_file(const struct config *config, const char *path)
 	return false;
 }
 
-/* A clone has the CA of its source, and may be configured with that one's file. */
+/*
+ * Returns true if any configuration still uses the CA file. For example, a clone can use its source
+ * cluster's file, because both clusters have the same CA.
+ */
 static bool is_needed(const struct lab *lab, const char *path)
 {
 	bool found = needs_ca_file(lab->config, path);
@@ -134,7 +140,10 @@ static int remove_ca_file(
 	return 0;
 }
 
-/* The default file stays if it is the user's own, or if another cluster has the same CA. */
+/*
+ * Deletes the cluster's CA files. The default CA file is kept if the user supplied it, or if
+ * another cluster has the same CA.
+ */
 static int remove_ca_files(
     const struct host_change *change, struct down_report *report, struct error *err)
 {

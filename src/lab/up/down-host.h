@@ -1,24 +1,33 @@
-/* Removes a cluster from a client host in two steps, before and after the estate changes. */
+/*
+ * Removes a cluster from the client configuration files in two steps. Call host_change_draft()
+ * before deleting the cluster, and host_change_install() afterward.
+ */
 #ifndef LOCALHSM_LAB_DOWN_HOST_H
 #define LOCALHSM_LAB_DOWN_HOST_H
 
 #include "lab/down.h"
 #include "lab/up/tools.h"
 
-/* Set lab and cluster_id, and zero the rest. */
+/*
+ * The pending changes to the client files. The caller sets 'lab' and 'cluster_id', and initializes
+ * the other fields to zero.
+ */
 struct host_change {
 	const struct lab *lab;
 	const char *cluster_id;
 	struct config_change {
 		struct bytes path, text;
-		struct file_draft *draft; /* NULL: the file stays as it is */
+		struct file_draft *draft; /* NULL if the file doesn't need to change. */
 	} files[LAB_TOOLS + 1];
 	bool used_default_ca;
 };
 
-/* Writes the new configurations beside the old ones. The cluster must still have its HSMs. */
+/*
+ * Writes the new configurations to temporary files. Call this before deleting the cluster's HSMs,
+ * because some entries are identified by their IP addresses.
+ */
 MUST_CHECK int host_change_draft(struct host_change *change, struct error *err);
-/* Puts them in place, and removes the CA files that nothing needs any more. */
+/* Renames the temporary files into place, and deletes the CA files that are no longer needed. */
 MUST_CHECK int host_change_place(
     struct host_change *change, struct down_report *report, struct error *err);
 void host_change_done(struct host_change *change);

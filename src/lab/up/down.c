@@ -1,4 +1,4 @@
-/* Removes a cluster with its HSMs and its configuration, whole or not at all. */
+/* Deletes a cluster and its HSMs in one transaction, and then updates the client configuration. */
 #include "lab/down.h"
 
 #include "base/error.h"
@@ -20,7 +20,10 @@ void down_report_done(struct down_report *report)
 	bytes_done(&report->ca_files);
 }
 
-/* Gives lab the estate of the cluster's region. The region is "" if the cluster was deleted. */
+/*
+ * Finds the cluster's Region, and switches lab->estate to that Region. Sets 'region' to an empty
+ * string if the cluster has been deleted.
+ */
 static int locate(
     struct lab *lab, const char *cluster_id, char region[REGION_MAX + 1], struct error *err)
 {
@@ -46,7 +49,10 @@ static int check_state(const struct cluster_view *cluster, struct error *err)
 	    cluster->cluster_id, cluster_state_name(cluster->state));
 }
 
-/* Refuses a cluster that is in use, and notes its HSMs and its key store. */
+/*
+ * Records the cluster's HSMs and key store in the report. Fails if the cluster is changing its HSM
+ * type or is connected to a key store.
+ */
 static int examine(const struct job *job, struct down_report *report, struct error *err)
 {
 	struct cluster_view cluster;
@@ -116,7 +122,10 @@ static int list_backups(const struct job *job, struct bytes *ids, struct error *
 	return rc;
 }
 
-/* Inside the bundle. */
+/*
+ * Deletes the cluster, and writes the new configurations to temporary files. The caller must have
+ * started a transaction.
+ */
 static int delete_and_draft(const struct job *job, struct host_change *change,
     struct down_report *report, struct error *err)
 {

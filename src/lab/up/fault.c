@@ -1,4 +1,4 @@
-/* Sends a fault to a Luna appliance, or to the HSM of a cluster. */
+/* Injects and clears faults, on either a Luna appliance or an HSM in a cluster. */
 #include "lab/luna.h"
 
 #include "base/error.h"

@@ -1,4 +1,4 @@
-/* Makes Luna appliances that are ready for use. */
+/* Creates Luna appliances, initializes them, and creates their partitions. */
 #include "lab/luna.h"
 
 #include "base/bytes.h"
@@ -16,7 +16,9 @@
 
 #define ZONES 3
 
-/* Takes input over, and copies one member of the answer. */
+/*
+ * Calls the CloudHSM Classic API, and copies the response field 'member' to 'value'. Frees 'input'.
+ */
 static int call(struct estate *estate, const char *operation, struct bytes *input,
     const char *member, struct bytes *value, struct error *err)
 {
@@ -37,7 +39,10 @@ static int call(struct estate *estate, const char *operation, struct bytes *inpu
 	return rc == 0 && bytes_failed(value) ? error_raise(err, ERR_MEMORY) : rc;
 }
 
-/* In one zone after the other. Nobody connects by SSH, so the key is a placeholder. */
+/*
+ * Creates one appliance, assigning Availability Zones in round-robin order. The SSH key is a
+ * placeholder, because nobody connects to a simulated appliance over SSH.
+ */
 static int order(struct estate *estate, size_t index, uint64_t *serial, struct error *err)
 {
 	struct bytes input = BYTES_INIT, arn = BYTES_INIT, number = BYTES_INIT;
@@ -62,7 +67,7 @@ static int order(struct estate *estate, size_t index, uint64_t *serial, struct e
 	return rc;
 }
 
-/* Leaves the SO logged in. */
+/* Initializes the appliance's HSM, and leaves the security officer (SO) logged in. */
 static int initialize(struct store *store, const struct lab_luna_request *request, uint64_t serial,
     struct luna_so *so, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* What the files that make a cluster share. */
+/* Declares the internal functions for creating and deleting clusters. */
 #ifndef LOCALHSM_LAB_PRIVATE_H
 #define LOCALHSM_LAB_PRIVATE_H
 
@@ -13,39 +13,53 @@ struct config;
 struct error;
 struct file_draft;
 
-/* A cluster that is being made, or changed. */
+/* The state of a cluster that is being created, changed, or deleted. */
 struct job {
 	const struct lab *lab;
-	const struct lab_cluster_request *request; /* NULL unless it is being made */
-	char cluster_id[RESOURCE_ID_MAX + 1];      /* "": none yet */
+	const struct lab_cluster_request *request; /* NULL unless the cluster is being created. */
+	char cluster_id[RESOURCE_ID_MAX + 1];      /* Empty until the cluster has been created. */
 	struct bytes config_text;
-	struct file_draft *config; /* the new configuration, not in its place yet; NULL: none */
-	char *ca_file;             /* NULL: none yet */
-	bool is_first;             /* the client host has no configured cluster */
+	/* The temporary file with the new client configuration, or NULL. */
+	struct file_draft *config;
+	char *ca_file; /* Path of the cluster's CA file, or NULL if it hasn't been written yet. */
+	bool is_first; /* True if no other cluster is in the client configuration. */
 };
 
-/* cluster.c */
+/* Looks up the job's cluster. The caller must free *cluster with cluster_view_done(). */
 MUST_CHECK int job_describe(const struct job *job, struct cluster_view *cluster, struct error *err);
 
 /* client.c */
-/* Writes the CA file of the cluster, and sets job->ca_file. */
+/* Writes the cluster's CA certificate file, and stores its path in job->ca_file. */
 MUST_CHECK int job_write_ca_file(struct job *job, struct error *err);
-/* Puts the cluster into the configuration, as its only one or beside others. Does not save it. */
+/*
+ * Adds the cluster to 'config' without saving it. If 'only' is true, the cluster replaces the
+ * existing entry.
+ */
 MUST_CHECK int job_configure(
     const struct job *job, struct config *config, bool only, struct error *err);
-/* Appends the command that adds the cluster to the configuration, for use inside '…'. */
+/*
+ * Appends the configure-cli command that adds the cluster. The command is escaped for display
+ * inside single quotes.
+ */
 void job_append_configure_command(const struct job *job, struct bytes *command);
-/* Removes a cluster from the configuration and saves that, if it is there. */
+/*
+ * Removes a cluster from the client configuration and saves the file. Does nothing if the cluster
+ * isn't configured.
+ */
 MUST_CHECK int lab_forget_cluster(const struct lab *lab, const char *cluster_id, struct error *err);
 
 /* remove.c */
-/* Deletes the HSMs and then the cluster, in a bundle that skips the lag. */
+/*
+ * Deletes the cluster's HSMs and then the cluster. The caller must have started a transaction and
+ * called estate_skip_lag().
+ */
 MUST_CHECK int job_delete_cluster(const struct job *job, struct error *err);
 
 /* quota.c */
 /*
- * Whether the quotas allow one more cluster of so many HSMs: the control plane would refuse only
- * the HSM that is one too many. ERR_LAB, with the command that raises the quota.
+ * Checks in advance that the quotas allow another cluster with 'hsms' HSMs, so that creation
+ * doesn't fail partway. Otherwise, returns ERR_LAB with a message that explains how to raise the
+ * quota.
  */
 MUST_CHECK int lab_check_quotas(struct estate *estate, uint64_t hsms, struct error *err);
 

@@ -1,11 +1,14 @@
-/* Whether the quotas allow one more cluster, and which command makes them do so. */
+/* Checks whether the service quotas allow another cluster. */
 #include "lab/up/private.h"
 
 #include "base/error.h"
 
 #include <inttypes.h>
 
-/* Clusters that an interrupted command left count as well. */
+/*
+ * Reports an exceeded quota. The hint is there because clusters left behind by an interrupted
+ * command also count toward the quota.
+ */
 static int refuse_quota(
     const char *what, uint64_t most, const char *quota, uint64_t needed, struct error *err)
 {

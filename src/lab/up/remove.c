@@ -1,4 +1,4 @@
-/* Removes a cluster that was never made ready. */
+/* Deletes a cluster together with its HSMs. */
 #include "lab/up/private.h"
 
 #include "base/error.h"

@@ -1,4 +1,7 @@
-/* Passes a client host from clusters that are gone to new ones. */
+/*
+ * Updates client configurations that refer only to deleted clusters, so that they use the new
+ * clusters.
+ */
 #include "lab/renewal.h"
 
 #include "base/error.h"
@@ -13,7 +16,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What is stale. If that cannot be told, it is not. */
+/*
+ * The following functions detect stale configurations. If a lookup fails, the configuration is
+ * assumed not to be stale.
+ */
 
 static bool is_gone(const struct lab *lab, const struct config *config, size_t cluster)
 {
@@ -34,7 +40,10 @@ static bool is_cluster_stale(const struct lab *lab, const struct renewal *renewa
 
 	if (!config_has_standard_ca_file(config, cluster))
 		return false;
-	/* Without an id, a CA that is in use shows that only the HSM is gone. */
+	/*
+	 * The entry may identify its cluster only by IP address. In that case, a CA that is still
+	 * in use means that only the HSM was deleted, and not the cluster.
+	 */
 	if (is_gone(lab, config, cluster))
 		return lab_is_ca_stale(has_id ? NULL : lab->estate, ca_file);
 	return renewal->is_loaded && (!has_id || file_exists(ca_file)) &&
@@ -51,7 +60,7 @@ static bool is_config_stale(
 	return true;
 }
 
-/* As a file of Client SDK 3 is after its cluster was removed. */
+/* Returns true if the tool has a Client SDK 3 configuration file that lists no cluster. */
 static bool is_sdk3_template(const struct lab *lab, const struct tool *tool)
 {
 	return tool->sdk3_file && config_sdk3_is_template(config_client_dir(lab->config),
@@ -72,7 +81,10 @@ static bool has_unknown_cluster(const struct lab *lab)
 	return !is_known;
 }
 
-/* It is kept, because a backup of a deleted cluster may need it. */
+/*
+ * Renames a stale default CA file. The file isn't deleted, because it may be needed to restore a
+ * backup of the deleted cluster.
+ */
 static int retire_ca_file(const struct lab *lab, struct error *err)
 {
 	char *path = path_join(config_client_dir(lab->config), CONFIG_CA_FILE);
@@ -91,9 +103,15 @@ static int retire_ca_file(const struct lab *lab, struct error *err)
 
 int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err)
 {
-	/* The next snapshot may bring unknown clusters back. */
+	/*
+	 * Keep unknown clusters after loading a snapshot, because another snapshot may restore
+	 * them.
+	 */
 	bool drops_unknown = renewal->is_own_host && !renewal->is_loaded;
-	/* A deleted cluster stays: a script removes it next, as it would on the service. */
+	/*
+	 * Keep the entry of a cluster that was deleted through the API. A script written for AWS
+	 * would remove that entry itself, and would expect it to exist.
+	 */
 	bool may_drop = has_unknown_cluster(lab) ? drops_unknown : !is_gone(lab, lab->config, 0);
 	int rc = 0;
 
@@ -114,9 +132,15 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 	return retire_ca_file(lab, err);
 }
 
-/* The new clusters, which are those of cloudhsm-cli */
+/*
+ * The following functions copy the new clusters from the cloudhsm-cli configuration to the stale
+ * configurations.
+ */
 
-/* Finds the one with the id or an address of an old cluster. Without one, *index is 0. */
+/*
+ * Finds the cluster in the cloudhsm-cli configuration 'cli' that has the same ID or address as a
+ * stale entry. If there is none, sets *index to 0 and returns false.
+ */
 static bool find_successor(const struct lab *lab, const struct config *config, size_t cluster,
     const struct config *cli, size_t *index)
 {
@@ -195,7 +219,10 @@ int renewal_finish(const struct lab *lab, const struct renewal *renewal, struct 
 	struct config *cli = NULL;
 	int rc = 0;
 
-	/* After a failure, lab->config may have clusters that were not made. */
+	/*
+	 * Reload the saved file. After a failure, lab->config may list clusters that were never
+	 * created.
+	 */
 	if (renewal->stale == 0 || config_load(config_client_dir(lab->config), &cli, &ignored) != 0)
 		return 0;
 	for (size_t i = 0; i < LAB_TOOLS && !is_gone(lab, cli, 0); i++) {

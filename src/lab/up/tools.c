@@ -1,4 +1,4 @@
-/* Reads the configurations and CA files of a client host. */
+/* Reads the client configuration files and CA certificate files. */
 #include "lab/up/tools.h"
 
 #include "base/bytes.h"

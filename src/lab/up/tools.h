@@ -1,10 +1,10 @@
-/* The configurations and CA files of a client host. */
+/* Gives access to the configuration files of the client libraries and the Client SDK 3 tools. */
 #ifndef LOCALHSM_LAB_TOOLS_H
 #define LOCALHSM_LAB_TOOLS_H
 
 #include "lab/up.h"
 
-/* The configurations beside that of cloudhsm-cli: a library's, or a file of Client SDK 3. */
+/* Describes a client other than cloudhsm-cli. Exactly one of 'library' and 'sdk3_file' is set. */
 struct tool {
 	const char *library, *sdk3_file;
 	bool has_all_servers;
@@ -12,12 +12,15 @@ struct tool {
 #define LAB_TOOLS 6
 extern const struct tool lab_tools[LAB_TOOLS];
 
-/* NULL unless the tool has a valid file of its own. */
+/*
+ * Loads the tool's configuration, which the caller must free. Returns NULL if the tool doesn't have
+ * a valid configuration file of its own.
+ */
 struct config *tool_load(const struct lab *lab, const struct tool *tool);
 
 /*
- * Whether the file is missing, or holds a CA that the lab made and the estate (if any) does not
- * use.
+ * Returns true if the CA file is missing, or if it contains a CA that localhsm generated and that
+ * no cluster uses. If 'estate' is NULL, every generated CA counts as unused.
  */
 bool lab_is_ca_stale(struct estate *estate, const char *path);
 
