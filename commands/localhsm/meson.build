@@ -1,4 +1,4 @@
-# The commands of localhsm.
+# Builds the commands of the localhsm program.
 
 sources = files(
   'advice.c',
@@ -74,5 +74,5 @@ sources += runbook_table
 sources += embed.process(root / 'scripts/collect', extra_args: 'collect_sh')
 sources += embed.process(root / 'scripts/probe', extra_args: 'probe_sh')
 sources += embed.process('parity.sh', extra_args: 'parity_sh')
-# translate parses by the tables of the old tools.
+# The translate command uses the parsers of the Client SDK 3 tools.
 uses = [tables['cloudhsm_mgmt_util'], tables['key_mgmt_util']]

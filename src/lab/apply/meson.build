@@ -1,4 +1,4 @@
-# A whole estate, as a document declares it.
+# Creates the resources that a JSON document declares.
 
 sources = files(
   'apply.c',

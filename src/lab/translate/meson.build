@@ -1,4 +1,4 @@
-# Turns commands of the tools of Client SDK 3 into those of cloudhsm-cli.
+# Translates Client SDK 3 commands into cloudhsm-cli commands.
 
 sources = files(
   'command.c',

@@ -1,4 +1,4 @@
-# Whole clusters in one step, and their removal.
+# Creates ready-to-use clusters, and deletes clusters.
 
 sources = files(
   'client.c',
