@@ -60,13 +60,13 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = approve_file(app->host.estate, &job, err);
 	if (rc == 0) {
-		if (job.is_key_new)
+		if (job.is_key_unregistered)
 			context_warn(context, "This key is not registered. You can use the signed "
 					      "token to register the key, but not to log in");
 		reply_object(reply, NULL);
 		reply_string(reply, "service", job.service);
-		if (job.found_in[0] != '\0')
-			reply_string(reply, "cluster-id", job.found_in);
+		if (job.token_cluster_id[0] != '\0')
+			reply_string(reply, "cluster-id", job.token_cluster_id);
 		reply_array(reply, "signed-by");
 		for (const struct json *at = json_first(job.signed_by); at; at = json_next(at))
 			reply_string(reply, NULL, json_string(at));

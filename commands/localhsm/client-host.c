@@ -21,7 +21,7 @@
 struct visit {
 	struct app *app;
 	struct lab lab; /* The context for the current cluster's Region. */
-	int (*take)(struct visit *visit, const struct cluster_view *cluster, struct error *err);
+	int (*callback)(struct visit *visit, const struct cluster_view *cluster, struct error *err);
 	size_t n_new;    /* Number of clusters that weren't configured yet. */
 	bool by_address; /* True if the configuration identifies its cluster only by IP address. */
 	struct bytes ca_files; /* The new CA files, as a sequence of NUL-terminated paths. */
@@ -30,21 +30,21 @@ struct visit {
 
 struct walk {
 	struct lab lab;
-	client_host_take_fn *take;
-	void *taker;
+	client_host_visit_fn *callback;
+	void *arg;
 };
 
 static int step(void *context, const struct cluster_view *cluster, struct error *err)
 {
 	const struct walk *walk = context;
 
-	return walk->take(walk->taker, &walk->lab, cluster, err);
+	return walk->callback(walk->arg, &walk->lab, cluster, err);
 }
 
 int client_host_each_cluster(
-    const struct app *app, client_host_take_fn *take, void *taker, struct error *err)
+    const struct app *app, client_host_visit_fn *callback, void *arg, struct error *err)
 {
-	struct walk walk = {app_lab(app), take, taker};
+	struct walk walk = {app_lab(app), callback, arg};
 	const char *region;
 	int rc = 0;
 
@@ -57,17 +57,17 @@ int client_host_each_cluster(
 }
 
 static int visit_cluster(
-    void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err)
+    void *arg, const struct lab *lab, const struct cluster_view *cluster, struct error *err)
 {
-	struct visit *visit = taker;
+	struct visit *visit = arg;
 
 	visit->lab = *lab;
-	return lab_can_enter(cluster) ? visit->take(visit, cluster, err) : 0;
+	return lab_can_enter(cluster) ? visit->callback(visit, cluster, err) : 0;
 }
 
 /* Creating a new configuration */
 
-static int enter(struct visit *visit, const struct cluster_view *cluster, struct error *err)
+static int add_to_config(struct visit *visit, const struct cluster_view *cluster, struct error *err)
 {
 	char *ca_file = NULL;
 	int rc = lab_enter_cluster(&visit->lab, cluster->cluster_id, &ca_file, err);
@@ -79,7 +79,7 @@ static int enter(struct visit *visit, const struct cluster_view *cluster, struct
 	return rc;
 }
 
-void client_host_take_back(const struct bytes *ca_files)
+void client_host_remove_ca_files(const struct bytes *ca_files)
 {
 	const char *paths = bytes_text(ca_files);
 
@@ -92,12 +92,12 @@ static int configure(struct visit *visit, struct error *err)
 	struct app *app = visit->app;
 	int rc;
 
-	visit->take = enter;
+	visit->callback = add_to_config;
 	rc = client_host_each_cluster(app, visit_cluster, visit, err);
 	if (rc == 0 && visit->n_new > 0)
 		rc = host_save_config(&app->host, err);
 	if (rc != 0)
-		client_host_take_back(&visit->ca_files);
+		client_host_remove_ca_files(&visit->ca_files);
 	return rc;
 }
 
@@ -164,7 +164,7 @@ static int advise(struct command_context *context, struct visit *visit, struct e
 	struct bytes text = BYTES_INIT;
 	int rc;
 
-	visit->take = advise_adding;
+	visit->callback = advise_adding;
 	rc = client_host_each_cluster(visit->app, visit_cluster, visit, err);
 	if (rc == 0)
 		rc = advise_removing(visit, err);

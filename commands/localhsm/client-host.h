@@ -20,13 +20,13 @@ struct lab;
  * The callback for client_host_each_cluster(), which visits every cluster in every Region. 'lab' is
  * set to the cluster's Region.
  */
-typedef int client_host_take_fn(
-    void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err);
+typedef int client_host_visit_fn(
+    void *arg, const struct lab *lab, const struct cluster_view *cluster, struct error *err);
 MUST_CHECK int client_host_each_cluster(
-    const struct app *app, client_host_take_fn *take, void *taker, struct error *err);
+    const struct app *app, client_host_visit_fn *callback, void *arg, struct error *err);
 
 /* Deletes new CA files after a failure. 'ca_files' is a sequence of NUL-terminated paths. */
-void client_host_take_back(const struct bytes *ca_files);
+void client_host_remove_ca_files(const struct bytes *ca_files);
 
 /*
  * If no cluster is configured yet, adds every usable cluster to the client configuration, and sets

@@ -98,7 +98,7 @@ static void show(struct reply *reply, const char *cluster_id, const struct down_
 	reply_end(reply);
 }
 
-static void tell_what_stays(struct command_context *context, const char *cluster_id,
+static void report_remaining_resources(struct command_context *context, const char *cluster_id,
     const struct down_report *report, bool is_shared)
 {
 	char text[256];
@@ -144,7 +144,7 @@ static int remove_cluster(struct command_context *context, const char *cluster_i
 		rc = error_raise(err, ERR_LAB, "Interrupted. Nothing was removed");
 	if (rc == 0) {
 		show(reply, cluster_id, &report);
-		tell_what_stays(context, cluster_id, &report, is_shared);
+		report_remaining_resources(context, cluster_id, &report, is_shared);
 	}
 	down_report_done(&report);
 	return rc;

@@ -65,7 +65,7 @@ static const struct reply_node members[] = {
 
 static const struct reply_node answer = OBJECT_NODE("", members);
 
-struct joining {
+struct join_job {
 	struct command_context *context;
 	struct app *app;
 	const char *cluster_id; /* The cluster to configure, or NULL for all clusters. */
@@ -79,49 +79,49 @@ struct joining {
 	struct bytes ca_files; /* Paths of the new CA files, which are deleted on failure. */
 };
 
-static bool is_wanted(const struct joining *joining, const struct cluster_view *cluster)
+static bool is_wanted(const struct join_job *job, const struct cluster_view *cluster)
 {
 	return cluster->state != CLUSTER_DELETED &&
-	       (!joining->cluster_id || strcmp(joining->cluster_id, cluster->cluster_id) == 0);
+	       (!job->cluster_id || strcmp(job->cluster_id, cluster->cluster_id) == 0);
 }
 
 /* These checks run before any client file is written. */
 
-static int count_cluster(void *taker, const struct lab *lab UNUSED,
+static int count_cluster(void *arg, const struct lab *lab UNUSED,
     const struct cluster_view *cluster, struct error *err UNUSED)
 {
-	struct joining *joining = taker;
+	struct join_job *job = arg;
 
-	if (!is_wanted(joining, cluster))
+	if (!is_wanted(job, cluster))
 		return 0;
 	if (lab_can_enter(cluster))
-		joining->n_usable++;
+		job->n_usable++;
 	else
-		bytes_append_format(&joining->skipped, "%s%s", joining->skipped.len > 0 ? ", " : "",
-		    cluster->cluster_id);
+		bytes_append_format(
+		    &job->skipped, "%s%s", job->skipped.len > 0 ? ", " : "", cluster->cluster_id);
 	return 0;
 }
 
-static int check_estate(struct joining *joining, struct error *err)
+static int check_estate(struct join_job *job, struct error *err)
 {
-	const char *estate = joining->app->host.home.estate;
-	int rc = client_host_each_cluster(joining->app, count_cluster, joining, err);
+	const char *estate = job->app->host.home.estate;
+	int rc = client_host_each_cluster(job->app, count_cluster, job, err);
 
-	if (rc != 0 || joining->n_usable > 0)
+	if (rc != 0 || job->n_usable > 0)
 		return rc;
 	/*
 	 * A host may join a shared database that has no clusters, because the host can create the
 	 * first one.
 	 */
-	if (joining->invitation && !joining->cluster_id)
+	if (job->invitation && !job->cluster_id)
 		return 0;
-	if (joining->skipped.len > 0)
+	if (job->skipped.len > 0)
 		return error_raisef(err, ERR_JOIN,
 		    "Clients cannot use %s yet. Add an HSM to the cluster, and then initialize the "
 		    "cluster",
-		    bytes_text(&joining->skipped));
-	if (joining->cluster_id)
-		return cluster_refuse_unknown(joining->cluster_id, err);
+		    bytes_text(&job->skipped));
+	if (job->cluster_id)
+		return cluster_refuse_unknown(job->cluster_id, err);
 	return error_raisef(err, ERR_JOIN,
 	    "The estate at %s has no cluster. Run 'localhsm up' to create one", estate);
 }
@@ -135,7 +135,8 @@ static int check_host(const struct home *home, struct error *err)
 	    home->client);
 }
 
-static int refuse_foreign(const struct config *config, const char *cluster, struct error *err)
+static int reject_unknown_cluster(
+    const struct config *config, const char *cluster, struct error *err)
 {
 	return error_raisef(err, ERR_JOIN,
 	    "The configuration %s refers to %s, which is not in this estate. Move the file, or set "
@@ -154,14 +155,14 @@ static int check_config(const struct host *host, struct error *err)
 	int rc = naming_carry_out(host->config, host->estate, &naming, err);
 
 	if (rc == 0 && naming == NAMING_UNKNOWN)
-		return refuse_foreign(host->config, config_server(host->config, 0, 0), err);
+		return reject_unknown_cluster(host->config, config_server(host->config, 0, 0), err);
 	for (size_t i = 0; rc == 0 && i < advice_count_clusters(host->config); i++) {
 		const char *id = config_cluster_id(host->config, i);
 		bool is_known = false;
 
 		rc = estate_knows_cluster(host->estate, id, &is_known, err);
 		if (rc == 0 && !is_known)
-			rc = refuse_foreign(host->config, id, err);
+			rc = reject_unknown_cluster(host->config, id, err);
 	}
 	return rc;
 }
@@ -172,9 +173,9 @@ static int check_config(const struct host *host, struct error *err)
  * Opens the client configuration. Entries that localhsm wrote for clusters that no longer exist are
  * dropped. Such entries occur, for example, after a container volume is re-created.
  */
-static int open_config(struct joining *joining, struct error *err)
+static int open_config(struct join_job *job, struct error *err)
 {
-	struct app *app = joining->app;
+	struct app *app = job->app;
 	int rc = host_edit_config(&app->host, err);
 	const struct lab lab = app_lab(app);
 	size_t before;
@@ -184,56 +185,56 @@ static int open_config(struct joining *joining, struct error *err)
 	before = advice_count_clusters(lab.config);
 	app->renewal.is_own_host = config_is_shared(lab.config);
 	rc = renewal_begin(&lab, &app->renewal, err);
-	joining->n_before = advice_count_clusters(lab.config);
-	joining->is_changed = joining->n_before < before;
-	if (rc == 0 && joining->is_changed)
-		context_warn_after(joining->context,
-		    "The configuration was for another estate, so it was replaced");
+	job->n_before = advice_count_clusters(lab.config);
+	job->is_changed = job->n_before < before;
+	if (rc == 0 && job->is_changed)
+		context_warn_after(
+		    job->context, "The configuration was for another estate, so it was replaced");
 	return rc == 0 ? check_config(&app->host, err) : rc;
 }
 
 static int join_cluster(
-    void *taker, const struct lab *lab, const struct cluster_view *cluster, struct error *err)
+    void *arg, const struct lab *lab, const struct cluster_view *cluster, struct error *err)
 {
-	struct joining *joining = taker;
+	struct join_job *job = arg;
 	char *ca_file = NULL;
 	int rc;
 
-	if (!is_wanted(joining, cluster) || !lab_can_enter(cluster))
+	if (!is_wanted(job, cluster) || !lab_can_enter(cluster))
 		return 0;
-	rc = lab_join_cluster(lab, cluster, &joining->is_changed, &ca_file, err);
+	rc = lab_join_cluster(lab, cluster, &job->is_changed, &ca_file, err);
 	if (ca_file)
-		bytes_append(&joining->ca_files, ca_file, strlen(ca_file) + 1);
+		bytes_append(&job->ca_files, ca_file, strlen(ca_file) + 1);
 	free(ca_file);
 	return rc;
 }
 
-static int configure(struct joining *joining, struct error *err)
+static int configure(struct join_job *job, struct error *err)
 {
-	int rc = open_config(joining, err);
+	int rc = open_config(job, err);
 
 	if (rc == 0)
-		rc = client_host_each_cluster(joining->app, join_cluster, joining, err);
-	if (rc == 0 && joining->is_changed)
-		rc = host_save_config(&joining->app->host, err);
+		rc = client_host_each_cluster(job->app, join_cluster, job, err);
+	if (rc == 0 && job->is_changed)
+		rc = host_save_config(&job->app->host, err);
 	if (rc != 0)
-		client_host_take_back(&joining->ca_files);
+		client_host_remove_ca_files(&job->ca_files);
 	return rc;
 }
 
 /* Shared database */
 
-static int accept_invitation(struct joining *joining, const struct args *args, struct error *err)
+static int accept_invitation(struct join_job *job, const struct args *args, struct error *err)
 {
-	struct share_request request = sharing_request(joining->app, args, joining->invitation);
+	struct share_request request = sharing_request(job->app, args, job->invitation);
 	struct secret database = SECRET_INIT;
 	enum share_change change = SHARE_UNCHANGED;
 	int rc = sharing_use_environment(&request, &database, err);
 
 	if (rc == 0)
-		rc = share_join(&request, &joining->view, &change, err);
+		rc = share_join(&request, &job->view, &change, err);
 	if (rc == 0)
-		joining->share_change = change;
+		job->share_change = change;
 	secret_done(&database);
 	return rc;
 }
@@ -242,16 +243,15 @@ static int accept_invitation(struct joining *joining, const struct args *args, s
  * Undoes the join after a failure. If the host had already joined and only its connection string
  * changed, the new string is kept, because it is known to work.
  */
-static void take_back(const struct joining *joining, struct error *err)
+static void undo_join(const struct join_job *job, struct error *err)
 {
-	struct host *host = &joining->app->host;
+	struct host *host = &job->app->host;
 	struct error ignored = ERROR_INIT;
 
-	if (joining->share_change == SHARE_UNCHANGED)
+	if (job->share_change == SHARE_UNCHANGED)
 		return;
-	if (joining->share_change == SHARE_JOINED &&
-	    share_leave(host->home.estate, &ignored) == 0) {
-		joining->app->renewal = (struct renewal){.stale = 0};
+	if (job->share_change == SHARE_JOINED && share_leave(host->home.estate, &ignored) == 0) {
+		job->app->renewal = (struct renewal){.stale = 0};
 		host_reset(host);
 		return;
 	}
@@ -262,7 +262,7 @@ static void take_back(const struct joining *joining, struct error *err)
 
 /* Output */
 
-static bool is_public(const char *path)
+static bool is_world_readable(const char *path)
 {
 	struct stat status;
 
@@ -270,39 +270,38 @@ static bool is_public(const char *path)
 	       (status.st_mode & S_IROTH) != 0;
 }
 
-static void warn(const struct joining *joining)
+static void warn(const struct join_job *job)
 {
-	const struct host *host = &joining->app->host;
+	const struct host *host = &job->app->host;
 	struct bytes text = BYTES_INIT;
 
-	if (joining->skipped.len > 0) {
+	if (job->skipped.len > 0) {
 		bytes_append_format(&text,
 		    "Skipped these clusters because they aren't initialized or have no HSMs: %s",
-		    bytes_text(&joining->skipped));
-		context_warn_after(joining->context, bytes_text(&text));
+		    bytes_text(&job->skipped));
+		context_warn_after(job->context, bytes_text(&text));
 	}
-	if (joining->n_usable == 0)
-		context_warn_after(joining->context,
+	if (job->n_usable == 0)
+		context_warn_after(job->context,
 		    "The estate has no usable cluster yet. Run 'localhsm up' to create one, or run "
 		    "'localhsm join' again after another host creates one");
-	if (joining->invitation && is_public(joining->invitation))
-		context_warn_after(joining->context,
+	if (job->invitation && is_world_readable(job->invitation))
+		context_warn_after(job->context,
 		    "Other users can read the invitation, which contains the estate's encryption "
 		    "key. Change the file's mode to 0600, or delete it");
 	bytes_done(&text);
-	advise_several(joining->context, host->estate, host->config, joining->n_before);
+	advise_several(job->context, host->estate, host->config, job->n_before);
 }
 
-static void show(const struct joining *joining, struct reply *reply)
+static void show(const struct join_job *job, struct reply *reply)
 {
-	const struct host *host = &joining->app->host;
+	const struct host *host = &job->app->host;
 
 	reply_object(reply, NULL);
 	reply_string(reply, "estate", host->home.estate);
-	sharing_reply_fill(reply, &joining->view);
+	sharing_reply_fill(reply, &job->view);
 	reply_string(reply, "config", config_path(host->config));
-	reply_bool(
-	    reply, "changed", joining->is_changed || joining->share_change != SHARE_UNCHANGED);
+	reply_bool(reply, "changed", job->is_changed || job->share_change != SHARE_UNCHANGED);
 	reply_array(reply, "clusters");
 	for (size_t i = 0; i < advice_count_clusters(host->config); i++) {
 		reply_object(reply, NULL);
@@ -339,7 +338,7 @@ static int run(struct command_context *context, const struct args *args, struct 
     struct error *err)
 {
 	struct app *app = context->app;
-	struct joining joining = {.context = context,
+	struct join_job job = {.context = context,
 	    .app = app,
 	    .cluster_id = args_text(args, OPT_CLUSTER_ID),
 	    .invitation = args_text(args, OPT_INVITATION),
@@ -349,25 +348,25 @@ static int run(struct command_context *context, const struct args *args, struct 
 	int rc = check_host(&app->host.home, err);
 
 	if (rc == 0)
-		rc = joining.invitation ? accept_invitation(&joining, args, err)
-					: share_describe(app->host.home.estate, &joining.view, err);
+		rc = job.invitation ? accept_invitation(&job, args, err)
+				    : share_describe(app->host.home.estate, &job.view, err);
 	if (rc == 0)
 		rc = open_estate(&app->host, err);
 	if (rc == 0)
-		rc = estate_resolve_name(app->host.estate, &choice, &joining.cluster_id, err);
+		rc = estate_resolve_name(app->host.estate, &choice, &job.cluster_id, err);
 	if (rc == 0)
-		rc = check_estate(&joining, err);
+		rc = check_estate(&job, err);
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)
-		rc = configure(&joining, err);
+		rc = configure(&job, err);
 	if (rc == 0) {
-		show(&joining, reply);
-		warn(&joining);
+		show(&job, reply);
+		warn(&job);
 	} else {
-		take_back(&joining, err);
+		undo_join(&job, err);
 	}
-	bytes_done(&joining.skipped);
-	bytes_done(&joining.ca_files);
+	bytes_done(&job.skipped);
+	bytes_done(&job.ca_files);
 	return rc;
 }
 

@@ -22,9 +22,9 @@ static bool is_unfinished(const struct cluster_view *cluster)
 	       cluster->state == CLUSTER_UNINITIALIZED || cluster->state == CLUSTER_INITIALIZED;
 }
 
-static int take(void *taker, const struct cluster_view *cluster, struct error *err)
+static int classify_cluster(void *arg, const struct cluster_view *cluster, struct error *err)
 {
-	struct leftovers *leftovers = taker;
+	struct leftovers *leftovers = arg;
 	struct client_entry entry;
 	int rc;
 
@@ -98,7 +98,7 @@ void leftover_report(struct command_context *context, const struct app *app, str
 	if (!leftovers.config && config_load(app->host.home.client, &loaded, &ignored) == 0)
 		leftovers.config = loaded;
 	leftovers.has_only_unknown = !leftovers.config || config_is_template(leftovers.config);
-	if (estate_each_cluster(estate, take, &leftovers, &ignored) == 0)
+	if (estate_each_cluster(estate, classify_cluster, &leftovers, &ignored) == 0)
 		report(context, screen, &leftovers);
 	bytes_done(&leftovers.unfinished);
 	bytes_done(&leftovers.unknown);

@@ -5,8 +5,8 @@
 #include "cli/lines.h"
 #include "commands/programs.h"
 
-struct taker {
-	old_command_fn *take;
+struct handler {
+	old_command_fn *handle;
 	void *to;
 };
 
@@ -35,22 +35,22 @@ static const char *command_at(enum old_tool tool, size_t index)
 static int visit(
     void *to, const struct command *command, const struct args *args, struct error *err)
 {
-	const struct taker *taker = to;
+	const struct handler *handler = to;
 	struct old_command parsed = {command->path, (command->flags & COMMAND_LEADS) != 0};
 
 	for (unsigned i = 0; i < command->n_options && i < ARRAY_LENGTH(parsed.options); i++)
 		parsed.options[parsed.n_options++] = (struct old_option){command->options[i].name,
 		    args_typed(args, i), args_text(args, i), args_number(args, i, 0)};
-	return taker->take(taker->to, &parsed, err);
+	return handler->handle(handler->to, &parsed, err);
 }
 
-static int parse(enum old_tool tool, const struct old_words *words, old_command_fn *take, void *to,
-    struct error *err)
+static int parse(enum old_tool tool, const struct old_words *words, old_command_fn *handle,
+    void *to, struct error *err)
 {
 	const struct lines_words typed = {
 	    words->at, words->count, words->is_single, words->expands};
 
-	return lines_visit(program_of(tool), &typed, visit, &(struct taker){take, to}, err);
+	return lines_visit(program_of(tool), &typed, visit, &(struct handler){handle, to}, err);
 }
 
 const struct old_grammar old_grammar = {name_of, prompt_of, command_at, parse};

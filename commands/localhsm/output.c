@@ -56,17 +56,17 @@ struct output output_begin(const struct args *args, struct reply *reply)
 	return output;
 }
 
-static bool has_colour(void)
+static bool has_color(void)
 {
-	const char *refusal = getenv("NO_COLOR"), *terminal = getenv("TERM");
+	const char *no_color = getenv("NO_COLOR"), *terminal = getenv("TERM");
 
-	return !(refusal && refusal[0] != '\0') && terminal && strcmp(terminal, "dumb") != 0;
+	return !(no_color && no_color[0] != '\0') && terminal && strcmp(terminal, "dumb") != 0;
 }
 
 void output_end(struct output *output, struct reply *reply)
 {
 	if (output->medium.columns > 0)
-		screen_fit(&output->text, output->medium.columns, has_colour());
+		screen_fit(&output->text, output->medium.columns, has_color());
 	if (output->format == OUTPUT_JSON)
 		reply_end(reply);
 	else

@@ -48,7 +48,7 @@ static void ids_done(struct ids *ids)
 	ids->at = NULL;
 }
 
-static int take_id(struct ids *ids, const char *id, struct error *err)
+static int add_id(struct ids *ids, const char *id, struct error *err)
 {
 	char *copy = strdup(id);
 
@@ -74,7 +74,7 @@ static int list_known(
 
 		rc = estate_knows_cluster(app->host.estate, id, &known, err);
 		if (rc == 0 && known)
-			rc = take_id(ids, id, err);
+			rc = add_id(ids, id, err);
 	}
 	return rc;
 }
@@ -104,7 +104,7 @@ static bool list_configured(struct app *app, struct ids *ids)
 }
 
 /* Removes the clusters from the client configuration, and saves the file. */
-static int take_out(struct app *app, const struct ids *ids, struct error *err)
+static int remove_from_config(struct app *app, const struct ids *ids, struct error *err)
 {
 	int rc = host_edit_config(&app->host, err);
 
@@ -125,7 +125,7 @@ static void clean_config(struct command_context *context, struct ids *ids)
 {
 	struct error error = ERROR_INIT;
 
-	if (ids->count == 0 || take_out(context->app, ids, &error) == 0)
+	if (ids->count == 0 || remove_from_config(context->app, ids, &error) == 0)
 		return;
 	context_warn(context, error.text);
 	ids_done(ids);

@@ -191,7 +191,7 @@ static int require_loopback(const struct server_addresses *addresses, struct err
  * Appends a shell expression that expands to the secret access key, so that the key itself is never
  * printed.
  */
-static void append_secret_word(struct bytes *text, const struct args *args)
+static void append_secret_expression(struct bytes *text, const struct args *args)
 {
 	if (args_has(args, OPT_SECRET_FILE)) {
 		bytes_append_text(text, "\"$(tr -d '\\r' <");
@@ -218,7 +218,7 @@ static void fill_environment(struct reply *reply, const struct args *args, const
 	    "export AWS_ENDPOINT_URL=\"${AWS_ENDPOINT_URL:-%s}\"\n"
 	    "export AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=",
 	    address, address, address, address);
-	append_secret_word(&text, args);
+	append_secret_expression(&text, args);
 	bytes_append_format(&text,
 	    "\n"
 	    "export AWS_DEFAULT_REGION=\"${AWS_DEFAULT_REGION:-${AWS_REGION:-us-east-1}}\" "

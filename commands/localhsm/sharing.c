@@ -19,7 +19,7 @@ void sharing_reply_fill(struct reply *reply, const struct share_view *view)
 	reply_string(reply, "database", view->server);
 }
 
-static bool is_address(const char *word)
+static bool is_connection_string(const char *word)
 {
 	return word && (strstr(word, "://") || redact_password_at(word));
 }
@@ -30,8 +30,9 @@ int sharing_check(const struct args *args, const char *invitation, struct error 
 
 	if (database && database->len == 0)
 		return error_raise(err, ERR_USAGE, "the value of '--database <URL>' is empty");
-	if (is_address(invitation) || is_address(args_text_by_name(args, "name")) ||
-	    is_address(args_text_by_name(args, "cluster-id")))
+	if (is_connection_string(invitation) ||
+	    is_connection_string(args_text_by_name(args, "name")) ||
+	    is_connection_string(args_text_by_name(args, "cluster-id")))
 		return error_raise(err, ERR_USAGE,
 		    "this argument looks like a database connection string, which you can specify "
 		    "only with '--database'. An invitation is a file");

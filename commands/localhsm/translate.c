@@ -53,7 +53,7 @@ static int check(const struct args *args, struct error *err)
 	return 0;
 }
 
-static void take_arguments(const struct args *args, struct translation *translation)
+static void translate_arguments(const struct args *args, struct translation *translation)
 {
 	struct bytes line = BYTES_INIT;
 	size_t count = 0;
@@ -81,7 +81,7 @@ static const char *script_path(const struct args *args)
 	return strcmp(words[0], "-") == 0 || file_exists(words[0]) ? words[0] : NULL;
 }
 
-static int take_input(const char *path, struct translation *translation, struct error *err)
+static int translate_input(const char *path, struct translation *translation, struct error *err)
 {
 	struct secret script = SECRET_INIT;
 	int rc = path && strcmp(path, "-") != 0
@@ -130,9 +130,9 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (args_has(args, OPT_TABLE))
 		translate_print_page(&old_grammar, &translation.text);
 	else if (args_has(args, OPT_LINE) && !path)
-		take_arguments(args, &translation);
+		translate_arguments(args, &translation);
 	else
-		rc = take_input(path, &translation, err);
+		rc = translate_input(path, &translation, err);
 	if (rc == 0)
 		rc = show(context, &translation, err);
 	if (rc == 0 && translation.n_open > 0)

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-static bool is(const struct args *args, const char *option, const char *value)
+static bool option_is(const struct args *args, const char *option, const char *value)
 {
 	const char *given = args_text_by_name(args, option);
 
@@ -20,30 +20,30 @@ static bool is(const struct args *args, const char *option, const char *value)
 
 bool up_is_luna(const struct args *args)
 {
-	return is(args, "hsm-type", "luna");
+	return option_is(args, "hsm-type", "luna");
 }
 
 int up_luna_check(const struct args *args, struct error *err)
 {
-	static const char *const own[] = {"partitions", "partition-password", "domain"};
-	static const char *const of_clusters[] = {"source-backup-id", "name"};
+	static const char *const luna_options[] = {"partitions", "partition-password", "domain"};
+	static const char *const cluster_options[] = {"source-backup-id", "name"};
 
-	for (size_t i = 0; up_is_luna(args) && i < ARRAY_LENGTH(of_clusters); i++) {
-		if (args_has_by_name(args, of_clusters[i]))
+	for (size_t i = 0; up_is_luna(args) && i < ARRAY_LENGTH(cluster_options); i++) {
+		if (args_has_by_name(args, cluster_options[i]))
 			return error_raisef(err, ERR_USAGE,
 			    "the argument '--%s' cannot be used with '--hsm-type luna'",
-			    of_clusters[i]);
+			    cluster_options[i]);
 	}
-	for (size_t i = 0; !up_is_luna(args) && i < ARRAY_LENGTH(own); i++) {
-		if (args_has_by_name(args, own[i]))
-			return error_raisef(
-			    err, ERR_USAGE, "the argument '--%s' needs '--hsm-type luna'", own[i]);
+	for (size_t i = 0; !up_is_luna(args) && i < ARRAY_LENGTH(luna_options); i++) {
+		if (args_has_by_name(args, luna_options[i]))
+			return error_raisef(err, ERR_USAGE,
+			    "the argument '--%s' needs '--hsm-type luna'", luna_options[i]);
 	}
 	return 0;
 }
 
-static int make(struct host *host, const struct lab_luna_request *request, const char *region,
-    struct reply *reply, struct error *err)
+static int create_appliances(struct host *host, const struct lab_luna_request *request,
+    const char *region, struct reply *reply, struct error *err)
 {
 	struct estate *estate = NULL;
 	uint64_t serials[CLUSTER_HSMS_MAX];
@@ -76,7 +76,7 @@ int up_luna(struct command_context *context, const struct args *args, const stru
 	const struct lab_luna_request request = {
 	    .appliances = (size_t)args_number(args, args_option(args, "hsms"), 1),
 	    .partitions = (size_t)args_number(args, args_option(args, "partitions"), 1),
-	    .is_fips = is(args, "mode", "FIPS"),
+	    .is_fips = option_is(args, "mode", "FIPS"),
 	    .so_password = password,
 	    .pin = pin ? pin : password,
 	    .domain = domain ? domain : &default_domain,
@@ -85,7 +85,8 @@ int up_luna(struct command_context *context, const struct args *args, const stru
 	int rc = luna_pin_check(request.pin, err);
 
 	if (rc == 0)
-		rc = make(&((struct app *)context->app)->host, &request, region, reply, err);
+		rc = create_appliances(
+		    &((struct app *)context->app)->host, &request, region, reply, err);
 	context_hint_after(context,
 	    "Use lunash to administer an appliance, and ckdemo or cmu to work with its partitions");
 	return rc;

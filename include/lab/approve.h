@@ -18,12 +18,13 @@ struct approve {
 	/* The remaining fields are outputs. The caller must initialize them to zero. */
 	/* The name of the token's quorum service, or "mfa" for an MFA token. */
 	const char *service;
-	char found_in[RESOURCE_ID_MAX + 1]; /* The ID of the cluster that issued a quorum token. */
+	char token_cluster_id[RESOURCE_ID_MAX +
+			      1]; /* The ID of the cluster that issued a quorum token. */
 	/* A JSON array of the signers' names. The caller must free it, even after a failure. */
 	struct json *signed_by;
 	unsigned signatures, required;
 	/* True if an MFA token was signed with a key that the user hasn't registered. */
-	bool is_key_new;
+	bool is_key_unregistered;
 };
 
 /*

@@ -53,7 +53,7 @@ struct old_grammar {
 	/*
 	 * Parses 'words', and calls 'handle' for each command. Returns ERR_USAGE on a syntax error.
 	 */
-	int (*parse)(enum old_tool tool, const struct old_words *words, old_command_fn *take,
+	int (*parse)(enum old_tool tool, const struct old_words *words, old_command_fn *handle,
 	    void *to, struct error *err);
 };
 

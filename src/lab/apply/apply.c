@@ -42,12 +42,12 @@ static size_t count_items(const struct lab_plan *plan)
  * Allocates the report's arrays and fills in the cluster names. The cluster IDs point into the
  * plan, where they are set later.
  */
-static int begin_report(const struct work *work, struct error *err)
+static int begin_report(const struct apply_job *job, struct error *err)
 {
-	const struct lab_plan *plan = work->plan;
-	struct lab_report *report = work->report;
+	const struct lab_plan *plan = job->plan;
+	struct lab_report *report = job->report;
 
-	report->items = pool_array(&report->pool, work->n_items, sizeof(*report->items));
+	report->items = pool_array(&report->pool, job->n_items, sizeof(*report->items));
 	report->clusters = pool_array(&report->pool, plan->n_clusters, sizeof(*report->clusters));
 	if (!report->items || !report->clusters)
 		return error_raise(err, ERR_MEMORY);
@@ -58,7 +58,7 @@ static int begin_report(const struct work *work, struct error *err)
 	return 0;
 }
 
-static size_t *total_of(struct lab_report *report, enum lab_action action)
+static size_t *counter_for(struct lab_report *report, enum lab_action action)
 {
 	switch (action) {
 	case LAB_CREATED:
@@ -73,28 +73,28 @@ static size_t *total_of(struct lab_report *report, enum lab_action action)
 	return &report->unchanged;
 }
 
-int work_report(const struct work *work, const struct declared_cluster *cluster, enum lab_kind kind,
-    const char *name, enum lab_action action, struct error *err)
+int apply_report_item(const struct apply_job *job, const struct declared_cluster *cluster,
+    enum lab_kind kind, const char *name, enum lab_action action, struct error *err)
 {
-	struct lab_report *report = work->report;
+	struct lab_report *report = job->report;
 
 	report->items[report->n_items++] =
 	    (struct lab_item){cluster ? cluster->name : NULL, kind, name, action};
-	++*total_of(report, action);
+	++*counter_for(report, action);
 	ports_progress(
-	    work->lab->ports, "Creating clusters, users, and keys", report->n_items, work->n_items);
-	return ports_check_interrupt(work->lab->ports, err);
+	    job->lab->ports, "Creating clusters, users, and keys", report->n_items, job->n_items);
+	return ports_check_interrupt(job->lab->ports, err);
 }
 
 int lab_apply(
     const struct lab *lab, struct lab_plan *plan, struct lab_report *report, struct error *err)
 {
-	const struct work work = {lab, plan, report, count_items(plan)};
-	int rc = begin_report(&work, err);
+	const struct apply_job job = {lab, plan, report, count_items(plan)};
+	int rc = begin_report(&job, err);
 
 	if (rc == 0)
 		rc = apply_find(lab, plan, err);
 	if (rc == 0)
-		rc = apply_make(&work, err);
-	return rc == 0 && plan->kms ? apply_make_kms(&work, err) : rc;
+		rc = apply_make(&job, err);
+	return rc == 0 && plan->kms ? apply_make_kms(&job, err) : rc;
 }

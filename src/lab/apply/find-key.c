@@ -7,8 +7,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-static bool is_meant(const struct declared_cluster *cluster, const struct declared_key *key,
-    const struct declared_half *half, const struct key_view *view)
+static bool matches_declaration(const struct declared_cluster *cluster,
+    const struct declared_key *key, const struct declared_half *half, const struct key_view *view)
 {
 	return view->class == half->class &&
 	       strcmp(view->owner, cluster->users[key->owner].username) == 0 &&
@@ -16,7 +16,7 @@ static bool is_meant(const struct declared_cluster *cluster, const struct declar
 }
 
 /* Checks that the existing key has the declared type, and the declared size or curve. */
-static int check_kind(
+static int check_type_and_size(
     const struct declared_key *key, const struct key_view *view, struct error *err)
 {
 	uint64_t size = key->type == KEY_RSA ? view->modulus_size_bits : view->key_length_bytes;
@@ -104,7 +104,7 @@ static int find_attributes(enum hsm_type hsm, const struct declared_key *key,
 	return rc;
 }
 
-static const struct key_sharee *find_sharee(const struct key_view *view, const char *username)
+static const struct key_sharee *find_shared_user(const struct key_view *view, const char *username)
 {
 	for (size_t i = 0; i < view->n_sharees; i++) {
 		if (strcmp(view->sharees[i].username, username) == 0)
@@ -117,12 +117,13 @@ static const struct key_sharee *find_sharee(const struct key_view *view, const c
  * Marks the declared users that the key still has to be shared with. A share that is missing from
  * some HSMs is created again. Existing shares with other users are kept.
  */
-static int find_sharees(struct declared_key *key, const struct key_view *view, struct error *err)
+static int find_missing_shares(
+    struct declared_key *key, const struct key_view *view, struct error *err)
 {
 	size_t added = 0;
 
 	for (size_t i = 0; view->class != KEY_CLASS_PUBLIC && i < key->n_sharees; i++) {
-		const struct key_sharee *sharee = find_sharee(view, key->sharees[i].username);
+		const struct key_sharee *sharee = find_shared_user(view, key->sharees[i].username);
 
 		key->sharees[i].is_missing = !sharee || sharee->coverage != view->cluster_coverage;
 		added += !sharee;
@@ -147,12 +148,13 @@ static int check_approval(const struct declared_key *key, const struct declared_
 		return 0;
 	return place_refuse(&key->place, err,
 	    "the existing key differs from this declaration, and changing it requires approval "
-	    "from %u users" BY_HAND,
+	    "from %u users" APPROVAL_ADVICE,
 	    view->manage_quorum);
 }
 
-static int take_half(struct connection *connection, enum hsm_type hsm, struct declared_key *key,
-    struct declared_half *half, const struct key_view *view, struct error *err)
+static int record_existing_key(struct connection *connection, enum hsm_type hsm,
+    struct declared_key *key, struct declared_half *half, const struct key_view *view,
+    struct error *err)
 {
 	int rc;
 
@@ -163,17 +165,17 @@ static int take_half(struct connection *connection, enum hsm_type hsm, struct de
 	half->reference = view->reference;
 	rc = check_material(connection, key, view, err);
 	if (rc == 0)
-		rc = check_kind(key, view, err);
+		rc = check_type_and_size(key, view, err);
 	if (rc == 0)
 		rc = check_quorum(key, view, err);
 	if (rc == 0)
 		rc = find_attributes(hsm, key, half, view, err);
 	if (rc == 0)
-		rc = find_sharees(key, view, err);
+		rc = find_missing_shares(key, view, err);
 	return rc == 0 ? check_approval(key, half, view, err) : rc;
 }
 
-static int take_view(struct connection *connection, struct declared_cluster *cluster,
+static int match_key(struct connection *connection, struct declared_cluster *cluster,
     const struct key_view *view, struct error *err)
 {
 	int rc = 0;
@@ -182,15 +184,15 @@ static int take_view(struct connection *connection, struct declared_cluster *clu
 		struct declared_key *key = &cluster->keys[i];
 
 		for (size_t j = 0; rc == 0 && j < key->n_halves; j++) {
-			if (is_meant(cluster, key, &key->halves[j], view))
-				rc = take_half(
+			if (matches_declaration(cluster, key, &key->halves[j], view))
+				rc = record_existing_key(
 				    connection, cluster->type, key, &key->halves[j], view, err);
 		}
 	}
 	return rc;
 }
 
-static int check_halves(const struct declared_cluster *cluster, struct error *err)
+static int check_pairs_are_complete(const struct declared_cluster *cluster, struct error *err)
 {
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct declared_key *key = &cluster->keys[i];
@@ -217,7 +219,7 @@ int apply_find_keys(
 	if (rc != 0)
 		return place_blame(&cluster->keys_place, NULL, err);
 	for (size_t i = 0; rc == 0 && i < page.count; i++)
-		rc = take_view(connection, cluster, &page.keys[i], err);
+		rc = match_key(connection, cluster, &page.keys[i], err);
 	key_page_done(&page);
-	return rc == 0 ? check_halves(cluster, err) : rc;
+	return rc == 0 ? check_pairs_are_complete(cluster, err) : rc;
 }

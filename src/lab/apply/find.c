@@ -15,12 +15,12 @@
 
 /* Clusters */
 
-static bool is_gone(const struct cluster_view *view)
+static bool is_deleted(const struct cluster_view *view)
 {
 	return view->state == CLUSTER_DELETED || view->state == CLUSTER_DELETE_IN_PROGRESS;
 }
 
-static int check_shape(
+static int check_existing_cluster(
     const struct declared_cluster *cluster, const struct cluster_view *view, struct error *err)
 {
 	if (view->type != cluster->type)
@@ -81,7 +81,7 @@ static int find_unfinished(
 	return 0;
 }
 
-static int take_cluster(struct estate *estate, struct declared_cluster *cluster,
+static int record_cluster(struct estate *estate, struct declared_cluster *cluster,
     const struct cluster_view *view, struct error *err)
 {
 	bool has_unfinished = cluster->unfinished_id[0] != '\0', is_unfinished = false;
@@ -100,7 +100,7 @@ static int take_cluster(struct estate *estate, struct declared_cluster *cluster,
 		memcpy(cluster->unfinished_id, view->cluster_id, sizeof(cluster->unfinished_id));
 		return 0;
 	}
-	rc = check_shape(cluster, view, err);
+	rc = check_existing_cluster(cluster, view, err);
 	if (rc != 0)
 		return rc;
 	cluster->is_there = true;
@@ -114,15 +114,15 @@ struct search {
 	struct lab_plan *plan;
 };
 
-static int take_declared(void *taker, const struct cluster_view *view, struct error *err)
+static int match_cluster(void *context, const struct cluster_view *view, struct error *err)
 {
-	const struct search *search = taker;
+	const struct search *search = context;
 	struct lab_plan *plan = search->plan;
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < plan->n_clusters && !is_gone(view); i++) {
+	for (size_t i = 0; rc == 0 && i < plan->n_clusters && !is_deleted(view); i++) {
 		if (strcmp(cluster_name_in(view->tags, view->n_tags), plan->clusters[i].name) == 0)
-			rc = take_cluster(search->estate, &plan->clusters[i], view, err);
+			rc = record_cluster(search->estate, &plan->clusters[i], view, err);
 	}
 	return rc;
 }
@@ -142,7 +142,7 @@ static int find_quorum(
 
 /* Users */
 
-static int take_user(const struct user_view *view, struct declared_user *user, struct error *err)
+static int match_user(const struct user_view *view, struct declared_user *user, struct error *err)
 {
 	if (strcmp(view->username, user->username) != 0)
 		return 0;
@@ -171,9 +171,9 @@ static int find_users(
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		rc = take_user(&views[i], &cluster->admin, err);
+		rc = match_user(&views[i], &cluster->admin, err);
 		for (size_t j = 0; rc == 0 && j < cluster->n_users; j++)
-			rc = take_user(&views[i], &cluster->users[j], err);
+			rc = match_user(&views[i], &cluster->users[j], err);
 	}
 	free(views);
 	return rc;
@@ -183,7 +183,7 @@ static int find_users(
  * Tests the declared password by logging in as the user. For a user with MFA, the test also
  * requires the user's private key.
  */
-static int find_password(
+static int test_password(
     const char *home, struct connection *connection, struct declared_user *user, struct error *err)
 {
 	int rc;
@@ -215,7 +215,7 @@ static int find_password(
  * Rejects changes that need credentials we don't have: either quorum approvals, or the MFA key of a
  * new key's owner.
  */
-static int check_guards(const struct declared_cluster *cluster, struct error *err)
+static int check_required_approvals(const struct declared_cluster *cluster, struct error *err)
 {
 	const struct place quorum = {.within = &cluster->place, .name = "quorum-values"};
 	unsigned users = cluster->quorum_there[QUORUM_USER];
@@ -226,14 +226,14 @@ static int check_guards(const struct declared_cluster *cluster, struct error *er
 
 		if (!user->is_there || user->has_other_password)
 			return place_refuse(&user->place, err,
-			    "%s a user in %s requires approval from %u admins" BY_HAND,
+			    "%s a user in %s requires approval from %u admins" APPROVAL_ADVICE,
 			    user->is_there ? "changing" : "creating", cluster->cluster_id, users);
 	}
 	for (enum quorum_service i = 0; values > QUORUM_OFF && i < QUORUM_VALUES; i++) {
 		if (cluster->quorum[i] != 0 && cluster->quorum[i] != cluster->quorum_there[i])
 			return place_refuse_member(&quorum, quorum_service_name(i), err,
 			    "the current value is %u, and changing it requires approval from %u "
-			    "admins" BY_HAND,
+			    "admins" APPROVAL_ADVICE,
 			    cluster->quorum_there[i], values);
 	}
 	for (size_t i = 0; cluster->source == PLAN_NONE && i < cluster->n_keys; i++) {
@@ -279,13 +279,13 @@ int apply_find_contents(
 	if (rc == 0)
 		rc = find_as_admin(home, connection, cluster, err);
 	for (size_t i = 0; rc == 0 && i < cluster->n_users; i++)
-		rc = find_password(home, connection, &cluster->users[i], err);
-	return rc == 0 ? check_guards(cluster, err) : rc;
+		rc = test_password(home, connection, &cluster->users[i], err);
+	return rc == 0 ? check_required_approvals(cluster, err) : rc;
 }
 
 /* New clusters */
 
-static int check_new(
+static int check_new_cluster(
     const struct lab_plan *plan, const struct declared_cluster *cluster, struct error *err)
 {
 	const struct place quorum = {.within = &cluster->place, .name = "quorum-values"};
@@ -324,7 +324,7 @@ static int check_new(
  * Adds a declared cluster's new resources to the quota usage. An unfinished cluster is replaced, so
  * its resources aren't counted twice.
  */
-static void use_quotas(const struct declared_cluster *cluster, struct estate_quotas *quotas)
+static void add_quota_usage(const struct declared_cluster *cluster, struct estate_quotas *quotas)
 {
 	quotas->clusters_used += !cluster->is_there && cluster->unfinished_id[0] == '\0';
 	quotas->hsms_used += cluster->hsms;
@@ -367,9 +367,9 @@ static int check_quotas(const struct lab *lab, const struct lab_plan *plan, stru
 		return rc;
 	needed = used;
 	for (size_t i = 0; i < plan->n_clusters; i++)
-		use_quotas(&plan->clusters[i], &needed);
+		add_quota_usage(&plan->clusters[i], &needed);
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
-		use_quotas(&plan->clusters[i], &used);
+		add_quota_usage(&plan->clusters[i], &used);
 		rc = check_quota(
 		    &plan->clusters[i], estate_chosen_region(lab->estate), &used, &needed, err);
 	}
@@ -378,7 +378,8 @@ static int check_quotas(const struct lab *lab, const struct lab_plan *plan, stru
 
 /* Client configuration */
 
-static int enter_clusters(const struct lab *lab, struct lab_plan *plan, struct error *err)
+static int configure_existing_clusters(
+    const struct lab *lab, struct lab_plan *plan, struct error *err)
 {
 	int rc = 0;
 
@@ -393,7 +394,7 @@ static int enter_clusters(const struct lab *lab, struct lab_plan *plan, struct e
 }
 
 /* Deletes the new CA files after a failure. No saved configuration refers to them yet. */
-static void take_back_ca_files(const struct lab_plan *plan)
+static void remove_new_ca_files(const struct lab_plan *plan)
 {
 	for (size_t i = 0; i < plan->n_clusters; i++) {
 		if (plan->clusters[i].ca_file)
@@ -405,11 +406,11 @@ int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
 {
 	struct search search = {lab->estate, plan};
 	struct client *client = NULL;
-	int rc = estate_each_cluster(lab->estate, take_declared, &search, err);
+	int rc = estate_each_cluster(lab->estate, match_cluster, &search, err);
 
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
 		if (!plan->clusters[i].is_there)
-			rc = check_new(plan, &plan->clusters[i], err);
+			rc = check_new_cluster(plan, &plan->clusters[i], err);
 	}
 	if (rc == 0)
 		rc = check_quotas(lab, plan, err);
@@ -418,7 +419,7 @@ int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
 	if (rc == 0 && plan->kms)
 		rc = apply_find_kms(lab, plan, err);
 	if (rc == 0)
-		rc = enter_clusters(lab, plan, err);
+		rc = configure_existing_clusters(lab, plan, err);
 	if (rc == 0)
 		rc = client_new(estate_store(lab->estate), lab->config, lab->ports, &client, err);
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++) {
@@ -427,6 +428,6 @@ int apply_find(const struct lab *lab, struct lab_plan *plan, struct error *err)
 	}
 	client_free(client);
 	if (rc != 0)
-		take_back_ca_files(plan);
+		remove_new_ca_files(plan);
 	return rc;
 }

@@ -7,7 +7,7 @@
 struct client;
 struct connection;
 /* Advice that is appended to an error when a change requires quorum approval. */
-#define BY_HAND ". Make this change with cloudhsm-cli and its --approval option"
+#define APPROVAL_ADVICE ". Make this change with cloudhsm-cli and its --approval option"
 
 /*
  * Looks up the declared clusters by their Name tag, and records their existing users, keys, and

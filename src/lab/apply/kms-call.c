@@ -7,15 +7,15 @@
 #include <stdio.h>
 #include <string.h>
 
-static struct json *make_input(const struct lab_call *call)
+static struct json *build_input(const struct kms_request *call)
 {
 	struct json *input = json_new_object();
 	bool ok = input != NULL;
 
-	if (ok && call->other_name)
-		ok = json_set(input, call->other_name, call->other);
+	if (ok && call->extra_name)
+		ok = json_set(input, call->extra_name, call->extra);
 	else
-		json_free(call->other);
+		json_free(call->extra);
 	for (size_t i = 0; ok && i < ARRAY_LENGTH(call->texts); i++) {
 		if (call->texts[i].value)
 			ok = json_set_text(input, call->texts[i].name, call->texts[i].value);
@@ -30,7 +30,7 @@ static struct json *make_input(const struct lab_call *call)
  * Reports a failed call. The message includes the exception name, because some KMS exceptions have
  * no message of their own.
  */
-static int refuse(const struct lab_call *call, struct error *err)
+static int report_failure(const struct kms_request *call, struct error *err)
 {
 	if (error_class_of(err->code) != CLASS_API)
 		return place_blame(call->place, call->member, err);
@@ -39,34 +39,34 @@ static int refuse(const struct lab_call *call, struct error *err)
 	    err->text);
 }
 
-int lab_call_kms(
-    struct estate *estate, const struct lab_call *call, struct json **answer, struct error *err)
+int apply_call_kms(struct estate *estate, const struct kms_request *call, struct json **response,
+    struct error *err)
 {
 	static const struct api_caller caller = {.source_ip = "127.0.0.1",
 	    .user_agent = "localhsm apply",
 	    .service = &api_kms,
 	    .is_own = true};
-	struct json *input = make_input(call), *output = NULL;
+	struct json *input = build_input(call), *output = NULL;
 	int rc = input ? api_call_tree(estate, &caller, call->operation, input, &output, err)
 		       : error_raise(err, ERR_MEMORY);
 
 	json_free(input);
-	if (answer)
-		*answer = output;
+	if (response)
+		*response = output;
 	else
 		json_free(output);
-	if (rc != 0 && rc != call->tolerated)
-		return refuse(call, err);
+	if (rc != 0 && rc != call->ignored_error)
+		return report_failure(call, err);
 	error_clear(err);
 	return 0;
 }
 
-bool lab_answer_is(const struct json *object, const char *member, const char *text)
+bool apply_field_equals(const struct json *object, const char *member, const char *text)
 {
 	return strcmp(json_text(object, member), text) == 0;
 }
 
-void lab_answer_copy(const struct json *object, const char *member, char to[PLAN_KMS_NAME_SIZE])
+void apply_copy_field(const struct json *object, const char *member, char to[PLAN_KMS_NAME_SIZE])
 {
 	(void)snprintf(to, PLAN_KMS_NAME_SIZE, "%s", json_text(object, member));
 }

@@ -6,16 +6,16 @@
 
 /* Finding */
 
-static int take_store(struct declared_store *store, const struct json *found, struct error *err)
+static int record_store(struct declared_store *store, const struct json *found, struct error *err)
 {
-	if (!lab_answer_is(found, "CloudHsmClusterId", store->cluster->cluster_id))
+	if (!apply_field_equals(found, "CloudHsmClusterId", store->cluster->cluster_id))
 		return place_refuse_member(&store->place, "cluster", err,
 		    "the key store %s uses the cluster %s, and this command doesn't move key "
 		    "stores",
 		    store->name, json_text(found, "CloudHsmClusterId"));
-	lab_answer_copy(found, "CustomKeyStoreId", store->id);
-	store->is_connected = lab_answer_is(found, "ConnectionState", "CONNECTED");
-	store->has_failed = lab_answer_is(found, "ConnectionState", "FAILED");
+	apply_copy_field(found, "CustomKeyStoreId", store->id);
+	store->is_connected = apply_field_equals(found, "ConnectionState", "CONNECTED");
+	store->has_failed = apply_field_equals(found, "ConnectionState", "FAILED");
 	return 0;
 }
 
@@ -27,8 +27,8 @@ static int find_store(
     struct declared_store *store, const struct json *all, size_t *count, struct error *err)
 {
 	for (const struct json *at = json_first(all); at; at = json_next(at)) {
-		if (lab_answer_is(at, "CustomKeyStoreName", store->name))
-			return take_store(store, at, err);
+		if (apply_field_equals(at, "CustomKeyStoreName", store->name))
+			return record_store(store, at, err);
 	}
 	if (++*count > KMS_STORES_MAX)
 		return place_refuse(&store->place, err,
@@ -41,27 +41,27 @@ static int find_store(
 
 int apply_find_stores(struct estate *estate, struct declared_kms *kms, struct error *err)
 {
-	const struct lab_call call = {"DescribeCustomKeyStores", .place = &kms->stores_place};
-	struct json *answer = NULL;
-	int rc = lab_call_kms(estate, &call, &answer, err);
-	const struct json *all = json_member(answer, "CustomKeyStores");
+	const struct kms_request call = {"DescribeCustomKeyStores", .place = &kms->stores_place};
+	struct json *response = NULL;
+	int rc = apply_call_kms(estate, &call, &response, err);
+	const struct json *all = json_member(response, "CustomKeyStores");
 	size_t count = json_count(all);
 
 	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)
 		rc = find_store(&kms->stores[i], all, &count, err);
-	json_free(answer);
+	json_free(response);
 	return rc;
 }
 
 /* Calls */
 
 static int call_store(struct estate *estate, const struct declared_store *store,
-    const char *operation, struct json **answer, struct error *err)
+    const char *operation, struct json **response, struct error *err)
 {
-	const struct lab_call call = {
+	const struct kms_request call = {
 	    operation, &store->place, "connected", .texts = {{"CustomKeyStoreId", store->id}}};
 
-	return lab_call_kms(estate, &call, answer, err);
+	return apply_call_kms(estate, &call, response, err);
 }
 
 int apply_disconnect_store(
@@ -71,18 +71,18 @@ int apply_disconnect_store(
 }
 
 static int create(struct estate *estate, const struct declared_store *store, const char *cluster_id,
-    int tolerated, struct json **answer, struct error *err)
+    int ignored_error, struct json **response, struct error *err)
 {
 	struct bytes anchor = BYTES_INIT;
 	int rc = estate_trust_anchor(estate, cluster_id, &anchor, err);
-	const struct lab_call call = {"CreateCustomKeyStore", &store->place, "cluster",
+	const struct kms_request call = {"CreateCustomKeyStore", &store->place, "cluster",
 	    {{"CustomKeyStoreName", store->name}, {"CloudHsmClusterId", cluster_id},
 		{"TrustAnchorCertificate", bytes_text(&anchor)},
 		{"KeyStorePassword", secret_text(&store->user->password)}},
-	    .tolerated = tolerated};
+	    .ignored_error = ignored_error};
 
 	if (rc == 0)
-		rc = lab_call_kms(estate, &call, answer, err);
+		rc = apply_call_kms(estate, &call, response, err);
 	bytes_done(&anchor);
 	return rc;
 }
@@ -94,38 +94,38 @@ static int create(struct estate *estate, const struct declared_store *store, con
 static int try_connect(struct estate *estate, const struct declared_store *store,
     const char *password, char failure[PLAN_KMS_NAME_SIZE], struct error *err)
 {
-	const struct lab_call update = {"UpdateCustomKeyStore", &store->place, "password",
+	const struct kms_request update = {"UpdateCustomKeyStore", &store->place, "password",
 	    .texts = {{"CustomKeyStoreId", store->id}, {"KeyStorePassword", password}}};
-	struct json *answer = NULL;
+	struct json *response = NULL;
 	int rc = store->has_failed ? apply_disconnect_store(estate, store, err) : 0;
 
 	if (rc == 0 && password)
-		rc = lab_call_kms(estate, &update, NULL, err);
+		rc = apply_call_kms(estate, &update, NULL, err);
 	if (rc == 0)
 		rc = call_store(estate, store, "ConnectCustomKeyStore", NULL, err);
 	if (rc == 0)
-		rc = call_store(estate, store, "DescribeCustomKeyStores", &answer, err);
-	lab_answer_copy(
-	    json_first(json_member(answer, "CustomKeyStores")), "ConnectionErrorCode", failure);
-	json_free(answer);
+		rc = call_store(estate, store, "DescribeCustomKeyStores", &response, err);
+	apply_copy_field(
+	    json_first(json_member(response, "CustomKeyStores")), "ConnectionErrorCode", failure);
+	json_free(response);
 	return rc;
 }
 
 static bool must_connect(const struct declared_store *store)
 {
-	return !store->is_connected && (store->connected || store->gets_keys);
+	return !store->is_connected && (store->connected || store->has_new_keys);
 }
 
 /* Dry run */
 
-static int rehearse_new(struct estate *estate, const struct lab_plan *plan,
+static int dry_run_new_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err)
 {
-	const struct lab_call check_name = {"DescribeCustomKeyStores", &store->place, "name",
-	    {{"CustomKeyStoreName", store->name}}, .tolerated = ERR_KMS_STORE_MISSING};
+	const struct kms_request check_name = {"DescribeCustomKeyStores", &store->place, "name",
+	    {{"CustomKeyStoreName", store->name}}, .ignored_error = ERR_KMS_STORE_MISSING};
 	const struct declared_cluster *cluster = store->cluster;
-	bool gets_hsms = !cluster->is_there || cluster->hsms_there < cluster->hsms;
-	int rc = lab_call_kms(estate, &check_name, NULL, err);
+	bool needs_more_hsms = !cluster->is_there || cluster->hsms_there < cluster->hsms;
+	int rc = apply_call_kms(estate, &check_name, NULL, err);
 
 	/*
 	 * If the cluster is a clone that doesn't exist yet, test with its source cluster instead.
@@ -134,18 +134,18 @@ static int rehearse_new(struct estate *estate, const struct lab_plan *plan,
 		cluster = &plan->clusters[cluster->source];
 	if (rc != 0 || !cluster->is_there)
 		return rc;
-	return create(
-	    estate, store, cluster->cluster_id, gets_hsms ? ERR_KMS_CLUSTER_HSMS : 0, NULL, err);
+	return create(estate, store, cluster->cluster_id,
+	    needs_more_hsms ? ERR_KMS_CLUSTER_HSMS : 0, NULL, err);
 }
 
-int apply_rehearse_store(struct estate *estate, const struct lab_plan *plan,
+int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err)
 {
 	char failure[PLAN_KMS_NAME_SIZE] = "";
 	int rc = 0;
 
 	if (store->id[0] == '\0')
-		return rehearse_new(estate, plan, store, err);
+		return dry_run_new_store(estate, plan, store, err);
 	if (must_connect(store)) {
 		rc = try_connect(estate, store, NULL, failure, err);
 		/* Disconnect again, so that the HSM login doesn't outlive the transaction. */
@@ -178,11 +178,11 @@ int apply_open_store(struct estate *estate, struct declared_store *store, struct
 	int rc = 0;
 
 	if (store->id[0] == '\0') {
-		struct json *answer = NULL;
+		struct json *response = NULL;
 
-		rc = create(estate, store, store->cluster->cluster_id, 0, &answer, err);
-		lab_answer_copy(answer, "CustomKeyStoreId", store->id);
-		json_free(answer);
+		rc = create(estate, store, store->cluster->cluster_id, 0, &response, err);
+		apply_copy_field(response, "CustomKeyStoreId", store->id);
+		json_free(response);
 		store->action = LAB_CREATED;
 	} else if (store->has_failed || store->is_connected != store->connected) {
 		store->action = LAB_CHANGED;

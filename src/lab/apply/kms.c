@@ -30,20 +30,20 @@ static int check_distinct(
  * Repeats the dry run of the first earlier entry with the same key ID. A replica can be created
  * only while its primary key exists, and the primary key's own dry run was rolled back.
  */
-static int rehearse_primary(const struct lab *lab, const struct declared_kms *kms,
+static int dry_run_primary(const struct lab *lab, const struct declared_kms *kms,
     const struct declared_kms_key *key, struct error *err)
 {
 	for (const struct declared_kms_key *at = kms->keys; at < key; at++) {
 		if (strcmp(at->id, key->declared_id) == 0) {
 			struct declared_kms_key copy = *at;
 
-			return apply_provide_kms_key(lab->estate, &copy, true, err);
+			return apply_ensure_kms_key(lab->estate, &copy, true, err);
 		}
 	}
 	return 0;
 }
 
-static int rehearse_key(const struct lab *lab, const struct declared_kms *kms,
+static int dry_run_key(const struct lab *lab, const struct declared_kms *kms,
     struct declared_kms_key *key, struct error *err)
 {
 	int rc = estate_bundle_begin(lab->estate, err);
@@ -51,9 +51,9 @@ static int rehearse_key(const struct lab *lab, const struct declared_kms *kms,
 	if (rc != 0)
 		return rc;
 	if (key->declared_id)
-		rc = rehearse_primary(lab, kms, key, err);
+		rc = dry_run_primary(lab, kms, key, err);
 	if (rc == 0)
-		rc = apply_provide_kms_key(lab->estate, key, true, err);
+		rc = apply_ensure_kms_key(lab->estate, key, true, err);
 	estate_bundle_undo(lab->estate);
 	for (const struct declared_kms_key *other = kms->keys; rc == 0 && other < key; other++)
 		rc = check_distinct(key, other, err);
@@ -71,23 +71,23 @@ int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *e
 	rc = apply_find_stores(lab->estate, kms, err);
 	estate_bundle_undo(lab->estate);
 	for (size_t i = 0; rc == 0 && i < kms->n_keys; i++)
-		rc = rehearse_key(lab, kms, &kms->keys[i], err);
+		rc = dry_run_key(lab, kms, &kms->keys[i], err);
 	if (rc == 0)
 		rc = estate_bundle_begin(lab->estate, err);
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)
-		rc = apply_rehearse_store(lab->estate, plan, &kms->stores[i], err);
+		rc = apply_dry_run_store(lab->estate, plan, &kms->stores[i], err);
 	estate_bundle_undo(lab->estate);
 	return rc;
 }
 
 /* Creating and updating */
 
-static int open_store(const struct work *work, struct declared_store *store, struct error *err)
+static int open_store(const struct apply_job *job, struct declared_store *store, struct error *err)
 {
-	struct estate *estate = work->lab->estate;
-	struct lab_report *report = work->report;
+	struct estate *estate = job->lab->estate;
+	struct lab_report *report = job->report;
 	int rc = estate_bundle_begin(estate, err);
 
 	if (rc == 0)
@@ -95,26 +95,27 @@ static int open_store(const struct work *work, struct declared_store *store, str
 	if (rc != 0)
 		return rc;
 	report->key_stores[report->n_key_stores++] = (struct lab_key_store){store->name, store->id};
-	return work_report(work, store->cluster, LAB_KEY_STORE, store->name, store->action, err);
+	return apply_report_item(
+	    job, store->cluster, LAB_KEY_STORE, store->name, store->action, err);
 }
 
-static int provide_key(const struct work *work, struct declared_kms_key *key, struct error *err)
+static int ensure_key(const struct apply_job *job, struct declared_kms_key *key, struct error *err)
 {
 	const char *alias = key->aliases ? json_string(json_first(key->aliases)) : NULL;
-	struct estate *estate = work->lab->estate;
-	struct lab_report *report = work->report;
+	struct estate *estate = job->lab->estate;
+	struct lab_report *report = job->report;
 
 	if (key->action != LAB_UNCHANGED) {
 		int rc = estate_bundle_begin(estate, err);
 
 		if (rc == 0)
 			rc = estate_bundle_end(
-			    estate, apply_provide_kms_key(estate, key, false, err), err);
+			    estate, apply_ensure_kms_key(estate, key, false, err), err);
 		if (rc != 0)
 			return rc;
 	}
 	report->kms_keys[report->n_kms_keys++] = (struct lab_kms_key){alias, key->id, key->arn};
-	return work_report(work, key->store ? key->store->cluster : NULL, LAB_KMS_KEY,
+	return apply_report_item(job, key->store ? key->store->cluster : NULL, LAB_KMS_KEY,
 	    alias ? alias : key->id, key->action, err);
 }
 
@@ -122,15 +123,15 @@ static int provide_key(const struct work *work, struct declared_kms_key *key, st
  * Disconnects the processed key stores that are declared as disconnected. This also runs after a
  * failure, in which case the earlier error in 'rc' is returned.
  */
-static int close_stores(const struct work *work, int rc, struct error *err)
+static int close_stores(const struct apply_job *job, int rc, struct error *err)
 {
-	for (size_t i = 0; i < work->report->n_key_stores; i++) {
-		const struct declared_store *store = &work->plan->kms->stores[i];
+	for (size_t i = 0; i < job->report->n_key_stores; i++) {
+		const struct declared_store *store = &job->plan->kms->stores[i];
 		struct error reason = ERROR_INIT;
 
 		if (store->connected || (!store->is_connected && !store->has_failed))
 			continue;
-		if (apply_disconnect_store(work->lab->estate, store, &reason) != 0 && rc == 0) {
+		if (apply_disconnect_store(job->lab->estate, store, &reason) != 0 && rc == 0) {
 			*err = reason;
 			rc = (int)reason.code;
 		}
@@ -138,10 +139,10 @@ static int close_stores(const struct work *work, int rc, struct error *err)
 	return rc;
 }
 
-int apply_make_kms(const struct work *work, struct error *err)
+int apply_make_kms(const struct apply_job *job, struct error *err)
 {
-	struct declared_kms *kms = work->plan->kms;
-	struct lab_report *report = work->report;
+	struct declared_kms *kms = job->plan->kms;
+	struct lab_report *report = job->report;
 	int rc = 0;
 
 	report->key_stores = pool_array(&report->pool, kms->n_stores, sizeof(*report->key_stores));
@@ -149,8 +150,8 @@ int apply_make_kms(const struct work *work, struct error *err)
 	if (!report->key_stores || !report->kms_keys)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; rc == 0 && i < kms->n_stores; i++)
-		rc = open_store(work, &kms->stores[i], err);
+		rc = open_store(job, &kms->stores[i], err);
 	for (size_t i = 0; rc == 0 && i < kms->n_keys; i++)
-		rc = provide_key(work, &kms->keys[i], err);
-	return close_stores(work, rc, err);
+		rc = ensure_key(job, &kms->keys[i], err);
+	return close_stores(job, rc, err);
 }

@@ -22,7 +22,7 @@ struct declared_store {
 	char id[PLAN_KMS_NAME_SIZE]; /* Empty if the key store doesn't exist yet. */
 	bool is_connected, has_failed;
 	/* True if keys will be created in the key store, which requires a connection. */
-	bool gets_keys;
+	bool has_new_keys;
 	enum lab_action action;
 };
 
@@ -67,7 +67,7 @@ void declared_kms_free(struct declared_kms *kms); /* Does nothing if 'kms' is NU
  */
 MUST_CHECK int apply_find_kms(const struct lab *lab, struct lab_plan *plan, struct error *err);
 /* Creates or updates the key stores and KMS keys. The clusters and users must already exist. */
-MUST_CHECK int apply_make_kms(const struct work *work, struct error *err);
+MUST_CHECK int apply_make_kms(const struct apply_job *job, struct error *err);
 
 /* kms-store.c */
 /* Records the IDs and connection states of the declared key stores that already exist. */
@@ -77,7 +77,7 @@ MUST_CHECK int apply_find_stores(
  * Checks that a key store can be created or connected. Call this after the dry run of the keys, in
  * a transaction that will be rolled back.
  */
-MUST_CHECK int apply_rehearse_store(struct estate *estate, const struct lab_plan *plan,
+MUST_CHECK int apply_dry_run_store(struct estate *estate, const struct lab_plan *plan,
     const struct declared_store *store, struct error *err);
 /*
  * Creates the key store if it is missing. Connects the key store if the document asks for that, or
@@ -92,13 +92,13 @@ MUST_CHECK int apply_disconnect_store(
  * Creates or updates a KMS key to match its declaration, and sets key->id, key->arn, and
  * key->action. The caller must have started a transaction.
  */
-MUST_CHECK int apply_provide_kms_key(
-    struct estate *estate, struct declared_kms_key *key, bool is_rehearsal, struct error *err);
+MUST_CHECK int apply_ensure_kms_key(
+    struct estate *estate, struct declared_kms_key *key, bool is_dry_run, struct error *err);
 
 /* kms-call.c */
 
 /* Describes one KMS API request. */
-struct lab_call {
+struct kms_request {
 	const char *operation;
 	const struct place *place; /* The location in the document that errors refer to. */
 	const char *member;        /* The field at that location that errors refer to, or NULL. */
@@ -107,17 +107,17 @@ struct lab_call {
 		const char *name, *value;
 	} texts[4];
 	/* The name of an additional parameter that isn't a string, or NULL. */
-	const char *other_name;
-	struct json *other; /* The value of the additional parameter. lab_call_kms() frees it. */
-	int tolerated;      /* An error code to treat as success with no response, or 0. */
+	const char *extra_name;
+	struct json *extra; /* The value of the additional parameter. lab_call_kms() frees it. */
+	int ignored_error;  /* An error code to treat as success with no response, or 0. */
 };
 /*
  * Calls KMS, and returns ERR_LAB if KMS rejects the request. If 'response' is not NULL, the caller
  * must free *response.
  */
-MUST_CHECK int lab_call_kms(
-    struct estate *estate, const struct lab_call *call, struct json **answer, struct error *err);
-bool lab_answer_is(const struct json *object, const char *member, const char *text);
-void lab_answer_copy(const struct json *object, const char *member, char to[PLAN_KMS_NAME_SIZE]);
+MUST_CHECK int apply_call_kms(struct estate *estate, const struct kms_request *call,
+    struct json **response, struct error *err);
+bool apply_field_equals(const struct json *object, const char *member, const char *text);
+void apply_copy_field(const struct json *object, const char *member, char to[PLAN_KMS_NAME_SIZE]);
 
 #endif

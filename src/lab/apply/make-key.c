@@ -52,7 +52,7 @@ static int copy_half(
 static int copy_key(const struct target *target, const struct declared_key *key,
     const struct declared_key *source, struct error *err)
 {
-	struct estate *estate = target->work->lab->estate;
+	struct estate *estate = target->job->lab->estate;
 	int rc = estate_bundle_begin(estate, err);
 
 	if (rc != 0)
@@ -79,7 +79,7 @@ static int find_again(const struct target *target, struct error *err)
 
 int apply_copy_keys(const struct target *target, struct error *err)
 {
-	bool is_any = false;
+	bool has_copied = false;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < target->cluster->n_keys; i++) {
@@ -93,37 +93,38 @@ int apply_copy_keys(const struct target *target, struct error *err)
 			return place_blame(&key->place, NULL, err);
 		key->is_copied = true;
 		/* Count the key now, in case a later step fails before the key is reported. */
-		target->work->report->created++;
-		is_any = true;
+		target->job->report->created++;
+		has_copied = true;
 	}
-	return rc == 0 && is_any ? find_again(target, err) : rc;
+	return rc == 0 && has_copied ? find_again(target, err) : rc;
 }
 
 /* Creating */
 
 /* The templates for a new key or key pair. The first template points to 'sharees'. */
-struct order {
+struct key_request {
 	struct key_template templates[2];
 	const char **sharees;
 };
 
-static int fill_order(const struct declared_key *key, struct order *order, struct error *err)
+static int build_request(
+    const struct declared_key *key, struct key_request *key_request, struct error *err)
 {
-	order->sharees = calloc(key->n_sharees + 1, sizeof(*order->sharees));
-	if (!order->sharees)
+	key_request->sharees = calloc(key->n_sharees + 1, sizeof(*key_request->sharees));
+	if (!key_request->sharees)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < key->n_sharees; i++)
-		order->sharees[i] = key->sharees[i].username;
-	order->templates[0] = (struct key_template){
+		key_request->sharees[i] = key->sharees[i].username;
+	key_request->templates[0] = (struct key_template){
 	    .label = key->halves[0].label,
 	    .attributes = &key->halves[0].attributes,
-	    .share_with = order->sharees,
+	    .share_with = key_request->sharees,
 	    .n_share_with = key->n_sharees,
 	    .has_quorum = key->manage_quorum > 0,
 	    .manage_quorum = key->manage_quorum,
 	    .use_quorum = key->use_quorum,
 	};
-	order->templates[1] = (struct key_template){
+	key_request->templates[1] = (struct key_template){
 	    .label = key->halves[1].label,
 	    .attributes = &key->halves[1].attributes,
 	};
@@ -131,12 +132,12 @@ static int fill_order(const struct declared_key *key, struct order *order, struc
 }
 
 static int generate_key(struct connection *connection, struct declared_key *key,
-    const struct order *order, struct error *err)
+    const struct key_request *key_request, struct error *err)
 {
 	const struct key_spec spec = {key->type, key->size, key->exponent, key->curve};
 	struct key_view views[2] = {{.reference = 0}, {.reference = 0}};
-	int rc = key_generate(connection, &spec, &order->templates[0], &views[0],
-	    &order->templates[1], &views[1], err);
+	int rc = key_generate(connection, &spec, &key_request->templates[0], &views[0],
+	    &key_request->templates[1], &views[1], err);
 
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++) {
 		key->halves[i].reference = views[i].reference;
@@ -169,28 +170,29 @@ static int import_half(struct connection *connection, const struct declared_key 
 /* Imports both keys of a pair in one transaction, because a later run rejects an incomplete pair.
  */
 static int import_key(const struct target *target, struct declared_key *key,
-    const struct order *order, struct error *err)
+    const struct key_request *key_request, struct error *err)
 {
-	struct estate *estate = target->work->lab->estate;
+	struct estate *estate = target->job->lab->estate;
 	int rc = estate_bundle_begin(estate, err);
 
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
 		rc = import_half(
-		    target->connection, key, &key->halves[i], &order->templates[i], err);
+		    target->connection, key, &key->halves[i], &key_request->templates[i], err);
 	return estate_bundle_end(estate, rc, err);
 }
 
-static int make_key(const struct target *target, struct declared_key *key, struct error *err)
+static int create_key(const struct target *target, struct declared_key *key, struct error *err)
 {
-	struct order order = {.sharees = NULL};
-	int rc = fill_order(key, &order, err);
+	struct key_request key_request = {.sharees = NULL};
+	int rc = build_request(key, &key_request, err);
 
 	if (rc == 0)
-		rc = key->material_member ? import_key(target, key, &order, err)
-					  : generate_key(target->connection, key, &order, err);
-	free(order.sharees);
+		rc = key->material_member
+			 ? import_key(target, key, &key_request, err)
+			 : generate_key(target->connection, key, &key_request, err);
+	free(key_request.sharees);
 	for (size_t i = 0; rc == 0 && i < key->n_halves; i++)
 		key->halves[i].is_there = true;
 	return rc;
@@ -198,15 +200,15 @@ static int make_key(const struct target *target, struct declared_key *key, struc
 
 /* Changing */
 
-static bool is_otherwise(const struct declared_key *key)
+static bool needs_update(const struct declared_key *key)
 {
-	bool otherwise = false;
+	bool differs = false;
 
 	for (size_t i = 0; i < key->n_halves; i++)
-		otherwise = otherwise || key->halves[i].to_set != 0;
+		differs = differs || key->halves[i].to_set != 0;
 	for (size_t i = 0; i < key->n_sharees; i++)
-		otherwise = otherwise || key->sharees[i].is_missing;
-	return otherwise;
+		differs = differs || key->sharees[i].is_missing;
+	return differs;
 }
 
 static int set_attributes(struct connection *connection, const struct declared_half *half,
@@ -254,32 +256,32 @@ static int change_key(
 	return rc;
 }
 
-static int change_at_once(
+static int change_atomically(
     const struct target *target, const struct declared_key *key, struct error *err)
 {
-	struct estate *estate = target->work->lab->estate;
+	struct estate *estate = target->job->lab->estate;
 	int rc = estate_bundle_begin(estate, err);
 
 	return rc == 0 ? estate_bundle_end(estate, change_key(target->connection, key, err), err)
 		       : rc;
 }
 
-static int provide_key(const struct target *target, struct declared_key *key, struct error *err)
+static int ensure_key(const struct target *target, struct declared_key *key, struct error *err)
 {
 	enum lab_action action = key->is_copied ? LAB_CREATED : LAB_UNCHANGED;
 	int rc = 0;
 
 	if (!key->halves[0].is_there) {
-		rc = make_key(target, key, err);
+		rc = create_key(target, key, err);
 		action = LAB_CREATED;
-	} else if (is_otherwise(key)) {
-		rc = change_at_once(target, key, err);
+	} else if (needs_update(key)) {
+		rc = change_atomically(target, key, err);
 		action = key->is_copied ? LAB_CREATED : LAB_CHANGED;
 	}
 	if (rc != 0)
 		return place_blame(&key->place, NULL, err);
-	target->work->report->created -= key->is_copied;
-	return work_report(target->work, target->cluster,
+	target->job->report->created -= key->is_copied;
+	return apply_report_item(target->job, target->cluster,
 	    key->n_halves == 2 ? LAB_KEY_PAIR : LAB_KEY, key->halves[0].label, action, err);
 }
 
@@ -290,13 +292,13 @@ static bool has_work(const struct declared_cluster *cluster, size_t owner)
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct declared_key *key = &cluster->keys[i];
 
-		if (key->owner == owner && (!key->halves[0].is_there || is_otherwise(key)))
+		if (key->owner == owner && (!key->halves[0].is_there || needs_update(key)))
 			return true;
 	}
 	return false;
 }
 
-static int make_keys_of(const struct target *target, size_t owner, struct error *err)
+static int ensure_keys_of(const struct target *target, size_t owner, struct error *err)
 {
 	struct declared_cluster *cluster = target->cluster;
 	const struct declared_user *user = &cluster->users[owner];
@@ -304,13 +306,13 @@ static int make_keys_of(const struct target *target, size_t owner, struct error 
 	int rc = 0;
 
 	if (as_owner)
-		rc = kept_key_login(target->connection, target->work->lab->home, user->username,
+		rc = kept_key_login(target->connection, target->job->lab->home, user->username,
 		    user->role, &user->password, err);
 	if (rc != 0)
 		return place_blame(&user->place, NULL, err);
 	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++) {
 		if (cluster->keys[i].owner == owner)
-			rc = provide_key(target, &cluster->keys[i], err);
+			rc = ensure_key(target, &cluster->keys[i], err);
 	}
 	return rc == 0 && as_owner ? client_logout(target->connection, err) : rc;
 }
@@ -320,6 +322,6 @@ int apply_make_keys(const struct target *target, struct error *err)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < target->cluster->n_users; i++)
-		rc = make_keys_of(target, i, err);
+		rc = ensure_keys_of(target, i, err);
 	return rc;
 }

@@ -36,8 +36,8 @@ static int find_backup(const struct lab *lab, const struct declared_cluster *sou
 	return rc;
 }
 
-static int make_cluster(
-    const struct work *work, struct declared_cluster *cluster, struct error *err)
+static int create_cluster(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
 {
 	struct lab_cluster_request request = {
 	    .hsm_type = hsm_type_name(cluster->type),
@@ -45,18 +45,18 @@ static int make_cluster(
 	    .hsms = cluster->hsms,
 	    .password = &cluster->admin.password,
 	    .name = cluster->name,
-	    .vpc_id = apply_cluster_vpc(work->lab, work->plan),
+	    .vpc_id = apply_cluster_vpc(job->lab, job->plan),
 	};
 	char backup_id[RESOURCE_ID_MAX + 1];
 	struct cluster_view view;
 	int rc = 0;
 
 	if (cluster->source != PLAN_NONE) {
-		rc = find_backup(work->lab, &work->plan->clusters[cluster->source], backup_id, err);
+		rc = find_backup(job->lab, &job->plan->clusters[cluster->source], backup_id, err);
 		request.source_backup_id = backup_id;
 	}
 	if (rc == 0)
-		rc = lab_make_cluster(work->lab, &request, &view, err);
+		rc = lab_make_cluster(job->lab, &request, &view, err);
 	if (rc != 0)
 		return rc;
 	memcpy(cluster->cluster_id, view.cluster_id, sizeof(cluster->cluster_id));
@@ -68,39 +68,39 @@ static int make_cluster(
  * Saves the client configuration if apply_find() added existing clusters to it. Those clusters are
  * counted as changed immediately, in case a later step fails before they are reported.
  */
-static int save_entered(const struct work *work, struct error *err)
+static int save_added_clusters(const struct apply_job *job, struct error *err)
 {
-	const struct lab_plan *plan = work->plan;
-	size_t entered = 0;
+	const struct lab_plan *plan = job->plan;
+	size_t added = 0;
 	int rc;
 
 	for (size_t i = 0; i < plan->n_clusters; i++)
-		entered += plan->clusters[i].ca_file != NULL;
-	if (entered == 0)
+		added += plan->clusters[i].ca_file != NULL;
+	if (added == 0)
 		return 0;
-	rc = config_save(work->lab->config, work->lab->owner, err);
+	rc = config_save(job->lab->config, job->lab->owner, err);
 	if (rc == 0)
-		work->report->changed = entered;
+		job->report->changed = added;
 	return rc;
 }
 
 /* Deletes the unfinished clusters. This runs before any cluster is created, to free up quota. */
-static int remove_unfinished(const struct work *work, struct error *err)
+static int remove_unfinished(const struct apply_job *job, struct error *err)
 {
-	for (size_t i = 0; i < work->plan->n_clusters; i++) {
-		const struct declared_cluster *cluster = &work->plan->clusters[i];
+	for (size_t i = 0; i < job->plan->n_clusters; i++) {
+		const struct declared_cluster *cluster = &job->plan->clusters[i];
 
 		if (cluster->unfinished_id[0] == '\0')
 			continue;
-		if (lab_remove_cluster(work->lab, cluster->unfinished_id, err) != 0)
+		if (lab_remove_cluster(job->lab, cluster->unfinished_id, err) != 0)
 			return place_blame(&cluster->place, NULL, err);
-		work->report->removed++;
+		job->report->removed++;
 	}
 	return 0;
 }
 
-static int provide_cluster(
-    const struct work *work, struct declared_cluster *cluster, struct error *err)
+static int ensure_cluster(
+    const struct apply_job *job, struct declared_cluster *cluster, struct error *err)
 {
 	enum lab_action action = cluster->ca_file ? LAB_CHANGED : LAB_UNCHANGED;
 	bool is_reconfigured = false;
@@ -108,34 +108,34 @@ static int provide_cluster(
 
 	if (!cluster->is_there) {
 		action = cluster->unfinished_id[0] != '\0' ? LAB_REMADE : LAB_CREATED;
-		rc = make_cluster(work, cluster, err);
+		rc = create_cluster(job, cluster, err);
 	} else if (cluster->hsms_there < cluster->hsms) {
 		rc = lab_add_hsms(
-		    work->lab, cluster->cluster_id, cluster->hsms_there, cluster->hsms, err);
+		    job->lab, cluster->cluster_id, cluster->hsms_there, cluster->hsms, err);
 		action = LAB_CHANGED;
 	}
 	if (rc != 0)
 		return place_blame(&cluster->place, NULL, err);
-	rc = apply_set_certificate_storage(work->lab, cluster, &is_reconfigured, err);
+	rc = apply_set_certificate_storage(job->lab, cluster, &is_reconfigured, err);
 	if (rc != 0) {
 		/* The error message must count a cluster that was just created or extended. */
-		work->report->created += !cluster->is_there;
-		work->report->changed += action == LAB_CHANGED && !cluster->ca_file;
+		job->report->created += !cluster->is_there;
+		job->report->changed += action == LAB_CHANGED && !cluster->ca_file;
 		return place_blame(&cluster->place, "certificate-storage", err);
 	}
 	if (is_reconfigured && action == LAB_UNCHANGED)
 		action = LAB_CHANGED;
-	work->report->changed -= cluster->ca_file != NULL;
-	return work_report(work, cluster, LAB_CLUSTER, cluster->name, action, err);
+	job->report->changed -= cluster->ca_file != NULL;
+	return apply_report_item(job, cluster, LAB_CLUSTER, cluster->name, action, err);
 }
 
 /* Users */
 
-static int login_admin(const struct work *work, struct connection *connection,
+static int login_admin(const struct apply_job *job, struct connection *connection,
     const struct declared_cluster *cluster, struct error *err)
 {
 	int rc = kept_key_login(
-	    connection, work->lab->home, "admin", ROLE_ADMIN, &cluster->admin.password, err);
+	    connection, job->lab->home, "admin", ROLE_ADMIN, &cluster->admin.password, err);
 
 	return rc == 0 ? 0 : place_blame(&cluster->place, "admin-password", err);
 }
@@ -144,7 +144,8 @@ static int login_admin(const struct work *work, struct connection *connection,
  * Returns true if the user must register a signing key for quorum approval or MFA. Changing the
  * password of a user with MFA removes the user's quorum registration.
  */
-static bool needs_key(const struct declared_cluster *cluster, const struct declared_user *user)
+static bool needs_signing_key(
+    const struct declared_cluster *cluster, const struct declared_user *user)
 {
 	bool approves = user->quorum || user->mfa;
 
@@ -162,7 +163,7 @@ static bool needs_key(const struct declared_cluster *cluster, const struct decla
 static int register_key(
     const struct target *target, const struct declared_user *user, struct error *err)
 {
-	const struct lab *lab = target->work->lab;
+	const struct lab *lab = target->job->lab;
 	int rc = client_logout(target->connection, err);
 
 	if (rc == 0)
@@ -172,7 +173,7 @@ static int register_key(
 		    kept_key_register(target->connection, lab->home, lab->owner, user->username,
 			user->role, &user->password, user->mfa, err),
 		    err);
-	return rc == 0 ? login_admin(target->work, target->connection, target->cluster, err) : rc;
+	return rc == 0 ? login_admin(target->job, target->connection, target->cluster, err) : rc;
 }
 
 /*
@@ -190,7 +191,7 @@ static bool source_has_user(const struct target *target, const struct declared_u
 	       other->mfa == user->mfa && secret_equal(&other->password, &user->password);
 }
 
-static int make_user(
+static int create_user(
     const struct target *target, const struct declared_user *user, struct error *err)
 {
 	struct user_view view;
@@ -202,27 +203,28 @@ static int make_user(
 	    target->connection, user->username, user->role, &user->password, NULL, err);
 }
 
-static int provide_user(
+static int ensure_user(
     const struct target *target, const struct declared_user *user, struct error *err)
 {
 	enum lab_action action = user->is_untried ? LAB_UNTRIED : LAB_UNCHANGED;
 	int rc = 0;
 
 	if (!user->is_there) {
-		rc = make_user(target, user, err);
+		rc = create_user(target, user, err);
 		action = LAB_CREATED;
 	} else if (user->has_other_password) {
 		rc = user_change_password(
 		    target->connection, user->username, user->role, &user->password, NULL, err);
 		action = LAB_CHANGED;
 	}
-	if (rc == 0 && needs_key(target->cluster, user)) {
+	if (rc == 0 && needs_signing_key(target->cluster, user)) {
 		rc = register_key(target, user, err);
 		action = user->is_there ? LAB_CHANGED : LAB_CREATED;
 	}
 	if (rc != 0)
 		return place_blame(&user->place, NULL, err);
-	return work_report(target->work, target->cluster, LAB_USER, user->username, action, err);
+	return apply_report_item(
+	    target->job, target->cluster, LAB_USER, user->username, action, err);
 }
 
 /*
@@ -230,7 +232,7 @@ static int provide_user(
  * require approval.
  */
 
-static int provide_quorum_value(
+static int ensure_quorum_value(
     const struct target *target, enum quorum_service service, struct error *err)
 {
 	const struct declared_cluster *cluster = target->cluster;
@@ -248,7 +250,7 @@ static int provide_quorum_value(
 	}
 	if (rc != 0)
 		return place_blame(&place, name, err);
-	return work_report(target->work, cluster, LAB_QUORUM_VALUE, name, action, err);
+	return apply_report_item(target->job, cluster, LAB_QUORUM_VALUE, name, action, err);
 }
 
 /* Contents of a cluster */
@@ -267,27 +269,27 @@ static int open_source(struct client *client, struct target *target, struct erro
 
 	if (target->cluster->source == PLAN_NONE)
 		return 0;
-	target->source = &target->work->plan->clusters[target->cluster->source];
+	target->source = &target->job->plan->clusters[target->cluster->source];
 	rc = connect_to(client, target->source, &target->source_connection, err);
-	return rc == 0 ? login_admin(target->work, target->source_connection, target->source, err)
+	return rc == 0 ? login_admin(target->job, target->source_connection, target->source, err)
 		       : rc;
 }
 
-static int make_as_admin(const struct target *target, struct error *err)
+static int run_admin_steps(const struct target *target, struct error *err)
 {
 	const struct declared_user *admin = &target->cluster->admin;
-	int rc = login_admin(target->work, target->connection, target->cluster, err);
+	int rc = login_admin(target->job, target->connection, target->cluster, err);
 
 	/*
 	 * The first admin is reported as an item only if "admin-mfa" is set. Otherwise, registering
 	 * the admin's key counts as part of setting a quorum value.
 	 */
 	if (rc == 0 && admin->mfa)
-		rc = provide_user(target, admin, err);
-	else if (rc == 0 && needs_key(target->cluster, admin))
+		rc = ensure_user(target, admin, err);
+	else if (rc == 0 && needs_signing_key(target->cluster, admin))
 		rc = register_key(target, admin, err);
 	for (size_t i = 0; rc == 0 && i < target->cluster->n_users; i++)
-		rc = provide_user(target, &target->cluster->users[i], err);
+		rc = ensure_user(target, &target->cluster->users[i], err);
 	if (rc == 0)
 		rc = apply_copy_keys(target, err);
 	if (rc == 0)
@@ -299,7 +301,7 @@ static int make_as_admin(const struct target *target, struct error *err)
 
 static int set_quorum(const struct target *target, struct error *err)
 {
-	int rc = login_admin(target->work, target->connection, target->cluster, err);
+	int rc = login_admin(target->job, target->connection, target->cluster, err);
 
 	/*
 	 * Set the value for the 'quorum' service last, because it makes every later change to a
@@ -307,48 +309,48 @@ static int set_quorum(const struct target *target, struct error *err)
 	 */
 	for (enum quorum_service i = 0; rc == 0 && i < QUORUM_VALUES; i++) {
 		if (i != QUORUM_QUORUM)
-			rc = provide_quorum_value(target, i, err);
+			rc = ensure_quorum_value(target, i, err);
 	}
 	if (rc == 0)
-		rc = provide_quorum_value(target, QUORUM_QUORUM, err);
+		rc = ensure_quorum_value(target, QUORUM_QUORUM, err);
 	return rc == 0 ? client_logout(target->connection, err) : rc;
 }
 
-static int provide_contents(const struct work *work, struct client *client,
+static int ensure_contents(const struct apply_job *job, struct client *client,
     struct declared_cluster *cluster, struct error *err)
 {
-	struct target target = {.work = work, .cluster = cluster};
+	struct target target = {.job = job, .cluster = cluster};
 	/* A new cluster may already contain users and keys from its backup. */
-	int rc = cluster->is_there ? 0 : apply_find_contents(work->lab->home, client, cluster, err);
+	int rc = cluster->is_there ? 0 : apply_find_contents(job->lab->home, client, cluster, err);
 
 	if (rc == 0)
 		rc = connect_to(client, cluster, &target.connection, err);
 	if (rc == 0)
 		rc = open_source(client, &target, err);
 	if (rc == 0)
-		rc = make_as_admin(&target, err);
+		rc = run_admin_steps(&target, err);
 	if (rc == 0)
 		rc = apply_make_keys(&target, err);
 	return rc == 0 ? set_quorum(&target, err) : rc;
 }
 
-int apply_make(const struct work *work, struct error *err)
+int apply_make(const struct apply_job *job, struct error *err)
 {
-	const struct lab *lab = work->lab;
-	struct lab_plan *plan = work->plan;
+	const struct lab *lab = job->lab;
+	struct lab_plan *plan = job->plan;
 	struct client *client = NULL;
-	int rc = save_entered(work, err);
+	int rc = save_added_clusters(job, err);
 
 	if (rc == 0)
-		rc = apply_make_networks(work, err);
+		rc = apply_make_networks(job, err);
 	if (rc == 0)
-		rc = remove_unfinished(work, err);
+		rc = remove_unfinished(job, err);
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)
-		rc = provide_cluster(work, &plan->clusters[i], err);
+		rc = ensure_cluster(job, &plan->clusters[i], err);
 	if (rc == 0)
 		rc = client_new(estate_store(lab->estate), lab->config, lab->ports, &client, err);
 	for (size_t i = 0; rc == 0 && i < plan->n_clusters; i++)
-		rc = provide_contents(work, client, &plan->clusters[i], err);
+		rc = ensure_contents(job, client, &plan->clusters[i], err);
 	client_free(client);
 	return rc;
 }

@@ -7,7 +7,7 @@
 struct connection;
 
 /* The state of one call to lab_apply(). */
-struct work {
+struct apply_job {
 	const struct lab *lab;
 	struct lab_plan *plan;
 	struct lab_report *report;
@@ -18,11 +18,12 @@ struct work {
  * Adds an item to the report and updates the progress indicator. Returns ERR_INTERRUPTED if the
  * user has interrupted the command.
  */
-MUST_CHECK int work_report(const struct work *work, const struct declared_cluster *cluster,
-    enum lab_kind kind, const char *name, enum lab_action action, struct error *err);
+MUST_CHECK int apply_report_item(const struct apply_job *job,
+    const struct declared_cluster *cluster, enum lab_kind kind, const char *name,
+    enum lab_action action, struct error *err);
 
 /* Creates or updates the networks, clusters, users, and keys. Call apply_find() first. */
-MUST_CHECK int apply_make(const struct work *work, struct error *err);
+MUST_CHECK int apply_make(const struct apply_job *job, struct error *err);
 
 /*
  * Applies the cluster's "certificate-storage" option, and saves the client configuration if it
@@ -33,7 +34,7 @@ MUST_CHECK int apply_set_certificate_storage(const struct lab *lab,
 
 /* The cluster whose users and keys are being created, and the cluster that it was cloned from. */
 struct target {
-	const struct work *work;
+	const struct apply_job *job;
 	struct declared_cluster *cluster;
 	const struct declared_cluster *source; /* NULL if the cluster is not a clone. */
 	struct connection *connection, *source_connection;

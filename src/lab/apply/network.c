@@ -31,7 +31,8 @@ static int declare_group(struct estate *estate, struct declared_network *network
 	return 0;
 }
 
-static int declare(struct estate *estate, struct declared_network *network, struct error *err)
+static int declare_network(
+    struct estate *estate, struct declared_network *network, struct error *err)
 {
 	for (size_t i = 0; i < network->n_subnets; i++) {
 		struct planned_subnet *subnet = &network->subnets[i];
@@ -50,7 +51,7 @@ static int declare_all(struct estate *estate, const struct lab_plan *plan, struc
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < plan->n_networks; i++)
-		rc = declare(estate, &plan->networks[i], err);
+		rc = declare_network(estate, &plan->networks[i], err);
 	return rc;
 }
 
@@ -93,23 +94,23 @@ int apply_find_networks(const struct lab *lab, struct lab_plan *plan, struct err
 }
 
 static int report(
-    const struct work *work, const struct declared_network *network, struct error *err)
+    const struct apply_job *job, const struct declared_network *network, struct error *err)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < network->n_subnets; i++)
-		rc = work_report(work, NULL, LAB_SUBNET, network->subnets[i].subnet_id,
+		rc = apply_report_item(job, NULL, LAB_SUBNET, network->subnets[i].subnet_id,
 		    network->subnets[i].action, err);
 	if (rc == 0 && network->group)
-		rc = work_report(
-		    work, NULL, LAB_SECURITY_GROUP, network->group, network->group_action, err);
+		rc = apply_report_item(
+		    job, NULL, LAB_SECURITY_GROUP, network->group, network->group_action, err);
 	return rc;
 }
 
-int apply_make_networks(const struct work *work, struct error *err)
+int apply_make_networks(const struct apply_job *job, struct error *err)
 {
-	struct estate *estate = work->lab->estate;
-	const struct lab_plan *plan = work->plan;
+	struct estate *estate = job->lab->estate;
+	const struct lab_plan *plan = job->plan;
 	int rc;
 
 	if (plan->n_networks == 0)
@@ -118,6 +119,6 @@ int apply_make_networks(const struct work *work, struct error *err)
 	if (rc == 0)
 		rc = estate_bundle_end(estate, declare_all(estate, plan, err), err);
 	for (size_t i = 0; rc == 0 && i < plan->n_networks; i++)
-		rc = report(work, &plan->networks[i], err);
+		rc = report(job, &plan->networks[i], err);
 	return rc;
 }

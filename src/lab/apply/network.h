@@ -37,6 +37,6 @@ const char *apply_cluster_vpc(const struct lab *lab, const struct lab_plan *plan
  */
 MUST_CHECK int apply_find_networks(const struct lab *lab, struct lab_plan *plan, struct error *err);
 /* Creates the networks in one transaction, and adds them to the report. */
-MUST_CHECK int apply_make_networks(const struct work *work, struct error *err);
+MUST_CHECK int apply_make_networks(const struct apply_job *job, struct error *err);
 
 #endif

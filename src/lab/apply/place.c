@@ -62,11 +62,11 @@ static bool has_lines(const struct place *place)
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static void put_path(struct bytes *out, const struct place *place)
+static void append_path(struct bytes *out, const struct place *place)
 {
 	if (place->whole)
 		return;
-	put_path(out, place->within);
+	append_path(out, place->within);
 	if (place->name)
 		bytes_append_format(out, "%s%s", out->len > 0 ? "." : "", place->name);
 	else
@@ -74,13 +74,13 @@ static void put_path(struct bytes *out, const struct place *place)
 }
 
 /* Prefixes the error message with the line number and the path of the field. */
-static int name_place(const struct place *place, const char *member, struct error *err)
+static int prefix_location(const struct place *place, const char *member, struct error *err)
 {
 	const struct place of_member = {.within = place, .name = member};
 	const struct place *at = member ? &of_member : place;
 	struct bytes path = BYTES_INIT, name = BYTES_INIT;
 
-	put_path(&path, at);
+	append_path(&path, at);
 	if (has_lines(at))
 		bytes_append_format(&name, "line %zu%s", line_of(at), path.len > 0 ? ", " : "");
 	bytes_append_text(&name, bytes_text(&path));
@@ -98,7 +98,7 @@ int place_refuse(const struct place *place, struct error *err, const char *forma
 	va_start(list, format);
 	error_vraisef(err, ERR_LAB, format, list);
 	va_end(list);
-	return name_place(place, NULL, err);
+	return prefix_location(place, NULL, err);
 }
 
 int place_refuse_member(
@@ -109,7 +109,7 @@ int place_refuse_member(
 	va_start(list, format);
 	error_vraisef(err, ERR_LAB, format, list);
 	va_end(list);
-	return name_place(place, member, err);
+	return prefix_location(place, member, err);
 }
 
 int place_blame(const struct place *place, const char *member, struct error *err)
@@ -119,7 +119,7 @@ int place_blame(const struct place *place, const char *member, struct error *err
 	 */
 	if (error_is_fault(err->code) || err->code == ERR_INTERRUPTED)
 		return (int)err->code;
-	return name_place(place, member, err);
+	return prefix_location(place, member, err);
 }
 
 /* The context for reporting errors while a JSON object is parsed. */
@@ -130,7 +130,7 @@ struct place_reading {
 	struct error *err;
 };
 
-static int refuse_unknown(const struct place_reading *reading, const char *name)
+static int reject_unknown_field(const struct place_reading *reading, const char *name)
 {
 	const char *names[MEMBERS_MAX], *near;
 	size_t count = reading->count < MEMBERS_MAX ? reading->count : MEMBERS_MAX;
@@ -145,7 +145,7 @@ static int refuse_unknown(const struct place_reading *reading, const char *name)
 }
 
 /* Reports an invalid value by listing the allowed values, such as "FIPS or NON_FIPS". */
-static int refuse_word(const struct place_reading *reading, const struct json_field *field)
+static int reject_enum_value(const struct place_reading *reading, const struct json_field *field)
 {
 	const char *const *words = field->words;
 	struct bytes list = BYTES_INIT;
@@ -160,13 +160,13 @@ static int refuse_word(const struct place_reading *reading, const struct json_fi
 	return rc;
 }
 
-static int refuse_value(const struct place_reading *reading, const struct json_field *field)
+static int reject_value(const struct place_reading *reading, const struct json_field *field)
 {
 	if (field->reason)
 		return place_refuse_member(
 		    reading->place, field->name, reading->err, "%s", field->reason);
 	if (field->words)
-		return refuse_word(reading, field);
+		return reject_enum_value(reading, field);
 	if (field->type == JSON_ARRAY)
 		return place_refuse_member(reading->place, field->name, reading->err,
 		    "the number of items can't exceed %" PRIu64, field->max);
@@ -174,7 +174,7 @@ static int refuse_value(const struct place_reading *reading, const struct json_f
 	    "it must be a whole number from %" PRIu64 " to %" PRIu64, field->min, field->max);
 }
 
-static int refuse_fault(void *context, const struct json_fault *fault)
+static int report_json_error(void *context, const struct json_fault *fault)
 {
 	const struct place_reading *reading = context;
 
@@ -182,12 +182,12 @@ static int refuse_fault(void *context, const struct json_fault *fault)
 		return place_refuse(reading->place, reading->err, "it must be an object");
 	switch (fault->kind) {
 	case JSON_FAULT_UNKNOWN:
-		return refuse_unknown(reading, fault->name);
+		return reject_unknown_field(reading, fault->name);
 	case JSON_FAULT_TYPE:
 		return place_refuse_member(reading->place, fault->name, reading->err,
 		    "it must be %s", type_names[fault->field->type]);
 	case JSON_FAULT_VALUE:
-		return refuse_value(reading, fault->field);
+		return reject_value(reading, fault->field);
 	case JSON_FAULT_MISSING:
 		break;
 	}
@@ -199,7 +199,7 @@ int place_read_object(const struct place *place, const struct json *object,
     const struct json_field *fields, size_t count, void *into, struct error *err)
 {
 	struct place_reading reading = {place, fields, count, err};
-	const struct json_reader reader = {refuse_fault, &reading, JSON_STRICT};
+	const struct json_reader reader = {report_json_error, &reading, JSON_STRICT};
 
 	return json_read_object(&reader, object, fields, count, into);
 }

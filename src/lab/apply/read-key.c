@@ -11,7 +11,7 @@
 #include <string.h>
 
 /* Buffer size for an attribute assignment, such as "wrap=true" or "id=0x01". */
-#define WORD_MAX (2 * KEY_ID_MAX + 64)
+#define ASSIGNMENT_MAX (2 * KEY_ID_MAX + 64)
 
 struct key_members {
 	/* labels[0] is for the secret or private key, and labels[1] is for the public key. */
@@ -118,7 +118,7 @@ static const struct kind {
     [KEY_EC] = {ec_fields, ARRAY_LENGTH(ec_fields)},
 };
 
-static bool can_be_made(const char *name, enum key_type *type)
+static bool is_supported_type(const char *name, enum key_type *type)
 {
 	return key_type_from_name(name, type) && strcmp(name, key_type_name(*type)) == 0 &&
 	       *type < ARRAY_LENGTH(kinds) && kinds[*type].fields;
@@ -134,7 +134,7 @@ static int read_type(const struct json *object, struct declared_key *key, struct
 		return place_refuse(&key->place, err, "it must be an object");
 	if (!value)
 		return place_refuse_member(&key->place, "key-type", err, "this field is required");
-	if (!name || !can_be_made(name, &key->type))
+	if (!name || !is_supported_type(name, &key->type))
 		return place_refuse_member(
 		    &key->place, "key-type", err, "it must be aes, generic-secret, rsa or ec");
 	return 0;
@@ -244,8 +244,8 @@ static bool is_hex_id(const char *text)
 }
 
 /* Formats an attribute in cloudhsm-cli syntax, such as "wrap=true". */
-static int write_word(
-    const struct place *place, const struct json *value, char word[WORD_MAX], struct error *err)
+static int format_attribute(const struct place *place, const struct json *value,
+    char word[ASSIGNMENT_MAX], struct error *err)
 {
 	const char *text = json_string(value);
 
@@ -254,7 +254,7 @@ static int write_word(
 	else if (!is_hex_id(text))
 		return place_refuse_member(place, json_name(value), err,
 		    "the ID must be up to %d bytes in hexadecimal, such as 0x01", KEY_ID_MAX);
-	(void)snprintf(word, WORD_MAX, "%s=%s", json_name(value), text);
+	(void)snprintf(word, ASSIGNMENT_MAX, "%s=%s", json_name(value), text);
 	return 0;
 }
 
@@ -294,7 +294,7 @@ static int read_attributes(const struct declared_key *key, const struct json *ob
 {
 	const struct place place = {.within = &key->place, .name = half->attributes_member};
 	struct json_field fields[ATTR_COUNT];
-	char words[ATTR_COUNT][WORD_MAX];
+	char words[ATTR_COUNT][ASSIGNMENT_MAX];
 	const char *list[ATTR_COUNT];
 	size_t n_fields = list_attributes(fields), count = 0;
 	int rc = place_read_object(&place, object, fields, n_fields, NULL, err);
@@ -304,7 +304,7 @@ static int read_attributes(const struct declared_key *key, const struct json *ob
 
 		if (!value)
 			continue;
-		rc = write_word(&place, value, words[count], err);
+		rc = format_attribute(&place, value, words[count], err);
 		list[count] = words[count];
 		count++;
 	}
@@ -366,7 +366,7 @@ static int find_crypto_user(const struct declared_cluster *cluster, const struct
 	return 0;
 }
 
-static int read_sharee(const struct declared_cluster *cluster, const struct place *place,
+static int read_shared_user(const struct declared_cluster *cluster, const struct place *place,
     const struct json *value, struct declared_key *key, struct error *err)
 {
 	const char *name;
@@ -389,7 +389,7 @@ static int read_sharee(const struct declared_cluster *cluster, const struct plac
 	return 0;
 }
 
-static int read_sharees(const struct declared_cluster *cluster, const struct json *array,
+static int read_shared_users(const struct declared_cluster *cluster, const struct json *array,
     struct declared_key *key, struct error *err)
 {
 	const struct place place = {.within = &key->place, .name = "shared-with"};
@@ -403,7 +403,7 @@ static int read_sharees(const struct declared_cluster *cluster, const struct jso
 	     value = json_next(value)) {
 		const struct place element = {.within = &place, .index = index};
 
-		rc = read_sharee(cluster, &element, value, key, err);
+		rc = read_shared_user(cluster, &element, value, key, err);
 		index++;
 	}
 	return rc;
@@ -446,7 +446,8 @@ static int read_quorum(const struct json *object, struct declared_key *key, stru
 }
 
 /* Keys are identified by their label, class, and owner. */
-static bool is_same(const struct declared_key *a, size_t i, const struct declared_key *b, size_t j)
+static bool has_same_identity(
+    const struct declared_key *a, size_t i, const struct declared_key *b, size_t j)
 {
 	return a->owner == b->owner && a->halves[i].class == b->halves[j].class &&
 	       strcmp(a->halves[i].label, b->halves[j].label) == 0;
@@ -458,7 +459,7 @@ static int check_unique(
 	for (const struct declared_key *other = cluster->keys; other < key; other++) {
 		for (size_t i = 0; i < key->n_halves; i++) {
 			for (size_t j = 0; j < other->n_halves; j++) {
-				if (is_same(key, i, other, j))
+				if (has_same_identity(key, i, other, j))
 					return place_refuse_member(&key->place,
 					    key->halves[i].label_member, err,
 					    "%s has another %s with this label",
@@ -494,7 +495,7 @@ int apply_read_key(const struct lab_plan *plan, const struct declared_cluster *c
 	if (rc == 0)
 		rc = find_crypto_user(cluster, &owner, members.owner, &key->owner, err);
 	if (rc == 0 && members.shared_with)
-		rc = read_sharees(cluster, members.shared_with, key, err);
+		rc = read_shared_users(cluster, members.shared_with, key, err);
 	if (rc == 0 && members.quorum)
 		rc = read_quorum(members.quorum, key, err);
 	return rc == 0 ? check_unique(cluster, key, err) : rc;

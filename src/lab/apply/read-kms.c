@@ -42,7 +42,7 @@ static struct declared_store *find_store(struct declared_kms *kms, const char *n
 	return NULL;
 }
 
-static const struct declared_cluster *first_source(
+static const struct declared_cluster *original_cluster(
     const struct lab_plan *plan, const struct declared_cluster *cluster)
 {
 	while (cluster->source != PLAN_NONE)
@@ -57,7 +57,7 @@ static int check_cluster(
 	size_t user = declared_find_user(cluster, KMS_USER);
 
 	for (const struct declared_store *other = plan->kms->stores; other < store; other++) {
-		if (first_source(plan, other->cluster) == first_source(plan, cluster))
+		if (original_cluster(plan, other->cluster) == original_cluster(plan, cluster))
 			return place_refuse_member(&store->place, "cluster", err,
 			    "a cluster and its clones can have only one key store, and cluster %s "
 			    "already has the key store %s",

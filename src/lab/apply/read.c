@@ -238,7 +238,7 @@ static int read_name(const struct lab_plan *plan, const char *name,
 }
 
 /* Reads and validates the HSM type and the cluster mode. A clone defaults to its source's mode. */
-static int read_shape(const struct lab_plan *plan, const struct cluster_members *members,
+static int read_type_and_mode(const struct lab_plan *plan, const struct cluster_members *members,
     struct declared_cluster *cluster, struct error *err)
 {
 	const struct declared_cluster *source =
@@ -334,7 +334,7 @@ static int read_cluster(const struct lab_plan *plan, const struct json *value,
 	if (rc == 0)
 		rc = read_source(plan, members.source, cluster, err);
 	if (rc == 0)
-		rc = read_shape(plan, &members, cluster, err);
+		rc = read_type_and_mode(plan, &members, cluster, err);
 	if (rc == 0)
 		rc = apply_read_password(plan, &cluster->place, cluster_password, members.password,
 		    &cluster->admin.password, err);
@@ -388,32 +388,32 @@ static const struct json_field document_fields[] = {
 static int read_document(struct json *document, bool has_lines, lab_variable_fn *variable,
     struct lab_plan **plan, struct error *err)
 {
-	struct lab_plan *made = calloc(1, sizeof(*made));
+	struct lab_plan *new_plan = calloc(1, sizeof(*new_plan));
 	struct document_members members = {NULL, NULL, NULL};
 	int rc;
 
-	if (!made) {
+	if (!new_plan) {
 		json_free(document);
 		return error_raise(err, ERR_MEMORY);
 	}
-	made->document = document;
-	made->variable = variable;
-	made->place = (struct place){.whole = document, .has_lines = has_lines};
-	made->clusters_place = (struct place){.within = &made->place, .name = "clusters"};
-	rc = place_read_object(
-	    &made->place, document, document_fields, ARRAY_LENGTH(document_fields), &members, err);
+	new_plan->document = document;
+	new_plan->variable = variable;
+	new_plan->place = (struct place){.whole = document, .has_lines = has_lines};
+	new_plan->clusters_place = (struct place){.within = &new_plan->place, .name = "clusters"};
+	rc = place_read_object(&new_plan->place, document, document_fields,
+	    ARRAY_LENGTH(document_fields), &members, err);
 	if (rc == 0 && !members.clusters && !members.networks && !members.kms)
-		rc = place_refuse(&made->clusters_place, err, "this field is required");
+		rc = place_refuse(&new_plan->clusters_place, err, "this field is required");
 	if (rc == 0 && members.networks)
-		rc = apply_read_networks(made, members.networks, err);
+		rc = apply_read_networks(new_plan, members.networks, err);
 	if (rc == 0 && members.clusters)
-		rc = read_clusters(made, members.clusters, err);
+		rc = read_clusters(new_plan, members.clusters, err);
 	if (rc == 0 && members.kms)
-		rc = apply_read_kms(made, members.kms, err);
+		rc = apply_read_kms(new_plan, members.kms, err);
 	if (rc == 0)
-		*plan = made;
+		*plan = new_plan;
 	else
-		lab_plan_free(made);
+		lab_plan_free(new_plan);
 	return rc;
 }
 

@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #define PEM_MAX ((size_t)64 * 1024)
-#define REFUSE(job, ...) error_raisef((job)->err, ERR_LAB, __VA_ARGS__)
+#define FAIL(job, ...) error_raisef((job)->err, ERR_LAB, __VA_ARGS__)
 #define NEW_TOKEN "Generate a new token in an interactive session, and keep that session open"
 
 struct approval_job {
@@ -70,14 +70,15 @@ static int look_for_token(
 			continue;
 		rc = partition_token_left(hsm, &rows[i]) > 0
 			 ? partition_token_required(hsm, &rows[i], &required, job->err)
-			 : REFUSE(job, "The token has expired, because tokens are valid for only "
-				       "10 minutes. " NEW_TOKEN);
+			 : FAIL(job, "The token has expired, because tokens are valid for only "
+				     "10 minutes. " NEW_TOKEN);
 		request->required = required > request->required ? required : request->required;
 		if (rc != 0 || job->hsm.store)
 			continue;
 		job->hsm = *hsm;
 		request->service = quorum_service_name(rows[i].service);
-		(void)snprintf(request->found_in, sizeof(request->found_in), "%s", cluster_id);
+		(void)snprintf(
+		    request->token_cluster_id, sizeof(request->token_cluster_id), "%s", cluster_id);
 		rc = add_users(job, hsm);
 		if (rc == 0 && rows[i].handle)
 			rc = partition_inspect_key(hsm, rows[i].handle, &job->key, job->err);
@@ -85,8 +86,8 @@ static int look_for_token(
 	free(rows);
 	return rc != ERR_KEY_NOT_SINGLE
 		   ? rc
-		   : REFUSE(job, "The key that this token is for was deleted, or is a session key, "
-				 "which doesn't need approval");
+		   : FAIL(job, "The key that this token is for was deleted, or is a session key, "
+			       "which doesn't need approval");
 }
 
 /*
@@ -101,8 +102,7 @@ static int read_hsms(struct approval_job *job, struct store *store)
 	int rc = store_hsm_list(store, cluster_id, &rows, &count, job->err);
 
 	if (rc == 0 && count == 0 && cluster_id)
-		rc = REFUSE(job,
-		    "The cluster %s doesn't exist or has no HSMs. See 'localhsm status'",
+		rc = FAIL(job, "The cluster %s doesn't exist or has no HSMs. See 'localhsm status'",
 		    cluster_id);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		struct partition hsm;
@@ -153,7 +153,7 @@ static bool find_key(struct approval_job *job, const struct user_row *user)
  * Returns the reason why the user can't sign. If the user can sign, returns NULL and leaves the
  * user's private key in job->material.
  */
-static const char *obstacle(struct approval_job *job, const struct user_row *user)
+static const char *reason_cannot_sign(struct approval_job *job, const struct user_row *user)
 {
 	if (!user->quorum && (job->file.approval || !user->mfa))
 		return "has not registered a signing key. To register one, generate a registration "
@@ -180,9 +180,9 @@ static const char *obstacle(struct approval_job *job, const struct user_row *use
  */
 static int find_user(struct approval_job *job, const char *name, const struct user_row **found)
 {
-	const bool is_keyed = job->request->key_path != NULL;
+	const bool has_key_option = job->request->key_path != NULL;
 	char wanted[USERNAME_MAX + 1];
-	bool is_open = false;
+	bool is_ambiguous = false;
 	int rc = name ? user_name_normalise(name, wanted, job->err) : 0;
 
 	*found = NULL;
@@ -190,19 +190,20 @@ static int find_user(struct approval_job *job, const char *name, const struct us
 		const struct user_row *user = &job->users[i];
 
 		if (name ? strcmp(user->name, wanted) != 0
-			 : !(is_keyed ? find_key(job, user) : user->mfa))
+			 : !(has_key_option ? find_key(job, user) : user->mfa))
 			continue;
-		if (!*found || (*found)->public_key_len == 0 || (is_keyed && !obstacle(job, user)))
+		if (!*found || (*found)->public_key_len == 0 ||
+		    (has_key_option && !reason_cannot_sign(job, user)))
 			*found = user;
 		else if (user->public_key_len > 0 &&
 			 !has_key(user, (*found)->public_key, (*found)->public_key_len))
-			is_open = true;
+			is_ambiguous = true;
 	}
 	if (rc == 0 && name && !*found)
-		return REFUSE(job, "There is no user %s. See 'cloudhsm-cli user list'", wanted);
+		return FAIL(job, "There is no user %s. See 'cloudhsm-cli user list'", wanted);
 	/* Never guess which key to use, because a wrong signature counts as a failed login. */
-	if (rc == 0 && !is_keyed && (is_open || !*found))
-		return REFUSE(job, "The token file doesn't identify its %s. Specify %s or --key",
+	if (rc == 0 && !has_key_option && (is_ambiguous || !*found))
+		return FAIL(job, "The token file doesn't identify its %s. Specify %s or --key",
 		    name ? "cluster" : "user", name ? "--cluster-id" : "--as");
 	return rc;
 }
@@ -215,15 +216,16 @@ static int sign(struct approval_job *job, const unsigned char *digest, const str
     struct json *object)
 {
 	static const struct sign_parameters rsa = {SIGN_RSA_PKCS, SIGN_DATA_HASH, HASH_SHA256};
-	struct bytes made = BYTES_INIT;
-	int rc = crypto_sign(&rsa, &job->material, digest, CRYPTO_SHA256_LEN, &made, job->err);
+	struct bytes signature = BYTES_INIT;
+	int rc = crypto_sign(&rsa, &job->material, digest, CRYPTO_SHA256_LEN, &signature, job->err);
 
-	if (rc == 0 && !token_put_base64(object, old ? "signed" : "signature", made.data, made.len))
-		rc = error_raise(job->err, ERR_MEMORY);
 	if (rc == 0 &&
-	    (!old || old->len != made.len || memcmp(old->data, made.data, made.len) != 0))
+	    !token_put_base64(object, old ? "signed" : "signature", signature.data, signature.len))
+		rc = error_raise(job->err, ERR_MEMORY);
+	if (rc == 0 && (!old || old->len != signature.len ||
+			   memcmp(old->data, signature.data, signature.len) != 0))
 		job->request->signatures = old ? 1 : job->request->signatures + 1;
-	bytes_done(&made);
+	bytes_done(&signature);
 	return rc;
 }
 
@@ -235,7 +237,7 @@ static int sign_as(struct approval_job *job, const struct user_row *user, bool i
 {
 	const struct bytes *data = &job->file.approval->data;
 	struct json *list = json_member_mutable(job->file.root, "signatures"), *entry;
-	const char *reason = obstacle(job, user);
+	const char *reason = reason_cannot_sign(job, user);
 	unsigned char digest[CRYPTO_SHA256_LEN];
 	int rc = crypto_sha256(data->data, data->len, digest, job->err);
 
@@ -244,7 +246,7 @@ static int sign_as(struct approval_job *job, const struct user_row *user, bool i
 			return rc;
 	}
 	if (rc != 0 || reason)
-		return rc == 0 && is_named ? REFUSE(job, "%s %s", user->name, reason) : rc;
+		return rc == 0 && is_named ? FAIL(job, "%s %s", user->name, reason) : rc;
 	entry = json_new_object();
 	if (!json_append(list, entry) || !json_set_text(entry, "username", user->name) ||
 	    !json_set_text(entry, "role", user_role_name(user->role)) ||
@@ -253,7 +255,7 @@ static int sign_as(struct approval_job *job, const struct user_row *user, bool i
 	return sign(job, digest, NULL, entry);
 }
 
-static int sign_service(struct approval_job *job)
+static int sign_quorum_token(struct approval_job *job)
 {
 	struct approve *request = job->request;
 	const size_t named =
@@ -264,17 +266,17 @@ static int sign_service(struct approval_job *job)
 	int rc;
 
 	if (list && json_type_of(list) != JSON_ARRAY && json_type_of(list) != JSON_NULL)
-		return REFUSE(job, "The 'signatures' field in the token file must be a JSON array. "
-				   "Enclose the signatures in [ and ]");
+		return FAIL(job, "The 'signatures' field in the token file must be a JSON array. "
+				 "Enclose the signatures in [ and ]");
 	if (!job->hsm.store)
-		return REFUSE(job,
+		return FAIL(job,
 		    "No HSM has the token. If the session that generated it is still open, "
 		    "check that you are using the same LOCALHSM_HOME and cluster. Otherwise, "
 		    "the token was used, deleted, or discarded at logout. " NEW_TOKEN);
 	rc = partition_check_signatures(&job->hsm, job->key.view.reference ? &job->key : NULL,
 	    job->file.approval, &bad, job->err);
 	if (rc == ERR_QUORUM_SIGNATURE)
-		return REFUSE(job,
+		return FAIL(job,
 		    "The HSMs would reject the signature of %s. Remove that signature from the "
 		    "file",
 		    bad->username[0] ? bad->username : "an invalid name");
@@ -286,7 +288,7 @@ static int sign_service(struct approval_job *job)
 		rc = find_user(job, request->n_names ? request->names[i] : NULL, &user);
 		if (rc == 0)
 			rc = user ? sign_as(job, user, true)
-				  : REFUSE(job,
+				  : FAIL(job,
 					"No user has registered the key %s. Specify an approver's "
 					"private key",
 					request->key_path);
@@ -297,9 +299,9 @@ static int sign_service(struct approval_job *job)
 	if (rc != 0 || json_count(request->signed_by) > 0)
 		return rc;
 	if (request->signatures >= request->required)
-		return REFUSE(job, "The token already has enough signatures. Pass the file to the "
-				   "--approval option of your command");
-	return REFUSE(job, "The token has %u of %u signatures, and %s", request->signatures,
+		return FAIL(job, "The token already has enough signatures. Pass the file to the "
+				 "--approval option of your command");
+	return FAIL(job, "The token has %u of %u signatures, and %s", request->signatures,
 	    request->required,
 	    named ? "this user has already signed it. Sign as another approver"
 		  : "localhsm doesn't have the private key of any other registered, unlocked "
@@ -321,20 +323,21 @@ static int sign_proofs(struct approval_job *job)
 	const struct user_row *user = NULL;
 	const char *reason;
 	int rc = request->n_names > 1
-		     ? REFUSE(job, "Only one user can sign this token. Specify --as only once")
+		     ? FAIL(job, "Only one user can sign this token. Specify --as only once")
 		     : find_user(job, name, &user);
 
-	if (rc == 0 && user && !request->key_path && (reason = obstacle(job, user)))
-		rc = REFUSE(job, "%s %s", user->name, reason);
+	if (rc == 0 && user && !request->key_path && (reason = reason_cannot_sign(job, user)))
+		rc = FAIL(job, "%s %s", user->name, reason);
 	request->service = proofs->data.len > 0 ? "registration" : "mfa";
-	request->is_key_new = rc == 0 && proofs->data.len == 0 && (!user || !find_key(job, user));
+	request->is_key_unregistered =
+	    rc == 0 && proofs->data.len == 0 && (!user || !find_key(job, user));
 	for (size_t i = 0; rc == 0 && i < job->file.proofs.count; i++) {
 		if (proofs[i].signature.len == 0 || request->key_path || request->n_names)
 			rc = sign(
 			    job, proofs[i].digest, &proofs[i].signature, json_at_mutable(list, i));
 	}
 	if (rc == 0 && request->signatures == 0)
-		return REFUSE(
+		return FAIL(
 		    job, "The token is already signed. Continue in the session that generated it");
 	if (rc == 0 && !json_append(request->signed_by,
 			   json_new_string(user ? user->name : request->key_path)))
@@ -352,7 +355,7 @@ static int sign_file(struct approval_job *job, struct store *store, const struct
 	if (rc == 0)
 		rc = read_hsms(job, store);
 	if (rc == 0)
-		rc = job->file.approval ? sign_service(job) : sign_proofs(job);
+		rc = job->file.approval ? sign_quorum_token(job) : sign_proofs(job);
 	if (rc == 0) {
 		json_print(job->file.root, 2, &text);
 		bytes_append_char(&text, '\n');
@@ -375,7 +378,7 @@ int approve_file(struct estate *estate, struct approve *request, struct error *e
 	request->signed_by = json_new_array();
 	request->required = 1;
 	if (stat(request->path, &old) == 0 && !S_ISREG(old.st_mode))
-		rc = REFUSE(&job,
+		rc = FAIL(&job,
 		    "%s cannot be signed in place, because it isn't a regular file. Specify a "
 		    "regular file",
 		    request->path);

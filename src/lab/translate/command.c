@@ -9,7 +9,7 @@
 
 #define NAME_MAX_LENGTH 32
 
-struct filling {
+struct expansion {
 	struct rule_step *step;
 	const struct old_command *command;
 	uint64_t used; /* Bit i is set if the rule has consumed option i. */
@@ -33,17 +33,17 @@ void translate_note(struct translation *translation, const char *format, ...)
  * Returns the value of an option, and marks the option as used. 'reference' begins with the
  * option's name, or with the index of a positional argument.
  */
-static struct operand take(struct filling *filling, const char *reference)
+static struct operand use_option(struct expansion *expansion, const char *reference)
 {
 	size_t len = strcspn(reference, "=:} ");
 	char position[] = "0";
 
-	for (unsigned i = 0; i < filling->command->n_options; i++) {
-		const struct old_option *option = &filling->command->options[i];
+	for (unsigned i = 0; i < expansion->command->n_options; i++) {
+		const struct old_option *option = &expansion->command->options[i];
 		const char *name = option->name, *title = name ? name : position;
 
 		if (strlen(title) == len && strncmp(title, reference, len) == 0) {
-			filling->used |= UINT64_C(1) << i;
+			expansion->used |= UINT64_C(1) << i;
 			/*
 			 * A quorum value of 0 or 1 means no quorum, so treat the option as omitted.
 			 */
@@ -57,14 +57,14 @@ static struct operand take(struct filling *filling, const char *reference)
 	return (struct operand){NULL, NULL};
 }
 
-static int refuse_value(const struct filling *filling, const struct operand *value)
+static int reject_value(const struct expansion *expansion, const struct operand *value)
 {
 	if (!value->text)
-		return error_raisef(filling->err, ERR_USAGE,
+		return error_raisef(expansion->err, ERR_USAGE,
 		    "%s: The translation depends on a variable. Write its value in its place",
-		    filling->command->name);
-	return error_raisef(filling->err, ERR_USAGE,
-	    "%s: cloudhsm-cli has no equivalent of the value '%.*s'", filling->command->name,
+		    expansion->command->name);
+	return error_raisef(expansion->err, ERR_USAGE,
+	    "%s: cloudhsm-cli has no equivalent of the value '%.*s'", expansion->command->name,
 	    (int)strcspn(value->text, "\n"), value->text);
 }
 
@@ -81,27 +81,27 @@ static bool is_among(const char *text, const char *values)
 	return false;
 }
 
-static int test(struct filling *filling, const char *when, bool *holds)
+static int match_condition(struct expansion *expansion, const char *when, bool *matches)
 {
-	filling->used = 0;
-	for (*holds = true; *holds && *when != '\0'; when += strspn(when, " ")) {
-		const struct operand value = take(filling, when);
+	expansion->used = 0;
+	for (*matches = true; *matches && *when != '\0'; when += strspn(when, " ")) {
+		const struct operand value = use_option(expansion, when);
 		const char *values = when + strcspn(when, "= ");
 
-		*holds = value.word != NULL;
-		if (*holds && *values == '=') {
+		*matches = value.word != NULL;
+		if (*matches && *values == '=') {
 			if (!value.text)
-				return refuse_value(filling, &value);
-			*holds = is_among(value.text, values);
+				return reject_value(expansion, &value);
+			*matches = is_among(value.text, values);
 		}
 		when += strcspn(when, " ");
 	}
 	return 0;
 }
 
-static int fill_reference(struct filling *filling, const char *reference)
+static int expand_reference(struct expansion *expansion, const char *reference)
 {
-	const struct operand value = take(filling, reference);
+	const struct operand value = use_option(expansion, reference);
 	const char *colon = reference + strcspn(reference, ":}");
 	char conversion[NAME_MAX_LENGTH] = "";
 
@@ -110,76 +110,78 @@ static int fill_reference(struct filling *filling, const char *reference)
 	if (*colon == ':')
 		(void)snprintf(conversion, sizeof(conversion), "%.*s", (int)strcspn(colon + 1, "}"),
 		    colon + 1);
-	return translate_value(filling->step, conversion, &value) ? 0
-								  : refuse_value(filling, &value);
+	return translate_value(expansion->step, conversion, &value)
+		   ? 0
+		   : reject_value(expansion, &value);
 }
 
-static int fill(struct filling *filling, const char *pattern)
+static int expand_pattern(struct expansion *expansion, const char *pattern)
 {
 	int rc = 0;
 
 	for (const char *at = pattern; rc == 0 && *at != '\0'; at++) {
 		if (*at == '{') {
-			rc = fill_reference(filling, at + 1);
+			rc = expand_reference(expansion, at + 1);
 			at += strcspn(at, "}");
-		} else if (*at == '[' && !take(filling, at + strcspn(at, "{") + 1).word) {
+		} else if (*at == '[' && !use_option(expansion, at + strcspn(at, "{") + 1).word) {
 			at += strcspn(at, "]");
 		} else if (*at != '[' && *at != ']') {
-			bytes_append_char(&filling->step->text, *at);
+			bytes_append_char(&expansion->step->text, *at);
 		}
 	}
 	return rc;
 }
 
-static void note_unused(const struct filling *filling)
+static void note_unused(const struct expansion *expansion)
 {
-	for (unsigned i = 0; i < filling->command->n_options; i++) {
-		const char *name = filling->command->options[i].name;
+	for (unsigned i = 0; i < expansion->command->n_options; i++) {
+		const char *name = expansion->command->options[i].name;
 
-		if (name && filling->command->options[i].word && (filling->used >> i & 1U) == 0)
-			translate_note(filling->step->translation,
+		if (name && expansion->command->options[i].word && (expansion->used >> i & 1U) == 0)
+			translate_note(expansion->step->translation,
 			    "-%s has no equivalent, and is left out", name);
 	}
 }
 
-static int apply(struct filling *filling, const struct rule *rule)
+static int apply_rule(struct expansion *expansion, const struct rule *rule)
 {
-	struct rule_step *step = filling->step;
+	struct rule_step *step = expansion->step;
 	int rc;
 
 	if (!rule->pattern)
-		return error_raisef(filling->err, ERR_USAGE, "%s has no equivalent. %s",
-		    filling->command->name, rule->note);
+		return error_raisef(expansion->err, ERR_USAGE, "%s has no equivalent. %s",
+		    expansion->command->name, rule->note);
 	if (step->program)
 		bytes_append_format(&step->text, "%s ", step->program);
-	rc = fill(filling, rule->pattern);
+	rc = expand_pattern(expansion, rule->pattern);
 	if (rc != 0)
 		return rc;
 	if (rule->note)
 		translate_note(step->translation, "%s", rule->note);
-	note_unused(filling);
-	step->is_open = step->is_open || rule->is_open;
+	note_unused(expansion);
+	step->needs_manual_work = step->needs_manual_work || rule->needs_manual_work;
 	step->has_command = true;
 	return 0;
 }
 
 int translate_command(void *to, const struct old_command *command, struct error *err)
 {
-	struct filling filling = {to, command, 0, err};
+	struct expansion expansion = {to, command, 0, err};
 	size_t len = strlen(command->name);
 
-	if (filling.step->program && command->is_login)
-		return fill(&filling, translate_preset.pattern);
+	if (expansion.step->program && command->is_login)
+		return expand_pattern(&expansion, translate_singlecmd_login.pattern);
 	for (const struct rule *rule = translate_rules; rule->tools != 0; rule++) {
-		bool holds = false;
+		bool matches = false;
 
-		if ((rule->tools & filling.step->tool) == 0 || strcspn(rule->example, " ") != len ||
+		if ((rule->tools & expansion.step->tool) == 0 ||
+		    strcspn(rule->example, " ") != len ||
 		    strncmp(rule->example, command->name, len) != 0)
 			continue;
-		if (test(&filling, rule->when, &holds) != 0)
+		if (match_condition(&expansion, rule->when, &matches) != 0)
 			return (int)err->code;
-		if (holds)
-			return apply(&filling, rule);
+		if (matches)
+			return apply_rule(&expansion, rule);
 	}
 	return error_raisef(err, ERR_USAGE, "%s has no equivalent", command->name);
 }

@@ -14,7 +14,7 @@
 #define CALLERS_MAX 1024
 
 /* A work list of the commands to trace. Traced commands stay in the list, to prevent cycles. */
-struct trail {
+struct work_list {
 	size_t commands[CALLERS_MAX];
 	size_t count;
 };
@@ -22,7 +22,7 @@ struct trail {
 void flow_init(struct flow *flow, const char *text)
 {
 	*flow = (struct flow){.text = text, .end = text + strlen(text), .budget = BUDGET};
-	flow->is_lost = !outline_read(text, &flow->outline);
+	flow->is_too_complex = !outline_read(text, &flow->outline);
 }
 
 void flow_done(struct flow *flow)
@@ -30,11 +30,11 @@ void flow_done(struct flow *flow)
 	pool_done(&flow->outline.pool);
 }
 
-static bool spend(struct flow *flow, size_t cost)
+static bool charge_budget(struct flow *flow, size_t cost)
 {
-	flow->is_lost = flow->is_lost || cost > flow->budget;
-	flow->budget -= flow->is_lost ? 0 : cost;
-	return !flow->is_lost;
+	flow->is_too_complex = flow->is_too_complex || cost > flow->budget;
+	flow->budget -= flow->is_too_complex ? 0 : cost;
+	return !flow->is_too_complex;
 }
 
 static bool is_in_name(char character)
@@ -53,7 +53,7 @@ static const char *next_mention(struct flow *flow, struct span name, const char 
 	while (name.len > 0 && from < flow->end) {
 		const char *at = memmem(from, (size_t)(flow->end - from), name.at, name.len);
 
-		if (!spend(
+		if (!charge_budget(
 			flow, (size_t)((at ? at : flow->end) - from) + name.len + MENTION_COST) ||
 		    !at)
 			return NULL;
@@ -92,7 +92,7 @@ static bool is_in_comment(struct flow *flow, const char *at)
 
 	while (line > flow->text && line[-1] != '\n')
 		line--;
-	return spend(flow, (size_t)(at - line)) && line[strspn(line, " \t")] == '#';
+	return charge_budget(flow, (size_t)(at - line)) && line[strspn(line, " \t")] == '#';
 }
 
 /* Returns true if the command that mentions a file name at 'at' might read the file. */
@@ -140,34 +140,34 @@ static bool is_file_read(struct flow *flow, struct span path)
 		const char *value = at + name.len + 1;
 		struct span assigned = {value, value[-1] == '=' ? strcspn(value, " \t\r\n;") : 0};
 
-		if (spend(flow, assigned.len) && !memchr(value, '(', assigned.len) &&
+		if (charge_budget(flow, assigned.len) && !memchr(value, '(', assigned.len) &&
 		    is_name_read(flow, last_name(assigned)))
 			return true;
 	}
 	return false;
 }
 
-static void add_to_trail(struct flow *flow, struct trail *trail, size_t command)
+static void add_to_work_list(struct flow *flow, struct work_list *work_list, size_t command)
 {
-	for (size_t i = 0; i < trail->count; i++) {
-		if (trail->commands[i] == command)
+	for (size_t i = 0; i < work_list->count; i++) {
+		if (work_list->commands[i] == command)
 			return;
 	}
-	if (trail->count == CALLERS_MAX)
-		flow->is_lost = true;
+	if (work_list->count == CALLERS_MAX)
+		flow->is_too_complex = true;
 	else
-		trail->commands[trail->count++] = command;
+		work_list->commands[work_list->count++] = command;
 }
 
 /*
  * Adds a function's callers to the work list. Any mention of the name counts as a call, because a
  * function can be passed as an argument, as in "retry find_key".
  */
-static void add_callers(struct flow *flow, struct trail *trail, struct span name)
+static void add_callers(struct flow *flow, struct work_list *work_list, struct span name)
 {
 	for (const char *at = flow->text; (at = next_mention(flow, name, at)); at += name.len) {
 		if (at != name.at && !follows(flow, at, "$") && !is_in_comment(flow, at))
-			add_to_trail(flow, trail, outline_find(&flow->outline, at));
+			add_to_work_list(flow, work_list, outline_find(&flow->outline, at));
 	}
 }
 
@@ -177,7 +177,7 @@ static void add_callers(struct flow *flow, struct trail *trail, struct span name
  */
 static bool is_script_read(struct flow *flow)
 {
-	for (size_t i = 1; spend(flow, 1) && i < flow->outline.count; i++) {
+	for (size_t i = 1; charge_budget(flow, 1) && i < flow->outline.count; i++) {
 		const struct outline_command *command = &flow->outline.commands[i];
 
 		if (span_is_among(command->name, " exec ") &&
@@ -189,7 +189,7 @@ static bool is_script_read(struct flow *flow)
 	return false;
 }
 
-static bool is_output_read(struct flow *flow, struct trail *trail, size_t index)
+static bool is_output_read(struct flow *flow, struct work_list *work_list, size_t index)
 {
 	for (; index != 0; index = flow->outline.commands[index].parent) {
 		const struct outline_command *command = &flow->outline.commands[index];
@@ -199,7 +199,7 @@ static bool is_output_read(struct flow *flow, struct trail *trail, size_t index)
 		if (command->is_captured)
 			return true;
 		if (command->is_function) {
-			add_callers(flow, trail, command->name);
+			add_callers(flow, work_list, command->name);
 			return false;
 		}
 	}
@@ -209,13 +209,14 @@ static bool is_output_read(struct flow *flow, struct trail *trail, size_t index)
 	return flow->is_script_read;
 }
 
-enum flow_verdict flow_follow(struct flow *flow, const char *at)
+enum flow_result flow_follow(struct flow *flow, const char *at)
 {
-	struct trail trail = {{outline_find(&flow->outline, at)}, 1};
+	struct work_list work_list = {{outline_find(&flow->outline, at)}, 1};
 
-	for (size_t i = 0; !flow->is_lost && i < trail.count; i++) {
-		if (is_output_read(flow, &trail, trail.commands[i]) && !flow->is_lost)
+	for (size_t i = 0; !flow->is_too_complex && i < work_list.count; i++) {
+		if (is_output_read(flow, &work_list, work_list.commands[i]) &&
+		    !flow->is_too_complex)
 			return FLOW_READ;
 	}
-	return flow->is_lost ? FLOW_UNKNOWN : FLOW_UNREAD;
+	return flow->is_too_complex ? FLOW_UNKNOWN : FLOW_UNREAD;
 }

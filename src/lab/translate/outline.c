@@ -90,7 +90,7 @@ static void begin_function(struct outline_reader *reader)
 	reader->level->command = 0;
 }
 
-static void take_argument(struct outline_reader *reader, struct span word)
+static void add_argument(struct outline_reader *reader, struct span word)
 {
 	struct outline_command *command = current(reader);
 
@@ -135,12 +135,12 @@ static void end_word(struct outline_reader *reader)
 	else if (role == DELIMITER)
 		reader->delimiter = word;
 	else if (role == ARGUMENT)
-		take_argument(reader, word);
+		add_argument(reader, word);
 }
 
 /* Each of the following functions consumes one shell operator and returns its length. */
 
-static size_t take_output(struct outline_reader *reader)
+static size_t consume_output(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	const bool is_errors = at > reader->outline->commands->start && at[-1] == '2';
@@ -158,7 +158,7 @@ static size_t take_output(struct outline_reader *reader)
 	return at[1] != '\0' && strchr(">|&", at[1]) ? 2 : 1;
 }
 
-static size_t take_input(struct outline_reader *reader)
+static size_t consume_input(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	const size_t len = strspn(at, "<");
@@ -172,7 +172,7 @@ static size_t take_input(struct outline_reader *reader)
 	return len + (at[len] == '-' || at[len] == '&' ? 1 : 0);
 }
 
-static size_t take_bracket(struct outline_reader *reader)
+static size_t consume_bracket(struct outline_reader *reader)
 {
 	const size_t blanks = strspn(reader->at + 1, SCRIPT_BLANKS);
 
@@ -187,7 +187,7 @@ static size_t take_bracket(struct outline_reader *reader)
 }
 
 /* Consumes a newline, along with any here-document that follows it. */
-static size_t take_line_break(struct outline_reader *reader)
+static size_t consume_newline(struct outline_reader *reader)
 {
 	const char *line = reader->at + 1, *word = reader->delimiter.at;
 	size_t len;
@@ -205,7 +205,7 @@ static size_t take_line_break(struct outline_reader *reader)
 	return (size_t)(line - reader->at);
 }
 
-static size_t take_operator(struct outline_reader *reader)
+static size_t consume_operator(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	struct level *level = reader->level;
@@ -213,11 +213,11 @@ static size_t take_operator(struct outline_reader *reader)
 	if (strchr(SCRIPT_BLANKS, *at) || strncmp(at, "&>", 2) == 0)
 		return 1;
 	if (*at == '>')
-		return take_output(reader);
+		return consume_output(reader);
 	if (*at == '<')
-		return take_input(reader);
+		return consume_input(reader);
 	if (*at == '(')
-		return take_bracket(reader);
+		return consume_bracket(reader);
 	if (*at == level->closer) {
 		reader->level--;
 		return 1;
@@ -227,12 +227,12 @@ static size_t take_operator(struct outline_reader *reader)
 	level->command = 0;
 	level->role = ARGUMENT;
 	if (*at == '\n')
-		return take_line_break(reader);
+		return consume_newline(reader);
 	return strncmp(at, "||", 2) == 0 ? 2 : 1;
 }
 
 /* Consumes the next part of a word, and returns the number of bytes consumed. */
-static size_t take_text(struct outline_reader *reader)
+static size_t consume_text(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	struct level *level = reader->level;
@@ -254,21 +254,21 @@ static size_t take_text(struct outline_reader *reader)
 	return 1;
 }
 
-static size_t take_next(struct outline_reader *reader)
+static size_t consume_next(struct outline_reader *reader)
 {
 	const char *at = reader->at;
 	const struct level *level = reader->level;
 
 	if (level->is_quoted)
-		return take_text(reader);
+		return consume_text(reader);
 	if (strncmp(at, "\\\n", 2) == 0)
 		return 2;
 	if (*at == '#' && !level->word)
 		return strcspn(at, "\n");
 	if (!strchr(SCRIPT_BLANKS "\n;&|<>()", *at) && (*at != '`' || level->closer != '`'))
-		return take_text(reader);
+		return consume_text(reader);
 	end_word(reader);
-	return take_operator(reader);
+	return consume_operator(reader);
 }
 
 bool outline_read(const char *text, struct outline *outline)
@@ -279,7 +279,7 @@ bool outline_read(const char *text, struct outline *outline)
 	reader.level = reader.levels;
 	add_command(&reader, 0);
 	while (!reader.has_failed && *reader.at != '\0')
-		reader.at += take_next(&reader);
+		reader.at += consume_next(&reader);
 	if (!reader.has_failed)
 		end_word(&reader);
 	return !reader.has_failed;

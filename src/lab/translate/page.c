@@ -46,10 +46,10 @@ static void append_rule(const struct old_grammar *grammar, enum old_tool tool,
 	translation_done(&translation);
 }
 
-static void append_numbering(const struct numbering *numbering, struct bytes *out)
+static void append_value_table(const struct value_table *value_table, struct bytes *out)
 {
-	bytes_append_format(out, "| %s | ", numbering->title);
-	for (const char *at = numbering->pairs; *at != '\0'; at++) {
+	bytes_append_format(out, "| %s | ", value_table->title);
+	for (const char *at = value_table->pairs; *at != '\0'; at++) {
 		if (*at == ',')
 			bytes_append_text(out, at[1] == '=' ? "`, default" : "`, ");
 		else if (*at == '=')
@@ -73,9 +73,9 @@ void translate_print_page(const struct old_grammar *grammar, struct bytes *out)
 		}
 	}
 	bytes_append_text(out, "\n## Numbers and names\n\n| What | Old and new |\n| --- | --- |\n");
-	for (const struct numbering *numbering = translate_numberings; numbering->name;
-	     numbering++) {
-		if (numbering->title)
-			append_numbering(numbering, out);
+	for (const struct value_table *value_table = translate_value_tables; value_table->name;
+	     value_table++) {
+		if (value_table->title)
+			append_value_table(value_table, out);
 	}
 }

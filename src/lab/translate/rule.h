@@ -30,23 +30,23 @@ struct rule {
 	 */
 	const char *pattern;
 	const char *note;
-	bool is_open; /* True if the user must finish the translation by hand. */
+	bool needs_manual_work; /* True if the user must finish the translation by hand. */
 };
 
 /*
  * A lookup table that converts option values, written as "2=sha1,3=sha256". An entry with an empty
  * key, such as "=sha1", supplies the default for an omitted option.
  */
-struct numbering {
+struct value_table {
 	const char *name, *pairs;
 	const char *title; /* The row title in the --table output, or NULL to omit the row. */
 };
 
 /* Each of these arrays ends with an all-zero entry. */
 extern const struct rule translate_rules[];
-extern const struct numbering translate_numberings[];
+extern const struct value_table translate_value_tables[];
 /* The rule that translates the login in a singlecmd call into environment variables. */
-extern const struct rule translate_preset;
+extern const struct rule translate_singlecmd_login;
 
 /* The state of the command that is being translated. */
 struct rule_step {
@@ -55,7 +55,7 @@ struct rule_step {
 	bool expands;        /* True if a shell will expand $NAME and $(command) in the result. */
 	const char *program; /* The program to invoke, or NULL in an interactive session. */
 	struct bytes text;
-	bool is_open, has_command;
+	bool needs_manual_work, has_command;
 };
 
 /* Adds a warning for the user, prefixed with the current line number. */

@@ -2,7 +2,7 @@
 #include "lab/translate/rule.h"
 
 #define BOTH (KMU | CMU)
-#define OPEN true
+#define MANUAL true
 
 #define ID "[ id={id:hex}]"
 #define OWNED(key)                                                                                 \
@@ -29,7 +29,7 @@
 
 static const char no_header[] =
     "cloudhsm-cli has no file header. Wrap and unwrap with -noheader, and translate that";
-static const char headless[] =
+static const char header_omitted[] =
     "The file gets no header. To unwrap it, you need the type and attributes of the key";
 static const char no_iv[] = "cloudhsm-cli takes no IV for this mechanism";
 static const char no_export[] = "cloudhsm-cli exports no key in clear. Use 'key wrap rsa-aes' with "
@@ -43,10 +43,10 @@ static const char clones[] =
     "Add both clusters with 'configure-cli add-cluster', log in to both, and fill in their ids";
 static const char token[] =
     "The token file is JSON. Approvers sign its token, and add their signatures to it";
-static const char factor[] =
+static const char mfa_registration[] =
     "The user then registers the second factor with 'user change-mfa token-sign'";
 
-const struct rule translate_preset = {
+const struct rule translate_singlecmd_login = {
     KMU, "loginHSM", "", "CLOUDHSM_ROLE={u:role} CLOUDHSM_PIN={s}:{p} [{hpswd:}]"};
 
 const struct rule translate_rules[] = {
@@ -56,21 +56,21 @@ const struct rule translate_rules[] = {
 	"'cluster activate' needs no login"},
     {CMU, "loginHSM CO admin Passw0rd -2fa auth.json", "2fa",
 	"login" USER PASSWORD " mfa-token-sign --token {2fa}", "The file to sign has another form",
-	OPEN},
+	MANUAL},
     {CMU, "loginHSM CO admin Passw0rd", "", "login" USER PASSWORD},
     {BOTH, "logoutHSM", "", "logout"},
     {KMU, "loginStatus", "", NULL, "cloudhsm-cli does not show who is logged in"},
     {BOTH, "listUsers", "", "user list"},
-    {CMU, "createUser CO carol Passw0rd -2fa auth.json", "2fa", "user create" USER PASSWORD, factor,
-	OPEN},
+    {CMU, "createUser CO carol Passw0rd -2fa auth.json", "2fa", "user create" USER PASSWORD,
+	mfa_registration, MANUAL},
     {CMU, "createUser CU carol Passw0rd", "", "user create" USER PASSWORD},
     {CMU, "changePswd PRECO admin Passw0rd", "0=PRECO|preCO", "cluster activate{1:}" PASSWORD},
     {CMU, "changePswd CO carol Passw0rd -2fa auth.json", "2fa",
-	"user change-password" USER PASSWORD, factor, OPEN},
+	"user change-password" USER PASSWORD, mfa_registration, MANUAL},
     {CMU, "changePswd CU carol Passw0rd", "", "user change-password" USER PASSWORD},
     {CMU, "deleteUser CU carol", "", "user delete" USER},
     {CMU, "syncUser 4 1", "", "user replicate --username {0:users} --role '<ROLE>'{1:}" CLUSTERS,
-	clones, OPEN},
+	clones, MANUAL},
 
     {KMU, "genSymKey -t 31 -s 32 -l data -nex -u 4", "t=31", SYMMETRIC("aes")},
     {KMU, "genSymKey -t 16 -s 64 -l mac -id m1 -sess", "t=16", SYMMETRIC("generic-secret")},
@@ -99,12 +99,12 @@ const struct rule translate_rules[] = {
     {KMU, "wrapKey -k 6 -w 9 -m 5 -noheader -i 0102030405060708 -out key.bin", "i", NULL, no_iv},
     {KMU, "wrapKey -k 6 -w 7 -m 8 -t 3 -noheader -out key.bin", "noheader m=7|8", WRAP OAEP},
     {KMU, "wrapKey -k 6 -w 9 -m 10 -noheader -iv_file iv -out key.bin", "noheader m=10",
-	WRAP GCM "[{iv_file:}]", "The IV is in the answer, not in a file", OPEN},
+	WRAP GCM "[{iv_file:}]", "The IV is in the answer, not in a file", MANUAL},
     {KMU, "wrapKey -k 6 -w 9 -m 11 -noheader -tag_size 12 -out key.bin", "noheader m=11", WRAP GCM},
     {KMU, "wrapKey -k 6 -w 9 -m 4 -noheader -out key.bin", "noheader", WRAP},
-    {KMU, "wrapKey -k 6 -w 7 -m 7 -out key.bin", "m=7|8", WRAP OAEP, headless, OPEN},
-    {KMU, "wrapKey -k 6 -w 9 -m 11 -out key.bin", "m=10|11", WRAP GCM, headless, OPEN},
-    {KMU, "wrapKey -k 6 -w 9 -m 4 -out key.bin", "", WRAP, headless, OPEN},
+    {KMU, "wrapKey -k 6 -w 7 -m 7 -out key.bin", "m=7|8", WRAP OAEP, header_omitted, MANUAL},
+    {KMU, "wrapKey -k 6 -w 9 -m 11 -out key.bin", "m=10|11", WRAP GCM, header_omitted, MANUAL},
+    {KMU, "wrapKey -k 6 -w 9 -m 4 -out key.bin", "", WRAP, header_omitted, MANUAL},
     {KMU, "unWrapKey -f key.bin -w 9 -m 5 -noheader -i 0102030405060708 -l new -kc 4 -kt 31", "i",
 	NULL, no_iv},
     {KMU, "unWrapKey -f key.bin -w 8 -m 8 -noheader -l new -kc 4 -kt 31", "noheader m=7|8",
@@ -119,12 +119,12 @@ const struct rule translate_rules[] = {
 	"cloudhsm-cli wraps keys, not files. Use the PKCS #11 library"},
     {KMU, "extractMaskedObject", "", NULL, no_masking},
     {KMU, "insertMaskedObject", "", NULL, no_masking},
-    {CMU, "syncKey 6 1", "", "key replicate --filter {0:key}{1:}" CLUSTERS, clones, OPEN},
+    {CMU, "syncKey 6 1", "", "key replicate --filter {0:key}{1:}" CLUSTERS, clones, MANUAL},
 
     {KMU, "sign -f message -k 8 -m 6 -out signature", "m=5|6|7|8|9",
-	"crypto sign" SIGNED PSS "{out:}", signature, OPEN},
+	"crypto sign" SIGNED PSS "{out:}", signature, MANUAL},
     {KMU, "sign -f message -k 8 -m 1 -out signature", "", "crypto sign" SIGNED "{out:}", signature,
-	OPEN},
+	MANUAL},
     {KMU, "verify -f message -s signature -k 7 -m 6", "m=5|6|7|8|9",
 	"crypto verify" SIGNED PSS " --signature-path {s}"},
     {KMU, "verify -f message -s signature -k 7 -m 17", "",
@@ -142,12 +142,13 @@ const struct rule translate_rules[] = {
     {CMU, "findAllKeys", "", NULL,
 	"No filter selects by user. 'key list --verbose' shows the users of each key"},
     {KMU, "getKeyInfo -k 6", "", "key list --verbose --filter {k:key}"},
-    {CMU, "getKeyInfo 6 info.txt", "1", "key list --verbose --filter {0:key}[{k:}]", no_file, OPEN},
+    {CMU, "getKeyInfo 6 info.txt", "1", "key list --verbose --filter {0:key}[{k:}]", no_file,
+	MANUAL},
     {CMU, "getKeyInfo 6", "", "key list --verbose --filter {0:key}[{k:}]"},
     {KMU, "getAttribute -o 6 -a 512 -out attributes.txt", "",
-	"key list --verbose --filter {o:key}{a:}{out:}", no_file, OPEN},
+	"key list --verbose --filter {o:key}{a:}{out:}", no_file, MANUAL},
     {CMU, "getAttribute 6 512 attributes.txt", "2", "key list --verbose --filter {0:key}{1:}",
-	no_file, OPEN},
+	no_file, MANUAL},
     {CMU, "getAttribute 6 3", "", "key list --verbose --filter {0:key}{1:}"},
     {KMU, "setAttribute", "", NULL,
 	"cloudhsm-cli cannot turn a session key into a token key. Make the key without --session"},
@@ -163,12 +164,12 @@ const struct rule translate_rules[] = {
 	"user change-quorum token-sign register --public-key {4} --signed-token "
 	"'<TOKEN>'{0:}{1:}{2:}{3:}",
 	"Get the token with 'quorum token-sign generate --service registration', and sign it",
-	OPEN},
+	MANUAL},
     {CMU, "setMValue 3 2", "",
 	"quorum token-sign set-quorum-value --service {0:service} --value {1}"},
     {CMU, "getMValue 3", "", "quorum token-sign list-quorum-values{0:}"},
     {CMU, "getToken 3 admin admin.token", "",
-	"quorum token-sign generate --service {0:service}{1:} --token {2}", token, OPEN},
+	"quorum token-sign generate --service {0:service}{1:} --token {2}", token, MANUAL},
     {KMU, "getToken", "", NULL,
 	"Use 'quorum token-sign generate' with the service key-usage or key-management"},
     {BOTH, "approveToken", "", NULL,
@@ -197,7 +198,7 @@ const struct rule translate_rules[] = {
     {0},
 };
 
-const struct numbering translate_numberings[] = {
+const struct value_table translate_value_tables[] = {
     {"role", "CU=crypto-user,CO=admin,PCO=admin", "User types"},
     {"class", "2=public-key,3=private-key,4=secret-key", "Key classes"},
     {"type", "0=rsa,3=ec,16=generic-secret,21=des3,31=aes", "Key types"},

@@ -17,7 +17,7 @@
 struct script {
 	struct translation *translation;
 	const char *at, *end; /* The start and end of the current line. */
-	const char *document; /* The first "<<" in the current line, or NULL. */
+	const char *heredoc;  /* The first "<<" in the current line, or NULL. */
 	/* Bit mask of the tools that the session may belong to, or 0 in shell mode. */
 	unsigned tools;
 	char delimiter[64]; /* The delimiter of the current here-document, or an empty string. */
@@ -33,7 +33,7 @@ static void copy(struct script *script, const char *from, const char *to)
 	bytes_append(&script->translation->text, from, (size_t)(to - from));
 }
 
-static void leave_open(struct script *script, const char *reason)
+static void flag_for_user(struct script *script, const char *reason)
 {
 	translate_note(script->translation, "%s", reason);
 	script->translation->n_open++;
@@ -60,10 +60,10 @@ static bool replace(
 		rc = error_raise(&err, ERR_MEMORY);
 	if (rc == 0) {
 		bytes_append_text(&script->translation->text, bytes_text(&step->text));
-		script->translation->n_open += step->is_open ? 1 : 0;
+		script->translation->n_open += step->needs_manual_work ? 1 : 0;
 		script->n_replaced++;
 	} else {
-		leave_open(script, err.text);
+		flag_for_user(script, err.text);
 	}
 	bytes_wipe(&step->text);
 	return rc == 0;
@@ -78,7 +78,7 @@ static bool line_is(const char *line, const char *word)
 	return strchr("\n", line[strspn(line, SCRIPT_BLANKS)]) != NULL;
 }
 
-static bool is_remark(const char *line)
+static bool is_comment_or_blank(const char *line)
 {
 	return strchr("#\n", line[strspn(line, SCRIPT_BLANKS)]) != NULL;
 }
@@ -102,7 +102,7 @@ static const char *skip_prompt(const struct old_grammar *grammar, const char *li
 	return line;
 }
 
-static bool knows(const struct old_grammar *grammar, enum old_tool tool, const char *line)
+static bool has_command(const struct old_grammar *grammar, enum old_tool tool, const char *line)
 {
 	size_t len = strcspn(line, SCRIPT_BLANKS "\n");
 	const char *name;
@@ -120,16 +120,16 @@ static bool knows(const struct old_grammar *grammar, enum old_tool tool, const c
  */
 static unsigned tools_of(const struct old_grammar *grammar, const struct script_words *words)
 {
-	if (!knows(grammar, KMU, words->at[0]))
+	if (!has_command(grammar, KMU, words->at[0]))
 		return CMU;
-	if (!knows(grammar, CMU, words->at[0]))
+	if (!has_command(grammar, CMU, words->at[0]))
 		return KMU;
 	if (words->count == 1)
 		return KMU | CMU;
 	return words->at[1][0] == '-' ? KMU : CMU;
 }
 
-static void take_session_command(struct script *script)
+static void translate_session_command(struct script *script)
 {
 	struct rule_step step = {script->translation, .expands = script->expands};
 	size_t before = script->translation->text.len;
@@ -178,9 +178,9 @@ static size_t count_passwords(const struct script *script)
 	unsigned tools = 0;
 	const char *next = skip_prompt(grammar, first, &tools);
 
-	if (!mentions(script, "-hpswd") || len == 0 || tools != 0 || knows(grammar, KMU, next) ||
-	    knows(grammar, CMU, next) || is_yes(next) || is_no(next) ||
-	    line_is(next, script->delimiter))
+	if (!mentions(script, "-hpswd") || len == 0 || tools != 0 ||
+	    has_command(grammar, KMU, next) || has_command(grammar, CMU, next) || is_yes(next) ||
+	    is_no(next) || line_is(next, script->delimiter))
 		return 0;
 	return strncmp(first, second, len) == 0 ? 2 : 1;
 }
@@ -194,7 +194,7 @@ static bool is_declined(const struct script *script)
 	return is_no(answer + strspn(answer, SCRIPT_BLANKS "\n"));
 }
 
-static void take_session_entry(struct script *script)
+static void translate_session_entry(struct script *script)
 {
 	script->passwords = count_passwords(script);
 	if (is_declined(script)) {
@@ -202,32 +202,32 @@ static void take_session_entry(struct script *script)
 		    script->translation, "The command is answered with n, and is left out");
 		return;
 	}
-	take_session_command(script);
+	translate_session_command(script);
 	if (script->passwords > 0)
-		leave_open(script, "cloudhsm-cli asks for passwords only at a terminal. The "
-				   "answers to -hpswd are left out: add --password");
+		flag_for_user(script, "cloudhsm-cli asks for passwords only at a terminal. The "
+				      "answers to -hpswd are left out: add --password");
 }
 
 /*
  * Translates one line of an interactive session. Replies to y/n prompts are dropped, because
  * cloudhsm-cli doesn't ask for confirmation.
  */
-static void take_session_line(struct script *script)
+static void translate_session_line(struct script *script)
 {
 	if (script->delimiter[0] != '\0' && line_is(script->at, script->delimiter)) {
 		script->tools = 0;
 		copy(script, script->at, script->end);
 	} else if (script->passwords > 0) {
 		script->passwords--;
-	} else if (is_remark(script->at)) {
+	} else if (is_comment_or_blank(script->at)) {
 		copy(script, script->at, script->end);
 	} else if (!is_yes(script->at) && !is_no(script->at)) {
-		take_session_entry(script);
+		translate_session_entry(script);
 	}
 }
 
 /* Returns true if 'word' is the file name 'name' or a path to such a file. Quotes are ignored. */
-static bool names(const char *word, const char *name)
+static bool is_named(const char *word, const char *name)
 {
 	const char *slash = strrchr(word, '/'),
 		   *last = slash ? slash + 1 : word + strspn(word, "'\"\\");
@@ -236,7 +236,7 @@ static bool names(const char *word, const char *name)
 	       strncmp(last, name, strlen(name)) == 0;
 }
 
-static const char *successor(const char *word)
+static const char *cli_path(const char *word)
 {
 	return strstr(word, SERVICE_BIN) ? SERVICE_BIN "cloudhsm-cli" : "cloudhsm-cli";
 }
@@ -244,15 +244,15 @@ static const char *successor(const char *word)
 static bool begin_session(
     struct script *script, enum old_tool tool, const struct script_words *words)
 {
-	const char *at = script->document;
+	const char *at = script->heredoc;
 
-	bytes_append_format(&script->translation->text, "%s interactive", successor(words->at[0]));
+	bytes_append_format(&script->translation->text, "%s interactive", cli_path(words->at[0]));
 	script->n_replaced++;
 	if (!at || at[2] == '<') {
-		leave_open(script, "Translate the commands that this session reads, too");
+		flag_for_user(script, "Translate the commands that this session reads, too");
 		return true;
 	}
-	script->document = NULL;
+	script->heredoc = NULL;
 	at += strspn(at, "<-" SCRIPT_BLANKS);
 	script->expands = strspn(at, "'\"\\") == 0;
 	at += strspn(at, "'\"\\");
@@ -271,8 +271,9 @@ static bool replace_configure(struct script *script, const struct script_words *
 		script->n_replaced++;
 		return true;
 	}
-	leave_open(script, "Of configure, only -a and --cmu have an equivalent. cloudhsm-cli finds "
-			   "the other HSMs itself");
+	flag_for_user(script,
+	    "Of configure, only -a and --cmu have an equivalent. cloudhsm-cli finds "
+	    "the other HSMs itself");
 	return false;
 }
 
@@ -280,14 +281,14 @@ static bool replace_call(struct script *script, const struct script_words *words
 {
 	const char *program = words->at[0], *next = words->count > 1 ? words->at[1] : "";
 	bool is_variable = program[strspn(program, "\"")] == '$';
-	struct rule_step step = {script->translation, KMU, true, successor(program)};
+	struct rule_step step = {script->translation, KMU, true, cli_path(program)};
 
-	if ((is_variable || names(program, "key_mgmt_util")) && strcmp(next, "singlecmd") == 0)
+	if ((is_variable || is_named(program, "key_mgmt_util")) && strcmp(next, "singlecmd") == 0)
 		return replace(script, &step, words, 2);
-	if (words->count == 1 && names(program, "key_mgmt_util"))
+	if (words->count == 1 && is_named(program, "key_mgmt_util"))
 		return begin_session(script, KMU, words);
-	if (words->count == 2 && (names(program, "cloudhsm_mgmt_util") ||
-				     (is_variable && names(next, "cloudhsm_mgmt_util.cfg"))))
+	if (words->count == 2 && (is_named(program, "cloudhsm_mgmt_util") ||
+				     (is_variable && is_named(next, "cloudhsm_mgmt_util.cfg"))))
 		return begin_session(script, CMU, words);
 	return strcmp(program, SERVICE_BIN "configure") == 0 && replace_configure(script, words);
 }
@@ -305,14 +306,14 @@ static bool is_read(const char *end)
  */
 static void check_readers(struct script *script, const char *start, const char *end)
 {
-	const enum flow_verdict verdict =
+	const enum flow_result result =
 	    is_read(end) ? FLOW_READ : flow_follow(&script->flow, start);
 
-	if (verdict == FLOW_READ)
-		leave_open(script, "The script reads the answer, which is now JSON");
-	if (verdict == FLOW_UNKNOWN)
-		leave_open(script, "The script is too deep or too long to tell whether it reads "
-				   "the answer, which is now JSON");
+	if (result == FLOW_READ)
+		flag_for_user(script, "The script reads the answer, which is now JSON");
+	if (result == FLOW_UNKNOWN)
+		flag_for_user(script, "The script is too deep or too long to tell whether it reads "
+				      "the answer, which is now JSON");
 }
 
 static bool mentions_any(const struct script *script, const char *const *texts)
@@ -323,7 +324,7 @@ static bool mentions_any(const struct script *script, const char *const *texts)
 }
 
 /* Returns true if the line searches for text that only the Client SDK 3 tools print. */
-static bool looks_for_old_words(const struct script *script)
+static bool searches_for_old_output(const struct script *script)
 {
 	static const char *const searches[] = {
 	    "grep", "awk ", "sed ", "expect", "=~", "*\"", "*'", NULL};
@@ -344,7 +345,7 @@ static void check_crontab(struct script *script, size_t from)
 	const char *line = bytes_text(&script->translation->text) + from;
 
 	if (strspn(line, "0123456789*") > 0 && strstr(line, "$(printf "))
-		leave_open(script, "In a crontab, write each % as \\%");
+		flag_for_user(script, "In a crontab, write each % as \\%");
 }
 
 static void replace_calls(struct script *script)
@@ -352,7 +353,7 @@ static void replace_calls(struct script *script)
 	const char *copied = script->at, *from = script->at;
 	struct script_scanner scanner;
 
-	script->document = memmem(script->at, (size_t)(script->end - script->at), "<<", 2);
+	script->heredoc = memmem(script->at, (size_t)(script->end - script->at), "<<", 2);
 	script_scanner_init(&scanner, script->at, script->end);
 	while (script_next_command(&scanner, from)) {
 		struct script_words words;
@@ -369,15 +370,15 @@ static void replace_calls(struct script *script)
 	}
 	copy(script, copied, script->end);
 	if (script_is_too_deep(&scanner))
-		leave_open(script, "Quotes and brackets nest more than 30 deep. The rest of the "
-				   "line stays as it is");
+		flag_for_user(script, "Quotes and brackets nest more than 30 deep. The rest of the "
+				      "line stays as it is");
 }
 
-static void take_shell_line(struct script *script)
+static void translate_shell_line(struct script *script)
 {
 	size_t before = script->n_replaced + script->translation->n_open;
 	size_t from = script->translation->text.len;
-	bool has_tool = !is_remark(script->at) &&
+	bool has_tool = !is_comment_or_blank(script->at) &&
 			(mentions(script, "_mgmt_util") || mentions(script, "singlecmd") ||
 			    mentions(script, "cloudhsm-client"));
 
@@ -387,15 +388,16 @@ static void take_shell_line(struct script *script)
 		copy(script, script->at, script->end);
 	if (has_tool)
 		check_crontab(script, from);
-	if (before != script->n_replaced + script->translation->n_open || is_remark(script->at))
+	if (before != script->n_replaced + script->translation->n_open ||
+	    is_comment_or_blank(script->at))
 		return;
 	if (has_tool && mentions(script, "spawn"))
-		leave_open(
+		flag_for_user(
 		    script, "The expect script waits for the answers of Client SDK 3. Rewrite it");
 	else if (has_tool)
-		leave_open(script, "This line refers to Client SDK 3, and stays as it is");
-	else if (looks_for_old_words(script))
-		leave_open(script, "This line looks for words that cloudhsm-cli does not print");
+		flag_for_user(script, "This line refers to Client SDK 3, and stays as it is");
+	else if (searches_for_old_output(script))
+		flag_for_user(script, "This line looks for words that cloudhsm-cli does not print");
 }
 
 bool translate_is_session(const struct old_grammar *grammar, const char *text)
@@ -404,14 +406,14 @@ bool translate_is_session(const struct old_grammar *grammar, const char *text)
 
 	if (strncmp(text, "#!", 2) == 0)
 		return false;
-	while (*text != '\0' && is_remark(text))
+	while (*text != '\0' && is_comment_or_blank(text))
 		text += script_line_length(text);
 	text = skip_prompt(grammar, text, &tools);
-	return tools != 0 || knows(grammar, KMU, text) || knows(grammar, CMU, text);
+	return tools != 0 || has_command(grammar, KMU, text) || has_command(grammar, CMU, text);
 }
 
 /* Translates every line of 'text', and returns the number of commands that were replaced. */
-static size_t take_lines(struct translation *translation, const char *text, unsigned tools)
+static size_t translate_lines(struct translation *translation, const char *text, unsigned tools)
 {
 	struct script script = {translation, text, .tools = tools, .last_tool = KMU};
 
@@ -419,9 +421,9 @@ static size_t take_lines(struct translation *translation, const char *text, unsi
 	while (*script.at != '\0') {
 		script.end = script.at + script_line_length(script.at);
 		if (script.tools != 0)
-			take_session_line(&script);
+			translate_session_line(&script);
 		else
-			take_shell_line(&script);
+			translate_shell_line(&script);
 		for (; script.at < script.end; script.at++) {
 			if (*script.at == '\n' && translation->line > 0)
 				translation->line++;
@@ -436,7 +438,7 @@ void translate_script(struct translation *translation, const char *script)
 	size_t count;
 
 	translation->line = 1;
-	count = take_lines(translation, script,
+	count = translate_lines(translation, script,
 	    translate_is_session(translation->grammar, script) ? KMU | CMU : 0);
 	translation->line = 0;
 	if (count == 0 && translation->notes.len == 0)
@@ -449,7 +451,7 @@ void translate_line(struct translation *translation, const char *line)
 	bool is_shell = !translate_is_session(translation->grammar, line) &&
 			(strstr(line, "_mgmt_util") || strstr(line, SERVICE_BIN));
 
-	if (take_lines(translation, line, is_shell ? 0 : KMU | CMU) == 0)
+	if (translate_lines(translation, line, is_shell ? 0 : KMU | CMU) == 0)
 		bytes_wipe(&translation->text);
 }
 

@@ -18,7 +18,7 @@ static const char *next_item(const char *list)
 	return comma ? comma + 1 : NULL;
 }
 
-static bool append_paired(const char *pairs, const char *key, size_t len, struct bytes *out)
+static bool append_mapped(const char *pairs, const char *key, size_t len, struct bytes *out)
 {
 	for (const char *at = pairs; at; at = next_item(at)) {
 		if (strcspn(at, "=") == len && strncmp(at, key, len) == 0) {
@@ -45,11 +45,11 @@ bool translate_users_are_valid(const char *users)
 	return true;
 }
 
-static void leave_blank(struct rule_step *step, const char *name, const char *meaning)
+static void append_placeholder(struct rule_step *step, const char *name, const char *meaning)
 {
 	bytes_append_format(&step->text, "'<%s>'", name);
 	translate_note(step->translation, "Replace '<%s>' with %s", name, meaning);
-	step->is_open = true;
+	step->needs_manual_work = true;
 }
 
 static void append_key(struct rule_step *step, const struct operand *handle)
@@ -82,14 +82,14 @@ static void append_file(struct rule_step *step, const struct operand *path)
 	if (step->program)
 		bytes_append_format(&step->text, "0x$(<%s " AS_HEX ")", path->word);
 	else
-		leave_blank(step, "HEX", "0x and the bytes of the file");
+		append_placeholder(step, "HEX", "0x and the bytes of the file");
 }
 
 static void append_users(struct rule_step *step, const struct operand *ids)
 {
 	for (const char *at = ids->text ? ids->text : ""; at; at = next_item(at)) {
-		if (!append_paired(step->translation->users, at, strcspn(at, ","), &step->text))
-			leave_blank(step, "USERNAME",
+		if (!append_mapped(step->translation->users, at, strcspn(at, ","), &step->text))
+			append_placeholder(step, "USERNAME",
 			    "the name of the user, or give the names with --users");
 		if (next_item(at))
 			bytes_append_char(&step->text, ' ');
@@ -119,7 +119,7 @@ static void append_public(struct rule_step *step, const struct operand *path)
 	} else if (is_read && memmem(bytes_text(&der), der.len, ec, strlen(ec))) {
 		bytes_append_text(&step->text, "ec-public --attributes verify=true");
 	} else {
-		leave_blank(step, "TYPE",
+		append_placeholder(step, "TYPE",
 		    "ec-public or rsa-public, and add encrypt=true wrap=true for RSA. translate "
 		    "does that if it finds the file");
 		bytes_append_text(&step->text, " --attributes verify=true");
@@ -158,13 +158,13 @@ bool translate_value(struct rule_step *step, const char *conversion, const struc
 	};
 	const char *key = operand->word ? operand->text : "";
 
-	for (const struct numbering *list = translate_numberings; key && list->name; list++) {
+	for (const struct value_table *list = translate_value_tables; key && list->name; list++) {
 		if (strcmp(list->name, conversion) == 0 &&
-		    append_paired(list->pairs, key, strlen(key), &step->text))
+		    append_mapped(list->pairs, key, strlen(key), &step->text))
 			return true;
 	}
 	if (!operand->word) {
-		leave_blank(step, "VALUE", "what the old tool would ask for");
+		append_placeholder(step, "VALUE", "what the old tool would ask for");
 		return true;
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(functions); i++) {

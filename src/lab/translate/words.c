@@ -127,7 +127,7 @@ void script_words_done(struct script_words *words)
  * Returns true if a command can follow this word. "*" is included because it usually ends the
  * schedule in a crontab line.
  */
-static bool is_opener(const char *word, size_t len)
+static bool precedes_command(const char *word, size_t len)
 {
 	static const char *const openers[] = {
 	    "!", "*", "{", "do", "elif", "else", "if", "sudo", "then", "time", "until", "while"};
@@ -145,7 +145,7 @@ static void scan(struct script_scanner *scanner)
 	size_t depth = scanner->nesting.depth;
 
 	if (next > at) {
-		if (is_opener(scanner->word, (size_t)(at - scanner->word)))
+		if (precedes_command(scanner->word, (size_t)(at - scanner->word)))
 			scanner->expects_command = true;
 		scanner->at = scanner->word = next;
 		return;

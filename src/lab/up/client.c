@@ -38,7 +38,7 @@ int lab_check_config(const struct config *config, struct error *err)
  * Chooses the path of the CA file. The first cluster uses the client's default file name, unless
  * that file already exists.
  */
-static int name_ca_file(const struct job *job, char **path, struct error *err)
+static int name_ca_file(const struct cluster_job *job, char **path, struct error *err)
 {
 	const char *dir = config_client_dir(job->lab->config);
 
@@ -52,7 +52,7 @@ static int name_ca_file(const struct job *job, char **path, struct error *err)
 	return *path ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-int job_write_ca_file(struct job *job, struct error *err)
+int job_write_ca_file(struct cluster_job *job, struct error *err)
 {
 	struct bytes ca = BYTES_INIT;
 	char *path = NULL;
@@ -70,7 +70,8 @@ int job_write_ca_file(struct job *job, struct error *err)
 	return rc;
 }
 
-int job_configure(const struct job *job, struct config *config, bool only, struct error *err)
+int job_configure(
+    const struct cluster_job *job, struct config *config, bool only, struct error *err)
 {
 	struct cluster_view cluster;
 	const char **hosts;
@@ -97,7 +98,7 @@ int job_configure(const struct job *job, struct config *config, bool only, struc
 	return rc;
 }
 
-void job_append_configure_command(const struct job *job, struct bytes *command)
+void job_append_configure_command(const struct cluster_job *job, struct bytes *command)
 {
 	const char *region = estate_chosen_region(job->lab->estate);
 
@@ -127,7 +128,7 @@ bool lab_can_enter(const struct cluster_view *cluster)
 int lab_enter_cluster(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err)
 {
-	struct job job = {.lab = lab, .is_first = config_is_template(lab->config)};
+	struct cluster_job job = {.lab = lab, .is_first = config_is_template(lab->config)};
 	int rc;
 
 	*ca_file = NULL;
@@ -165,7 +166,7 @@ static bool has_address(
  * Sets job->ca_file. Prefers a file that the user configured, and then an existing file that
  * contains the cluster's CA. If neither exists, writes a new file and returns its path in *written.
  */
-static int provide_ca_file(struct job *job, size_t index, char **written, struct error *err)
+static int ensure_ca_file(struct cluster_job *job, size_t index, char **written, struct error *err)
 {
 	const struct config *config = job->lab->config;
 	struct bytes ca = BYTES_INIT;
@@ -190,7 +191,7 @@ static int provide_ca_file(struct job *job, size_t index, char **written, struct
 }
 
 /* Updates the IP addresses and CA file of a configured cluster, and keeps its other settings. */
-static int repair(const struct job *job, size_t index, struct error *err)
+static int repair(const struct cluster_job *job, size_t index, struct error *err)
 {
 	struct config *config = job->lab->config, *fresh = NULL;
 	int rc = config_new(config_client_dir(config), &fresh, err);
@@ -207,12 +208,13 @@ int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, 
     char **ca_file, struct error *err)
 {
 	const size_t index = config_find_cluster(lab->config, cluster->cluster_id);
-	struct job job = {.lab = lab, .is_first = index == 0 || config_is_template(lab->config)};
+	struct cluster_job job = {
+	    .lab = lab, .is_first = index == 0 || config_is_template(lab->config)};
 	int rc;
 
 	*ca_file = NULL;
 	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster->cluster_id);
-	rc = provide_ca_file(&job, index, ca_file, err);
+	rc = ensure_ca_file(&job, index, ca_file, err);
 	if (rc == 0 && !is_configured(lab->config, job.cluster_id)) {
 		*is_changed = true;
 		rc = job_configure(&job, lab->config, job.is_first, err);
@@ -228,7 +230,7 @@ int lab_join_cluster(const struct lab *lab, const struct cluster_view *cluster, 
 int lab_write_ca_file(
     const struct lab *lab, const char *cluster_id, char **ca_file, struct error *err)
 {
-	struct job job = {.lab = lab};
+	struct cluster_job job = {.lab = lab};
 	int rc;
 
 	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);

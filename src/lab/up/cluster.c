@@ -24,7 +24,7 @@
 #include <string.h>
 #include <unistd.h>
 
-int job_describe(const struct job *job, struct cluster_view *cluster, struct error *err)
+int job_describe(const struct cluster_job *job, struct cluster_view *cluster, struct error *err)
 {
 	const char *id = job->cluster_id;
 	const struct describe_clusters_request request = {.cluster_ids = &id, .n_cluster_ids = 1};
@@ -66,19 +66,19 @@ static const char *mode_of_backup(struct estate *estate, const char *id_or_arn)
 	return mode;
 }
 
-static int create_cluster(struct job *job, struct error *err)
+static int create_cluster(struct cluster_job *job, struct error *err)
 {
-	const struct lab_cluster_request *asked = job->request;
+	const struct lab_cluster_request *wanted = job->request;
 	struct create_cluster_request request = {
-	    .hsm_type = asked->hsm_type,
-	    .mode = asked->mode,
-	    .source_backup_id = asked->source_backup_id,
+	    .hsm_type = wanted->hsm_type,
+	    .mode = wanted->mode,
+	    .source_backup_id = wanted->source_backup_id,
 	};
 	const char *subnet_ids[CLUSTER_SUBNETS_MAX];
 	struct subnet_choice subnets;
 	struct tag name = {.key = "Name"};
 	struct cluster_view cluster;
-	int rc = network_choose_subnets(job->lab->estate, asked->vpc_id, &subnets, err);
+	int rc = network_choose_subnets(job->lab->estate, wanted->vpc_id, &subnets, err);
 
 	if (rc != 0)
 		return rc;
@@ -86,13 +86,13 @@ static int create_cluster(struct job *job, struct error *err)
 		subnet_ids[i] = subnets.ids[i];
 	request.subnet_ids = subnet_ids;
 	request.n_subnet_ids = subnets.count;
-	if (asked->name) {
-		(void)snprintf(name.value, sizeof(name.value), "%s", asked->name);
+	if (wanted->name) {
+		(void)snprintf(name.value, sizeof(name.value), "%s", wanted->name);
 		request.tags = &name;
 		request.n_tags = 1;
 	}
-	if (!request.mode && asked->source_backup_id)
-		request.mode = mode_of_backup(job->lab->estate, asked->source_backup_id);
+	if (!request.mode && wanted->source_backup_id)
+		request.mode = mode_of_backup(job->lab->estate, wanted->source_backup_id);
 	if (!request.mode)
 		request.mode = cluster_mode_name(CLUSTER_MODE_FIPS);
 	rc = estate_create_cluster(job->lab->estate, &request, &cluster, err);
@@ -107,7 +107,7 @@ static int create_cluster(struct job *job, struct error *err)
  * Creates the HSMs numbered 'first' to 'last' - 1, assigning Availability Zones in round-robin
  * order.
  */
-static int create_hsms(struct job *job, uint64_t first, uint64_t last, struct error *err)
+static int create_hsms(struct cluster_job *job, uint64_t first, uint64_t last, struct error *err)
 {
 	uint64_t all = job->request ? job->request->hsms : last;
 	struct cluster_view cluster;
@@ -132,7 +132,7 @@ static int create_hsms(struct job *job, uint64_t first, uint64_t last, struct er
 }
 
 /* Generates a CA, signs the cluster's CSR with it, and initializes the cluster. */
-static int claim(struct job *job, struct error *err)
+static int sign_and_initialize(struct cluster_job *job, struct error *err)
 {
 	struct bytes ca = BYTES_INIT, certificate = BYTES_INIT;
 	struct cluster_view cluster;
@@ -160,7 +160,8 @@ void lab_admin_name(unsigned number, char name[USERNAME_MAX + 1])
 	(void)snprintf(name, USERNAME_MAX + 1, "admin%.0u", number > 1 ? number : 0);
 }
 
-static int create_users(const struct job *job, struct connection *connection, struct error *err)
+static int create_users(
+    const struct cluster_job *job, struct connection *connection, struct error *err)
 {
 	/*
 	 * QUORUM_QUORUM must be last. Once it is set, changing any quorum value requires approval.
@@ -203,7 +204,7 @@ static int create_users(const struct job *job, struct connection *connection, st
  * Activates the cluster and creates its users. This uses a temporary client configuration, because
  * the real configuration isn't updated until the cluster is complete.
  */
-static int activate(struct job *job, struct error *err)
+static int activate(struct cluster_job *job, struct error *err)
 {
 	struct connection *connection = NULL;
 	struct client *client = NULL;
@@ -226,9 +227,9 @@ static int activate(struct job *job, struct error *err)
 	return rc;
 }
 
-static int make_new(struct job *job, struct error *err)
+static int initialize_and_activate(struct cluster_job *job, struct error *err)
 {
-	int rc = claim(job, err);
+	int rc = sign_and_initialize(job, err);
 
 	if (rc == 0)
 		rc = job_write_ca_file(job, err);
@@ -239,7 +240,7 @@ static int make_new(struct job *job, struct error *err)
  * Builds the cluster, and writes the new client configuration to a temporary file. The caller must
  * rename that file into place.
  */
-static int make(struct job *job, struct cluster_view *cluster, struct error *err)
+static int build_cluster(struct cluster_job *job, struct cluster_view *cluster, struct error *err)
 {
 	const struct lab *lab = job->lab;
 	int rc = create_cluster(job, err);
@@ -248,7 +249,7 @@ static int make(struct job *job, struct cluster_view *cluster, struct error *err
 		rc = create_hsms(job, 0, 1, err);
 	if (rc == 0)
 		rc = job->request->source_backup_id ? job_write_ca_file(job, err)
-						    : make_new(job, err);
+						    : initialize_and_activate(job, err);
 	if (rc == 0)
 		rc = create_hsms(job, 1, job->request->hsms, err);
 	if (rc == 0)
@@ -262,7 +263,7 @@ static int make(struct job *job, struct cluster_view *cluster, struct error *err
  * Reports that the cluster was created but the client configuration couldn't be saved, and tells
  * the user how to configure the cluster.
  */
-static int report_unconfigured(const struct job *job, struct error *err)
+static int report_unconfigured(const struct cluster_job *job, struct error *err)
 {
 	struct bytes command = BYTES_INIT;
 	int rc;
@@ -281,7 +282,8 @@ static int report_unconfigured(const struct job *job, struct error *err)
  * Builds the cluster in a single transaction, without simulated delays. The client configuration is
  * installed after the transaction commits.
  */
-static int make_at_once(struct job *job, struct cluster_view *cluster, struct error *err)
+static int build_atomically(
+    struct cluster_job *job, struct cluster_view *cluster, struct error *err)
 {
 	int rc = estate_bundle_begin(job->lab->estate, err);
 
@@ -289,7 +291,7 @@ static int make_at_once(struct job *job, struct cluster_view *cluster, struct er
 		return rc;
 	estate_skip_lag(job->lab->estate);
 	*cluster = (struct cluster_view){.n_hsms = 0};
-	rc = make(job, cluster, err);
+	rc = build_cluster(job, cluster, err);
 	if (rc == 0)
 		rc = ports_check_interrupt(job->lab->ports, err);
 	rc = estate_bundle_end(job->lab->estate, rc, err);
@@ -314,14 +316,14 @@ static int make_at_once(struct job *job, struct cluster_view *cluster, struct er
 int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *request,
     struct cluster_view *cluster, struct error *err)
 {
-	struct job job = {
+	struct cluster_job job = {
 	    .lab = lab, .request = request, .is_first = config_is_template(lab->config)};
 	int rc = lab_check_config(lab->config, err);
 
 	if (rc == 0)
 		rc = lab_check_quotas(lab->estate, request->hsms, err);
 	if (rc == 0)
-		rc = make_at_once(&job, cluster, err);
+		rc = build_atomically(&job, cluster, err);
 	bytes_done(&job.config_text);
 	free(job.ca_file);
 	return rc;
@@ -330,7 +332,7 @@ int lab_make_cluster(const struct lab *lab, const struct lab_cluster_request *re
 int lab_add_hsms(const struct lab *lab, const char *cluster_id, uint64_t present, uint64_t wanted,
     struct error *err)
 {
-	struct job job = {.lab = lab};
+	struct cluster_job job = {.lab = lab};
 	int rc;
 
 	estate_skip_lag(lab->estate);

@@ -121,7 +121,7 @@ static bool is_needed(const struct lab *lab, const char *path)
 	bool found = needs_ca_file(lab->config, path);
 
 	for (size_t i = 0; !found && i < LAB_TOOLS; i++) {
-		struct config *config = tool_load(lab, &lab_tools[i]);
+		struct config *config = lab_tool_load(lab, &lab_tools[i]);
 
 		found = config && needs_ca_file(config, path);
 		config_free(config);
@@ -160,7 +160,7 @@ static int remove_ca_files(
 	return rc;
 }
 
-int host_change_place(struct host_change *change, struct down_report *report, struct error *err)
+int host_change_install(struct host_change *change, struct down_report *report, struct error *err)
 {
 	int rc = 0;
 

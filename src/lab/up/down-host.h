@@ -28,7 +28,7 @@ struct host_change {
  */
 MUST_CHECK int host_change_draft(struct host_change *change, struct error *err);
 /* Renames the temporary files into place, and deletes the CA files that are no longer needed. */
-MUST_CHECK int host_change_place(
+MUST_CHECK int host_change_install(
     struct host_change *change, struct down_report *report, struct error *err);
 void host_change_done(struct host_change *change);
 

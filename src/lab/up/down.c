@@ -24,7 +24,7 @@ void down_report_done(struct down_report *report)
  * Finds the cluster's Region, and switches lab->estate to that Region. Sets 'region' to an empty
  * string if the cluster has been deleted.
  */
-static int locate(
+static int select_cluster_region(
     struct lab *lab, const char *cluster_id, char region[REGION_MAX + 1], struct error *err)
 {
 	bool is_known = false;
@@ -53,7 +53,8 @@ static int check_state(const struct cluster_view *cluster, struct error *err)
  * Records the cluster's HSMs and key store in the report. Fails if the cluster is changing its HSM
  * type or is connected to a key store.
  */
-static int examine(const struct job *job, struct down_report *report, struct error *err)
+static int check_deletable(
+    const struct cluster_job *job, struct down_report *report, struct error *err)
 {
 	struct cluster_view cluster;
 	int rc = job_describe(job, &cluster, err);
@@ -80,20 +81,20 @@ int lab_down_check(
     const struct lab *lab, const char *cluster_id, bool *is_deleted, struct error *err)
 {
 	struct lab regional = *lab;
-	struct job job = {.lab = &regional};
+	struct cluster_job job = {.lab = &regional};
 	struct down_report report = {.hsms = BYTES_INIT};
-	int rc = locate(&regional, cluster_id, report.region, err);
+	int rc = select_cluster_region(&regional, cluster_id, report.region, err);
 
 	(void)snprintf(job.cluster_id, sizeof(job.cluster_id), "%s", cluster_id);
 	if (rc == 0 && report.region[0] != '\0')
-		rc = examine(&job, &report, err);
+		rc = check_deletable(&job, &report, err);
 	if (rc == 0)
 		*is_deleted = report.region[0] == '\0';
 	down_report_done(&report);
 	return rc;
 }
 
-static int list_backups(const struct job *job, struct bytes *ids, struct error *err)
+static int list_backups(const struct cluster_job *job, struct bytes *ids, struct error *err)
 {
 	static const char *const states[] = {"READY", "CREATE_IN_PROGRESS"};
 	const char *cluster_id = job->cluster_id;
@@ -126,10 +127,10 @@ static int list_backups(const struct job *job, struct bytes *ids, struct error *
  * Deletes the cluster, and writes the new configurations to temporary files. The caller must have
  * started a transaction.
  */
-static int delete_and_draft(const struct job *job, struct host_change *change,
+static int delete_and_draft(const struct cluster_job *job, struct host_change *change,
     struct down_report *report, struct error *err)
 {
-	int rc = examine(job, report, err);
+	int rc = check_deletable(job, report, err);
 
 	if (rc == 0)
 		rc = host_change_draft(change, err);
@@ -144,9 +145,10 @@ static int delete_and_draft(const struct job *job, struct host_change *change,
 	return rc == 0 ? ports_check_interrupt(job->lab->ports, err) : rc;
 }
 
-static int delete_at_once(struct host_change *change, struct down_report *report, struct error *err)
+static int delete_atomically(
+    struct host_change *change, struct down_report *report, struct error *err)
 {
-	struct job job = {.lab = change->lab};
+	struct cluster_job job = {.lab = change->lab};
 	struct estate *estate = change->lab->estate;
 	int rc = estate_bundle_begin_brief(estate, err);
 
@@ -162,12 +164,12 @@ int lab_down(
 {
 	struct lab regional = *lab;
 	struct host_change change = {.lab = &regional, .cluster_id = cluster_id};
-	int rc = locate(&regional, cluster_id, report->region, err);
+	int rc = select_cluster_region(&regional, cluster_id, report->region, err);
 
 	if (rc == 0)
-		rc = report->region[0] != '\0' ? delete_at_once(&change, report, err)
+		rc = report->region[0] != '\0' ? delete_atomically(&change, report, err)
 					       : host_change_draft(&change, err);
-	if (rc == 0 && host_change_place(&change, report, err) != 0) {
+	if (rc == 0 && host_change_install(&change, report, err) != 0) {
 		error_after_change(err);
 		rc = error_raisef(err, ERR_LAB,
 		    "%s. The cluster was deleted, but this client host still has files for it. To "

@@ -19,21 +19,21 @@
 /*
  * Calls the CloudHSM Classic API, and copies the response field 'member' to 'value'. Frees 'input'.
  */
-static int call(struct estate *estate, const char *operation, struct bytes *input,
+static int call_classic_api(struct estate *estate, const char *operation, struct bytes *input,
     const char *member, struct bytes *value, struct error *err)
 {
 	static const struct api_caller caller = {
 	    .source_ip = "127.0.0.1", .user_agent = "localhsm up", .service = &api_cloudhsm};
 	char reason[128];
-	struct json *answer = NULL,
+	struct json *response = NULL,
 		    *tree = json_parse(bytes_text(input), input->len, reason, sizeof(reason));
-	int rc = tree ? api_call_tree(estate, &caller, operation, tree, &answer, err)
+	int rc = tree ? api_call_tree(estate, &caller, operation, tree, &response, err)
 		      : error_raise(err, ERR_MEMORY);
-	const char *text = rc == 0 ? json_string(json_member(answer, member)) : NULL;
+	const char *text = rc == 0 ? json_string(json_member(response, member)) : NULL;
 
 	if (text)
 		bytes_append_text(value, text);
-	json_free(answer);
+	json_free(response);
 	json_free(tree);
 	bytes_done(input);
 	return rc == 0 && bytes_failed(value) ? error_raise(err, ERR_MEMORY) : rc;
@@ -43,7 +43,8 @@ static int call(struct estate *estate, const char *operation, struct bytes *inpu
  * Creates one appliance, assigning Availability Zones in round-robin order. The SSH key is a
  * placeholder, because nobody connects to a simulated appliance over SSH.
  */
-static int order(struct estate *estate, size_t index, uint64_t *serial, struct error *err)
+static int create_appliance(
+    struct estate *estate, size_t index, uint64_t *serial, struct error *err)
 {
 	struct bytes input = BYTES_INIT, arn = BYTES_INIT, number = BYTES_INIT;
 	char account[ACCOUNT_SIZE], role[ARN_IAM_SIZE];
@@ -56,10 +57,10 @@ static int order(struct estate *estate, size_t index, uint64_t *serial, struct e
 	    "{\"SubnetId\": \"subnet-0000001%c\", \"SshKey\": \"ssh-rsa AAAA localhsm\", "
 	    "\"IamRoleArn\": \"%s\", \"SubscriptionType\": \"PRODUCTION\"}",
 	    'a' + (int)(index % ZONES), role);
-	rc = call(estate, "CreateHsm", &input, "HsmArn", &arn, err);
+	rc = call_classic_api(estate, "CreateHsm", &input, "HsmArn", &arn, err);
 	if (rc == 0) {
 		bytes_append_format(&input, "{\"HsmArn\": \"%s\"}", bytes_text(&arn));
-		rc = call(estate, "DescribeHsm", &input, "SerialNumber", &number, err);
+		rc = call_classic_api(estate, "DescribeHsm", &input, "SerialNumber", &number, err);
 	}
 	*serial = strtoull(bytes_text(&number), NULL, 10);
 	bytes_done(&arn);
@@ -114,7 +115,7 @@ int lab_make_luna(struct estate *estate, const struct ports *ports,
 	estate_skip_lag(estate);
 	for (size_t i = 0; rc == 0 && i < request->appliances; i++) {
 		ports_progress(ports, "Making appliances", i, request->appliances);
-		rc = order(estate, i, &serials[i], err);
+		rc = create_appliance(estate, i, &serials[i], err);
 		if (rc == 0)
 			rc = set_up(estate_store(estate), request, serials[i], err);
 		if (rc == 0)

@@ -14,7 +14,7 @@ struct error;
 struct file_draft;
 
 /* The state of a cluster that is being created, changed, or deleted. */
-struct job {
+struct cluster_job {
 	const struct lab *lab;
 	const struct lab_cluster_request *request; /* NULL unless the cluster is being created. */
 	char cluster_id[RESOURCE_ID_MAX + 1];      /* Empty until the cluster has been created. */
@@ -26,22 +26,23 @@ struct job {
 };
 
 /* Looks up the job's cluster. The caller must free *cluster with cluster_view_done(). */
-MUST_CHECK int job_describe(const struct job *job, struct cluster_view *cluster, struct error *err);
+MUST_CHECK int job_describe(
+    const struct cluster_job *job, struct cluster_view *cluster, struct error *err);
 
 /* client.c */
 /* Writes the cluster's CA certificate file, and stores its path in job->ca_file. */
-MUST_CHECK int job_write_ca_file(struct job *job, struct error *err);
+MUST_CHECK int job_write_ca_file(struct cluster_job *job, struct error *err);
 /*
  * Adds the cluster to 'config' without saving it. If 'only' is true, the cluster replaces the
  * existing entry.
  */
 MUST_CHECK int job_configure(
-    const struct job *job, struct config *config, bool only, struct error *err);
+    const struct cluster_job *job, struct config *config, bool only, struct error *err);
 /*
  * Appends the configure-cli command that adds the cluster. The command is escaped for display
  * inside single quotes.
  */
-void job_append_configure_command(const struct job *job, struct bytes *command);
+void job_append_configure_command(const struct cluster_job *job, struct bytes *command);
 /*
  * Removes a cluster from the client configuration and saves the file. Does nothing if the cluster
  * isn't configured.
@@ -53,7 +54,7 @@ MUST_CHECK int lab_forget_cluster(const struct lab *lab, const char *cluster_id,
  * Deletes the cluster's HSMs and then the cluster. The caller must have started a transaction and
  * called estate_skip_lag().
  */
-MUST_CHECK int job_delete_cluster(const struct job *job, struct error *err);
+MUST_CHECK int job_delete_cluster(const struct cluster_job *job, struct error *err);
 
 /* quota.c */
 /*

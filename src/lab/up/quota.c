@@ -9,13 +9,13 @@
  * Reports an exceeded quota. The hint is there because clusters left behind by an interrupted
  * command also count toward the quota.
  */
-static int refuse_quota(
-    const char *what, uint64_t most, const char *quota, uint64_t needed, struct error *err)
+static int quota_exceeded(
+    const char *what, uint64_t limit, const char *quota, uint64_t needed, struct error *err)
 {
 	error_raisef(err, ERR_LAB,
 	    "This would exceed the quota for %s, which is %" PRIu64
 	    ". Run 'localhsm set %s --number %" PRIu64 "' first",
-	    what, most, quota, needed);
+	    what, limit, quota, needed);
 	error_advise(
 	    err, "To find unfinished clusters that count toward the quota, run 'localhsm status'.");
 	return ERR_LAB;
@@ -29,13 +29,13 @@ int lab_check_quotas(struct estate *estate, uint64_t hsms, struct error *err)
 	if (rc != 0)
 		return rc;
 	if (quotas.clusters_used >= quotas.clusters)
-		return refuse_quota("clusters per Region", quotas.clusters, "quota-clusters",
+		return quota_exceeded("clusters per Region", quotas.clusters, "quota-clusters",
 		    quotas.clusters_used + 1, err);
 	if (hsms > quotas.hsms_per_cluster)
-		return refuse_quota("HSMs per cluster", quotas.hsms_per_cluster,
+		return quota_exceeded("HSMs per cluster", quotas.hsms_per_cluster,
 		    "quota-hsms-per-cluster", hsms, err);
 	if (quotas.hsms_used + hsms > quotas.hsms)
-		return refuse_quota(
+		return quota_exceeded(
 		    "HSMs per Region", quotas.hsms, "quota-hsms", quotas.hsms_used + hsms, err);
 	return 0;
 }

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-int job_delete_cluster(const struct job *job, struct error *err)
+int job_delete_cluster(const struct cluster_job *job, struct error *err)
 {
 	struct estate *estate = job->lab->estate;
 	char deleted[RESOURCE_ID_MAX + 1];
@@ -27,7 +27,7 @@ int job_delete_cluster(const struct job *job, struct error *err)
 
 int lab_remove_cluster(const struct lab *lab, const char *cluster_id, struct error *err)
 {
-	struct job job = {.lab = lab};
+	struct cluster_job job = {.lab = lab};
 	int rc = estate_bundle_begin(lab->estate, err);
 
 	if (rc != 0)

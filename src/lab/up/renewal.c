@@ -122,7 +122,7 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
 	if (rc != 0 || !config_is_template(lab->config))
 		return rc;
 	for (size_t i = 0; i < LAB_TOOLS; i++) {
-		struct config *config = tool_load(lab, &lab_tools[i]);
+		struct config *config = lab_tool_load(lab, &lab_tools[i]);
 
 		if (config ? is_config_stale(lab, renewal, config)
 			   : is_sdk3_template(lab, &lab_tools[i]))
@@ -141,7 +141,7 @@ int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *
  * Finds the cluster in the cloudhsm-cli configuration 'cli' that has the same ID or address as a
  * stale entry. If there is none, sets *index to 0 and returns false.
  */
-static bool find_successor(const struct lab *lab, const struct config *config, size_t cluster,
+static bool find_replacement(const struct lab *lab, const struct config *config, size_t cluster,
     const struct config *cli, size_t *index)
 {
 	struct error ignored = ERROR_INIT;
@@ -162,11 +162,11 @@ static int renew_library(
 	int rc = 0;
 
 	for (size_t i = config_cluster_count(config); rc == 0 && i-- > 0;) {
-		size_t successor;
+		size_t replacement;
 
-		if (find_successor(lab, config, i, cli, &successor) ||
+		if (find_replacement(lab, config, i, cli, &replacement) ||
 		    config_cluster_count(config) == 1)
-			rc = config_copy_cluster(config, i, cli, successor, err);
+			rc = config_copy_cluster(config, i, cli, replacement, err);
 		else
 			rc = config_remove_cluster_at(config, i, err);
 	}
@@ -178,18 +178,18 @@ static int renew_sdk3(const struct lab *lab, const struct tool *tool, const stru
 {
 	struct sdk3_settings settings = {NULL};
 	const char **servers;
-	size_t successor = 0;
+	size_t replacement = 0;
 	int rc;
 
 	if (config)
-		(void)find_successor(lab, config, 0, cli, &successor);
-	settings.ca_file = config_ca_file(cli, successor);
-	settings.n_servers = config_server_count(cli, successor);
+		(void)find_replacement(lab, config, 0, cli, &replacement);
+	settings.ca_file = config_ca_file(cli, replacement);
+	settings.n_servers = config_server_count(cli, replacement);
 	servers = calloc(settings.n_servers + 1, sizeof(*servers));
 	if (!servers)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < settings.n_servers; i++)
-		servers[i] = config_server(cli, successor, i);
+		servers[i] = config_server(cli, replacement, i);
 	if (tool->has_all_servers)
 		settings.servers = servers;
 	else
@@ -202,7 +202,7 @@ static int renew_sdk3(const struct lab *lab, const struct tool *tool, const stru
 static int renew(
     const struct lab *lab, const struct tool *tool, const struct config *cli, struct error *err)
 {
-	struct config *config = tool_load(lab, tool);
+	struct config *config = lab_tool_load(lab, tool);
 	int rc = 0;
 
 	if (config && tool->library)

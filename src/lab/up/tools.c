@@ -20,7 +20,7 @@ const struct tool lab_tools[LAB_TOOLS] = {
     {.sdk3_file = CONFIG_SDK3_SERVERS, .has_all_servers = true},
 };
 
-struct config *tool_load(const struct lab *lab, const struct tool *tool)
+struct config *lab_tool_load(const struct lab *lab, const struct tool *tool)
 {
 	const char *dir = config_client_dir(lab->config);
 	char *path = tool->sdk3_file ? path_join(dir, tool->sdk3_file) : NULL;

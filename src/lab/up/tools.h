@@ -16,7 +16,7 @@ extern const struct tool lab_tools[LAB_TOOLS];
  * Loads the tool's configuration, which the caller must free. Returns NULL if the tool doesn't have
  * a valid configuration file of its own.
  */
-struct config *tool_load(const struct lab *lab, const struct tool *tool);
+struct config *lab_tool_load(const struct lab *lab, const struct tool *tool);
 
 /*
  * Returns true if the CA file is missing, or if it contains a CA that localhsm generated and that
