@@ -16,6 +16,8 @@
 #include "lab/apply/kms.h"
 #include "lab/apply/network.h"
 
+#include <assert.h>
+
 void lab_report_done(struct lab_report *report)
 {
 	pool_done(&report->pool);
@@ -78,6 +80,7 @@ int apply_report_item(const struct apply_job *job, const struct declared_cluster
 {
 	struct lab_report *report = job->report;
 
+	assert(report->n_items < job->n_items);
 	report->items[report->n_items++] =
 	    (struct lab_item){cluster ? cluster->name : NULL, kind, name, action};
 	++*counter_for(report, action);

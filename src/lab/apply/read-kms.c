@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "localhsm/api-model.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -99,6 +100,7 @@ static int read_store(struct lab_plan *plan, const struct json *value, struct er
 	size_t cluster;
 	int rc;
 
+	assert(kms->n_stores < KMS_STORES_MAX);
 	store->place = (struct place){.within = &kms->stores_place, .index = kms->n_stores};
 	rc = place_read_object(
 	    &store->place, value, store_fields, ARRAY_LENGTH(store_fields), &members, err);

@@ -4,6 +4,7 @@
 #include "localhsm/hsm-rules.h"
 #include "localhsm/network.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,6 +54,7 @@ static int read_subnet(const struct lab_plan *plan, struct declared_network *net
 	char region[REGION_MAX + 1];
 	int rc;
 
+	assert(network->n_subnets < PLAN_VPC_SUBNETS_MAX);
 	subnet->place =
 	    (struct place){.within = &network->subnets_place, .index = network->n_subnets};
 	rc = place_read_object(

@@ -7,6 +7,7 @@
 #include "base/quoted.h"
 #include "localhsm/config.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -102,6 +103,7 @@ void job_append_configure_command(const struct cluster_job *job, struct bytes *c
 {
 	const char *region = estate_chosen_region(job->lab->estate);
 
+	assert(job->ca_file);
 	bytes_append_format(command, "configure-cli %s--cluster-id %s",
 	    job->is_first ? "" : "add-cluster ", job->cluster_id);
 	if (strcmp(region, estate_region_at(0)) != 0)
