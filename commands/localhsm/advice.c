@@ -88,8 +88,8 @@ static void advise_single_hsm(
 	const char *zone = advice_next_zone(cluster);
 	struct bytes text = BYTES_INIT;
 
-	bytes_append_text(&text, "By default, clients use a key only if two HSMs have it, but this "
-				 "cluster has one HSM. Run ");
+	bytes_append_text(&text, "By default, clients use a key only if at least two HSMs have it, "
+				 "but this cluster has one HSM. Run ");
 	if (is_only)
 		bytes_append_text(&text, "'configure-cli --disable-key-availability-check', or ");
 	bytes_append_format(&text,

@@ -68,7 +68,7 @@ static const struct option_spec options[] = {
 	    .metavar = "NUMBER",
 	    .min = 1,
 	    .max = UINT32_MAX,
-	    .help = "Print only this number of the most recent calls",
+	    .help = "Limit the output to the NUMBER most recent calls",
 	},
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
@@ -205,7 +205,8 @@ static int reply_missing(
 		reply_number(reply, "cap", API_LOG_MAX);
 	}
 	(void)snprintf(hint, sizeof(hint),
-	    "The API log stores at most %d calls, so the oldest calls, up to %s, were deleted.",
+	    "The API log stores at most %d calls, so the oldest records were deleted. The log is "
+	    "incomplete before %s.",
 	    API_LOG_MAX, time);
 	context_hint_after(context, hint);
 	return 0;
@@ -254,22 +255,24 @@ const struct command command_api_log = {
 	"DeleteKey and DeleteExpiredKeyMaterial. Certificates and policies appear exactly as they "
 	"were submitted. To convert the output to a CloudTrail log file, pipe it through 'jq "
 	".data'. With --output text, each call is printed on one line.\n\n"
-	"Calls aren't logged if the client rejects them before they reach the service, or if they "
-	"fail because the estate is damaged. Each page of a paginated result counts as one call. "
-	"Clusters that you create with 'localhsm up' don't appear in the log, because that command "
-	"doesn't use the API. Regardless of the credentials that a client uses, every record names "
-	"the IAM user 'admin', or the identity that you chose with 'localhsm set caller'.\n\n"
+	"A call isn't logged if the client rejects it before sending it. Calls that fail because "
+	"of a corrupt database aren't logged either. Each page of a paginated result counts as one "
+	"call. Clusters that you create with 'localhsm up' don't appear in the log, because that "
+	"command doesn't use the API. Regardless of the credentials that a client uses, every "
+	"record names the IAM user 'admin', or the identity that you chose with 'localhsm set "
+	"caller'.\n\n"
 	"A call is logged after it completes, and the call still succeeds if its record can't be "
-	"written. This can happen if the estate is read-only, or if other processes keep the "
-	"estate locked for a second during a read-only call. After a power failure, the most "
-	"recent records of calls that changed nothing may be missing. Records are kept for 90 "
-	"days, as measured by the estate's clock.\n\n"
+	"written. For example, records are lost if you don't have write access to the database. "
+	"The record of a read-only call is also lost if other processes keep the database locked "
+	"for more than one second. A power failure can cause the loss of recent records, but only "
+	"for calls that didn't change any data. Records are kept for 90 days, as measured by the "
+	"estate's clock.\n\n"
 	"The log stores up to 100000 calls. When it is full, the oldest records are deleted in "
 	"batches of 100, and the 'dropped-before' output field shows the time up to which records "
 	"were deleted.\n\n"
-	"After you run 'localhsm set logs changes', read-only calls aren't logged, and the output "
-	"includes a 'logs' field to indicate this. If you later restore full logging, the "
-	"'logs-until' field shows when you did so.",
+	"To stop logging read-only calls, run 'localhsm set logs changes'. The output then "
+	"includes a 'logs' field as a reminder that the log is incomplete. If you later restore "
+	"full logging, the 'logs-until' field shows when you did so.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -104,7 +104,8 @@ static void finish_renewal(struct command_context *context, struct app *app)
 	if (renewal_finish(&lab, &app->renewal, &error) != 0) {
 		error_after_change(&error);
 		error_prefix(&error, "A configuration file still refers to a deleted cluster. "
-				     "Update the file with its configure tool");
+				     "Update the file with the matching tool, such as "
+				     "configure-pkcs11 or configure-jce");
 		context_warn_after(context, error.text);
 	}
 	app->renewal = (struct renewal){.stale = 0};

@@ -30,7 +30,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_STRING,
 	.metavar = "ID",
 	.flags = OPTION_NOT_EMPTY,
-	.help = "The ID or name of the cluster that an MFA token is for. Required if several "
+	.help = "The ID or name of the cluster that issued the MFA token. Required if several "
 		"clusters have a user with the same name",
 	.complete = complete_cluster_names},
 };
@@ -62,7 +62,8 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0) {
 		if (job.is_key_unregistered)
 			context_warn(context, "This key is not registered. You can use the signed "
-					      "token to register the key, but not to log in");
+					      "token to set up MFA with this key. A login with "
+					      "this token will fail");
 		reply_object(reply, NULL);
 		reply_string(reply, "service", job.service);
 		if (job.token_cluster_id[0] != '\0')
@@ -96,11 +97,12 @@ const struct command command_approve = {
 	"as the user who registered that key.\n\n"
 	"A registration token or MFA token is signed by a single user. An MFA token doesn't "
 	"identify its user, so you must specify --as or --key unless only one user has MFA "
-	"enabled. With either option, the new signature replaces a signature that was made with a "
-	"different key. If the key doesn't belong to a known user, the 'signed-by' output field "
+	"enabled. If the token is already signed, you can use --as or --key to sign it again with "
+	"a different key. If the key doesn't belong to a known user, the 'signed-by' output field "
 	"shows the path of the key file.\n\n"
-	"Client SDK 3 stores signatures in separate files, which this command doesn't create. See "
-	"the approveToken command of the Client SDK 3 tools.",
+	"This command doesn't support Client SDK 3 tokens, which require a separate file for each "
+	"signature. For those tokens, see the help for the approveToken command in "
+	"cloudhsm_mgmt_util or key_mgmt_util.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -51,12 +51,12 @@ static const struct option_spec options[] = {
 	.metavar = "NUMBER",
 	.min = 1,
 	.max = UINT32_MAX,
-	.help = "Print only this number of the most recent events"},
+	.help = "Limit the output to the NUMBER most recent events"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Print the logs of all HSMs when there is only one cluster", "audit-log"},
+    {"Print the logs of all HSMs in your only cluster", "audit-log"},
     {"Print the log of one HSM", "audit-log --cluster-id <CLUSTER_ID> --hsm-id <HSM_ID>"},
     {"Print the 20 most recent events from the last hour", "audit-log --since 1h --limit 20"},
 };
@@ -251,28 +251,31 @@ const struct command command_audit_log = {
 	"In JSON output, each event has a timestamp in milliseconds since the Unix epoch, an HSM "
 	"ID, and a message in AWS's format. To print only the messages, pipe the output through jq "
 	"-r '.data.events[].message'. Each HSM numbers its events consecutively, starting at 0x0. "
-	"Times are in UTC and come from the estate's clock. A message names the affected user. To "
-	"find out who ran the command, look for the CN_LOGIN event with the same session handle. A "
-	"command that sets up MFA also sets the password, so it logs two events.\n\n"
+	"Times are in UTC and come from the estate's clock. The username in an event identifies "
+	"the user who was affected, who may not be the user who ran the command. To find out who "
+	"ran the command, look for the CN_LOGIN event with the same session handle. A command that "
+	"sets up MFA also sets the password, so it logs two events.\n\n"
 	"When a command uses quorum approval, the HSM logs a CN_APPROVE_TOKEN event for each "
 	"approver, in the session of the user who ran the command. A rejected approval logs the "
-	"same event with the response RET_MXN_AUTH_FAILED. That event names the user whose "
-	"signature was invalid or, for other failures, the user who ran the command. An HSM logs "
-	"at most 16 consecutive rejections. Additional lines that begin with LOCALHSM_ show the "
-	"quorum service, the new quorum value, and the key that a token applies to.\n\n"
+	"same event with the response RET_MXN_AUTH_FAILED. If a signature was invalid, the event "
+	"names the signer. For other failures, the event names the user who ran the command. After "
+	"16 identical failures in a row, an HSM stops logging that failure until a different event "
+	"occurs. Additional lines that begin with LOCALHSM_ show the quorum service, the new "
+	"quorum value, and the key that a token applies to.\n\n"
 	"An HSM logs CN_BACKUP_BEGIN and CN_BACKUP_END when it is backed up. If an HSM is restored "
 	"from a backup, its log begins with CN_RESTORE_BEGIN and CN_RESTORE_END. When you create a "
-	"key, one HSM logs the command, and the other HSMs log CN_INSERT_MASKED_OBJECT_USER. "
-	"Outside an interactive session, cloudhsm-cli exits without logging out, so its "
-	"CN_CLOSE_SESSION event is written at the next login.\n\n"
+	"key, one HSM logs the command, and the other HSMs log CN_INSERT_MASKED_OBJECT_USER. When "
+	"you run a single command, cloudhsm-cli exits without logging out. The CN_CLOSE_SESSION "
+	"event for that command is written the next time a user logs in.\n\n"
 	"Each change is saved in the same transaction as its event, so the log can't miss a "
-	"change. After a power failure, the most recent events for commands that saved nothing, "
-	"such as logins and key wrapping, may be missing. If localhsm doesn't know the number that "
-	"AWS uses for an opcode, the log shows only the opcode's name. If the name is also "
-	"unknown, localhsm uses its own name, which begins with LOCALHSM_.\n\n"
-	"After you run 'localhsm set logs changes', session keys aren't logged, and the output "
-	"includes a 'logs' field to indicate this. If you later restore full logging, the "
-	"'logs-until' field shows when you did so.",
+	"change. A power failure can cause the loss of recent events, but only for operations that "
+	"don't change stored data, such as logins and key wrapping. If localhsm doesn't know the "
+	"number that AWS uses for an opcode, the log shows only the opcode's name. If AWS's name "
+	"for the opcode is also unknown, the log shows a substitute name that begins with "
+	"LOCALHSM_.\n\n"
+	"To stop logging operations on session keys, run 'localhsm set logs changes'. The output "
+	"then includes a 'logs' field as a reminder that the log is incomplete. If you later "
+	"restore full logging, the 'logs-until' field shows when you did so.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

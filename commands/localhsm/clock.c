@@ -161,14 +161,16 @@ const struct command command_clock_show = {
 const struct command command_clock_set = {
     .path = "clock set",
     .summary = "Set the estate's clock to a specific time",
-    .description = "Sets the estate's clock, which then continues to run from the new time. Any "
-		   "scheduled tasks that are now due run during the next command.\n\n"
-		   "Setting the clock back doesn't undo anything or extend any lifetime. "
-		   "Operations in progress keep their remaining time, and backups keep their age. "
-		   "Dates that were already reported don't change, so a resource can be deleted "
-		   "before its reported deletion date. The same is true if the system clock is set "
-		   "back. Certificates are the exception: an expired certificate becomes valid "
-		   "again if you set the clock to a date before it expired.\n\n" WHAT_IT_RULES,
+    .description = "Sets the estate's clock, which then continues to run from the new time. Timed "
+		   "events, such as the expiration of a backup, are processed when you run the "
+		   "next command.\n\n"
+		   "Setting the clock back doesn't undo past events or postpone future ones. For "
+		   "example, a backup that had two days left still expires in two days. The dates "
+		   "shown in API responses aren't adjusted. As a result, a resource can be deleted "
+		   "before the clock reaches its deletion date. Setting the system clock back has "
+		   "the same effects as setting the estate's clock back. Certificates are the "
+		   "exception: an expired certificate becomes valid again if you set the clock to "
+		   "a date before it expired.\n\n" WHAT_IT_RULES,
     .options = set_options,
     .n_options = ARRAY_LENGTH(set_options),
     .examples = set_examples,
@@ -184,8 +186,8 @@ const struct command command_clock_advance = {
     .path = "clock advance",
     .summary = "Move the estate's clock forward",
     .description = "Moves the estate's clock forward, so that you don't have to wait for a delay "
-		   "or an expiration. Any scheduled tasks that are now due run during the next "
-		   "command.\n\n" WHAT_IT_RULES,
+		   "or an expiration. Timed events, such as the expiration of a backup, are "
+		   "processed when you run the next command.\n\n" WHAT_IT_RULES,
     .options = advance_options,
     .n_options = ARRAY_LENGTH(advance_options),
     .examples = advance_examples,
@@ -201,8 +203,9 @@ const struct command command_clock_reset = {
     .path = "clock reset",
     .summary = "Reset the estate's clock to the system time",
     .description = "Sets the estate's clock to the system time, as in a new estate. If this moves "
-		   "the clock back, nothing is undone. Operations in progress keep their remaining "
-		   "time, and dates that were already reported don't change.\n\n" WHAT_IT_RULES,
+		   "the clock back, nothing is undone. Operations in progress finish after the "
+		   "same delay as before. The dates shown in API responses aren't "
+		   "adjusted.\n\n" WHAT_IT_RULES,
     .examples = reset_examples,
     .n_examples = ARRAY_LENGTH(reset_examples),
     .reply = &answer,

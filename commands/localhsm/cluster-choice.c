@@ -12,7 +12,7 @@ static int check_is_one(
 		return error_raise(err, ERR_MEMORY);
 	if (clusters->count == 0)
 		return error_raise(
-		    err, ERR_LAB, "The estate has no cluster. Run 'localhsm up' to create one");
+		    err, ERR_LAB, "There are no clusters. Run 'localhsm up' to create one");
 	if (clusters->count == 1)
 		return 0;
 	return error_raisef(err, ERR_USAGE,

@@ -90,20 +90,21 @@ const struct command command_destroy = {
 	"It keeps the directory and any other files in it. Sessions that are still using the "
 	"estate get an error on their next command. You can also use this command to delete an "
 	"estate that is too damaged to open.\n\n"
-	"The unencrypted signing keys that localhsm created for users in the user-keys directory "
-	"aren't deleted, because snapshots don't contain them. The 'kept-user-keys' output field "
-	"lists these files. Delete them when you no longer need them.\n\n"
+	"The command doesn't delete the user-keys directory, which contains the users' unencrypted "
+	"signing keys. Snapshots don't include these keys, so you need the directory if you later "
+	"restore a snapshot. The 'kept-user-keys' output field lists the key files. Delete them "
+	"when you no longer need them.\n\n"
 	"A shared estate is deleted from its database, which affects all hosts, so you must also "
 	"specify --name. Afterward, run 'localhsm leave' on each of the other hosts. To disconnect "
 	"only this host, run 'localhsm leave' instead of this command. Snapshot files are kept, "
 	"including the snapshot that 'localhsm share' saved.\n\n"
 	"The estate's clusters are also removed from the cloudhsm-cli configuration. Other "
 	"clusters in the configuration are kept, as are CA certificate files, logs, and the "
-	"command history. An HSM that was configured only by its IP address also remains in the "
-	"configuration. To replace it, run 'configure-cli -a'.\n\n"
-	"The next 'localhsm up' command starts with an empty estate. Unless you supplied your own "
-	"CA certificate, that command replaces customerCA.crt, and configures the libraries and "
-	"Client SDK 3 for the new cluster.",
+	"command history. If a configuration entry has an IP address but no cluster ID, that entry "
+	"is also kept. To replace the entry, run 'configure-cli -a'.\n\n"
+	"The next 'localhsm up' command starts with an empty estate. It replaces customerCA.crt, "
+	"and configures the libraries and Client SDK 3 for the new cluster. If you supplied your "
+	"own CA certificate, it skips both of those steps.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

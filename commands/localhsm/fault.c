@@ -32,7 +32,7 @@ static const struct option_choice kinds[] = {
     [FAULT_THROTTLED] = {"throttled", "The HSM is busy and rejects requests", NULL},
     [FAULT_LOST_ANSWER] = {"lost-answer", "The HSM stores changes, but the client gets an error",
 	NULL},
-    [FAULT_REFUSES] = {"refuses", "The HSM rejects changes that the other HSMs store", NULL},
+    [FAULT_REFUSES] = {"refuses", "The HSM rejects changes that the other HSMs accept", NULL},
 };
 
 static const struct option_spec set_options[] = {
@@ -41,10 +41,10 @@ static const struct option_spec set_options[] = {
 	    .name = "hsm-id",
 	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
-	    .help = "The HSM to inject the fault into. By default, the 'slow', 'throttled', and "
-		    "'lost-answer' faults affect all HSMs in the estate. If there is only one "
-		    "cluster, the 'unreachable', 'lost-write', and 'refuses' faults affect all of "
-		    "its HSMs by default",
+	    .help = "The HSM to inject the fault into. By default, the fault affects all HSMs. If "
+		    "you have several clusters, you must specify --hsm-id or --cluster-id for the "
+		    "'unreachable', 'lost-write', and 'refuses' faults. The 'tamper' fault always "
+		    "requires --hsm-id",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_KIND] =
@@ -87,7 +87,8 @@ static const struct option_spec clear_options[] = {
 	    .name = "hsm-id",
 	    .complete = complete_hsms,
 	    .type = OPTION_STRING,
-	    .help = "Clear only the faults of this HSM. By default, faults are cleared on all HSMs",
+	    .help = "Clear only the faults on this HSM. By default, faults are cleared on all "
+		    "HSMs",
 	    .flags = OPTION_NOT_EMPTY,
 	},
     [OPT_KIND] =
@@ -109,9 +110,9 @@ static const struct option_spec clear_options[] = {
 static const struct example set_examples[] = {
     {"Disconnect an HSM from the network", "fault set --hsm-id <HSM_ID> --kind unreachable"},
     {"Simulate physical tampering with an HSM", "fault set --hsm-id <HSM_ID> --kind tamper"},
-    {"Throttle one request and its three retries", "fault set --kind throttled --requests 4"},
-    {"Drop the response to the next change", "fault set --kind lost-answer --requests 1"},
-    {"Make the next change fail on one HSM",
+    {"Throttle the next four requests", "fault set --kind throttled --requests 4"},
+    {"Drop the response to the next write request", "fault set --kind lost-answer --requests 1"},
+    {"Make the next write request fail on one HSM",
 	"fault set --hsm-id <HSM_ID> --kind refuses --requests 1"},
     {"Delay every response by 250 milliseconds", "fault set --kind slow --delay 250ms"},
 };
@@ -316,11 +317,12 @@ const struct command command_fault_set = {
     .description =
 	"Injects a fault into one or more HSMs, so that you can test how scripts and applications "
 	"handle failures. The fault lasts until you clear it, or until it has affected the number "
-	"of requests that you specify with --requests. Sessions that are already open are affected "
-	"from their next command.\n\n"
+	"of requests that you specify with --requests. The fault also affects sessions that are "
+	"already open, starting with their next command.\n\n"
 	"unreachable: The HSM doesn't respond, and it loses its logins and session keys. It also "
-	"misses any changes that the other HSMs receive in the meantime. The affected users and "
-	"keys remain inconsistent until they are created again or replicated.\n\n"
+	"misses any changes that the other HSMs receive in the meantime. Any user or key that "
+	"changes during that time remains out of sync between the HSMs until you create it again "
+	"or replicate it.\n\n"
 	"lost-write: The HSM acknowledges changes to users, keys, and policies, but doesn't store "
 	"them.\n\n"
 	"slow: The cluster's responses are delayed by the time that you specify with --delay. If "
@@ -331,17 +333,20 @@ const struct command command_fault_set = {
 	"times and fails on the fourth rejection. A client that is configured with "
 	"--default-retry-mode off fails on the first rejection.\n\n"
 	"lost-answer: The cluster stores a change to users, token keys, or policies, but the "
-	"client gets an error and doesn't retry. Only these changes count toward --requests.\n\n"
-	"refuses: The HSM rejects changes to users, token keys, and policies. The other HSMs keep "
-	"the change, and the command fails whether or not strict mode is on. AWS documents this "
-	"behavior for users and policies. With Client SDK 3, creating a key succeeds if the "
-	"required minimum number of HSMs store it. Otherwise, the new key is removed. Only these "
-	"changes count toward --requests.\n\n"
+	"client gets an error and doesn't retry. The --requests limit counts only requests that "
+	"change users, token keys, or policies.\n\n"
+	"refuses: The HSM rejects changes to users, token keys, and policies. The command fails, "
+	"but the other HSMs keep the change. AWS documents this behavior for users and policies. "
+	"With Client SDK 3, you can set the minimum number of HSMs that must store a new key, for "
+	"example with -min_srv. If fewer HSMs store the key, the command fails and the key is "
+	"removed. The --requests limit counts only requests that change users, token keys, or "
+	"policies.\n\n"
 	"tamper: The HSM detects that its enclosure was opened, erases its users and keys, and "
 	"stops responding. Its state changes to DEGRADED, and you can't clear the fault. After 15 "
 	"minutes on the estate's clock, the HSM is replaced with a new HSM that has the same "
 	"contents as the rest of the cluster.\n\n"
-	"The --requests counter is shared by all processes and all affected HSMs in a cluster.\n\n"
+	"The --requests limit applies to the total number of requests that all clients send to the "
+	"affected HSMs in a cluster.\n\n"
 	"The control plane detects only the 'tamper' fault. For all other faults, "
 	"describe-clusters continues to report the HSM as ACTIVE. Deleting an HSM also removes its "
 	"faults.\n\n"
@@ -361,10 +366,11 @@ const struct command command_fault_set = {
 
 const struct command command_fault_list = {
     .path = "fault list",
-    .summary = "List the faults of all HSMs",
+    .summary = "List the active faults on all HSMs",
     .description =
-	"Lists the active faults of all HSMs in the estate, starting with the oldest HSM. If a "
-	"fault was set with --requests, the output shows how many requests remain.",
+	"Lists the faults that are currently active on each HSM. The HSMs are listed from oldest "
+	"to newest. If a fault was set with --requests, the output shows how many requests "
+	"remain.",
     .examples = list_examples,
     .n_examples = ARRAY_LENGTH(list_examples),
     .reply = &list_answer,
@@ -378,8 +384,9 @@ const struct command command_fault_clear = {
     .summary = "Clear injected faults",
     .description = "Clears injected faults, and prints how many were cleared. By default, the "
 		   "command clears all faults. Use the options to select an HSM, a cluster, or a "
-		   "fault type. Clearing a fault doesn't apply the changes that the HSM missed. "
-		   "You can't clear a 'tamper' fault, because the HSM has erased its contents.",
+		   "fault type. If an HSM missed changes during a fault, it is still out of sync "
+		   "after you clear the fault. You can't clear a 'tamper' fault, because the HSM "
+		   "has erased its contents.",
     .options = clear_options,
     .n_options = ARRAY_LENGTH(clear_options),
     .examples = clear_examples,

@@ -117,8 +117,8 @@ static int check_estate(struct join_job *job, struct error *err)
 		return 0;
 	if (job->skipped.len > 0)
 		return error_raisef(err, ERR_JOIN,
-		    "Clients cannot use %s yet. Add an HSM to the cluster, and then initialize the "
-		    "cluster",
+		    "Clients cannot use %s yet, because a cluster must have an HSM and be "
+		    "initialized. Add an HSM to the cluster, and then initialize the cluster",
 		    bytes_text(&job->skipped));
 	if (job->cluster_id)
 		return cluster_refuse_unknown(job->cluster_id, err);
@@ -131,7 +131,8 @@ static int check_host(const struct home *home, struct error *err)
 	if (!home_has_real_sdk(home))
 		return 0;
 	return error_raisef(err, ERR_JOIN,
-	    "%s belongs to AWS's Client SDK. Set LOCALHSM_CLIENT to another directory",
+	    "%s contains a real AWS Client SDK installation, which localhsm won't modify. Set "
+	    "LOCALHSM_CLIENT to another directory",
 	    home->client);
 }
 
@@ -256,8 +257,9 @@ static void undo_join(const struct join_job *job, struct error *err)
 		return;
 	}
 	error_after_change(err);
-	error_prefix(err, "This host saved the shared estate's connection string, but its client "
-			  "configuration wasn't updated");
+	error_prefix(err, "The database connection string was saved, but the client configuration "
+			  "wasn't updated. Fix the following problem, and run 'localhsm join' "
+			  "again");
 }
 
 /* Output */
@@ -376,25 +378,25 @@ const struct command command_join = {
     .description =
 	"Writes this host's client configuration and CA certificate files for the clusters in the "
 	"estate that LOCALHSM_HOME points to. Afterward, cloudhsm-cli and the libraries can use "
-	"those clusters, even in strict mode. Use this command in a container or on an additional "
-	"host that shares an estate. Clusters that aren't initialized or have no HSMs are "
-	"skipped.\n\n"
+	"those clusters without any further configuration. Use this command in a container or on "
+	"an additional host that shares an estate. Clusters that aren't initialized or have no "
+	"HSMs are skipped.\n\n"
 	"If you specify an invitation file, the command first connects the LOCALHSM_HOME directory "
 	"to the shared estate in PostgreSQL. The directory must not contain a different estate. "
 	"The host saves the estate's encryption key and connection string, so it doesn't need the "
 	"invitation again. You can join an estate that has no clusters yet. After another host "
 	"creates a cluster, run this command again, with or without the invitation. To change the "
 	"database address or password, run the command again with the invitation.\n\n"
-	"If the host is already configured, the command adds any missing clusters. It also "
-	"restores missing CA files, replaces incorrect CA files that have the default file names, "
-	"and updates IP addresses that no longer belong to the cluster. Other settings are kept. "
+	"If the host is already configured, the command adds any missing clusters. It also updates "
+	"outdated IP addresses and restores missing CA certificate files. An incorrect CA "
+	"certificate file is replaced, unless the file has a custom name. Other settings are kept. "
 	"If nothing needs to change, no files are written and the 'changed' output field is false. "
 	"If the command fails, the configuration is unchanged and the host doesn't join the "
 	"estate.\n\n"
 	"If 'localhsm up' or 'localhsm join' wrote the existing configuration for a different "
-	"estate, this command replaces it. The command won't overwrite any other configuration "
-	"that refers to a cluster outside this estate, and it won't write to the directory of a "
-	"real AWS Client SDK installation.",
+	"estate, this command replaces it. If the configuration was created in another way and "
+	"refers to an unknown cluster, the command fails instead of overwriting it. The command "
+	"never writes to the directory of a real AWS Client SDK installation.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

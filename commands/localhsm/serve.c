@@ -63,7 +63,8 @@ static const struct option_spec options[] = {
     [OPT_ALLOW_HOST] = {.name = "allow-host",
 	.type = OPTION_LIST,
 	.metavar = "NAME",
-	.help = "Host names other than localhost that unsigned requests can use"},
+	.help = "Additional host names to accept in the Host header of an unsigned request. The "
+		"name localhost is always accepted"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
@@ -71,12 +72,13 @@ static const struct option_spec options[] = {
 		"does. Specify - for standard input"},
     [OPT_PRINT_ENV] = {.name = "print-env",
 	.type = OPTION_FLAG,
-	.help = "Print the client settings for the endpoint, and exit"},
+	.help = "Print shell commands that point AWS clients to this server, and exit"},
 };
 
 static const struct example examples[] = {
-    {"Print the client settings as shell commands", "serve --print-env"},
-    {"Print the client settings for a server on another port", "serve --print-env --port 8080"},
+    {"Print the environment variables that AWS clients need", "serve --print-env"},
+    {"Print the environment variables for a server on another port",
+	"serve --print-env --port 8080"},
 };
 
 /* Options */
@@ -177,8 +179,8 @@ static int require_loopback(const struct server_addresses *addresses, struct err
 	for (size_t i = 0; i < addresses->count; i++) {
 		if (!server_address_is_loopback(&addresses->items[i]))
 			return error_raisef(err, ERR_SERVE,
-			    "Without authentication, other machines could use every key through "
-			    "%s. To require signed requests, set " SECRET_VARIABLE
+			    "Without authentication, any machine that can connect to %s could use "
+			    "every key. To require signed requests, set " SECRET_VARIABLE
 			    " or specify --secret-file. To accept the risk, specify --no-auth",
 			    server_address_url(&addresses->items[i], url));
 	}
@@ -253,9 +255,10 @@ static void print_environment(struct command_context *context, const struct args
 
 	fill_environment(reply, args, server_address_url(&address, url));
 	context_warn_after(context,
-	    "Old clients ignore AWS_ENDPOINT_URL and call the real AWS. This includes the AWS CLI "
-	    "before 2.13, boto3 before 1.28, and the SDKs for Java 1, Go 1, and JavaScript 2. Set "
-	    "the endpoint URL explicitly in those clients, or use 'localhsm run'");
+	    "Older clients ignore AWS_ENDPOINT_URL and send their requests to AWS instead of to "
+	    "localhsm. This includes the AWS CLI before 2.13, boto3 before 1.28, and the SDKs for "
+	    "Java 1, Go 1, and JavaScript 2. Set the endpoint URL explicitly in those clients, or "
+	    "use 'localhsm run'");
 }
 
 /* Serving */
@@ -401,15 +404,15 @@ const struct command command_serve = {
 	"policies. It determines the Region from each request.\n\n"
 	"The server also provides a read-only status page, which shows the same information as "
 	"'localhsm status --output html' and refreshes automatically. The page's URL is printed on "
-	"standard error. Instead of a signature, the page requires the random token in that URL, "
-	"which changes each time the server starts.\n\n"
+	"standard error. The URL contains a random access token, so you don't need AWS credentials "
+	"to view the page. The token changes each time the server starts.\n\n"
 	"GET /health returns status 200 if the estate is readable and 503 if it isn't, and doesn't "
 	"require a signature. GET /metrics returns the same output as 'localhsm metrics'.\n\n"
-	"The server rejects cross-origin requests from web pages. It also rejects requests without "
-	"an Authorization header unless the Host header is localhost, an IP address, or a name "
-	"that you specified with --allow-host. This host check doesn't apply to /health. If no "
-	"secret is set, the host check applies to /metrics even when the request has an "
-	"Authorization header.",
+	"The server rejects cross-origin requests from web pages. If a request has no "
+	"Authorization header, the server also checks its Host header. The host must be localhost, "
+	"an IP address, or a name that you specified with --allow-host. This host check doesn't "
+	"apply to /health. If you haven't set a secret access key, every request for /metrics must "
+	"pass the host check.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

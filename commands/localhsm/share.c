@@ -56,7 +56,7 @@ static int check(const struct args *args, struct error *err)
 
 	if (invitation && strcmp(invitation, "-") == 0)
 		return error_raise(err, ERR_USAGE,
-		    "an invitation contains the estate's encryption key, so it can't be written to "
+		    "the invitation file contains an encryption key, so it can't be written to "
 		    "standard output. Specify a file name for '--invitation'");
 	return sharing_check(args, invitation, err);
 }

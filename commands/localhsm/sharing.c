@@ -35,7 +35,8 @@ int sharing_check(const struct args *args, const char *invitation, struct error 
 	    is_connection_string(args_text_by_name(args, "cluster-id")))
 		return error_raise(err, ERR_USAGE,
 		    "this argument looks like a database connection string, which you can specify "
-		    "only with '--database'. An invitation is a file");
+		    "only with '--database'. To specify an invitation, pass the path of the "
+		    "invitation file");
 	return 0;
 }
 

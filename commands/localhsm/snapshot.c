@@ -193,10 +193,11 @@ const struct command command_snapshot_load = {
 	"first.\n\n"
 	"A snapshot doesn't include the client configuration. If this host has no configuration, "
 	"the command creates one for the clusters in the snapshot, and shows its path in the "
-	"'config' output field. The command also rewrites the configuration if it lists the same "
-	"cluster IDs as the snapshot but different CA certificates, which can happen with clusters "
-	"created by 'localhsm twin'. In all other cases, the configuration isn't changed. If it "
-	"doesn't match the restored clusters, a warning shows the commands that update it.",
+	"'config' output field. The command also rewrites the configuration if the restored "
+	"clusters have the same IDs as before but different CA certificates. This can happen with "
+	"clusters that 'localhsm twin' created. In all other cases, the configuration isn't "
+	"changed. If the configuration doesn't match the restored clusters, a warning shows the "
+	"commands that update it.",
     .options = load_options,
     .n_options = ARRAY_LENGTH(load_options),
     .examples = load_examples,

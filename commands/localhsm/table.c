@@ -34,18 +34,21 @@ static const struct example start[] = {
     {"Show clusters and HSMs", "localhsm status"},
 };
 
-static const char nothing_runs[] = "fault set --kind unreachable; it takes an HSM offline. "
-				   "localhsm has no daemon to stop, and 'down' deletes a cluster";
+static const char nothing_runs[] = "fault set --kind unreachable; that command takes an HSM "
+				   "offline. You don't need to stop localhsm, because it doesn't "
+				   "run a daemon. To delete a cluster, use 'down'";
 
-static const char removes_cluster[] = "down; it deletes one cluster and its keys";
+static const char removes_cluster[] = "down; that command deletes one cluster and its keys";
 
 static const char logs[] =
-    "audit-log, api-log; the first shows HSM events, and the second shows AWS API calls";
+    "audit-log, api-log; 'audit-log' shows HSM events, and 'api-log' shows AWS API calls";
 
-static const char backups[] = "snapshot save, cloudhsmv2 describe-backups; the first saves the "
-			      "whole estate, and the second lists cluster backups";
+static const char backups[] = "snapshot save, cloudhsmv2 describe-backups; 'snapshot save' saves "
+			      "the whole simulated account, and 'describe-backups' lists cluster "
+			      "backups";
 
-static const char one_cluster[] = "--cluster-id <CLUSTER_ID>; it accepts a cluster ID or name";
+static const char one_cluster[] = "--cluster-id <CLUSTER_ID>; that option accepts a cluster ID or "
+				  "name";
 
 static const struct mistake mistakes[] = {
     {"log", logs},
@@ -54,7 +57,8 @@ static const struct mistake mistakes[] = {
     {"backup", backups},
     {"backups", backups},
     {"export", "snapshot save"},
-    {"import", "snapshot load, twin; 'twin' reads the inventory of a real cluster"},
+    {"import", "snapshot load, twin; 'snapshot load' restores a saved snapshot, and 'twin' creates "
+	       "a local replica of a real cluster"},
     {"snapshot create", "snapshot save"},
     {"snapshot restore", "snapshot load"},
     {"fault add", "fault set"},
@@ -64,7 +68,7 @@ static const struct mistake mistakes[] = {
     {"info", "status"},
     {"inspect", "status"},
     {"clusters", "status"},
-    {"health", "doctor, check; the first examines this host, and the second examines the clusters"},
+    {"health", "doctor, check; 'doctor' examines this host, and 'check' examines the clusters"},
     {"test", "run, drill"},
     {"setup", "up"},
     {"audit-log *", one_cluster},
@@ -87,7 +91,7 @@ static const struct mistake mistakes[] = {
     {"time", "clock show"},
     {"save", "snapshot save"},
     {"restore", "snapshot load, up --source-backup-id <BACKUP_ID>"},
-    {"reset", "destroy; it deletes the whole estate, including all keys"},
+    {"reset", "destroy; that command deletes the whole simulated account, including all keys"},
     {"delete", removes_cluster},
     {"remove", removes_cluster},
     {"rm", removes_cluster},

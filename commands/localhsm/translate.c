@@ -44,7 +44,7 @@ static const struct example examples[] = {
 static int check(const struct args *args, struct error *err)
 {
 	if (args_has(args, OPT_TABLE) && (args_has(args, OPT_LINE) || args_has(args, OPT_USERS)))
-		return error_raise(err, ERR_USAGE, "--table takes no other arguments");
+		return error_raise(err, ERR_USAGE, "--table cannot be used with other arguments");
 	if (!translate_users_are_valid(args_text(args, OPT_USERS)))
 		return error_raise(err, ERR_USAGE, "--users must have the form 3=alice,4=bob");
 	if (!args_has(args, OPT_TABLE) && !args_has(args, OPT_LINE) && isatty(STDIN_FILENO))
@@ -148,8 +148,9 @@ const struct command command_translate = {
 	"Prints the cloudhsm-cli equivalent of a key_mgmt_util or cloudhsm_mgmt_util command. The "
 	"command isn't run, and you don't need a cluster.\n\n"
 	"You can also translate a shell script or a list of interactive commands, from a file or "
-	"standard input. In a shell script, calls that use singlecmd and sessions in "
-	"here-documents are translated. Variables and all other lines are left unchanged.\n\n"
+	"standard input. In a shell script, localhsm translates each 'key_mgmt_util singlecmd' "
+	"call. It also translates interactive commands that the script supplies in a "
+	"here-document. Variables and all other lines are left unchanged.\n\n"
 	"Differences in behavior between the old and new commands are reported on standard error. "
 	"The exit status is 1 if you must complete the translation by hand. A command that has no "
 	"equivalent is left unchanged in the script.",

@@ -43,7 +43,8 @@ static int check_name_is_free(const struct up_users *users, size_t index, struct
 	for (size_t i = 0; i < index; i++) {
 		if (strcmp(users->at[i].name, name) == 0)
 			return error_raisef(err, ERR_LAB,
-			    "Crypto user number %zu has the same username. Choose another name",
+			    "This username was already specified in --crypto-user number %zu. "
+			    "Choose another name",
 			    i + 1);
 	}
 	return 0;

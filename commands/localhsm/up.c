@@ -66,7 +66,7 @@ static const struct option_spec options[] = {
 	.help = "The HSM type"},
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
-	.default_text = "FIPS, or the mode of the backup",
+	.default_text = "the backup's mode if you restore a backup, otherwise FIPS",
 	.help = "The cluster mode"},
     [OPT_HSMS] = {.name = "hsms",
 	.type = OPTION_U64,
@@ -184,8 +184,9 @@ static int take_password(struct command_context *context, const struct args *arg
 		context_hint(
 		    context, up_is_luna(args)
 				 ? "Choose a password for the HSM Administrator"
-				 : "Choose the password of the cluster's first admin, who is named "
-				   "admin: " PASSWORD_TEXT ", and no ':'");
+				 : "Choose a password for the first admin, whose username is "
+				   "'admin'. The password must have " PASSWORD_TEXT
+				   " and can't contain a colon");
 		rc = context_ask_password(context, true, "--admin-password", password, err);
 	} else {
 		rc = secret_copy(password, given) == 0 ? 0 : error_raise(err, ERR_MEMORY);
@@ -243,8 +244,8 @@ static int make(struct command_context *context, const struct lab_cluster_reques
 	advise_beginning(context, app->host.config, &cluster, request->source_backup_id == NULL);
 	if (request->quorum > QUORUM_OFF && request->quorum == request->admins)
 		context_warn_after(context,
-		    "The quorum has no spare admin, so if any admin loses access, nobody "
-		    "can administer the cluster. AWS recommends at least one more admin "
+		    "The quorum requires approval from every admin. If any admin loses access, "
+		    "nobody can administer the cluster. AWS recommends at least one more admin "
 		    "than the quorum value");
 	if (request->admins > 0)
 		context_hint_after(context, "To sign a token with the admins' keys, keep its "
@@ -272,8 +273,8 @@ static int check(const struct args *args, struct error *err)
 	}
 	if (quorum > args_number(args, OPT_ADMINS, 1))
 		return error_raisef(err, ERR_USAGE,
-		    "'--quorum %u' needs at least %u admins. Use '--admins %u' to include a spare "
-		    "admin",
+		    "'--quorum %u' needs at least %u admins. Specify '--admins %u', so that you "
+		    "can still reach the quorum if one admin loses access",
 		    quorum, quorum, quorum + 1);
 	return up_luna_check(args, err);
 }
@@ -326,14 +327,15 @@ const struct command command_up = {
 	"simulated AWS account) yet, the command creates one. If a step fails or you interrupt the "
 	"command, no cluster is created and the configuration is unchanged.\n\n"
 	"To create crypto users at the same time, use --crypto-user. Its value has the same format "
-	"as the CLOUDHSM_PIN environment variable. You can't use this option with a backup or with "
-	"Luna appliances.\n\n"
+	"as the CLOUDHSM_PIN environment variable. You can't combine --crypto-user with "
+	"--source-backup-id or --hsm-type luna.\n\n"
 	"The --admins option creates admins named admin, admin2, and so on. The --quorum option "
-	"sets the same quorum value for all quorum services. The admins' signing keys are saved as "
-	"CLUSTER_ID/USERNAME.pem in the directory shown in the 'user-keys' output field, where "
-	"'localhsm approve' finds them. These key files aren't encrypted, and they aren't included "
-	"in snapshots or shared estates. 'localhsm down' and 'localhsm destroy' keep the files, "
-	"because you need them for a cluster that you restore from a backup or snapshot.\n\n"
+	"sets the same quorum value for all quorum services. The 'user-keys' output field shows "
+	"the directory that contains the admins' signing keys. Each key is saved as "
+	"CLUSTER_ID/USERNAME.pem, and 'localhsm approve' uses these files automatically. These key "
+	"files aren't encrypted, and they aren't included in snapshots or shared estates. "
+	"'localhsm down' and 'localhsm destroy' keep the files, because you need them for a "
+	"cluster that you restore from a backup or snapshot.\n\n"
 	"If the configuration contains more than one cluster, you must pass --cluster-id to "
 	"cloudhsm-cli commands. In that case, this command prints a warning that lists the cluster "
 	"IDs.\n\n"

@@ -61,11 +61,14 @@ const struct command command_upgrade = {
 		   "version of localhsm uses. Every host must run a version of localhsm that uses "
 		   "the same schema as the estate. No other command changes the schema, so "
 		   "installing a new version on one host doesn't lock out the other hosts. Run "
-		   "this command once, on any host that has the new version. Afterward, hosts "
-		   "whose version uses an older schema get an error until you update them.\n\n"
+		   "this command once, on any host that has the new version. Afterward, older "
+		   "versions of localhsm can't open the estate, so you must update the other "
+		   "hosts.\n\n"
 		   "The upgrade is atomic, and other hosts wait until it finishes. You can't undo "
-		   "it, so first save a snapshot with the old version. The command also repairs "
-		   "the ownership and replica identity settings of the PostgreSQL tables.\n\n"
+		   "it, so first save a snapshot with the old version. The command also corrects "
+		   "two settings of tables that older versions created. It transfers each table to "
+		   "the owner of the PostgreSQL schema. It also sets the REPLICA IDENTITY "
+		   "property, which PostgreSQL needs for logical replication.\n\n"
 		   "You don't need this command for a local estate, which is upgraded "
 		   "automatically when a newer version opens it.",
     .examples = examples,

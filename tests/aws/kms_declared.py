@@ -133,7 +133,7 @@ class KeysTest(DeclaredCase):
         self.conflict(keys({"key-id": free, "aliases": ["alias/taken"]}), "keys[0].key-id", "cannot be changed")
         self.conflict(keys({"key-id": free}, {"key-id": free}), "keys[1].key-id", "twice")
         self.conflict(keys({"key-id": free, "multi-region": True}), "keys[0].key-id", "begin with 'mrk-'")
-        self.conflict(keys({"key-id": taken, "region": "eu-west-1"}), "keys[0].key-id", "exists in us-east-1")
+        self.conflict(keys({"key-id": taken, "region": "eu-west-1"}), "keys[0].key-id", "in Region us-east-1")
 
     def test_known_material(self):
         self.estate.shell("openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-521 -out ec.pem && "
@@ -177,7 +177,7 @@ class KeysTest(DeclaredCase):
         self.call("RotateKeyOnDemand", KeyId=key)
         self.assertEqual(self.apply(document), {})
         self.kms.delete_imported_key_material(KeyId=key)
-        listed = self.follow(self.conflict(document, "keys[0].material", "material is also missing"))
+        listed = self.follow(self.conflict(document, "keys[0].material", "some versions are missing"))
         self.assertIn("PENDING_IMPORT", [material["ImportState"] for material in listed["Rotations"]])
 
     def test_conflicts(self):
@@ -248,7 +248,7 @@ class KeyStoreTest(DeclaredCase):
         clusters.append({**clusters[0], "name": "clone", "source": "vault"})
         for change, text in (({"name": "second"}, "CloudHsmClusterInUseException"),
                              ({"name": "second", "cluster": "clone"}, "CloudHsmClusterInUseException"),
-                             ({"cluster": "clone"}, "doesn't move key stores")):
+                             ({"cluster": "clone"}, "can't move a key store")):
             self.conflict({"clusters": clusters, "kms": {"key-stores": [{**self.store, **change}]}},
                           "key-stores[0].cluster", text)
 

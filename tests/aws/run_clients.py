@@ -174,7 +174,7 @@ class OtherServicesTest(EndpointTest):
         show = 'eval "$(localhsm serve --print-env)"; echo $AWS_REGION $AWS_DEFAULT_REGION $AWS_ENDPOINT_URL'
         done = self.estate.shell(show)
         self.assertEqual("us-east-1 us-east-1 http://127.0.0.1:4577\n", done.stdout)
-        self.assertIn("Old clients ignore AWS_ENDPOINT_URL", done.stderr)
+        self.assertIn("Older clients ignore AWS_ENDPOINT_URL", done.stderr)
         done = self.estate.shell(show, env={"AWS_REGION": "eu-west-1", "AWS_ENDPOINT_URL": "mine"})
         self.assertEqual("eu-west-1 eu-west-1 mine\n", done.stdout)
 

@@ -249,7 +249,7 @@ exit
             with self.subTest(script):
                 result = self.estate.run("localhsm", "translate", stdin=script.format(SINGLE + "findKey") + "\n")
                 self.assertEqual(result.status, 1)
-                self.assertIn("The script reads the answer", result.stderr)
+                self.assertIn("The script reads the output", result.stderr)
 
     def test_answers_that_nobody_reads(self):
         for script in ("{0} >/dev/null; cat </dev/null", '{0} >>"$log"\ndate >>$log 2>>$log\nrm "$log"\n# the $log',
@@ -261,8 +261,8 @@ exit
 
     def test_scripts_that_wait_for_old_words(self):
         for script, warning in (("spawn key_mgmt_util", "expect script"),
-                                ("grep 'Handles of matching keys:' $1", "looks for words"),
-                                ('[[ $a == *"Cluster Error Status"* ]]', "looks for words")):
+                                ("grep 'Handles of matching keys:' $1", "searches for Client SDK 3 output"),
+                                ('[[ $a == *"Cluster Error Status"* ]]', "searches for Client SDK 3 output")):
             result = self.estate.run("localhsm", "translate", stdin=script + "\n")
             self.assertEqual((result.status, result.stdout), (1, script + "\n"))
             self.assertIn(warning, result.stderr)

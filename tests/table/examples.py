@@ -69,7 +69,7 @@ ONE_GAP = r"\AWarning: The twin is incomplete, .* 1 item with .*\nWarning: key 0
 PLANNED_GAP = r"\AWarning: .* the inventory is missing data\..*\nWarning: key 0x0000000000040007: .*\n\Z"
 # tests/postgres/commands.py runs these.
 NEEDS_DATABASE = re.compile(r"(share|join|leave) ")
-WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: Old clients ignore AWS_ENDPOINT_URL.*\n\Z"}
+WARNINGS = {"twin": ONE_GAP, "serve": r"\AWarning: Older clients ignore AWS_ENDPOINT_URL.*\n\Z"}
 
 
 class ExampleTest(LabTest):

@@ -150,7 +150,7 @@ class FirstStepTest(TerminalLab):
             terminal.expect("Confirm password:")
             terminal.line(PASSWORD)
             begin = terminal.expect(r"\}\r\n\}\r\nHint: To begin, run '([^']*)', and then enter\s+'([^']*)'\r\n")
-            keys = terminal.expect(r"(?s)only if two HSMs.*'(configure-cli [^']*)',\s+or\s+'(localhsm [^']*)'")
+            keys = terminal.expect(r"(?s)at least two HSMs.*'(configure-cli [^']*)',\s+or\s+'(localhsm [^']*)'")
             self.assertEqual(terminal.wait(), 0)
         with self.terminal("sh", "-c", begin[1]) as terminal:
             terminal.expect(PROMPT)

@@ -21,8 +21,7 @@ static const struct option_spec options[] = {
 };
 
 static const struct example examples[] = {
-    {"Let a web server that runs as www-data sign with the keys of this estate",
-	"set access --group www-data"},
+    {"Grant access to a web server that runs in the www-data group", "set access --group www-data"},
     {"Make the estate private again", "set access --owner-only"},
 };
 
@@ -79,10 +78,10 @@ const struct command command_set_access = {
 	"chgrp, you can specify a numeric group ID that has no name, which is common in "
 	"containers.\n\n"
 	"Group members must set LOCALHSM_HOME, and they need search (x) permission on every parent "
-	"directory of the estate. You must also be a member of the group to continue writing to "
-	"the estate yourself.\n\n"
-	"If the command fails, nothing is changed. If it is killed, the owner can still use the "
-	"estate, and should run the command again.\n\n"
+	"directory of the estate. Make sure that you belong to the group, or you may lose write "
+	"access to the estate.\n\n"
+	"If the command fails, nothing is changed. If the command is killed, you can still use the "
+	"estate. Run the command again to finish the change.\n\n"
 	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),

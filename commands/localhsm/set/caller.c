@@ -59,9 +59,9 @@ const struct command command_set_caller = {
 	"Sets the identity that appears in GetCallerIdentity responses and in the API log, "
 	"regardless of the credentials that a client uses. In strict mode, KMS rejects a key "
 	"policy that would lock out this identity. Policies aren't otherwise enforced.\n\n"
-	"If you specify a role instead of a role session, the session is named 'localhsm'. The "
-	"identity always uses the estate's current account ID, even if you change it with "
-	"'localhsm set account-id'. Its AWS partition matches the Region of each call.\n\n"
+	"If you specify a role instead of a role session, the session is named 'localhsm'. If you "
+	"change the account ID with 'localhsm set account-id', the identity's ARN changes to "
+	"match. The AWS partition in the ARN matches the Region of each call.\n\n"
 	"Changing this setting creates the estate if it doesn't exist. " SHOW_DESCRIPTION,
     .options = options,
     .n_options = ARRAY_LENGTH(options),

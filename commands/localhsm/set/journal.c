@@ -55,8 +55,8 @@ const struct command command_set_journal_on = {
 	"contains the arguments (without secrets), the output, the resulting changes, and any "
 	"unconfirmed assumptions about AWS that affected the result. To see a summary, run "
 	"'localhsm report'. The 'localhsm twin' command turns on the journal automatically.\n\n"
-	"If the journal is already on, recording continues. Otherwise, a new journal replaces any "
-	"previous one.\n\n"
+	"If the journal is already on, recording continues. If the journal is off, this command "
+	"deletes the previously recorded history and starts a new journal.\n\n"
 	"The estate is created if it doesn't exist.",
     .examples = on_examples,
     .n_examples = ARRAY_LENGTH(on_examples),

@@ -6,7 +6,7 @@
 
 #define SHOW_DESCRIPTION                                                                           \
 	"If you don't specify a value, the command prints the current setting. If the estate "     \
-	"doesn't exist yet, it prints the default."
+	"doesn't exist yet, the command prints the default value."
 
 /*
  * Opens the simulated account without creating it. If the account doesn't exist, succeeds and

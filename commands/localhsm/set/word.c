@@ -49,8 +49,8 @@ const struct command command_set_lag_none = {
     .path = "set lag none",
     .summary = "Complete control plane operations immediately (the default)",
     .description = "Makes control plane operations, such as creating an HSM, complete immediately. "
-		   "Operations that are already in progress keep their delays. To finish them, use "
-		   "'localhsm clock advance'.\n\n"
+		   "This setting doesn't speed up operations that are already in progress. To "
+		   "finish them, use 'localhsm clock advance'.\n\n"
 		   "The estate is created if it doesn't exist.",
     SET_COMMAND("lag", "none", none_examples, lag_answer),
 };
@@ -63,15 +63,15 @@ const struct command command_set_lag_realistic = {
 	"measured on the estate's clock, so you can skip them with 'localhsm clock advance'.\n\n"
 	"- Creating a cluster takes 30 seconds, initializing it takes 180 seconds, activating it "
 	"takes 80 seconds, and deleting it takes 60 seconds.\n"
-	"- Creating an HSM takes 313 seconds, and the contents of an existing HSM are copied after "
-	"49 seconds. Deleting an HSM takes 120 seconds.\n"
+	"- Creating an HSM takes 313 seconds. The cluster's users and keys are copied to the new "
+	"HSM 49 seconds after the request. Deleting an HSM takes 120 seconds.\n"
 	"- Creating a backup takes 60 seconds.\n"
 	"- Changing a cluster's HSM type takes 30 minutes for each HSM.\n"
 	"- Replicating a KMS key or changing its primary Region takes 10 seconds.\n\n"
-	"This setting also affects clients. If a key exists on too few HSMs for an operation, the "
-	"client retries for 87 seconds before the operation fails. For stored certificates, each "
-	"HSM allows 10 reads and 1 write per second. The 'localhsm up' and 'localhsm apply' "
-	"commands are never delayed.\n\n"
+	"This setting also affects clients. If an operation uses a key that isn't available on "
+	"enough HSMs, the client retries for 87 seconds before the operation fails. For stored "
+	"certificates, each HSM allows 10 reads and 1 write per second. The 'localhsm up' and "
+	"'localhsm apply' commands are never delayed.\n\n"
 	"The estate is created if it doesn't exist.",
     SET_COMMAND("lag", "realistic", realistic_examples, lag_answer),
 };
@@ -80,7 +80,7 @@ static const struct reply_node logs_fields[] = {{.name = "logs", .type = REPLY_S
 static const struct reply_node logs_answer = OBJECT_NODE("", logs_fields);
 
 static const struct example changes_examples[] = {
-    {"Speed up session keys and KMS calls", "set logs changes"},
+    {"Speed up KMS calls and the creation of session keys", "set logs changes"},
 };
 
 static const struct example full_examples[] = {
@@ -96,9 +96,9 @@ const struct command command_set_logs_changes = {
 	"also applies to applications and servers that are already running. Read-only calls are "
 	"omitted even if they fail, but failed attempts to make a change are still logged. The "
 	"command history (the journal) isn't affected.\n\n"
-	"With this setting, each login reserves HSM capacity for its session keys. As a result, an "
-	"HSM can report that it is full while it still has space for up to 64 keys for each other "
-	"login.\n\n"
+	"To create session keys faster, this setting also lets each logged-in client reserve space "
+	"for up to 64 keys in advance. Other clients can't use the reserved space, so an HSM may "
+	"report that it is full before it reaches its key limit.\n\n"
 	"The estate is created if it doesn't exist.",
     SET_COMMAND("logs", "changes", changes_examples, logs_answer),
 };
@@ -170,8 +170,8 @@ const struct command command_set_sdk3_dialect_late = {
     .summary = "Imitate later Client SDK 3 tools",
     .description = "Makes key_mgmt_util and cloudhsm_mgmt_util behave like their later versions. "
 		   "For example, they print 'Cluster Status:', and the -hpswd option prompts for a "
-		   "new password twice. Most published expect scripts wait for this output. "
-		   "Sessions that are already open aren't affected.\n\n"
+		   "new password twice. Most publicly available scripts that use expect(1) depend "
+		   "on this behavior. Sessions that are already open aren't affected.\n\n"
 		   "The estate is created if it doesn't exist.",
     SET_COMMAND("sdk3-dialect", "late", late_examples, sdk3_dialect_answer),
 };
@@ -190,10 +190,10 @@ static const struct example off_examples[] = {
 const struct command command_set_strict_on = {
     .path = "set strict on",
     .summary = "Reject requests that would fail or might fail on AWS",
-    .description = "By default, localhsm accepts some requests that AWS rejects, and some that AWS "
-		   "isn't known to accept. In strict mode, these requests fail as they would on "
-		   "AWS, and the client log identifies strict mode as the cause. The setting also "
-		   "applies to sessions and applications that are already running.\n\n"
+    .description = "By default, localhsm accepts some requests that AWS rejects or might reject. "
+		   "In strict mode, these requests fail as they would on AWS, and the client log "
+		   "identifies strict mode as the cause. The setting also applies to sessions and "
+		   "applications that are already running.\n\n"
 		   "In strict mode, backups, new HSMs, and HSM type changes copy the contents of a "
 		   "single HSM, so they omit any users or keys that are missing from that HSM. For "
 		   "everything that strict mode changes, see localhsm-fidelity(7).\n\n"
@@ -203,10 +203,10 @@ const struct command command_set_strict_on = {
 
 const struct command command_set_strict_off = {
     .path = "set strict off",
-    .summary = "Accept and log requests that might fail on AWS (the default)",
+    .summary = "Allow some requests that AWS would reject (the default)",
     .description = "Turns off strict mode, so that localhsm accepts some requests that AWS rejects "
-		   "or might reject. The client log and 'localhsm report' show which of these "
-		   "exceptions you relied on.\n\n"
+		   "or might reject. Each such request is noted in the client log and in the "
+		   "output of 'localhsm report'.\n\n"
 		   "The estate is created if it doesn't exist.",
     SET_COMMAND("strict", "off", off_examples, strict_answer),
 };

@@ -48,8 +48,9 @@ static int check_material(struct connection *connection, const struct declared_k
 	if (is_same)
 		return 0;
 	return place_refuse_member(&key->place, key->material_member, err,
-	    "key %s already has this label and different material, which can't be replaced. "
-	    "Use another label, or delete the key if you no longer need it",
+	    "the existing key %s has this label, but its key material is different. Key material "
+	    "can't be replaced. Use another label, or delete the existing key if you no longer "
+	    "need it",
 	    key_reference_text(view->reference, reference));
 }
 
@@ -82,8 +83,7 @@ static int check_attribute(enum hsm_type hsm, const struct declared_key *key,
 	if (!key_view_flag(view, ATTR_MODIFIABLE) ||
 	    !key_attribute_can_become(hsm, key->type, value))
 		return place_refuse_member(&place, key_attribute_name(value->attribute), err,
-		    "the existing key has a different value, which cannot be changed to %s",
-		    value->text);
+		    "this attribute of the existing key cannot be changed to %s", value->text);
 	return 0;
 }
 

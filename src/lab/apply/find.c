@@ -226,8 +226,9 @@ static int check_required_approvals(const struct declared_cluster *cluster, stru
 
 		if (!user->is_there || user->has_other_password)
 			return place_refuse(&user->place, err,
-			    "%s a user in %s requires approval from %u admins" APPROVAL_ADVICE,
-			    user->is_there ? "changing" : "creating", cluster->cluster_id, users);
+			    "creating or changing a user in cluster %s requires approval from %u "
+			    "admins" APPROVAL_ADVICE,
+			    cluster->cluster_id, users);
 	}
 	for (enum quorum_service i = 0; values > QUORUM_OFF && i < QUORUM_VALUES; i++) {
 		if (cluster->quorum[i] != 0 && cluster->quorum[i] != cluster->quorum_there[i])

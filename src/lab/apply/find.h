@@ -6,8 +6,11 @@
 
 struct client;
 struct connection;
+
 /* Advice that is appended to an error when a change requires quorum approval. */
-#define APPROVAL_ADVICE ". Make this change with cloudhsm-cli and its --approval option"
+#define APPROVAL_ADVICE                                                                            \
+	". To make this change, have the approvers sign a quorum token, and pass the token "       \
+	"file to cloudhsm-cli with --approval"
 
 /*
  * Looks up the declared clusters by their Name tag, and records their existing users, keys, and

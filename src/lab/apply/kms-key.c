@@ -61,7 +61,7 @@ static int check_state(const struct key_job *job, struct error *err)
 	    metadata_is(job, "KeyState", "PendingReplicaDeletion"))
 		return place_refuse(&key->place, err,
 		    "the key %s is pending deletion. Cancel the deletion, or %s", id,
-		    key->declared_id ? "declare another key-id" : "delete its aliases");
+		    key->declared_id ? "choose a different 'key-id'" : "delete its aliases");
 	/* In these states, KMS doesn't report whether the key is enabled or has key material. */
 	if (metadata_is(job, "KeyState", "Creating") || metadata_is(job, "KeyState", "Updating"))
 		return place_refuse(&key->place, err,
@@ -134,7 +134,8 @@ static int replicate(struct key_job *job, const char *home_region, struct error 
 
 	if (key->multi_region != FLAG_TRUE)
 		return place_refuse_member(&key->place, "key-id", err,
-		    "the key %s exists in %s. Declare that region, or another key-id",
+		    "the key %s already exists in Region %s. Set 'region' to that Region, or "
+		    "choose a different 'key-id'",
 		    key->declared_id, home_region);
 	rc = estate_in_region(job->estate, home_region, &home, err);
 	estate_skip_lag(job->estate);
@@ -322,9 +323,10 @@ static int ensure_material(struct key_job *job, struct error *err)
 	rc = apply_call_kms(job->estate, &describe_key, &job->described, err);
 	if (rc == 0 && metadata_is(job, "KeyState", "PendingImport"))
 		return place_refuse_member(&key->place, key->material_member, err,
-		    "the key %s was rotated, and its other key material is also missing. Import "
-		    "that material first. To list it, run 'localhsm kms list-key-rotations "
-		    "--key-id %s --region %s --include-key-material ALL_KEY_MATERIAL'",
+		    "the key %s has several versions of key material because it was rotated, and "
+		    "some versions are missing. Import the missing versions first. To list the "
+		    "versions, run 'localhsm kms list-key-rotations --key-id %s --region %s "
+		    "--include-key-material ALL_KEY_MATERIAL'",
 		    key->id, key->id, estate_chosen_region(job->estate));
 	job->is_enabled = rc == 0 && metadata_is(job, "KeyState", "Enabled");
 	return rc;

@@ -10,8 +10,8 @@ static int record_store(struct declared_store *store, const struct json *found, 
 {
 	if (!apply_field_equals(found, "CloudHsmClusterId", store->cluster->cluster_id))
 		return place_refuse_member(&store->place, "cluster", err,
-		    "the key store %s uses the cluster %s, and this command doesn't move key "
-		    "stores",
+		    "the key store %s already exists and uses a different cluster, %s. This "
+		    "command can't move a key store to another cluster",
 		    store->name, json_text(found, "CloudHsmClusterId"));
 	apply_copy_field(found, "CustomKeyStoreId", store->id);
 	store->is_connected = apply_field_equals(found, "ConnectionState", "CONNECTED");

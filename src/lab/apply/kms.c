@@ -22,7 +22,8 @@ static int check_distinct(
 	if (strcmp(other->arn, key->arn) != 0)
 		return 0;
 	return place_refuse(key->aliases ? &key->aliases_place : &key->place, err,
-	    "this entry refers to the same key as keys[%zu], and this command doesn't move aliases",
+	    "this entry refers to the same key as keys[%zu]. Combine the two entries, or delete "
+	    "the alias that points to the wrong key",
 	    other->place.index);
 }
 

@@ -69,8 +69,9 @@ static int check_zones(const struct lab *lab, const struct lab_plan *plan, struc
 
 		if (!store->cluster->is_there && choice.count < KMS_STORE_HSMS_MIN)
 			rc = place_refuse_member(&store->place, "cluster", err,
-			    "a key store needs HSMs in %d zones, and %s would have only the subnet "
-			    "%s. Declare a subnet of that VPC in another zone",
+			    "a key store needs HSMs in %d Availability Zones, but cluster %s would "
+			    "have only one subnet, %s. Add a subnet in another Availability Zone "
+			    "to the same VPC",
 			    KMS_STORE_HSMS_MIN, store->cluster->name, choice.ids[0]);
 	}
 	return rc;

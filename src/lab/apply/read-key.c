@@ -158,7 +158,7 @@ static int reject_number(const struct declared_key *key, const char *member, uin
 	if (!key->material_member)
 		return place_refuse_member(&key->place, member, err, "%s", reason);
 	return place_refuse_member(&key->place, key->material_member, err,
-	    "the material's %s is %" PRIu64 ", but %s",
+	    "the %s of the key material is %" PRIu64 ", but %s",
 	    key->type == KEY_RSA ? member : "length in bytes", number, reason);
 }
 

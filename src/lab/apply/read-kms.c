@@ -66,7 +66,7 @@ static int check_cluster(
 	}
 	if (user != PLAN_NONE)
 		return place_refuse_member(&cluster->users[user].place, "username", err,
-		    "the key store %s already declares the user " KMS_USER
+		    "the key store %s automatically gets a crypto user named " KMS_USER
 		    ". Remove that user from this list",
 		    store->name);
 	return 0;
@@ -203,8 +203,8 @@ static int check_id(const struct declared_kms *kms, struct declared_kms_key *key
 		    "hexadecimal digits");
 	if (key->multi_region != FLAG_UNDECLARED && key->multi_region != multi_region)
 		return place_refuse_member(&key->place, "key-id", err,
-		    "a key ID must begin with 'mrk-' if, and only if, the key is a multi-Region "
-		    "key");
+		    "the key ID doesn't match the 'multi-region' field. The ID of a multi-Region "
+		    "key must begin with 'mrk-', and the ID of any other key must not");
 	for (const struct declared_kms_key *other = kms->keys; other < key; other++) {
 		if (other->declared_id && strcmp(other->declared_id, id) == 0 &&
 		    (multi_region == FLAG_FALSE || strcmp(other->region, key->region) == 0))

@@ -71,8 +71,8 @@ static int read_subnet(const struct lab_plan *plan, struct declared_network *net
 		    "the zone must be an AWS Region followed by a letter, such as us-east-1a");
 	if (subnet->zone[strlen(region)] > network_last_zone(region))
 		return place_refuse_member(place, "availability-zone", err,
-		    "this zone doesn't exist. The last zone in the Region is %s%c", region,
-		    network_last_zone(region));
+		    "this Availability Zone doesn't exist. Choose a zone from %sa to %s%c", region,
+		    region, network_last_zone(region));
 	if (network->n_subnets > 0 && strcmp(region, network->region) != 0)
 		return place_refuse_member(place, "availability-zone", err,
 		    "the zone must be in %s, like the VPC's other subnets", network->region);

@@ -10,8 +10,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define COPIED "the key is copied from %s"
-
 /*
  * A key that is declared for the clone ('key'), and a source cluster key to compare it with
  * ('source_key').
@@ -46,14 +44,17 @@ static int check_size(const struct key_match *match, struct error *err)
 	const char *member = declared_size_member(key);
 
 	if (key->type == KEY_EC && key->curve != source_key->curve)
-		return place_refuse_member(&key->place, "curve", err, "it must be %s: " COPIED,
+		return place_refuse_member(&key->place, "curve", err,
+		    "the value must be %s, because the key is copied from cluster %s",
 		    key_curve_name(source_key->curve), match->source->name);
 	if (key->type != KEY_EC && key->size != source_key->size)
 		return place_refuse_member(&key->place, member, err,
-		    "it must be %" PRIu64 ": " COPIED, source_key->size, match->source->name);
+		    "the value must be %" PRIu64 ", because the key is copied from cluster %s",
+		    source_key->size, match->source->name);
 	if (key->type == KEY_RSA && key->exponent != source_key->exponent)
 		return place_refuse_member(&key->place, "public-exponent", err,
-		    "it must be %" PRIu64 ": " COPIED, source_key->exponent, match->source->name);
+		    "the value must be %" PRIu64 ", because the key is copied from cluster %s",
+		    source_key->exponent, match->source->name);
 	return 0;
 }
 
@@ -65,7 +66,8 @@ static int check_material(const struct key_match *match, struct error *err)
 	    secret_equal(&key->material.secret, &match->source_key->material.secret))
 		return 0;
 	return place_refuse_member(&key->place, key->material_member, err,
-	    COPIED ", so that cluster must declare the same material", match->source->name);
+	    "this key is copied from cluster %s. Specify the same key material for both clusters",
+	    match->source->name);
 }
 
 static int check_type_and_labels(const struct key_match *match, struct error *err)
@@ -73,13 +75,14 @@ static int check_type_and_labels(const struct key_match *match, struct error *er
 	const struct declared_key *key = match->key, *source_key = match->source_key;
 
 	if (key->type != source_key->type)
-		return place_refuse_member(&key->place, "key-type", err, "it must be %s: " COPIED,
+		return place_refuse_member(&key->place, "key-type", err,
+		    "the value must be %s, because the key is copied from cluster %s",
 		    key_type_name(source_key->type), match->source->name);
 	for (size_t i = 0; i < key->n_halves; i++) {
 		if (!is_copy(match, i))
 			return place_refuse_member(&key->place, key->halves[i].label_member, err,
-			    "it must be %s: " COPIED, source_key->halves[i].label,
-			    match->source->name);
+			    "the value must be %s, because the key is copied from cluster %s",
+			    source_key->halves[i].label, match->source->name);
 	}
 	return check_size(match, err);
 }
@@ -94,7 +97,8 @@ static int check_quorum(const struct key_match *match, struct error *err)
 					   key->use_quorum == source_key->use_quorum))
 		return 0;
 	return place_refuse_member(&key->place, "key-quorum-values", err,
-	    COPIED ", where it has different quorum values, and those values can't be changed",
+	    "this key is copied from cluster %s. Specify the same quorum values for both clusters, "
+	    "because a key's quorum values can't be changed",
 	    match->source->name);
 }
 
@@ -122,14 +126,15 @@ static int check_shared_users(const struct key_match *match, struct error *err)
 
 		if (index == PLAN_NONE || cluster->users[index].role != ROLE_CRYPTO_USER)
 			return place_refuse(&key->place, err,
-			    COPIED ", where it is shared with %s, who is not a crypto user here",
+			    "this key is copied from cluster %s, where it is shared with user %s. "
+			    "Add that user to this cluster as a crypto user",
 			    match->source->name, name);
 	}
 	for (size_t i = 0; source_key->manage_quorum > 0 && i < key->n_sharees; i++) {
 		if (!is_shared_with(source_key, key->sharees[i].username))
 			return place_refuse_member(&key->place, "shared-with", err,
-			    COPIED ", where it is not shared with %s, and sharing it requires "
-				   "approval from %u users",
+			    "this key is copied from cluster %s, where it is not shared with user "
+			    "%s. Sharing the copy would require approval from %u users",
 			    match->source->name, key->sharees[i].username,
 			    source_key->manage_quorum);
 	}
@@ -145,8 +150,8 @@ static int check_share_limit(const struct key_match *match, struct error *err)
 	if (count <= KEY_SHAREES_MAX)
 		return 0;
 	return place_refuse_member(&match->key->place, "shared-with", err,
-	    "including the users that it is shared with in %s, the key would be shared with %zu "
-	    "users, but the limit is %d",
+	    "this key is copied from cluster %s, and keeps its existing shares. The key would be "
+	    "shared with %zu users in total, but the limit is %d",
 	    match->source->name, count, KEY_SHAREES_MAX);
 }
 
@@ -197,8 +202,8 @@ static int check_attributes(const struct key_match *match, size_t half, struct e
 			!key_attribute_can_become(match->cluster->type, match->key->type, value)))
 			return place_refuse_member(&place, key_attribute_name(value->attribute),
 			    err,
-			    COPIED ", where this attribute has a different value that can't be "
-				   "changed to %s",
+			    "this key is copied from cluster %s, and keeps its attributes. This "
+			    "attribute can't be changed to %s on the copy",
 			    match->source->name, value->text);
 	}
 	return 0;

@@ -86,8 +86,8 @@ static int look_for_token(
 	free(rows);
 	return rc != ERR_KEY_NOT_SINGLE
 		   ? rc
-		   : FAIL(job, "The key that this token is for was deleted, or is a session key, "
-			       "which doesn't need approval");
+		   : FAIL(job, "The token refers to a deleted key or a session key. Session keys "
+			       "don't need approval");
 }
 
 /*
@@ -270,16 +270,16 @@ static int sign_quorum_token(struct approval_job *job)
 				 "Enclose the signatures in [ and ]");
 	if (!job->hsm.store)
 		return FAIL(job,
-		    "No HSM has the token. If the session that generated it is still open, "
-		    "check that you are using the same LOCALHSM_HOME and cluster. Otherwise, "
-		    "the token was used, deleted, or discarded at logout. " NEW_TOKEN);
+		    "The token was not found on any HSM. If the session that generated it is still "
+		    "open, check that you are using the same LOCALHSM_HOME and cluster. A token is "
+		    "removed when it is used or deleted, and when its user logs out. " NEW_TOKEN);
 	rc = partition_check_signatures(&job->hsm, job->key.view.reference ? &job->key : NULL,
 	    job->file.approval, &bad, job->err);
 	if (rc == ERR_QUORUM_SIGNATURE)
 		return FAIL(job,
-		    "The HSMs would reject the signature of %s. Remove that signature from the "
-		    "file",
-		    bad->username[0] ? bad->username : "an invalid name");
+		    "The token file contains an invalid signature for user %s. Remove that "
+		    "signature from the file",
+		    bad->username[0] ? bad->username : "(invalid name)");
 	request->signatures = (unsigned)job->file.approval->n_signatures;
 	if (rc == 0 && request->signatures == 0 &&
 	    !json_set(job->file.root, "signatures", json_new_array()))
@@ -304,8 +304,8 @@ static int sign_quorum_token(struct approval_job *job)
 	return FAIL(job, "The token has %u of %u signatures, and %s", request->signatures,
 	    request->required,
 	    named ? "this user has already signed it. Sign as another approver"
-		  : "localhsm doesn't have the private key of any other registered, unlocked "
-		    "approver. Specify a key with --key");
+		  : "localhsm has no saved key for another eligible approver. Specify an "
+		    "approver's private key with --key");
 }
 
 /*

@@ -61,10 +61,11 @@ static int reject_value(const struct expansion *expansion, const struct operand 
 {
 	if (!value->text)
 		return error_raisef(expansion->err, ERR_USAGE,
-		    "%s: The translation depends on a variable. Write its value in its place",
+		    "%s: The translation depends on the value of a shell variable. Replace the "
+		    "variable with its value, and translate the command again",
 		    expansion->command->name);
 	return error_raisef(expansion->err, ERR_USAGE,
-	    "%s: cloudhsm-cli has no equivalent of the value '%.*s'", expansion->command->name,
+	    "%s: cloudhsm-cli has no equivalent for the value '%.*s'", expansion->command->name,
 	    (int)strcspn(value->text, "\n"), value->text);
 }
 
@@ -139,7 +140,9 @@ static void note_unused(const struct expansion *expansion)
 
 		if (name && expansion->command->options[i].word && (expansion->used >> i & 1U) == 0)
 			translate_note(expansion->step->translation,
-			    "-%s has no equivalent, and is left out", name);
+			    "The -%s option was omitted because cloudhsm-cli has no equivalent "
+			    "option",
+			    name);
 	}
 }
 
@@ -149,7 +152,9 @@ static int apply_rule(struct expansion *expansion, const struct rule *rule)
 	int rc;
 
 	if (!rule->pattern)
-		return error_raisef(expansion->err, ERR_USAGE, "%s has no equivalent. %s",
+		return error_raisef(expansion->err, ERR_USAGE,
+		    "The %s command has no equivalent "
+		    "in cloudhsm-cli. %s",
 		    expansion->command->name, rule->note);
 	if (step->program)
 		bytes_append_format(&step->text, "%s ", step->program);
@@ -183,5 +188,6 @@ int translate_command(void *to, const struct old_command *command, struct error 
 		if (matches)
 			return apply_rule(&expansion, rule);
 	}
-	return error_raisef(err, ERR_USAGE, "%s has no equivalent", command->name);
+	return error_raisef(
+	    err, ERR_USAGE, "The %s command has no equivalent in cloudhsm-cli", command->name);
 }

@@ -5,12 +5,14 @@
 
 static const char head[] =
     "# From Client SDK 3 to cloudhsm-cli\n\n"
-    "Each command of `key_mgmt_util` and `cloudhsm_mgmt_util`, and the line that replaces it in\n"
-    "`cloudhsm-cli interactive`. `localhsm translate --table` prints this page.\n"
-    "localhsm-translate(1) shows how to translate your own scripts.\n\n"
-    "A key reference is the handle in hexadecimal. User 4 is bob. The lines set attributes "
-    "because\n"
-    "the tools have different defaults. `-min_srv`, `-timeout` and `-attest` have no equivalent.\n";
+    "These tables show the `cloudhsm-cli` equivalent of each `key_mgmt_util` and\n"
+    "`cloudhsm_mgmt_util` command. Enter the new commands in a `cloudhsm-cli interactive`\n"
+    "session. To translate your own scripts, see localhsm-translate(1).\n\n"
+    "Client SDK 3 identifies a key by its key handle. The key reference that `cloudhsm-cli`\n"
+    "uses is the same number in hexadecimal. The examples assume that the user with ID 4 is\n"
+    "named bob. The translated commands set key attributes explicitly, because `cloudhsm-cli`\n"
+    "and Client SDK 3 have different defaults. The `-min_srv`, `-timeout`, and `-attest`\n"
+    "options have no equivalent.\n";
 
 static void append_notes(const char *notes, struct bytes *out)
 {
@@ -72,7 +74,8 @@ void translate_print_page(const struct old_grammar *grammar, struct bytes *out)
 				append_rule(grammar, (enum old_tool)tool, rule, out);
 		}
 	}
-	bytes_append_text(out, "\n## Numbers and names\n\n| What | Old and new |\n| --- | --- |\n");
+	bytes_append_text(out, "\n## Option values\n\n| Category | Client SDK 3 value and "
+			       "cloudhsm-cli value |\n| --- | --- |\n");
 	for (const struct value_table *value_table = translate_value_tables; value_table->name;
 	     value_table++) {
 		if (value_table->title)

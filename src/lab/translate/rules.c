@@ -28,38 +28,52 @@
 #define CLUSTERS " --source-cluster-id '<SOURCE>' --destination-cluster-id '<DESTINATION>'"
 
 static const char no_header[] =
-    "cloudhsm-cli has no file header. Wrap and unwrap with -noheader, and translate that";
+    "cloudhsm-cli cannot read the header that key_mgmt_util adds to a wrapped key file. Add "
+    "-noheader to your wrapKey and unWrapKey commands, and translate them again";
 static const char header_omitted[] =
-    "The file gets no header. To unwrap it, you need the type and attributes of the key";
-static const char no_iv[] = "cloudhsm-cli takes no IV for this mechanism";
-static const char no_export[] = "cloudhsm-cli exports no key in clear. Use 'key wrap rsa-aes' with "
-				"your own public key, and decrypt the file with OpenSSL";
-static const char no_import[] = "cloudhsm-cli imports no key in clear. Encrypt it with OpenSSL as "
-				"'key unwrap rsa-aes --help' shows";
-static const char no_masking[] = "'key replicate' copies a key to a clone without a file";
-static const char signature[] = "The signature is in the answer, in base64. No file is written";
-static const char no_file[] = "The attributes are in the answer. No file is written";
+    "cloudhsm-cli does not add a header to the wrapped key file. When you unwrap the key, you must "
+    "specify its type and attributes";
+static const char no_iv[] = "cloudhsm-cli does not accept an initialization vector (IV) for this "
+			    "mechanism";
+static const char no_export[] = "cloudhsm-cli cannot export a secret or private key in plaintext. "
+				"Use 'key wrap rsa-aes' to wrap the key with your own public key, "
+				"and then decrypt the wrapped key with OpenSSL";
+static const char no_import[] = "cloudhsm-cli cannot import a secret or private key in plaintext. "
+				"Wrap the key with OpenSSL, and then unwrap it in the cluster. For "
+				"instructions, run 'key unwrap rsa-aes --help'";
+static const char no_masking[] = "Use 'key replicate' to copy a key directly to a cloned cluster";
+static const char signature[] = "cloudhsm-cli prints the signature as base64 in its JSON output "
+				"instead of writing it to a file";
+static const char no_file[] = "cloudhsm-cli prints the key attributes in its JSON output instead "
+			      "of writing them to a file";
 static const char clones[] =
-    "Add both clusters with 'configure-cli add-cluster', log in to both, and fill in their ids";
+    "Replace the placeholders in the translated command with your own values. Add the source and "
+    "destination clusters with 'configure-cli add-cluster', and log in to both clusters";
 static const char token[] =
-    "The token file is JSON. Approvers sign its token, and add their signatures to it";
+    "cloudhsm-cli writes the quorum token to a JSON file. Each approver must sign the token and "
+    "add the signature to that file";
 static const char mfa_registration[] =
-    "The user then registers the second factor with 'user change-mfa token-sign'";
+    "The translated command does not enable multi-factor authentication (MFA). To enable MFA, the "
+    "user must run 'user change-mfa token-sign'";
 
 const struct rule translate_singlecmd_login = {
     KMU, "loginHSM", "", "CLOUDHSM_ROLE={u:role} CLOUDHSM_PIN={s}:{p} [{hpswd:}]"};
 
+/* The notes avoid apostrophes, because page.c turns each single quote into a Markdown backquote. */
 const struct rule translate_rules[] = {
     {KMU, "loginHSM -u CU -s alice -p Passw0rd", "",
 	"login --username {s} --role {u:role}[ --password {p}][{hpswd:}]"},
     {CMU, "loginHSM PRECO admin password", "0=PRECO|preCO", "",
-	"'cluster activate' needs no login"},
+	"This login was omitted because 'cluster activate' does not require a login"},
     {CMU, "loginHSM CO admin Passw0rd -2fa auth.json", "2fa",
-	"login" USER PASSWORD " mfa-token-sign --token {2fa}", "The file to sign has another form",
+	"login" USER PASSWORD " mfa-token-sign --token {2fa}",
+	"The MFA token file has a different "
+	"format in cloudhsm-cli. Update the "
+	"code that signs the file",
 	MANUAL},
     {CMU, "loginHSM CO admin Passw0rd", "", "login" USER PASSWORD},
     {BOTH, "logoutHSM", "", "logout"},
-    {KMU, "loginStatus", "", NULL, "cloudhsm-cli does not show who is logged in"},
+    {KMU, "loginStatus", "", NULL, "cloudhsm-cli cannot show which user is logged in"},
     {BOTH, "listUsers", "", "user list"},
     {CMU, "createUser CO carol Passw0rd -2fa auth.json", "2fa", "user create" USER PASSWORD,
 	mfa_registration, MANUAL},
@@ -75,16 +89,23 @@ const struct rule translate_rules[] = {
     {KMU, "genSymKey -t 31 -s 32 -l data -nex -u 4", "t=31", SYMMETRIC("aes")},
     {KMU, "genSymKey -t 16 -s 64 -l mac -id m1 -sess", "t=16", SYMMETRIC("generic-secret")},
     {KMU, "genSymKey -t 21 -s 24 -l old", "", NULL,
-	"cloudhsm-cli generates only AES keys and generic secrets"},
+	"The only symmetric keys that cloudhsm-cli can generate are AES keys and generic secret "
+	"keys"},
     {KMU, "genRSAKeyPair -m 2048 -e 65537 -l rsa", "",
 	PAIR("rsa --modulus-size-bits {m} --public-exponent {e}",
 	    "encrypt=true verify=true wrap=true", "decrypt=true sign=true unwrap=true")},
     {KMU, "genECCKeyPair -i 2 -l ec", "", PAIR("ec --curve {i:curve}", "verify=true", "sign=true")},
-    {KMU, "genDSAKeyPair", "", NULL, "Client SDK 5 has no DSA. Use an EC or RSA key"},
-    {KMU, "genPBEKey", "", NULL, "Neither tool derives keys from passwords"},
-    {KMU, "createPublicKey", "", NULL, "Write the key as a PEM file, and use 'key import pem'"},
+    {KMU, "genDSAKeyPair", "", NULL,
+	"Client SDK 5 does not support DSA. Use an EC or RSA key "
+	"instead"},
+    {KMU, "genPBEKey", "", NULL,
+	"Neither key_mgmt_util nor cloudhsm-cli can derive a key from a "
+	"password"},
+    {KMU, "createPublicKey", "", NULL,
+	"Save the public key in PEM format, and import it with 'key "
+	"import pem'"},
     {KMU, "importPubKey -l peer -f peer.pem -sess", "sess", NULL,
-	"'key import pem' makes only token keys"},
+	"The 'key import pem' command cannot create session keys"},
     {KMU, "importPubKey -l peer -f peer.pem", "",
 	"key import pem --path {f} --label {l} --key-type-class {f:public}" ID},
     {KMU, "exportPubKey -k 7 -out public.pem", "",
@@ -99,7 +120,10 @@ const struct rule translate_rules[] = {
     {KMU, "wrapKey -k 6 -w 9 -m 5 -noheader -i 0102030405060708 -out key.bin", "i", NULL, no_iv},
     {KMU, "wrapKey -k 6 -w 7 -m 8 -t 3 -noheader -out key.bin", "noheader m=7|8", WRAP OAEP},
     {KMU, "wrapKey -k 6 -w 9 -m 10 -noheader -iv_file iv -out key.bin", "noheader m=10",
-	WRAP GCM "[{iv_file:}]", "The IV is in the answer, not in a file", MANUAL},
+	WRAP GCM "[{iv_file:}]",
+	"cloudhsm-cli prints the initialization vector (IV) in its JSON "
+	"output instead of writing it to a file",
+	MANUAL},
     {KMU, "wrapKey -k 6 -w 9 -m 11 -noheader -tag_size 12 -out key.bin", "noheader m=11", WRAP GCM},
     {KMU, "wrapKey -k 6 -w 9 -m 4 -noheader -out key.bin", "noheader", WRAP},
     {KMU, "wrapKey -k 6 -w 7 -m 7 -out key.bin", "m=7|8", WRAP OAEP, header_omitted, MANUAL},
@@ -116,7 +140,7 @@ const struct rule translate_rules[] = {
     {KMU, "unWrapKey -f key.bin -w 9 -m 4 -noheader -l new -kc 3 -kt 0", "noheader", UNWRAP("")},
     {KMU, "unWrapKey -f key.bin -w 9 -m 4", "", NULL, no_header},
     {KMU, "aesWrapUnwrap", "", NULL,
-	"cloudhsm-cli wraps keys, not files. Use the PKCS #11 library"},
+	"cloudhsm-cli can wrap keys, but it cannot wrap files. Use the PKCS #11 library instead"},
     {KMU, "extractMaskedObject", "", NULL, no_masking},
     {KMU, "insertMaskedObject", "", NULL, no_masking},
     {CMU, "syncKey 6 1", "", "key replicate --filter {0:key}{1:}" CLUSTERS, clones, MANUAL},
@@ -131,16 +155,20 @@ const struct rule translate_rules[] = {
 	"crypto verify" SIGNED " --signature-path {s}"},
 
     {KMU, "findKey -u 4", "u", NULL,
-	"No filter selects by user. 'key list --verbose' shows the users of each key"},
-    {KMU, "findKey -m modulus.txt", "m", NULL, "Use 'key list' with the filter attr.modulus"},
+	"cloudhsm-cli cannot filter keys by user. To see which users can access each key, run 'key "
+	"list --verbose'"},
+    {KMU, "findKey -m modulus.txt", "m", NULL,
+	"To find a key by its modulus, run 'key list' with "
+	"a filter on attr.modulus"},
     {KMU, "findKey -c 4 -l data", "",
 	"key list --max-items 3300[ --filter attr.class={c:class}][ --filter "
 	"attr.key-type={t:type}][ --filter attr.label={l}][ --filter attr.id={id:hex}][ --filter "
 	"attr.token={sess:not}][ --filter attr.check-value={kcv:0x}]"},
     {KMU, "findSingleKey -k 6", "", "key list --filter {k:key}",
-	"A missing key gives an empty list, not an error"},
+	"If the key does not exist, cloudhsm-cli returns an empty list instead of an error"},
     {CMU, "findAllKeys", "", NULL,
-	"No filter selects by user. 'key list --verbose' shows the users of each key"},
+	"cloudhsm-cli cannot filter keys by user. To see which users can access each key, run 'key "
+	"list --verbose'"},
     {KMU, "getKeyInfo -k 6", "", "key list --verbose --filter {k:key}"},
     {CMU, "getKeyInfo 6 info.txt", "1", "key list --verbose --filter {0:key}[{k:}]", no_file,
 	MANUAL},
@@ -151,7 +179,8 @@ const struct rule translate_rules[] = {
 	no_file, MANUAL},
     {CMU, "getAttribute 6 3", "", "key list --verbose --filter {0:key}{1:}"},
     {KMU, "setAttribute", "", NULL,
-	"cloudhsm-cli cannot turn a session key into a token key. Make the key without --session"},
+	"cloudhsm-cli cannot turn a session key into a token key. To create a token key, omit the "
+	"--session option"},
     {CMU, "setAttribute 6 3 archive", "1=3",
 	"key set-attribute --filter {0:key} --name label --value {2}"},
     {CMU, "setAttribute 6 262 0", "",
@@ -163,7 +192,8 @@ const struct rule translate_rules[] = {
     {CMU, "registerQuorumPubKey CO admin token token.sig admin.pub", "",
 	"user change-quorum token-sign register --public-key {4} --signed-token "
 	"'<TOKEN>'{0:}{1:}{2:}{3:}",
-	"Get the token with 'quorum token-sign generate --service registration', and sign it",
+	"Generate a registration token with 'quorum token-sign generate --service registration', "
+	"and sign the token. Then replace '<TOKEN>' with the path of the signed token file",
 	MANUAL},
     {CMU, "setMValue 3 2", "",
 	"quorum token-sign set-quorum-value --service {0:service} --value {1}"},
@@ -171,29 +201,41 @@ const struct rule translate_rules[] = {
     {CMU, "getToken 3 admin admin.token", "",
 	"quorum token-sign generate --service {0:service}{1:} --token {2}", token, MANUAL},
     {KMU, "getToken", "", NULL,
-	"Use 'quorum token-sign generate' with the service key-usage or key-management"},
+	"Run 'quorum token-sign generate', and set --service to 'key-usage' or 'key-management'"},
     {BOTH, "approveToken", "", NULL,
-	"Give the signed token file to the command that needs it, with --approval"},
+	"Use the --approval option to pass the signed token file to the command that requires "
+	"approval"},
     {BOTH, "listTokens", "", "quorum token-sign list"},
     {BOTH, "delToken", "", NULL,
-	"'quorum token-sign delete --scope user' deletes all of your tokens"},
+	"To delete all of your tokens, run 'quorum token-sign delete --scope user'"},
 
     {BOTH, "getHSMInfo", "", "cluster hsm-info"},
-    {BOTH, "getPartitionInfo", "", NULL, "CloudWatch has the numbers of keys and users"},
+    {BOTH, "getPartitionInfo", "", NULL,
+	"To see how many keys and users an HSM has, use the "
+	"Amazon CloudWatch metrics"},
     {CMU, "info", "", NULL,
-	"'aws cloudhsmv2 describe-clusters' shows the ids and addresses of the HSMs"},
-    {BOTH, "getCert", "", NULL, "'aws cloudhsmv2 describe-clusters' shows the certificates"},
-    {CMU, "enable_e2e", "", "", "cloudhsm-cli always encrypts from end to end"},
+	"To see the IDs and IP addresses of the HSMs, run 'aws cloudhsmv2 describe-clusters'"},
+    {BOTH, "getCert", "", NULL, "To see the certificates, run 'aws cloudhsmv2 describe-clusters'"},
+    {CMU, "enable_e2e", "", "",
+	"The enable_e2e command was omitted because cloudhsm-cli always "
+	"uses end-to-end encryption"},
     {CMU, "server", "", NULL,
-	"cloudhsm-cli sends the commands that follow to all HSMs of the cluster"},
-    {BOTH, "listAttributes", "", NULL, "Attributes have names, which 'key list --verbose' shows"},
+	"You cannot select a single HSM, so later commands will apply to the whole cluster"},
+    {BOTH, "listAttributes", "", NULL,
+	"cloudhsm-cli identifies attributes by name instead of by "
+	"number. To see the names, run 'key list --verbose'"},
     {KMU, "listECCCurveIds", "", "key generate-asymmetric-pair ec --help"},
     {KMU, "IsValidKeyHandlefile", "", NULL,
-	"cloudhsm-cli does not read the files of 'key generate-file'"},
-    {KMU, "Error2String", "", NULL, "The errors of cloudhsm-cli are texts"},
+	"cloudhsm-cli cannot check whether a PEM file contains a key reference or a real private "
+	"key"},
+    {KMU, "Error2String", "", NULL,
+	"cloudhsm-cli prints descriptive error messages, so you do not "
+	"need to look up error codes"},
     {BOTH, "help", "", "help"},
     {KMU, "exit", "", "quit"},
-    {CMU, "exit", "", "", "cloudhsm-cli has no server mode to leave"},
+    {CMU, "exit", "", "",
+	"The exit command was omitted because cloudhsm-cli does not have a "
+	"server mode"},
     {CMU, "quit", "", "quit"},
     {0},
 };
@@ -211,7 +253,7 @@ const struct value_table translate_value_tables[] = {
 	"4=aes-pkcs5-pad,5=aes-no-pad,6=aes-zero-pad,7=rsa-aes,8=rsa-oaep,10=aes-gcm,11=cloudhsm-"
 	"aes-gcm,12=rsa-pkcs",
 	"Wrap mechanisms"},
-    {"hash", "2=sha1,3=sha256,4=sha384,5=sha512,6=sha224,=sha1", "Hashes for wrapping"},
+    {"hash", "2=sha1,3=sha256,4=sha384,5=sha512,6=sha224,=sha1", "Hash functions for wrapping"},
     {"bits", "8=64,9=72,10=80,11=88,12=96,13=104,14=112,15=120,16=128,=128"},
     {"signature",
 	"0=rsa-pkcs,1=rsa-pkcs,2=rsa-pkcs,3=rsa-pkcs,4=rsa-pkcs,5=rsa-pkcs-pss,6=rsa-pkcs-pss,7="
@@ -220,7 +262,7 @@ const struct value_table translate_value_tables[] = {
     {"digest",
 	"0=sha1,1=sha256,2=sha384,3=sha512,4=sha224,5=sha1,6=sha256,7=sha384,8=sha512,9=sha224,15="
 	"sha1,16=sha224,17=sha256,18=sha384,19=sha512",
-	"Hashes of signature mechanisms"},
+	"Hash functions for signing"},
     {"salt", "5=20,6=32,7=48,8=64,9=28"},
     {"attribute",
 	"134=trusted,260=encrypt,261=decrypt,262=wrap,263=unwrap,264=sign,266=verify,268=derive,"

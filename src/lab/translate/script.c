@@ -49,13 +49,18 @@ static bool replace(
 	const struct old_words typed = {
 	    words->at + first, words->count - first, step->program != NULL, step->expands};
 	struct error err = ERROR_INIT;
-	int rc = words->is_cut ? error_raisef(&err, ERR_USAGE, "The command has more than %d words",
+	int rc = words->is_cut ? error_raisef(&err, ERR_USAGE,
+				     "The command was not translated "
+				     "because it has more than %d "
+				     "arguments",
 				     SCRIPT_WORDS_MAX)
 			       : script->translation->grammar->parse(
 				     step->tool, &typed, translate_command, step, &err);
 
 	if (rc == 0 && !step->has_command)
-		rc = error_raise(&err, ERR_USAGE, "No command follows the login");
+		rc = error_raise(&err, ERR_USAGE,
+		    "This singlecmd call was not translated because "
+		    "it has no command after loginHSM");
 	if (rc == 0 && bytes_failed(&step->text))
 		rc = error_raise(&err, ERR_MEMORY);
 	if (rc == 0) {
@@ -198,14 +203,16 @@ static void translate_session_entry(struct script *script)
 {
 	script->passwords = count_passwords(script);
 	if (is_declined(script)) {
-		translate_note(
-		    script->translation, "The command is answered with n, and is left out");
+		translate_note(script->translation,
+		    "This command was omitted because the script cancels it "
+		    "by entering 'n' at the confirmation prompt");
 		return;
 	}
 	translate_session_command(script);
 	if (script->passwords > 0)
-		flag_for_user(script, "cloudhsm-cli asks for passwords only at a terminal. The "
-				      "answers to -hpswd are left out: add --password");
+		flag_for_user(script, "The password for the -hpswd prompt was omitted, because "
+				      "cloudhsm-cli prompts for passwords only on a terminal. Add "
+				      "the --password option to the translated command");
 }
 
 /*
@@ -249,7 +256,9 @@ static bool begin_session(
 	bytes_append_format(&script->translation->text, "%s interactive", cli_path(words->at[0]));
 	script->n_replaced++;
 	if (!at || at[2] == '<') {
-		flag_for_user(script, "Translate the commands that this session reads, too");
+		flag_for_user(script, "This line starts an interactive session that reads commands "
+				      "from standard input. You must translate those commands "
+				      "separately");
 		return true;
 	}
 	script->heredoc = NULL;
@@ -272,8 +281,8 @@ static bool replace_configure(struct script *script, const struct script_words *
 		return true;
 	}
 	flag_for_user(script,
-	    "Of configure, only -a and --cmu have an equivalent. cloudhsm-cli finds "
-	    "the other HSMs itself");
+	    "Only the -a and --cmu options of the configure tool can be translated. You need to "
+	    "configure only one HSM, because cloudhsm-cli discovers the other HSMs automatically");
 	return false;
 }
 
@@ -310,10 +319,13 @@ static void check_readers(struct script *script, const char *start, const char *
 	    is_read(end) ? FLOW_READ : flow_follow(&script->flow, start);
 
 	if (result == FLOW_READ)
-		flag_for_user(script, "The script reads the answer, which is now JSON");
+		flag_for_user(script, "The script reads the output of this command, but "
+				      "cloudhsm-cli prints its output as JSON. Update the code "
+				      "that parses the output");
 	if (result == FLOW_UNKNOWN)
-		flag_for_user(script, "The script is too deep or too long to tell whether it reads "
-				      "the answer, which is now JSON");
+		flag_for_user(script, "The script is too long or too deeply nested to analyze. "
+				      "Check whether the script parses the output of this command, "
+				      "because cloudhsm-cli prints its output as JSON");
 }
 
 static bool mentions_any(const struct script *script, const char *const *texts)
@@ -345,7 +357,8 @@ static void check_crontab(struct script *script, size_t from)
 	const char *line = bytes_text(&script->translation->text) + from;
 
 	if (strspn(line, "0123456789*") > 0 && strstr(line, "$(printf "))
-		flag_for_user(script, "In a crontab, write each % as \\%");
+		flag_for_user(script, "If this line is in a crontab, escape each % as \\%, because "
+				      "cron treats % as a newline");
 }
 
 static void replace_calls(struct script *script)
@@ -370,8 +383,8 @@ static void replace_calls(struct script *script)
 	}
 	copy(script, copied, script->end);
 	if (script_is_too_deep(&scanner))
-		flag_for_user(script, "Quotes and brackets nest more than 30 deep. The rest of the "
-				      "line stays as it is");
+		flag_for_user(script, "This line has more than 30 levels of nested quotes and "
+				      "brackets, so the rest of the line was not translated");
 }
 
 static void translate_shell_line(struct script *script)
@@ -392,12 +405,15 @@ static void translate_shell_line(struct script *script)
 	    is_comment_or_blank(script->at))
 		return;
 	if (has_tool && mentions(script, "spawn"))
-		flag_for_user(
-		    script, "The expect script waits for the answers of Client SDK 3. Rewrite it");
+		flag_for_user(script,
+		    "This expect script waits for output from a Client SDK 3 tool. You "
+		    "must rewrite the script by hand");
 	else if (has_tool)
-		flag_for_user(script, "This line refers to Client SDK 3, and stays as it is");
+		flag_for_user(script, "This line refers to Client SDK 3, but it could not be "
+				      "translated. Update the line by hand");
 	else if (searches_for_old_output(script))
-		flag_for_user(script, "This line looks for words that cloudhsm-cli does not print");
+		flag_for_user(script, "This line searches for Client SDK 3 output that "
+				      "cloudhsm-cli does not print. Update the search pattern");
 }
 
 bool translate_is_session(const struct old_grammar *grammar, const char *text)
@@ -442,8 +458,8 @@ void translate_script(struct translation *translation, const char *script)
 	    translate_is_session(translation->grammar, script) ? KMU | CMU : 0);
 	translation->line = 0;
 	if (count == 0 && translation->notes.len == 0)
-		translate_note(
-		    translation, "The input has no command of key_mgmt_util or cloudhsm_mgmt_util");
+		translate_note(translation, "The input does not contain any key_mgmt_util or "
+					    "cloudhsm_mgmt_util commands");
 }
 
 void translate_line(struct translation *translation, const char *line)

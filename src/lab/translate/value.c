@@ -45,10 +45,11 @@ bool translate_users_are_valid(const char *users)
 	return true;
 }
 
-static void append_placeholder(struct rule_step *step, const char *name, const char *meaning)
+/* Appends a placeholder for a value that the user must supply, and warns the user with 'advice'. */
+static void append_placeholder(struct rule_step *step, const char *name, const char *advice)
 {
 	bytes_append_format(&step->text, "'<%s>'", name);
-	translate_note(step->translation, "Replace '<%s>' with %s", name, meaning);
+	translate_note(step->translation, "%s", advice);
 	step->needs_manual_work = true;
 }
 
@@ -82,7 +83,9 @@ static void append_file(struct rule_step *step, const struct operand *path)
 	if (step->program)
 		bytes_append_format(&step->text, "0x$(<%s " AS_HEX ")", path->word);
 	else
-		append_placeholder(step, "HEX", "0x and the bytes of the file");
+		append_placeholder(step, "HEX",
+		    "Replace '<HEX>' with the contents of the file in "
+		    "hexadecimal, prefixed with 0x");
 }
 
 static void append_users(struct rule_step *step, const struct operand *ids)
@@ -90,7 +93,8 @@ static void append_users(struct rule_step *step, const struct operand *ids)
 	for (const char *at = ids->text ? ids->text : ""; at; at = next_item(at)) {
 		if (!append_mapped(step->translation->users, at, strcspn(at, ","), &step->text))
 			append_placeholder(step, "USERNAME",
-			    "the name of the user, or give the names with --users");
+			    "Replace '<USERNAME>' with the username. To have usernames filled in "
+			    "automatically, specify the --users option");
 		if (next_item(at))
 			bytes_append_char(&step->text, ' ');
 	}
@@ -120,8 +124,9 @@ static void append_public(struct rule_step *step, const struct operand *path)
 		bytes_append_text(&step->text, "ec-public --attributes verify=true");
 	} else {
 		append_placeholder(step, "TYPE",
-		    "ec-public or rsa-public, and add encrypt=true wrap=true for RSA. translate "
-		    "does that if it finds the file");
+		    "The key type could not be determined from the PEM file. Replace '<TYPE>' with "
+		    "'ec-public' or 'rsa-public'. For an RSA key, also add the attributes "
+		    "'encrypt=true' and 'wrap=true'");
 		bytes_append_text(&step->text, " --attributes verify=true");
 	}
 	bytes_done(&der);
@@ -164,7 +169,10 @@ bool translate_value(struct rule_step *step, const char *conversion, const struc
 			return true;
 	}
 	if (!operand->word) {
-		append_placeholder(step, "VALUE", "what the old tool would ask for");
+		append_placeholder(step, "VALUE",
+		    "The original command omits a value that "
+		    "cloudhsm-cli requires. Replace '<VALUE>' with "
+		    "that value");
 		return true;
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(functions); i++) {

@@ -116,12 +116,14 @@ static int create_hsms(struct cluster_job *job, uint64_t first, uint64_t last, s
 	if (rc != 0)
 		return rc;
 	if (cluster.n_subnets == 0)
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "a cluster has no subnet");
+		rc = error_raise(err, ERR_ESTATE_ALTERED,
+		    "the cluster's record doesn't list any "
+		    "subnets");
 	for (uint64_t i = first; i < last && rc == 0; i++) {
 		const char *zone = cluster.subnets[i % cluster.n_subnets].zone;
 		struct hsm_view hsm;
 
-		ports_progress(job->lab->ports, "Making HSMs", (size_t)i, (size_t)all);
+		ports_progress(job->lab->ports, "Creating HSMs", (size_t)i, (size_t)all);
 		rc = ports_check_interrupt(job->lab->ports, err);
 		if (rc == 0)
 			rc = estate_create_hsm(
@@ -179,7 +181,7 @@ static int create_users(
 	for (size_t i = 0; rc == 0 && i < request->n_crypto_users; i++) {
 		const struct lab_user *user = &request->crypto_users[i];
 
-		ports_progress(job->lab->ports, "Making users", i, request->n_crypto_users);
+		ports_progress(job->lab->ports, "Creating users", i, request->n_crypto_users);
 		rc = ports_check_interrupt(job->lab->ports, err);
 		if (rc == 0)
 			rc = user_create(

@@ -114,7 +114,7 @@ int lab_make_luna(struct estate *estate, const struct ports *ports,
 		return rc;
 	estate_skip_lag(estate);
 	for (size_t i = 0; rc == 0 && i < request->appliances; i++) {
-		ports_progress(ports, "Making appliances", i, request->appliances);
+		ports_progress(ports, "Creating appliances", i, request->appliances);
 		rc = create_appliance(estate, i, &serials[i], err);
 		if (rc == 0)
 			rc = set_up(estate_store(estate), request, serials[i], err);

@@ -89,7 +89,7 @@ class KnownKeyTest(ApplyTest):
         # This key has no key check value and isn't extractable, so no HSM command reveals the difference.
         declared["keys"][1] = secret_key("generic-secret", {"material": encode(HMAC_KEY[::-1])})
         declared["keys"].insert(0, secret_key("aes", {"label": "new", "key-length-bytes": 16}))
-        self.assert_rejected(declared, "already has this label and different material")
+        self.assert_rejected(declared, "has this label, but its key material is different")
         self.assertEqual(self.estate.ask("key", "list", as_user=lab.ALICE)["total_key_count"], 2)
 
     def test_key_pairs_in_each_format(self):
@@ -119,7 +119,7 @@ class KnownKeyTest(ApplyTest):
         keys[1] = key_pair("ec", {"material-file": "ec.pem"})
         self.assertEqual(self.apply(cluster(keys, mode)), (0, 0, 5))
         self.generate_ec("ec.pem")
-        self.assert_rejected(cluster(keys, mode), "already has this label and different material")
+        self.assert_rejected(cluster(keys, mode), "has this label, but its key material is different")
 
         self.estate.ask("key", "generate-file", "--encoding", "reference-pem", "--path", "ec.pem", "--filter",
                         "attr.label=ec", "attr.class=private-key", as_user=lab.ALICE)

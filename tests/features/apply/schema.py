@@ -314,21 +314,23 @@ class DeclaredTest(LabTest):
     def test_what_no_copy_can_be(self):
         estate = self.lab.estate("none")
         pair, ec = self.example["clusters"][0]["keys"][1:]
-        place, copied = "clusters[1].keys[2]", "the key is copied from blue"
-        differs = f"{copied}, where this attribute has a different value that can't be changed to"
+        place, copied = "clusters[1].keys[2]", "key is copied from cluster blue"
+        differs = f"this {copied}, and keeps its attributes. This attribute can't be changed to"
+        must, why = "the value must be", f"because the {copied}"
         for key, changes, source_changes, said in (
-                (pair, {"public-label": "other"}, {}, f"{place}.public-label: it must be wrapping: {copied}"),
-                (pair, {"modulus-size-bits": 3072}, {}, f"{place}.modulus-size-bits: it must be 2048: {copied}"),
-                (pair, {"public-exponent": 65539}, {}, f"{place}.public-exponent: it must be 65537: {copied}"),
+                (pair, {"public-label": "other"}, {}, f"{place}.public-label: {must} wrapping, {why}"),
+                (pair, {"modulus-size-bits": 3072}, {}, f"{place}.modulus-size-bits: {must} 2048, {why}"),
+                (pair, {"public-exponent": 65539}, {}, f"{place}.public-exponent: {must} 65537, {why}"),
                 (pair, {"private-attributes": {"extractable": True}}, {"private-attributes": {"extractable": False}},
-                 f"{place}.private-attributes.extractable: {differs} true"),
+                 f"{place}.private-attributes.extractable: {differs} true on the copy"),
                 (pair, {"public-attributes": {"encrypt": True}}, {"public-attributes": {"modifiable": False}},
-                 f"{place}.public-attributes.encrypt: {differs} true"),
+                 f"{place}.public-attributes.encrypt: {differs} true on the copy"),
                 (pair, {"private-attributes": {"private": False}}, {},
-                 f"{place}.private-attributes.private: {differs} false"),
+                 f"{place}.private-attributes.private: {differs} false on the copy"),
                 (pair, {}, {"shared-with": ["bob"]},
-                 f"{place}: {copied}, where it is shared with bob, who is not a crypto user here"),
-                (ec, {"curve": "secp384r1"}, {}, f"{place}.curve: it must be secp256r1: {copied}")):
+                 f"{place}: this {copied}, where it is shared with user bob. "
+                 "Add that user to this cluster as a crypto user"),
+                (ec, {"curve": "secp384r1"}, {}, f"{place}.curve: {must} secp256r1, {why}")):
             with self.subTest(said=said):
                 document = copy.deepcopy(self.example)
                 source, clone = document["clusters"]

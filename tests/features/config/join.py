@@ -98,7 +98,7 @@ class JoinTest(LabTest):
     def test_the_real_sdk(self):
         (self.host / "bin").mkdir(parents=True)
         (self.host / "bin/configure-pkcs11").touch()
-        self.assertKept("belongs to AWS's Client SDK")
+        self.assertKept("contains a real AWS Client SDK installation")
 
     def test_an_estate_that_was_made_again(self):
         self.join()

@@ -68,7 +68,7 @@ class ApproveTest(SigningTest):
         self.assertEqual(stat.S_IMODE(os.stat(self.estate.path("token")).st_mode), 0o664)
         self.refuses("already has enough signatures")
         self.session.must(CREATE)
-        self.refuses("was used, deleted")
+        self.refuses("is used or deleted")
 
     def test_approvers_sign_one_after_the_other(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
@@ -94,19 +94,19 @@ class ApproveTest(SigningTest):
         self.refuses("admin2 is locked", "--as", "admin2")
         self.refuses("a signing key that localhsm doesn't have", "--as", "admin3")
         self.assertEqual(self.approve(), (["admin"], 1))
-        self.refuses("has 1 of 2 signatures, and localhsm doesn't have the private key")
+        self.refuses("has 1 of 2 signatures, and localhsm has no saved key")
         self.assertEqual(self.approve("--key", "admin3.key"), (["admin3"], 0))
         self.session.must(CREATE)
 
     def test_a_token_ends_with_its_login_and_after_ten_minutes(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user", "logout")
-        self.refuses("discarded at logout")
+        self.refuses("when its user logs out")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.lab_command("clock", "advance", "--by", "11m")
         self.refuses("has expired")
         self.begin(None, LOGIN_ADMIN, f"{GENERATE} user")
         self.session.end()
-        self.refuses("discarded at logout")
+        self.refuses("when its user logs out")
 
     def test_a_terminal_with_another_estate_is_told_so(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
@@ -118,7 +118,7 @@ class ApproveTest(SigningTest):
     def test_a_bad_signature_or_file_is_not_built_on(self):
         self.begin(OFFICERS, LOGIN_ADMIN, f"{GENERATE} user")
         self.estate.shell("cp bob.key admin2.key; approve token admin2; openssl genrsa -out small.key 1024")
-        self.refuses("would reject the signature of admin2")
+        self.refuses("invalid signature for user admin2")
         self.refuses("not a 2048-bit RSA key", "--key", "small.key")
         self.estate.shell("jq '.signatures |= .[0]' token >edited && mv edited token")
         self.refuses("must be a JSON array")
