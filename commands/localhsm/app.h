@@ -22,12 +22,11 @@ struct app {
 	struct renewal renewal;
 	/* The value of LOCALHSM_ADMIN_PASSWORD, or empty if the variable is not set. */
 	struct secret admin_password;
-	struct aws_settings
-	    /*
-	     * The AWS profile settings for commands that imitate the AWS CLI. The --region option
-	     * overrides the profile's Region.
-	     */
-	    aws;
+	/*
+	 * The AWS profile settings for commands that imitate the AWS CLI. The --region option
+	 * overrides the profile's Region.
+	 */
+	struct aws_settings aws;
 	/* The process state that 'localhsm run' passes on to its child process. */
 	struct inheritance inheritance;
 	int exit_status; /* The exit status of the child process of 'localhsm run'. */

@@ -23,12 +23,11 @@ struct old_command {
 		const char *name; /* NULL for a positional argument. */
 		/* The value as it was typed, or NULL if the option was omitted. */
 		const char *word;
-		const char
-		    /*
-		     * The unquoted value. NULL if the value is omitted, is secret, or contains a
-		     * shell variable.
-		     */
-		    *text;
+		/*
+		 * The unquoted value. NULL if the value is omitted, is secret, or contains a
+		 * shell variable.
+		 */
+		const char *text;
 		uint64_t number;
 	} options[64];
 	size_t n_options;

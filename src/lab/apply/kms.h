@@ -108,7 +108,7 @@ struct kms_request {
 	} texts[4];
 	/* The name of an additional parameter that isn't a string, or NULL. */
 	const char *extra_name;
-	struct json *extra; /* The value of the additional parameter. lab_call_kms() frees it. */
+	struct json *extra; /* The value of the additional parameter. apply_call_kms() frees it. */
 	int ignored_error;  /* An error code to treat as success with no response, or 0. */
 };
 /*
