@@ -51,9 +51,9 @@ MUST_CHECK int file_read_secret(
  * As file_read, but holds nothing: take gets each piece. It raises its errors, except ERR_MEMORY,
  * which it only returns. With max SIZE_MAX, a device such as /dev/zero still ends at 1 GiB.
  */
-typedef int file_take_fn(void *taker, const void *piece, size_t len, struct error *err);
+typedef int file_chunk_fn(void *context, const void *chunk, size_t len, struct error *err);
 MUST_CHECK int file_read_pieces(
-    const char *path, size_t max, file_take_fn *take, void *taker, struct error *err);
+    const char *path, size_t max, file_chunk_fn *consume, void *context, struct error *err);
 
 /*
  * Opens what a user names, as file_read does, for reading in pieces. Once there are len bytes, or
@@ -62,7 +62,7 @@ MUST_CHECK int file_read_pieces(
  */
 struct file_beginning {
 	size_t len;
-	int (*check)(const char *path, const struct secret *begun, struct error *err);
+	int (*check)(const char *path, const struct secret *prefix, struct error *err);
 };
 MUST_CHECK int file_source_open(const char *path, size_t max,
     const struct file_beginning *beginning, struct source *source, struct error *err);

@@ -41,8 +41,8 @@ MUST_CHECK bool sandbox_keep(const char *directory);
 
 enum sandbox_state {
 	SANDBOX_NONE,
-	SANDBOX_OPEN,
-	SANDBOX_CLOSED, /* there is a keeper, but its description is not for this process */
+	SANDBOX_ACCESSIBLE,
+	SANDBOX_INACCESSIBLE, /* there is a keeper, but its description is not for this process */
 };
 enum sandbox_state sandbox_state(void);
 

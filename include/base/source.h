@@ -18,7 +18,7 @@ struct source {
 
 /* Gives take the len bytes from at on, in order and in pieces. Ends when take fails. */
 MUST_CHECK int source_pass(const struct source *source, uint64_t at, uint64_t len,
-    int (*take)(void *context, const void *data, size_t len, struct error *err), void *context,
+    int (*consume)(void *context, const void *data, size_t len, struct error *err), void *context,
     struct error *err);
 
 #endif

@@ -56,7 +56,7 @@ struct home {
 	bool has_owner;
 	struct file_owner owner;
 	/* Owner of the files in prefix, which all users may read. */
-	struct file_owner everybody;
+	struct file_owner shared_owner;
 };
 
 /* Who owns files that are created in the estate; NULL: the process. */

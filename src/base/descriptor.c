@@ -35,23 +35,23 @@ static void unlock_list(void)
 	pthread_mutex_unlock(&list_mutex);
 }
 
-static bool has_its_file(const struct descriptor *descriptor)
+static bool refers_to_same_file(const struct descriptor *descriptor)
 {
 	return descriptor->fd >= 0 && file_id_matches(&descriptor->file, descriptor->fd, "");
 }
 
 /* Never unlocks: a child would release the locks of its parent. */
-static void drop(struct descriptor *descriptor)
+static void invalidate(struct descriptor *descriptor)
 {
-	if (has_its_file(descriptor))
+	if (refers_to_same_file(descriptor))
 		close(descriptor->fd);
 	descriptor->fd = -1;
 }
 
-static void drop_all_in_child(void)
+static void invalidate_all_in_child(void)
 {
 	for (struct descriptor *descriptor = list; descriptor; descriptor = descriptor->next)
-		drop(descriptor);
+		invalidate(descriptor);
 	unlock_list();
 }
 
@@ -61,13 +61,13 @@ static void drop_all_in_child(void)
  */
 __attribute__((constructor)) static void watch_forks(void)
 {
-	atfork_error = pthread_atfork(lock_list, unlock_list, drop_all_in_child);
+	atfork_error = pthread_atfork(lock_list, unlock_list, invalidate_all_in_child);
 }
 
 /* A child of _Fork or clone has run no handler. */
 static bool is_valid(const struct descriptor *descriptor)
 {
-	return descriptor->process == getpid() && has_its_file(descriptor);
+	return descriptor->process == getpid() && refers_to_same_file(descriptor);
 }
 
 struct descriptor_fillers descriptor_fill_standard(void)
@@ -163,7 +163,7 @@ static void close_unused(void)
 			continue;
 		}
 		*link = descriptor->next;
-		drop(descriptor);
+		invalidate(descriptor);
 		free(descriptor);
 	}
 }
@@ -210,7 +210,7 @@ bool descriptor_verify(struct descriptor *descriptor)
 	if (is_valid(descriptor))
 		return true;
 	lock_list();
-	drop(descriptor);
+	invalidate(descriptor);
 	unlock_list();
 	return false;
 }

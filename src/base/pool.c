@@ -52,7 +52,7 @@ static char *link_block(struct pool *pool, struct pool_block *block, size_t size
 	return block->data;
 }
 
-static bool can_give(struct pool *pool, size_t count, size_t size)
+static bool can_allocate(struct pool *pool, size_t count, size_t size)
 {
 	if (size > 0 && count > (PTRDIFF_MAX - sizeof(struct pool_block)) / size)
 		pool->failed = true;
@@ -63,7 +63,7 @@ void *pool_array(struct pool *pool, size_t count, size_t size)
 {
 	struct pool_block *block;
 
-	if (!can_give(pool, count, size))
+	if (!can_allocate(pool, count, size))
 		return NULL;
 	block = calloc(1, sizeof(*block) + count * size);
 	if (block)
@@ -76,7 +76,7 @@ static char *grow(struct pool *pool, char *items, size_t count, size_t size)
 {
 	const size_t room = count > 0 ? 2 * count : 1;
 
-	if (!can_give(pool, room, size))
+	if (!can_allocate(pool, room, size))
 		return NULL;
 	items = link_block(
 	    pool, realloc(block_of(items), sizeof(struct pool_block) + room * size), room * size);
@@ -103,11 +103,11 @@ void *pool_add(struct pool *pool, void *array, size_t *count, size_t size, void 
 }
 
 /* Zeros for a text of this length, and its NUL. NULL if the pool has failed. */
-static char *text_room(struct pool *pool, size_t len)
+static char *allocate_text(struct pool *pool, size_t len)
 {
 	char *text;
 
-	if (!can_give(pool, len, 1))
+	if (!can_allocate(pool, len, 1))
 		return NULL;
 	if (len + 1 > SHORT_TEXT_MAX)
 		return pool_array(pool, len + 1, 1);
@@ -126,7 +126,7 @@ static char *text_room(struct pool *pool, size_t len)
 
 const char *pool_copy(struct pool *pool, const void *data, size_t len)
 {
-	char *copy = text_room(pool, len);
+	char *copy = allocate_text(pool, len);
 
 	if (copy && len > 0)
 		memcpy(copy, data, len);

@@ -59,7 +59,7 @@ static void append_bytes(struct bytes *line, const char *at, size_t len)
  * quote stand in it, or a ! that an interactive bash would replace: both would need more of a
  * reader than each has. all: whatever is not plain is an escape.
  */
-static void append_escaped(struct bytes *line, const char *word, bool all)
+static void append_escaped(struct bytes *line, const char *word, bool escapes_all)
 {
 	bytes_append_text(line, "$'");
 	for (size_t len = strlen(word), n; len > 0; word += n, len -= n) {
@@ -67,7 +67,7 @@ static void append_escaped(struct bytes *line, const char *word, bool all)
 
 		n = is_character ? n : 1;
 		if (is_character && !utf8_is_unsafe(word, n) && !strchr("\\'!", *word) &&
-		    (!all || strchr(plain, *word)))
+		    (!escapes_all || strchr(plain, *word)))
 			bytes_append(line, word, n);
 		else
 			append_bytes(line, word, n);

@@ -125,7 +125,7 @@ static size_t match_length(const char *text, size_t at, const char *value, size_
 }
 
 /* The end of a value that was shortened may begin in the middle of a part. */
-static bool find_end(const char *text, const char *value, bool *marks)
+static bool find_shortened_tail(const char *text, const char *value, bool *marks)
 {
 	const char *end = value + strlen(value);
 	bool found = false;
@@ -146,7 +146,7 @@ static bool find_end(const char *text, const char *value, bool *marks)
 /* Whether text repeats a part of the value. marks, unless NULL, gets the bytes that do. */
 static bool find_value(const char *text, const char *value, bool *marks)
 {
-	bool found = find_end(text, value, marks);
+	bool found = find_shortened_tail(text, value, marks);
 
 	while (*value != '\0') {
 		size_t part_len = part_length(value);
@@ -195,7 +195,7 @@ const char *redact_password_at(const char *value)
 }
 
 /* Free text of a refused command. */
-static bool is_understood(struct redaction *redaction, bool is_named, const char *value)
+static bool is_safe_to_store(struct redaction *redaction, bool is_named, const char *value)
 {
 	const struct error *refusal = redaction->refusal;
 	enum verdict verdict = verdict_of(refusal);
@@ -216,7 +216,7 @@ bool redaction_admit(struct redaction *redaction, enum value_kind kind, const ch
 
 	if (kind == VALUE_NAMED || kind == VALUE_UNNAMED)
 		admits =
-		    !redaction->refusal || is_understood(redaction, kind == VALUE_NAMED, value);
+		    !redaction->refusal || is_safe_to_store(redaction, kind == VALUE_NAMED, value);
 	if (!admits)
 		redaction_withhold(redaction, value);
 	return admits;

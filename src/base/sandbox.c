@@ -27,9 +27,9 @@ static struct {
 	pthread_once_t once;
 	enum sandbox_state state;
 	struct bytes description;
-} own = {.once = PTHREAD_ONCE_INIT};
+} cached = {.once = PTHREAD_ONCE_INIT};
 /* Not on the heap: a library can be unloaded. */
-static unsigned char own_text[DESCRIPTION_MAX];
+static unsigned char description_buffer[DESCRIPTION_MAX];
 
 /* Places */
 
@@ -126,12 +126,12 @@ bool sandbox_describe(const char *directory, const struct bytes *places)
 bool sandbox_keep(const char *directory)
 {
 	/* It stays open until the process ends. */
-	const int kept = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	const int directory_fd = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	char name[32];
 
-	(void)snprintf(name, sizeof(name), KEEPER_NAME "%d", kept);
+	(void)snprintf(name, sizeof(name), KEEPER_NAME "%d", directory_fd);
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
-	return kept >= 0 && prctl(PR_SET_NAME, name) == 0;
+	return directory_fd >= 0 && prctl(PR_SET_NAME, name) == 0;
 }
 
 /* Its descendants */
@@ -139,7 +139,7 @@ bool sandbox_keep(const char *directory)
 struct ancestor {
 	pid_t process; /* 0: this one */
 	pid_t parent;
-	long kept; /* the descriptor of a keeper, or -1 */
+	long directory_fd; /* the descriptor of a keeper, or -1 */
 	unsigned steps;
 };
 
@@ -151,7 +151,7 @@ static bool read_status(struct ancestor *at)
 	if (!process_read_status(at->process, &status))
 		return false;
 	at->parent = status.parent;
-	at->kept =
+	at->directory_fd =
 	    strncmp(status.name, KEEPER_NAME, len) == 0 ? strtol(status.name + len, NULL, 10) : -1;
 	return true;
 }
@@ -166,7 +166,7 @@ static bool next_keeper(struct ancestor *at)
 
 		at->process = at->parent;
 		if (read_status(at)) {
-			if (at->kept >= 0)
+			if (at->directory_fd >= 0)
 				return true;
 			continue;
 		}
@@ -192,15 +192,15 @@ static bool read_description(const char *path, uid_t owner)
 	if (file < 0)
 		return false;
 	if (fstat(file, &status) == 0 && status.st_uid == owner)
-		len = read(file, own_text, sizeof(own_text) - 1);
+		len = read(file, description_buffer, sizeof(description_buffer) - 1);
 	(void)close(file);
 	if (len > 0)
-		own.description = (struct bytes){.data = own_text, .len = (size_t)len};
+		cached.description = (struct bytes){.data = description_buffer, .len = (size_t)len};
 	return len > 0;
 }
 
 /* Anyone can put a file beside an estate in /tmp, so all three must have one owner. */
-static bool read_beside(const char *estate)
+static bool read_description_next_to(const char *estate)
 {
 	struct stat status, parent;
 	char path[PATH_MAX];
@@ -225,27 +225,28 @@ static void find_sandbox(void)
 
 	if (next_keeper(&keeper)) {
 		(void)snprintf(path, sizeof(path), "/proc/%ld/fd/%ld/" DESCRIPTION,
-		    (long)keeper.process, keeper.kept);
-		own.state = read_description(path, geteuid()) ? SANDBOX_OPEN : SANDBOX_CLOSED;
+		    (long)keeper.process, keeper.directory_fd);
+		cached.state =
+		    read_description(path, geteuid()) ? SANDBOX_ACCESSIBLE : SANDBOX_INACCESSIBLE;
 	}
 	/* A PID namespace hides the keeper. */
-	if ((own.state == SANDBOX_CLOSED ||
-		(own.state == SANDBOX_NONE && secure_getenv(TRIAL_DIRECTORY))) &&
-	    read_beside(secure_getenv("LOCALHSM_HOME")))
-		own.state = SANDBOX_OPEN;
+	if ((cached.state == SANDBOX_INACCESSIBLE ||
+		(cached.state == SANDBOX_NONE && secure_getenv(TRIAL_DIRECTORY))) &&
+	    read_description_next_to(secure_getenv("LOCALHSM_HOME")))
+		cached.state = SANDBOX_ACCESSIBLE;
 	errno = number;
 }
 
 enum sandbox_state sandbox_state(void)
 {
-	(void)pthread_once(&own.once, find_sandbox);
-	return own.state;
+	(void)pthread_once(&cached.once, find_sandbox);
+	return cached.state;
 }
 
 const struct bytes *sandbox_description(void)
 {
 	(void)sandbox_state();
-	return &own.description;
+	return &cached.description;
 }
 
 const char *sandbox_value(const char *name)

@@ -38,7 +38,7 @@ void sentence_add(struct sentence *sentence, enum placeholder kind, const char *
 }
 
 /* Other braces than those of a placeholder are words. */
-static void add_words(struct sentence *sentence, const char *words, const char *end)
+static void add_literal_text(struct sentence *sentence, const char *words, const char *end)
 {
 	for (const char *at = words; (at = memchr(at, '{', (size_t)(end - at))) != NULL; at++) {
 		for (size_t i = 0; i < ARRAY_LENGTH(placeholders); i++) {
@@ -58,7 +58,7 @@ const char *sentence_add_template(struct sentence *sentence, const char *templat
 {
 	const char *mark = strstr(template, "{}");
 
-	add_words(sentence, template, mark ? mark : template + strlen(template));
+	add_literal_text(sentence, template, mark ? mark : template + strlen(template));
 	return mark ? mark + strlen("{}") : NULL;
 }
 
@@ -92,7 +92,7 @@ void sentence_add_format(struct sentence *sentence, const char *format, va_list 
 	va_end(copy);
 	if (len < 0) {
 		/* Without memory, our words are still of use. */
-		add_words(sentence, format, format + strlen(format));
+		add_literal_text(sentence, format, format + strlen(format));
 		return;
 	}
 	sentence->formatted = text;
@@ -110,11 +110,11 @@ void sentence_add_format(struct sentence *sentence, const char *format, va_list 
 			continue;
 		start = printed_length(format, from, args);
 		end = printed_length(format, (size_t)(at - format), args);
-		add_words(sentence, text + done, text + start);
+		add_literal_text(sentence, text + done, text + start);
 		add(sentence, PLACEHOLDER_VALUE, text + start, end - start);
 		done = end;
 	}
-	add_words(sentence, text + done, text + len);
+	add_literal_text(sentence, text + done, text + len);
 }
 
 void sentence_add_message(struct sentence *sentence, const char *text, const struct places *places)
@@ -152,7 +152,7 @@ static size_t length_within(const struct sentence *sentence, size_t limit)
 }
 
 /* A message that has to be shortened leaves room, because it may become the value of another. */
-static size_t longest_value(const struct sentence *sentence, size_t room)
+static size_t value_length_limit(const struct sentence *sentence, size_t room)
 {
 	size_t limit = room;
 
@@ -169,9 +169,9 @@ static bool is_inside_character(char byte)
 }
 
 /* Appends whole characters, as many as fit into most bytes and before the end of out. */
-static char *put(char *at, const char *end, const char *text, size_t len, size_t most)
+static char *put(char *at, const char *end, const char *text, size_t len, size_t max_len)
 {
-	size_t n = most < (size_t)(end - at) ? most : (size_t)(end - at);
+	size_t n = max_len < (size_t)(end - at) ? max_len : (size_t)(end - at);
 
 	if (n >= len)
 		n = len;
@@ -196,7 +196,7 @@ static char *put_part(char *at, const char *end, const struct sentence_part *par
 
 void sentence_end(struct sentence *sentence, char *out, struct places *places)
 {
-	const size_t room = sentence->size - 1, limit = longest_value(sentence, room);
+	const size_t room = sentence->size - 1, limit = value_length_limit(sentence, room);
 	size_t count = 0;
 	char *at = out;
 

@@ -15,7 +15,7 @@
  * The text is words and values in turn, with a NUL between them, so that only values are shortened.
  * The words of this many violations fill an error, so those after them are not seen.
  */
-#define WHOLE_MAX 20
+#define DELIMITED_MAX 20
 
 static void add_violation(struct validation *validation)
 {
@@ -26,7 +26,7 @@ static void add_violation(struct validation *validation)
 static void begin_violation(struct validation *validation, const struct validated *subject)
 {
 	struct bytes *text = &validation->text;
-	const size_t nul = validation->count < WHOLE_MAX ? 1 : 0;
+	const size_t nul = validation->count < DELIMITED_MAX ? 1 : 0;
 
 	add_violation(validation);
 	if (subject->shown) {

@@ -46,7 +46,7 @@ struct cipher {
 	struct bytes aad;
 	EVP_CIPHER_CTX *context; /* FAMILY_BLOCKS */
 	EVP_MAC_CTX *mac;
-	uint64_t taken; /* bytes of the message so far */
+	uint64_t input_len; /* bytes of the message so far */
 };
 
 static enum family family_of(const struct cipher *cipher)
@@ -59,7 +59,7 @@ static bool encrypts(const struct cipher *cipher)
 	return cipher->use->purpose != KEY_TO_DECRYPT;
 }
 
-static int take(struct bytes *out, const void *data, size_t len, struct error *err)
+static int append_output(struct bytes *out, const void *data, size_t len, struct error *err)
 {
 	bytes_append(out, data, len);
 	return bytes_failed(out) ? error_raise(err, ERR_MEMORY) : 0;
@@ -103,7 +103,7 @@ static int make_context(struct cipher *cipher, struct error *err)
 /* From the beginning, with the same key. */
 static int restart_blocks(struct cipher *cipher, struct error *err)
 {
-	cipher->taken = 0;
+	cipher->input_len = 0;
 	if (EVP_CipherInit_ex2(cipher->context, NULL, NULL, cipher->parameters.iv, -1, NULL) != 1)
 		return crypto_fail(err, "a cipher");
 	return 0;
@@ -114,7 +114,7 @@ static int start_blocks(struct cipher *cipher, struct error *err)
 {
 	int rc;
 
-	cipher->context = atomic_exchange(&cipher->use->spare, NULL);
+	cipher->context = atomic_exchange(&cipher->use->spare_context, NULL);
 	rc = cipher->context ? restart_blocks(cipher, err) : make_context(cipher, err);
 	if (rc != 0) {
 		EVP_CIPHER_CTX_free(cipher->context);
@@ -124,10 +124,10 @@ static int start_blocks(struct cipher *cipher, struct error *err)
 }
 
 /* CTR: whether len more bytes would bring the counter back to where it began. */
-static bool counter_runs_over(const struct cipher *cipher, uint64_t len)
+static bool counter_would_wrap(const struct cipher *cipher, uint64_t len)
 {
 	const struct cipher_parameters *parameters = &cipher->parameters;
-	uint64_t blocks = (cipher->taken + len + AES_BLOCK - 1) / AES_BLOCK, value = 0, limit;
+	uint64_t blocks = (cipher->input_len + len + AES_BLOCK - 1) / AES_BLOCK, value = 0, limit;
 
 	if (cipher->use->cipher != CIPHER_AES_CTR || parameters->counter_bits >= 63)
 		return false;
@@ -141,24 +141,24 @@ static int add_blocks(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err)
 {
 	const unsigned char *next = data;
-	unsigned char piece[4096 + AES_BLOCK];
-	size_t most = (len < 4096 ? len : 4096) + AES_BLOCK;
+	unsigned char chunk[4096 + AES_BLOCK];
+	size_t used_len = (len < 4096 ? len : 4096) + AES_BLOCK;
 	int rc = 0;
 
-	if (counter_runs_over(cipher, len))
+	if (counter_would_wrap(cipher, len))
 		return error_raise(err, ERR_DATA_LENGTH, "the counter would wrap around");
-	cipher->taken += len;
+	cipher->input_len += len;
 	while (rc == 0 && len > 0) {
-		size_t now = len < 4096 ? len : 4096;
+		size_t chunk_len = len < 4096 ? len : 4096;
 		int n = 0;
 
-		rc = EVP_CipherUpdate(cipher->context, piece, &n, next, (int)now) == 1
-			 ? take(out, piece, (size_t)n, err)
+		rc = EVP_CipherUpdate(cipher->context, chunk, &n, next, (int)chunk_len) == 1
+			 ? append_output(out, chunk, (size_t)n, err)
 			 : crypto_fail(err, "a cipher");
-		next += now;
-		len -= now;
+		next += chunk_len;
+		len -= chunk_len;
 	}
-	secret_wipe(piece, most);
+	secret_wipe(chunk, used_len);
 	return rc;
 }
 
@@ -166,19 +166,19 @@ static int end_blocks(struct cipher *cipher, struct bytes *out, struct error *er
 {
 	size_t block = mechanisms[cipher->use->cipher].block;
 	bool pads = mechanisms[cipher->use->cipher].pads;
-	unsigned char piece[2 * AES_BLOCK];
+	unsigned char chunk[2 * AES_BLOCK];
 	int n = 0, rc;
 
-	if (cipher->taken % block != 0 && (!pads || !encrypts(cipher)))
-		return refuse_length(err, (size_t)cipher->taken);
-	if (EVP_CipherFinal_ex(cipher->context, piece, &n) == 1) {
-		rc = take(out, piece, (size_t)n, err);
+	if (cipher->input_len % block != 0 && (!pads || !encrypts(cipher)))
+		return refuse_length(err, (size_t)cipher->input_len);
+	if (EVP_CipherFinal_ex(cipher->context, chunk, &n) == 1) {
+		rc = append_output(out, chunk, (size_t)n, err);
 	} else {
 		rc = crypto_fail(err, "a cipher");
 		if (rc != ERR_MEMORY && !encrypts(cipher))
 			rc = error_raise(err, ERR_DECRYPTION);
 	}
-	secret_wipe(piece, sizeof(piece));
+	secret_wipe(chunk, sizeof(chunk));
 	return rc;
 }
 
@@ -186,7 +186,7 @@ static int end_blocks(struct cipher *cipher, struct bytes *out, struct error *er
 static int whole_blocks(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err)
 {
-	int rc = cipher->taken > 0 ? restart_blocks(cipher, err) : 0;
+	int rc = cipher->input_len > 0 ? restart_blocks(cipher, err) : 0;
 
 	if (rc == 0)
 		rc = add_blocks(cipher, data, len, out, err);
@@ -208,7 +208,7 @@ static int seal_gcm(
 	memcpy(&plain.data, &data, sizeof(plain.data));
 	/* The place of the IV is kept until that is known. */
 	if (cipher->use->cipher == CIPHER_CLOUDHSM_AES_GCM)
-		rc = take(out, iv, sizeof(iv), err);
+		rc = append_output(out, iv, sizeof(iv), err);
 	if (rc == 0)
 		rc = crypto_wrap_aes_gcm(&cipher->use->material, parameters->tag_bits,
 		    cipher->aad.data, cipher->aad.len, &plain, iv, out, err);
@@ -242,7 +242,7 @@ static int open_gcm(
 	if (rc == ERR_UNWRAP_FAILED)
 		rc = error_raise(err, ERR_DECRYPTION);
 	if (rc == 0)
-		rc = take(out, plain.data, plain.len, err);
+		rc = append_output(out, plain.data, plain.len, err);
 	secret_done(&plain);
 	return rc;
 }
@@ -298,7 +298,7 @@ static int whole_rsa(
 		if (rc == ERR_UNWRAP_FAILED)
 			rc = error_raise(err, ERR_DECRYPTION);
 		if (rc == 0)
-			rc = take(out, plain.data, plain.len, err);
+			rc = append_output(out, plain.data, plain.len, err);
 	}
 	secret_done(&block);
 	secret_done(&plain);
@@ -337,17 +337,17 @@ static int end_mac(struct cipher *cipher, struct bytes *out, struct error *err)
 
 	if (EVP_MAC_final(cipher->mac, code, &len, sizeof(code)) != 1)
 		return crypto_fail(err, "a message authentication code");
-	return take(out, code, len, err);
+	return append_output(out, code, len, err);
 }
 
 /* With no key given it begins again with the one that it has. */
 static int whole_mac(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err)
 {
-	if ((cipher->taken > 0 && EVP_MAC_init(cipher->mac, NULL, 0, NULL) != 1) ||
+	if ((cipher->input_len > 0 && EVP_MAC_init(cipher->mac, NULL, 0, NULL) != 1) ||
 	    EVP_MAC_update(cipher->mac, data, len) != 1)
 		return crypto_fail(err, "a message authentication code");
-	cipher->taken = 1;
+	cipher->input_len = 1;
 	return end_mac(cipher, out, err);
 }
 
@@ -366,7 +366,7 @@ int cipher_begin(struct key_use *use, const struct cipher_parameters *parameters
 	made->parameters.aad = NULL;
 	crypto_start();
 	rc = parameters->aad_len > 0 && family_of(made) == FAMILY_GCM
-		 ? take(&made->aad, parameters->aad, parameters->aad_len, err)
+		 ? append_output(&made->aad, parameters->aad, parameters->aad_len, err)
 		 : 0;
 	if (rc == 0 && family_of(made) == FAMILY_BLOCKS)
 		rc = start_blocks(made, err);
@@ -384,7 +384,7 @@ void cipher_free(struct cipher *cipher)
 	if (!cipher)
 		return;
 	if (cipher->context)
-		EVP_CIPHER_CTX_free(atomic_exchange(&cipher->use->spare, cipher->context));
+		EVP_CIPHER_CTX_free(atomic_exchange(&cipher->use->spare_context, cipher->context));
 	EVP_MAC_CTX_free(cipher->mac);
 	bytes_done(&cipher->aad);
 	key_use_free(cipher->use);
@@ -419,7 +419,7 @@ static size_t mac_length(const struct cipher *cipher)
 
 size_t cipher_whole_most(const struct cipher *cipher, size_t len)
 {
-	size_t block = mechanisms[cipher->use->cipher].block, around;
+	size_t block = mechanisms[cipher->use->cipher].block, overhead;
 
 	switch (family_of(cipher)) {
 	case FAMILY_BLOCKS:
@@ -427,11 +427,11 @@ size_t cipher_whole_most(const struct cipher *cipher, size_t len)
 			   ? (len / block + 1) * block
 			   : len;
 	case FAMILY_GCM:
-		around = cipher->parameters.tag_bits / 8 +
-			 (cipher->use->cipher == CIPHER_CLOUDHSM_AES_GCM ? WRAP_IV_LEN : 0);
+		overhead = cipher->parameters.tag_bits / 8 +
+			   (cipher->use->cipher == CIPHER_CLOUDHSM_AES_GCM ? WRAP_IV_LEN : 0);
 		if (encrypts(cipher))
-			return len + around;
-		return len > around ? len - around : 0;
+			return len + overhead;
+		return len > overhead ? len - overhead : 0;
 	case FAMILY_RSA:
 		return (size_t)EVP_PKEY_get_size(cipher->use->key);
 	case FAMILY_MAC:
@@ -463,10 +463,10 @@ size_t cipher_add_length(const struct cipher *cipher, size_t len)
 	if (family_of(cipher) != FAMILY_BLOCKS)
 		return 0;
 	if (!mechanisms[cipher->use->cipher].pads || encrypts(cipher)) {
-		buffered = (size_t)(cipher->taken % block);
+		buffered = (size_t)(cipher->input_len % block);
 		return (buffered + len) / block * block;
 	}
-	buffered = cipher->taken > 0 ? (size_t)((cipher->taken - 1) % block) + 1 : 0;
+	buffered = cipher->input_len > 0 ? (size_t)((cipher->input_len - 1) % block) + 1 : 0;
 	ready = buffered + len;
 	return ready > 0 ? (ready - 1) / block * block : 0;
 }

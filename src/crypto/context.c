@@ -9,13 +9,13 @@
 #include <pthread.h>
 
 /* NULL: this process is ours. */
-static OSSL_LIB_CTX *own;
+static OSSL_LIB_CTX *private_context;
 static pthread_t first_thread;
 static _Atomic bool has_other_threads;
 
 bool crypto_has_own_context(void)
 {
-	return own != NULL;
+	return private_context != NULL;
 }
 
 bool crypto_context_is_gone(void)
@@ -41,7 +41,7 @@ int crypto_context_start(struct error *err)
 {
 	int rc = crypto_context_check(err);
 
-	if (rc != 0 || own)
+	if (rc != 0 || private_context)
 		return rc;
 	/*
 	 * OpenSSL reads the configuration of the process when it is used first, by the process or
@@ -49,18 +49,18 @@ int crypto_context_start(struct error *err)
 	 */
 	crypto_context_load_config();
 	first_thread = pthread_self();
-	own = OSSL_LIB_CTX_new();
-	return own ? 0 : error_raise(err, ERR_MEMORY);
+	private_context = OSSL_LIB_CTX_new();
+	return private_context ? 0 : error_raise(err, ERR_MEMORY);
 }
 
 void *crypto_context_enter(void)
 {
 	crypto_borrow_error_queue();
-	if (!own || crypto_context_is_gone())
+	if (!private_context || crypto_context_is_gone())
 		return NULL;
 	if (!has_other_threads && !pthread_equal(first_thread, pthread_self()))
 		has_other_threads = true;
-	return OSSL_LIB_CTX_set0_default(own);
+	return OSSL_LIB_CTX_set0_default(private_context);
 }
 
 void crypto_context_leave(void *before)
@@ -77,6 +77,6 @@ void crypto_context_end(void)
 	 */
 	if (has_other_threads)
 		return;
-	OSSL_LIB_CTX_free(own);
-	own = NULL;
+	OSSL_LIB_CTX_free(private_context);
+	private_context = NULL;
 }

@@ -40,8 +40,8 @@ static EVP_PKEY *load_peer(const EVP_PKEY *key, const struct derive_parameters *
 	return NULL;
 }
 
-static int agree(const struct secret *material, const struct derive_parameters *parameters,
-    struct secret *shared, struct error *err)
+static int compute_shared_secret(const struct secret *material,
+    const struct derive_parameters *parameters, struct secret *shared, struct error *err)
 {
 	EVP_PKEY *key = crypto_open_private(material), *peer = NULL;
 	EVP_PKEY_CTX *context = key ? EVP_PKEY_CTX_new_from_pkey(NULL, key, NULL) : NULL;
@@ -101,7 +101,7 @@ static int derive_ecdh(const struct secret *material, const struct derive_parame
     struct secret *out, struct error *err)
 {
 	struct secret shared = SECRET_INIT;
-	int rc = agree(material, parameters, &shared, err);
+	int rc = compute_shared_secret(material, parameters, &shared, err);
 
 	if (rc == 0 && parameters->has_kdf)
 		rc = run_x963(&shared, parameters, out, err);
@@ -134,7 +134,7 @@ static int derive_counter(const struct secret *material, const struct derive_par
 	if (rc == 0)
 		rc = cipher_begin(use, &prf, &cipher, err);
 	for (uint32_t counter = 1; rc == 0 && done < out->len; counter++) {
-		size_t now;
+		size_t chunk_len;
 
 		bytes_clear(&input);
 		bytes_clear(&block);
@@ -146,9 +146,9 @@ static int derive_counter(const struct secret *material, const struct derive_par
 			 : cipher_whole(cipher, input.data, input.len, &block, err);
 		if (rc != 0)
 			break;
-		now = block.len < out->len - done ? block.len : out->len - done;
-		memcpy(out->data + done, block.data, now);
-		done += now;
+		chunk_len = block.len < out->len - done ? block.len : out->len - done;
+		memcpy(out->data + done, block.data, chunk_len);
+		done += chunk_len;
 	}
 	bytes_wipe(&block);
 	bytes_done(&input);

@@ -22,7 +22,7 @@ struct work {
 };
 
 /* Does the next job; false if there is none, or the work was stopped. */
-static bool do_next(struct work *work)
+static bool run_next_job(struct work *work)
 {
 	size_t index = atomic_fetch_add(&work->next, 1);
 	struct crypto_job *job = &work->jobs[index];
@@ -46,17 +46,17 @@ static bool do_next(struct work *work)
 
 static void *run(void *context)
 {
-	while (do_next(context))
+	while (run_next_job(context))
 		continue;
 	return NULL;
 }
 
 /* This thread works as well, and reports after each of its keys how many are done. */
-static int lead(struct work *work, const struct ports *ports, struct error *err)
+static int run_with_progress(struct work *work, const struct ports *ports, struct error *err)
 {
 	int rc = 0;
 
-	while (rc == 0 && do_next(work)) {
+	while (rc == 0 && run_next_job(work)) {
 		ports_progress(ports, "Making keys", atomic_load(&work->done), work->count);
 		rc = ports_check_interrupt(ports, err);
 	}
@@ -78,7 +78,7 @@ int crypto_generate_many(
 	while (n < WORKERS_MAX && (long)n + 1 < processors && n + 1 < count &&
 	       pthread_create(&workers[n], NULL, run, &work) == 0)
 		n++;
-	rc = lead(&work, ports, err);
+	rc = run_with_progress(&work, ports, err);
 	for (size_t i = 0; i < n; i++)
 		pthread_join(workers[i], NULL);
 	return rc == 0 && atomic_load(&work.no_memory) ? error_raise(err, ERR_MEMORY) : rc;

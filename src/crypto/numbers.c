@@ -66,11 +66,12 @@ static BIGNUM *read_number(BN_CTX *context, const struct key_number *number)
 static bool find_primes(BN_CTX *context, struct rsa_numbers *rsa)
 {
 	BIGNUM *r = BN_CTX_get(context), *x = BN_CTX_get(context), *y = BN_CTX_get(context);
-	BIGNUM *last = BN_CTX_get(context);
+	BIGNUM *n_minus_one = BN_CTX_get(context);
 	int twos = 0;
 
-	if (!last || !BN_mul(r, rsa->e, rsa->d, context) || !BN_sub_word(r, 1) || BN_is_zero(r) ||
-	    BN_is_odd(r) || !BN_copy(last, rsa->n) || !BN_sub_word(last, 1))
+	if (!n_minus_one || !BN_mul(r, rsa->e, rsa->d, context) || !BN_sub_word(r, 1) ||
+	    BN_is_zero(r) || BN_is_odd(r) || !BN_copy(n_minus_one, rsa->n) ||
+	    !BN_sub_word(n_minus_one, 1))
 		return false;
 	while (!BN_is_odd(r)) {
 		if (!BN_rshift1(r, r))
@@ -80,7 +81,7 @@ static bool find_primes(BN_CTX *context, struct rsa_numbers *rsa)
 	for (int i = 0; i < CANDIDATES; i++) {
 		if (!BN_rand_range(x, rsa->n) || !BN_mod_exp(y, x, r, rsa->n, context))
 			return false;
-		for (int j = 0; j < twos && !BN_is_one(y) && BN_cmp(y, last) != 0; j++) {
+		for (int j = 0; j < twos && !BN_is_one(y) && BN_cmp(y, n_minus_one) != 0; j++) {
 			if (!BN_mod_sqr(x, y, rsa->n, context))
 				return false;
 			if (BN_is_one(x))
@@ -93,13 +94,13 @@ static bool find_primes(BN_CTX *context, struct rsa_numbers *rsa)
 	return false;
 }
 
-static bool complete(BN_CTX *context, struct rsa_numbers *rsa)
+static bool compute_crt_values(BN_CTX *context, struct rsa_numbers *rsa)
 {
-	BIGNUM *less = BN_CTX_get(context);
+	BIGNUM *minus_one = BN_CTX_get(context);
 
-	return less && BN_copy(less, rsa->p) && BN_sub_word(less, 1) &&
-	       BN_mod(rsa->dp, rsa->d, less, context) && BN_copy(less, rsa->q) &&
-	       BN_sub_word(less, 1) && BN_mod(rsa->dq, rsa->d, less, context) &&
+	return minus_one && BN_copy(minus_one, rsa->p) && BN_sub_word(minus_one, 1) &&
+	       BN_mod(rsa->dp, rsa->d, minus_one, context) && BN_copy(minus_one, rsa->q) &&
+	       BN_sub_word(minus_one, 1) && BN_mod(rsa->dq, rsa->d, minus_one, context) &&
 	       BN_mod_inverse(rsa->qi, rsa->q, rsa->p, context);
 }
 
@@ -118,7 +119,7 @@ static bool read_rsa(BN_CTX *context, const struct key_numbers *numbers, struct 
 		return false;
 	if ((BN_is_zero(rsa->p) || BN_is_zero(rsa->q)) && !find_primes(context, rsa))
 		return false;
-	return complete(context, rsa);
+	return compute_crt_values(context, rsa);
 }
 
 /* RSAPrivateKey of RFC 8017, A.1.2. */
@@ -301,7 +302,7 @@ int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *e
 	enum { N, E, D, P, Q, PHI, COUNT };
 	unsigned char data[PHI][RSA_BITS_MAX / 8];
 	struct key_numbers numbers = {.curve = CURVE_NONE};
-	struct key_number *const places[PHI] = {&numbers.modulus, &numbers.public_exponent,
+	struct key_number *const fields[PHI] = {&numbers.modulus, &numbers.public_exponent,
 	    &numbers.private_exponent, &numbers.primes[0], &numbers.primes[1]};
 	BN_CTX *context;
 	BIGNUM *x[COUNT];
@@ -321,8 +322,8 @@ int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *e
 	     BN_sub(x[PHI], x[N], x[P]) && BN_sub(x[PHI], x[PHI], x[Q]) && BN_add_word(x[PHI], 1) &&
 	     BN_mod_inverse(x[D], x[E], x[PHI], context);
 	for (size_t i = 0; ok && i < PHI; i++) {
-		places[i]->len = (size_t)BN_bn2bin(x[i], data[i]);
-		places[i]->data = data[i];
+		fields[i]->len = (size_t)BN_bn2bin(x[i], data[i]);
+		fields[i]->data = data[i];
 	}
 	rc = ok ? make_private(KEY_RSA, &numbers, material, err) : crypto_fail(err, "an RSA key");
 	secret_wipe(data, sizeof(data));

@@ -16,48 +16,48 @@
 /* More than an application signs with in turn, and few enough to look at one by one. */
 #define KEYS_MAX 32
 
-static struct opened_key {
+static struct cached_key {
 	unsigned char digest[CRYPTO_SHA256_LEN];
-	EVP_PKEY *key; /* NULL: a free place */
-	uint64_t used; /* the greater, the later */
-} opened[KEYS_MAX];
+	EVP_PKEY *key;      /* NULL: a free place */
+	uint64_t last_used; /* the greater, the later */
+} cache[KEYS_MAX];
 
-static uint64_t uses;
+static uint64_t use_counter;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* A reference of the caller's, or NULL. */
-static EVP_PKEY *find(const unsigned char *digest)
+static EVP_PKEY *cache_find(const unsigned char *digest)
 {
 	EVP_PKEY *key = NULL;
 
 	pthread_mutex_lock(&lock);
 	for (size_t i = 0; i < KEYS_MAX && !key; i++) {
-		if (!opened[i].key || memcmp(opened[i].digest, digest, CRYPTO_SHA256_LEN) != 0)
+		if (!cache[i].key || memcmp(cache[i].digest, digest, CRYPTO_SHA256_LEN) != 0)
 			continue;
-		if (EVP_PKEY_up_ref(opened[i].key) == 1)
-			key = opened[i].key;
-		opened[i].used = ++uses;
+		if (EVP_PKEY_up_ref(cache[i].key) == 1)
+			key = cache[i].key;
+		cache[i].last_used = ++use_counter;
 	}
 	pthread_mutex_unlock(&lock);
 	return key;
 }
 
 /* In a free place, or in that of the key that was used the longest time ago. */
-static void keep(const unsigned char *digest, EVP_PKEY *key)
+static void cache_add(const unsigned char *digest, EVP_PKEY *key)
 {
-	struct opened_key *place = &opened[0];
+	struct cached_key *slot = &cache[0];
 
 	if (EVP_PKEY_up_ref(key) != 1)
 		return;
 	pthread_mutex_lock(&lock);
-	for (size_t i = 1; i < KEYS_MAX && place->key; i++) {
-		if (!opened[i].key || opened[i].used < place->used)
-			place = &opened[i];
+	for (size_t i = 1; i < KEYS_MAX && slot->key; i++) {
+		if (!cache[i].key || cache[i].last_used < slot->last_used)
+			slot = &cache[i];
 	}
-	EVP_PKEY_free(place->key);
-	memcpy(place->digest, digest, CRYPTO_SHA256_LEN);
-	place->key = key;
-	place->used = ++uses;
+	EVP_PKEY_free(slot->key);
+	memcpy(slot->digest, digest, CRYPTO_SHA256_LEN);
+	slot->key = key;
+	slot->last_used = ++use_counter;
 	pthread_mutex_unlock(&lock);
 }
 
@@ -68,11 +68,11 @@ EVP_PKEY *crypto_open_private(const struct secret *material)
 
 	if (crypto_sha256(material->data, material->len, digest, NULL) != 0)
 		return crypto_load_private(material);
-	key = find(digest);
+	key = cache_find(digest);
 	if (!key) {
 		key = crypto_load_private(material);
 		if (key)
-			keep(digest, key);
+			cache_add(digest, key);
 	}
 	return key;
 }
@@ -82,7 +82,7 @@ void crypto_close_keys(void)
 	pthread_mutex_lock(&lock);
 	/* OpenSSL wipes the numbers of a private key as it frees them. */
 	for (size_t i = 0; i < KEYS_MAX; i++)
-		EVP_PKEY_free(opened[i].key);
-	secret_wipe(opened, sizeof(opened));
+		EVP_PKEY_free(cache[i].key);
+	secret_wipe(cache, sizeof(cache));
 	pthread_mutex_unlock(&lock);
 }

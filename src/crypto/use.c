@@ -10,8 +10,8 @@
 #define PKCS1_PADDING 11 /* bytes at least: RFC 8017, 8.2.1 */
 
 /* Takes key over. */
-static int make(const struct sign_parameters *parameters, EVP_PKEY *key, struct key_use **use,
-    struct error *err)
+static int new_signature_use(const struct sign_parameters *parameters, EVP_PKEY *key,
+    struct key_use **use, struct error *err)
 {
 	struct key_use *made = calloc(1, sizeof(*made));
 	int rc = made ? crypto_check_sign_key(parameters, key, err) : error_raise(err, ERR_MEMORY);
@@ -23,7 +23,7 @@ static int make(const struct sign_parameters *parameters, EVP_PKEY *key, struct 
 	}
 	made->sign = *parameters;
 	made->key = key;
-	made->users = 1;
+	made->reference_count = 1;
 	*use = made;
 	return 0;
 }
@@ -31,13 +31,13 @@ static int make(const struct sign_parameters *parameters, EVP_PKEY *key, struct 
 int crypto_use_private(const struct sign_parameters *parameters, const struct secret *material,
     struct key_use **use, struct error *err)
 {
-	return make(parameters, crypto_open_private(material), use, err);
+	return new_signature_use(parameters, crypto_open_private(material), use, err);
 }
 
 int crypto_use_public(const struct sign_parameters *parameters, const void *spki, size_t len,
     struct key_use **use, struct error *err)
 {
-	return make(parameters, crypto_load_public(spki, len), use, err);
+	return new_signature_use(parameters, crypto_load_public(spki, len), use, err);
 }
 
 int crypto_use_cipher(enum cipher_mechanism mechanism, enum key_purpose purpose,
@@ -49,7 +49,7 @@ int crypto_use_cipher(enum cipher_mechanism mechanism, enum key_purpose purpose,
 
 	if (!made)
 		return error_raise(err, ERR_MEMORY);
-	made->users = 1;
+	made->reference_count = 1;
 	made->cipher = mechanism;
 	made->purpose = purpose;
 	if (spki->len == 0)
@@ -71,15 +71,15 @@ int crypto_use_cipher(enum cipher_mechanism mechanism, enum key_purpose purpose,
 
 struct key_use *key_use_share(struct key_use *use)
 {
-	use->users++;
+	use->reference_count++;
 	return use;
 }
 
 void key_use_free(struct key_use *use)
 {
-	if (!use || --use->users > 0)
+	if (!use || --use->reference_count > 0)
 		return;
-	EVP_CIPHER_CTX_free(use->spare);
+	EVP_CIPHER_CTX_free(use->spare_context);
 	EVP_PKEY_free(use->key);
 	secret_done(&use->material);
 	free(use);

@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 
 struct key_use {
-	_Atomic unsigned users;
+	_Atomic unsigned reference_count;
 	enum key_purpose purpose;
 	EVP_PKEY *key;          /* of an asymmetric key */
 	struct secret material; /* of a secret key */
@@ -17,7 +17,7 @@ struct key_use {
 	struct sign_parameters sign;
 	enum cipher_mechanism cipher;
 	/* A block cipher that has the key already, and that no message uses; or NULL. */
-	EVP_CIPHER_CTX *_Atomic spare;
+	EVP_CIPHER_CTX *_Atomic spare_context;
 };
 
 #endif

@@ -32,7 +32,7 @@ static const char *library_name(const struct application *application)
 	return "library";
 }
 
-static void tell_run(const struct application *application, struct diagnostic diagnostic)
+static void send_to_run(const struct application *application, struct diagnostic diagnostic)
 {
 	if (application->diagnostics_path[0] == '\0')
 		return;
@@ -91,7 +91,7 @@ void application_report_error(
 		    failure, sizeof(failure), "%s returned %s", call->name, call->result);
 	else if (call->name)
 		(void)snprintf(failure, sizeof(failure), "The '%s' operation failed", call->name);
-	tell_run(application, diagnostic);
+	send_to_run(application, diagnostic);
 	add_to_journal(application, call->name ? call->name : "request", &diagnostic, err);
 }
 
@@ -110,9 +110,9 @@ static bool is_new_warning(struct application *application, const char *message)
 	return true;
 }
 
-static void warn_run(const struct application *application, const char *message)
+static void send_warning_to_run(const struct application *application, const char *message)
 {
-	tell_run(application,
+	send_to_run(application,
 	    (struct diagnostic){
 		.kind = DIAGNOSTIC_WARNING, .failure = "", .cause = message, .fix = ""});
 }
@@ -129,7 +129,7 @@ void application_warn(
 	if (!is_new_warning(application, message))
 		return;
 	ports_log(&application->host.ports, LOG_LEVEL_WARN, log_module, "%s", message);
-	warn_run(application, message);
+	send_warning_to_run(application, message);
 }
 
 void application_explain_empty_search(
@@ -141,5 +141,5 @@ void application_explain_empty_search(
 	if (cause[0] == '\0' || !is_new_warning(application, cause))
 		return;
 	sentence_print(message, sizeof(message), KEY_NOT_FOUND "%s", cause);
-	warn_run(application, message);
+	send_warning_to_run(application, message);
 }

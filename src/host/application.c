@@ -27,14 +27,14 @@
 #endif
 
 /* Fork handlers take no argument. Each library has its own copy of this variable. */
-static struct application *watched;
+static struct application *fork_application;
 /* Milliseconds by which the answer to this thread's request is late. */
-static _Thread_local unsigned delay;
+static _Thread_local unsigned pending_delay_ms;
 
 #define CONFIG_VARIABLE "CLOUDHSM_CONFIG_FILENAME"
 
 /* The application whose mutex this thread holds. */
-static _Thread_local struct application *locked;
+static _Thread_local struct application *locked_application;
 /* This thread ends the process, and the library's destructor has run. */
 static _Thread_local bool is_exiting;
 
@@ -58,22 +58,22 @@ void application_init(struct application *application, const struct application_
 }
 
 /* A leniency can be met with or without the mutex, which guards the estate and the log. */
-static bool judge(void *context, enum leniency_id id)
+static bool allows_leniency(void *context, enum leniency_id id)
 {
 	struct application *application = context;
 	bool is_allowed;
 
-	if (locked)
-		return host_allows(&application->host, id);
+	if (locked_application)
+		return host_allows_leniency(&application->host, id);
 	pthread_mutex_lock(&application->mutex);
-	is_allowed = host_allows(&application->host, id);
+	is_allowed = host_allows_leniency(&application->host, id);
 	pthread_mutex_unlock(&application->mutex);
 	return is_allowed;
 }
 
-static struct leniency_judge become_judge(struct application *application)
+static struct leniency_judge install_judge(struct application *application)
 {
-	return leniency_set_judge((struct leniency_judge){judge, application});
+	return leniency_set_judge((struct leniency_judge){allows_leniency, application});
 }
 
 /* Locks and forks */
@@ -81,19 +81,19 @@ static struct leniency_judge become_judge(struct application *application)
 void application_begin(struct application *application)
 {
 	pthread_rwlock_rdlock(&application->gate);
-	become_judge(application);
+	install_judge(application);
 }
 
 void application_begin_exclusive(struct application *application)
 {
 	pthread_rwlock_wrlock(&application->gate);
-	become_judge(application);
+	install_judge(application);
 }
 
 void application_leave(struct application *application)
 {
 	/* What was recorded after the mutex was released. */
-	if (guess_any_recorded() && application->is_usable && !locked) {
+	if (guess_any_recorded() && application->is_usable && !locked_application) {
 		application_lock(application);
 		application_unlock(application);
 	}
@@ -111,9 +111,9 @@ static void sleep_for(unsigned milliseconds)
 
 void application_wait(void)
 {
-	if (delay > 0)
-		sleep_for(delay);
-	delay = 0;
+	if (pending_delay_ms > 0)
+		sleep_for(pending_delay_ms);
+	pending_delay_ms = 0;
 }
 
 void application_end(struct application *application)
@@ -124,15 +124,15 @@ void application_end(struct application *application)
 
 static void postpone(unsigned milliseconds)
 {
-	delay += milliseconds;
+	pending_delay_ms += milliseconds;
 }
 
 /* The thread keeps its share of the gate, so that nobody closes the client under it. */
 static void pause_unlocked(unsigned milliseconds)
 {
-	pthread_mutex_unlock(&locked->mutex);
+	pthread_mutex_unlock(&locked_application->mutex);
 	sleep_for(milliseconds);
-	pthread_mutex_lock(&locked->mutex);
+	pthread_mutex_lock(&locked_application->mutex);
 }
 
 void application_lock(struct application *application)
@@ -140,7 +140,7 @@ void application_lock(struct application *application)
 	static const struct client_waiter waiter = {postpone, pause_unlocked};
 
 	pthread_mutex_lock(&application->mutex);
-	locked = application;
+	locked_application = application;
 	client_set_waiter(&waiter);
 }
 
@@ -169,18 +169,18 @@ void application_unlock(struct application *application)
 	if (is_exiting && application->host.estate)
 		estate_checkpoint(application->host.estate);
 	client_set_waiter(NULL);
-	locked = NULL;
+	locked_application = NULL;
 	pthread_mutex_unlock(&application->mutex);
 }
 
 static void before_fork(void)
 {
-	application_begin_exclusive(watched);
+	application_begin_exclusive(fork_application);
 }
 
 static void after_fork_in_parent(void)
 {
-	application_end(watched);
+	application_end(fork_application);
 }
 
 /* The gate knows its writer by a thread id, and the child has another. */
@@ -188,18 +188,19 @@ static void after_fork_in_child(void)
 {
 #ifdef __SANITIZE_THREAD__
 	/* The sanitizer does not take an assignment for the release that it is. */
-	__tsan_mutex_pre_unlock(&watched->gate, 0);
-	__tsan_mutex_post_unlock(&watched->gate, 0);
+	__tsan_mutex_pre_unlock(&fork_application->gate, 0);
+	__tsan_mutex_post_unlock(&fork_application->gate, 0);
 #endif
-	watched->gate = (pthread_rwlock_t)PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
-	watched->is_usable = false;
-	watched->is_inherited = true;
+	fork_application->gate =
+	    (pthread_rwlock_t)PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
+	fork_application->is_usable = false;
+	fork_application->is_inherited = true;
 	leniency_set_judge(LENIENCY_NO_JUDGE);
 }
 
 bool application_watch_forks(struct application *application)
 {
-	watched = application;
+	fork_application = application;
 	return pthread_atfork(before_fork, after_fork_in_parent, after_fork_in_child) == 0;
 }
 
@@ -232,7 +233,7 @@ void application_exit(struct application *application)
 
 	/* The estate of a child is its parent's. A signal handler may call exit during a request.
 	 */
-	if (application->process != getpid() || locked)
+	if (application->process != getpid() || locked_application)
 		return;
 	is_exiting = true;
 	clock_gettime(CLOCK_REALTIME, &limit);
@@ -338,7 +339,7 @@ static int explain_chroot(const struct application *application, int rc, struct 
 int application_open(struct application *application, struct error *err)
 {
 	/* The caller may be outside the gate. */
-	const struct leniency_judge outer = become_judge(application);
+	const struct leniency_judge outer = install_judge(application);
 	const char *warning = NULL;
 	int rc = open_clusters(application, &warning, err);
 

@@ -22,7 +22,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define NOBODY ((gid_t)-1)
+#define NO_GROUP ((gid_t)-1)
 #define GROUP_BITS ((mode_t)(S_IRWXG | S_ISGID))
 
 struct rights {
@@ -65,7 +65,7 @@ static struct rights wanted_rights(const struct change *change, const struct sta
 	mode_t shared = S_ISDIR(status->st_mode) ? S_ISGID : S_IWGRP;
 
 	rights.mode &= ~GROUP_BITS;
-	if (change->group != NOBODY) {
+	if (change->group != NO_GROUP) {
 		rights.group = change->group;
 		rights.mode |=
 		    (rights.mode & S_IRWXU) >> 3 | (S_ISDIR(status->st_mode) ? S_ISGID : 0);
@@ -95,7 +95,7 @@ static bool set_rights(const char *path, struct rights rights)
 }
 
 /* Leaves links alone. A file that is not vital may stay with a member: its directory is closed. */
-static int change_file(struct change *change, const char *path, bool is_vital, struct error *err)
+static int change_file(struct change *change, const char *path, bool is_required, struct error *err)
 {
 	struct stat status;
 	struct step *steps;
@@ -103,9 +103,10 @@ static int change_file(struct change *change, const char *path, bool is_vital, s
 
 	if (lstat(path, &status) != 0)
 		return errno == ENOENT ? 0 : refuse(path, err);
-	if (!S_ISREG(status.st_mode) && !(is_vital && S_ISDIR(status.st_mode)))
+	if (!S_ISREG(status.st_mode) && !(is_required && S_ISDIR(status.st_mode)))
 		return 0;
-	if (!is_vital && change->group == NOBODY && geteuid() != 0 && status.st_uid != geteuid())
+	if (!is_required && change->group == NO_GROUP && geteuid() != 0 &&
+	    status.st_uid != geteuid())
 		return 0;
 	copy = strdup(path);
 	steps = copy ? array_add(change->steps, &change->n_steps, sizeof(*steps)) : NULL;
@@ -122,10 +123,10 @@ static int change_file(struct change *change, const char *path, bool is_vital, s
 }
 
 static int change_in(
-    struct change *change, const char *dir, const char *name, bool is_vital, struct error *err)
+    struct change *change, const char *dir, const char *name, bool is_required, struct error *err)
 {
 	char *path = path_join(dir, name);
-	int rc = path ? change_file(change, path, is_vital, err) : error_raise(err, ERR_MEMORY);
+	int rc = path ? change_file(change, path, is_required, err) : error_raise(err, ERR_MEMORY);
 
 	free(path);
 	return rc;
@@ -172,7 +173,7 @@ static int change_home(
 	if (stat(home->estate, &status) != 0)
 		return refuse(home->estate, err);
 	change->owner = status.st_uid;
-	change->group = NOBODY;
+	change->group = NO_GROUP;
 	/* A group that keeps its access goes on working meanwhile. */
 	if (status.st_gid != group)
 		rc = change_in(change, home->estate, "estate.key", true, err);
@@ -214,7 +215,7 @@ static int find_group(const char *name, gid_t *group, struct error *err)
 int host_set_group(const struct host *host, const char *name, struct error *err)
 {
 	struct change change = {.steps = NULL};
-	gid_t group = NOBODY;
+	gid_t group = NO_GROUP;
 	int rc = name ? find_group(name, &group, err) : 0;
 
 	if (rc != 0)

@@ -107,7 +107,7 @@ bool home_has_real_sdk(const struct home *home)
 
 const struct file_owner *home_client_owner(const struct home *home)
 {
-	return home_is_shared(home) ? &home->everybody : home_owner(home);
+	return home_is_shared(home) ? &home->shared_owner : home_owner(home);
 }
 
 int home_complete(const struct home *home, struct config *config, struct error *err)
@@ -116,5 +116,5 @@ int home_complete(const struct home *home, struct config *config, struct error *
 		return config_set_fallbacks(config, NULL, home->own, err);
 	if (home->prefix && home_is_own(home))
 		return config_set_fallbacks(config, home->prefix, NULL, err);
-	return home_fit_log(config, err);
+	return home_redirect_log(config, err);
 }

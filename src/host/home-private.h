@@ -15,7 +15,7 @@ MUST_CHECK int home_find(
     struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err);
 void home_done(struct home *home);
 /* Adds advice to an ERR_ESTATE_MISSING under sudo. Leaves other errors alone. */
-void home_explain(const struct home *home, struct error *err);
+void home_add_sudo_hint(const struct home *home, struct error *err);
 
 /* Variables of the environment that name places. */
 #define HOME_VARIABLE "LOCALHSM_HOME"
@@ -48,19 +48,19 @@ MUST_CHECK int home_find_client(
 /* ERR_RUN if the process cannot tell which places it may use. */
 MUST_CHECK int home_check_sandbox_access(struct error *err);
 /* The estate to use in place of the usual one, which may be NULL; NULL if the usual one stays. */
-const char *home_sandbox_estate(const char *usual);
+const char *home_sandbox_estate(const char *default_estate);
 /* Calls the places of the sandbox by their own names, and refuses those of the user. ERR_RUN. */
-MUST_CHECK int home_fit_sandbox(struct home *home, struct error *err);
+MUST_CHECK int home_apply_sandbox(struct home *home, struct error *err);
 /* Moves a log on a client host of the user to that of the sandbox. ERR_MEMORY. */
-MUST_CHECK int home_fit_log(struct config *config, struct error *err);
+MUST_CHECK int home_redirect_log(struct config *config, struct error *err);
 
 /* home-sudo.c: ERR_SUDO_DROPPED, with the command line that keeps the variables. */
 MUST_CHECK int home_check_sudo(const struct home *home, struct error *err);
 
 /* strict.c: reads the setting for an enum leniency_id, and logs the result. */
-bool host_allows(struct host *host, unsigned id);
+bool host_allows_leniency(struct host *host, unsigned id);
 /* Has the estate, which was just opened, name copies of HSMs that disagree in the log. */
-void host_log_copies(struct host *host);
+void host_set_copy_logger(struct host *host);
 
 /* host.c */
 

@@ -61,15 +61,15 @@ static void add_outer_places(struct bytes *places, const char *name)
 int host_list_places(const struct host *host, struct bytes *places, struct error *err)
 {
 	const char *estate = home_variable(HOME_VARIABLE), *client = home_variable(CLIENT_VARIABLE);
-	unsigned caller;
+	unsigned sudo_user;
 
 	if (estate)
 		add_estate(places, home_resolve(estate));
 	add_estate_in(places, home_variable(STATE_VARIABLE), BELOW_STATE);
 	add_estate_in(places, home_variable("HOME"), BELOW_HOME);
 	add_estate_of(places, geteuid());
-	if (home_read_id(getenv("SUDO_UID"), &caller))
-		add_estate_of(places, (uid_t)caller);
+	if (home_read_id(getenv("SUDO_UID"), &sudo_user))
+		add_estate_of(places, (uid_t)sudo_user);
 	if (client)
 		add_place(places, SANDBOX_CLIENT, home_resolve(client));
 	add_place(places, SANDBOX_CLIENT, home_find_prefix(host->find_prefix));
@@ -81,7 +81,7 @@ int host_list_places(const struct host *host, struct bytes *places, struct error
 /* In a sandbox */
 
 /* Whether two directories have the same file of this name, as they do after a mount. */
-static bool share_file(const char *one, const char *other, const char *name)
+static bool have_same_file(const char *one, const char *other, const char *name)
 {
 	char *first = path_join(one, name), *second = path_join(other, name);
 	struct file_id id;
@@ -93,7 +93,7 @@ static bool share_file(const char *one, const char *other, const char *name)
 	return is_same;
 }
 
-static bool is_hidden(const char *name, const char *path)
+static bool is_protected(const char *name, const char *path)
 {
 	const struct bytes *places = sandbox_description();
 	char resolved[PATH_MAX];
@@ -101,16 +101,16 @@ static bool is_hidden(const char *name, const char *path)
 	if (places->len == 0 || !sandbox_resolve(path, resolved))
 		return false;
 	for (const char *at = NULL; (at = sandbox_next_place(places, name, at)) != NULL;) {
-		if (strcmp(at, resolved) == 0 || share_file(at, resolved, "."))
+		if (strcmp(at, resolved) == 0 || have_same_file(at, resolved, "."))
 			return true;
 	}
 	return false;
 }
 
-const char *home_sandbox_estate(const char *usual)
+const char *home_sandbox_estate(const char *default_estate)
 {
-	const bool is_replaced =
-	    !usual || sandbox_value(TRIAL_DIRECTORY) || is_hidden(SANDBOX_ESTATE, usual);
+	const bool is_replaced = !default_estate || sandbox_value(TRIAL_DIRECTORY) ||
+				 is_protected(SANDBOX_ESTATE, default_estate);
 
 	return is_replaced ? sandbox_value(HOME_VARIABLE) : NULL;
 }
@@ -122,7 +122,7 @@ static bool is_allowed(const char *name, const char *path)
 	const char *trial = sandbox_variable(TRIAL_DIRECTORY);
 	char resolved[PATH_MAX];
 
-	if (is_hidden(name, path))
+	if (is_protected(name, path))
 		return false;
 	if (!trial)
 		return true;
@@ -156,7 +156,7 @@ static int refuse(const char *path, struct error *err)
 
 int home_check_sandbox_access(struct error *err)
 {
-	if (sandbox_state() != SANDBOX_CLOSED)
+	if (sandbox_state() != SANDBOX_INACCESSIBLE)
 		return 0;
 	sandbox_report_refusal();
 	return error_raise(err, ERR_RUN,
@@ -165,12 +165,12 @@ int home_check_sandbox_access(struct error *err)
 	    "whole command as one user");
 }
 
-int home_fit_sandbox(struct home *home, struct error *err)
+int home_apply_sandbox(struct home *home, struct error *err)
 {
 	const char *estate = sandbox_value(HOME_VARIABLE), *client = sandbox_value(CLIENT_VARIABLE);
-	const bool has_estate = estate && client && share_file(home->estate, estate, ".");
+	const bool has_estate = estate && client && have_same_file(home->estate, estate, ".");
 	const bool has_client = client && ((has_estate && home_is_own(home)) ||
-					      share_file(home->client, client, "etc"));
+					      have_same_file(home->client, client, "etc"));
 
 	if ((has_estate && (!replace(&home->estate, estate) || !replace(&home->own, client))) ||
 	    (has_client && !replace(&home->client, client)))
@@ -181,7 +181,7 @@ int home_fit_sandbox(struct home *home, struct error *err)
 								      : refuse(home->client, err);
 }
 
-int home_fit_log(struct config *config, struct error *err)
+int home_redirect_log(struct config *config, struct error *err)
 {
 	const char *client = sandbox_value(CLIENT_VARIABLE);
 	char *log = client ? config_log_path(config) : NULL, *moved = NULL;
@@ -190,7 +190,7 @@ int home_fit_log(struct config *config, struct error *err)
 
 	if (name && name - log > 4 && strncmp(name - 4, "/run", 4) == 0) {
 		name[-4] = '\0';
-		if (is_hidden(SANDBOX_CLIENT, log)) {
+		if (is_protected(SANDBOX_CLIENT, log)) {
 			moved = path_join(client, name - 3);
 			rc = moved ? config_set_logging(config, "log_file", moved, err)
 				   : error_raise(err, ERR_MEMORY);

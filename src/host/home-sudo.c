@@ -123,7 +123,7 @@ int home_check_sudo(const struct home *home, struct error *err)
 	return rc;
 }
 
-void home_explain(const struct home *home, struct error *err)
+void home_add_sudo_hint(const struct home *home, struct error *err)
 {
 	if (err->code != ERR_ESTATE_MISSING || !home_variable("SUDO_UID") ||
 	    home_variable(HOME_VARIABLE))

@@ -14,7 +14,7 @@
 #define ENTRY_MAX 16384 /* of the user database */
 
 /* The user who called sudo. */
-struct caller {
+struct sudo_user {
 	struct file_owner owner;
 	char *home; /* absolute; NULL: nobody called sudo */
 };
@@ -41,40 +41,40 @@ bool home_read_id(const char *text, unsigned *number)
 	return true;
 }
 
-static struct caller find_caller(void)
+static struct sudo_user find_sudo_user(void)
 {
-	struct caller caller = {.home = NULL};
+	struct sudo_user sudo_user = {.home = NULL};
 	struct passwd entry, *found = NULL;
 	unsigned user, group;
 	char *text;
 
 	if (geteuid() != 0 || !home_read_id(getenv("SUDO_UID"), &user) ||
 	    !home_read_id(getenv("SUDO_GID"), &group) || user == 0)
-		return caller;
+		return sudo_user;
 	text = malloc(ENTRY_MAX);
 	if (text && getpwuid_r((uid_t)user, &entry, text, ENTRY_MAX, &found) == 0 && found &&
 	    found->pw_dir && found->pw_dir[0] == '/')
-		caller.home = strdup(found->pw_dir);
+		sudo_user.home = strdup(found->pw_dir);
 	free(text);
-	caller.owner = (struct file_owner){.user = (uid_t)user, .group = (gid_t)group};
-	return caller;
+	sudo_user.owner = (struct file_owner){.user = (uid_t)user, .group = (gid_t)group};
+	return sudo_user;
 }
 
 char *home_resolve(const char *path)
 {
-	struct caller caller;
+	struct sudo_user sudo_user;
 	const char *dir;
 	char *resolved;
 
 	if (path[0] != '~' || (path[1] != '\0' && path[1] != '/') || file_exists(path))
 		return path_absolute(path);
-	caller = find_caller();
-	dir = caller.home ? caller.home : home_variable("HOME");
+	sudo_user = find_sudo_user();
+	dir = sudo_user.home ? sudo_user.home : home_variable("HOME");
 	if (!dir || dir[0] != '/')
 		resolved = path_absolute(path);
 	else
 		resolved = path[1] && path[2] ? path_join(dir, path + 2) : strdup(dir);
-	free(caller.home);
+	free(sudo_user.home);
 	return resolved;
 }
 
@@ -108,10 +108,10 @@ static int find_named_estate(struct home *home, const char *named, struct error 
 	return 0;
 }
 
-static int find_usual_estate(struct home *home, const struct caller *caller)
+static int find_default_estate(struct home *home, const struct sudo_user *sudo_user)
 {
 	const char *state = home_variable(STATE_VARIABLE);
-	const char *dir = caller->home ? caller->home : home_variable("HOME");
+	const char *dir = sudo_user->home ? sudo_user->home : home_variable("HOME");
 
 	/* The XDG Base Directory Specification: a relative path here is to be ignored. */
 	if (state && state[0] == '/')
@@ -123,10 +123,10 @@ static int find_usual_estate(struct home *home, const struct caller *caller)
 	return home->estate ? 0 : ERR_MEMORY;
 }
 
-static int find_estate(struct home *home, const struct caller *caller, struct error *err)
+static int find_estate(struct home *home, const struct sudo_user *sudo_user, struct error *err)
 {
 	const char *named = home_variable(HOME_VARIABLE);
-	const int rc = named ? 0 : find_usual_estate(home, caller);
+	const int rc = named ? 0 : find_default_estate(home, sudo_user);
 
 	if (rc == ERR_MEMORY)
 		return error_raise(err, ERR_MEMORY);
@@ -140,22 +140,22 @@ static int find_estate(struct home *home, const struct caller *caller, struct er
 
 int home_find(struct home *home, host_prefix_fn *find_prefix, enum home_use use, struct error *err)
 {
-	struct caller caller = find_caller();
+	struct sudo_user sudo_user = find_sudo_user();
 	int rc;
 
-	*home = (struct home){.has_owner = caller.home != NULL,
-	    .owner = caller.owner,
-	    .everybody = {.user = geteuid(), .group = getegid(), .for_all = true}};
+	*home = (struct home){.has_owner = sudo_user.home != NULL,
+	    .owner = sudo_user.owner,
+	    .shared_owner = {.user = geteuid(), .group = getegid(), .for_all = true}};
 	rc = home_check_sandbox_access(err);
 	if (rc == 0)
-		rc = find_estate(home, &caller, err);
-	free(caller.home);
+		rc = find_estate(home, &sudo_user, err);
+	free(sudo_user.home);
 	if (rc == 0)
 		rc = home_find_client(home, find_prefix, use, err);
 	if (rc == 0)
 		rc = home_check_sudo(home, err);
 	if (rc == 0)
-		rc = home_fit_sandbox(home, err);
+		rc = home_apply_sandbox(home, err);
 	if (rc != 0)
 		home_done(home);
 	return rc;

@@ -81,7 +81,7 @@ int host_choose(struct host *host, const char *directory, struct error *err)
 		return error_raise(err, ERR_HOME_UNUSABLE, directory, strerror(errno));
 	home->own = path_join(home->estate, "client");
 	home->client = home->own ? strdup(home->own) : NULL;
-	rc = home->client ? home_fit_sandbox(home, err) : error_raise(err, ERR_MEMORY);
+	rc = home->client ? home_apply_sandbox(home, err) : error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		host_join_trial(host);
 	else
@@ -98,11 +98,11 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 	rc = estate_open(
 	    host->home.estate, create, home_owner(&host->home), &host->ports, &host->estate, err);
 	if (rc != 0) {
-		home_explain(&host->home, err);
+		home_add_sudo_hint(&host->home, err);
 		return rc;
 	}
 	estate_journal_begin(host->estate, host->entry);
-	host_log_copies(host);
+	host_set_copy_logger(host);
 	return 0;
 }
 
@@ -201,7 +201,7 @@ bool host_is_orphaned(struct host *host)
 	       load_config(host, NULL, &ignored) == 0 && !config_is_template(host->config);
 }
 
-static void log_other_answer(const struct ports *ports)
+static void log_alternative_behavior(const struct ports *ports)
 {
 	const enum guess_id id = guess_chosen();
 
@@ -218,7 +218,7 @@ static void open_log_of(struct host *host, const struct config *config, const ch
 		return;
 	host->ports.context = host->log;
 	host->ports.log = client_log_write;
-	log_other_answer(&host->ports);
+	log_alternative_behavior(&host->ports);
 }
 
 static void open_log(struct host *host, const char **warning)
@@ -268,7 +268,7 @@ static int note_cluster(void *found, const struct cluster_view *cluster, struct 
 }
 
 /* Whether the estate has a cluster that a client can use. Opens nothing in the host. */
-static bool can_join(const struct host *host)
+static bool has_usable_cluster(const struct host *host)
 {
 	struct error ignored = ERROR_INIT;
 	struct estate *estate = NULL, *regional;
@@ -289,7 +289,7 @@ static bool can_join(const struct host *host)
 /* In the text, not in a hint: a container has no terminal. */
 static void explain_missing_config(const struct host *host, struct error *err)
 {
-	if (config_state_at(host->home.client) == CONFIG_ABSENT && can_join(host))
+	if (config_state_at(host->home.client) == CONFIG_ABSENT && has_usable_cluster(host))
 		error_append(
 		    err, ". To use the clusters that the estate has already, run 'localhsm join'");
 }
@@ -303,7 +303,7 @@ static int refuse_template(const struct host *host, struct error *err)
 	config_describe_file(host->home.client, config_path(host->config), &file);
 	if (strcmp(file.component, CONFIG_CLI) != 0)
 		error_advise(err, "Run '{configure} --cluster-id <CLUSTER ID>'.");
-	else if (can_join(host))
+	else if (has_usable_cluster(host))
 		error_advise(err, "Run 'localhsm join' to configure all clusters in the estate, "
 				  "or '{configure} -a <HSM IP>' to configure one of them.");
 	return rc;

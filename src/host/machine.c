@@ -34,8 +34,8 @@ static int machine_random(void *context UNUSED, void *data, size_t len)
 	return crypto_random(data, len, &err);
 }
 
-static void drop_line(void *context UNUSED, enum log_level level UNUSED, const char *module UNUSED,
-    const char *message UNUSED)
+static void discard_log_line(void *context UNUSED, enum log_level level UNUSED,
+    const char *module UNUSED, const char *message UNUSED)
 {
 }
 
@@ -62,7 +62,7 @@ static void read_line(const char *path, char *line, size_t size)
 }
 
 /* FNV-1a. */
-static uint64_t mix(uint64_t hash, const void *data, size_t len)
+static uint64_t fnv1a(uint64_t hash, const void *data, size_t len)
 {
 	const unsigned char *byte = data;
 
@@ -73,20 +73,20 @@ static uint64_t mix(uint64_t hash, const void *data, size_t len)
 
 /* Returns a number of this start of the machine, or of the container, which may have an uptime of
  * its own; 0 if that cannot be read. */
-static uint64_t read_start(void)
+static uint64_t read_boot_number(void)
 {
 	/* Earlier versions read another uptime, which began with the container in some. */
 	static const char uptime_of[] = "sysinfo";
 	uint64_t hash = UINT64_C(0xcbf29ce484222325);
-	struct stat space;
+	struct stat pid_namespace;
 	char id[64];
 
 	read_line("/proc/sys/kernel/random/boot_id", id, sizeof(id));
-	if (id[0] == '\0' || stat("/proc/self/ns/pid", &space) != 0)
+	if (id[0] == '\0' || stat("/proc/self/ns/pid", &pid_namespace) != 0)
 		return 0;
-	hash = mix(hash, id, strlen(id));
-	hash = mix(hash, uptime_of, sizeof(uptime_of));
-	return mix(hash, &space.st_ino, sizeof(space.st_ino)) | 1;
+	hash = fnv1a(hash, id, strlen(id));
+	hash = fnv1a(hash, uptime_of, sizeof(uptime_of));
+	return fnv1a(hash, &pid_namespace.st_ino, sizeof(pid_namespace.st_ino)) | 1;
 }
 
 /*
@@ -95,16 +95,16 @@ static uint64_t read_start(void)
  */
 static bool machine_uptime(void *context UNUSED, int64_t *microseconds, uint64_t *start)
 {
-	static _Atomic uint64_t known_start;
-	uint64_t this_start = known_start;
+	static _Atomic uint64_t cached_boot;
+	uint64_t boot = cached_boot;
 	struct sysinfo info;
 
-	if (this_start == 0)
-		known_start = this_start = read_start();
-	if (this_start == 0 || sysinfo(&info) != 0)
+	if (boot == 0)
+		cached_boot = boot = read_boot_number();
+	if (boot == 0 || sysinfo(&info) != 0)
 		return false;
 	*microseconds = (int64_t)info.uptime * USEC_PER_SEC;
-	*start = this_start;
+	*start = boot;
 	return true;
 }
 
@@ -112,7 +112,7 @@ void machine_ports(struct ports *ports)
 {
 	*ports = (struct ports){.now = machine_now,
 	    .random = machine_random,
-	    .log = drop_line,
+	    .log = discard_log_line,
 	    .sleep = machine_sleep,
 	    .uptime = machine_uptime};
 }

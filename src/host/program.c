@@ -35,7 +35,7 @@ bool host_program_directory(char directory[PATH_MAX])
 }
 
 /* Whether the programs under a prefix are these, and not those of AWS's package. */
-static bool is_ours(const char *prefix, const char *directory)
+static bool has_our_programs(const char *prefix, const char *directory)
 {
 	char program[PATH_MAX], *path = path_join(prefix, "bin/cloudhsm-cli");
 	bool ours = path && realpath(path, program) && strip_component(program, NULL) &&
@@ -52,14 +52,14 @@ char *host_program_prefix(void)
 	if (!host_program_directory(directory))
 		return NULL;
 	if (CLIENT_PREFIX[0] != '\0')
-		return is_ours(CLIENT_PREFIX, directory) ? strdup(CLIENT_PREFIX) : NULL;
+		return has_our_programs(CLIENT_PREFIX, directory) ? strdup(CLIENT_PREFIX) : NULL;
 	if (!strip_component(directory, "bin"))
 		return NULL;
 	return strdup(directory[0] != '\0' ? directory : "/");
 }
 
 /* <prefix>/lib/x.so, or one directory further down: its own name is cut off. */
-static char *above_lib(char *path)
+static char *prefix_above_lib(char *path)
 {
 	while (strip_component(path, NULL)) {
 		const char *slash = strrchr(path, '/');
@@ -83,7 +83,7 @@ char *host_library_prefix(const void *within)
 		return NULL;
 	path = realpath(info.dli_fname, NULL);
 	if (!path || CLIENT_PREFIX[0] == '\0')
-		return path ? above_lib(path) : NULL;
+		return path ? prefix_above_lib(path) : NULL;
 	lib = path_join(CLIENT_PREFIX, "lib");
 	link = lib ? path_join(lib, strrchr(path, '/') + 1) : NULL;
 	is_linked = link && realpath(link, linked) && strcmp(linked, path) == 0;

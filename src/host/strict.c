@@ -69,7 +69,7 @@ static void probe_end(const struct host *host, struct host *probe)
 		host_close(probe);
 }
 
-bool host_allows(struct host *host, unsigned id)
+bool host_allows_leniency(struct host *host, unsigned id)
 {
 	struct host probe;
 	bool is_allowed;
@@ -97,17 +97,18 @@ static void log_copy(void *context, enum copy_kind kind, const char *warning)
 	leniency_set_judge(judge);
 }
 
-void host_log_copies(struct host *host)
+void host_set_copy_logger(struct host *host)
 {
 	estate_set_copy_logger(host->estate, &(struct copy_logger){host, log_copy});
 }
 
-static bool judge(void *host, enum leniency_id id)
+static bool allows_leniency(void *host, enum leniency_id id)
 {
-	return host_allows(host, id);
+	return host_allows_leniency(host, id);
 }
 
 void host_judge_leniencies(struct host *host)
 {
-	leniency_set_judge(host ? (struct leniency_judge){judge, host} : LENIENCY_NO_JUDGE);
+	leniency_set_judge(
+	    host ? (struct leniency_judge){allows_leniency, host} : LENIENCY_NO_JUDGE);
 }

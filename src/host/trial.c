@@ -90,29 +90,29 @@ static void end_change(const struct trial_change *change, bool is_made)
 		kill_trial();
 }
 
-static void add_note(
-    const char *file, struct trial_password note, const unsigned char *value, size_t len)
+static void record_fingerprint(
+    const char *file, struct trial_password record, const unsigned char *value, size_t len)
 {
 	uint64_t sum = 0;
 
 	for (size_t i = 0; i < len; i++)
 		sum = sum * PASSWORD_FACTOR + value[i];
-	note.len = (uint32_t)len;
-	note.fingerprint = PASSWORD_FINGERPRINT(sum);
-	(void)append(file, (const char *)&note, sizeof(note));
+	record.len = (uint32_t)len;
+	record.fingerprint = PASSWORD_FINGERPRINT(sum);
+	(void)append(file, (const char *)&record, sizeof(record));
 }
 
-static void note_password(
+static void record_password(
     enum password_use use, const struct secret *password, const unsigned char *salt)
 {
-	struct trial_password note = {.use = use};
+	struct trial_password record = {.use = use};
 
-	memcpy(&note.verifier, salt, sizeof(note.verifier));
-	add_note(TRIAL_PASSWORDS, note, password->data, password->len);
+	memcpy(&record.verifier, salt, sizeof(record.verifier));
+	record_fingerprint(TRIAL_PASSWORDS, record, password->data, password->len);
 }
 
 /* Its first bytes as they are, in base64 and in hex. */
-static void note_wrapped(uint64_t reference, const unsigned char *data, size_t len)
+static void record_wrapped_key(uint64_t reference, const unsigned char *data, size_t len)
 {
 	static void (*const forms[])(struct bytes *, const void *, size_t) = {
 	    bytes_append, bytes_append_base64, bytes_append_hex};
@@ -122,8 +122,8 @@ static void note_wrapped(uint64_t reference, const unsigned char *data, size_t l
 
 		forms[i](&text, data, WRAPPED_START);
 		if (!bytes_failed(&text))
-			add_note(TRIAL_WRAPS, (struct trial_password){.verifier = reference},
-			    text.data, text.len);
+			record_fingerprint(TRIAL_WRAPS,
+			    (struct trial_password){.verifier = reference}, text.data, text.len);
 		bytes_done(&text);
 	}
 }
@@ -137,7 +137,7 @@ static void begin_elsewhere(struct trial_change *change)
 void host_join_trial(struct host *host)
 {
 	static const struct trial_port own = {
-	    begin_change, end_change, note_password, note_wrapped};
+	    begin_change, end_change, record_password, record_wrapped_key};
 	static const struct trial_port other = {begin_elsewhere, end_change};
 	const char *directory = sandbox_variable(TRIAL_DIRECTORY);
 	const char *estate = directory ? path_within(directory, host->home.estate) : NULL;

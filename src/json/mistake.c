@@ -15,19 +15,19 @@
 
 #define CAUSE_MAX 160
 
-struct beginning {
+struct known_prefix {
 	const char *text, *cause;
 };
 
 #define YAML "this is YAML, not JSON: convert it first"
 #define CHECK_FILE ", not JSON: check which file this is"
 #define TYPOGRAPHIC "these are typographic quotes: write straight ones (\")"
-#define BLANK "this is no ordinary blank: type it anew"
+#define SPECIAL_SPACE "this is no ordinary blank: type it anew"
 #define COMMENT "JSON has no comments: remove it"
 #define NOT_FINITE "JSON has no such number: write null, or a number"
 
 /* Of files that are something else altogether; the longer of two that begin alike comes first. */
-static const struct beginning formats[] = {
+static const struct known_prefix formats[] = {
     {"-----BEGIN", "this is PEM" CHECK_FILE},
     {"---", YAML},
     {"%YAML", YAML},
@@ -41,7 +41,7 @@ static const struct beginning formats[] = {
 };
 
 /* Of what stands outside of strings and is never JSON. */
-static const struct beginning strangers[] = {
+static const struct known_prefix invalid_tokens[] = {
     {"'", "names and strings stand in double quotes (\"), not in single ones"},
     {"\xe2\x80\x9c", TYPOGRAPHIC},
     {"\xe2\x80\x9d", TYPOGRAPHIC},
@@ -51,9 +51,9 @@ static const struct beginning strangers[] = {
     {"\xe2\x80\x9a", TYPOGRAPHIC},
     {"\xc2\xab", TYPOGRAPHIC},
     {"\xc2\xbb", TYPOGRAPHIC},
-    {"\xc2\xa0", BLANK},
-    {"\xe2\x80", BLANK},     /* U+2000 to U+203F, of which the quotes are above */
-    {"\xe3\x80\x80", BLANK}, /* the wide one of East Asia */
+    {"\xc2\xa0", SPECIAL_SPACE},
+    {"\xe2\x80", SPECIAL_SPACE},     /* U+2000 to U+203F, of which the quotes are above */
+    {"\xe3\x80\x80", SPECIAL_SPACE}, /* the wide one of East Asia */
     {"\xef\xbb\xbf", "this is a byte-order mark within the text: remove it"},
     {"//", COMMENT},
     {"/*", COMMENT},
@@ -63,8 +63,8 @@ static const struct beginning strangers[] = {
     {"-Infinity", NOT_FINITE},
 };
 
-static const char *find_beginning(
-    const struct beginning *known, size_t count, const char *text, size_t len)
+static const char *match_prefix(
+    const struct known_prefix *known, size_t count, const char *text, size_t len)
 {
 	for (size_t i = 0; i < count; i++) {
 		size_t n = strlen(known[i].text);
@@ -208,7 +208,7 @@ static void step_back_to_comma(struct json_mistake *mistake)
 
 static const char *cause_of_format(const char *text, size_t len)
 {
-	const char *cause = find_beginning(formats, ARRAY_LENGTH(formats), text, len);
+	const char *cause = match_prefix(formats, ARRAY_LENGTH(formats), text, len);
 
 	return !cause && is_yaml(text, len) ? YAML : cause;
 }
@@ -243,7 +243,7 @@ static void find_cause(struct json_mistake *mistake, char cause[CAUSE_MAX])
 		return;
 	}
 	if (!what)
-		what = find_beginning(strangers, ARRAY_LENGTH(strangers), at, left);
+		what = match_prefix(invalid_tokens, ARRAY_LENGTH(invalid_tokens), at, left);
 	(void)snprintf(cause, CAUSE_MAX, "%s", what ? what : cause_at(mistake));
 }
 

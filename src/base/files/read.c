@@ -30,14 +30,14 @@
 struct sink {
 	struct bytes *bytes;
 	struct secret *secret;
-	file_take_fn *take;
-	void *taker;
+	file_chunk_fn *consume;
+	void *consumer;
 };
 
 static int sink_append(const struct sink *sink, const void *data, size_t len, struct error *err)
 {
-	if (sink->take)
-		return sink->take(sink->taker, data, len, err);
+	if (sink->consume)
+		return sink->consume(sink->consumer, data, len, err);
 	if (sink->secret)
 		return secret_append(sink->secret, data, len);
 	bytes_append(sink->bytes, data, len);
@@ -55,7 +55,7 @@ struct input {
 	size_t max;
 	int fd;
 	bool can_wait;                          /* for somebody who writes to it or types */
-	bool is_awaited;                        /* a FIFO that nobody may ever write to */
+	bool needs_writer;                      /* a FIFO that nobody may ever write to */
 	const struct file_beginning *beginning; /* NULL: all of it is read; with a secret only */
 };
 
@@ -73,16 +73,16 @@ static int refuse_size(const struct input *input, struct error *err)
 	return refuse(input, reason, err);
 }
 
-static int refuse_memory(const struct input *input, size_t held, struct error *err)
+static int refuse_memory(const struct input *input, size_t bytes_read, struct error *err)
 {
 	char reason[128];
 
-	if (held < LARGE_FILE)
+	if (bytes_read < LARGE_FILE)
 		return error_raise(err, ERR_MEMORY);
 	(void)snprintf(reason, sizeof(reason),
 	    "File is too large: it is needed whole, and the available memory sets a limit of %zu "
 	    "bytes",
-	    held);
+	    bytes_read);
 	return refuse(input, reason, err);
 }
 
@@ -142,7 +142,7 @@ static int open_input(struct input *input, enum readable readable, struct error 
 	if (input->fd < 0) {
 		/* Without O_NONBLOCK the open itself would wait for a FIFO's writer, or a modem. */
 		input->fd = open(input->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-		input->is_awaited = true;
+		input->needs_writer = true;
 	}
 	if (input->fd < 0)
 		return open_failed(input, err);
@@ -152,7 +152,7 @@ static int open_input(struct input *input, enum readable readable, struct error 
 	if (rc != 0)
 		file_close_quietly(input->fd);
 	else if (!S_ISFIFO(status.st_mode))
-		input->is_awaited = false;
+		input->needs_writer = false;
 	return rc;
 }
 
@@ -196,7 +196,7 @@ static int check_beginning(
 
 static int read_all(struct input *input, const struct sink *sink, struct error *err)
 {
-	bool is_lonely = input->is_awaited && !await_writer(input);
+	bool has_no_writer = input->needs_writer && !await_writer(input);
 	unsigned char chunk[READ_CHUNK];
 	size_t total = 0;
 	int rc = 0;
@@ -206,7 +206,7 @@ static int read_all(struct input *input, const struct sink *sink, struct error *
 
 		if (n < 0)
 			rc = file_raise_errno(err, ERR_FILE_READ, input->path, errno);
-		else if (n == 0 && total == 0 && is_lonely)
+		else if (n == 0 && total == 0 && has_no_writer)
 			rc = refuse(input, "Nobody writes to this pipe", err);
 		if (rc == 0 && n == 0)
 			rc = check_beginning(input, sink, true, err);
@@ -238,9 +238,9 @@ static int read_into(const char *path, size_t max, enum readable readable, const
 }
 
 int file_read_pieces(
-    const char *path, size_t max, file_take_fn *take, void *taker, struct error *err)
+    const char *path, size_t max, file_chunk_fn *consume, void *consumer, struct error *err)
 {
-	const struct sink sink = {.take = take, .taker = taker};
+	const struct sink sink = {.consume = consume, .consumer = consumer};
 
 	return read_into(path, max, READABLE_ANY, &sink, err);
 }
@@ -311,14 +311,14 @@ int file_read_secret_stdin(size_t max, struct secret *out, struct error *err)
 
 /* Files that are read in pieces */
 
-struct long_file {
+struct source_file {
 	struct input input;
 	struct secret contents; /* of what can be read only once */
 };
 
-static int read_place(void *context, uint64_t at, void *data, size_t len, struct error *err)
+static int read_range(void *context, uint64_t at, void *data, size_t len, struct error *err)
 {
-	const struct long_file *file = context;
+	const struct source_file *file = context;
 	unsigned char *to = data;
 
 	while (len > 0) {
@@ -339,7 +339,7 @@ static int read_place(void *context, uint64_t at, void *data, size_t len, struct
 
 static int read_contents(void *context, uint64_t at, void *data, size_t len, struct error *err)
 {
-	const struct long_file *file = context;
+	const struct source_file *file = context;
 
 	(void)err;
 	memcpy(data, file->contents.data + at, len);
@@ -347,23 +347,23 @@ static int read_contents(void *context, uint64_t at, void *data, size_t len, str
 }
 
 /* Of a regular file the beginning alone. */
-static int check_regular(struct long_file *file, uint64_t file_len, struct error *err)
+static int check_regular(struct source_file *file, uint64_t file_len, struct error *err)
 {
 	size_t len = file->input.beginning->len;
-	struct secret begun = SECRET_INIT;
-	const struct sink sink = {.secret = &begun};
+	struct secret prefix = SECRET_INIT;
+	const struct sink sink = {.secret = &prefix};
 	int rc;
 
-	if (secret_resize(&begun, file_len < len ? (size_t)file_len : len) != 0)
+	if (secret_resize(&prefix, file_len < len ? (size_t)file_len : len) != 0)
 		return error_raise(err, ERR_MEMORY);
-	rc = read_place(file, 0, begun.data, begun.len, err);
+	rc = read_range(file, 0, prefix.data, prefix.len, err);
 	if (rc == 0)
 		rc = check_beginning(&file->input, &sink, true, err);
-	secret_done(&begun);
+	secret_done(&prefix);
 	return rc;
 }
 
-static int open_long(struct long_file *file, struct source *source, struct error *err)
+static int open_source(struct source_file *file, struct source *source, struct error *err)
 {
 	const struct sink sink = {.secret = &file->contents};
 	struct stat status;
@@ -372,7 +372,7 @@ static int open_long(struct long_file *file, struct source *source, struct error
 	if (fstat(file->input.fd, &status) != 0)
 		return file_raise_errno(err, ERR_FILE_READ, file->input.path, errno);
 	if (S_ISREG(status.st_mode)) {
-		*source = (struct source){(uint64_t)status.st_size, read_place, file};
+		*source = (struct source){(uint64_t)status.st_size, read_range, file};
 		return check_regular(file, source->len, err);
 	}
 	rc = read_all(&file->input, &sink, err);
@@ -383,7 +383,7 @@ static int open_long(struct long_file *file, struct source *source, struct error
 int file_source_open(const char *path, size_t max, const struct file_beginning *beginning,
     struct source *source, struct error *err)
 {
-	struct long_file *file = calloc(1, sizeof(*file));
+	struct source_file *file = calloc(1, sizeof(*file));
 	int rc;
 
 	if (!file)
@@ -394,7 +394,7 @@ int file_source_open(const char *path, size_t max, const struct file_beginning *
 		free(file);
 		return rc;
 	}
-	rc = open_long(file, source, err);
+	rc = open_source(file, source, err);
 	source->context = file;
 	if (rc != 0)
 		file_source_close(source);
@@ -403,7 +403,7 @@ int file_source_open(const char *path, size_t max, const struct file_beginning *
 
 void file_source_close(struct source *source)
 {
-	struct long_file *file = source->context;
+	struct source_file *file = source->context;
 
 	if (!file)
 		return;

@@ -21,7 +21,7 @@
 #define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
 /* NOLINTBEGIN(misc-no-recursion) */
-static int remove_contents(int parent, const char *name, const char *kept);
+static int remove_contents(int parent, const char *name, const char *skipped_name);
 
 /* Returns 0 or an errno. rmdir says EBUSY of any mount point, so that none is entered. */
 static int remove_entry(int parent, const char *name)
@@ -42,7 +42,7 @@ static int remove_entry(int parent, const char *name)
 }
 
 /* Continues after a failure, because the other files may hold secrets. */
-static int remove_contents(int parent, const char *name, const char *kept)
+static int remove_contents(int parent, const char *name, const char *skipped_name)
 {
 	int fd = openat(parent, name, OPEN_DIRECTORY);
 	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -55,9 +55,9 @@ static int remove_contents(int parent, const char *name, const char *kept)
 	}
 	while ((entry = readdir(dir)) != NULL) {
 		const char *child = entry->d_name;
-		bool stays =
-		    strcmp(child, ".") == 0 || strcmp(child, "..") == 0 || strcmp(child, kept) == 0;
-		int result = stays ? 0 : remove_entry(fd, child);
+		bool is_skipped = strcmp(child, ".") == 0 || strcmp(child, "..") == 0 ||
+				  strcmp(child, skipped_name) == 0;
+		int result = is_skipped ? 0 : remove_entry(fd, child);
 
 		failure = failure != 0 ? failure : result;
 	}
@@ -79,7 +79,7 @@ static int remove_tree(int parent, const char *name)
 }
 
 /* The file that a directory of this name has if we made it. NULL if the name is not ours. */
-static const char *proof_for(const struct scratch_kind *kind, const char *name)
+static const char *required_file_of(const struct scratch_kind *kind, const char *name)
 {
 	const size_t len = strlen(kind->prefix);
 
@@ -92,14 +92,14 @@ static const char *proof_for(const struct scratch_kind *kind, const char *name)
 
 static void sweep_entry(const struct scratch_kind *kind, int parent, const char *name)
 {
-	const char *proof = proof_for(kind, name);
-	int fd = proof ? openat(parent, name, OPEN_DIRECTORY) : -1;
+	const char *required_file = required_file_of(kind, name);
+	int fd = required_file ? openat(parent, name, OPEN_DIRECTORY) : -1;
 	struct stat status;
 
 	if (fd < 0)
 		return;
 	if (fstat(fd, &status) == 0 && (kind->of_any_user || status.st_uid == geteuid()) &&
-	    faccessat(fd, proof, F_OK, 0) == 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
+	    faccessat(fd, required_file, F_OK, 0) == 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
 		(void)remove_tree(parent, name);
 	close(fd);
 }
@@ -117,7 +117,7 @@ void scratch_sweep(const struct scratch_kind *kind, const char *parent)
 }
 
 /* The lock comes before the marker, so that no sweep takes a new directory for abandoned. */
-static bool claim(struct scratch *scratch)
+static bool lock_and_mark(struct scratch *scratch)
 {
 	int fd, marker;
 
@@ -149,7 +149,7 @@ bool scratch_make(struct scratch *scratch, const struct scratch_kind *kind, cons
 		return false;
 	}
 	scratch->path = path;
-	if (claim(scratch) && directory_hand_over(path, owner) == 0)
+	if (lock_and_mark(scratch) && directory_hand_over(path, owner) == 0)
 		return true;
 	failure = errno;
 	(void)scratch_remove(scratch);

@@ -19,7 +19,7 @@
 
 #define PREFIX ".localhsm-"
 #define SUFFIX ".tmp"
-#define NAMES_MAX 1000
+#define ATTEMPTS_MAX 1000
 
 char *file_directory(const char *path)
 {
@@ -41,7 +41,7 @@ char *file_temporary_name(const char *target)
 }
 
 /* Whether the file is ours: nobody has taken it for a leftover before it was locked. */
-static bool is_kept(int fd)
+static bool lock_new_file(int fd)
 {
 	struct stat status;
 
@@ -51,14 +51,14 @@ static bool is_kept(int fd)
 
 int file_temporary_open(const char *target, mode_t mode, char **name)
 {
-	for (unsigned i = 0; i < NAMES_MAX; i++) {
+	for (unsigned i = 0; i < ATTEMPTS_MAX; i++) {
 		int fd;
 
 		*name = file_temporary_name(target);
 		if (!*name)
 			return -1;
 		fd = open(*name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
-		if (fd >= 0 && is_kept(fd))
+		if (fd >= 0 && lock_new_file(fd))
 			return fd;
 		if (fd >= 0) {
 			close(fd);
@@ -73,7 +73,7 @@ int file_temporary_open(const char *target, mode_t mode, char **name)
 }
 
 /* Digits, a hyphen, digits. */
-static bool is_ours(const char *name)
+static bool is_temporary_name(const char *name)
 {
 	static const char digits[] = "0123456789";
 	size_t len;
@@ -91,15 +91,15 @@ static bool is_ours(const char *name)
 
 static void remove_leftover(int dir, const char *name)
 {
-	struct stat open_one, named;
+	struct stat opened, named;
 	int fd = openat(dir, name, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 
 	if (fd < 0)
 		return;
 	/* It may have taken its place, and ended its lock, since it was opened. */
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &open_one) == 0 &&
-	    S_ISREG(open_one.st_mode) && fstatat(dir, name, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
-	    named.st_ino == open_one.st_ino && named.st_dev == open_one.st_dev)
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &opened) == 0 &&
+	    S_ISREG(opened.st_mode) && fstatat(dir, name, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    named.st_ino == opened.st_ino && named.st_dev == opened.st_dev)
 		(void)unlinkat(dir, name, 0);
 	close(fd);
 }
@@ -112,7 +112,7 @@ void file_temporary_sweep(const char *target)
 	const struct dirent *entry;
 
 	while (dir && (entry = readdir(dir)) != NULL) {
-		if (is_ours(entry->d_name))
+		if (is_temporary_name(entry->d_name))
 			remove_leftover(dirfd(dir), entry->d_name);
 	}
 	if (dir)

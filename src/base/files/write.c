@@ -13,15 +13,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PLACE_SIZE 32
-#define PLACES_MAX 1000
+#define PROC_PATH_SIZE 32
+#define ATTEMPTS_MAX 1000
 #define FILE_MODE_FOR_ALL 0644
 
 struct file_draft {
 	char *path, *target; /* as the user named it, and behind all links */
 	int fd;
-	char *name;      /* where it waits; NULL: it has no name yet */
-	bool is_through; /* it cannot be replaced, and is written to as it is */
+	char *name;     /* where it waits; NULL: it has no name yet */
+	bool is_direct; /* it cannot be replaced, and is written to as it is */
 	/* What is written to such a file when it is placed; borrowed. */
 	const void *data;
 	size_t len;
@@ -46,7 +46,7 @@ static int write_all(int fd, const void *data, size_t len)
 }
 
 /* 0, or -1 with errno set. */
-static int give(int fd, const struct file_owner *owner)
+static int set_owner(int fd, const struct file_owner *owner)
 {
 	if (owner && fchown(fd, owner->user, owner->group) != 0)
 		return -1;
@@ -54,24 +54,24 @@ static int give(int fd, const struct file_owner *owner)
 }
 
 /* Where an open file can be taken hold of by a path, as long as /proc is there. */
-static void place_of(int fd, char place[PLACE_SIZE])
+static void proc_path_of(int fd, char proc_path[PROC_PATH_SIZE])
 {
-	(void)snprintf(place, PLACE_SIZE, "/proc/self/fd/%d", fd);
+	(void)snprintf(proc_path, PROC_PATH_SIZE, "/proc/self/fd/%d", fd);
 }
 
 /*
  * A file beside target that has no name, and can be given one. -1 where that does not go: the file
  * system cannot do it, or there is no /proc, as in many a chroot.
  */
-static int open_nameless(const char *target, mode_t mode)
+static int open_unnamed(const char *target, mode_t mode)
 {
 	char *dir = file_directory(target);
 	int fd = dir ? open(dir, O_WRONLY | O_TMPFILE | O_CLOEXEC, mode) : -1;
-	char place[PLACE_SIZE];
+	char proc_path[PROC_PATH_SIZE];
 
 	free(dir);
-	place_of(fd, place);
-	if (fd >= 0 && !file_exists(place)) {
+	proc_path_of(fd, proc_path);
+	if (fd >= 0 && !file_exists(proc_path)) {
 		close(fd);
 		return -1;
 	}
@@ -96,11 +96,11 @@ static bool can_be_replaced(const char *target, const struct stat *file)
 }
 
 /* 0, or -1 with errno set. */
-static int open_through(struct file_draft *draft)
+static int open_direct(struct file_draft *draft)
 {
 	int descriptor = file_descriptor_named(draft->target);
 
-	draft->is_through = true;
+	draft->is_direct = true;
 	draft->fd = descriptor >= 0 ? fcntl(descriptor, F_DUPFD_CLOEXEC, 0)
 				    : open(draft->target, O_WRONLY | O_CLOEXEC | O_NOCTTY);
 	return draft->fd < 0 ? -1 : 0;
@@ -113,21 +113,21 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 	bool exists;
 
 	if (file_descriptor_named(draft->target) >= 0)
-		return open_through(draft);
+		return open_direct(draft);
 	exists = stat(draft->target, &status) == 0;
 	if (!exists && (errno != ENOENT || !*draft->target))
 		return -1;
 	if (exists && !S_ISREG(status.st_mode))
-		return open_through(draft);
+		return open_direct(draft);
 	/* A rename would not ask whether the file itself may be written. */
 	if (exists &&
 	    (access(draft->target, W_OK) != 0 || !can_be_replaced(draft->target, &status)))
 		return -1;
 	file_temporary_sweep(draft->target);
-	draft->fd = open_nameless(draft->target, mode);
+	draft->fd = open_unnamed(draft->target, mode);
 	if (draft->fd < 0)
 		draft->fd = file_temporary_open(draft->target, mode, &draft->name);
-	if (draft->fd < 0 || give(draft->fd, owner) != 0)
+	if (draft->fd < 0 || set_owner(draft->fd, owner) != 0)
 		return -1;
 	file_share(draft->fd, draft->target);
 	return 0;
@@ -155,22 +155,22 @@ static int fail(const struct file_draft *draft, struct error *err)
 int file_draft_begin(const char *path, mode_t mode, const struct file_owner *owner,
     struct file_draft **draft, struct error *err)
 {
-	struct file_draft *made = calloc(1, sizeof(*made));
+	struct file_draft *new_draft = calloc(1, sizeof(*new_draft));
 	int rc = 0;
 
-	if (!made)
+	if (!new_draft)
 		return error_raise(err, ERR_MEMORY);
-	made->fd = -1;
-	made->path = strdup(path);
-	made->target = file_resolve(path);
-	if (!made->path)
+	new_draft->fd = -1;
+	new_draft->path = strdup(path);
+	new_draft->target = file_resolve(path);
+	if (!new_draft->path)
 		rc = error_raise(err, ERR_MEMORY);
-	else if (!made->target || open_draft(made, mode, owner) != 0)
-		rc = fail(made, err);
+	else if (!new_draft->target || open_draft(new_draft, mode, owner) != 0)
+		rc = fail(new_draft, err);
 	if (rc == 0)
-		*draft = made;
+		*draft = new_draft;
 	else
-		file_draft_drop(made);
+		file_draft_drop(new_draft);
 	return rc;
 }
 
@@ -182,29 +182,29 @@ int file_draft_append(struct file_draft *draft, const void *data, size_t len, st
 /* All that was written gets to the disk. */
 static int flush(struct file_draft *draft, struct error *err)
 {
-	return draft->is_through || fsync(draft->fd) == 0 ? 0 : fail(draft, err);
+	return draft->is_direct || fsync(draft->fd) == 0 ? 0 : fail(draft, err);
 }
 
 int file_draft_make(const char *path, const void *data, size_t len, mode_t mode,
     const struct file_owner *owner, struct file_draft **draft, struct error *err)
 {
-	struct file_draft *made = NULL;
-	int rc = file_draft_begin(path, mode, owner, &made, err);
+	struct file_draft *new_draft = NULL;
+	int rc = file_draft_begin(path, mode, owner, &new_draft, err);
 
 	if (rc != 0)
 		return rc;
-	if (made->is_through) {
-		made->data = data;
-		made->len = len;
+	if (new_draft->is_direct) {
+		new_draft->data = data;
+		new_draft->len = len;
 	} else {
-		rc = file_draft_append(made, data, len, err);
+		rc = file_draft_append(new_draft, data, len, err);
 		if (rc == 0)
-			rc = flush(made, err);
+			rc = flush(new_draft, err);
 	}
 	if (rc == 0)
-		*draft = made;
+		*draft = new_draft;
 	else
-		file_draft_drop(made);
+		file_draft_drop(new_draft);
 	return rc;
 }
 
@@ -221,22 +221,22 @@ void file_sync_directory(const char *target)
 }
 
 /* Gives an open file a name that nothing has. 0, or -1 with errno set. */
-static int give_name(int fd, const char *name)
+static int link_as(int fd, const char *name)
 {
-	char place[PLACE_SIZE];
+	char proc_path[PROC_PATH_SIZE];
 
-	place_of(fd, place);
-	return linkat(AT_FDCWD, place, AT_FDCWD, name, AT_SYMLINK_FOLLOW);
+	proc_path_of(fd, proc_path);
+	return linkat(AT_FDCWD, proc_path, AT_FDCWD, name, AT_SYMLINK_FOLLOW);
 }
 
 /* A name beside the target, for a file that has none. 0, or -1 with errno set. */
-static int give_temporary_name(struct file_draft *draft)
+static int link_as_temporary(struct file_draft *draft)
 {
 	int rc = -1;
 
-	for (unsigned i = 0; i < PLACES_MAX && rc != 0; i++) {
+	for (unsigned i = 0; i < ATTEMPTS_MAX && rc != 0; i++) {
 		draft->name = file_temporary_name(draft->target);
-		rc = draft->name ? give_name(draft->fd, draft->name) : -1;
+		rc = draft->name ? link_as(draft->fd, draft->name) : -1;
 		if (rc == 0)
 			break;
 		free(draft->name);
@@ -250,7 +250,7 @@ static int give_temporary_name(struct file_draft *draft)
 /* The new file takes the target's place. 0, or -1 with errno set. */
 static int replace(struct file_draft *draft)
 {
-	int rc = draft->name ? 0 : give_temporary_name(draft);
+	int rc = draft->name ? 0 : link_as_temporary(draft);
 
 	if (rc == 0)
 		rc = rename(draft->name, draft->target);
@@ -262,11 +262,11 @@ static int replace(struct file_draft *draft)
 }
 
 /* 0, or -1 with errno set. */
-static int place(struct file_draft *draft, bool replacing)
+static int commit(struct file_draft *draft, bool replacing)
 {
 	int rc;
 
-	if (draft->is_through) {
+	if (draft->is_direct) {
 		rc = write_all(draft->fd, draft->data, draft->len);
 		if (rc == 0) {
 			rc = close(draft->fd);
@@ -276,7 +276,7 @@ static int place(struct file_draft *draft, bool replacing)
 	}
 	/* Where there is nothing to replace, it needs no other name meanwhile. */
 	if (!draft->name)
-		rc = give_name(draft->fd, draft->target);
+		rc = link_as(draft->fd, draft->target);
 	else
 		rc = replacing ? -1 : link(draft->name, draft->target);
 	if (rc != 0 && replacing)
@@ -288,7 +288,7 @@ static int place(struct file_draft *draft, bool replacing)
 
 int file_draft_place(struct file_draft *draft, struct error *err)
 {
-	int rc = place(draft, true) == 0 ? 0 : fail(draft, err);
+	int rc = commit(draft, true) == 0 ? 0 : fail(draft, err);
 
 	file_draft_drop(draft);
 	return rc;
@@ -298,7 +298,7 @@ int file_draft_end(struct file_draft *draft, bool replacing, struct error *err)
 {
 	int rc = flush(draft, err);
 
-	if (rc == 0 && place(draft, replacing) != 0)
+	if (rc == 0 && commit(draft, replacing) != 0)
 		rc = fail(draft, err);
 	file_draft_drop(draft);
 	return rc;

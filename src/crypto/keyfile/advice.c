@@ -12,7 +12,7 @@
 
 /* What an error's text has room for: the sentence, the path before it, and the words around them.
  */
-#define ROOM (ERROR_TEXT_MAX - 120)
+#define MESSAGE_BUDGET (ERROR_TEXT_MAX - 120)
 
 /*
  * ssh-keygen does not convert Ed25519. This makes DER of the line of a public key: the head of a
@@ -35,7 +35,7 @@
 #define WEB_KEY "a JSON Web Key"
 
 /* All of them, if there are several: a certificate and its key. */
-#define FROM_SECRET "grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' {file} | base64 -d"
+#define EXTRACT_EMBEDDED_PEM "grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' {file} | base64 -d"
 
 #define CONVERT_SSH "ssh-keygen -e -m PKCS8 -f "
 
@@ -60,7 +60,7 @@ static const struct {
 	{"openssl x509{der} -pubkey -noout{in}", "openssl x509{der}{in}", NULL}},
     [PIECE_REQUEST] = {"a certificate request", "certificate requests",
 	{"openssl req{der} -pubkey -noout{in}", NULL, NULL}},
-    [PIECE_REVOCATIONS] = {"a revocation list", "revocation lists", {NULL}},
+    [PIECE_CRL] = {"a revocation list", "revocation lists", {NULL}},
     [PIECE_PARAMETERS] = {"parameters", "parameters", {NULL}},
     [PIECE_PKCS7] = {"a PKCS #7 bundle of certificates", "PKCS #7 bundles of certificates",
 	{"openssl pkcs7{der} -print_certs{in} | openssl x509 -pubkey -noout",
@@ -69,7 +69,7 @@ static const struct {
 	{"openssl pkcs12 -in {file} -nokeys | openssl x509 -pubkey -noout",
 	    "openssl pkcs12 -in {file} -nokeys",
 	    "openssl pkcs12 -in {file} -nocerts -nodes -out {new}"}},
-    [PIECE_PKCS12_OLD] = {"a PKCS #12 keystore", NULL,
+    [PIECE_PKCS12_LEGACY] = {"a PKCS #12 keystore", NULL,
 	{"openssl pkcs12 -legacy -in {file} -nokeys | openssl x509 -pubkey -noout",
 	    "openssl pkcs12 -legacy -in {file} -nokeys",
 	    "openssl pkcs12 -legacy -in {file} -nocerts -nodes -out {new}"}},
@@ -113,8 +113,8 @@ static const struct {
 	{"unzip -p {file}", "unzip -p {file}", "unzip -p {file} > {new}"}},
     [PIECE_PEM_BASE64] = {"base64-encoded PEM", NULL,
 	{"base64 -d {file}", "base64 -d {file}", "base64 -d {file} > {new}"}},
-    [PIECE_SECRET] = {"text that contains base64-encoded PEM", NULL,
-	{FROM_SECRET, FROM_SECRET, FROM_SECRET " > {new}"}},
+    [PIECE_EMBEDDED_PEM_BASE64] = {"text that contains base64-encoded PEM", NULL,
+	{EXTRACT_EMBEDDED_PEM, EXTRACT_EMBEDDED_PEM, EXTRACT_EMBEDDED_PEM " > {new}"}},
     [PIECE_EMPTY] = {"empty", NULL, {NULL}},
 };
 
@@ -179,13 +179,13 @@ static void append_cause(
 	    [WRAPPING_DER] = " in DER format, not PEM",
 	    [WRAPPING_BASE64] = " in plain base64, without PEM's BEGIN and END lines",
 	};
-	bool is_it = piece >= PIECE_PKCS12 || wrapping != WRAPPING_PEM;
+	bool is_whole_file = piece >= PIECE_PKCS12 || wrapping != WRAPPING_PEM;
 
 	if (count > 1 && pieces[piece].names)
 		bytes_append_format(out, "the file contains %zu %s", count, pieces[piece].names);
 	else
 		bytes_append_format(
-		    out, "the file %s %s", is_it ? "is" : "contains", pieces[piece].name);
+		    out, "the file %s %s", is_whole_file ? "is" : "contains", pieces[piece].name);
 	if (piece < PIECE_PKCS12)
 		bytes_append_text(out, wrappings[wrapping]);
 	if (wrapping != WRAPPING_PEM || piece >= PIECE_PUTTY)
@@ -233,14 +233,14 @@ static void append_advice(struct bytes *out, enum wanted wanted, enum piece piec
 	append_command(out, command, wrapping, path);
 }
 
-void key_advise(enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count,
+void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count,
     const char *path, char advice[ADVICE_MAX])
 {
 	struct bytes out = BYTES_INIT;
 
 	append_advice(&out, wanted, piece, wrapping, count, path);
 	/* A command that is cut off would do harm. */
-	if (out.len >= ADVICE_MAX || out.len + strlen(path) > ROOM) {
+	if (out.len >= ADVICE_MAX || out.len + strlen(path) > MESSAGE_BUDGET) {
 		bytes_clear(&out);
 		append_advice(&out, wanted, piece, wrapping, count, "");
 	}

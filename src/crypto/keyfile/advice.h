@@ -16,7 +16,7 @@ enum wrapping { WRAPPING_PEM, WRAPPING_DER, WRAPPING_BASE64 };
  * Writes a sentence about "it", the file, and a command for a shell that names the file as a shell
  * wants it. count: of such pieces in the file.
  */
-void key_advise(enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count,
+void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count,
     const char *path, char advice[ADVICE_MAX]);
 
 #endif

@@ -83,7 +83,7 @@ static void add_block(struct key_file *file, const struct pem_block *block)
 }
 
 /* Base64 as AWS CLI prints keys: DER without the lines around it. */
-static bool add_bare(struct key_file *file, const struct secret *text)
+static bool add_bare_base64(struct key_file *file, const struct secret *text)
 {
 	const struct pem_block block = {.body = secret_text(text), .body_len = text->len};
 	struct secret der = SECRET_INIT;
@@ -109,7 +109,7 @@ static void read_text(struct key_file *file, const void *data, size_t len, struc
 		any = true;
 		add_block(file, &block);
 	}
-	if (any || add_bare(file, text))
+	if (any || add_bare_base64(file, text))
 		return;
 	piece = piece_of_file(data, len, secret_text(text));
 	if (piece != PIECE_UNKNOWN) {
@@ -140,7 +140,7 @@ void key_file_read(struct key_file *file, const char *path, const void *data, si
 	if (piece != PIECE_UNKNOWN && secret_set(&der, data, len) == 0) {
 		file->wrapping = WRAPPING_DER;
 		add_piece(file, piece, &der);
-	} else if (len > 0 && piece_is_cut(data, len)) {
+	} else if (len > 0 && piece_is_truncated_der(data, len)) {
 		refuse(file, "the file is in DER format instead of PEM, and is truncated. Copy the "
 			     "file again");
 	} else if (key_text_read(data, len, &text) != 0) {
@@ -175,11 +175,12 @@ static void advise(struct key_file *file, enum wanted wanted)
 	}
 	for (size_t i = 0; i < file->count; i++)
 		count += file->pieces[i].piece == file->pieces[0].piece;
-	key_advise(wanted, file->pieces[0].piece, file->wrapping, count, file->path, file->reason);
+	key_file_advice(
+	    wanted, file->pieces[0].piece, file->wrapping, count, file->path, file->reason);
 }
 
 /* For a file in which so many pieces were found that are wanted. */
-static bool suits_client(struct key_file *file, size_t found)
+static bool passes_strict_mode(struct key_file *file, size_t found)
 {
 	if (!file->is_plain && !leniency_allows(LENIENCY_PEM_FORM))
 		refuse(file, "strict mode requires PEM exactly as OpenSSL writes it, in ASCII and "
@@ -244,7 +245,7 @@ static EVP_PKEY *key_of_other(const struct key_file_piece *piece)
 
 /* Beside a public key there may be what belongs to it: its private half, its certificate's chain.
  */
-static bool others_agree(const struct key_file *file, const EVP_PKEY *key)
+static bool other_pieces_match(const struct key_file *file, const EVP_PKEY *key)
 {
 	size_t certificates = 0, equal = 0;
 	bool agree = true;
@@ -299,9 +300,9 @@ static EVP_PKEY *only_key(
 }
 
 /* Takes over the key that was found, or NULL. Returns it unless the file is refused. */
-static EVP_PKEY *conclude(struct key_file *file, EVP_PKEY *key, enum wanted wanted)
+static EVP_PKEY *accept_or_advise(struct key_file *file, EVP_PKEY *key, enum wanted wanted)
 {
-	if (key && !file->reason[0] && suits_client(file, 1))
+	if (key && !file->reason[0] && passes_strict_mode(file, 1))
 		return key;
 	EVP_PKEY_free(key);
 	advise(file, wanted);
@@ -314,11 +315,11 @@ EVP_PKEY *key_file_public(struct key_file *file)
 
 	if (file->wrapping == WRAPPING_PEM)
 		key = only_key(file, PIECE_PUBLIC, PIECE_PUBLIC_RSA, load_public, "public");
-	if (key && !others_agree(file, key))
+	if (key && !other_pieces_match(file, key))
 		refuse(file,
 		    "the file contains a public key, and also a certificate or private key that "
 		    "doesn't match it. Remove everything except the key that you want to use");
-	return conclude(file, key, WANTED_PUBLIC);
+	return accept_or_advise(file, key, WANTED_PUBLIC);
 }
 
 EVP_PKEY *key_file_private(struct key_file *file)
@@ -327,7 +328,7 @@ EVP_PKEY *key_file_private(struct key_file *file)
 
 	if (file->wrapping == WRAPPING_PEM)
 		key = only_key(file, PIECE_PRIVATE, PIECE_PRIVATE, load_private, "private");
-	return conclude(file, key, WANTED_PRIVATE);
+	return accept_or_advise(file, key, WANTED_PRIVATE);
 }
 
 STACK_OF(X509) * key_file_certificates(struct key_file *file)
@@ -346,7 +347,7 @@ STACK_OF(X509) * key_file_certificates(struct key_file *file)
 		}
 	}
 	if (!file->reason[0] && sk_X509_num(chain) > 0 &&
-	    suits_client(file, (size_t)sk_X509_num(chain)))
+	    passes_strict_mode(file, (size_t)sk_X509_num(chain)))
 		return chain;
 	advise(file, WANTED_CERTIFICATE);
 	sk_X509_pop_free(chain, X509_free);

@@ -55,7 +55,7 @@ static bool read_children(const unsigned char *data, size_t len, struct children
 	return true;
 }
 
-static bool begins(const struct children *children, int first, int second)
+static bool starts_with_tags(const struct children *children, int first, int second)
 {
 	return children->count >= 2 && children->tags[0] == first && children->tags[1] == second;
 }
@@ -70,7 +70,7 @@ static bool all_integers(const struct children *children)
 }
 
 /* Three kinds of things are signed, and look alike from outside. */
-static enum piece shape_of_signed(const unsigned char *data, size_t len)
+static enum piece piece_of_signed(const unsigned char *data, size_t len)
 {
 	const unsigned char *at = data;
 	X509 *certificate = d2i_X509(NULL, &at, (long)len);
@@ -88,10 +88,10 @@ static enum piece shape_of_signed(const unsigned char *data, size_t len)
 	X509_CRL *revocations = d2i_X509_CRL(NULL, &at, (long)len);
 
 	X509_CRL_free(revocations);
-	return revocations ? PIECE_REVOCATIONS : PIECE_UNKNOWN;
+	return revocations ? PIECE_CRL : PIECE_UNKNOWN;
 }
 
-static bool has(const void *data, size_t len, const char *word)
+static bool contains(const void *data, size_t len, const char *word)
 {
 	return data && memmem(data, len, word, strlen(word)) != NULL;
 }
@@ -107,8 +107,8 @@ static enum piece piece_of_pkcs12(const unsigned char *data, size_t len)
 	};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(old); i++) {
-		if (has(data, len, old[i]))
-			return PIECE_PKCS12_OLD;
+		if (contains(data, len, old[i]))
+			return PIECE_PKCS12_LEGACY;
 	}
 	return PIECE_PKCS12;
 }
@@ -129,28 +129,28 @@ enum piece piece_of_der(const unsigned char *data, size_t len)
 		return piece_of_ber(data);
 	if (!read_children(data, len, &children)) {
 		/* openssl x509 -trustout writes what the certificate is trusted for behind it. */
-		return len > 0 && len <= INT_MAX && data[0] == 0x30 ? shape_of_signed(data, len)
+		return len > 0 && len <= INT_MAX && data[0] == 0x30 ? piece_of_signed(data, len)
 								    : PIECE_UNKNOWN;
 	}
 	if (all_integers(&children))
 		return children.count == 2 ? PIECE_PUBLIC_RSA : PIECE_PRIVATE;
-	if (begins(&children, V_ASN1_INTEGER, V_ASN1_SEQUENCE))
+	if (starts_with_tags(&children, V_ASN1_INTEGER, V_ASN1_SEQUENCE))
 		return children.version == PKCS12_VERSION ? piece_of_pkcs12(data, len)
 							  : PIECE_PRIVATE;
-	if (begins(&children, V_ASN1_INTEGER, V_ASN1_OCTET_STRING))
+	if (starts_with_tags(&children, V_ASN1_INTEGER, V_ASN1_OCTET_STRING))
 		return PIECE_PRIVATE;
-	if (begins(&children, V_ASN1_SEQUENCE, V_ASN1_BIT_STRING))
+	if (starts_with_tags(&children, V_ASN1_SEQUENCE, V_ASN1_BIT_STRING))
 		return PIECE_PUBLIC;
-	if (begins(&children, V_ASN1_SEQUENCE, V_ASN1_OCTET_STRING))
+	if (starts_with_tags(&children, V_ASN1_SEQUENCE, V_ASN1_OCTET_STRING))
 		return PIECE_ENCRYPTED;
-	if (begins(&children, V_ASN1_SEQUENCE, V_ASN1_SEQUENCE))
-		return shape_of_signed(data, len);
+	if (starts_with_tags(&children, V_ASN1_SEQUENCE, V_ASN1_SEQUENCE))
+		return piece_of_signed(data, len);
 	if (children.count > 0 && children.tags[0] == V_ASN1_OBJECT)
 		return PIECE_PKCS7;
 	return PIECE_UNKNOWN;
 }
 
-bool piece_is_cut(const unsigned char *data, size_t len)
+bool piece_is_truncated_der(const unsigned char *data, size_t len)
 {
 	/* A SEQUENCE of 128 bytes or more: no text has these two. */
 	size_t bytes = len > 1 && data[0] == 0x30 && data[1] > 0x80 ? data[1] & 0x7fU : 0;
@@ -177,8 +177,8 @@ enum piece piece_of_label(const char *label, const unsigned char *data, size_t l
 	if (strncmp(label, "PGP ", 4) == 0)
 		return PIECE_PGP;
 	if (strcmp(label, "OPENSSH PRIVATE KEY") == 0)
-		return has(data, len, "ssh-ed25519") ? PIECE_SSH_PRIVATE_ED25519
-						     : PIECE_SSH_PRIVATE;
+		return contains(data, len, "ssh-ed25519") ? PIECE_SSH_PRIVATE_ED25519
+							  : PIECE_SSH_PRIVATE;
 	return PIECE_UNKNOWN;
 }
 
@@ -186,7 +186,7 @@ enum piece piece_of_label(const char *label, const unsigned char *data, size_t l
 static const struct {
 	const char *start;
 	size_t len;
-	enum piece shape;
+	enum piece piece;
 } starts[] = {
     {"\xfe\xed\xfe\xed", 4, PIECE_KEYSTORE},
     {"\xce\xce\xce\xce", 4, PIECE_KEYSTORE},
@@ -199,7 +199,7 @@ static const struct {
 
 static const struct {
 	const char *word;
-	enum piece shape;
+	enum piece piece;
 } words[] = {
     {"ssh-ed25519 ", PIECE_SSH_ED25519},
     {"ssh-", PIECE_SSH_PUBLIC},
@@ -264,7 +264,7 @@ enum piece piece_of_file(const unsigned char *data, size_t len, const char *text
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(starts); i++) {
 		if (len >= starts[i].len && memcmp(data, starts[i].start, starts[i].len) == 0)
-			return starts[i].shape;
+			return starts[i].piece;
 	}
 	if (is_pgp(data, len))
 		return PIECE_PGP;
@@ -273,9 +273,9 @@ enum piece piece_of_file(const unsigned char *data, size_t len, const char *text
 		return PIECE_EMPTY;
 	for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
 		if (strncasecmp(text, words[i].word, strlen(words[i].word)) == 0)
-			return words[i].shape;
+			return words[i].piece;
 	}
 	if (strstr(text, BEGIN_IN_BASE64))
-		return PIECE_SECRET;
+		return PIECE_EMBEDDED_PEM_BASE64;
 	return *text == '{' ? piece_of_json(text) : PIECE_UNKNOWN;
 }

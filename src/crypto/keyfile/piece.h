@@ -14,11 +14,11 @@ enum piece {
 	PIECE_ENCRYPTED,  /* PKCS#8, encrypted; or any with the header that says so */
 	PIECE_CERTIFICATE,
 	PIECE_REQUEST,
-	PIECE_REVOCATIONS,
+	PIECE_CRL,
 	PIECE_PARAMETERS, /* of EC, DH or DSA: no key */
 	PIECE_PKCS7,
 	PIECE_PKCS12,
-	PIECE_PKCS12_OLD, /* with RC2 or RC4, which OpenSSL reads when it is told to */
+	PIECE_PKCS12_LEGACY, /* with RC2 or RC4, which OpenSSL reads when it is told to */
 	/* Formats of their own */
 	PIECE_SSH_PUBLIC,
 	PIECE_SSH_ED25519,
@@ -41,8 +41,8 @@ enum piece {
 	PIECE_HTML,
 	PIECE_GZIP,
 	PIECE_ZIP,
-	PIECE_PEM_BASE64, /* the whole text, with its lines BEGIN and END */
-	PIECE_SECRET,     /* the same within other text, as Kubernetes keeps it */
+	PIECE_PEM_BASE64,          /* the whole text, with its lines BEGIN and END */
+	PIECE_EMBEDDED_PEM_BASE64, /* the same within other text, as Kubernetes keeps it */
 	PIECE_EMPTY,
 };
 #define N_PIECES (PIECE_EMPTY + 1)
@@ -50,7 +50,7 @@ enum piece {
 /* Of one DER element that fills data; PIECE_UNKNOWN for what is none of the above. */
 enum piece piece_of_der(const unsigned char *data, size_t len);
 /* Whether data begins as one SEQUENCE that is longer than data. */
-bool piece_is_cut(const unsigned char *data, size_t len);
+bool piece_is_truncated_der(const unsigned char *data, size_t len);
 /* Of a PEM block that is not DER, or is not to be looked into: by its label. */
 enum piece piece_of_label(const char *label, const unsigned char *data, size_t len);
 /* Of a file without PEM blocks: by how it begins, raw and as text. */

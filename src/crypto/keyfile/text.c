@@ -26,7 +26,7 @@ static uint32_t read_utf8(const unsigned char **at, const unsigned char *end)
 }
 
 /* The ASCII character that stands for c; 0 for what has no width. */
-static char plain(uint32_t c)
+static char to_ascii(uint32_t c)
 {
 	switch (c) {
 	case '\v':
@@ -78,7 +78,7 @@ static size_t unescape(const char *text, size_t len, char *c)
 }
 
 /* In place: escapes are resolved, and CR LF and a lone CR become a newline. */
-static size_t normalise(char *text, size_t len)
+static size_t normalize(char *text, size_t len)
 {
 	size_t out = 0;
 
@@ -106,13 +106,13 @@ int key_text_read(const void *data, size_t len, struct secret *text)
 	if (rc == 0)
 		rc = secret_resize(text, decoded.len);
 	while (rc == 0 && at < end) {
-		char c = plain(read_utf8(&at, end));
+		char c = to_ascii(read_utf8(&at, end));
 
 		if (c)
 			text->data[out++] = (unsigned char)c;
 	}
 	if (rc == 0 && decoded.len > 0)
-		rc = secret_resize(text, normalise((char *)text->data, out));
+		rc = secret_resize(text, normalize((char *)text->data, out));
 	decoded_done(&decoded);
 	return rc;
 }
@@ -168,7 +168,7 @@ static const char *skip(const char *text, const char *characters)
  * begins, and sets *behind; NULL when there is none.
  */
 static const char *find_marker(
-    const char *text, const char *word, char label[PEM_LABEL_MAX], const char **behind)
+    const char *text, const char *word, char label[PEM_LABEL_MAX], const char **after)
 {
 	size_t word_len = strlen(word);
 
@@ -187,7 +187,7 @@ static const char *find_marker(
 		if (len == 0 || len >= PEM_LABEL_MAX || memchr(name, '\n', len))
 			continue;
 		(void)snprintf(label, PEM_LABEL_MAX, "%.*s", (int)len, name);
-		*behind = skip(end, "-");
+		*after = skip(end, "-");
 		return start;
 	}
 	return NULL;
@@ -212,22 +212,22 @@ static void skip_headers(struct pem_block *block)
 bool pem_block_next(const char **at, struct pem_block *block)
 {
 	char label[PEM_LABEL_MAX];
-	const char *body, *end, *next, *behind = NULL, *ignored;
+	const char *body, *end, *next, *after = NULL, *ignored;
 
 	if (!find_marker(*at, "BEGIN", block->label, &body))
 		return false;
-	end = find_marker(body, "END", label, &behind);
+	end = find_marker(body, "END", label, &after);
 	next = find_marker(body, "BEGIN", label, &ignored);
 	block->is_whole = end && (!next || end < next);
 	if (!block->is_whole) {
 		end = next ? next : body + strlen(body);
-		behind = end;
+		after = end;
 	}
 	block->encrypted = false;
 	block->body = body;
 	block->body_len = (size_t)(end - body);
 	skip_headers(block);
-	*at = behind;
+	*at = after;
 	return true;
 }
 

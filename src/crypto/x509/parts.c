@@ -33,7 +33,7 @@ static void read_common_name(const X509_NAME *subject, struct x509_parts *parts)
 	OPENSSL_free(text);
 }
 
-static bool take_apart(const X509 *certificate, struct x509_parts *parts)
+static bool extract_parts(const X509 *certificate, struct x509_parts *parts)
 {
 	const X509_NAME *subject = X509_get_subject_name(certificate);
 	unsigned char digest[EVP_MAX_MD_SIZE];
@@ -64,7 +64,7 @@ int x509_read(const void *data, size_t len, struct x509_parts *parts, struct err
 		rc = crypto_certificates_from_pem("FILE", data, len, &pem, err);
 	if (!certificate && rc == 0)
 		certificate = certificate_read(bytes_text(&pem));
-	if (rc == 0 && (!certificate || !take_apart(certificate, parts)))
+	if (rc == 0 && (!certificate || !extract_parts(certificate, parts)))
 		rc = crypto_fail(err, "reading a certificate");
 	X509_free(certificate);
 	bytes_done(&pem);
