@@ -15,7 +15,7 @@ struct bytes;
 
 /* What is stored in the place of a value, and of a whole message. */
 #define REDACTED "..."
-#define REDACTED_MESSAGE "The message is not kept: it may quote a secret"
+#define REDACTED_MESSAGE "The message was not saved, because it might contain a secret"
 
 /* No tool accepts a password with fewer characters than this. */
 #define SHORTEST_PASSWORD 7

@@ -13,8 +13,9 @@
 struct error;
 
 #define CRYPTO_CONTEXT_GONE                                                                        \
-	"OpenSSL has been shut down in this process, by OPENSSL_cleanup or at its exit. Make "     \
-	"this call earlier, or register its exit handler after the first use of OpenSSL"
+	"OpenSSL has been shut down in this process, either by OPENSSL_cleanup() or because the "  \
+	"process is exiting. Make this call earlier. If an exit handler makes the call, "          \
+	"register that handler after the first use of OpenSSL"
 
 /* Once OpenSSL has been shut down, the engine must not be called, not even to close something. */
 bool crypto_context_is_gone(void);

@@ -17,8 +17,8 @@ void loader_load(const char *soname, const struct loader_symbol *symbols, size_t
 		void *address = dlsym(library, symbols[i].name);
 
 		if (!address)
-			(void)snprintf(
-			    failure, LOADER_FAILURE_SIZE, "%s has no %s", soname, symbols[i].name);
+			(void)snprintf(failure, LOADER_FAILURE_SIZE,
+			    "the library %s is missing the function %s", soname, symbols[i].name);
 		memcpy(symbols[i].place, (const void *)&address, sizeof(address));
 	}
 }

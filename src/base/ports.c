@@ -53,7 +53,7 @@ int ports_random(const struct ports *ports, void *data, size_t len, struct error
 {
 	if (ports->random(ports->context, data, len) == 0)
 		return 0;
-	return error_raise(err, ERR_CRYPTO, "there is no randomness");
+	return error_raise(err, ERR_CRYPTO, "the random number generator failed");
 }
 
 int ports_uuid(const struct ports *ports, char uuid[UUID_SIZE], struct error *err)

@@ -97,7 +97,7 @@ static int make_context(struct cipher *cipher, struct error *err)
 		 cipher->parameters.iv, encrypts(cipher), NULL) == 1 &&
 	     EVP_CIPHER_CTX_set_padding(cipher->context, mechanisms[use->cipher].pads) == 1;
 	EVP_CIPHER_free(algorithm);
-	return ok ? 0 : crypto_fail(err, "a cipher of this kind");
+	return ok ? 0 : crypto_fail(err, "could not initialize the cipher");
 }
 
 /* From the beginning, with the same key. */
@@ -105,7 +105,7 @@ static int restart_blocks(struct cipher *cipher, struct error *err)
 {
 	cipher->input_len = 0;
 	if (EVP_CipherInit_ex2(cipher->context, NULL, NULL, cipher->parameters.iv, -1, NULL) != 1)
-		return crypto_fail(err, "a cipher");
+		return crypto_fail(err, "could not encrypt or decrypt the data");
 	return 0;
 }
 
@@ -154,7 +154,7 @@ static int add_blocks(
 
 		rc = EVP_CipherUpdate(cipher->context, chunk, &n, next, (int)chunk_len) == 1
 			 ? append_output(out, chunk, (size_t)n, err)
-			 : crypto_fail(err, "a cipher");
+			 : crypto_fail(err, "could not encrypt or decrypt the data");
 		next += chunk_len;
 		len -= chunk_len;
 	}
@@ -174,7 +174,7 @@ static int end_blocks(struct cipher *cipher, struct bytes *out, struct error *er
 	if (EVP_CipherFinal_ex(cipher->context, chunk, &n) == 1) {
 		rc = append_output(out, chunk, (size_t)n, err);
 	} else {
-		rc = crypto_fail(err, "a cipher");
+		rc = crypto_fail(err, "could not encrypt or decrypt the data");
 		if (rc != ERR_MEMORY && !encrypts(cipher))
 			rc = error_raise(err, ERR_DECRYPTION);
 	}
@@ -327,7 +327,7 @@ static int start_mac(struct cipher *cipher, struct error *err)
 	ok = cipher->mac &&
 	     EVP_MAC_init(cipher->mac, use->material.data, use->material.len, params) == 1;
 	EVP_MAC_free(algorithm);
-	return ok ? 0 : crypto_fail(err, "a message authentication code");
+	return ok ? 0 : crypto_fail(err, "could not compute the MAC");
 }
 
 static int end_mac(struct cipher *cipher, struct bytes *out, struct error *err)
@@ -336,7 +336,7 @@ static int end_mac(struct cipher *cipher, struct bytes *out, struct error *err)
 	size_t len = 0;
 
 	if (EVP_MAC_final(cipher->mac, code, &len, sizeof(code)) != 1)
-		return crypto_fail(err, "a message authentication code");
+		return crypto_fail(err, "could not compute the MAC");
 	return append_output(out, code, len, err);
 }
 
@@ -346,7 +346,7 @@ static int whole_mac(
 {
 	if ((cipher->input_len > 0 && EVP_MAC_init(cipher->mac, NULL, 0, NULL) != 1) ||
 	    EVP_MAC_update(cipher->mac, data, len) != 1)
-		return crypto_fail(err, "a message authentication code");
+		return crypto_fail(err, "could not compute the MAC");
 	cipher->input_len = 1;
 	return end_mac(cipher, out, err);
 }
@@ -452,7 +452,7 @@ int cipher_add(
 		return add_blocks(cipher, data, len, out, err);
 	return EVP_MAC_update(cipher->mac, data, len) == 1
 		   ? 0
-		   : crypto_fail(err, "a message authentication code");
+		   : crypto_fail(err, "could not compute the MAC");
 }
 
 /* Padding may be in the last block: it is not given before it is known to be no padding. */

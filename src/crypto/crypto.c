@@ -84,7 +84,7 @@ int crypto_random(void *data, size_t len, struct error *err)
 {
 	crypto_start();
 	if (len > INT_MAX || RAND_priv_bytes(data, (int)len) != 1)
-		return crypto_fail(err, "random numbers");
+		return crypto_fail(err, "could not generate random numbers");
 	return 0;
 }
 
@@ -193,7 +193,7 @@ int crypto_password_verifier(const struct secret *password, const unsigned char 
 
 	if (cost < 2 || cost > SCRYPT_COST_MAX || (cost & (cost - 1)) != 0)
 		return error_raise(
-		    err, ERR_CRYPTO, "the cost of scrypt is not a power of two in range");
+		    err, ERR_CRYPTO, "the scrypt cost must be a power of two from 2 to 1048576");
 	crypto_start();
 	if (known_hash_find(&known, password, salt, cost, verifier))
 		return 0;
@@ -233,7 +233,7 @@ int crypto_seal(const unsigned char key[32], const void *associated, size_t asso
 	int rc;
 
 	if (associated_len > INT_MAX || plain_len > INT_MAX - CRYPTO_SEAL_OVERHEAD)
-		return error_raise(err, ERR_CRYPTO, "too much data to seal");
+		return error_raise(err, ERR_CRYPTO, "the data is too large to encrypt");
 	out = malloc(plain_len + CRYPTO_SEAL_OVERHEAD);
 	if (!out)
 		return error_raise(err, ERR_MEMORY);
@@ -263,7 +263,8 @@ int crypto_open(const unsigned char key[32], const void *associated, size_t asso
 	int rc;
 
 	if (associated_len > INT_MAX || sealed_len > INT_MAX || sealed_len < CRYPTO_SEAL_OVERHEAD)
-		return error_raise(err, ERR_ESTATE_ALTERED, "sealed data has a wrong length");
+		return error_raise(err, ERR_ESTATE_ALTERED,
+		    "an encrypted record has an invalid length");
 	rc = secret_resize(&opened, sealed_len - CRYPTO_SEAL_OVERHEAD);
 	if (rc != 0)
 		return error_raise(err, ERR_MEMORY);
@@ -274,7 +275,8 @@ int crypto_open(const unsigned char key[32], const void *associated, size_t asso
 	 * data. */
 	else
 		rc = is_tried ? error_raise(
-				    err, ERR_ESTATE_ALTERED, "sealed data does not match its seal")
+				    err, ERR_ESTATE_ALTERED,
+				    "an encrypted record failed its integrity check")
 			      : error_raise(err, ERR_MEMORY);
 	if (rc != 0)
 		crypto_clear_errors();

@@ -49,7 +49,7 @@ static int compute_shared_secret(const struct secret *material,
 	int rc = 0;
 
 	if (!context)
-		rc = crypto_fail(err, "agreement on a key");
+		rc = crypto_fail(err, "could not compute the ECDH shared secret");
 	else
 		peer = load_peer(key, parameters);
 	if (rc == 0 && (!peer || EVP_PKEY_derive_init(context) != 1 ||
@@ -62,7 +62,7 @@ static int compute_shared_secret(const struct secret *material,
 	if (rc == 0 && secret_resize(shared, len) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0 && EVP_PKEY_derive(context, shared->data, &len) != 1)
-		rc = crypto_fail(err, "agreement on a key");
+		rc = crypto_fail(err, "could not compute the ECDH shared secret");
 	EVP_PKEY_free(peer);
 	EVP_PKEY_CTX_free(context);
 	EVP_PKEY_free(key);
@@ -93,7 +93,7 @@ static int run_x963(const struct secret *shared, const struct derive_parameters 
 	ok = context && EVP_KDF_derive(context, out->data, out->len, params) == 1;
 	EVP_KDF_CTX_free(context);
 	EVP_KDF_free(function);
-	return ok ? 0 : crypto_fail(err, "the key derivation function");
+	return ok ? 0 : crypto_fail(err, "could not run the key derivation function");
 }
 
 /* Without a function the key is the end of the number, as PKCS #11 has it. */

@@ -21,7 +21,7 @@ int digest_begin(enum hash_function hash, struct digest **digest, struct error *
 	context = EVP_MD_CTX_new();
 	if (!context || EVP_DigestInit_ex(context, crypto_digest_of(hash), NULL) != 1) {
 		EVP_MD_CTX_free(context);
-		return crypto_fail(err, "a hash");
+		return crypto_fail(err, "could not compute the hash");
 	}
 	*digest = (struct digest *)(void *)context;
 	return 0;
@@ -29,15 +29,16 @@ int digest_begin(enum hash_function hash, struct digest **digest, struct error *
 
 int digest_add(struct digest *digest, const void *data, size_t len, struct error *err)
 {
-	return EVP_DigestUpdate(context_of(digest), data, len) == 1 ? 0
-								    : crypto_fail(err, "a hash");
+	return EVP_DigestUpdate(context_of(digest), data, len) == 1
+		   ? 0
+		   : crypto_fail(err, "could not compute the hash");
 }
 
 int digest_end(struct digest *digest, unsigned char value[DIGEST_MAX], struct error *err)
 {
 	return EVP_DigestFinal_ex(context_of(digest), value, NULL) == 1
 		   ? 0
-		   : crypto_fail(err, "a hash");
+		   : crypto_fail(err, "could not compute the hash");
 }
 
 void digest_free(struct digest *digest)
@@ -56,7 +57,7 @@ int digest_whole(enum hash_function hash, const void *data, size_t len,
 	crypto_start();
 	return EVP_Digest(data, len, value, NULL, crypto_digest_of(hash), NULL) == 1
 		   ? 0
-		   : crypto_fail(err, "a hash");
+		   : crypto_fail(err, "could not compute the hash");
 }
 
 int digest_hmac(enum hash_function hash, const void *key, size_t key_len, const void *data,
@@ -66,5 +67,5 @@ int digest_hmac(enum hash_function hash, const void *key, size_t key_len, const 
 	return EVP_Q_mac(NULL, "HMAC", NULL, EVP_MD_get0_name(crypto_digest_of(hash)), NULL, key,
 		   key_len, data, len, value, DIGEST_MAX, NULL)
 		   ? 0
-		   : crypto_fail(err, "an HMAC");
+		   : crypto_fail(err, "could not compute the HMAC");
 }

@@ -57,7 +57,7 @@ int crypto_append_pem(
 	if (bio && len <= INT_MAX && PEM_write_bio(bio, label, "", der, (long)len) > 0)
 		rc = crypto_take_bio(bio, pem, err);
 	else
-		rc = crypto_fail(err, "writing a PEM text");
+		rc = crypto_fail(err, "could not write the data in PEM format");
 	BIO_free(bio);
 	return rc;
 }
@@ -79,7 +79,7 @@ int crypto_private_to_pem(const struct secret *key, struct secret *pem, struct e
 			 ? 0
 			 : error_raise(err, ERR_MEMORY);
 	} else {
-		rc = crypto_fail(err, "writing a PEM text");
+		rc = crypto_fail(err, "could not write the data in PEM format");
 	}
 	BIO_free(bio);
 	return rc;

@@ -127,17 +127,18 @@ static int generate_material(
 	switch (spec->type) {
 	case KEY_RSA:
 		return store_pair(generate_rsa(spec->size, spec->public_exponent),
-		    "generating an RSA key pair", material, spki, err);
+		    "could not generate the RSA key pair", material, spki, err);
 	case KEY_EC:
-		return store_pair(
-		    generate_ec(spec->curve), "generating an EC key pair", material, spki, err);
+		return store_pair(generate_ec(spec->curve), "could not generate the EC key pair",
+		    material, spki, err);
 	case KEY_DSA:
-		return store_pair(generate_dsa(), "generating a DSA key pair", material, spki, err);
+		return store_pair(
+		    generate_dsa(), "could not generate the DSA key pair", material, spki, err);
 	case KEY_ML_DSA:
 		if (!crypto_has_ml_dsa())
 			return crypto_library_fail(err, ML_DSA_NAME, ML_DSA_SINCE);
 		return store_pair(generate(mldsa_algorithm_name(spec->mldsa_algorithm), NULL),
-		    "generating an ML-DSA key pair", material, spki, err);
+		    "could not generate the ML-DSA key pair", material, spki, err);
 	case KEY_AES:
 	case KEY_DES3:
 	case KEY_GENERIC_SECRET:
@@ -169,5 +170,5 @@ int crypto_generate_stand_in(
 		return crypto_generate(spec, material, spki, err);
 	crypto_start();
 	return store_pair(crypto_rsa_stand_in((int)spec->size, spec->public_exponent),
-	    "generating an RSA key pair", material, spki, err);
+	    "could not generate the RSA key pair", material, spki, err);
 }

@@ -49,7 +49,7 @@ int crypto_store_public(EVP_PKEY *key, struct bytes *spki, struct error *err)
 	int len = i2d_PUBKEY(key, &der);
 
 	if (len <= 0)
-		return crypto_fail(err, "encoding a public key");
+		return crypto_fail(err, "could not encode the public key");
 	bytes_append(spki, der, (size_t)len);
 	OPENSSL_free(der);
 	return bytes_failed(spki) ? error_raise(err, ERR_MEMORY) : 0;
@@ -77,7 +77,7 @@ int crypto_store_private(EVP_PKEY *key, struct secret *material, struct error *e
 	int rc;
 
 	if (len <= 0) {
-		rc = crypto_fail(err, "encoding a private key");
+		rc = crypto_fail(err, "could not encode the private key");
 		goto out;
 	}
 	rc = secret_resize(&encoded, (size_t)len);
@@ -89,7 +89,7 @@ int crypto_store_private(EVP_PKEY *key, struct secret *material, struct error *e
 	if (i2d_PKCS8_PRIV_KEY_INFO(info, &at) == len)
 		secret_move(material, &encoded);
 	else
-		rc = crypto_fail(err, "encoding a private key");
+		rc = crypto_fail(err, "could not encode the private key");
 out:
 	secret_done(&encoded);
 	PKCS8_PRIV_KEY_INFO_free(info);
@@ -105,7 +105,7 @@ int crypto_public_of_private(
 	if (key && crypto_make_canonical(key))
 		rc = crypto_store_public(key, public_material, err);
 	else
-		rc = crypto_fail(err, "reading a private key");
+		rc = crypto_fail(err, "could not read the private key");
 	EVP_PKEY_free(key);
 	return rc;
 }

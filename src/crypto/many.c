@@ -57,7 +57,7 @@ static int run_with_progress(struct work *work, const struct ports *ports, struc
 	int rc = 0;
 
 	while (rc == 0 && run_next_job(work)) {
-		ports_progress(ports, "Making keys", atomic_load(&work->done), work->count);
+		ports_progress(ports, "Generating keys", atomic_load(&work->done), work->count);
 		rc = ports_check_interrupt(ports, err);
 	}
 	if (rc != 0)

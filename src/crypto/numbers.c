@@ -232,8 +232,8 @@ static int store_public(EVP_PKEY *key, struct bytes *spki, struct error *err)
 	int rc;
 
 	if (key && EVP_PKEY_is_a(key, "RSA") && !crypto_is_rsa(key))
-		rc = refuse(
-		    err, "the modulus must have 2048 to 4096 bits, and the exponent 64 at most");
+		rc = refuse(err, "the modulus must be 2048 to 4096 bits long, and the exponent at "
+				 "most 64 bits long");
 	else if (key && crypto_is_consistent(key, KEY_CLASS_PUBLIC))
 		rc = crypto_store_public(key, spki, err);
 	else
@@ -325,7 +325,8 @@ int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *e
 		fields[i]->len = (size_t)BN_bn2bin(x[i], data[i]);
 		fields[i]->data = data[i];
 	}
-	rc = ok ? make_private(KEY_RSA, &numbers, material, err) : crypto_fail(err, "an RSA key");
+	rc = ok ? make_private(KEY_RSA, &numbers, material, err)
+		: crypto_fail(err, "could not generate the RSA key");
 	secret_wipe(data, sizeof(data));
 	BN_CTX_end(context);
 	BN_CTX_free(context);

@@ -79,7 +79,7 @@ int crypto_public_info(
 	int rc = 0;
 
 	if (!key || !fill_info(key, &found))
-		rc = crypto_fail(err, "reading a public key");
+		rc = crypto_fail(err, "could not read the public key");
 	else if (bytes_failed(&found.ec_point) || bytes_failed(&found.public_exponent) ||
 		 bytes_failed(&found.modulus))
 		rc = error_raise(err, ERR_MEMORY);
@@ -113,7 +113,7 @@ int crypto_private_length(const struct secret *material, uint32_t *length_bytes,
 		ml_dsa_length = mldsa_rows[crypto_ml_dsa_of_object(algorithm)].private_bytes;
 		*length_bytes = ml_dsa_length > 0 ? ml_dsa_length : (uint32_t)material->len;
 	} else {
-		rc = crypto_fail(err, "reading a private key");
+		rc = crypto_fail(err, "could not read the private key");
 	}
 	PKCS8_PRIV_KEY_INFO_free(info);
 	return rc;
@@ -153,7 +153,7 @@ int crypto_check_value_symmetric(
 	    n >= CHECK_VALUE_LEN)
 		memcpy(value, out, CHECK_VALUE_LEN);
 	else
-		rc = crypto_fail(err, "key check value");
+		rc = crypto_fail(err, "could not compute the key check value");
 	/* Of AES, the key of GHASH: who has it forges the tags of GCM. */
 	secret_wipe(out, sizeof(out));
 	EVP_CIPHER_CTX_free(context);
@@ -167,7 +167,7 @@ int crypto_check_value_public(
 
 	crypto_start();
 	if (EVP_Digest(spki, len, digest, NULL, EVP_sha1(), NULL) != 1)
-		return crypto_fail(err, "key check value");
+		return crypto_fail(err, "could not compute the key check value");
 	memcpy(value, digest, CHECK_VALUE_LEN);
 	return 0;
 }

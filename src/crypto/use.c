@@ -58,7 +58,7 @@ int crypto_use_cipher(enum cipher_mechanism mechanism, enum key_purpose purpose,
 		made->key = material->len > 0 ? crypto_open_private(material)
 					      : crypto_load_public(spki->data, spki->len);
 	if (rc == 0 && spki->len > 0 && !made->key)
-		rc = crypto_fail(err, "a key of this kind");
+		rc = crypto_fail(err, "could not load the key");
 	if (rc != 0) {
 		EVP_PKEY_free(made->key);
 		secret_done(&made->material);

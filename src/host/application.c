@@ -158,7 +158,8 @@ static void journal_guesses(struct application *application)
 	    guess_add_recorded(&application->journaled) &&
 	    estate_journal_add(estate, &entry, &failure) != 0)
 		ports_log(&application->host.ports, LOG_LEVEL_WARN, "journal",
-		    "The journal lacks a guess: %s", failure.text);
+		    "A guess about AWS's behavior could not be recorded in the journal: %s",
+		    failure.text);
 	guess_clear_recorded();
 }
 
@@ -330,9 +331,9 @@ static int explain_chroot(const struct application *application, int rc, struct 
 	    !home->estate || (file_exists(home->estate) && file_exists(home->client)))
 		return rc;
 	return error_raisef(err, ERR_LAB,
-	    "This process has changed its root directory (chroot), and cannot reach %s. Remove "
-	    "chroot from its configuration, or mount that directory at the same path in the new "
-	    "root",
+	    "This process can't access %s, because it has changed its root directory (chroot). "
+	    "Turn off chroot in the application's configuration, or mount that directory at the "
+	    "same path in the new root",
 	    file_exists(home->estate) ? home->client : home->estate);
 }
 

@@ -206,7 +206,7 @@ static int find_group(const char *name, gid_t *group, struct error *err)
 
 	if (!entry && !home_read_id(name + (name[0] == '+'), &number))
 		return error_raisef(err, ERR_LAB,
-		    "There is no group %s on this machine: see getent group",
+		    "There is no group %s on this machine. To list the groups, run 'getent group'",
 		    name[0] != '\0' ? name : "''");
 	*group = entry ? entry->gr_gid : (gid_t)number;
 	return 0;

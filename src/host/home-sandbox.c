@@ -149,8 +149,9 @@ static int refuse(const char *path, struct error *err)
 
 	sandbox_report_refusal();
 	return error_raisef(err, ERR_RUN,
-	    "A command under localhsm %s must not use %s. Leave LOCALHSM_HOME and LOCALHSM_CLIENT "
-	    "as localhsm %s has set them",
+	    "A command under localhsm %s must not use %s, because that directory is outside the "
+	    "temporary estate. Leave LOCALHSM_HOME and LOCALHSM_CLIENT as they were set by "
+	    "localhsm %s",
 	    command, path, command);
 }
 
@@ -160,9 +161,9 @@ int home_check_sandbox_access(struct error *err)
 		return 0;
 	sandbox_report_refusal();
 	return error_raise(err, ERR_RUN,
-	    "This process cannot find the temporary estate of localhsm drill or run, and must not "
-	    "use another. Keep LOCALHSM_HOME and LOCALHSM_CLIENT, as with sudo -E, or run the "
-	    "whole command as one user");
+	    "This process cannot find the temporary estate that 'localhsm drill' or 'localhsm run' "
+	    "created for it. Preserve LOCALHSM_HOME and LOCALHSM_CLIENT, for example with 'sudo "
+	    "-E', or run the whole command as one user");
 }
 
 int home_apply_sandbox(struct home *home, struct error *err)

@@ -290,8 +290,7 @@ static bool has_usable_cluster(const struct host *host)
 static void explain_missing_config(const struct host *host, struct error *err)
 {
 	if (config_state_at(host->home.client) == CONFIG_ABSENT && has_usable_cluster(host))
-		error_append(
-		    err, ". To use the clusters that the estate has already, run 'localhsm join'");
+		error_append(err, ". To use the estate's existing clusters, run 'localhsm join'");
 }
 
 /* Neither configure-cli nor localhsm up changes the template in a library's own file. */

@@ -19,12 +19,14 @@ struct known_prefix {
 	const char *text, *cause;
 };
 
-#define YAML "this is YAML, not JSON: convert it first"
-#define CHECK_FILE ", not JSON: check which file this is"
-#define TYPOGRAPHIC "these are typographic quotes: write straight ones (\")"
-#define SPECIAL_SPACE "this is no ordinary blank: type it anew"
-#define COMMENT "JSON has no comments: remove it"
-#define NOT_FINITE "JSON has no such number: write null, or a number"
+#define YAML "this is YAML, not JSON. Convert it to JSON first"
+#define CHECK_FILE ", not JSON. Check that you specified the right file"
+#define TYPOGRAPHIC "JSON doesn't allow curly quotes. Use straight double quotes (\")"
+#define SPECIAL_SPACE                                                                              \
+	"JSON doesn't allow this Unicode character, which may be invisible. Replace it with an "   \
+	"ordinary space"
+#define COMMENT "JSON doesn't allow comments. Remove the comment"
+#define NOT_FINITE "JSON doesn't allow NaN or Infinity. Use a finite number or null"
 
 /* Of files that are something else altogether; the longer of two that begin alike comes first. */
 static const struct known_prefix formats[] = {
@@ -33,8 +35,8 @@ static const struct known_prefix formats[] = {
     {"%YAML", YAML},
     {"- ", YAML},
     {"<", "this is HTML or XML" CHECK_FILE},
-    {"{\\rtf", "this is rich text, not JSON: save it as plain text"},
-    {"```", "this line is Markdown, not JSON: remove it"},
+    {"{\\rtf", "this is rich text (RTF), not JSON. Save the file as plain text"},
+    {"```", "this line is a Markdown code fence, not JSON. Remove the line"},
     {"%PDF", "this is PDF" CHECK_FILE},
     {"PK\003\004", "this is a ZIP archive" CHECK_FILE},
     {"\x1f\x8b", "this is a gzip archive" CHECK_FILE},
@@ -42,7 +44,7 @@ static const struct known_prefix formats[] = {
 
 /* Of what stands outside of strings and is never JSON. */
 static const struct known_prefix invalid_tokens[] = {
-    {"'", "names and strings stand in double quotes (\"), not in single ones"},
+    {"'", "names and strings must be in double quotes (\"), not single quotes"},
     {"\xe2\x80\x9c", TYPOGRAPHIC},
     {"\xe2\x80\x9d", TYPOGRAPHIC},
     {"\xe2\x80\x9e", TYPOGRAPHIC},
@@ -54,7 +56,7 @@ static const struct known_prefix invalid_tokens[] = {
     {"\xc2\xa0", SPECIAL_SPACE},
     {"\xe2\x80", SPECIAL_SPACE},     /* U+2000 to U+203F, of which the quotes are above */
     {"\xe3\x80\x80", SPECIAL_SPACE}, /* the wide one of East Asia */
-    {"\xef\xbb\xbf", "this is a byte-order mark within the text: remove it"},
+    {"\xef\xbb\xbf", "a byte-order mark is allowed only at the start of the file. Remove this one"},
     {"//", COMMENT},
     {"/*", COMMENT},
     {"#", COMMENT},
@@ -121,14 +123,16 @@ static void describe_byte(const char *at, size_t len, char cause[CAUSE_MAX])
 	unsigned char byte = (unsigned char)at[0];
 
 	if (len >= 2 && byte == 0xed && (unsigned char)at[1] >= 0xa0)
-		(void)snprintf(cause, CAUSE_MAX, "half a character is here: save it as UTF-8");
+		(void)snprintf(cause, CAUSE_MAX,
+		    "this is an incomplete or invalid Unicode character. Save the file as UTF-8");
 	else if (byte >= 0xa0)
 		(void)snprintf(cause, CAUSE_MAX,
-		    "the byte 0x%02x is not UTF-8 (in Latin-1 it is %c%c): save it as UTF-8", byte,
-		    0xc0 | byte >> 6, 0x80 | (byte & 0x3f));
+		    "the byte 0x%02x is not valid UTF-8 (in Latin-1, it is %c%c). Save the file as "
+		    "UTF-8",
+		    byte, 0xc0 | byte >> 6, 0x80 | (byte & 0x3f));
 	else
-		(void)snprintf(
-		    cause, CAUSE_MAX, "the byte 0x%02x is not UTF-8: save it as UTF-8", byte);
+		(void)snprintf(cause, CAUSE_MAX,
+		    "the byte 0x%02x is not valid UTF-8. Save the file as UTF-8", byte);
 }
 
 /* The text ends where more is wanted. */
@@ -136,11 +140,11 @@ static void describe_end(const struct json_mistake *mistake, char cause[CAUSE_MA
 {
 	if (mistake->closer)
 		(void)snprintf(cause, CAUSE_MAX,
-		    "the end is missing: the %c of line %zu is not closed, or it was cut off",
+		    "the %c on line %zu is never closed. The input might be truncated",
 		    mistake->text[mistake->opened],
 		    1 + json_lines_between(mistake->text, 0, mistake->opened));
 	else
-		(void)snprintf(cause, CAUSE_MAX, "it is empty");
+		(void)snprintf(cause, CAUSE_MAX, "the input is empty");
 }
 
 static const char *cause_at_comma(const struct json_mistake *mistake, char c)
@@ -148,16 +152,17 @@ static const char *cause_at_comma(const struct json_mistake *mistake, char c)
 	const char *before = mistake->text + mistake->at;
 
 	if (c == '}' || c == ']')
-		return c == '}' ? "the ] that closes the array is missing before this"
-				: "the } that closes the object is missing before this";
+		return c == '}' ? "expected ] to close the array"
+				: "expected } to close the object";
 	do
 		before--;
 	while (is_blank(*before));
 	if (isalpha((unsigned char)c) && *before == '"')
-		return "a comma is missing before this, or a \\ before a \" within the string";
+		return "a comma is missing here, or a double quote in the preceding string must be "
+		       "escaped as \\\"";
 	if (c == '"' || c == '{' || c == '[' || c == '-' || isalnum((unsigned char)c))
-		return "a comma is missing before this";
-	return "a comma or the end of the list is missing before this";
+		return "a comma is missing here";
+	return "expected a comma or a closing bracket";
 }
 
 /* By what is wanted; at a character that has no other explanation. */
@@ -167,25 +172,27 @@ static const char *cause_at(const struct json_mistake *mistake)
 
 	switch (mistake->wanted) {
 	case WANTED_COLON:
-		return "the colon between a name and its value is missing before this";
+		return "expected a colon between the field name and its value";
 	case WANTED_COMMA:
 		return cause_at_comma(mistake, c);
 	case WANTED_END:
 		return c == '}' || c == ']'
-			   ? "this closes nothing: remove it"
-			   : "the JSON ends before this, and only one is taken: remove the rest";
+			   ? "this closing bracket has no matching opening bracket. Remove it"
+			   : "there is extra text after the end of the JSON value. Remove the "
+			     "extra text";
 	case WANTED_NAME:
 		if (isalnum((unsigned char)c) || c == '_' || c == '$')
-			return "a name stands in double quotes (\")";
-		return "a name in double quotes (\") is missing before this";
+			return "field names must be in double quotes (\")";
+		return "expected a field name in double quotes (\")";
 	case WANTED_VALUE:
 		break;
 	}
 	if (isalpha((unsigned char)c))
-		return "strings stand in double quotes (\"), unlike true, false, null and numbers";
+		return "strings must be in double quotes (\"). Only numbers, true, false, and null "
+		       "are unquoted";
 	if (c == '.' || c == '+' || c == '-')
-		return "a number begins with a digit, or with - and a digit";
-	return "a value is missing before this";
+		return "a number must start with a digit, or with a minus sign and a digit";
+	return "a value is missing here";
 }
 
 /* A comma before the end of a list is the mistake, not the end. */
@@ -203,7 +210,7 @@ static void step_back_to_comma(struct json_mistake *mistake)
 	if (at == 0 || mistake->text[at - 1] != ',')
 		return;
 	mistake->at = at - 1;
-	mistake->what = "there is a comma too many, with nothing behind it: remove it";
+	mistake->what = "JSON doesn't allow a trailing comma. Remove the comma";
 }
 
 static const char *cause_of_format(const char *text, size_t len)
@@ -239,7 +246,7 @@ static void find_cause(struct json_mistake *mistake, char cause[CAUSE_MAX])
 	}
 	if (!what && utf8_is_control(at, 1)) {
 		(void)snprintf(cause, CAUSE_MAX,
-		    "there is a control character (0x%02x) here: remove it", (unsigned)*at);
+		    "there is a control character (0x%02x) here. Remove it", (unsigned)*at);
 		return;
 	}
 	if (!what)

@@ -165,7 +165,7 @@ static void tell_twins(
 	char what[80];
 
 	(void)snprintf(what, sizeof(what),
-	    "a member of this name is there twice, first on line %zu: remove one",
+	    "this field is already defined on line %zu. Remove one of the two",
 	    1 + json_lines_between(text->start, 0, a < b ? a : b));
 	json_mistake_format(
 	    &(struct json_mistake){
@@ -206,7 +206,7 @@ static bool suits_client(const struct decoded *text, const void *data, enum read
 {
 	if (text->start != data && !leniency_allows(LENIENCY_JSON_ENCODING)) {
 		snprintf(reason, reason_size,
-		    "line 1, column 1: strict mode takes only UTF-8 without a byte-order mark");
+		    "line 1, column 1: strict mode accepts only UTF-8 without a byte-order mark");
 		return false;
 	}
 	return reader != READER_SIGNATURES ||

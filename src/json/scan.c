@@ -79,13 +79,14 @@ static long scan_unit(struct scanner *scanner)
 /* What follows \u. */
 static bool scan_code(struct scanner *scanner)
 {
-	static const char half[] = "this is half of a character: two \\u make one";
+	static const char half[] = "this \\u escape is an unpaired UTF-16 surrogate";
 	long unit = scan_unit(scanner);
 
 	if (unit < 0)
-		return refuse(scanner, "four hexadecimal digits follow \\u");
+		return refuse(scanner, "\\u must be followed by four hexadecimal digits");
 	if (unit == 0)
-		return refuse(scanner, "the character NUL is not taken: remove it");
+		return refuse(scanner,
+		    "strings can't contain the NUL character. Remove the \\u0000");
 	if (unit < 0xd800 || unit > 0xdfff)
 		return true;
 	if (unit > 0xdbff || !accept(scanner, '\\') || !accept(scanner, 'u'))
@@ -101,7 +102,8 @@ static bool scan_escape(struct scanner *scanner)
 
 	if (c == '\0' || !strchr("\"\\/bfnrtu", c))
 		return refuse(
-		    scanner, "this cannot follow a \\: a backslash itself is written \\\\");
+		    scanner,
+		    "this escape sequence is not valid. To include a backslash, write \\\\");
 	scanner->at++;
 	return c != 'u' || scan_code(scanner);
 }
@@ -127,9 +129,11 @@ static bool skip_wrapped(struct scanner *scanner, size_t start)
 static const char *control_in_string(char c)
 {
 	if (c == '\n' || c == '\r')
-		return "the line ends within a string: close it with \", or write \\n";
-	return c == '\t' ? "a tab in a string is written \\t"
-			 : "a control character in a string is written \\u00..";
+		return
+		    "the line ends inside a string. Add the closing quote, or write the line "
+		    "break as \\n";
+	return c == '\t' ? "a tab in a string must be written as \\t"
+			 : "a control character in a string must be written as a \\u escape";
 }
 
 /* The quote is at hand. */
@@ -162,7 +166,8 @@ static bool scan_string(struct scanner *scanner)
 			return false;
 		scanner->at += n;
 	}
-	return refuse(scanner, "a string has no closing \", or it was cut off");
+	return refuse(scanner,
+	    "a string is missing its closing quote. The input might be truncated");
 }
 
 static bool scan_digits(struct scanner *scanner)
@@ -182,7 +187,8 @@ static bool scan_number(struct scanner *scanner)
 	accept(scanner, '-');
 	if (accept(scanner, '0')) {
 		if (isalnum((unsigned char)peek(scanner)) && tolower(peek(scanner)) != 'e')
-			return refuse(scanner, "numbers are decimal and do not begin with 0");
+			return refuse(scanner,
+			    "numbers must be decimal and can't have leading zeros");
 	} else if (!isdigit((unsigned char)peek(scanner))) {
 		scanner->at = start;
 		return refuse_here(scanner, WANTED_VALUE);
@@ -203,8 +209,9 @@ static bool scan_number(struct scanner *scanner)
 			return true;
 	}
 	scanner->at = start;
-	return refuse(scanner, copy[0] != '\0' ? "number out of range"
-					       : "number too long: the limit is 63 characters");
+	return refuse(scanner, copy[0] != '\0' ? "the number is out of range"
+					       :
+					    "the number is too long. The limit is 63 characters");
 }
 
 static bool scan_word(struct scanner *scanner, const char *word)
@@ -236,7 +243,7 @@ static bool scan_elements(
 	const size_t outer_opened = scanner->opened;
 
 	if (++scanner->depth > JSON_DEPTH_MAX)
-		return refuse(scanner, "nested too deeply: the limit is 32 levels");
+		return refuse(scanner, "the JSON is nested too deeply. The limit is 32 levels");
 	scanner->closer = closer;
 	scanner->opened = scanner->at - 1;
 	skip_blanks(scanner);

@@ -57,7 +57,7 @@ if [ "$2" = haproxy ] && [ "$(id -u)" -eq 0 ]; then
 	mkdir jail
 	jail=$PWD/jail start_haproxy
 	fails_with alert request
-	same 'lines with the cause' 1 "$(grep -c "changed its root directory (chroot), and cannot reach $LOCALHSM_HOME" server.log)"
+	same 'lines with the cause' 1 "$(grep -c "access $LOCALHSM_HOME.*changed its root directory (chroot)" server.log)"
 	stop
 fi
 

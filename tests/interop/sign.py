@@ -395,7 +395,7 @@ class InputTest(SignLab):
         self.assertRefused(limited(sign + " --data-type digest"),
                            f"Invalid data length: the digest has {length} bytes, and 32 are expected")
         self.assertRegex(limited("localhsm verify --plan image --lists .").stdout,
-                         r"image: File is too large: .* a limit of \d+ bytes")
+                         r"image: File is too large: .* ran out after \d+ bytes")
 
     def test_a_file_that_is_no_signature(self):
         self.desk.estate.write("large.sig", bytes(64 * 1024 + 1))

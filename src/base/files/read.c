@@ -80,8 +80,7 @@ static int refuse_memory(const struct input *input, size_t bytes_read, struct er
 	if (bytes_read < LARGE_FILE)
 		return error_raise(err, ERR_MEMORY);
 	(void)snprintf(reason, sizeof(reason),
-	    "File is too large: it is needed whole, and the available memory sets a limit of %zu "
-	    "bytes",
+	    "File is too large: the whole file must fit in memory, which ran out after %zu bytes",
 	    bytes_read);
 	return refuse(input, reason, err);
 }
@@ -107,8 +106,8 @@ static int open_failed(const struct input *input, struct error *err)
 {
 	if (errno == ENOENT && file_descriptor_named(input->path) >= 0)
 		return refuse(input,
-		    "This pipe is closed, as sudo closes those of <(...): save its contents to a "
-		    "file first",
+		    "The pipe is closed, possibly because sudo closes pipes that <(...) creates. "
+		    "Save the contents to a file first",
 		    err);
 	return file_raise_errno(err, ERR_FILE_READ, input->path, errno);
 }
@@ -125,7 +124,9 @@ static int check_kind(
 			   : 0;
 	if (readable == READABLE_REGULAR)
 		return refuse(input,
-		    "It is not a regular file: save its contents to one, and name that", err);
+		    "The path is not a regular file. Save the contents to a file, and specify that "
+		    "file instead",
+		    err);
 	if (S_ISCHR(status->st_mode) && input->max == SIZE_MAX)
 		input->max = DEVICE_MAX;
 	input->can_wait =
@@ -207,7 +208,7 @@ static int read_all(struct input *input, const struct sink *sink, struct error *
 		if (n < 0)
 			rc = file_raise_errno(err, ERR_FILE_READ, input->path, errno);
 		else if (n == 0 && total == 0 && has_no_writer)
-			rc = refuse(input, "Nobody writes to this pipe", err);
+			rc = refuse(input, "No process is writing to this pipe", err);
 		if (rc == 0 && n == 0)
 			rc = check_beginning(input, sink, true, err);
 		if (n <= 0)
@@ -329,7 +330,8 @@ static int read_range(void *context, uint64_t at, void *data, size_t len, struct
 		if (n < 0)
 			return file_raise_errno(err, ERR_FILE_READ, file->input.path, errno);
 		if (n == 0)
-			return refuse(&file->input, "It was cut off while it was read", err);
+			return refuse(
+			    &file->input, "The file was truncated while it was being read", err);
 		to += n;
 		at += (uint64_t)n;
 		len -= (size_t)n;

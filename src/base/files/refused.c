@@ -41,14 +41,15 @@ int directory_refuse(struct error *err, const char *path, int number)
 		return error_raise(err, ERR_MEMORY);
 	if (number == EACCES && find_visible(visible, &status) && status.st_uid != geteuid() &&
 	    faccessat(AT_FDCWD, visible, W_OK | X_OK, AT_EACCESS) != 0) {
-		char group[sizeof(", who is not in its group 4294967295")] = "";
+		char group[sizeof(", who is not in the directory's group 4294967295")] = "";
 
 		if ((status.st_mode & S_IRWXG) == S_IRWXG)
-			(void)snprintf(group, sizeof(group), ", who is not in its group %u",
-			    (unsigned)status.st_gid);
+			(void)snprintf(group, sizeof(group),
+			    ", who is not in the directory's group %u", (unsigned)status.st_gid);
 		sentence_print(reason, sizeof(reason),
-		    "%s: %s belongs to user %ju, and this is user %ju%s", strerror(number), visible,
-		    (uintmax_t)status.st_uid, (uintmax_t)geteuid(), group);
+		    "%s: %s belongs to user %ju, but you are running as user %ju%s",
+		    strerror(number), visible, (uintmax_t)status.st_uid, (uintmax_t)geteuid(),
+		    group);
 		free(visible);
 		return error_raise(err, ERR_HOME_UNUSABLE, path, reason);
 	}

@@ -48,7 +48,7 @@ static const struct {
 	const char *name, *names;
 	const char *commands[3];
 } pieces[N_PIECES] = {
-    [PIECE_UNKNOWN] = {"something else", "other things", {NULL}},
+    [PIECE_UNKNOWN] = {"unrecognized data", "unrecognized blocks", {NULL}},
     [PIECE_PUBLIC] = {"a public key", "public keys", {"openssl pkey -pubin{der}{in}", NULL, NULL}},
     [PIECE_PUBLIC_RSA] = {"a public key", "public keys",
 	{"openssl rsa -RSAPublicKey_in{der} -pubout{in}", NULL, NULL}},

@@ -168,7 +168,7 @@ static int encode_key(EVP_PKEY *key, enum key_class class, struct pem_key *found
 	if (class == KEY_CLASS_PRIVATE)
 		return crypto_store_private(key, der, err);
 	rc = crypto_make_canonical(key) ? crypto_store_public(key, &spki, err)
-					: crypto_fail(err, "encoding a public key");
+					: crypto_fail(err, "could not encode the public key");
 	if (rc == 0 && secret_set(der, spki.data, spki.len) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	bytes_done(&spki);

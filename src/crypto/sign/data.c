@@ -141,7 +141,8 @@ int crypto_check_sign_data(
 	int rc;
 
 	if (!is_mechanism(parameters))
-		return error_raise(err, ERR_CRYPTO, "no such mechanism for data of this kind");
+		return error_raise(err, ERR_CRYPTO,
+		    "the signature mechanism doesn't support this type of data");
 	rc = check_library(parameters, err);
 	if (rc != 0)
 		return rc;
@@ -178,7 +179,7 @@ int crypto_sign_digest(const struct sign_parameters *parameters, const void *dat
 	if (parameters->data_type == SIGN_DATA_DIGEST)
 		memcpy(digest, (const unsigned char *)data + len - *digest_len, *digest_len);
 	else if (EVP_Digest(data, len, digest, NULL, crypto_digest_of(parameters->hash), NULL) != 1)
-		return crypto_fail(err, "the hash of the message");
+		return crypto_fail(err, "could not hash the message");
 	return 0;
 }
 

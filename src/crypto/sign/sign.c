@@ -59,7 +59,7 @@ int crypto_check_sign_key(
     const struct sign_parameters *parameters, const EVP_PKEY *key, struct error *err)
 {
 	if (!key || !is_key_of(parameters->mechanism, key))
-		return crypto_fail(err, "the key is not one of this mechanism");
+		return crypto_fail(err, "the key can't be used with this signature mechanism");
 	return parameters->mechanism == SIGN_RSA_PKCS_PSS ? check_salt(parameters, key, err) : 0;
 }
 
@@ -174,7 +174,7 @@ static int begin(struct operation *operation, const struct sign_parameters *para
 	}
 	if (operation->digest || operation->message)
 		return 0;
-	return crypto_fail(err, direction == SIGN ? "signing" : "verifying a signature");
+	return crypto_fail(err, direction == SIGN ? "could not sign the data" : "could not verify the signature");
 }
 
 static void end(struct operation *operation)
@@ -198,7 +198,7 @@ static int sign(const struct sign_parameters *parameters, EVP_PKEY *key, const v
 			      : EVP_DigestSign(operation.message, signature, len, operation.data,
 				    operation.len) == 1;
 	if (!ok)
-		rc = crypto_fail(err, "signing");
+		rc = crypto_fail(err, "could not sign the data");
 	end(&operation);
 	return rc;
 }
@@ -225,7 +225,7 @@ int crypto_sign_with(const struct sign_parameters *parameters, EVP_PKEY *key, co
 	if (rc == 0 && parameters->mechanism != SIGN_ECDSA)
 		bytes_append(signature, made, made_len);
 	else if (rc == 0 && !crypto_ecdsa_halves(made, made_len, half_width(key), signature))
-		rc = crypto_fail(err, "encoding a signature");
+		rc = crypto_fail(err, "could not encode the signature");
 	if (rc == 0 && bytes_failed(signature))
 		rc = error_raise(err, ERR_MEMORY);
 	free(made);
@@ -280,7 +280,7 @@ static int verify_halves(const struct sign_parameters *parameters, EVP_PKEY *key
 		return error_raise(err, ERR_SIGNATURE);
 	der = crypto_ecdsa_der(halves, width, &der_len);
 	rc = der ? verify(parameters, key, data, data_len, der, der_len, err)
-		 : crypto_fail(err, "reading a signature");
+		 : crypto_fail(err, "could not read the signature");
 	OPENSSL_free(der);
 	return rc;
 }

@@ -51,7 +51,8 @@ int crypto_wrap_aes_gcm(const struct secret *key, unsigned tag_bits, const void 
 
 	if (!is_aes_key(key) || !is_tag_length(tag_bits) || aad_len > INT_MAX ||
 	    payload->len > PAYLOAD_MAX)
-		return error_raise(err, ERR_CRYPTO, "AES-GCM with such a key, tag or length");
+		return error_raise(err, ERR_CRYPTO,
+		    "the key size, tag length, or data length is not valid for AES-GCM");
 	rc = crypto_random(fresh, sizeof(fresh), err);
 	if (rc != 0)
 		return rc;
@@ -127,7 +128,8 @@ static int wrap(const struct secret *key, const unsigned char *iv, bool padded,
 	int n = 0, rc;
 
 	if (payload->len > PAYLOAD_MAX)
-		return error_raise(err, ERR_CRYPTO, "AES key wrap of a payload of this length");
+		return error_raise(err, ERR_CRYPTO,
+		    "AES key wrap doesn't support a payload of this length");
 	if (secret_resize(&out, payload->len + 2 * KW_BLOCK) != 0)
 		return error_raise(err, ERR_MEMORY);
 	context = start(key, iv, padded, true);
@@ -267,7 +269,8 @@ int crypto_wrap_aes_kwp(const struct secret *key, const struct secret *payload,
 {
 	/* RFC 5649, section 3: one byte at least. */
 	if (payload->len == 0)
-		return error_raise(err, ERR_CRYPTO, "AES key wrap of a payload of this length");
+		return error_raise(err, ERR_CRYPTO,
+		    "AES key wrap doesn't support a payload of this length");
 	return wrap(key, NULL, true, payload, wrapped, err);
 }
 

@@ -72,7 +72,7 @@ int certificate_write(X509 *certificate, struct bytes *pem, struct error *err)
 	if (bio && PEM_write_bio_X509(bio, certificate) == 1)
 		rc = crypto_take_bio(bio, pem, err);
 	else
-		rc = crypto_fail(err, "writing a certificate");
+		rc = crypto_fail(err, "could not write the certificate");
 	BIO_free(bio);
 	return rc;
 }

@@ -54,7 +54,7 @@ int crypto_csr(const struct secret *private_material, const char *organizational
 	    PEM_write_bio_X509_REQ(bio, request) == 1)
 		rc = crypto_take_bio(bio, csr, err);
 	else
-		rc = crypto_fail(err, "making a certificate request");
+		rc = crypto_fail(err, "could not create the certificate signing request");
 	BIO_free(bio);
 	X509_REQ_free(request);
 	EVP_PKEY_free(key);
@@ -136,7 +136,7 @@ int crypto_root_ca(const struct secret *private_material, const char *common_nam
 	if (key && root && sign_root(root, key, common_name, now, days))
 		rc = certificate_write(root, certificate, err);
 	else
-		rc = crypto_fail(err, "making a CA certificate");
+		rc = crypto_fail(err, "could not create the CA certificate");
 	X509_free(root);
 	EVP_PKEY_free(key);
 	return rc;
@@ -189,9 +189,10 @@ int crypto_sign_csr(const char *csr, const char *ca_certificate, const struct se
 	else if (!ca)
 		rc = certificate_invalid(err, "The CA certificate", "is not a PEM certificate");
 	else if (!key || X509_check_private_key(ca, key) != 1)
-		rc = certificate_invalid(err, "The CA certificate", "is not for the CA's key");
+		rc = certificate_invalid(err, "The CA certificate",
+		    "doesn't match the CA's private key");
 	else if (!leaf || !sign_leaf(leaf, request, ca, key, now, days))
-		rc = crypto_fail(err, "signing a certificate");
+		rc = crypto_fail(err, "could not sign the certificate");
 	else
 		rc = certificate_write(leaf, certificate, err);
 	X509_free(leaf);

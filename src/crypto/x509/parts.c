@@ -65,7 +65,7 @@ int x509_read(const void *data, size_t len, struct x509_parts *parts, struct err
 	if (!certificate && rc == 0)
 		certificate = certificate_read(bytes_text(&pem));
 	if (rc == 0 && (!certificate || !extract_parts(certificate, parts)))
-		rc = crypto_fail(err, "reading a certificate");
+		rc = crypto_fail(err, "could not read the certificate");
 	X509_free(certificate);
 	bytes_done(&pem);
 	return rc;
@@ -96,7 +96,7 @@ int x509_write_pem(const char *label, const struct bytes *der, struct bytes *pem
 	BIO *bio = BIO_new(BIO_s_mem());
 	int rc = bio && PEM_write_bio(bio, label, "", der->data, (long)der->len) > 0
 		     ? crypto_take_bio(bio, pem, err)
-		     : crypto_fail(err, "writing PEM");
+		     : crypto_fail(err, "could not write the data in PEM format");
 
 	BIO_free(bio);
 	return rc;

@@ -213,8 +213,11 @@ static struct json_expression *parse_argument(
 
 	if (is_reference != json_function_takes_reference(function, index))
 		json_parser_refuse(parser, parser->place,
-		    is_reference ? "%s() takes no expression here"
-				 : "%s() takes an expression here, as in &name",
+		    is_reference ?
+		    "this argument of %s() must be a value, not an expression reference (&)"
+				 :
+				    "this argument of %s() must be an expression reference, such"
+				    " as &name",
 		    function->name);
 	if (is_reference)
 		json_parser_advance(parser);
@@ -248,8 +251,8 @@ static void refuse_function(struct json_parser *parser, const struct json_expres
 {
 	const char *nearest = json_function_nearest(name->name);
 
-	json_parser_refuse(parser, name->place, "there is no function %.40s()%s%s%s", name->name,
-	    nearest ? ", but there is " : "", nearest ? nearest : "", nearest ? "()" : "");
+	json_parser_refuse(parser, name->place, "unknown function %.40s()%s%s%s", name->name,
+	    nearest ? ". The closest match is " : "", nearest ? nearest : "", nearest ? "()" : "");
 }
 
 /* name becomes the call. */

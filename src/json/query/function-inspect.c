@@ -90,7 +90,7 @@ struct json *json_run_contains(struct json_call *call)
 	if (type == JSON_STRING)
 		return new_bool(call, strstr(json_string(where), json_string(what)) != NULL);
 	return json_evaluation_fail(call->evaluation, call->expression->place,
-	    "contains() looks for a string in a string, not for %s", json_type_name(type));
+	    "contains() can search a string only for another string, not for %s", json_type_name(type));
 }
 
 struct json *json_run_starts_with(struct json_call *call)

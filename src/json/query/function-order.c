@@ -41,10 +41,10 @@ static bool check_key(
 		return false;
 	if (type != JSON_NUMBER && type != JSON_STRING)
 		json_evaluation_fail(call->evaluation, call->expression->place,
-		    "%s() compares by a number or a string, not by %s", name, json_type_name(type));
+		    "%s() can compare only numbers or strings, but found %s", name, json_type_name(type));
 	else if (type != first)
 		json_evaluation_fail(call->evaluation, call->expression->place,
-		    "%s() does not compare %s with %s", name, json_type_name(first),
+		    "%s() can't compare %s with %s", name, json_type_name(first),
 		    json_type_name(type));
 	return !call->evaluation->failed;
 }

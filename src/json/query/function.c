@@ -125,7 +125,7 @@ static void refuse(struct json_call *call, size_t index)
 	if (call->count > 1)
 		bytes_append_format(&text, " as argument %zu", index + 1);
 	bytes_append_format(
-	    &text, ", not %s", is_mixed ? "an array of other things" : json_type_name(type));
+	    &text, ", not %s", is_mixed ? "an array with elements of other types" : json_type_name(type));
 	json_evaluation_fail(call->evaluation, call->expression->place, "%s", bytes_text(&text));
 	bytes_done(&text);
 }

@@ -18,7 +18,7 @@ struct json_expression *json_node(struct json_parser *parser, enum expression_ki
 
 	if (++parser->nodes > NODES_MAX)
 		json_parser_refuse(parser, parser->place,
-		    "the query is too long: the limit is %d parts", NODES_MAX);
+		    "the query is too long: the limit is %d subexpressions", NODES_MAX);
 	else
 		made = calloc(1, sizeof(*made));
 	if (!made) {

@@ -42,7 +42,8 @@ static bool read_quoted(struct json_parser *parser, char quote)
 	while (*end && *end != quote)
 		end += *end == '\\' && end[1] ? 2 : 1;
 	if (!*end)
-		return json_parser_refuse(parser, parser->place, "there is no closing %c", quote);
+		return json_parser_refuse(parser, parser->place,
+		    "the closing quote (%c) is missing", quote);
 	bytes_append(&parser->value, parser->at + 1, (size_t)(end - parser->at - 1));
 	parser->at = end + 1;
 	return true;
@@ -75,7 +76,8 @@ static struct json *read_json_string(struct json_parser *parser, const char *tex
 	json = json_parse(bytes_text(&quoted), quoted.len, why, sizeof(why));
 	bytes_done(&quoted);
 	if (!json)
-		json_parser_refuse(parser, parser->place, "the text in quotes is not valid");
+		json_parser_refuse(parser, parser->place,
+		    "the quoted name is not a valid JSON string");
 	return json;
 }
 
@@ -204,19 +206,20 @@ void json_parser_refuse_token(struct json_parser *parser)
 		shown++;
 	/* What people write who know other languages. */
 	if (parser->token == TOKEN_END)
-		json_parser_refuse(parser, parser->place, "the query ends too early");
+		json_parser_refuse(parser, parser->place, "the query is incomplete");
 	else if (parser->token == TOKEN_NUMBER)
 		json_parser_refuse(parser, parser->place,
-		    "a number that is a value stands in backticks: `%.20s`",
+		    "a number literal must be in backticks, as in `%.20s`",
 		    bytes_text(&parser->value));
 	else if (json_parser_at_sign(parser, '='))
-		json_parser_refuse(parser, parser->place, "two values are compared with ==");
+		json_parser_refuse(parser, parser->place, "use == to compare two values");
 	else if (json_parser_at_sign(parser, '-'))
 		json_parser_refuse(
-		    parser, parser->place, "a name with a dash in it stands in double quotes");
+		    parser, parser->place,
+		    "a name that contains a hyphen must be in double quotes");
 	else
 		json_parser_refuse(
-		    parser, parser->place, "this is not understood: %.*s", shown, rest);
+		    parser, parser->place, "unexpected text in the query: %.*s", shown, rest);
 }
 
 void json_parser_expect(struct json_parser *parser, char sign)

@@ -51,7 +51,8 @@ static bool spend(struct json_evaluation *evaluation, size_t count)
 	evaluation->spent += count;
 	if (evaluation->spent <= WORK_MAX)
 		return true;
-	json_evaluation_fail(evaluation, 1, "the query makes too much of the answer");
+	json_evaluation_fail(evaluation, 1,
+	    "the query produces too much data. Use a simpler query");
 	return false;
 }
 

@@ -65,7 +65,8 @@ class VolumeTest(LabTest):
         self.container(OWNER, "data", USE)
         library = json.loads(pathlib.Path(self.root, "engine/volume/client/etc/cloudhsm-pkcs11.cfg").read_text())
         self.assertEqual(library["clusters"][0]["cluster"]["hsm_ca_file"], f"{self.root}/hsm/client/etc/customerCA.crt")
-        self.assertIn("belongs to user 1000, and this is user 1002, who is not in its group 54321",
+        self.assertIn("belongs to user 1000, but you are running as user 1002, "
+                      "who is not in the directory's group 54321",
                       self.container(STRANGER, "hsm", USE, check=False).stderr)
 
     def test_a_read_only_client_host(self):

@@ -573,7 +573,7 @@ class BrokenFileTest(Approvals):
         admin.data(*CREATE, "--approval", path)
 
     TWICE = re.compile(r"\AInvalid token file \S*/spoilt.token: line 1, column \d+: "
-                       r"a member of this name is there twice, first on line 1: remove one\Z")
+                       r"this field is already defined on line 1\. Remove one of the two\Z")
 
     def test_a_member_that_stands_there_twice(self):
         """Which of the two would count is anybody's guess."""

@@ -61,15 +61,17 @@ class SavedTest(LabTest):
         line = text.count("\n") - 1
         for data, reason in (
                 (text.encode("latin-1"),
-                 f"line {line}, column 14: the byte 0xfc is not UTF-8 (in Latin-1 it is ü): save it as UTF-8"),
-                ("// ours\n" + text, "line 1, column 1: JSON has no comments: remove it"),
+                 f"line {line}, column 14: the byte 0xfc is not valid UTF-8 (in Latin-1, it is ü). "
+                 "Save the file as UTF-8"),
+                ("// ours\n" + text, "line 1, column 1: JSON doesn't allow comments. Remove the comment"),
                 (text.replace('"grün"', '"grün",'),
-                 f"line {line}, column 17: there is a comma too many, with nothing behind it: remove it"),
+                 f"line {line}, column 17: JSON doesn't allow a trailing comma. Remove the comma"),
                 (text.replace('"grün"', "“grün”"),
-                 f'line {line}, column 11: these are typographic quotes: write straight ones (\\")'),
+                 f'line {line}, column 11: JSON doesn\'t allow curly quotes. Use straight double quotes (\\")'),
                 (text + text,
-                 f"line {line + 2}, column 1: the JSON ends before this, and only one is taken: remove the rest"),
-                ("", "line 1, column 1: it is empty")):
+                 f"line {line + 2}, column 1: there is extra text after the end of the JSON value. "
+                 "Remove the extra text"),
+                ("", "line 1, column 1: the input is empty")):
             with self.subTest(reason=reason):
                 self.estate.write(self.estate.config_path(), data)
                 before = self.estate.read(self.estate.config_path())
@@ -177,9 +179,9 @@ class PipeTest(LabTest):
                         "--data-path {}",
                         "cloudhsm-cli key set-attribute --filter attr.label=data --name wrap --value true "
                         "--approval {}"):
-            for path, reason in ((".", "Is a directory"), ("silent", "Nobody writes to this pipe"),
-                                 ("/dev/fd/77", "This pipe is closed, as sudo closes those of <(...): save its "
-                                  "contents to a file first")):
+            for path, reason in ((".", "Is a directory"), ("silent", "No process is writing to this pipe"),
+                                 ("/dev/fd/77", "The pipe is closed, possibly because sudo closes pipes that <(...) "
+                                  "creates. Save the contents to a file first")):
                 with self.subTest(command=command, path=path):
                     result = self.estate.shell(command.format(path), env=ALICE, check=False)
                     self.assertRefused(result, f"{path}: {reason}")
@@ -188,7 +190,7 @@ class PipeTest(LabTest):
         os.remove(self.estate.config_path())
         os.mkfifo(self.estate.config_path())
         self.assertStartError(self.estate.cli("user", "list"), re.compile(
-            "It is not a regular file: save its contents to one, and name that"))
+            "The path is not a regular file. Save the contents to a file, and specify that file instead"))
 
 
 def make_approvals(estate):

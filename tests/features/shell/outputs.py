@@ -105,7 +105,7 @@ class OutputTest(LabTest):
                 os.mkfifo(path, 0o600)
                 result = self.shell("cloudhsm-cli key list")
                 self.assertEqual(result.status, 1, str(result))
-                self.assertIn("It is not a regular file", result.stdout + result.stderr)
+                self.assertIn("The path is not a regular file", result.stdout + result.stderr)
         self.estate.restore()
 
     def test_no_answer_steers_a_terminal(self):

@@ -140,7 +140,7 @@ START_TEST(a_fifo_is_read_when_it_is_written)
 	ck_assert_int_eq(waitpid(child, NULL, 0), child);
 	bytes_done(&bytes);
 	ck_assert_int_eq(file_read("fifo", 5, &bytes, &err), ERR_FILE_READ);
-	ck_assert_str_eq(err.text, "fifo: Nobody writes to this pipe");
+	ck_assert_str_eq(err.text, "fifo: No process is writing to this pipe");
 }
 END_TEST
 
@@ -154,10 +154,14 @@ START_TEST(only_regular_files_are_ours)
 	ck_assert_int_eq(mkfifo("fifo", 0600), 0);
 	ck_assert_int_eq(file_read_regular("fifo", 5, &bytes, &err), ERR_FILE_READ);
 	ck_assert_str_eq(
-	    err.text, "fifo: It is not a regular file: save its contents to one, and name that");
+	    err.text,
+	    "fifo: The path is not a regular file. Save the contents to a file, and specify that"
+	    " file instead");
 	ck_assert_int_eq(file_read_secret("fifo", 5, &secret, &err), ERR_FILE_READ);
 	ck_assert_str_eq(
-	    err.text, "fifo: It is not a regular file: save its contents to one, and name that");
+	    err.text,
+	    "fifo: The path is not a regular file. Save the contents to a file, and specify that"
+	    " file instead");
 	ck_assert_int_eq(file_read_regular("/dev/null", 5, &bytes, &err), ERR_FILE_READ);
 	ck_assert_int_eq(file_read_regular(".", 5, &bytes, &err), ERR_FILE_READ);
 	ck_assert_str_eq(err.text, ".: Is a directory");
@@ -234,8 +238,8 @@ START_TEST(closed_pipes_are_explained)
 
 	ck_assert_int_eq(file_read("/dev/fd/863", 5, &bytes, &err), ERR_FILE_READ);
 	ck_assert_str_eq(err.text,
-	    "/dev/fd/863: This pipe is closed, as sudo closes those of <(...): save its contents to"
-	    " a file first");
+	    "/dev/fd/863: The pipe is closed, possibly because sudo closes pipes that <(...) "
+	    "creates. Save the contents to a file first");
 }
 END_TEST
 

@@ -140,7 +140,7 @@ static const struct {
     {AS_IT_IS, "subject=CN = x\n", chain_ca, chain_ca, NULL},
     {AS_IT_IS, "-----BEGIN NOTE-----\nMAA=\n-----END NOTE-----\n", client_pem, client_pem, NULL},
     {AS_IT_IS, "-----BEGIN NOTE-----\nMAA=\n-----END NOTE-----\n", NULL, NULL,
-	"the file contains something else, not a certificate"},
+	"the file contains unrecognized data, not a certificate"},
     {IN_DER, client_pem, NULL, NULL,
 	"the file is a certificate in DER format, not PEM. To print the certificate, run: openssl "
 	"x509 -inform "

@@ -225,7 +225,7 @@ START_TEST(signing_refuses)
 	ck_assert_int_eq(crypto_sign_csr(bytes_text(&lab.csr), bytes_text(&lab.ca),
 			     &lab.cluster_key, IN_2030, 10, &out, &err),
 	    ERR_CERTIFICATE_INVALID);
-	ck_assert_str_eq(err.text, "The CA certificate is not for the CA's key");
+	ck_assert_str_eq(err.text, "The CA certificate doesn't match the CA's private key");
 	ck_assert_int_eq(
 	    crypto_sign_csr(bytes_text(&lab.csr), "x", &lab.ca_key, IN_2030, 10, &out, &err),
 	    ERR_CERTIFICATE_INVALID);

@@ -210,54 +210,58 @@ END_TEST
 static const struct {
 	const char *query, *reason;
 } refusals[] = {
-    {"", "character 1: the query ends too early"},
-    {"Clusters[", "character 10: the query ends too early"},
-    {"Clusters[0", "character 11: the query ends too early"},
-    {"Clusters.", "character 10: the query ends too early"},
-    {"Clusters]", "character 9: this is not understood: ]"},
-    {"Clusters x", "character 10: this is not understood: x"},
-    {"Clusters[x]", "character 10: this is not understood: x]"},
-    {"Clusters..x", "character 10: this is not understood: .x"},
-    {".x", "character 1: this is not understood: .x"},
-    {"5", "character 1: a number that is a value stands in backticks: `5`"},
-    {"a[?length(b) > 1]", "character 16: a number that is a value stands in backticks: `1`"},
-    {"a-b", "character 2: a name with a dash in it stands in double quotes"},
-    {"a = 'b'", "character 3: two values are compared with =="},
-    {"'abc", "character 1: there is no closing '"},
-    {"a == `b", "character 6: there is no closing `"},
-    {"\"abc", "character 1: there is no closing \""},
-    {"\"a\\x\"", "character 1: the text in quotes is not valid"},
+    {"", "character 1: the query is incomplete"},
+    {"Clusters[", "character 10: the query is incomplete"},
+    {"Clusters[0", "character 11: the query is incomplete"},
+    {"Clusters.", "character 10: the query is incomplete"},
+    {"Clusters]", "character 9: unexpected text in the query: ]"},
+    {"Clusters x", "character 10: unexpected text in the query: x"},
+    {"Clusters[x]", "character 10: unexpected text in the query: x]"},
+    {"Clusters..x", "character 10: unexpected text in the query: .x"},
+    {".x", "character 1: unexpected text in the query: .x"},
+    {"5", "character 1: a number literal must be in backticks, as in `5`"},
+    {"a[?length(b) > 1]", "character 16: a number literal must be in backticks, as in `1`"},
+    {"a-b", "character 2: a name that contains a hyphen must be in double quotes"},
+    {"a = 'b'", "character 3: use == to compare two values"},
+    {"'abc", "character 1: the closing quote (') is missing"},
+    {"a == `b", "character 6: the closing quote (`) is missing"},
+    {"\"abc", "character 1: the closing quote (\") is missing"},
+    {"\"a\\x\"", "character 1: the quoted name is not a valid JSON string"},
     {"a[99999999999]", "character 3: the index is too large: the limit is 9 characters"},
-    {"\"length\"(a)", "character 9: this is not understood: (a)"},
-    {"!", "character 2: the query ends too early"},
-    {"a <", "character 4: the query ends too early"},
-    {"a *", "character 3: this is not understood: *"},
-    {"a.**", "character 4: this is not understood: *"},
-    {"a[1:2:3:4]", "character 8: this is not understood: :4]"},
+    {"\"length\"(a)", "character 9: unexpected text in the query: (a)"},
+    {"!", "character 2: the query is incomplete"},
+    {"a <", "character 4: the query is incomplete"},
+    {"a *", "character 3: unexpected text in the query: *"},
+    {"a.**", "character 4: unexpected text in the query: *"},
+    {"a[1:2:3:4]", "character 8: unexpected text in the query: :4]"},
     {"a[::0]", "character 6: the step of a slice must not be 0"},
     {"a[1:99999999999]", "character 5: the index is too large: the limit is 9 characters"},
-    {"a[*.b]", "character 4: this is not understood: .b]"},
-    {"&a", "character 1: this is not understood: &a"},
-    {"no_such(a)", "character 1: there is no function no_such()"},
-    {"a | sortby(@, &b)", "character 5: there is no function sortby(), but there is sort_by()"},
+    {"a[*.b]", "character 4: unexpected text in the query: .b]"},
+    {"&a", "character 1: unexpected text in the query: &a"},
+    {"no_such(a)", "character 1: unknown function no_such()"},
+    {"a | sortby(@, &b)",
+	"character 5: unknown function sortby(). The closest match is sort_by()"},
     {"length()", "character 1: length() takes 1 argument, not 0"},
     {"length(a, b)", "character 1: length() takes 1 argument, not 2"},
     {"a.sort_by(b)", "character 3: sort_by() takes 2 arguments, not 1"},
     {"merge()", "character 1: merge() takes at least 1 argument, not 0"},
-    {"length(a", "character 9: the query ends too early"},
-    {"length(a b)", "character 10: this is not understood: b)"},
-    {"contains(a,)", "character 12: this is not understood: )"},
-    {"sort_by(a, b)", "character 12: sort_by() takes an expression here, as in &name"},
-    {"sort_by(&a, &b)", "character 9: sort_by() takes no expression here"},
-    {"sort_by(a, &)", "character 13: this is not understood: )"},
-    {"{a}", "character 3: this is not understood: }"},
-    {"{}", "character 2: this is not understood: }"},
-    {"{'a': b}", "character 2: this is not understood: 'a': b}"},
-    {"[a,]", "character 4: this is not understood: ]"},
-    {"a[?]", "character 4: this is not understood: ]"},
-    {"a[?b==]", "character 7: this is not understood: ]"},
-    {"(a", "character 3: the query ends too early"},
-    {"a ||", "character 5: the query ends too early"},
+    {"length(a", "character 9: the query is incomplete"},
+    {"length(a b)", "character 10: unexpected text in the query: b)"},
+    {"contains(a,)", "character 12: unexpected text in the query: )"},
+    {"sort_by(a, b)",
+	"character 12: this argument of sort_by() must be an expression reference, such as &name"},
+    {"sort_by(&a, &b)",
+	"character 9: this argument of sort_by() must be a value, not an expression reference "
+	"(&)"},
+    {"sort_by(a, &)", "character 13: unexpected text in the query: )"},
+    {"{a}", "character 3: unexpected text in the query: }"},
+    {"{}", "character 2: unexpected text in the query: }"},
+    {"{'a': b}", "character 2: unexpected text in the query: 'a': b}"},
+    {"[a,]", "character 4: unexpected text in the query: ]"},
+    {"a[?]", "character 4: unexpected text in the query: ]"},
+    {"a[?b==]", "character 7: unexpected text in the query: ]"},
+    {"(a", "character 3: the query is incomplete"},
+    {"a ||", "character 5: the query is incomplete"},
     {"length(none)", "character 1: length() takes a string, an array or an object, not null"},
     {"Clusters[].length(Days)",
 	"character 12: length() takes a string, an array or an object, not a number"},
@@ -265,19 +269,21 @@ static const struct {
 	"character 7: length() takes a string, an array or an object, not a boolean"},
     {"sort_by(yes, &a)", "character 1: sort_by() takes an array as argument 1, not a boolean"},
     {"sort_by(Clusters, &Days)",
-	"character 1: sort_by() compares by a number or a string, not by null"},
+	"character 1: sort_by() can compare only numbers or strings, but found null"},
     {"max_by(Clusters, &not_null(Days, 'x'))",
-	"character 1: max_by() does not compare a number with a string"},
-    {"sort(nested)", "character 1: sort() takes an array of numbers or an array of strings, not an "
-		     "array of other things"},
+	"character 1: max_by() can't compare a number with a string"},
+    {"sort(nested)",
+	"character 1: sort() takes an array of numbers or an array of strings, not an array with"
+	" elements of other types"},
     {"contains(none, 'a')",
 	"character 1: contains() takes a string or an array as argument 1, not null"},
     {"contains(text, `1`)",
-	"character 1: contains() looks for a string in a string, not for a number"},
+	"character 1: contains() can search a string only for another string, not for a number"},
     {"starts_with(text, yes)",
 	"character 1: starts_with() takes a string as argument 2, not a boolean"},
-    {"join(',', Clusters)", "character 1: join() takes an array of strings as argument 2, not an "
-			    "array of other things"},
+    {"join(',', Clusters)",
+	"character 1: join() takes an array of strings as argument 2, not an array with elements"
+	" of other types"},
     {"join(',', none)", "character 1: join() takes an array of strings as argument 2, not null"},
     {"keys(Clusters)", "character 1: keys() takes an object, not an array"},
     {"map(&length(@), Clusters[].Days)",
@@ -313,7 +319,7 @@ static void assert_refused_with(
 }
 
 #define TOO_DEEP "the query is nested too deeply: the limit is 64 levels"
-#define TOO_LONG "the query is too long: the limit is 1000 parts"
+#define TOO_LONG "the query is too long: the limit is 1000 subexpressions"
 
 START_TEST(refuses_what_is_too_long_or_deep)
 {
@@ -335,9 +341,11 @@ END_TEST
 /* Each step doubles what there is. */
 START_TEST(refuses_to_make_too_much)
 {
-	assert_refused_with("@", "|[@,@]", 150, "the query makes too much of the answer");
+	assert_refused_with("@", "|[@,@]", 150,
+	    "the query produces too much data. Use a simpler query");
 	assert_refused_with(
-	    "@", "|to_string([@,@])", 120, "the query makes too much of the answer");
+	    "@", "|to_string([@,@])", 120,
+	    "the query produces too much data. Use a simpler query");
 }
 END_TEST
 

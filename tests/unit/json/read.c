@@ -68,130 +68,138 @@ END_TEST
 static const struct {
 	const char *text, *reason;
 } refused[] = {
-    {"", "line 1, column 1: it is empty"},
-    {" \n ", "line 2, column 2: it is empty"},
-    {"{", "line 1, column 2: the end is missing: the { of line 1 is not closed, or it was "
-	  "cut off"},
-    {"[1,", "line 1, column 4: the end is missing: the [ of line 1 is not closed, or it was "
-	    "cut off"},
-    {"[1,]", "line 1, column 3: there is a comma too many, with nothing behind it: remove it"},
-    {"{\"a\":1,}",
-	"line 1, column 7: there is a comma too many, with nothing behind it: remove it"},
-    {"{\n\t\"a\": 1\n\t\"b\": 2\n}", "line 3, column 2: a comma is missing before this"},
-    {"{a:1}", "line 1, column 2: a name stands in double quotes (\")"},
+    {"", "line 1, column 1: the input is empty"},
+    {" \n ", "line 2, column 2: the input is empty"},
+    {"{", "line 1, column 2: the { on line 1 is never closed. The input might be truncated"},
+    {"[1,", "line 1, column 4: the [ on line 1 is never closed. The input might be truncated"},
+    {"[1,]", "line 1, column 3: JSON doesn't allow a trailing comma. Remove the comma"},
+    {"{\"a\":1,}", "line 1, column 7: JSON doesn't allow a trailing comma. Remove the comma"},
+    {"{\n\t\"a\": 1\n\t\"b\": 2\n}", "line 3, column 2: a comma is missing here"},
+    {"{a:1}", "line 1, column 2: field names must be in double quotes (\")"},
     {"{'a':1}",
-	"line 1, column 2: names and strings stand in double quotes (\"), not in single ones"},
-    {"{\"a\" 1}",
-	"line 1, column 6: the colon between a name and its value is missing before this"},
-    {"{\"a\"}", "line 1, column 5: the colon between a name and its value is missing before this"},
-    {"[1 2]", "line 1, column 4: a comma is missing before this"},
-    {"[1}", "line 1, column 3: the ] that closes the array is missing before this"},
-    {"1 2", "line 1, column 3: the JSON ends before this, and only one is taken: remove the rest"},
-    {"{} x", "line 1, column 4: the JSON ends before this, and only one is taken: remove the rest"},
-    {"// comment\n1", "line 1, column 1: JSON has no comments: remove it"},
-    {"tru", "line 1, column 1: strings stand in double quotes (\"), unlike true, false, null and "
-	    "numbers"},
-    {"trUe", "line 1, column 1: strings stand in double quotes (\"), unlike true, false, null and "
-	     "numbers"},
-    {"nul1", "line 1, column 1: strings stand in double quotes (\"), unlike true, false, null and "
-	     "numbers"},
-    {"NaN", "line 1, column 1: JSON has no such number: write null, or a number"},
-    {"+1", "line 1, column 1: a number begins with a digit, or with - and a digit"},
-    {"01", "line 1, column 2: numbers are decimal and do not begin with 0"},
-    {"-", "line 1, column 1: a number begins with a digit, or with - and a digit"},
+	"line 1, column 2: names and strings must be in double quotes (\"), not single quotes"},
+    {"{\"a\" 1}", "line 1, column 6: expected a colon between the field name and its value"},
+    {"{\"a\"}", "line 1, column 5: expected a colon between the field name and its value"},
+    {"[1 2]", "line 1, column 4: a comma is missing here"},
+    {"[1}", "line 1, column 3: expected ] to close the array"},
+    {"1 2", "line 1, column 3: there is extra text after the end of the JSON value. Remove the "
+	    "extra text"},
+    {"{} x", "line 1, column 4: there is extra text after the end of the JSON value. Remove the "
+	     "extra text"},
+    {"// comment\n1", "line 1, column 1: JSON doesn't allow comments. Remove the comment"},
+    {"tru", "line 1, column 1: strings must be in double quotes (\"). Only numbers, true, false, "
+	    "and null are unquoted"},
+    {"trUe", "line 1, column 1: strings must be in double quotes (\"). Only numbers, true, false, "
+	     "and null are unquoted"},
+    {"nul1", "line 1, column 1: strings must be in double quotes (\"). Only numbers, true, false, "
+	     "and null are unquoted"},
+    {"NaN", "line 1, column 1: JSON doesn't allow NaN or Infinity. Use a finite number or null"},
+    {"+1", "line 1, column 1: a number must start with a digit, or with a minus sign and a digit"},
+    {"01", "line 1, column 2: numbers must be decimal and can't have leading zeros"},
+    {"-", "line 1, column 1: a number must start with a digit, or with a minus sign and a digit"},
     {"1.", "line 1, column 3: a digit is missing here"},
-    {".5", "line 1, column 1: a number begins with a digit, or with - and a digit"},
+    {".5", "line 1, column 1: a number must start with a digit, or with a minus sign and a digit"},
     {"1e", "line 1, column 3: a digit is missing here"},
-    {"[1e999]", "line 1, column 2: number out of range"},
+    {"[1e999]", "line 1, column 2: the number is out of range"},
     {"0.1234567890123456789012345678901234567890123456789012345678901234567890",
-	"line 1, column 1: number too long: the limit is 63 characters"},
-    {"\"abc", "line 1, column 5: a string has no closing \", or it was cut off"},
-    {"\"a\nb\"", "line 1, column 3: the line ends within a string: close it with \", or write \\n"},
-    {"\"\\x\"", "line 1, column 3: this cannot follow a \\: a backslash itself is written \\\\"},
-    {"\"\\", "line 1, column 3: this cannot follow a \\: a backslash itself is written \\\\"},
-    {"\"\\u12\"", "line 1, column 4: four hexadecimal digits follow \\u"},
-    {"\"\\u0000\"", "line 1, column 8: the character NUL is not taken: remove it"},
-    {"\"\\ud83d\"", "line 1, column 8: this is half of a character: two \\u make one"},
-    {"\"\\ud83d\\u0041\"", "line 1, column 14: this is half of a character: two \\u make one"},
-    {"\"\\ude00\"", "line 1, column 8: this is half of a character: two \\u make one"},
-    {"\"\xc3\xa4\x80\"", "line 1, column 3: the byte 0x80 is not UTF-8: save it as UTF-8"},
-    {"\"\xc0\xaf\"", "line 1, column 2: the byte 0xc0 is not UTF-8 (in Latin-1 it is \xc3\x80"
-		     "): save it as UTF-8"},
-    {"\"\xe0\x80\xaf\"", "line 1, column 2: the byte 0xe0 is not UTF-8 (in Latin-1 it is \xc3\xa0"
-			 "): save it as UTF-8"},
-    {"\"\xed\xa0\x80\"", "line 1, column 2: half a character is here: save it as UTF-8"},
-    {"\"\xf4\x90\x80\x80\"",
-	"line 1, column 2: the byte 0xf4 is not UTF-8 (in Latin-1 it is \xc3\xb4"
-	"): save it as UTF-8"},
-    {"\"\xff\"", "line 1, column 2: the byte 0xff is not UTF-8 (in Latin-1 it is \xc3\xbf"
-		 "): save it as UTF-8"},
-    {"\"\xe2\x82\"", "line 1, column 2: the byte 0xe2 is not UTF-8 (in Latin-1 it is \xc3\xa2"
-		     "): save it as UTF-8"},
+	"line 1, column 1: the number is too long. The limit is 63 characters"},
+    {"\"abc",
+	"line 1, column 5: a string is missing its closing quote. The input might be truncated"},
+    {"\"a\nb\"", "line 1, column 3: the line ends inside a string. Add the closing quote, or write "
+		 "the line break as \\n"},
+    {"\"\\x\"",
+	"line 1, column 3: this escape sequence is not valid. To include a backslash, write \\\\"},
+    {"\"\\",
+	"line 1, column 3: this escape sequence is not valid. To include a backslash, write \\\\"},
+    {"\"\\u12\"", "line 1, column 4: \\u must be followed by four hexadecimal digits"},
+    {"\"\\u0000\"",
+	"line 1, column 8: strings can't contain the NUL character. Remove the \\u0000"},
+    {"\"\\ud83d\"", "line 1, column 8: this \\u escape is an unpaired UTF-16 surrogate"},
+    {"\"\\ud83d\\u0041\"", "line 1, column 14: this \\u escape is an unpaired UTF-16 surrogate"},
+    {"\"\\ude00\"", "line 1, column 8: this \\u escape is an unpaired UTF-16 surrogate"},
+    {"\"\xc3\xa4\x80\"",
+	"line 1, column 3: the byte 0x80 is not valid UTF-8. Save the file as UTF-8"},
+    {"\"\xc0\xaf\"", "line 1, column 2: the byte 0xc0 is not valid UTF-8 (in Latin-1, it is "
+		     "\xc3\x80). Save the file as UTF-8"},
+    {"\"\xe0\x80\xaf\"", "line 1, column 2: the byte 0xe0 is not valid UTF-8 (in Latin-1, it is "
+			 "\xc3\xa0). Save the file as UTF-8"},
+    {"\"\xed\xa0\x80\"", "line 1, column 2: this is an incomplete or invalid Unicode character. "
+			 "Save the file as UTF-8"},
+    {"\"\xf4\x90\x80\x80\"", "line 1, column 2: the byte 0xf4 is not valid UTF-8 (in Latin-1, it "
+			     "is \xc3\xb4). Save the file as UTF-8"},
+    {"\"\xff\"", "line 1, column 2: the byte 0xff is not valid UTF-8 (in Latin-1, it is \xc3\xbf). "
+		 "Save the file as UTF-8"},
+    {"\"\xe2\x82\"", "line 1, column 2: the byte 0xe2 is not valid UTF-8 (in Latin-1, it is "
+		     "\xc3\xa2). Save the file as UTF-8"},
     /* Nothing else need be wrong with the file. */
-    {"{\"a\": 1, // one\n}", "line 1, column 10: JSON has no comments: remove it"},
-    {"{\"a\": /* one */ 1}", "line 1, column 7: JSON has no comments: remove it"},
-    {"# hosts\n{}", "line 1, column 1: JSON has no comments: remove it"},
+    {"{\"a\": 1, // one\n}", "line 1, column 10: JSON doesn't allow comments. Remove the comment"},
+    {"{\"a\": /* one */ 1}", "line 1, column 7: JSON doesn't allow comments. Remove the comment"},
+    {"# hosts\n{}", "line 1, column 1: JSON doesn't allow comments. Remove the comment"},
     {"{\r  \"a\": 1,\r}\r",
-	"line 2, column 9: there is a comma too many, with nothing behind it: remove it"},
+	"line 2, column 9: JSON doesn't allow a trailing comma. Remove the comma"},
     {"{\r\n  \"a\": 1,\r\n}\r\n",
-	"line 2, column 9: there is a comma too many, with nothing behind it: remove it"},
-    {"{,}", "line 1, column 2: a name in double quotes (\") is missing before this"},
-    {"{\"a\": 1,, \"b\": 2}",
-	"line 1, column 9: a name in double quotes (\") is missing before this"},
-    {"[1,,2]", "line 1, column 4: a value is missing before this"},
-    {"{\"a\": }", "line 1, column 7: a value is missing before this"},
-    {"{\"a\" = 1}",
-	"line 1, column 6: the colon between a name and its value is missing before this"},
-    {"{\"a\": 1; \"b\": 2}",
-	"line 1, column 8: a comma or the end of the list is missing before this"},
-    {"{\"a\": \"say \"hi\"\"}",
-	"line 1, column 13: a comma is missing before this, or a \\ before a \" within the string"},
+	"line 2, column 9: JSON doesn't allow a trailing comma. Remove the comma"},
+    {"{,}", "line 1, column 2: expected a field name in double quotes (\")"},
+    {"{\"a\": 1,, \"b\": 2}", "line 1, column 9: expected a field name in double quotes (\")"},
+    {"[1,,2]", "line 1, column 4: a value is missing here"},
+    {"{\"a\": }", "line 1, column 7: a value is missing here"},
+    {"{\"a\" = 1}", "line 1, column 6: expected a colon between the field name and its value"},
+    {"{\"a\": 1; \"b\": 2}", "line 1, column 8: expected a comma or a closing bracket"},
+    {"{\"a\": \"say \"hi\"\"}", "line 1, column 13: a comma is missing here, or a double quote in "
+				"the preceding string must be escaped as \\\""},
     {"{\xe2\x80\x9c"
      "a\xe2\x80\x9d: 1}",
-	"line 1, column 2: these are typographic quotes: write straight ones (\")"},
+	"line 1, column 2: JSON doesn't allow curly quotes. Use straight double quotes (\")"},
     {"{\"a\":\xc2\xa0"
      "1}",
-	"line 1, column 6: this is no ordinary blank: type it anew"},
-    {"{\"a\": True}", "line 1, column 7: strings stand in double quotes (\"), unlike true, false, "
-		      "null and numbers"},
-    {"{\"a\": None}", "line 1, column 7: strings stand in double quotes (\"), unlike true, false, "
-		      "null and numbers"},
-    {"{\"a\": -Infinity}", "line 1, column 7: JSON has no such number: write null, or a number"},
-    {"{\"a\": 0x10}", "line 1, column 8: numbers are decimal and do not begin with 0"},
+	"line 1, column 6: JSON doesn't allow this Unicode character, which may be invisible. "
+	"Replace it with an ordinary space"},
+    {"{\"a\": True}", "line 1, column 7: strings must be in double quotes (\"). Only numbers, "
+		      "true, false, and null are unquoted"},
+    {"{\"a\": None}", "line 1, column 7: strings must be in double quotes (\"). Only numbers, "
+		      "true, false, and null are unquoted"},
+    {"{\"a\": -Infinity}",
+	"line 1, column 7: JSON doesn't allow NaN or Infinity. Use a finite number or null"},
+    {"{\"a\": 0x10}", "line 1, column 8: numbers must be decimal and can't have leading zeros"},
     {"{\"a\": \"C:\\Users\"}",
-	"line 1, column 11: this cannot follow a \\: a backslash itself is written \\\\"},
-    {"{\"a\": \"x\ty\"}", "line 1, column 9: a tab in a string is written \\t"},
-    {"{\"name\": \"J\xfcrgen\"}",
-	"line 1, column 12: the byte 0xfc is not UTF-8 (in Latin-1 it is \xc3\xbc"
-	"): save it as UTF-8"},
-    {"{\"a\": 1}\n{\"a\": 2}\n",
-	"line 2, column 1: the JSON ends before this, and only one is taken: remove the rest"},
-    {"{\"a\": 1}}", "line 1, column 9: this closes nothing: remove it"},
-    {"{}\x1a", "line 1, column 3: there is a control character (0x1a) here: remove it"},
-    {"{}\n\xef\xbb\xbf{}",
-	"line 2, column 1: this is a byte-order mark within the text: remove it"},
-    {"{\n\"a\": {\n\"b\": [1, 2", "line 3, column 11: the end is missing: the [ of line 3 is not "
-				  "closed, or it was cut off"},
+	"line 1, column 11: this escape sequence is not valid. To include a backslash, write \\\\"},
+    {"{\"a\": \"x\ty\"}", "line 1, column 9: a tab in a string must be written as \\t"},
+    {"{\"name\": \"J\xfcrgen\"}", "line 1, column 12: the byte 0xfc is not valid UTF-8 (in "
+				  "Latin-1, it is \xc3\xbc). Save the file as UTF-8"},
+    {"{\"a\": 1}\n{\"a\": 2}\n", "line 2, column 1: there is extra text after the end of the JSON "
+				 "value. Remove the extra text"},
+    {"{\"a\": 1}}",
+	"line 1, column 9: this closing bracket has no matching opening bracket. Remove it"},
+    {"{}\x1a", "line 1, column 3: there is a control character (0x1a) here. Remove it"},
+    {"{}\n\xef\xbb\xbf{}", "line 2, column 1: a byte-order mark is allowed only at the start of "
+			   "the file. Remove this one"},
+    {"{\n\"a\": {\n\"b\": [1, 2",
+	"line 3, column 11: the [ on line 3 is never closed. The input might be truncated"},
     {"\n<!DOCTYPE html>\n<html>",
-	"line 2, column 1: this is HTML or XML, not JSON: check which file this is"},
-    {"<html>", "line 1, column 1: this is HTML or XML, not JSON: check which file this is"},
-    {"---\na: 1\n", "line 1, column 1: this is YAML, not JSON: convert it first"},
-    {"clusters:\n  - name: one\n", "line 1, column 1: this is YAML, not JSON: convert it first"},
-    {"- a\n", "line 1, column 1: this is YAML, not JSON: convert it first"},
+	"line 2, column 1: this is HTML or XML, not JSON. Check that you specified the right file"},
+    {"<html>",
+	"line 1, column 1: this is HTML or XML, not JSON. Check that you specified the right file"},
+    {"---\na: 1\n", "line 1, column 1: this is YAML, not JSON. Convert it to JSON first"},
+    {"clusters:\n  - name: one\n",
+	"line 1, column 1: this is YAML, not JSON. Convert it to JSON first"},
+    {"- a\n", "line 1, column 1: this is YAML, not JSON. Convert it to JSON first"},
     {"-----BEGIN PUBLIC KEY-----\n",
-	"line 1, column 1: this is PEM, not JSON: check which file this is"},
-    {"{\\rtf1\\ansi {}}", "line 1, column 1: this is rich text, not JSON: save it as plain text"},
-    {"```json\n{}\n```\n", "line 1, column 1: this line is Markdown, not JSON: remove it"},
-    {"PK\003\004", "line 1, column 1: this is a ZIP archive, not JSON: check which file this is"},
-    {"\x1f\x8b\x08",
-	"line 1, column 1: this is a gzip archive, not JSON: check which file this is"},
-    {DEEP_32("[") "[", "line 1, column 34: nested too deeply: the limit is 32 levels"},
+	"line 1, column 1: this is PEM, not JSON. Check that you specified the right file"},
+    {"{\\rtf1\\ansi {}}",
+	"line 1, column 1: this is rich text (RTF), not JSON. Save the file as plain text"},
+    {"```json\n{}\n```\n",
+	"line 1, column 1: this line is a Markdown code fence, not JSON. Remove the line"},
+    {"PK\003\004", "line 1, column 1: this is a ZIP archive, not JSON. Check that you specified "
+		   "the right file"},
+    {"\x1f\x8b\x08", "line 1, column 1: this is a gzip archive, not JSON. Check that you specified "
+		     "the right file"},
+    {DEEP_32("[") "[", "line 1, column 34: the JSON is nested too deeply. The limit is 32 levels"},
     {"{\"a\":1,\"a\":2}",
-	"line 1, column 8: a member of this name is there twice, first on line 1: remove one"},
+	"line 1, column 8: this field is already defined on line 1. Remove one of the two"},
     {"{\"x\":{\"a\":1,\"b\":[{\"c\":1}]},\n\"y\":{\"a\":1,\"b\":2,\"\\u0061\":3}}",
-	"line 2, column 18: a member of this name is there twice, first on line 2: remove one"},
+	"line 2, column 18: this field is already defined on line 2. Remove one of the two"},
     {"[{\"k\":{}},{\"k\":1,\"\":2,\"\":3}]",
-	"line 1, column 23: a member of this name is there twice, first on line 1: remove one"},
+	"line 1, column 23: this field is already defined on line 1. Remove one of the two"},
 };
 
 START_TEST(refuses)
@@ -204,9 +212,9 @@ START_TEST(refuses_a_nul_in_the_text)
 {
 	char reason[20] = "";
 
-	refuse("[1]\0", 4, "line 1, column 4: there is a control character (0x00) here: remove it");
-	refuse(
-	    "\"a\0b\"", 5, "line 1, column 3: a control character in a string is written \\u00..");
+	refuse("[1]\0", 4, "line 1, column 4: there is a control character (0x00) here. Remove it");
+	refuse("\"a\0b\"", 5,
+	    "line 1, column 3: a control character in a string must be written as a \\u escape");
 	/* What has no room is cut. */
 	ck_assert_ptr_null(json_parse("[1]\0", 4, reason, sizeof(reason)));
 	ck_assert_str_eq(reason, "line 1, column 4: t");
@@ -220,9 +228,10 @@ START_TEST(refuses_what_is_wrong_in_utf_16)
 	static const char late[] = "\xff\xfe[\0\r\0\n\0\xfc\0]\0";
 	static const char half[] = "\xff\xfe\"\0\x3d\xd8\"\0";
 
-	refuse(late, sizeof(late) - 1, "line 2, column 1: a value is missing before this");
-	refuse(
-	    half, sizeof(half) - 1, "line 1, column 2: half a character is here: save it as UTF-8");
+	refuse(late, sizeof(late) - 1, "line 2, column 1: a value is missing here");
+	refuse(half, sizeof(half) - 1,
+	    "line 1, column 2: this is an incomplete or invalid Unicode character. Save the file "
+	    "as UTF-8");
 }
 END_TEST
 
@@ -239,12 +248,13 @@ START_TEST(takes_wrapped_base64_where_it_is_expected)
 	ck_assert_str_eq(json_string(json_member(json, "m")), "x");
 	json_free(json);
 	refuse(WRAPPED, strlen(WRAPPED),
-	    "line 1, column 16: the line ends within a string: close it with \", or write \\n");
+	    "line 1, column 16: the line ends inside a string. Add the closing quote, or write the "
+	    "line break as \\n");
 	ck_assert_ptr_null(json_parse_wrapped("\"a-\nb\"", 6, reason, sizeof(reason)));
 	ck_assert_ptr_null(json_parse_wrapped("\"a\nb", 4, reason, sizeof(reason)));
 	ck_assert_ptr_null(json_parse_wrapped(twins, strlen(twins), reason, sizeof(reason)));
 	ck_assert_str_eq(reason,
-	    "line 2, column 6: a member of this name is there twice, first on line 1: remove one");
+	    "line 2, column 6: this field is already defined on line 1. Remove one of the two");
 }
 END_TEST
 
@@ -279,8 +289,8 @@ START_TEST(many_members)
 		bytes_append_format(&text, "\"name%d\":%d,\n", i, i);
 	bytes_append_text(&text, "\"name77777\":0}");
 	refuse(bytes_text(&text), text.len,
-	    "line 100001, column 1: a member of this name is there twice, first on line 77778: "
-	    "remove one");
+	    "line 100001, column 1: this field is already defined on line 77778. Remove one of the "
+	    "two");
 	bytes_done(&text);
 }
 END_TEST
