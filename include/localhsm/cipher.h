@@ -1,6 +1,6 @@
 /*
- * Keys at work on data: encrypting, decrypting, and codes that authenticate messages. A key is
- * opened once, as in use.h; each message then has a cipher of its own.
+ * This header declares encryption, decryption, and message authentication with keys in an HSM. Open
+ * a key once (see use.h), and then call cipher_begin() for each message.
  */
 #ifndef LOCALHSM_CIPHER_H
 #define LOCALHSM_CIPHER_H
@@ -17,17 +17,24 @@ struct bytes;
 struct cipher;
 
 enum cipher_mechanism {
-	CIPHER_AES_ECB, /* SP 800-38A, as the next three */
+	CIPHER_AES_ECB, /* ECB, CBC, and CTR are defined in NIST SP 800-38A. */
 	CIPHER_AES_CBC,
-	CIPHER_AES_CBC_PAD, /* with 1 to 16 bytes of padding: RFC 5652, 6.3 */
+	CIPHER_AES_CBC_PAD, /* Adds 1 to 16 bytes of padding (RFC 5652, 6.3). */
 	CIPHER_AES_CTR,
-	CIPHER_AES_GCM,          /* SP 800-38D: ciphertext ‖ tag; the HSM makes the IV */
-	CIPHER_CLOUDHSM_AES_GCM, /* the same, after its IV */
+	/*
+	 * NIST SP 800-38D. The output is the ciphertext followed by the tag. The HSM generates the
+	 * IV.
+	 */
+	CIPHER_AES_GCM,
+	CIPHER_CLOUDHSM_AES_GCM, /* AES-GCM with the IV prepended to the ciphertext. */
 	CIPHER_DES3_ECB,
 	CIPHER_DES3_CBC,
 	CIPHER_DES3_CBC_PAD,
-	CIPHER_RSA_RAW,  /* RFC 8017, 5.1 and 5.2: what is shorter than the modulus gets zeros in
-			    front */
+	/*
+	 * Raw RSA (RFC 8017, 5.1 and 5.2). Input that is shorter than the modulus is padded with
+	 * leading zeros.
+	 */
+	CIPHER_RSA_RAW,
 	CIPHER_RSA_PKCS, /* RFC 8017, 7.2 */
 	CIPHER_RSA_OAEP, /* RFC 8017, 7.1 */
 	CIPHER_HMAC,     /* FIPS 198-1 */
@@ -37,48 +44,64 @@ enum cipher_mechanism {
 
 #define CIPHER_IV_MAX 16
 
-/* Members that a mechanism has no use for are not looked at. */
+/* Parameters for one message. A mechanism ignores the fields that it doesn't use. */
 struct cipher_parameters {
-	unsigned char
-	    iv[CIPHER_IV_MAX]; /* as long as a block; GCM: WRAP_IV_LEN bytes, to decrypt */
-	unsigned counter_bits; /* CTR: how much of the IV counts, 1 to 128 */
-	unsigned tag_bits;     /* GCM */
-	const void *aad;       /* GCM: borrowed; NULL when aad_len is 0 */
+	/*
+	 * The IV is one block long. For GCM, it is WRAP_IV_LEN bytes long and is only needed to
+	 * decrypt.
+	 */
+	unsigned char iv[CIPHER_IV_MAX];
+	unsigned counter_bits; /* CTR: number of IV bits used as the counter, 1 to 128. */
+	unsigned tag_bits;     /* GCM: tag length. */
+	/*
+	 * GCM: additional authenticated data, which cipher_begin() copies. NULL if 'aad_len' is 0.
+	 */
+	const void *aad;
 	size_t aad_len;
-	enum hash_function hash, mgf; /* HMAC, OAEP */
-	const void *label;            /* OAEP: borrowed until cipher_free */
+	enum hash_function hash, mgf; /* 'hash' is used by HMAC and OAEP, and 'mgf' by OAEP. */
+	const void *label;            /* OAEP label. It must remain valid until cipher_free(). */
 	size_t label_len;
 };
 
-/* As use_cache_open, without a cache. Signing and verifying are for RSA_RAW, HMAC and CMAC. */
+/*
+ * Opens a key like use_cache_open(), but without a cache. Only the raw RSA, HMAC, and CMAC
+ * mechanisms can sign and verify.
+ */
 MUST_CHECK int key_use_open_cipher(struct connection *connection, enum cipher_mechanism mechanism,
     enum key_purpose purpose, uint64_t handle, struct key_use **use, struct error *err);
 
-/* The parameters are in their limits. *cipher is for cipher_free; it has a share of use. */
+/*
+ * Starts processing a message. The caller must have validated the parameters, and frees *cipher
+ * with cipher_free(). The cipher holds its own reference to 'use'.
+ */
 MUST_CHECK int cipher_begin(struct key_use *use, const struct cipher_parameters *parameters,
     struct cipher **cipher, struct error *err);
-void cipher_free(struct cipher *cipher); /* takes NULL */
+void cipher_free(struct cipher *cipher); /* Accepts NULL. */
 
 /*
- * A whole message; its result is appended. It can be asked for again. ERR_DATA_LENGTH for a message
- * that the mechanism cannot take, ERR_DECRYPTION for one that is not what was encrypted.
+ * Processes a complete message, and appends the result to 'out'. The call can be repeated on the
+ * same cipher. Returns ERR_DATA_LENGTH if the mechanism doesn't accept the length, and
+ * ERR_DECRYPTION if the ciphertext is invalid.
  */
 MUST_CHECK int cipher_whole(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err);
-/* The most that cipher_whole gives for a message of len bytes. */
+/* Returns the maximum output length of cipher_whole() for a message of 'len' bytes. */
 size_t cipher_whole_most(const struct cipher *cipher, size_t len);
 
-/* The same in pieces, for mechanisms that take them. */
+/*
+ * Returns true if the mechanism supports multi-part operation. In that case, you can call
+ * cipher_add() for each part and then cipher_end(), instead of cipher_whole().
+ */
 bool cipher_takes_pieces(const struct cipher *cipher);
 MUST_CHECK int cipher_add(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err);
-/* What cipher_add gives for a piece of len bytes. */
+/* Returns the number of bytes that cipher_add() would output for 'len' bytes of input. */
 size_t cipher_add_length(const struct cipher *cipher, size_t len);
 MUST_CHECK int cipher_end(struct cipher *cipher, struct bytes *out, struct error *err);
-/* The most that cipher_end gives. */
+/* Returns the maximum output length of cipher_end(). */
 size_t cipher_end_most(const struct cipher *cipher);
 
-/* GCM: WRAP_IV_LEN bytes, which cipher_whole has made. */
+/* Returns the GCM IV that cipher_whole() generated. It is WRAP_IV_LEN bytes long. */
 const unsigned char *cipher_iv(const struct cipher *cipher);
 
 #endif

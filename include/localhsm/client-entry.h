@@ -1,4 +1,4 @@
-/* What the configuration of a client host says about a cluster of the estate. */
+/* This header looks up a cluster's entry in a client configuration file. */
 #ifndef LOCALHSM_CLIENT_ENTRY_H
 #define LOCALHSM_CLIENT_ENTRY_H
 
@@ -11,22 +11,22 @@ struct config;
 struct error;
 struct store;
 
-/* All members are false if the configuration does not have the cluster. */
+/* A cluster's entry in a configuration. All flags are false if there is no entry. */
 struct client_entry {
 	bool is_known;
-	bool is_by_address;   /* the entry has no id, so commands cannot name the cluster */
-	bool takes_one_hsm;   /* it turns the key availability check off */
-	bool has_certificate; /* for mutual TLS */
-	size_t index;         /* among the clusters of the configuration */
+	bool is_by_address;   /* The entry has no cluster ID, so --cluster-id can't select it. */
+	bool takes_one_hsm;   /* The entry disables the key availability check. */
+	bool has_certificate; /* The entry has a client certificate for mutual TLS. */
+	size_t index;         /* Position in the configuration's list of clusters. */
 };
 
 /*
- * Finds the entry that has the cluster's id, or that has no id and an address of one of its HSMs.
- * config may be NULL. Inside a transaction.
+ * Finds a cluster's entry by its cluster ID. An entry without an ID matches if it has the address
+ * of one of the cluster's HSMs. 'config' can be NULL. Must be called inside a transaction.
  */
 MUST_CHECK int client_entry_find(struct store *store, const struct config *config,
     const char *cluster_id, struct client_entry *entry, struct error *err);
-/* The same, in a transaction of its own. */
+/* Works like client_entry_find(), but opens its own transaction. */
 MUST_CHECK int client_entry_read(struct store *store, const struct config *config,
     const char *cluster_id, struct client_entry *entry, struct error *err);
 

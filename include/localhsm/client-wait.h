@@ -1,15 +1,21 @@
-/* How a thread waits for the HSMs, if it shares its client with others under a lock. */
+/*
+ * This header lets a thread that shares a client under a lock wait for slow HSMs without blocking
+ * other threads.
+ */
 #ifndef LOCALHSM_CLIENT_WAIT_H
 #define LOCALHSM_CLIENT_WAIT_H
 
 struct client_waiter {
-	/* The request goes on at once, and the thread waits when it holds no lock any more. */
+	/*
+	 * Schedules a delay. The request continues immediately, and the thread sleeps later, after
+	 * it has released its locks.
+	 */
 	void (*postpone)(unsigned milliseconds);
-	/* Waits now, between two attempts. Other threads may use the client meanwhile. */
+	/* Sleeps now, between two attempts. Other threads can use the client during the pause. */
 	void (*pause)(unsigned milliseconds);
 };
 
-/* For this thread. With NULL, it waits by the sleep of its ports. */
+/* Sets the waiter for the calling thread. If it is NULL, the thread waits with ports_sleep(). */
 void client_set_waiter(const struct client_waiter *waiter);
 
 #endif

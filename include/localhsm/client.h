@@ -1,10 +1,12 @@
 /*
- * The client: what cloudhsm-cli is. It reads the configuration of a client host, connects to the
- * HSMs of the clusters named there, logs in to each cluster and holds the session keys of its
- * logins.
+ * The client simulates AWS's Client SDK. It connects to the HSMs of the clusters in its
+ * configuration file, logs in to each cluster, and stores the session keys of those logins.
  *
- * Calls of one client must not overlap: threads that share one hold a lock of their own around each
- * call. A connection belongs to its client.
+ * Call client_new(), client_connect(), and client_login(), in that order. Then pass the connection
+ * to the functions in key.h, user.h, quorum.h, and mtls.h. The client owns its connections, and
+ * client_free() frees them.
+ *
+ * A client is not thread-safe. Threads that share one must hold their own lock around each call.
  */
 #ifndef LOCALHSM_CLIENT_H
 #define LOCALHSM_CLIENT_H
@@ -24,84 +26,110 @@ struct client;
 struct connection;
 struct store;
 
-/* config, store and ports are borrowed and must outlive the client. */
+/* Creates a client. 'config', 'store', and 'ports' are borrowed, and must outlive the client. */
 MUST_CHECK int client_new(struct store *store, const struct config *config,
     const struct ports *ports, struct client **client, struct error *err);
-/* The certificate of the CA, for callers that have it in memory and not in the file of the
- * configuration. Borrowed. */
+/*
+ * Makes the client trust this PEM CA certificate instead of the CA file in its configuration. The
+ * string is borrowed.
+ */
 void client_trust(struct client *client, const char *anchor);
-/* Ends all logins and wipes their session keys. Takes NULL. */
+/* Ends all logins, wipes their session keys, and frees the client. Accepts NULL. */
 void client_free(struct client *client);
 
 /*
- * The connection to a cluster of the configuration; cluster_id NULL means the only one. Each call
- * looks again which HSMs there are, so that a long session notices those that come and go.
- * ERR_MANY_CLUSTERS, ERR_CLUSTER_UNKNOWN, ERR_CONFIG_FILE (hsm_ca_file), ERR_CERTIFICATE,
- * ERR_HSM_DISCONNECTED when no HSM answers.
+ * Returns the connection to a configured cluster. If 'cluster_id' is NULL, the configuration must
+ * have only one cluster. Each call looks up the cluster's HSMs again, so that a long session
+ * notices added and removed HSMs.
+ *
+ * Returns ERR_HSM_DISCONNECTED if no HSM responds, and ERR_CONFIG_FILE if the CA file can't be
+ * read. Other errors are ERR_MANY_CLUSTERS, ERR_CLUSTER_UNKNOWN, and ERR_CERTIFICATE.
  */
 MUST_CHECK int client_connect(struct client *client, const char *cluster_id,
     struct connection **connection, struct error *err);
 
 /*
- * For front ends, before each command or call that goes to an HSM, except logins and logouts. A
- * throttled cluster refuses here, after the retries of the configuration: ERR_THROTTLED. From then
- * on, lasting changes of this connection can end with ERR_ANSWER_LOST. Without a fault it is free.
+ * Applies injected faults to the next request. Programs and libraries must call this function
+ * before each operation that goes to an HSM, except login and logout. It costs nothing if there are
+ * no faults.
+ *
+ * Returns ERR_THROTTLED if the cluster is still throttled after the configured retries. After the
+ * first call, persistent changes on this connection can also fail with ERR_ANSWER_LOST.
  */
 MUST_CHECK int connection_request(struct connection *connection, struct error *err);
 
 /*
- * For callers that cache what they read: take the revision before reading. The cache is valid while
- * the revision is current and the client is settled. Both checks take microseconds.
+ * Gets the current revision of the database, for callers that cache what they read. Get the
+ * revision before you read. The cache is valid as long as both client_is_current() and
+ * client_is_settled() return true. Each check takes microseconds.
  */
 void client_revision(struct client *client, struct revision *revision);
-/* resumes: the same operation has asked before. */
+/*
+ * Returns true if data cached at 'revision' is still valid. Set 'resumes' if the current operation
+ * has already made this check, which can save a round trip to a database server.
+ */
 bool client_is_current(struct client *client, bool resumes, const struct revision *revision);
-/* Whether nothing has fallen due. Any thread may ask, at any time while the client is open. */
+/*
+ * Returns true if no background task, such as a scheduled backup, is waiting to run. Any thread can
+ * call this function while the client is open.
+ */
 bool client_is_settled(struct client *client);
 
-/* "" for a cluster that was configured by address and not by id. Borrowed. */
+/*
+ * Returns the configured cluster ID, or "" if the cluster was configured by IP address. The
+ * client's configuration owns the string.
+ */
 const char *connection_cluster_id(const struct connection *connection);
 
-/* ERR_CREDENTIALS (also for a missing user, and one whom any HSM has locked),
- * ERR_ALREADY_LOGGED_IN. */
+/*
+ * Logs in with a password. Returns ERR_CREDENTIALS if the password is wrong or the user doesn't
+ * exist, and ERR_ALREADY_LOGGED_IN if the connection has a login. The login also fails if the user
+ * is locked on any HSM.
+ */
 MUST_CHECK int client_login(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, struct error *err);
-/* Ends the login and its session keys. ERR_NOT_LOGGED_IN. */
+/* Logs out and destroys the session keys. Returns ERR_NOT_LOGGED_IN if there is no login. */
 MUST_CHECK int client_logout(struct connection *connection, struct error *err);
 
 /*
- * What of a login or a change has not reached every HSM since client_connect, with what to do; for
- * the caller to free(), NULL if there is nothing to say. *passes: nothing is to be done, and
- * nothing was changed: HSMs were out of reach at a login, and are logged in to as soon as they
- * answer.
+ * Returns and clears the latest warning since client_connect(), or returns NULL if there is none. A
+ * warning usually says that a login or a change didn't reach every HSM, and how to fix that. The
+ * caller frees the string.
+ *
+ * Sets *is_transient if the user doesn't need to act. That is the case if HSMs were only
+ * unreachable during a login, because the client logs in to them as soon as they respond.
  */
 char *connection_take_warning(struct connection *connection, bool *passes);
 
 /*
- * The tools of Client SDK 3 call this before they use a connection. It records the use, which stops
- * a migration in place for 7 days. ERR_SDK3_HSM_TYPE if any HSM of the connection is too new.
+ * Checks that Client SDK 3 supports the connection's HSMs, and returns ERR_SDK3_HSM_TYPE if any of
+ * them is too new. The SDK 3 tools call this function before they use a connection. It also records
+ * the use, which blocks in-place migration for 7 days.
  */
 MUST_CHECK int connection_check_sdk3(const struct connection *connection, struct error *err);
 
-/* Who is logged in to this cluster: ROLE_NONE and "" when nobody is. */
+/* Return the role and the name of the logged-in user, or ROLE_NONE and "" if there is none. */
 enum user_role connection_role(const struct connection *connection);
 const char *connection_username(const struct connection *connection);
 
-/* Sets the first admin's password. ERR_ALREADY_ACTIVATED; needs no login. */
+/*
+ * Activates the cluster by setting the first admin's password. No login is required. Returns
+ * ERR_ALREADY_ACTIVATED if the cluster is already active.
+ */
 MUST_CHECK int client_activate(
     struct connection *connection, const struct secret *password, struct error *err);
 
-/* Whether any HSM of the connection is an hsm1.medium. */
+/* Returns true if any HSM of the connection is an hsm1.medium. */
 bool connection_has_hsm1(const struct connection *connection);
 
-/* What one HSM says of itself; all strings, in the order of `cluster hsm-info`. */
+/* Information about one HSM. The fields are in the order that 'cluster hsm-info' prints them. */
 struct hsm_info {
 	char vendor[64], model[64], serial_number[32];
 	char hardware_version_major[8], hardware_version_minor[8];
 	char firmware_version_major[8], firmware_version_minor[8], firmware_build_number[8];
 	char firmware_id[48], fips_state[64];
 };
-/* One entry for each HSM that answers; *infos is the caller's, to be freed with free(). */
+/* Returns one entry for each reachable HSM. The caller frees *infos. */
 MUST_CHECK int client_hsm_info(
     struct connection *connection, struct hsm_info **infos, size_t *count, struct error *err);
 

@@ -1,4 +1,4 @@
-/* Secret keys that are derived from other keys. */
+/* This header declares the derivation of secret keys from other keys. */
 #ifndef LOCALHSM_DERIVE_H
 #define LOCALHSM_DERIVE_H
 
@@ -11,37 +11,46 @@
 #include <stdint.h>
 
 enum derive_mechanism {
-	DERIVE_ECDH,    /* SP 800-56A, 5.7.1.2, and then SEC 1, 3.6.1 (X9.63) */
-	DERIVE_COUNTER, /* SP 800-108, 4.1 */
+	DERIVE_ECDH,    /* ECDH (SP 800-56A, 5.7.1.2), followed by the X9.63 KDF (SEC 1, 3.6.1). */
+	DERIVE_COUNTER, /* KDF in counter mode (SP 800-108, 4.1). */
 };
 
 struct derive_parameters {
 	enum derive_mechanism mechanism;
 
-	/* DERIVE_ECDH */
-	const void *point; /* of the other side: X9.62's, in a DER OCTET STRING or bare */
+	/* The next five fields are used by DERIVE_ECDH. */
+	/* The peer's public point in X9.62 format, optionally inside a DER OCTET STRING. */
+	const void *point;
 	size_t point_len;
-	bool has_kdf; /* otherwise the key is the end of the shared number */
+	bool has_kdf; /* If false, the key is the trailing bytes of the shared secret. */
 	const void *shared_info;
 	size_t shared_info_len;
 
-	/* Both: of the function. DERIVE_COUNTER: CIPHER_HMAC or CIPHER_AES_CMAC. */
+	/*
+	 * Both mechanisms use 'hash' for their KDF. DERIVE_COUNTER also uses 'prf', which must be
+	 * CIPHER_HMAC or CIPHER_AES_CMAC.
+	 */
 	enum hash_function hash;
 	enum cipher_mechanism prf;
 
-	/* DERIVE_COUNTER: what stands before and after the counter, which is big endian. */
+	/* DERIVE_COUNTER: the fixed input data before and after the big-endian counter. */
 	const void *before, *after;
 	size_t before_len, after_len;
-	unsigned counter_bits; /* 8, 16, 24 or 32 */
+	unsigned counter_bits; /* 8, 16, 24, or 32. */
 };
 
-/* A secret key of length_bytes. ERR_DERIVE for parameters that do not fit the base key. */
+/*
+ * Derives a secret key of 'length_bytes' bytes from the key whose handle is 'base'. Returns
+ * ERR_DERIVE if the parameters are invalid for the base key.
+ */
 MUST_CHECK int key_derive_secret(struct connection *connection,
     const struct derive_parameters *parameters, uint64_t base, enum key_type type,
     const struct key_template *template, uint64_t length_bytes, struct key_view *key,
     struct error *err);
-/* The same bytes in clear, without a key. Only for ECDH that the configuration allows without a
- * KDF. */
+/*
+ * Derives key material and returns it in plaintext, without creating a key. Front ends may use this
+ * function only if the configuration allows ECDH without a KDF.
+ */
 MUST_CHECK int key_derive_material(struct connection *connection,
     const struct derive_parameters *parameters, uint64_t base, uint64_t length,
     struct secret *material, struct error *err);

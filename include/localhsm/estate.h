@@ -1,10 +1,17 @@
 /*
- * The estate: all clusters and backups of one home, with the operations of AWS's control plane
- * (cloudhsmv2, API version 2017-04-28) and the lab's own.
+ * An estate is a simulated AWS account, with its clusters, HSMs, and backups. This header declares
+ * the operations of AWS's control plane (cloudhsmv2, API version 2017-04-28), and the functions
+ * that control the simulation.
  *
- * Every operation settles first: what fell due by the estate's clock is carried out in the same
- * transaction. Operations of the control plane fail with ERR_API_*; their text is the message of
- * the exception.
+ * Call estate_open() to get a handle for us-east-1, estate_in_region() for other Regions, and
+ * estate_close() when you are done. Unless its comment says otherwise, each function runs in its
+ * own transaction. Use estate_bundle_begin() to make several calls atomic.
+ *
+ * There is no daemon. Instead, each transaction first "settles" the estate: it runs the background
+ * tasks that are due by the simulated clock, such as state transitions and daily backups.
+ *
+ * Control plane operations fail with an ERR_API_* code, whose text is the message of the AWS
+ * exception.
  */
 #ifndef LOCALHSM_ESTATE_H
 #define LOCALHSM_ESTATE_H
@@ -24,8 +31,8 @@ struct ports;
 struct store;
 struct estate;
 
-#define RESOURCE_ID_MAX 31 /* "cluster-" and up to 16 characters, and room */
-#define REGION_MAX 31      /* "us-east-1" */
+#define RESOURCE_ID_MAX 31 /* Fits "cluster-" plus 16 characters, with room to spare. */
+#define REGION_MAX 31      /* Maximum length of a Region name. */
 
 enum hsm_type { HSM_TYPE_HSM1_MEDIUM, HSM_TYPE_HSM2M_MEDIUM };
 enum cluster_mode { CLUSTER_MODE_FIPS, CLUSTER_MODE_NON_FIPS };
@@ -58,11 +65,13 @@ enum backup_state {
 	BACKUP_PENDING_DELETION
 };
 
-const char *hsm_type_name(enum hsm_type type);            /* "hsm1.medium" */
-const char *cluster_mode_name(enum cluster_mode mode);    /* "FIPS", "NON_FIPS" */
-const char *cluster_state_name(enum cluster_state state); /* "ACTIVE" */
-/* Whether HSMs are being replaced by those of another type: then there may be both, and few changes
- * are taken. */
+const char *hsm_type_name(enum hsm_type type);            /* For example, "hsm1.medium". */
+const char *cluster_mode_name(enum cluster_mode mode);    /* "FIPS" or "NON_FIPS". */
+const char *cluster_state_name(enum cluster_state state); /* For example, "ACTIVE". */
+/*
+ * Returns true during an in-place migration or its rollback. In these states, the cluster can have
+ * HSMs of both types, and it rejects most changes.
+ */
 bool cluster_state_is_migrating(enum cluster_state state);
 const char *hsm_state_name(enum hsm_state state);
 const char *backup_state_name(enum backup_state state);
@@ -70,82 +79,110 @@ bool hsm_type_from_name(const char *name, enum hsm_type *type);
 bool cluster_mode_from_name(const char *name, enum cluster_mode *mode);
 
 /*
- * Opens the estate in home (a directory). create makes it when there is none; otherwise
- * ERR_ESTATE_MISSING. ports are borrowed. Also ERR_ESTATE_NEWER, _ALTERED, _DAMAGED, _KEY, _WRITE.
+ * Opens the estate in the directory 'home'. If there is none, creates one if 'create' is set, and
+ * otherwise returns ERR_ESTATE_MISSING. 'ports' must outlive the estate. Other errors are
+ * ERR_ESTATE_NEWER, ERR_ESTATE_ALTERED, ERR_ESTATE_DAMAGED, ERR_ESTATE_KEY, and ERR_ESTATE_WRITE.
  */
 MUST_CHECK int estate_open(const char *home, bool create, const struct file_owner *owner,
     const struct ports *ports, struct estate **estate, struct error *err);
-void estate_close(struct estate *estate); /* ignores NULL, and handles of other regions */
-/* Makes estate.db whole, as closing does, but the estate stays open. Outside of transactions. */
+/* Closes a handle from estate_open(). Ignores NULL and the handles of other Regions. */
+void estate_close(struct estate *estate);
+/*
+ * Moves the write-ahead log into estate.db without closing the database. Must be called outside a
+ * transaction.
+ */
 void estate_checkpoint(struct estate *estate);
-/* Settles, and gives the revision. Take it before reading what you keep. Errors as estate_settle.
+/*
+ * Runs any tasks that are due, and gets the current revision of the database. Call this function
+ * before you read data that you want to cache. Fails like estate_settle().
  */
 MUST_CHECK int estate_revision(struct estate *estate, struct revision *revision, struct error *err);
 
-/* State that a higher layer keeps with an open estate. The address of this struct is its key. */
+/*
+ * Describes private state that a higher layer attaches to an open estate. The address of this
+ * struct identifies the attachment.
+ */
 struct attachment_type {
 	size_t size;
-	void (*done)(void *state); /* called before the store is closed */
+	void (*done)(void *state); /* Destructor, called before the database is closed. */
 };
-/* The state of that type, which begins as zeros and is the same in all regions. NULL: no memory. */
+/*
+ * Returns the attached state of the given type, or NULL if memory runs out. The state is
+ * zero-initialized on first use, and all Regions share it.
+ */
 void *estate_attachment(struct estate *estate, const struct attachment_type *type);
 
 /*
- * Each region has its own clusters, backups, VPC and quotas. A handle is for one region, which
- * never changes: estate_open gives that of "us-east-1". *regional is borrowed until the estate is
- * closed. ERR_LAB for an unknown region; ERR_MEMORY.
+ * Gets the handle for a Region. Each Region has its own clusters, backups, VPC, and quotas. The
+ * Region of a handle never changes, and estate_open() returns the handle for us-east-1. *regional
+ * is valid until the estate is closed. Returns ERR_LAB if the Region is unknown.
  */
 MUST_CHECK int estate_in_region(
     struct estate *estate, const char *region, struct estate **regional, struct error *err);
 const char *estate_chosen_region(const struct estate *estate);
-/* The region of a cluster that is not deleted, wherever it is; "" when there is none of that id. */
+/*
+ * Finds the Region of a cluster. Sets 'region' to "" if the cluster doesn't exist or was deleted.
+ */
 MUST_CHECK int estate_region_of(
     struct estate *estate, const char *cluster_id, char region[REGION_MAX + 1], struct error *err);
-/* All that there are to choose from, "us-east-1" first; NULL behind the last. */
+/* Returns the supported Region at 'index', or NULL past the end. The first is "us-east-1". */
 const char *estate_region_at(size_t index);
 /*
- * Makes one change of all those that follow, also of a client's, until estate_bundle_end keeps them
- * (rc is 0) or undoes them. Nobody else can change the estate meanwhile. Errors as store_commit,
- * and rc.
+ * Begins a bundle, which combines all following transactions into one atomic change, including
+ * those of clients. Other processes can't write until the bundle ends. estate_bundle_end() commits
+ * the bundle if 'rc' is 0, and otherwise rolls it back and returns 'rc'.
  */
 MUST_CHECK int estate_bundle_begin(struct estate *estate, struct error *err);
-/* For one that never computes for long. If its host stops, others wait seconds, not minutes. */
+/*
+ * Begins a bundle that does no slow work. If this machine hangs during the bundle, other users of a
+ * shared database are blocked for seconds instead of minutes.
+ */
 MUST_CHECK int estate_bundle_begin_brief(struct estate *estate, struct error *err);
 MUST_CHECK int estate_bundle_end(struct estate *estate, int rc, struct error *err);
-void estate_bundle_undo(struct estate *estate); /* ends a bundle, and keeps nothing of it */
+void estate_bundle_undo(struct estate *estate); /* Rolls back and ends the current bundle. */
 /*
- * Lets what is asked for happen at once, whatever the setting lag says, until the bundle ends: for
- * a caller that makes a whole cluster in one step.
+ * Disables the simulated AWS delays (the 'lag' setting) until the current bundle ends. This lets a
+ * caller create a complete cluster in one step.
  */
 void estate_skip_lag(struct estate *estate);
 
-/* For client_new. Belongs to the estate. */
+/* Returns the store to pass to client_new(). The estate owns the store. */
 struct store *estate_store(struct estate *estate);
 
-/* The estate's clock: microseconds since 1970, the machine's clock plus the lab's offset. */
+/*
+ * Returns the simulated time in microseconds since 1970. It is the system time plus an offset that
+ * the user can set.
+ */
 int64_t estate_now(struct estate *estate);
 
-/* Where the clock may be set: 2000-01-01T00:00:00Z and 2999-12-31T23:59:59Z. */
+/* The simulated clock can be set from 2000-01-01T00:00:00Z to 2999-12-31T23:59:59Z. */
 #define ESTATE_CLOCK_MIN (INT64_C(946684800) * USEC_PER_SEC)
 #define ESTATE_CLOCK_MAX (INT64_C(32503679999) * USEC_PER_SEC)
-/* What the clock says, and how far that is from the machine's: microseconds, below 0 behind it. */
+/*
+ * Gets the simulated time and its offset from the system clock, both in microseconds. The offset is
+ * negative if the simulated clock is behind.
+ */
 MUST_CHECK int estate_clock(
     struct estate *estate, int64_t *now, int64_t *offset, struct error *err);
 /*
- * Sets the clock, or sets it forward by so many microseconds; it goes on from there. ERR_LAB beyond
- * its bounds. What falls due is carried out when the estate is next looked at; setting it back
- * undoes nothing.
+ * These functions set or advance the simulated clock, in microseconds. The clock keeps running
+ * afterward. Tasks that become due run in the next transaction, and setting the clock back doesn't
+ * undo them. Both return ERR_LAB if the new time is out of range.
  */
 MUST_CHECK int estate_clock_set(struct estate *estate, int64_t to, struct error *err);
 MUST_CHECK int estate_clock_advance(struct estate *estate, int64_t by, struct error *err);
-MUST_CHECK int estate_clock_reset(struct estate *estate, struct error *err); /* the machine's */
+/* Resets the simulated clock to the system time. */
+MUST_CHECK int estate_clock_reset(struct estate *estate, struct error *err);
 
-/* Carries out what fell due. Cheap when nothing did. */
+/* Runs the background tasks that are due. This is cheap if there are none. */
 MUST_CHECK int estate_settle(struct estate *estate, struct error *err);
-/* Begins a change, and makes none. ERR_ESTATE_BUSY after wait_ms; ERR_ESTATE_WRITE. */
+/*
+ * Checks that the database is writable, without changing it. Returns ERR_ESTATE_BUSY if another
+ * writer still has the lock after 'wait_ms', and ERR_ESTATE_WRITE if writing fails.
+ */
 MUST_CHECK int estate_check_writable(struct estate *estate, int wait_ms, struct error *err);
 
-/* In characters, of which each has up to four bytes. */
+/* These limits are in characters. A UTF-8 character has up to four bytes. */
 #define TAG_KEY_MAX 128
 #define TAG_VALUE_MAX 256
 
@@ -157,7 +194,7 @@ struct tag {
 struct hsm_view {
 	char hsm_id[RESOURCE_ID_MAX + 1], cluster_id[RESOURCE_ID_MAX + 1];
 	char availability_zone[32], subnet_id[32], eni_id[32], eni_ip[16];
-	char eni_ip_v6[40]; /* "" in a cluster that has none */
+	char eni_ip_v6[40]; /* Empty unless the cluster is dual-stack. */
 	enum hsm_type type;
 	enum hsm_state state;
 	char state_message[301];
@@ -169,10 +206,12 @@ struct cluster_view {
 	enum cluster_mode mode;
 	enum cluster_state state;
 	char state_message[301];
-	int64_t created;             /* microseconds since 1970 */
-	int64_t rollback_expiration; /* until when the HSM type can be taken back; 0: it cannot */
+	int64_t created; /* Microseconds since 1970. */
+	/* Deadline for rolling back an in-place migration, or 0 if no rollback is possible. */
+	int64_t rollback_expiration;
 	unsigned retention_days;
-	char source_backup_id[RESOURCE_ID_MAX + 1]; /* "" when not made from one */
+	/* Empty unless the cluster was created from a backup. */
+	char source_backup_id[RESOURCE_ID_MAX + 1];
 	char security_group[32], vpc_id[32];
 	bool dual_stack;
 	struct subnet_view {
@@ -183,7 +222,7 @@ struct cluster_view {
 	size_t n_hsms;
 	struct tag *tags;
 	size_t n_tags;
-	/* PEM, NULL where there is none yet */
+	/* The CSR and the certificates are in PEM format. Each is NULL until it is available. */
 	char *csr, *hsm_certificate, *aws_hardware_certificate, *manufacturer_hardware_certificate,
 	    *cluster_certificate;
 };
@@ -200,23 +239,26 @@ struct backup_view {
 	bool never_expires;
 	char source_backup[RESOURCE_ID_MAX + 1], source_cluster[RESOURCE_ID_MAX + 1],
 	    source_region[32];
-	int64_t copied, deleted; /* 0: never */
+	int64_t copied, deleted; /* Timestamps, or 0 if the backup wasn't copied or deleted. */
 	struct tag *tags;
 	size_t n_tags;
 };
 void backup_view_done(struct backup_view *backup);
 void backup_views_free(struct backup_view *backups, size_t count);
 
-/* Members as the API has them; NULL or 0 where not given. Strings are checked by the operation. */
+/*
+ * The fields of a CreateCluster request. Use NULL or 0 for omitted fields. estate_create_cluster()
+ * validates the strings.
+ */
 struct create_cluster_request {
-	const char *hsm_type;          /* required */
-	const char *const *subnet_ids; /* required, 1 to 10 */
+	const char *hsm_type;          /* Required. */
+	const char *const *subnet_ids; /* Required: 1 to 10 subnets. */
 	size_t n_subnet_ids;
 	const char *mode;
 	const char *network_type;
-	const char *source_backup_id; /* id or ARN */
-	const char *retention_type;   /* "DAYS" */
-	const char *retention_value;  /* "7" to "379" */
+	const char *source_backup_id; /* Backup ID or ARN. */
+	const char *retention_type;   /* Must be "DAYS". */
+	const char *retention_value;  /* From "7" to "379". */
 	const struct tag *tags;
 	size_t n_tags;
 };
@@ -230,37 +272,39 @@ MUST_CHECK int estate_initialize_cluster(struct estate *estate, const char *clus
 struct describe_clusters_request {
 	const char *const *cluster_ids, *const *vpc_ids, *const *states;
 	size_t n_cluster_ids, n_vpc_ids, n_states;
-	uint64_t max_results; /* 0: not given; at most 25 */
+	uint64_t max_results; /* At most 25, or 0 if omitted. */
 	const char *next_token;
 };
-/* *next_token is for the caller to free, NULL on the last page. */
+/* Returns one page of clusters. The caller frees *next_token, which is NULL on the last page. */
 MUST_CHECK int estate_describe_clusters(struct estate *estate,
     const struct describe_clusters_request *request, struct cluster_view **clusters, size_t *count,
     char **next_token, struct error *err);
 
-/* An error of its own ends the visit. */
+/* Callback for estate_each_cluster(). Returning an error stops the iteration. */
 typedef int estate_take_cluster_fn(
     void *taker, const struct cluster_view *cluster, struct error *err);
-/* Calls take with each cluster, however many pages there are. Errors as above, and those of take.
+/*
+ * Calls 'visit' for each cluster in the Region, on all pages. Returns the first error from 'visit'
+ * or from estate_describe_clusters().
  */
 MUST_CHECK int estate_each_cluster(
     struct estate *estate, estate_take_cluster_fn *take, void *taker, struct error *err);
 
 struct modify_cluster_request {
-	const char *cluster_id; /* required */
+	const char *cluster_id; /* Required. */
 	const char *hsm_type;
-	const char *retention_type, *retention_value; /* as in struct create_cluster_request */
+	const char *retention_type, *retention_value; /* See struct create_cluster_request. */
 };
 /*
- * Another HSM type starts a migration in place, or the rollback of one; a cluster of that type
- * already is refused.
+ * Implements ModifyCluster. Changing the HSM type starts an in-place migration, or rolls one back.
+ * The call fails if the cluster already has the requested type.
  */
 MUST_CHECK int estate_modify_cluster(struct estate *estate,
     const struct modify_cluster_request *request, struct cluster_view *cluster, struct error *err);
 /*
- * Tells why a migration in place to hsm2m.medium would be refused, or accepted and then reverted,
- * if it began now. refusal->code is ERR_OK if it would work. The cluster may be in any region. This
- * only reads, in a transaction of its own.
+ * Predicts whether an in-place migration to hsm2m.medium would succeed if it started now. If the
+ * migration would be rejected or rolled back, 'refusal' gets the reason. Otherwise, refusal->code
+ * is ERR_OK. The cluster can be in any Region, and nothing is changed.
  */
 MUST_CHECK int estate_check_migration(
     struct estate *estate, const char *cluster_id, struct error *refusal, struct error *err);
@@ -270,7 +314,7 @@ MUST_CHECK int estate_delete_cluster(
 
 MUST_CHECK int estate_create_hsm(struct estate *estate, const char *cluster_id,
     const char *availability_zone, const char *ip_address, struct hsm_view *hsm, struct error *err);
-/* Exactly one of hsm_id, eni_id, eni_ip. */
+/* Implements DeleteHsm. Exactly one of 'hsm_id', 'eni_id', and 'eni_ip' must be set. */
 MUST_CHECK int estate_delete_hsm(struct estate *estate, const char *cluster_id, const char *hsm_id,
     const char *eni_id, const char *eni_ip, char deleted[RESOURCE_ID_MAX + 1], struct error *err);
 
@@ -278,53 +322,76 @@ struct describe_backups_request {
 	const char *const *backup_ids,
 	    *const *source_backup_ids, *const *cluster_ids, *const *states, *const *never_expires;
 	size_t n_backup_ids, n_source_backup_ids, n_cluster_ids, n_states, n_never_expires;
-	bool shared; /* those that other accounts share, of which there are none */
+	bool shared; /* Selects backups shared by other accounts. The result is always empty. */
 	bool sort_ascending;
-	uint64_t max_results; /* 0: not given; at most 50 */
+	uint64_t max_results; /* At most 50, or 0 if omitted. */
 	const char *next_token;
 };
 MUST_CHECK int estate_describe_backups(struct estate *estate,
     const struct describe_backups_request *request, struct backup_view **backups, size_t *count,
     char **next_token, struct error *err);
 
-/* The answers of these four have no tags; the view is for backup_view_done. */
+/* The next four functions return a backup without its tags. Free it with backup_view_done(). */
 MUST_CHECK int estate_delete_backup(
     struct estate *estate, const char *backup_id, struct backup_view *backup, struct error *err);
 MUST_CHECK int estate_restore_backup(
     struct estate *estate, const char *backup_id, struct backup_view *backup, struct error *err);
 MUST_CHECK int estate_modify_backup_attributes(struct estate *estate, const char *backup_id,
     bool never_expires, struct backup_view *backup, struct error *err);
-/* tags: NULL for those of the backup itself. *copy is the backup that there is then. */
+/*
+ * Copies a backup to another Region, and describes the new backup in *copy. If 'tags' is NULL, the
+ * copy gets the tags of the source backup.
+ */
 MUST_CHECK int estate_copy_backup_to_region(struct estate *estate, const char *destination_region,
     const char *backup_id, const struct tag *tags, size_t n_tags, struct backup_view *copy,
     struct error *err);
 
-/* The cluster that has, or is to have, an HSM at an address, in whatever region; "": none. */
+/*
+ * Finds the cluster that has, or is creating, an HSM with the given IP address. Searches all
+ * Regions, and sets 'cluster_id' to "" if there is no match.
+ */
 MUST_CHECK int estate_cluster_at(struct estate *estate, const char *address,
     char cluster_id[RESOURCE_ID_MAX + 1], struct error *err);
 
-/* The declared subnets of the region, or all of them if it has none. *subnets is the caller's. */
+/*
+ * Lists the subnets that the user has declared in the Region, or all of the Region's subnets if
+ * none were declared. The caller frees *subnets.
+ */
 MUST_CHECK int estate_subnets(
     struct estate *estate, struct subnet_view **subnets, size_t *count, struct error *err);
 
-/* ESTATE_NAMED_CLUSTERS: their names as well as their ids. */
+/*
+ * The resources that estate_complete() can list. ESTATE_NAMED_CLUSTERS lists cluster names in
+ * addition to cluster IDs.
+ */
 enum estate_resource { ESTATE_CLUSTERS, ESTATE_NAMED_CLUSTERS, ESTATE_HSMS, ESTATE_BACKUPS };
 typedef void estate_id_fn(void *to, const char *id);
-/* Calls add with the ids of all regions, except those of what was deleted for good. */
+/*
+ * Calls 'add' with the ID of each resource in all Regions, for shell completion. Permanently
+ * deleted resources are skipped.
+ */
 MUST_CHECK int estate_complete(struct estate *estate, enum estate_resource resource,
     estate_id_fn *add, void *to, struct error *err);
 
 /*
- * Settings of the lab: password-cost (standard, fast), allow-hsm1 (true, false), lag (none,
- * realistic), sdk3-dialect (early, late), strict (off, on), and the numbers quota-clusters,
- * quota-hsms (both of a region) and quota-hsms-per-cluster. ERR_LAB for another name or value.
+ * Changes a setting, and returns ERR_LAB if the name or the value is invalid. The settings are:
+ * - password-cost: standard or fast
+ * - allow-hsm1: true or false
+ * - lag: none or realistic
+ * - logs: full or changes
+ * - sdk3-dialect: early or late
+ * - strict: off or on
+ * - quota-clusters and quota-hsms (per Region), and quota-hsms-per-cluster: a number
  */
 MUST_CHECK int estate_set(
     struct estate *estate, const char *name, const char *value, struct error *err);
-/* Reads the setting strict, in a transaction or outside of one. False if it cannot be read. */
+/*
+ * Returns true if the 'strict' setting is on, and false if it is off or can't be read. Works both
+ * inside and outside a transaction.
+ */
 bool estate_is_strict(struct estate *estate);
 
-/* The most that there may be, and what there is, in the chosen region. */
+/* The quotas of one Region, and their current usage. */
 struct estate_quotas {
 	uint64_t clusters, clusters_used;
 	uint64_t hsms, hsms_used;
@@ -334,65 +401,82 @@ MUST_CHECK int estate_quotas(
     struct estate *estate, struct estate_quotas *quotas, struct error *err);
 
 /*
- * Questions for a planner, which change nothing. They run in a transaction of the caller's, and a
- * refusal is ERR_API_INVALID_REQUEST.
+ * The next three functions let the migration planner check an operation without performing it. They
+ * run in the caller's transaction, and return ERR_API_INVALID_REQUEST if the operation would be
+ * rejected.
  */
 
-/* Whether CreateCluster takes the type and the mode. */
+/* Checks that CreateCluster accepts the HSM type and mode. */
 MUST_CHECK int estate_check_cluster_kind(
     struct estate *estate, enum hsm_type type, enum cluster_mode mode, struct error *err);
-/* Whether such a cluster can be made from a backup of an HSM's partition. */
+/* Checks that a cluster of the given type and mode can be created from a backup of 'partition'. */
 MUST_CHECK int estate_check_restore(struct estate *estate, int64_t partition, enum hsm_type type,
     enum cluster_mode mode, struct error *err);
-/* Whether CopyBackupToRegion can go from one supported region to another. Needs no transaction. */
+/*
+ * Checks that CopyBackupToRegion can copy between two supported Regions. No transaction is needed.
+ */
 MUST_CHECK int estate_check_backup_copy(const char *from, const char *to, struct error *err);
-/* The id of a subnet that the region has in every estate. Each index is in another zone. */
+/*
+ * Every Region has three predefined subnets with fixed IDs, each in a different Availability Zone.
+ */
 #define STANDARD_SUBNETS 3
 void estate_standard_subnet_id(const struct estate *estate, unsigned index, char id[32]);
 
 /*
- * What `localhsm up` needs of an operator's openssl: a new root CA, and a certificate for the
- * cluster's CSR signed by it. All PEM, in buffers of the caller.
+ * Creates a root CA and signs the cluster's CSR with it, as an operator would with openssl. Appends
+ * both certificates to the caller's buffers in PEM format.
  */
 MUST_CHECK int estate_sign_csr(struct estate *estate, const char *csr, struct bytes *ca_certificate,
     struct bytes *cluster_certificate, struct error *err);
-/* Whether the text is a CA certificate of estate_sign_csr, and nothing else. */
+/* Returns true if 'pem' contains only a CA certificate that estate_sign_csr() created. */
 bool estate_is_lab_ca(const char *pem);
-/* Whether it is the trust anchor of a cluster, in any region, that has not been deleted. */
+/* Sets *is_used if 'pem' is the trust anchor of an existing cluster in any Region. */
 MUST_CHECK int estate_uses_ca(
     struct estate *estate, const char *pem, bool *is_used, struct error *err);
-/* The trust anchor that a cluster was initialised with; what customerCA.crt holds. */
+/*
+ * Appends the CA certificate that a cluster was initialized with. Clients store this certificate as
+ * customerCA.crt.
+ */
 MUST_CHECK int estate_trust_anchor(
     struct estate *estate, const char *cluster_id, struct bytes *pem, struct error *err);
 
-/* What KMS, CloudHSM Classic and the tools of Client SDK 3 need of the estate. */
+/* The following functions support KMS, CloudHSM Classic, and the Client SDK 3 tools. */
 
-/* The microseconds for which a multi-Region key is Creating or Updating. Inside a transaction. */
+/*
+ * Gets how long a multi-Region KMS key stays in the Creating or Updating state, in microseconds.
+ * Must be called inside a transaction.
+ */
 MUST_CHECK int estate_kms_lag(struct estate *estate, int64_t *lasts, struct error *err);
 
 struct cluster_key_store {
-	char id[RESOURCE_ID_MAX + 1]; /* "": the cluster has none */
+	char id[RESOURCE_ID_MAX + 1]; /* Empty if the cluster has no key store. */
 	bool is_connected;
 };
-/* The custom key store of a cluster in the estate's region. */
+/* Finds the KMS custom key store that uses a cluster in this Region. */
 MUST_CHECK int estate_find_key_store(struct estate *estate, const char *cluster_id,
     struct cluster_key_store *found, struct error *err);
 
-/* The microseconds that it takes to delete an HSM, or to set one up. Inside a transaction. */
+/*
+ * Gets how long it takes to set up or delete a CloudHSM Classic HSM, in microseconds. Must be
+ * called inside a transaction.
+ */
 MUST_CHECK int estate_classic_lag(
     struct estate *estate, bool is_deletion, int64_t *lasts, struct error *err);
 
-/* Which builds of the tools of Client SDK 3 are imitated: the setting sdk3-dialect. */
+/* The 'sdk3-dialect' setting, which selects the version of the Client SDK 3 tools to imitate. */
 enum sdk3_dialect { SDK3_EARLY, SDK3_LATE };
 MUST_CHECK int estate_sdk3_dialect(
     struct estate *estate, enum sdk3_dialect *dialect, struct error *err);
 
-/* A setting of `localhsm set` that does not have its default value. */
+/* A setting that the user has changed from its default with 'localhsm set'. */
 struct changed_setting {
 	const char *name;
 	char value[32], default_value[32];
 };
-/* In a transaction. The caller frees *list, also on failure. */
+/*
+ * Lists the settings that differ from their defaults. Must be called inside a transaction. The
+ * caller frees *list, even on failure.
+ */
 MUST_CHECK int estate_changed_settings(
     struct estate *estate, struct changed_setting **list, size_t *count, struct error *err);
 

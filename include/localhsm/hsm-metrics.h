@@ -1,4 +1,4 @@
-/* What Amazon CloudWatch shows of HSMs, under its names. */
+/* This header exports the HSM metrics that Amazon CloudWatch provides, with the same names. */
 #ifndef LOCALHSM_HSM_METRICS_H
 #define LOCALHSM_HSM_METRICS_H
 
@@ -9,8 +9,8 @@ struct error;
 struct estate;
 
 /*
- * Appends the metrics of the HSMs of all regions in the text format of OpenMetrics 1.0, which
- * Prometheus reads. What is not simulated is 0: temperature and traffic.
+ * Appends the metrics of the HSMs in all Regions, in the OpenMetrics 1.0 text format that
+ * Prometheus reads. Temperature and network traffic aren't simulated, and are always 0.
  */
 MUST_CHECK int estate_metrics(struct estate *estate, struct bytes *text, struct error *err);
 

@@ -1,4 +1,7 @@
-/* Users as the tools of Client SDK 3 manage them: by ids, which each HSM assigns on its own. */
+/*
+ * This header declares user management for the Client SDK 3 tools. These tools identify users by
+ * numeric IDs, which each HSM assigns independently.
+ */
 #ifndef LOCALHSM_HSM_USER_H
 #define LOCALHSM_HSM_USER_H
 
@@ -14,48 +17,59 @@ struct client;
 #define HSM_PASSWORD_MIN 7
 
 struct hsm_user {
-	unsigned id; /* from 1 */
+	unsigned id; /* IDs start at 1. */
 	char name[USERNAME_MAX + 1];
 	enum user_role role;
 	bool quorum, mfa;
 	unsigned failures;
 };
-/* The users of the connection's first HSM, in order of id. *users is for free(). */
+/* Lists the users of the connection's first HSM, sorted by ID. The caller frees *users. */
 MUST_CHECK int hsm_user_list(
     struct connection *connection, struct hsm_user **users, size_t *count, struct error *err);
-/* ERR_USER_UNKNOWN. */
+/* These two functions look up one user, and return ERR_USER_UNKNOWN if there is no match. */
 MUST_CHECK int hsm_user_by_id(
     struct connection *connection, uint64_t id, struct hsm_user *user, struct error *err);
 MUST_CHECK int hsm_user_by_name(
     struct connection *connection, const char *name, struct hsm_user *user, struct error *err);
 
-/* The file of two-factor authentication: a digest from each HSM, which the user signs. */
+/* An MFA file ("authdata"). It contains one digest from each HSM for the user to sign. */
 struct authdata;
-/* Asks each connection for a new digest, and writes them all to path. ERR_FILE_WRITE. */
+/*
+ * Gets a new digest from each HSM of the connections, and writes the digests to 'path'. Returns
+ * ERR_FILE_WRITE if the file can't be written.
+ */
 MUST_CHECK int authdata_write(
     struct connection *const *connections, size_t count, const char *path, struct error *err);
-/* with_key: it must have a public key. ERR_FILE_READ, ERR_AUTHDATA, ERR_PUBLIC_KEY_KIND. */
+/*
+ * Reads a signed MFA file. If 'with_key' is set, the file must also contain a public key. Errors
+ * are ERR_FILE_READ, ERR_AUTHDATA, and ERR_PUBLIC_KEY_KIND.
+ */
 MUST_CHECK int authdata_read(
     const char *path, bool with_key, struct authdata **authdata, struct error *err);
-void authdata_free(struct authdata *authdata); /* takes NULL */
+void authdata_free(struct authdata *authdata); /* Accepts NULL. */
 
-/* As client_login. authdata NULL: with the password alone. ERR_LOGIN_UNKNOWN. */
+/*
+ * Logs in like client_login(), with optional MFA. 'authdata' is NULL for a password-only login.
+ * Returns ERR_LOGIN_UNKNOWN if there is no user with this name and role.
+ */
 MUST_CHECK int hsm_login(struct connection *connection, const char *name, enum user_role role,
     const struct secret *password, const struct authdata *authdata, struct error *err);
 
 /*
- * A user with a new password. It is hashed once, so that all HSMs that get it hold the same.
- * ERR_HSM_PASSWORD_LENGTH, and the errors of user_name_normalise.
+ * A username, a role, and a new password. The password is hashed only once, so that every HSM
+ * stores the same hash. hsm_account_new() returns ERR_HSM_PASSWORD_LENGTH or an error from
+ * user_name_normalise() if the input is invalid.
  */
 struct hsm_account;
 MUST_CHECK int hsm_account_new(struct client *client, const char *name, enum user_role role,
     const struct secret *password, struct hsm_account **account, struct error *err);
-void hsm_account_free(struct hsm_account *account); /* takes NULL */
+void hsm_account_free(struct hsm_account *account); /* Accepts NULL. */
 
 /*
- * These three use up an approved token where a quorum needs one: see held-token.h. authdata gives
- * the user a second factor (ERR_MFA_ROLE); with NULL the user has none afterwards. A new password
- * for the unactivated admin activates the HSM.
+ * The next three functions consume an approved quorum token if one is required (see held-token.h).
+ * Passing 'authdata' enables MFA for the user, and passing NULL disables it. Only admins can use
+ * MFA, so other roles get ERR_MFA_ROLE. Changing the password of the unactivated admin activates
+ * the HSM.
  */
 MUST_CHECK int hsm_user_create(struct connection *connection, const struct hsm_account *account,
     const struct authdata *authdata, struct error *err);
@@ -64,17 +78,29 @@ MUST_CHECK int hsm_user_change_password(struct connection *connection,
 MUST_CHECK int hsm_user_delete(
     struct connection *connection, const char *name, enum user_role role, struct error *err);
 
-/* A public key for quorum, with a signed token that proves possession of the private key. */
+/*
+ * A public key for quorum authentication, with a signed token that proves possession of the private
+ * key.
+ */
 struct hsm_registration;
-/* ERR_FILE_READ, ERR_PEM_INVALID, ERR_PUBLIC_KEY_KIND, ERR_REGISTRATION_TOKEN. */
+/*
+ * Reads a registration from its three files. Errors are ERR_FILE_READ, ERR_PEM_INVALID,
+ * ERR_PUBLIC_KEY_KIND, and ERR_REGISTRATION_TOKEN.
+ */
 MUST_CHECK int hsm_registration_read(const char *token_path, const char *signature_path,
     const char *public_key_path, struct hsm_registration **registration, struct error *err);
-void hsm_registration_free(struct hsm_registration *registration); /* takes NULL */
-/* ERR_USER_NOT_SELF, ERR_REGISTRATION_MFA, ERR_QUORUM_PROOF. */
+void hsm_registration_free(struct hsm_registration *registration); /* Accepts NULL. */
+/*
+ * Registers the logged-in user's public key for quorum authentication. Errors are
+ * ERR_USER_NOT_SELF, ERR_REGISTRATION_MFA, and ERR_QUORUM_PROOF.
+ */
 MUST_CHECK int hsm_user_register(struct connection *connection, const char *name,
     enum user_role role, const struct hsm_registration *registration, struct error *err);
 
-/* As user_replicate, and the user keeps the id. ERR_USER_ID_TAKEN. */
+/*
+ * Copies a user like user_replicate(), and preserves the user ID. Returns ERR_USER_ID_TAKEN if the
+ * ID or the name belongs to a different user on the destination.
+ */
 MUST_CHECK int hsm_user_copy(
     struct connection *source, struct connection *destination, uint64_t id, struct error *err);
 

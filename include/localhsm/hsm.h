@@ -1,4 +1,4 @@
-/* One HSM, as the tools of Client SDK 3 see it. */
+/* This header lets the Client SDK 3 tools connect to a single HSM and query it. */
 #ifndef LOCALHSM_HSM_H
 #define LOCALHSM_HSM_H
 
@@ -12,22 +12,25 @@
 struct bytes;
 
 /*
- * A connection to the HSM at an address, of any cluster, and to no other HSM. The client's
- * configuration does not count, and keys need not be on two HSMs. client, address and ca_file are
- * borrowed until hsm_disconnect. ERR_HSM_DISCONNECTED, ERR_CONFIG_FILE, ERR_CERTIFICATE.
+ * Connects to only the HSM at 'address', which can be in any cluster. The connection ignores the
+ * client's configuration, and skips the key availability check. 'client', 'address', and 'ca_file'
+ * must remain valid until hsm_disconnect().
+ *
+ * Errors are ERR_HSM_DISCONNECTED, ERR_CONFIG_FILE, and ERR_CERTIFICATE.
  */
 MUST_CHECK int hsm_connect(struct client *client, const char *address, const char *ca_file,
     struct connection **connection, struct error *err);
-void hsm_disconnect(struct connection *connection); /* takes NULL */
+void hsm_disconnect(struct connection *connection); /* Accepts NULL. */
 
-/* The functions below take any connection, and ask its first HSM. */
+/* The following functions accept any connection, and query its first HSM. */
 
 struct hsm_status {
 	char hsm_id[RESOURCE_ID_MAX + 1];
-	unsigned node; /* its position in its cluster, from 0 */
+	unsigned node; /* Zero-based position of the HSM in its cluster. */
 	enum hsm_type type;
 	uint64_t keys;
-	bool counts_reserved; /* keys includes the room that other logins have reserved */
+	/* True if 'keys' includes capacity that other sessions have reserved. */
+	bool counts_reserved;
 	size_t users, logins;
 	unsigned quorum[QUORUM_VALUES];
 };
@@ -41,7 +44,7 @@ enum hsm_certificate {
 	HSM_CLUSTER_BY_CUSTOMER,
 	HSM_CLUSTER_BY_MANUFACTURER,
 };
-/* Appends it to pem. */
+/* Appends the selected certificate to 'pem'. */
 MUST_CHECK int hsm_get_certificate(struct connection *connection, enum hsm_certificate which,
     struct bytes *pem, struct error *err);
 

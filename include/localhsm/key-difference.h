@@ -1,4 +1,4 @@
-/* What two HSMs can disagree on in the attributes of one key. */
+/* This header compares the attributes of one key between two HSMs. */
 #ifndef LOCALHSM_KEY_DIFFERENCE_H
 #define LOCALHSM_KEY_DIFFERENCE_H
 
@@ -6,7 +6,10 @@
 
 struct key_view;
 
-/* Bit 1 << ATTR_x for each that differs. Only the flags, the label and the id can change. */
+/*
+ * Returns a mask in which bit (1 << ATTR_x) is set for each attribute that differs. Only the
+ * attributes that can change are compared: the boolean flags, the label, and the ID.
+ */
 uint64_t key_view_differences(const struct key_view *a, const struct key_view *b);
 
 #endif

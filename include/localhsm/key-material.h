@@ -1,6 +1,6 @@
 /*
- * Key material that the user already knows, such as a test vector in a declared estate. Use
- * key_create() to import it.
+ * This header handles key material that the user supplies, such as a test vector in a file for
+ * 'localhsm apply'. Use key_create() to import it.
  */
 #ifndef LOCALHSM_KEY_MATERIAL_H
 #define LOCALHSM_KEY_MATERIAL_H
@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 struct key_material {
-	struct secret secret; /* the bytes of a secret key, or a private key in PKCS #8 DER */
-	struct bytes spki;    /* the SubjectPublicKeyInfo of a key pair; empty for a secret key */
+	struct secret secret; /* The bytes of a secret key, or a private key in PKCS #8 DER. */
+	struct bytes spki;    /* The SubjectPublicKeyInfo of a key pair. Empty for a secret key. */
 };
 
 void key_material_done(struct key_material *material);

@@ -1,6 +1,7 @@
 /*
- * Key searches as the PKCS #11 library performs them. Unlike key_find and key_list_each, they
- * succeed while only one HSM is available. The key availability check applies when a key is used.
+ * This header declares the key searches that the PKCS #11 library performs. Unlike key_find() and
+ * key_list_each(), they succeed when only one HSM is available. The key availability check applies
+ * later, when a key is used.
  */
 #ifndef LOCALHSM_KEY_SEARCH_H
 #define LOCALHSM_KEY_SEARCH_H
@@ -18,7 +19,7 @@ struct key_view;
 /* Returns the handles of the matching keys in an array that the caller frees. */
 MUST_CHECK int key_search(struct connection *connection, const struct key_filter *filter,
     uint64_t **handles, size_t *count, struct error *err);
-/* Calls visit for the first max_keys matching keys. */
+/* Calls 'visit' for the first 'max_keys' matching keys. */
 MUST_CHECK int key_search_each(struct connection *connection, const struct key_filter *filter,
     uint64_t max_keys, void (*visit)(void *context, const struct key_view *key), void *context,
     struct error *err);

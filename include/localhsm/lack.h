@@ -1,6 +1,7 @@
 /*
- * What one HSM lacks of what others of its cluster have. In strict mode a backup is a copy of one
- * HSM, so whatever is restored from it lacks the same.
+ * This header describes the data that one HSM is missing, compared with the other HSMs in its
+ * cluster. Each missing item is called a "lack". In strict mode, a backup copies a single HSM, so
+ * everything restored from the backup is missing the same items.
  */
 #ifndef LOCALHSM_LACK_H
 #define LOCALHSM_LACK_H
@@ -12,63 +13,83 @@
 struct bytes;
 struct estate;
 
-/* Stored by these numbers: new ones go to the end. */
+/*
+ * The kinds of data that an HSM can be missing. These values are stored in the database, so add new
+ * ones at the end.
+ */
 enum lack_kind {
 	LACK_USER,
-	LACK_PASSWORD,     /* it has an older one */
-	LACK_REGISTRATION, /* the last change of a user's MFA or key for quorum */
-	LACK_UNLOCKED,     /* the user is locked there */
+	LACK_PASSWORD, /* The HSM has an outdated password for the user. */
+	/* The HSM missed the last change to a user's MFA or quorum signing key. */
+	LACK_REGISTRATION,
+	LACK_UNLOCKED, /* The user is locked on this HSM, but not on all HSMs. */
 	LACK_QUORUM_VALUE,
 	LACK_MTLS,
 	LACK_ANCHOR,
-	LACK_KEY_CHANGE, /* the last change of a key's attributes or sharees */
+	LACK_KEY_CHANGE, /* The HSM missed the last change to a key's attributes or sharing. */
 	LACK_KEY,
 	LACK_CERTIFICATE,
-	LACK_USER_DELETION, /* it still has the user */
+	LACK_USER_DELETION, /* The HSM still has a user who was deleted. */
 	LACK_KEY_DELETION,
 	LACK_KINDS
 };
 
 struct lack {
 	enum lack_kind kind;
-	uint64_t reference; /* of a key */
-	char *name;         /* a username, a label, a service, another reference; or "" */
+	uint64_t reference; /* The key reference, if the item is about a key. */
+	char *name; /* A username, key label, quorum service, certificate reference, or "". */
 };
 
 struct lacks {
 	struct lack *items;
 	size_t count;
 };
-/* Copies len bytes of name. False if memory runs out. */
+/*
+ * Appends an item, with a copy of the first 'len' bytes of 'name'. Returns false if memory runs
+ * out.
+ */
 bool lacks_add(
     struct lacks *lacks, enum lack_kind kind, uint64_t reference, const char *name, size_t len);
 void lacks_done(struct lacks *lacks);
 
-/* "password", for JSON. */
+/* Returns the name used in JSON output, such as "password". */
 const char *lack_kind_name(enum lack_kind kind);
-/* "the last password of", which the name continues. */
+/* Returns a phrase to print before the item's name, such as "the latest password of". */
 const char *lack_kind_text(enum lack_kind kind);
-/* Below LACK_KINDS, and another for each kind. The worst has 0. */
+/*
+ * Returns the severity rank of a kind, where 0 is the most severe. Each kind has a different rank,
+ * and all ranks are less than LACK_KINDS.
+ */
 unsigned lack_kind_rank(enum lack_kind kind);
 bool lack_is_of_key(const struct lack *lack);
 
 enum lack_form {
-	LACK_AS_OBJECT,  /* "the last password of bob" */
-	LACK_AS_OUTCOME, /* "brought back an old password of bob" */
+	LACK_AS_OBJECT,  /* For example, "the latest password of bob". */
+	LACK_AS_OUTCOME, /* For example, "restored an old password of bob". */
 };
-/* Names a key by its reference, because a label is anybody's text. */
+/*
+ * Appends a description of the item to 'out'. Keys are identified by reference, because a label is
+ * untrusted text.
+ */
 void lack_write(const struct lack *lack, enum lack_form form, struct bytes *out);
 
-/* What was copied from one HSM. The worst comes first. Stored by these numbers. */
+/*
+ * The reasons for copying an HSM, with the most serious first. These values are stored in the
+ * database, so don't renumber them.
+ */
 enum copy_kind { COPY_MIGRATION, COPY_ROLLBACK, COPY_CLONE, COPY_NEW_HSM, COPY_BACKUP, COPY_KINDS };
 
 /*
- * Logs the copies of HSMs that disagree, inside their transaction. Such a copy is made by whichever
- * process settles, and that may have neither a log nor a judge of leniencies.
+ * A callback that logs when a backup or a new HSM is copied from inconsistent HSMs. It runs inside
+ * the transaction that makes the copy. The usual log isn't enough, because the copy is a background
+ * task that can run in any process, even one without a client log or a strict-mode handler.
  */
 struct copy_logger {
 	void *context;
-	/* warning is NULL for a merge outside strict mode, which is logged as a leniency. */
+	/*
+	 * 'warning' is NULL if the HSMs were merged because strict mode is off. The callback then
+	 * logs that localhsm was more lenient than AWS.
+	 */
 	void (*log)(void *context, enum copy_kind kind, const char *warning);
 };
 void estate_set_copy_logger(struct estate *estate, const struct copy_logger *logger);

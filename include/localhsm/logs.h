@@ -1,4 +1,7 @@
-/* The setting logs: with "changes", session keys and read-only calls are not logged. */
+/*
+ * This header reports gaps in the logs. While the 'logs' setting is "changes", session keys and
+ * read-only API calls aren't logged.
+ */
 #ifndef LOCALHSM_LOGS_H
 #define LOCALHSM_LOGS_H
 
@@ -11,18 +14,24 @@ struct bytes;
 struct error;
 struct estate;
 
-/* Whether the setting is "changes", as the last transaction found it. */
+/* Returns true if the 'logs' setting was "changes" during the last transaction. */
 bool estate_logs_only_changes(const struct estate *estate);
 
-/* Whether the setting was "changes" at any moment from some time until now. */
+/* Describes whether logging was reduced at any point in a period that ends now. */
 struct log_gap {
 	bool exists;
-	int64_t until; /* when it last became "full"; 0 while it is "changes" */
+	int64_t until; /* When full logging resumed, or 0 if logging is still reduced. */
 };
-/* since is in microseconds since 1970. Call it outside of a transaction. */
+/*
+ * Checks whether logging was reduced at any time after 'since', in microseconds since 1970. Must be
+ * called outside a transaction.
+ */
 MUST_CHECK int estate_log_gap(
     struct estate *estate, int64_t since, struct log_gap *gap, struct error *err);
-/* A sentence on a gap that exists. left_out begins it: "Session keys". */
+/*
+ * Appends a sentence that describes an existing gap. 'left_out' is the subject of the sentence,
+ * such as "Session keys".
+ */
 void log_gap_describe(const struct log_gap *gap, const char *left_out, struct bytes *out);
 
 #endif

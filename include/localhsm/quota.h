@@ -1,4 +1,6 @@
-/* The quotas for clusters and HSMs, for callers that already have a transaction open. */
+/*
+ * This header provides the cluster and HSM quotas to callers that already have a transaction open.
+ */
 #ifndef LOCALHSM_QUOTA_H
 #define LOCALHSM_QUOTA_H
 

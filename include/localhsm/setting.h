@@ -1,4 +1,4 @@
-/* The values of the settings of `localhsm set`. */
+/* This header reads the settings that 'localhsm set' changes. */
 #ifndef LOCALHSM_SETTING_H
 #define LOCALHSM_SETTING_H
 
@@ -12,12 +12,16 @@ struct host;
 #define SETTING_VALUE_SIZE 32
 
 /*
- * A setting of estate_set, journal or account-id. If estate is NULL, the value is that of a new
- * estate. ERR_LAB for another name.
+ * Gets the value of a setting. 'name' is a setting of estate_set(), "journal", "caller", or
+ * "account-id". If 'estate' is NULL, gets the default value. Returns ERR_LAB if the name is
+ * unknown.
  */
 MUST_CHECK int estate_get_setting(
     struct estate *estate, const char *name, char value[SETTING_VALUE_SIZE], struct error *err);
-/* Appends the group of host_set_group: its name, or else its number. Nothing if there is none. */
+/*
+ * Appends the name of the Unix group that host_set_group() configured, or its number if it has no
+ * name. Appends nothing if no group is set.
+ */
 MUST_CHECK int host_get_group(const struct host *host, struct bytes *name, struct error *err);
 
 #endif

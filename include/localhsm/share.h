@@ -1,9 +1,10 @@
 /*
- * An estate that several hosts share in a PostgreSQL database, and the invitation that lets a host
- * use it: a JSON file with the database's address, the estate's name and the estate's key.
+ * This header lets several machines share an estate (a simulated AWS account) in a PostgreSQL
+ * database. A machine joins with an invitation, which is a JSON file that contains the database
+ * address, the estate's name, and its encryption key.
  *
- * No error and no view has the database's password. Calls that connect can fail with ERR_DATABASE
- * and ERR_DATABASE_….
+ * Error messages and views never contain the database password. Functions that connect to the
+ * database can fail with ERR_DATABASE or another ERR_DATABASE_ code.
  */
 #ifndef LOCALHSM_SHARE_H
 #define LOCALHSM_SHARE_H
@@ -23,52 +24,79 @@ struct secret;
 #define SHARE_SERVER_SIZE 256
 
 struct share_view {
-	bool is_shared; /* false: the rest is empty */
+	bool is_shared; /* If false, the other fields are empty. */
 	char name[SHARE_NAME_SIZE];
-	char server[SHARE_SERVER_SIZE]; /* "db.example.com:5432/lab"; "unknown" without libpq */
+	/*
+	 * For example, "db.example.com:5432/lab". The value is "unknown" if libpq isn't installed.
+	 */
+	char server[SHARE_SERVER_SIZE];
 	bool uses_tcp, has_password, has_variable_password;
-	/* Names of PG… variables that are set, and could choose the server or the session. */
+	/*
+	 * The libpq environment variables, such as PGHOST, that are set and could affect the
+	 * connection. localhsm honors those in 'followed', but not those in 'ignored'.
+	 */
 	char followed[SHARE_SERVER_SIZE], ignored[SHARE_SERVER_SIZE];
 };
 
-/* Reads only the files of home. */
+/*
+ * Describes how the estate in 'home' is shared. Only reads local files, and doesn't connect to the
+ * database.
+ */
 MUST_CHECK int share_describe(const char *home, struct share_view *view, struct error *err);
 
-/* What share_estate and share_join work on. All is borrowed. */
+/* Arguments for share_estate() and share_join(). All pointers are borrowed. */
 struct share_request {
 	const char *home;
 	const struct file_owner *owner;
 	const struct ports *ports;
-	const char *invitation;        /* its path */
-	const struct secret *database; /* NULL: that of the shared estate, or of the invitation */
-	const char *name;              /* share_estate; NULL: the estate's, or the default */
-	bool replace;                  /* share_estate: overwrites another file */
+	const char *invitation; /* Path of the invitation file. */
+	/*
+	 * The database address, or NULL to use the address of the shared estate or of the
+	 * invitation.
+	 */
+	const struct secret *database;
+	/* Name for share_estate(), or NULL to use the current name or the default. */
+	const char *name;
+	bool replace; /* Lets share_estate() overwrite an existing file. */
 };
 
 /*
- * Checks the local estate, saves a snapshot of it in home, moves it to the database, and writes the
- * invitation. Without an estate it shares an empty one. For a shared estate it only writes the
- * invitation. *snapshot is a path for the caller to free, or NULL if none was saved.
+ * Moves a local estate to the database, and writes an invitation file. The estate is first
+ * verified, and a snapshot of it is saved in 'home'. If there is no estate, an empty one is shared.
+ * If the estate is already shared, only the invitation is written.
  *
- * After a failure the estate is local and there is no new file, unless the error says otherwise.
+ * *snapshot receives the path of the snapshot, which the caller frees, or NULL if none was saved.
+ * On failure, the estate is still local and no files were created, unless the error message says
+ * otherwise.
  */
 MUST_CHECK int share_estate(const struct share_request *request, struct share_view *view,
     char **snapshot, struct error *err);
 
 enum share_change { SHARE_UNCHANGED, SHARE_JOINED, SHARE_READDRESSED };
-/* Points home to the estate of an invitation, after opening that estate. ERR_JOIN, ERR_FILE_READ.
+/*
+ * Checks that the invitation's estate can be opened, and then configures 'home' to use it. Errors
+ * include ERR_JOIN and ERR_FILE_READ.
  */
 MUST_CHECK int share_join(const struct share_request *request, struct share_view *view,
     enum share_change *change, struct error *err);
 
-/* Removes address and key from home, without a connection. ERR_SHARE if nothing is shared. */
+/*
+ * Removes the database address and the key from 'home', without connecting to the database. Returns
+ * ERR_SHARE if the estate isn't shared.
+ */
 MUST_CHECK int share_leave(const char *home, struct error *err);
 
-/* Finds what share_upgrade would repair in the tables of a shared estate. */
+/*
+ * Checks the PostgreSQL tables for the problems that share_upgrade() repairs: a missing replica
+ * identity, and a table that doesn't belong to the owner of the schema.
+ */
 MUST_CHECK int share_inspect(
     struct estate *estate, bool *lacks_identity, bool *has_other_owner, struct error *err);
 
-/* Brings a shared estate to this version's schema. *from equals *to if it had that already. */
+/*
+ * Upgrades a shared database to the current schema version. *from equals *to if the schema was
+ * already current.
+ */
 MUST_CHECK int share_upgrade(
     const char *home, const struct ports *ports, int *from, int *to, struct error *err);
 

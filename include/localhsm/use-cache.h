@@ -1,6 +1,7 @@
 /*
- * Keys that stay open from one use to the next: applications use the same few again and again. The
- * owner clears the cache when anything has changed, so that the HSM decides again.
+ * This header declares a cache of open keys, because applications use the same few keys repeatedly.
+ * The owner must clear the cache whenever the database changes, so that the HSM checks permissions
+ * again.
  */
 #ifndef LOCALHSM_USE_CACHE_H
 #define LOCALHSM_USE_CACHE_H
@@ -12,20 +13,21 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What a key is opened for. */
+/* Identifies a key and the operation that it is opened for. */
 struct key_wanted {
 	uint64_t handle;
 	enum key_purpose purpose;
-	enum cipher_mechanism cipher; /* CIPHER_MECHANISMS: it is for signatures, with: */
+	/* The cipher, or CIPHER_MECHANISMS to sign or verify with the parameters in 'sign'. */
+	enum cipher_mechanism cipher;
 	struct sign_parameters sign;
 };
 
 #define USE_CACHE_MAX 64
 
-/* All zeros is an empty one. */
+/* A zero-initialized cache is empty and ready to use. */
 struct use_cache {
 	struct cached_use {
-		struct key_use *use; /* NULL: a free place */
+		struct key_use *use; /* NULL if the slot is free. */
 		const struct connection *connection;
 		struct key_wanted wanted;
 	} places[USE_CACHE_MAX];
@@ -33,9 +35,9 @@ struct use_cache {
 };
 
 /*
- * The checks are those of key_sign and key_verify, with their errors: a key whose quorum wants
- * approvals is refused. *use is a share of the caller's, for key_use_free. A key on which the HSMs
- * disagree is not kept.
+ * Opens a key, or returns it from the cache. Release *use with key_use_free(). The checks and
+ * errors are those of key_sign() and key_verify(), and a key that requires quorum approval is
+ * rejected. A key that differs between HSMs isn't cached.
  */
 MUST_CHECK int use_cache_open(struct use_cache *cache, struct connection *connection,
     const struct key_wanted *wanted, struct key_use **use, struct error *err);

@@ -1,6 +1,7 @@
 /*
- * Keys that are ready to be used, for applications that use one many times: a key is looked up and
- * checked once, and then any number of threads use it at the same time, without the client.
+ * A key_use is an open key, for applications that use the same key many times. The key is looked up
+ * and its permissions are checked only once. After that, any number of threads can use it
+ * concurrently, without involving the client.
  */
 #ifndef LOCALHSM_USE_H
 #define LOCALHSM_USE_H
@@ -16,13 +17,13 @@ struct key_use;
 
 enum key_purpose { KEY_TO_SIGN, KEY_TO_VERIFY, KEY_TO_ENCRYPT, KEY_TO_DECRYPT, KEY_TO_DERIVE };
 
-/* One more user of it, who frees it, too. Returns use. */
+/* Increments the reference count and returns 'use'. Release each reference with key_use_free(). */
 struct key_use *key_use_share(struct key_use *use);
-void key_use_free(struct key_use *use); /* takes NULL */
+void key_use_free(struct key_use *use); /* Accepts NULL. */
 
-/* The length of a signature in bytes. */
+/* Returns the length of the key's signatures in bytes. */
 size_t key_use_length(const struct key_use *use);
-/* Appends the signature. Errors as key_sign. */
+/* Signs the data, and appends the result to 'signature'. Fails like key_sign(). */
 MUST_CHECK int key_use_sign(const struct key_use *use, const void *data, size_t len,
     struct bytes *signature, struct error *err);
 MUST_CHECK int key_use_verify(const struct key_use *use, const void *data, size_t len,

@@ -1,4 +1,4 @@
-/* Certificates that applications keep in a cluster: on each HSM, the same. */
+/* This file stores application certificates on every HSM of a cluster. */
 #include "client/private.h"
 
 #include "base/time.h"
@@ -10,13 +10,16 @@
 
 static const struct {
 	const char *setting;
-	int64_t calls; /* a second, of one HSM */
+	int64_t calls; /* Maximum calls per second for each HSM. */
 } rates[] = {
     [CERTIFICATE_READ] = {"certificate-reads", 10},
     [CERTIFICATE_WRITE] = {"certificate-writes", 1},
 };
 
-/* A setting of each cluster holds the time of the first call of a second, and the calls since. */
+/*
+ * Enforces the rate limit. A per-cluster setting stores when the current one-second window began,
+ * and the number of calls in that window.
+ */
 static int count_call(struct connection *connection, enum certificate_call call, struct error *err)
 {
 	struct store *store = connection->client->store;
@@ -71,7 +74,10 @@ int certificate_list(struct connection *connection, struct certificate **certifi
 	return rc;
 }
 
-/* The next reference is that of the first HSM; room is as good as on any other. */
+/*
+ * Assigns a reference to a new certificate, and checks the capacity. Only the first HSM is
+ * consulted, because all HSMs should have the same certificates.
+ */
 static int put_before(struct connection *connection, struct fan_out *fan_out, struct error *err)
 {
 	struct certificate *certificate = fan_out->context, *all = NULL;

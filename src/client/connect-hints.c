@@ -1,6 +1,6 @@
 /*
- * What helps when no connection comes about. The texts of the service name no cause; here the
- * estate can be asked for it, and for a next step that works.
+ * This file adds hints to connection and login errors. AWS's messages don't state the cause, but
+ * the simulator can look it up and suggest a fix.
  */
 #include "client/private.h"
 
@@ -17,12 +17,12 @@
 #include <string.h>
 
 #define MTLS_OPTIONS "--client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>"
-/* Its arguments are the cluster's id twice, and the region. */
+/* A format fragment that takes three arguments: the cluster ID twice, and then the Region. */
 #define REPLACE_CLUSTER                                                                            \
 	"{configure-clusters} remove-cluster --cluster-id %s', then '{configure-clusters} "        \
 	"add-cluster --cluster-id %s --region %s"
 
-/* A cluster of the estate, as far as advice speaks of it. */
+/* The facts about a cluster that the hints need. */
 struct known {
 	bool found;
 	char region[REGION_MAX + 1];
@@ -43,7 +43,10 @@ static struct known look_up(struct client *client, const char *cluster_id)
 	return known;
 }
 
-/* The program that edits the client's file. A library without one uses that of cloudhsm-cli. */
+/*
+ * Returns the name of the tool that edits the client's configuration file. A library that has no
+ * file of its own uses the file of cloudhsm-cli.
+ */
 static const char *configure_tool(const struct client *client)
 {
 	static const struct {
@@ -65,8 +68,10 @@ static const char *configure_tool(const struct client *client)
 	return "configure-cli";
 }
 
-/* The other tools have no add-cluster or remove-cluster: their --cluster-id keeps only that
- * cluster. */
+/*
+ * Returns true if the configure tool has the add-cluster and remove-cluster commands. In the other
+ * tools, --cluster-id replaces all configured clusters.
+ */
 static bool takes_several(const struct client *client)
 {
 	const char *tool = configure_tool(client);
@@ -79,7 +84,10 @@ static bool needs_remove_cluster(const struct client *client)
 	return client->n_connections > 1 && takes_several(client);
 }
 
-/* What sets a cluster of the configuration anew, by its id. */
+/*
+ * Adds a hint that explains how to configure the cluster again by its ID. 'why' is the first
+ * sentence of the hint, without its period.
+ */
 static void advise_anew(
     const struct connection *connection, const char *cluster_id, const char *why, struct error *err)
 {
@@ -96,7 +104,10 @@ static void advise_anew(
 		    why, cluster_id, cluster_id, known.region);
 }
 
-/* "cluster-a, cluster-b" of the estate that have an HSM to connect to; the first one in *first. */
+/*
+ * Appends a comma-separated list of the clusters that have at least one HSM. *first receives an HSM
+ * of the first such cluster.
+ */
 static void list_usable(struct client *client, struct bytes *ids, struct hsm_row *first)
 {
 	struct hsm_row *rows = NULL;
@@ -117,14 +128,20 @@ static void list_usable(struct client *client, struct bytes *ids, struct hsm_row
 	free(rows);
 }
 
-/* Another host may have made the clusters that are left, and then this one lacks their CA files. */
+/*
+ * Returns true if the user should run 'localhsm join'. In a shared database, another machine might
+ * have created the remaining clusters, and this machine wouldn't have their CA files.
+ */
 static bool needs_join(struct client *client, const char *deleted_id)
 {
 	return store_is_shared(client->store) && look_up(client, deleted_id).region[0] != '\0' &&
 	       strcmp(configure_tool(client), "configure-cli") == 0;
 }
 
-/* The configuration is of another estate, or of a cluster that is gone. */
+/*
+ * Adds a hint for a configured cluster that doesn't exist. The cluster was either deleted or
+ * created in a different estate.
+ */
 static void advise_absent(const struct connection *connection, struct error *err)
 {
 	struct client *client = connection->client;
@@ -168,7 +185,10 @@ static void advise_absent(const struct connection *connection, struct error *err
 	bytes_done(&word);
 }
 
-/* The tool sets the certificate of an only cluster; of several, each is added with its own. */
+/*
+ * Adds a hint that explains how to set the client certificate. If several clusters are configured,
+ * the cluster must be added again with the certificate options.
+ */
 static void advise_client_certificate(
     const struct connection *connection, const char *why, struct error *err)
 {
@@ -248,8 +268,10 @@ static void advise_disconnected(struct connection *connection, struct error *err
 	topology_cluster_done(&cluster);
 }
 
-/* The file in which 'localhsm up' left the CA of a cluster on this client host; NULL if there is
- * none. */
+/*
+ * Returns the path of the cluster's CA file that 'localhsm up' wrote on this machine, or NULL if
+ * there is none. The caller frees the path.
+ */
 static char *find_ca_file(const struct client *client, const char *cluster_id)
 {
 	const char *dir = config_client_dir(client->config);
@@ -264,7 +286,10 @@ static char *find_ca_file(const struct client *client, const char *cluster_id)
 	return found;
 }
 
-/* The tool sets the file of an only cluster; of several, each is added with its own. */
+/*
+ * Adds a hint that explains how to set the CA file. If several clusters are configured, the cluster
+ * must be added again with --hsm-ca-cert.
+ */
 static void advise_ca(struct connection *connection, struct error *err)
 {
 	struct client *client = connection->client;
@@ -323,7 +348,9 @@ void connection_advise(struct connection *connection, struct error *err)
 	struct store *store = connection->client->store;
 	struct error ignored = ERROR_INIT;
 
-	/* A refusal of strict mode has named its cause already. */
+	/*
+	 * Keep an existing hint, such as one from strict mode, because it already states the cause.
+	 */
 	if (!err || err->hint[0] != '\0' || store_begin_read(store, &ignored))
 		return;
 	if (config_is_sdk3(connection->client->config))
@@ -337,10 +364,14 @@ void connection_advise(struct connection *connection, struct error *err)
 	store_end_read(store);
 }
 
-/* The HSMs' records of a user. Each mask has a bit for each link. */
+/* The state of one user across the HSMs. Each mask has one bit for each link in the connection. */
 struct account {
-	uint32_t holders, locked, differs; /* differs: from the password of the first holder */
-	enum user_role role;               /* of a user of this name, even if it is another */
+	/*
+	 * 'differs' marks the HSMs whose password salt isn't that of the first HSM with the user.
+	 */
+	uint32_t holders, locked, differs;
+	/* The actual role of the user with this name, which can differ from the requested role. */
+	enum user_role role;
 };
 
 static struct account find_account(
@@ -371,12 +402,16 @@ static struct account find_account(
 
 #define LOCKED "The user %s is locked on %s after too many failed logins. "
 
-/* The mildest cure first: a new password, then a new HSM, then an older backup. */
+/*
+ * Adds a hint for a locked user. Suggests the least disruptive fix that works: resetting the
+ * password, replacing HSMs, or restoring an older backup.
+ */
 static void advise_unlock(const struct connection *connection, const char *name,
     enum user_role role, uint32_t locked, struct error *err)
 {
 	const struct hsm_ids where = connection_name_hsms(connection, locked);
-	const char *freed = name; /* who can log in once the HSMs of fewest are gone */
+	/* The user who could log in after the HSMs in 'fewest' are replaced. */
+	const char *freed = name;
 	uint32_t fewest = locked;
 	struct user_row *users = NULL;
 	size_t count = 0, first = (size_t)__builtin_ctz(locked);
@@ -426,7 +461,7 @@ static void advise_unlock(const struct connection *connection, const char *name,
 	free(users);
 }
 
-/* The hint follows from the HSMs' records alone, and never from the password that was offered. */
+/* The hint depends only on what the HSMs store, and never on the password that was entered. */
 void client_advise_login(
     struct connection *connection, const char *name, enum user_role role, struct error *err)
 {
@@ -440,7 +475,8 @@ void client_advise_login(
 	else if (account.holders == 0 && account.role != ROLE_NONE)
 		error_advise(err, "The user %s has the role %s, not %s.", name,
 		    user_role_name(account.role), user_role_name(role));
-	else if (account.holders == 0) /* Libraries log the hint, and the name may be a password. */
+	else if (account.holders == 0)
+		/* Omit the name. Libraries log the hint, and the name might be a password. */
 		error_advise(err, "There is no user with this name. Run '{cli}user "
 				  "list{cluster}' to see the users.");
 	else if ((size_t)__builtin_popcount(account.holders) < connection->n_links)

@@ -1,4 +1,7 @@
-/* A key as the whole cluster has it: which HSMs hold it, and what they disagree on. */
+/*
+ * This file computes a key's cluster coverage: which HSMs have the key, and which of its attributes
+ * are inconsistent.
+ */
 #include "client/private.h"
 
 #include "localhsm/key-difference.h"

@@ -1,4 +1,4 @@
-/* Finds the entry of a cluster in a configuration, by its id or by its addresses. */
+/* This file finds a cluster's entry in a client configuration, by cluster ID or by HSM address. */
 #include "localhsm/client-entry.h"
 
 #include "localhsm/config.h"
@@ -7,7 +7,10 @@
 
 #include <string.h>
 
-/* As for a connection, the first address that leads to an HSM decides. */
+/*
+ * Sets *matches if the entry at 'index' refers to the cluster. If the entry has no cluster ID, the
+ * first address that belongs to an HSM decides, as it does when the client connects.
+ */
 static int leads_to(struct store *store, const struct config *config, size_t index,
     const char *cluster_id, bool *leads, struct error *err)
 {

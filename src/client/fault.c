@@ -1,4 +1,7 @@
-/* Faults that are counted in requests: throttling, lost answers, refusals, and those of a drill. */
+/*
+ * This file applies injected faults to client requests: throttling, lost responses, and rejected
+ * changes. It also applies the faults that 'localhsm drill' injects.
+ */
 #include "client/private.h"
 
 #include "base/guess.h"
@@ -6,9 +9,12 @@
 #include "store/rows/journal.h"
 
 #define RETRIES 3
-#define FIRST_PAUSE 50U /* milliseconds; each further pause is twice as long */
+#define FIRST_PAUSE 50U /* Milliseconds before the first retry. The delay doubles each time. */
 
-/* The links tell without a query that there is no fault. The count is in the estate. */
+/*
+ * Sets *is_triggered if a fault of this kind applies to the current request, and decrements the
+ * fault's remaining count. The links cache their faults, so no query is needed if there are none.
+ */
 static int meet(
     struct connection *connection, enum fault_kind kind, bool *is_met, struct error *err)
 {
@@ -27,7 +33,10 @@ static int meet(
 	return store_end(store, rc, err);
 }
 
-/* Client SDK 3 has no retry mode. */
+/*
+ * Returns how many times to retry a throttled request. Client SDK 3 has no retry setting, and we
+ * assume that it doesn't retry.
+ */
 static unsigned count_retries(const struct connection *connection)
 {
 	const struct config *config = connection->client->config;
@@ -91,7 +100,10 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 
 	if (!connection->meets_faults)
 		return 0;
-	/* The change is committed, and the store's error would say that nothing was changed. */
+	/*
+	 * Only log a failure here. The change is already committed, and returning the store's error
+	 * would wrongly say that nothing was changed.
+	 */
 	if (meet(connection, FAULT_LOST_ANSWER, &is_lost, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
 		    "The lost answer was not counted: %s", failure.text);
@@ -126,7 +138,10 @@ void connection_add_trial_fault(
 		hsm->faults.has[FAULT_REFUSES] = true;
 }
 
-/* The fault is in no row of the estate, so no other process and no later request meets it. */
+/*
+ * Sends one change with a fault from 'localhsm drill'. The fault isn't stored in the database, so
+ * it affects no other process and no later request.
+ */
 static int send_with_fault(struct connection *connection, struct fan_out *fan_out,
     const struct trial_change *change, struct error *err)
 {
@@ -157,7 +172,10 @@ int connection_send_in_trial(
 		rc = connection_send(connection, fan_out, err);
 	else
 		rc = send_with_fault(connection, fan_out, &change, err);
-	/* A change of a session key goes to one HSM, and leaves nothing behind. */
+	/*
+	 * A change to a session key goes to only one HSM and isn't persistent, so don't count it as
+	 * committed.
+	 */
 	trial->end(&change, fan_out->committed && !fan_out->only);
 	return rc;
 }
@@ -188,7 +206,10 @@ int connection_trial_read(struct connection *connection, const char *kind, struc
 
 int connection_trial_login(struct connection *connection, const char *username, struct error *err)
 {
-	/* localhsm's own tools have no judge, and only KMS brings its own anchor. */
+	/*
+	 * Inject login faults only into the user's programs. localhsm's own tools have no
+	 * strict-mode handler, and only KMS supplies its own trust anchor.
+	 */
 	return connection->client->ports->trial && leniency_has_judge() &&
 		       !connection->client->anchor
 		   ? read_in_trial(connection, "login", username, err)

@@ -1,4 +1,7 @@
-/* Files with certificates and private keys that options name. */
+/*
+ * This file reads, checks, and writes the PEM certificate and key files that users specify on the
+ * command line.
+ */
 #include "localhsm/pem.h"
 
 #include "base/bytes.h"
@@ -14,7 +17,7 @@
 #define ANCHOR_FILE_MAX ((size_t)1024 * 1024)
 #define FILE_MAX ((size_t)1024 * 1024)
 
-/* Appends to pem; *size grows by what the file has. */
+/* Appends the certificates in one file to 'pem', and adds the file's size to *size. */
 static int read_part(const char *path, struct bytes *pem, size_t *size, struct error *err)
 {
 	struct error reason = ERROR_INIT;
@@ -35,7 +38,7 @@ static int read_part(const char *path, struct bytes *pem, size_t *size, struct e
 			*err = reason;
 		}
 	}
-	/* It may be a private key that was named by mistake. */
+	/* Wipe the data, in case the user specified a private key by mistake. */
 	bytes_wipe(&data);
 	return rc;
 }
@@ -56,7 +59,10 @@ int pem_read_anchor(const char *const *paths, size_t count, struct bytes *pem, s
 	return rc;
 }
 
-/* A descriptor's name means another file, or none, to the next command. */
+/*
+ * Returns true for a pipe, a device, or a path such as /dev/fd/3. A later command couldn't read the
+ * same data from such a path.
+ */
 static bool is_passing(const char *path)
 {
 	struct stat status;
@@ -66,7 +72,10 @@ static bool is_passing(const char *path)
 	return stat(path, &status) == 0 && !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode);
 }
 
-/* A file that cannot be read is a wrong option here, not a command's answer. */
+/*
+ * Reads a file that a configure option specifies. An unreadable file is reported as an invalid
+ * option (ERR_CONFIG_OPTION).
+ */
 static int read_file(const char *path, struct secret *data, struct error *err)
 {
 	struct error cause = ERROR_INIT;

@@ -1,4 +1,15 @@
-/* Inside the client: connections, their links to HSMs, and how a request goes to each of them. */
+/*
+ * This header declares the internals of the client. A client has one connection for each configured
+ * cluster, and a connection has one link for each reachable HSM.
+ *
+ * To read from the HSMs, call connection_begin_read(), use the links, and call
+ * connection_end_read(). To change them, fill in a struct fan_out and call connection_fan_out(),
+ * which sends the request to each HSM in one write transaction.
+ *
+ * Each transaction can rebuild the array of links, so don't keep a pointer to a link between
+ * transactions. Do slow work, such as hashing passwords and generating keys, before the write
+ * transaction begins.
+ */
 #ifndef LOCALHSM_CLIENT_PRIVATE_H
 #define LOCALHSM_CLIENT_PRIVATE_H
 
@@ -18,22 +29,25 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* One HSM as a connection knows it. */
+/* The connection's state for one HSM. */
 struct hsm_link {
 	struct topology_hsm hsm;
 	struct partition partition;
-	struct partition_session session; /* role ROLE_NONE: not logged in to this HSM */
-	bool login_tried;  /* a login with the connection's credentials was refused here */
-	bool wants_factor; /* because the user's second factor was not given with them */
-	bool lacks_self;   /* because it does not have that user */
-	bool lacks_user;   /* the user whom the last request was to change is missing here */
-	bool refused;      /* it refused the last request */
-	/* The certificate that the connection was made with has expired since, and is not needed.
+	/* session.role is ROLE_NONE if the client isn't logged in to this HSM. */
+	struct partition_session session;
+	bool login_tried; /* This HSM rejected the connection's credentials, so don't retry them. */
+	bool wants_factor; /* The login was rejected because it didn't include MFA. */
+	bool lacks_self;   /* The login was rejected because this HSM doesn't have the user. */
+	bool lacks_user; /* This HSM doesn't have the user that the last request tried to change. */
+	bool refused;    /* This HSM rejected the last request. */
+	/*
+	 * The client certificate expired after the connection was made. The connection stays open
+	 * because the HSM doesn't require a certificate.
 	 */
 	bool outlived;
 };
 
-/* Why a login or a change has not come to an HSM. */
+/* The reasons why a login or a change can fail to reach an HSM. */
 enum miss { MISS_AWAY, MISS_JOINING, MISS_SECOND_FACTOR, MISS_LOGIN, MISS_USER, MISS_REFUSED };
 struct absent_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
@@ -42,8 +56,11 @@ struct absent_hsm {
 
 struct connection {
 	struct client *client;
-	size_t index; /* in the configuration */
-	/* See hsm_connect. address is NULL in a connection to a whole cluster. */
+	size_t index; /* Index of the cluster in the configuration. */
+	/*
+	 * Set by hsm_connect() for a connection to one HSM. 'address' is NULL for a connection to a
+	 * whole cluster.
+	 */
 	struct {
 		const char *address, *ca_file;
 		unsigned node;
@@ -51,262 +68,380 @@ struct connection {
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	enum hsm_type type;
 	enum cluster_mode mode;
-	char *verified_certificate; /* the cluster certificate that was checked; NULL: none yet */
-	/* PEM of the client's own certificate and what signed it; NULL: none is configured. */
+	/* The cluster certificate that was last verified, or NULL before the first verification. */
+	char *verified_certificate;
+	/* The client's certificate chain in PEM format, or NULL if none is configured. */
 	char *client_certificate;
-	struct hsm_link *links; /* HSMs that answer */
+	struct hsm_link *links; /* The reachable HSMs. */
 	size_t n_links;
-	size_t n_hsms;             /* of the cluster, those too that do not answer */
-	struct absent_hsm *absent; /* HSMs that do not answer, or are still joining */
+	size_t n_hsms;             /* Number of HSMs in the cluster, including unreachable ones. */
+	struct absent_hsm *absent; /* The HSMs that are unreachable or still joining. */
 	size_t n_absent;
-	struct store_mark seen; /* the estate as it was when all this was looked up */
+	/* The database state at the last refresh, used to detect changes. */
+	struct store_mark seen;
 	bool logs_only_changes;
-	uint64_t
-	    minimum_hsms; /* for a new key of Client SDK 3: see key_await_hsms. 0: it is SDK 5 */
-	uint32_t handles; /* see count_handle; 0: it has given none */
+	/*
+	 * Number of HSMs that must accept a new key in Client SDK 3, or 0 for SDK 5. See
+	 * key_await_hsms().
+	 */
+	uint64_t minimum_hsms;
+	/*
+	 * Counter for the handles of session keys that aren't logged. It is 0 until the first use.
+	 */
+	uint32_t handles;
 	char username[USERNAME_MAX + 1];
 	enum user_role role;
-	struct secret password; /* kept while logged in, for HSMs that join */
-	bool second_factor;     /* the login had one, which HSMs that join do not get */
-	bool has_answered;      /* what the client asked since it connected, it has waited for */
-	bool meets_faults;      /* it serves a front end: see connection_request */
-	/* In a trial of the drill: the change that is under way, or NULL; an HSM was away for it.
+	/* Kept during the login, so that the client can log in to HSMs that join later. */
+	struct secret password;
+	/* The login used MFA, so the client can't log in to new HSMs automatically. */
+	bool second_factor;
+	/* The delay of a slow HSM has already been applied since the last client_connect(). */
+	bool has_answered;
+	/* Injected faults apply to this connection. Set by connection_request(). */
+	bool meets_faults;
+	/*
+	 * The change that 'localhsm drill' is currently injecting a fault into, or NULL.
+	 * 'missed_hsm' is set if that fault made an HSM unreachable.
 	 */
 	const struct trial_change *trial_change;
 	bool missed_hsm;
-	char *warning;             /* what has not come to every HSM since; NULL: nothing */
-	bool warning_passes;       /* it is about a login that comes to the others by itself */
-	char *last_warning;        /* the last warning that needs no repeating; NULL: none */
-	struct absences *absences; /* NULL until a key is not found */
+	char *warning; /* The pending message for connection_take_warning(), or NULL. */
+	/* The warning is about a login that the client will complete automatically. */
+	bool warning_passes;
+	char *last_warning; /* The previous warning, kept to suppress duplicates. Can be NULL. */
+	/* Cached explanations of failed key searches. Allocated on first use. */
+	struct absences *absences;
 };
 
 struct client {
 	struct store *store;
 	const struct config *config;
 	const struct ports *ports;
-	struct connection *connections; /* one for each cluster of the configuration */
+	struct connection *connections; /* One for each cluster in the configuration. */
 	size_t n_connections;
-	const char *anchor; /* see client_trust; or NULL */
+	const char *anchor; /* The CA certificate from client_trust(), or NULL. */
 };
 
 /* client.c */
 
-/* Looks which HSMs there are, inside a transaction. Sessions of HSMs that went away are dropped. */
+/*
+ * Updates the connection's list of HSMs, and drops the sessions of HSMs that are gone. Must be
+ * called inside a transaction.
+ */
 MUST_CHECK int connection_refresh(struct connection *connection, struct error *err);
 
-/* The cluster that the configuration means, by its id or else by an address; within a transaction.
+/*
+ * Finds the configured cluster by its ID, or by an HSM address if no ID is configured. Must be
+ * called inside a transaction.
  */
 MUST_CHECK int connection_find_cluster(struct connection *connection,
     struct topology_cluster *cluster, bool *found, struct error *err);
-/* Whether an HSM that can be reached has one of the configured addresses. */
+/* Returns true if one of the configured addresses belongs to a reachable HSM. */
 bool connection_address_answers(
     const struct connection *connection, const struct topology_cluster *cluster);
 
-/* Frees what the connection holds. */
+/* Frees the connection's resources, but not the struct itself. */
 void connection_done(struct connection *connection);
 
 /* sdk3/hsm.c */
 
-/* connection_find_cluster for a connection to a single HSM: the cluster has no other. */
+/*
+ * Works like connection_find_cluster() for a connection to a single HSM. The result contains only
+ * that HSM.
+ */
 MUST_CHECK int connection_find_hsm(struct connection *connection, struct topology_cluster *cluster,
     bool *found, struct error *err);
-/* Whether both lead to the same HSMs. */
+/* Returns true if both connections go to the same cluster or to the same single HSM. */
 bool connection_is_same(const struct connection *a, const struct connection *b);
-/* The first HSM that is logged in to, or else the first. Inside a transaction. */
+/*
+ * Returns the first HSM that the client is logged in to, or the first HSM if there is no login.
+ * Must be called inside a transaction.
+ */
 struct hsm_link *connection_first_link(struct connection *connection);
 
-/* connect-hints.c: none of them inside a transaction */
+/*
+ * Error hints (connect-hints.c). Except for client_advise_refusal(), these functions must be called
+ * outside a transaction.
+ */
 
-/* Adds to the error of a connection that did not come about what helps in this situation. */
+/* Adds a hint to a connection error that explains the cause and how to fix it. */
 void connection_advise(struct connection *connection, struct error *err);
-/* Says why a login was refused, as far as that can be seen without one, and who can help. */
+/* Adds a hint to a login error that explains the likely cause and who can fix it. */
 void client_advise_login(
     struct connection *connection, const char *name, enum user_role role, struct error *err);
-/* Hints at why an HSM refused, where the service's text tells only that some did. */
+/*
+ * Adds a hint with the reason why an HSM rejected a request. AWS's message says only that some HSMs
+ * failed.
+ */
 void client_advise_refusal(const struct error *refusal, const char *hsm_id, struct error *err);
 /*
- * Refuses where the configuration has several clusters and cluster_id is NULL, or has none of that
- * id. ERR_MANY_CLUSTERS, ERR_CLUSTER_UNKNOWN, ERR_CLUSTER_NOWHERE.
+ * Raises the error for a cluster that can't be selected. If 'cluster_id' is NULL, the error is
+ * ERR_MANY_CLUSTERS. Otherwise, it is ERR_CLUSTER_UNKNOWN if the cluster exists but isn't
+ * configured, and ERR_CLUSTER_NOWHERE if it doesn't exist.
  */
 void client_refuse_choice(struct client *client, const char *cluster_id, struct error *err);
 
 /* links.c */
 
 /*
- * The HSMs of the cluster that can be reached and take the client. What is known of those that were
- * there before stays, unless their connection was lost.
+ * Rebuilds the links from the cluster's HSMs that are reachable and accept the client. An HSM that
+ * was already linked keeps its session, unless its connection was lost.
  */
 MUST_CHECK int connection_adopt_links(
     struct connection *connection, const struct topology_cluster *cluster, struct error *err);
-/* With their sessions and what these hold. */
+/* Frees an array of links, including their sessions and session keys. */
 void connection_links_free(struct hsm_link *links, size_t count);
-/* The first HSM that is logged in to; NULL: none. */
+/* Returns the first HSM that the client is logged in to, or NULL if there is none. */
 struct hsm_link *connection_first_login(struct connection *connection);
 
 /* request.c */
 
 /*
- * Begins a read transaction with the connection refreshed in it: since its command connected, it
- * may have waited long for its input, and HSMs may have gone and logins with them. No transaction
- * is open on failure. Pointers to links from before are stale. ERR_HSM_DISCONNECTED.
+ * Begins a read transaction, and refreshes the connection. The refresh is needed because HSMs and
+ * logins can disappear while a command waits for input. It invalidates all pointers to links.
+ *
+ * On failure, no transaction is open. Returns ERR_HSM_DISCONNECTED if no HSM is reachable.
  */
 MUST_CHECK int connection_begin_read(struct connection *connection, struct error *err);
-/* The same with store_begin_cached_read, if only changes are logged. */
+/*
+ * Works like connection_begin_read(), but uses store_begin_cached_read() if the 'logs' setting is
+ * "changes".
+ */
 MUST_CHECK int connection_begin_cached_read(struct connection *connection, struct error *err);
 void connection_end_read(struct connection *connection);
 
-/* What helps where a request has not come to every HSM. */
+/* The advice to give the user when a request didn't reach every HSM. */
 enum remedy {
-	REMEDY_BY_DURABILITY, /* REMEDY_AGAIN for what lasts, REMEDY_NONE for what dies with a login
-			       */
-	REMEDY_NONE,          /* there is nothing to miss */
+	/*
+	 * Use REMEDY_AGAIN for a persistent change, and REMEDY_NONE for a change that ends with the
+	 * login.
+	 */
+	REMEDY_BY_DURABILITY,
+	REMEDY_NONE, /* No warning is needed. */
 	REMEDY_AGAIN,
-	REMEDY_APPROVE_AGAIN, /* the same of a request that takes approvals */
+	REMEDY_APPROVE_AGAIN, /* Repeat the command with a new quorum token. */
 	REMEDY_KEYS_FOLLOW,
-	REMEDY_REPLACE, /* nothing but another HSM */
-	REMEDY_LOGIN,   /* it was a login */
+	REMEDY_REPLACE, /* The affected HSMs must be replaced. */
+	REMEDY_LOGIN,   /* The request was a login. */
 };
 
 /*
- * One request to each HSM in turn, in one write transaction.
- * An answer of `absent` (an error code) is no failure while another HSM accepts: the thing asked
- * for is missing, or is there already, on that HSM. Any other refusal fails the request. What the
- * other HSMs accepted stays with keep_partial, in strict mode, and after the fault refuses.
- * Otherwise it is undone.
+ * A request that is sent to each HSM in turn, in one write transaction.
+ *
+ * An HSM that returns the error 'absent' or 'standing' doesn't fail the request, as long as another
+ * HSM accepts it. Any other error fails the request. The changes on the other HSMs are then rolled
+ * back, unless 'keep_partial' is set, strict mode is on, or the error came from an injected
+ * 'refuses' fault.
  */
 struct fan_out {
-	/* For the drill: the kind of a lasting change, as one word, and a name or label, or NULL.
+	/*
+	 * Identify a persistent change for 'localhsm drill'. 'kind' is a name such as "key-delete".
+	 * 'subject' is the affected username or key label, or NULL.
 	 */
 	const char *kind, *subject;
-	/* Inside the transaction, when it is known which HSMs there are; or NULL. */
+	/*
+	 * An optional callback that runs inside the transaction, after the links are refreshed and
+	 * before the first call of 'each'.
+	 */
 	int (*before)(struct connection *connection, struct fan_out *fan_out, struct error *err);
 	int (*each)(struct hsm_link *link, void *context, struct error *err);
 	void *context;
-	enum error_code absent; /* ERR_OK: none */
-	/* The same for what is on that HSM as it was asked for; a repeated request repairs others.
+	/* The error which means that the HSM has nothing to do, or ERR_OK if there is none. */
+	enum error_code absent;
+	/*
+	 * The error which means that the HSM already has the requested state. Tolerating it lets a
+	 * repeated request repair the other HSMs.
 	 */
 	enum error_code standing;
 	bool keep_partial;
-	bool makes_key; /* with Client SDK 3 it succeeds on the minimum of HSMs, or stays on none */
-	bool all_or_none; /* a refusal undoes it everywhere, in strict mode too */
-	/* The error for the fault refuses, which takes two counts. ERR_OK: ERR_HSM_REFUSED. */
+	/*
+	 * The request creates a key. With Client SDK 3, the key is kept only if at least
+	 * 'minimum_hsms' HSMs accept it.
+	 */
+	bool makes_key;
+	/* If any HSM rejects the request, roll it back everywhere, even in strict mode. */
+	bool all_or_none;
+	/*
+	 * The error to return for an injected 'refuses' fault, or ERR_OK to use ERR_HSM_REFUSED.
+	 * Its message must take two counts as arguments.
+	 */
 	enum error_code failed_on_some;
-	/* STORE_NO_FLUSH for what dies with the process: it has nothing to lose with the machine.
+	/*
+	 * Use STORE_NO_FLUSH for changes that end with the process, such as session keys. They
+	 * don't need to survive a power failure.
 	 */
 	enum store_durability durability;
 	/*
-	 * It may need no write, if only changes are logged. It is then tried in a cached read
-	 * first, and must work when it is tried again.
+	 * True if the request might not need to write when the 'logs' setting is "changes". It is
+	 * then tried in a cached read first, so the callbacks must be safe to run twice.
 	 */
 	bool may_skip_write;
-	struct hsm_link *only; /* for before to set: the one HSM to ask; NULL: all of them */
-	/* What approved the request: used up on HSMs that were not asked, or had nothing to do. */
+	/* The 'before' callback can set this to send the request to only one HSM. */
+	struct hsm_link *only;
+	/*
+	 * The quorum approvals for the request. They are consumed on every HSM, including those
+	 * that were skipped or had nothing to do.
+	 */
 	const struct quorum_approval *approvals[2];
-	/* What a person is told where it has not come to every HSM: see reach.c. */
+	/* The advice to give if the request doesn't reach every HSM. See reach.c. */
 	enum remedy remedy;
-	const char *meanwhile;  /* what this means until then, a sentence; or NULL */
-	bool changes_user;      /* absent: the HSM does not have the user who was to change */
-	size_t asked, accepted; /* outputs */
-	size_t faulted;         /* output: HSMs that refused because of their fault */
-	bool committed;         /* output: what was accepted is there */
+	const char *meanwhile; /* An additional sentence for the warning, or NULL. */
+	/* True if the error 'absent' means that the HSM is missing the user to be changed. */
+	bool changes_user;
+	/* Output: the number of HSMs that received and that accepted the request. */
+	size_t asked, accepted;
+	/* Output: the number of HSMs that rejected the request because of an injected fault. */
+	size_t faulted;
+	bool committed; /* Output: true if the accepted changes were committed. */
 };
 MUST_CHECK int connection_fan_out(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
-/* The same, without a look at whether a drill is running. */
+/* Works like connection_fan_out(), but bypasses the fault injection of 'localhsm drill'. */
 MUST_CHECK int connection_send(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
 
-/* reach.c: for connection_take_warning, and the log */
+/* Warnings about HSMs that missed a request (reach.c) */
 
 struct hsm_ids {
 	char list[ERROR_HINT_MAX];
 };
 #define LINK_BIT(index) (UINT32_C(1) << (index))
-#define ADMIN_FOR(role) ((role) == ROLE_ADMIN ? "another" : "an") /* who repairs a login */
-/* The ids of the HSMs whose links are in the mask; without any, that of an absent HSM. */
+/* Completes "ask ... admin", because admins can't repair their own login. */
+#define ADMIN_FOR(role) ((role) == ROLE_ADMIN ? "another" : "an")
+/*
+ * Returns a comma-separated list of the HSM IDs whose link bits are set in 'mask'. If there are
+ * none, returns the ID of the first unreachable or joining HSM.
+ */
 struct hsm_ids connection_name_hsms(const struct connection *connection, uint32_t mask);
-/* Which HSMs a request that was accepted has not come to. */
+/* Sets a warning if a successful change didn't reach every HSM. */
 void connection_report_change(struct connection *connection, const struct fan_out *fan_out);
-/* The same of a login. */
+/* Sets a warning if a successful login didn't reach every HSM. */
 void connection_report_login(struct connection *connection);
-/* Any other warning; text is done. One command has one warning, the last. */
+/*
+ * Logs a warning, stores it for connection_take_warning(), and frees 'text'. Only the last warning
+ * of a command is kept.
+ */
 void connection_warn(struct connection *connection, struct bytes *text);
 
-/* hsm-info.c: records that a client has connected, for a migration. Outside of transactions. */
+/*
+ * Records that a client has connected, which is a prerequisite for an in-place migration. Must be
+ * called outside a transaction.
+ */
 void connection_record_use(const struct connection *connection);
 
 /* fault.c */
 
-/* After a lasting change was committed: ERR_ANSWER_LOST, if a fault says so. */
+/*
+ * Returns ERR_ANSWER_LOST if an injected fault drops the response. Call this function after
+ * committing a persistent change.
+ */
 MUST_CHECK int connection_receive_answer(struct connection *connection, struct error *err);
 
-/* After a change that met the fault refuses, outside of transactions. */
+/*
+ * Decrements the remaining count of the 'refuses' fault after it has rejected a change. Must be
+ * called outside a transaction.
+ */
 void connection_count_refusal(struct connection *connection);
 
-/* Gives the newest HSM that answers the fault of a trial, for the change that is under way. */
+/*
+ * Applies the fault that 'localhsm drill' chose for the current change to the newest reachable HSM.
+ */
 void connection_add_trial_fault(
     const struct connection *connection, struct topology_cluster *cluster);
-/* Counts a lasting change of a front end in a trial, and sends it with its fault. */
+/*
+ * Reports a persistent change to 'localhsm drill', and sends the change with any fault that the
+ * drill chooses.
+ */
 MUST_CHECK int connection_send_in_trial(
     struct connection *connection, struct fan_out *fan_out, struct error *err);
 
-/* Counts a read of a front end in a trial. ERR_THROTTLED or ERR_HSM_DISCONNECTED, if it fails. */
+/*
+ * Reports a read to 'localhsm drill', if it is running. Returns ERR_THROTTLED or
+ * ERR_HSM_DISCONNECTED if the drill injects a fault.
+ */
 MUST_CHECK int connection_trial_read(
     struct connection *connection, const char *kind, struct error *err);
-/* The same of a login, which comes before connection_request has marked the connection. */
+/*
+ * Works like connection_trial_read() for a login. Logins need their own function because they
+ * happen before connection_request() enables faults.
+ */
 MUST_CHECK int connection_trial_login(
     struct connection *connection, const char *username, struct error *err);
-/* connection_trial_read, and then connection_begin_read. */
+/* Calls connection_trial_read(), and then connection_begin_read(). */
 MUST_CHECK int connection_begin_list(
     struct connection *connection, const char *kind, struct error *err);
 
-/* wait.c: none of them inside a transaction */
+/* Simulated delays (wait.c). These functions must be called outside a transaction. */
 
-/* Whether the estate has the delays of the service; false if that cannot be read. */
+/* Returns true if the 'lag' setting is "realistic". Returns false if the setting can't be read. */
 bool connection_has_lag(const struct connection *connection);
-/* Whether the slowest HSM has the fault without a delay: then every look at it is late. */
+/*
+ * Returns true if the slowest HSM has a 'slow' fault without an explicit delay. Such a fault delays
+ * every access, even one that could use a cache.
+ */
 bool connection_is_slow(const struct connection *connection);
-/* Its delay otherwise, in milliseconds, for each connection_request; 0: none is slow. */
+/*
+ * Returns the explicit delay of the slowest HSM in milliseconds, or 0 if there is none.
+ * connection_request() applies this delay.
+ */
 unsigned connection_chosen_delay(const struct connection *connection);
-/* Makes the answer late: see client-wait.h. ERR_INTERRUPTED. */
+/*
+ * Delays the response (see client-wait.h). Returns ERR_INTERRUPTED if a signal interrupts the wait.
+ */
 MUST_CHECK int connection_delay(
     const struct connection *connection, unsigned milliseconds, struct error *err);
-/* A slow HSM lets its client wait, once however many of them there are. */
+/* Waits for the delay of the slowest HSM, if any. The delays of several slow HSMs don't add up. */
 void connection_wait_for_slow(struct connection *connection);
-/* The same, once from one client_connect to the next: one request may take several transactions. */
+/*
+ * Waits for a slow HSM at most once per client_connect(), because one request can consist of
+ * several transactions.
+ */
 void connection_answered(struct connection *connection);
 /*
- * Whether what ended with rc is worth another try: for a while, where the estate has the lag of the
- * service, if keys were not on enough HSMs. Waits before, and clears err. *waited is 0 at first.
+ * Returns true if the operation that returned 'rc' should be retried. With realistic delays
+ * enabled, ERR_KEY_AVAILABILITY is retried for a limited time. Before returning true, this function
+ * waits and clears 'err'. Initialize *waited to 0.
  */
 bool connection_try_again(
     struct connection *connection, int rc, unsigned *waited, struct error *err);
 
 /* user/login.c */
 
-/* Tells a trial of the drill, if there is one, of a password. */
+/* Reports the use of a password to 'localhsm drill', if it is running. */
 void client_tell_trial(const struct client *client, enum password_use use,
     const struct secret *password, const struct password_verifier *verifier);
+/* Hashes a new password with a random salt. Must be called outside a transaction. */
 MUST_CHECK int client_verifier(struct client *client, const struct secret *password,
     struct password_verifier *verifier, struct error *err);
-/* Logs in to HSMs that joined since; those that refuse are not asked again. */
+/*
+ * Logs in to the HSMs that have joined since the login. An HSM that rejects the login isn't tried
+ * again.
+ */
 MUST_CHECK int connection_login_joined(struct connection *connection, struct error *err);
-/* Ends the login without asking the HSMs: their rows die with the process. */
+/*
+ * Discards the login without contacting the HSMs. They close the session after this process exits.
+ */
 void connection_forget_login(struct connection *connection);
 
-/* A login with a password and, where proofs is not NULL, what the user's key has signed. */
+/*
+ * connection_login() logs in with a password. For an MFA login, 'proofs' contains the signed
+ * challenges. Otherwise, it is NULL.
+ */
 struct token_proofs;
 MUST_CHECK int connection_login(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, const struct token_proofs *proofs,
     struct error *err);
 struct mfa_change;
-/* As quorum_register and mfa_change, with what those read from files. */
+/*
+ * These two functions work like quorum_register() and mfa_change(), but take the contents of the
+ * files instead of their paths.
+ */
 MUST_CHECK int connection_register(struct connection *connection, const struct bytes *public_key,
     const struct token_proofs *proofs, struct error *err);
 MUST_CHECK int connection_change_mfa(struct connection *connection, const struct mfa_change *wanted,
     const struct bytes *public_key, const struct token_proofs *proofs, struct error *err);
 
-/* user/user.c: what of a user changes on each HSM */
+/* The arguments of a request to create, change, or delete a user. */
 struct user_request {
 	char name[USERNAME_MAX + 1];
 	enum user_role role;
@@ -314,96 +449,134 @@ struct user_request {
 	const struct quorum_approval *approval;
 	const struct user_password_change *change;
 };
-/* Checks and hashes the password, which may be NULL; wiped on failure. */
+/*
+ * Initializes a request, and validates and hashes the password unless it is NULL. On failure, the
+ * request is wiped.
+ */
 MUST_CHECK int user_request_init(struct connection *connection, struct user_request *request,
     const char *username, enum user_role role, const struct secret *password, struct error *err);
-/* One HSM's row as it is shown. */
+/*
+ * Converts one HSM's user record to its displayed form. 'is_full' means that every HSM has the
+ * user.
+ */
 void user_view_of(const struct user_row *row, bool is_full, struct user_view *view);
-/* HSMs that join from now on are to know the new password of who is logged in. */
+/*
+ * Updates the stored password if the logged-in user has changed their own. The client needs the new
+ * password to log in to HSMs that join later.
+ */
 MUST_CHECK int connection_adopt_password(struct connection *connection, const char *username,
     enum user_role role, const struct secret *password, struct error *err);
 
 /* key/absence.c */
 
-/* ERR_KEY_NOT_SINGLE for a filter that selects no key, with the cause as its hint. In a
- * transaction. */
+/*
+ * Raises ERR_KEY_NOT_SINGLE for a filter that matches no key, with the likely cause as the hint.
+ * Must be called inside a transaction.
+ */
 int refuse_absent_key(
     struct connection *connection, const struct key_filter *filter, struct error *err);
 void absences_free(struct absences *absences);
 
 /* key/make.c */
 
-/* Chooses a handle that is free on all HSMs; inside a transaction. key may be NULL. */
+/*
+ * Chooses a random handle that is free on all HSMs. 'key' can be NULL. Must be called inside a
+ * transaction.
+ */
 MUST_CHECK int make_handle(
     struct connection *connection, const struct key_view *key, uint64_t *handle, struct error *err);
-/* After logs was set to full, outside of transactions: gives back room that was reserved. */
+/*
+ * Releases the capacity reserved for session keys if the 'logs' setting has changed to "full". Must
+ * be called outside a transaction.
+ */
 void connection_release_room(struct connection *connection);
-/* Asks the HSM whether it would make such a key, before any work is spent on it. */
+/*
+ * Checks that the HSM would accept the key, and fills in its attributes. Call this function before
+ * generating the material, which can be slow.
+ */
 MUST_CHECK int make_prepare(struct connection *connection, enum key_origin origin,
     const struct key_kind *kind, const struct key_template *template, struct key_object *key,
     struct error *err);
-/* Gives a prepared key its material, as key_object_set_material does, and the key to the HSMs. */
+/* The unwrapping key, and its quorum approval, for a key that is being unwrapped. */
 struct unwrapping {
 	uint64_t handle;
 	const struct quorum_approval *approval;
 };
-/* unwrapping: what the key came in with, or NULL. */
+/*
+ * Moves the material into a key from make_prepare(), and stores the key in the HSMs. 'unwrapping'
+ * is NULL unless the key was unwrapped.
+ */
 MUST_CHECK int make_finish(struct connection *connection, struct key_object *key,
     struct secret *material, struct bytes *public_material, const struct unwrapping *unwrapping,
     struct key_view *view, struct error *err);
 
 /* key/select.c */
 
-/* A key that a filter selected, as the HSMs of the connection hold it. */
+/* A key that matched a filter, and the HSMs that have it. */
 struct selected_key {
 	uint64_t handle;
-	int64_t version;  /* of the first holder; 0: a session key */
-	uint32_t holders; /* a bit for each link of the connection */
-	bool differs;     /* between holders */
+	/* The key's version on the first HSM that has it, or 0 for a session key. */
+	int64_t version;
+	uint32_t holders; /* Bit n is set if link n has the key. */
+	bool differs;     /* True if the HSMs have different versions of the key. */
 };
 struct selection {
 	struct selected_key *keys;
 	size_t count;
 };
-/* Whether keys must be on two HSMs to be used. */
+/* Returns true if a key must exist on two HSMs before it can be used. */
 bool connection_checks_availability(const struct connection *connection);
-/* ERR_KEY_AVAILABILITY when the check is on and fewer than two HSMs answer. */
+/*
+ * Returns ERR_KEY_AVAILABILITY if the key availability check is on and fewer than two HSMs are
+ * reachable.
+ */
 MUST_CHECK int connection_check_availability(struct connection *connection, struct error *err);
-/* Inside a transaction. */
+/* Finds the keys that match the filter on any HSM. Must be called inside a transaction. */
 MUST_CHECK int select_keys(struct connection *connection, const struct key_filter *filter,
     struct selection *selection, struct error *err);
 void selection_done(struct selection *selection);
-/* Whether a key is on enough HSMs to be used. ERR_KEY_AVAILABILITY. */
+/* Returns ERR_KEY_AVAILABILITY if the key is on too few HSMs to be used. */
 MUST_CHECK int check_usable(
     struct connection *connection, const struct selected_key *key, struct error *err);
-/* Exactly one key, on however many HSMs. ERR_KEY_NOT_SINGLE. */
+/*
+ * Finds the only key that matches the filter, without the availability check. Returns
+ * ERR_KEY_NOT_SINGLE unless exactly one key matches.
+ */
 MUST_CHECK int select_single(struct connection *connection, const struct key_filter *filter,
     struct selected_key *key, struct error *err);
-/* The same, and on enough HSMs to be used. */
+/* Works like select_single(), and also checks that the key is on enough HSMs to be used. */
 MUST_CHECK int select_one(struct connection *connection, const struct key_filter *filter,
     struct selected_key *key, struct error *err);
-/* The same by its handle, for an HSM that holds the key. */
+/* Looks up a key by handle with select_one(), and chooses an HSM that has the key. */
 MUST_CHECK int select_holder(
     struct connection *connection, uint64_t handle, struct hsm_link **link, struct error *err);
-/* The same of the selection that the filter has made. */
+/* Works like select_one(), but uses a selection that select_keys() already made with 'filter'. */
 MUST_CHECK int use_one(struct connection *connection, const struct key_filter *filter,
     const struct selection *selection, struct selected_key *key, struct error *err);
 /*
- * For using one key: connection_begin_read, select_one, and an HSM that holds the key. No
- * transaction is open on failure.
+ * Begins a read transaction, finds the key with select_one(), and chooses an HSM that has the key.
+ * On success, the caller must call connection_end_read(). On failure, no transaction is open.
  */
 MUST_CHECK int begin_use_one(struct connection *connection, const struct key_filter *filter,
     struct selected_key *key, struct hsm_link **link, struct error *err);
-/* The first HSM that holds the key, for reading it. */
+/* Returns the first HSM that has the key. */
 struct hsm_link *holder_of(struct connection *connection, const struct selected_key *key);
-/* The HSM that serves a use of two keys, or of one that is given twice: any holder, or NULL. */
+/*
+ * Chooses a random HSM that has both keys, or returns NULL if there is none. For an operation with
+ * one key, pass that key twice.
+ */
 struct hsm_link *serving_holder(
     struct connection *connection, const struct selected_key *a, const struct selected_key *b);
 size_t count_holders(const struct selected_key *key);
-/* Adds the HSMs that hold the key with attributes that the filter did not match. */
+/*
+ * Finds all HSMs that have the key, including those on which its attributes didn't match the
+ * filter.
+ */
 MUST_CHECK int select_all_holders(struct connection *connection, const struct selected_key *key,
     struct selected_key *all, struct error *err);
-/* For what goes outside: its public half. */
+/*
+ * Loads a key like load_selected(), and checks that the user is allowed to export its public key.
+ */
 MUST_CHECK int load_selected_public(struct connection *connection, const struct selected_key *key,
     struct key_object *object, struct error *err);
 MUST_CHECK int load_selected(struct connection *connection, const struct selected_key *key,
@@ -411,7 +584,10 @@ MUST_CHECK int load_selected(struct connection *connection, const struct selecte
 
 /* key/sign.c */
 
-/* Opens a key for use_cache_open. *differs: another HSM may answer otherwise. */
+/*
+ * key_use_open() opens a key for use_cache_open(). It sets *differs if the key is inconsistent
+ * between HSMs, so that another HSM might give a different result.
+ */
 struct key_use;
 struct key_wanted;
 MUST_CHECK int key_use_open(struct connection *connection, const struct key_wanted *wanted,
@@ -419,12 +595,15 @@ MUST_CHECK int key_use_open(struct connection *connection, const struct key_want
 
 /* coverage.c */
 
-/* For a key that is the same on all HSMs that hold it. */
+/* Sets the coverage fields of a key that is identical on all HSMs that have it. */
 void set_coverage(struct key_view *view, bool is_everywhere);
-/* For showing a key: with the sharees of all HSMs, and with what is inconsistent marked. */
+/*
+ * Loads a key for display. The result lists the shared users from all HSMs, and marks the
+ * attributes that are inconsistent.
+ */
 MUST_CHECK int load_with_coverage(struct connection *connection, const struct selected_key *key,
     struct key_object *object, struct error *err);
-/* ERR_KEY_NOT_SYNCHRONIZED for a token key that an HSM lacks, or that HSMs disagree on. */
+/* Returns ERR_KEY_NOT_SYNCHRONIZED if a token key is missing on an HSM or differs between HSMs. */
 MUST_CHECK int check_synchronized(
     const struct connection *connection, const struct selected_key *key, struct error *err);
 

@@ -1,4 +1,6 @@
-/* What a person is told when a login or a change has not come to every HSM of the cluster. */
+/*
+ * This file builds the warnings for a login or a change that didn't reach every HSM in the cluster.
+ */
 #include "client/private.h"
 
 #include "base/bytes.h"
@@ -19,7 +21,7 @@ static const char *const reasons[] = {
 
 struct report {
 	struct bytes hsms;
-	unsigned misses; /* a bit for each that there is */
+	unsigned misses; /* Mask of the 'enum miss' values that occurred. */
 };
 
 struct hsm_ids connection_name_hsms(const struct connection *connection, uint32_t mask)
@@ -66,7 +68,10 @@ static void name_absent(const struct connection *connection, struct report *repo
 		name(report, connection->absent[i].hsm_id, connection->absent[i].miss);
 }
 
-/* "Once every HSM can be reached, log in again, and run the command again." */
+/*
+ * Appends the steps that the user should take, such as "When every HSM is reachable, log in again,
+ * and run the command again."
+ */
 static void advise_steps(
     const struct connection *connection, unsigned misses, enum remedy remedy, struct bytes *text)
 {
@@ -92,7 +97,7 @@ static void advise_steps(
 		    factor ? " with 'login mfa-token-sign'" : "", again ? ", and " : "");
 	if (again)
 		bytes_append_text(text, "run the command again");
-	/* The token that it had is used up on all HSMs. */
+	/* The original quorum token was consumed on all HSMs. */
 	if (remedy == REMEDY_APPROVE_AGAIN)
 		bytes_append_text(text, ", with a new token that is approved as this one was");
 	bytes_append_text(text, ".");
@@ -126,7 +131,10 @@ static void advise(
 		advise_steps(connection, misses, remedy, text);
 }
 
-/* A session that makes a thousand keys is told once that they get there by themselves. */
+/*
+ * Drops the warning if it repeats the previous one. Otherwise, a session that creates 1,000 keys
+ * would get the same warning 1,000 times.
+ */
 static void drop_repeated(struct connection *connection)
 {
 	char *warning = connection->warning;
@@ -157,7 +165,7 @@ static void warn(struct connection *connection, const char *what, struct report 
 
 void connection_warn(struct connection *connection, struct bytes *text)
 {
-	/* Want of memory costs the warning and nothing else. */
+	/* If memory ran out, skip the warning instead of failing the request. */
 	if (!bytes_failed(text)) {
 		ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::request", "%s",
 		    bytes_text(text));
@@ -168,7 +176,10 @@ void connection_warn(struct connection *connection, struct bytes *text)
 	bytes_done(text);
 }
 
-/* What comes after a change that reached every HSM is news. */
+/*
+ * Forgets the last warning after a change has reached every HSM, so that the next problem is
+ * reported again.
+ */
 static void forget_warning(struct connection *connection)
 {
 	free(connection->last_warning);

@@ -1,4 +1,4 @@
-/* The AWS account that owns the estate's resources, and who calls in it. */
+/* This file manages the simulated AWS account ID and the IAM identity of the caller. */
 #include "estate/private.h"
 
 #include "base/error.h"
@@ -16,7 +16,10 @@ int estate_account(struct estate *estate, char account[ACCOUNT_SIZE], struct err
 	return store_account(estate->store, account, err);
 }
 
-/* Resources of Classic do not count: their ARNs are stored, and are found as they are. */
+/*
+ * Sets *found if any KMS resource or backup exists, because their ARNs contain the account ID.
+ * CloudHSM Classic resources are ignored, because their ARNs are stored in full and keep working.
+ */
 static int has_arns(struct store *store, bool *found, struct error *err)
 {
 	struct backup_row *backups = NULL;

@@ -1,4 +1,4 @@
-/* The ids of what there is, for completion. */
+/* This file lists resource IDs for shell completion. */
 #include "estate/private.h"
 
 #include "localhsm/cluster-name.h"
@@ -43,7 +43,7 @@ static int complete_hsms(struct estate *estate, estate_id_fn *add, void *to, str
 	return rc;
 }
 
-/* A deleted one can be restored as long as it is there. */
+/* Includes backups that are pending deletion, because they can still be restored. */
 static int complete_backups(struct estate *estate, estate_id_fn *add, void *to, struct error *err)
 {
 	struct backup_row *rows = NULL;

@@ -1,7 +1,7 @@
 /*
- * What falls due for a key of KMS. When KMS deletes a key of a key store, it makes a best effort to
- * delete the material: that stays if the store is not connected, and on HSMs that refuse or are out
- * of reach.
+ * This file runs the scheduled tasks of KMS keys. When KMS deletes a key in a custom key store, it
+ * tries to delete the key material in the cluster. The material remains if the key store is
+ * disconnected, and on any HSM that is unreachable or rejects the deletion.
  */
 #include "estate/private.h"
 
@@ -11,7 +11,10 @@
 #include "partition/partition.h"
 #include "topology/topology.h"
 
-/* The handle may belong to another key by now. The label of the right one is its ARN. */
+/*
+ * Deletes the key material as kmsuser. The handle might have been reused, so the key is deleted
+ * only if its label is the ARN of the KMS key.
+ */
 static int delete_as_kms(struct partition *partition, const struct kms_key *key, struct error *err)
 {
 	struct partition_session session = {.username = KMS_USER, .role = ROLE_CRYPTO_USER};
@@ -49,7 +52,7 @@ static int delete_in_cluster(
 
 	if (rc != 0 || !found)
 		return rc;
-	/* The next backup differs from the last. */
+	/* The HSMs are about to change, so the next backup can't reuse the cached copy. */
 	estate->whole->frozen = (struct frozen){0};
 	for (size_t i = 0; rc == 0 && i < cluster.n_hsms; i++) {
 		if (cluster.hsms[i].reachable && !cluster.hsms[i].loses_writes)

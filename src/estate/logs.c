@@ -1,6 +1,6 @@
 /*
- * What the setting logs has left out. Every view of a log reaches up to now, so it is enough to
- * remember when the setting was last "changes".
+ * This file tracks when the 'logs' setting reduced logging. Every log query ends at the current
+ * time, so it is enough to store when logging was last reduced.
  */
 #include "localhsm/logs.h"
 
@@ -44,7 +44,9 @@ int estate_log_gap(struct estate *estate, int64_t since, struct log_gap *gap, st
 	gap->exists = store_logs_only_changes(estate->store);
 	if (!gap->exists)
 		rc = store_setting_get(estate->store, until_setting, &text, err);
-	/* The monotonic clock is never behind, so a clock that was set back hides no gap. */
+	/*
+	 * 'until' uses the monotonic clock, so setting the simulated clock back can't hide a gap.
+	 */
 	until = text ? strtoll(text, NULL, 10) : INT64_MIN;
 	if (text && until >= since)
 		*gap = (struct log_gap){true, store_shown(estate->store, until)};

@@ -1,4 +1,15 @@
-/* What the files of the estate share. Outside it, only twins and rehearsals may use this. */
+/*
+ * This header declares the internals of the control plane. Outside src/estate, only the code for
+ * twins and rehearsals may include it.
+ *
+ * An API operation validates its request, begins a transaction, updates the rows, and ends with
+ * estate_finish_change(). If the operation takes time on AWS, it schedules a task with
+ * estate_after(). The task runs at the start of the first transaction after it is due. Most
+ * functions in this header expect the caller to have a transaction open.
+ *
+ * Code that changes or removes an HSM's contents must clear whole->frozen, so that a later backup
+ * doesn't reuse a stale copy.
+ */
 #ifndef LOCALHSM_ESTATE_PRIVATE_H
 #define LOCALHSM_ESTATE_PRIVATE_H
 
@@ -26,44 +37,53 @@ struct source;
 #define RETENTION_DAYS_MAX 379
 #define RETENTION_DAYS_DEFAULT 90
 
-/* It decides what a backup holds if the HSMs of the cluster disagree. */
+/* Determines what a backup contains if the cluster's HSMs are inconsistent. */
 enum backup_scope {
 	BACKUP_OF_CLUSTER,
-	BACKUP_FOR_NEW_HSM, /* known to be a copy of one HSM on AWS */
-	BACKUP_OF_HSM,      /* exactly that HSM, in either mode */
+	/* A backup to initialize a new HSM. AWS documents that it copies one HSM. */
+	BACKUP_FOR_NEW_HSM,
+	BACKUP_OF_HSM, /* A backup of exactly one HSM, even outside strict mode. */
 };
 
-/* A partition that was frozen in a backup, as long as it is known that nobody has changed it. */
+/*
+ * Caches the last copy that was made for a backup. Later backups of the same partition reuse the
+ * copy until the cache is cleared.
+ */
 struct frozen {
 	int64_t partition, copy;
-	int64_t source; /* the HSM that was copied, or with which the merge began */
+	int64_t source; /* The partition that was copied, or that the merge started from. */
 	enum backup_scope scope;
 };
 
 struct estate {
 	struct store *store;
 	char region[REGION_MAX + 1];
-	struct estate *whole; /* itself, or the one that estate_in_region made it from */
-	struct estate *next;  /* the handle of another region; the list begins at whole */
-	/* Of the whole only: */
+	/* The handle that estate_open() returned, which stores the shared state. */
+	struct estate *whole;
+	struct estate *next; /* The next Region's handle, in a list that starts at 'whole'. */
+	/* The remaining fields are valid only in the 'whole' handle. */
 	bool skips_lag;
-	/* As the last transaction found it: see estate_journal_look. */
+	/* The journal state as of the last transaction. See estate_journal_look(). */
 	enum journal_state { JOURNAL_UNKNOWN, JOURNAL_OFF, JOURNAL_ON } journal;
-	bool logs_only_changes; /* the same */
-	int64_t settles_by;     /* the time at which what fell due is being carried out */
+	/* True if the 'logs' setting was "changes" in the last transaction. */
+	bool logs_only_changes;
+	int64_t settles_by; /* The monotonic time up to which due tasks are being run. */
 	struct frozen frozen;
-	struct copy_logger copy_logger; /* zeros if there is none */
+	struct copy_logger copy_logger; /* All fields are NULL if no logger is set. */
 	struct attachment *attachments;
 };
 
 /* estate.c */
 
-/* Commits when rc is 0, else rolls back; answers what came of it. */
+/*
+ * Commits the transaction if 'rc' is 0, and otherwise rolls it back. Returns 'rc' or the error from
+ * the commit.
+ */
 MUST_CHECK int estate_finish(struct estate *estate, int rc, struct error *err);
 
 /*
- * journal/note.c: estate_finish for an operation of the control plane, which the journal notes if
- * it is on. Stored by these numbers: new ones go to the end.
+ * The control plane changes that the journal records. These values are stored in the database, so
+ * add new ones at the end.
  */
 enum change {
 	CHANGE_CREATE_CLUSTER,
@@ -80,39 +100,47 @@ enum change {
 	CHANGE_UNTAG_RESOURCE,
 	CHANGE_PUT_RESOURCE_POLICY,
 	CHANGE_DELETE_RESOURCE_POLICY,
-	CHANGE_CALL,          /* of KMS or Classic; the name is "<operation> <resource>" */
-	CHANGE_CLASSIC_SETUP, /* these two only take time: the call is noted, too */
+	CHANGE_CALL, /* A KMS or Classic call. The note's name is "<operation> <resource>". */
+	/*
+	 * The two Classic values only add to the estimated duration. The call itself is recorded as
+	 * CHANGE_CALL.
+	 */
+	CHANGE_CLASSIC_SETUP,
 	CHANGE_CLASSIC_DELETION,
 	CHANGE_TWIN,
 	CHANGES
 };
 struct change_note {
 	enum change change;
-	const char *cluster_id; /* NULL: it is about no cluster */
-	const char *name;       /* the id of what was changed */
-	size_t hsms;            /* that change their type, or come with a twin */
+	const char *cluster_id; /* NULL if the change isn't specific to a cluster. */
+	const char *name;       /* ID of the resource that was changed. */
+	size_t hsms; /* Number of HSMs that a migration replaces, or that a new twin cluster has. */
 };
-/* Only the note, within a transaction. */
+/* Records a change if the journal is on. Must be called inside a transaction. */
 MUST_CHECK int estate_note_change(
     struct estate *estate, const struct change_note *note, struct error *err);
+/* Records the change if 'rc' is 0, and then ends the transaction with estate_finish(). */
 MUST_CHECK int estate_finish_change(
     struct estate *estate, int rc, const struct change_note *note, struct error *err);
 
 /*
- * journal.c: reads in a transaction whether the journal is on. Settling calls it whenever the
- * estate has changed.
+ * Reads and caches whether the journal is on. This function runs at the start of a transaction
+ * whenever the database has changed.
  */
 void estate_journal_look(struct estate *estate);
 extern const char journal_setting[], journal_before_setting[];
 
-/* logs.c: in the transaction that sets logs to full, before it does. */
+/*
+ * Records when reduced logging ended. Call this function just before setting 'logs' to "full", in
+ * the same transaction.
+ */
 MUST_CHECK int estate_end_log_gap(struct estate *estate, struct error *err);
 
 /* setting.c */
 
 MUST_CHECK int estate_setting_number(
     struct estate *estate, const char *name, uint64_t *value, struct error *err);
-/* A setting that is true or false. */
+/* Reads a boolean setting. If the setting isn't stored, *value is set to 'otherwise'. */
 MUST_CHECK int estate_setting_flag(
     struct estate *estate, const char *name, bool otherwise, bool *value, struct error *err);
 
@@ -124,28 +152,32 @@ enum lag {
 	LAG_CLUSTER_ACTIVATE,
 	LAG_CLUSTER_DELETE,
 	LAG_HSM_CREATE,
-	LAG_HSM_SNAPSHOT, /* since the HSM was asked for */
+	LAG_HSM_SNAPSHOT, /* Time from CreateHsm until the backup for the new HSM is taken. */
 	LAG_HSM_DELETE,
 	LAG_BACKUP,
 	LAG_HSM_MODIFY,
 	LAG_CLASSIC_SETUP,
 	LAG_KMS_TRANSITION,
 };
-/* Microseconds: on the real service, and as the setting says. */
+/* Returns how long an operation takes on AWS, in microseconds. */
 int64_t estate_lag_realistic(enum lag lag);
+/* Gets the delay to simulate, in microseconds. It is 0 unless the 'lag' setting is "realistic". */
 MUST_CHECK int estate_lag(struct estate *estate, enum lag lag, int64_t *lasts, struct error *err);
-/* Puts a task that is due when that time has passed. */
+/* Schedules a task to run after the simulated delay for 'lag'. */
 MUST_CHECK int estate_after(struct estate *estate, enum lag lag, enum task_kind kind,
     const char *resource_id, struct error *err);
 
-/* task.c: store_settling's */
+/*
+ * The callbacks for struct store_settling. The first runs all due tasks, and the second returns
+ * when the next task is due.
+ */
 
 MUST_CHECK int estate_settle_all(void *context, struct error *err);
 int64_t estate_next_due(void *context);
 
 /*
- * The tasks, each in the file of what it is about. They run inside a transaction, as of the time at
- * which they fell due; a resource that has gone, or is in another state by now, is left alone.
+ * The handlers for scheduled tasks. Each runs inside a transaction, with the clock set to the time
+ * when the task was due. A handler does nothing if its resource was deleted or has changed state.
  */
 MUST_CHECK int estate_cluster_created(
     struct estate *estate, const char *cluster_id, struct error *err);
@@ -173,66 +205,87 @@ MUST_CHECK int estate_backup_ready(struct estate *estate, const char *backup_id,
 MUST_CHECK int estate_backup_purged(
     struct estate *estate, const char *backup_id, struct error *err);
 
-/* snapshot/snapshot.c: writes a key and an image of the store as a snapshot. */
+/* Writes a snapshot file from an encryption key and a database image. */
 MUST_CHECK int snapshot_write(const char *path, bool replace, const struct file_owner *owner,
     const struct secret *key, const struct source *image, struct error *err);
 
-/* snapshot/inspect.c: removes the copies of snapshots that killed processes left in home. */
+/* Removes the temporary snapshot copies that killed processes left in 'home'. */
 void snapshot_remove_abandoned(const char *home);
 
-/* snapshot/check.c: reads everything, and counts it. */
+/*
+ * Verifies the integrity of the whole database, and counts its clusters, HSMs, and backups. Opens
+ * its own transaction.
+ */
 MUST_CHECK int estate_check(
     struct store *store, struct snapshot_contents *contents, struct error *err);
 
 /* cluster/subnet.c */
 
-/* The prefix length in the range of a subnet that a user has named: any address may be in it. */
+/*
+ * The CIDR prefix length for a subnet whose ID came from the user. Its real range is unknown, so
+ * any address is accepted.
+ */
 #define SUBNET_RANGE_UNKNOWN 0
-/* zone is below STANDARD_SUBNETS. */
+/* Returns the predefined subnet for a zone index, which must be less than STANDARD_SUBNETS. */
 struct subnet_row estate_standard_subnet(const char *region, unsigned zone);
-/* Stores the standard subnets that the chosen region lacks. Inside a write transaction. */
+/*
+ * Stores any of the Region's predefined subnets that are missing. Must be called inside a write
+ * transaction.
+ */
 MUST_CHECK int estate_network_make(struct estate *estate, struct error *err);
-/* Stores a subnet unless it is there. ERR_LAB if it is in another zone. In a write transaction. */
+/*
+ * Stores a subnet unless it already exists. Returns ERR_LAB if it exists in another zone. Must be
+ * called inside a write transaction.
+ */
 MUST_CHECK int estate_place_subnet(
     struct estate *estate, const char *subnet_id, const char *zone, struct error *err);
 /*
- * Checks the subnets of a new cluster, which are distinct, and stores each new id in the first zone
- * that the others leave free. Gives the cluster its VPC and security group. Inside a write
- * transaction. ERR_API_NOT_FOUND, ERR_API_INVALID_REQUEST.
+ * Validates the subnets of a new cluster, and sets the cluster's VPC and security group. The IDs
+ * must be distinct. Each unknown subnet is created in the first Availability Zone that the others
+ * don't use.
+ *
+ * Must be called inside a write transaction. Errors include ERR_API_NOT_FOUND and
+ * ERR_API_INVALID_REQUEST.
  */
 MUST_CHECK int estate_take_subnets(struct estate *estate, const char *const *ids, size_t count,
     struct cluster_row *cluster, struct error *err);
 
-/* cluster/declared.c: gives a new cluster in that subnet the VPC and the group that it lacks */
+/*
+ * Sets the VPC and the security group of a new cluster in the given subnet, unless they are already
+ * set.
+ */
 MUST_CHECK int estate_complete_network(
     struct estate *estate, const char *subnet_id, struct cluster_row *row, struct error *err);
 
-/* cluster/network.c: the VPC and its addresses */
+/* Regions, VPCs, and IP addresses (cluster/network.c) */
 
 bool estate_is_region(const char *region);
-MUST_CHECK int estate_check_region(const char *region, struct error *err); /* ERR_LAB */
-/* A zone is its region and a letter: "us-east-1a". */
+/* Returns ERR_LAB if the Region isn't supported. */
+MUST_CHECK int estate_check_region(const char *region, struct error *err);
+/* Returns true if 'zone' is the Region's name followed by one character, as in "us-east-1a". */
 bool estate_is_zone_of(const char *zone, const char *region);
-/* "vpc-00000000000000001" of us-east-1 */
+/* Writes the ID of the Region's predefined VPC, such as "vpc-00000000000000001" for us-east-1. */
 void estate_vpc_id(const char *region, char vpc_id[32]);
 /*
- * The address of a new HSM in subnet: wanted, which must be free and lie in it, or (NULL) the
- * lowest that is free.
+ * Chooses the IP address of a new HSM. If 'wanted' isn't NULL, it must be a free address in the
+ * subnet. Otherwise, the lowest free address is used.
  */
 MUST_CHECK int estate_pick_address(struct estate *estate, const struct subnet_row *subnet,
     const char *wanted, char ip[16], struct error *err);
 
 /* ids.c */
 
-/* prefix and 11 characters, such as "cluster-igklspoyj5v". */
+/* Generates an ID from the prefix and 11 random characters, such as "cluster-igklspoyj5v". */
 MUST_CHECK int estate_new_id(
     struct estate *estate, const char *prefix, char id[RESOURCE_ID_MAX + 1], struct error *err);
-/* prefix and 17 hexadecimal digits, such as "eni-0d58c7b3a1f20e964". */
+/*
+ * Generates an EC2 ID from the prefix and 17 hexadecimal digits, such as "eni-0d58c7b3a1f20e964".
+ */
 MUST_CHECK int estate_new_ec2_id(
     struct estate *estate, const char *prefix, char id[32], struct error *err);
 MUST_CHECK int estate_random(struct estate *estate, void *data, size_t len, struct error *err);
 
-/* shape.c: what the API's model says of the strings of a request */
+/* The string types in the AWS API model. Each has its own length and pattern constraints. */
 
 enum shape {
 	SHAPE_CLUSTER_ID,
@@ -261,19 +314,28 @@ enum shape {
 	SHAPE_RESOURCE_POLICY,
 };
 
-/* member is the request's, in the model's spelling: "clusterId". ERR_API_INVALID_REQUEST. */
+/*
+ * Validates a request field, and returns ERR_API_INVALID_REQUEST if it is invalid. 'member' is the
+ * field's name in the API model, such as "clusterId".
+ */
 MUST_CHECK int shape_check(
     enum shape shape, const char *member, const char *value, struct error *err);
 MUST_CHECK int shape_check_list(enum shape shape, const char *member, const char *const *values,
     size_t count, struct error *err);
-/* value ≤ max, for max_results; 0 stands for not given. */
+/*
+ * Checks that a field such as MaxResults is at most 'max'. The value 0 means that the field was
+ * omitted.
+ */
 MUST_CHECK int shape_check_max(const char *member, uint64_t value, uint64_t max, struct error *err);
-/* A list of 1 to max elements. */
+/* Checks that a list has 1 to 'max' elements. */
 MUST_CHECK int shape_check_count(const char *member, size_t count, size_t max, struct error *err);
 
-/* view.c: rows as they are shown */
+/* Converting database rows to API results (view.c) */
 
-/* Moves what it needs out of row. Inside a transaction; the view is the caller's. */
+/*
+ * Builds the API's view of a cluster, and moves the certificates out of 'row'. Must be called
+ * inside a transaction. Free the view with cluster_view_done().
+ */
 MUST_CHECK int estate_view_cluster(
     struct estate *estate, struct cluster_row *row, struct cluster_view *view, struct error *err);
 MUST_CHECK int estate_view_hsm(struct estate *estate, const struct hsm_row *row,
@@ -281,46 +343,64 @@ MUST_CHECK int estate_view_hsm(struct estate *estate, const struct hsm_row *row,
 
 /* cluster/state.c */
 
-/* Whether its HSMs serve clients, and whether nothing but that goes on. */
+/* Returns true if the cluster is activated and accepts clients, including during a migration. */
 bool estate_is_serving(const struct cluster_row *cluster);
+/* Returns true if the cluster is ACTIVE or DEGRADED, so that no state change is in progress. */
 bool estate_is_settled(const struct cluster_row *cluster);
-/* ERR_API_INVALID_REQUEST, with the state that stands in the way. */
+/* Raises ERR_API_INVALID_REQUEST because the cluster's state doesn't allow the operation. */
 int estate_refuse_state(const struct cluster_row *cluster, struct error *err);
+/* Changes the cluster's state to 'to' if it is currently 'from'. Sets *moved if it did. */
 MUST_CHECK int estate_move_cluster(struct estate *estate, const char *cluster_id,
     enum cluster_state from, enum cluster_state to, bool *moved, struct error *err);
-/* Periodic backups, and the synchronisation of token keys. */
+/* Interval between a cluster's periodic backups. */
 #define BACKUP_PERIOD USEC_PER_DAY
-#define ROLLBACK_WINDOW USEC_PER_DAY /* of a migration in place */
+#define ROLLBACK_WINDOW USEC_PER_DAY /* How long an in-place migration can be rolled back. */
+/* Interval at which missing token keys are copied between a cluster's HSMs. */
 #define SYNC_PERIOD (300 * USEC_PER_SEC)
+/* Schedules a cluster's periodic backups and key synchronization. */
 MUST_CHECK int estate_begin_routine(
     struct estate *estate, const char *cluster_id, struct error *err);
 
 /* cluster/cluster.c */
 
-/* ERR_API_NOT_FOUND for a cluster that is not there or was deleted. row is done on failure. */
+/*
+ * Loads a cluster in this Region. Returns ERR_API_NOT_FOUND if it doesn't exist or was deleted. On
+ * success, free the row with cluster_row_done().
+ */
 MUST_CHECK int estate_find_cluster(
     struct estate *estate, const char *cluster_id, struct cluster_row *row, struct error *err);
 
 /* cluster/create.c */
 
-/* What a retention policy says, to *days, which stays as it is where none is given. */
+/*
+ * Validates a backup retention policy, and stores its value in *days. If no policy is specified,
+ * *days is unchanged.
+ */
 MUST_CHECK int estate_check_retention(
     const char *retention_type, const char *retention_value, unsigned *days, struct error *err);
 
 /* hsm/state.c */
 
-/* A cluster that was never claimed and was not made from a backup: its first HSM makes a key. */
+/*
+ * Returns true if the cluster's next HSM must generate the cluster key and the CSR. That is the
+ * case for an uninitialized cluster that wasn't created from a backup.
+ */
 bool estate_wants_identity(const struct cluster_row *cluster);
-/* Whether an HSM to come is filled from what the cluster holds. */
+/* Returns true if a new HSM must be restored from the cluster's data instead of starting empty. */
 bool estate_holds_data(const struct cluster_row *cluster);
-/* The first that serves, of those with no faults if there are such; hsm may be NULL. */
+/*
+ * Finds an active HSM in the cluster. Prefers one that is reachable and doesn't lose writes. 'hsm'
+ * can be NULL.
+ */
 MUST_CHECK int estate_find_active_hsm(struct estate *estate, const char *cluster_id,
     struct hsm_row *hsm, bool *found, struct error *err);
-/* Makes the partition of a new HSM. ERR_API_INVALID_REQUEST when there is nothing to fill it from.
+/*
+ * Creates the partition of a new HSM from an active HSM, or from the latest backup if there is
+ * none. Returns ERR_API_INVALID_REQUEST if there is no backup either.
  */
 MUST_CHECK int estate_fill(struct estate *estate, const struct cluster_row *cluster,
     enum hsm_type type, const char *hsm_id, int64_t *partition, struct error *err);
-/* Removes an HSM that nothing takes the place of, with what it holds and what would fall due. */
+/* Removes an HSM, its contents, and its scheduled tasks, without creating a replacement. */
 MUST_CHECK int estate_lose_hsm(struct estate *estate, struct cluster_row *cluster,
     const struct hsm_row *hsm, struct error *err);
 
@@ -331,15 +411,19 @@ MUST_CHECK int estate_synchronise(struct estate *estate, const char *cluster_id,
 
 /* hsm/health.c */
 
-/* DEGRADED or ACTIVE again, by how its HSMs are. */
+/*
+ * Sets the cluster's state to DEGRADED if any of its HSMs is degraded, and otherwise to ACTIVE.
+ * Does nothing if the cluster is in any other state.
+ */
 MUST_CHECK int estate_watch_health(
     struct estate *estate, struct cluster_row *cluster, struct error *err);
-/* Records that a client has connected just now, which a migration in place requires. */
+/* Records that a client has just connected, which is a prerequisite for an in-place migration. */
 MUST_CHECK int estate_record_client(
     struct estate *estate, const struct cluster_row *cluster, struct error *err);
 /*
- * Another HSM in the place of old, at its address: with what the backup holds, or (NULL) with what
- * estate_fill finds; none where that finds nothing.
+ * Replaces the HSM 'old' with a new HSM at the same address. The new HSM is restored from the
+ * backup 'from', or filled by estate_fill() if 'from' is NULL. If there is nothing to restore from,
+ * the old HSM is only removed.
  */
 MUST_CHECK int estate_swap_hsm(struct estate *estate, struct cluster_row *cluster,
     const struct hsm_row *old, enum hsm_type type, const struct backup_row *from,
@@ -347,98 +431,128 @@ MUST_CHECK int estate_swap_hsm(struct estate *estate, struct cluster_row *cluste
 
 /* cluster/migrate.c */
 
-/* Whether the HSM takes but few changes from now on. */
+/* Turns an HSM's limited-write mode on or off. In that mode, the HSM rejects most changes. */
 MUST_CHECK int estate_limit_writes(
     struct estate *estate, const struct hsm_row *hsm, bool limited, struct error *err);
-/* Why a migration that began at that monotonic time is reverted; *message is NULL if it is not. */
+/*
+ * Checks whether an in-place migration that started at the monotonic time 'began' must be rolled
+ * back. Sets *message to the reason, or to NULL if the migration can continue.
+ */
 MUST_CHECK int estate_find_obstacle(struct estate *estate, const char *cluster_id, int64_t began,
     const char **message, struct error *err);
-/* Both begin what TASK_CLUSTER_MODIFIED goes on with. ERR_API_INVALID_REQUEST. */
+/*
+ * These two functions start an in-place migration or its rollback, which TASK_CLUSTER_MODIFIED then
+ * continues. Starting a rollback fails with ERR_API_INVALID_REQUEST if its backup was deleted.
+ */
 
 MUST_CHECK int estate_begin_migration(
     struct estate *estate, struct cluster_row *cluster, struct error *err);
 MUST_CHECK int estate_begin_rollback(
     struct estate *estate, struct cluster_row *cluster, struct error *err);
 
-/* backup/restore.c: making a cluster from a backup */
+/* Creating a cluster from a backup (backup/restore.c) */
 
-/* Marks a backup of a twin, or a copy of one: what it holds is a guess. */
+/*
+ * Marks a backup's contents as assumed rather than known. This applies to the backups of a twin (a
+ * local replica of a real cluster), because an inventory doesn't show what backups contain.
+ */
 MUST_CHECK int estate_presume_backup(
     struct estate *estate, const char *backup_id, struct error *err);
 MUST_CHECK int estate_backup_is_presumed(
     struct estate *estate, const char *backup_id, bool *is_presumed, struct error *err);
-/* Whether an HSM of that type and mode could hold what the partition does: no 3DES keys, where
- * there are none. */
+/* Sets *fits unless the partition has 3DES keys that the given HSM type and mode don't support. */
 MUST_CHECK int estate_fits(struct estate *estate, int64_t partition, enum hsm_type type,
     enum cluster_mode mode, bool *fits, struct error *err);
-/* Checks that cluster (type, mode filled) may be made from the backup; gives it its inheritance. */
+/*
+ * Checks that a cluster can be created from the backup, and copies the source cluster's identity to
+ * it. The caller must have set cluster->type and cluster->mode.
+ */
 MUST_CHECK int estate_restore_cluster(
     struct estate *estate, const char *id_or_arn, struct cluster_row *cluster, struct error *err);
 
-/* A clone has the lineage, the key and the certificates of the cluster that it descends from. */
+/*
+ * Copies the lineage ID, the cluster key, and the certificates from a source cluster to its clone.
+ */
 MUST_CHECK int estate_inherit(
     const struct cluster_row *source, struct cluster_row *cluster, struct error *err);
 
-/* The HSM has wiped itself, and waits to be replaced. Inside a write transaction. */
+/*
+ * Erases a tampered HSM, marks it DEGRADED, and schedules its replacement. Must be called inside a
+ * write transaction.
+ */
 MUST_CHECK int estate_hsm_tampered(struct estate *estate, const char *hsm_id, struct error *err);
 
 /*
- * backup/gather.c: a copy of what the HSMs of the cluster hold together, partition among them, in
- * estate->frozen; in strict mode, of one of them. The copy of a partition that none of them has yet
- * is just that.
+ * Creates the partition for a backup, and returns its ID in *copy. If the cluster's HSMs are
+ * inconsistent, they are merged, or one of them is copied in strict mode. If 'partition' doesn't
+ * belong to an active HSM, only that partition is copied. The result is cached in whole->frozen.
  */
 MUST_CHECK int estate_freeze(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, enum backup_scope scope, int64_t *copy, struct error *err);
-/* Appends the names of the users whom that copy would not hold as some HSM has them. Only reads. */
+/*
+ * Appends the names of the users whose changes would be lost if the cluster's HSMs were merged.
+ * Nothing is written to the database.
+ */
 MUST_CHECK int estate_find_left_out(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, struct bytes *names, struct error *err);
 
 /* backup/backup.c */
 
 /*
- * Freezes a copy of the partition; *backup, which may be NULL, tells which. Its state is the
- * setting lag's; what it holds is there at once.
+ * Creates a backup, and returns its row in *backup unless that is NULL. The contents are copied
+ * immediately, even if the backup stays in CREATE_IN_PROGRESS for a simulated delay.
  */
 MUST_CHECK int estate_take_backup(struct estate *estate, const struct cluster_row *cluster,
     int64_t partition, enum backup_scope scope, struct backup_row *backup, struct error *err);
-/* Makes the partition of a new HSM of the cluster from the backup, and begins its audit log. */
+/* Creates the partition of a new HSM from a backup, and starts the HSM's audit log. */
 MUST_CHECK int estate_restore_hsm(struct estate *estate, const struct cluster_row *cluster,
     const struct backup_row *backup, enum hsm_type type, const char *hsm_id, int64_t *partition,
     struct error *err);
-/* The newest backup that a new HSM of the cluster can be filled from. */
+/* Finds the newest backup from which a new HSM of the cluster can be restored. */
 MUST_CHECK int estate_latest_backup(struct estate *estate, const struct cluster_row *cluster,
     struct backup_row *backup, struct error *err);
 
-/* The same of one of its HSMs, where there is one that serves. */
+/* Creates a backup of the cluster. Does nothing if the cluster has no active HSM. */
 MUST_CHECK int estate_back_up(struct estate *estate, const char *cluster_id, struct error *err);
-/* Makes it DELETED, and forgets what it held. Writes the row. */
+/* Marks a backup as DELETED, removes its contents, and saves the row. */
 MUST_CHECK int estate_purge_backup(
     struct estate *estate, struct backup_row *row, struct error *err);
 
-/* backup/list.c: except for its tags, which are none */
+/* Builds the API's view of a backup, without its tags. */
 MUST_CHECK int estate_view_backup(struct estate *estate, const struct backup_row *row,
     struct backup_view *view, struct error *err);
 
-/* backup/change.c: ERR_API_NOT_FOUND for one that is not of the chosen region, or gone */
+/*
+ * Loads a backup by ID or ARN. Returns ERR_API_NOT_FOUND if it is in another Region or was
+ * permanently deleted.
+ */
 MUST_CHECK int estate_find_backup(
     struct estate *estate, const char *id_or_arn, struct backup_row *row, struct error *err);
 
-/* backup/retention.c: behind a new backup */
+/* Schedules the expiry of the cluster's old backups. Call this function after creating a backup. */
 MUST_CHECK int estate_expect_expiry(
     struct estate *estate, const char *cluster_id, struct error *err);
 
-/* tag.c: ERR_API_TAG, or as of shape_check */
+/*
+ * Validates tags. Returns ERR_API_TAG for a reserved or duplicate key, or an error from
+ * shape_check().
+ */
 MUST_CHECK int estate_check_tags(const struct tag *tags, size_t n_tags, struct error *err);
-/* For a resource that is new, and has room for them. */
+/* Stores tags without checking the limit on their number. The caller must have checked it. */
 MUST_CHECK int estate_put_tags(struct estate *estate, const char *resource_id,
     const struct tag *tags, size_t count, struct error *err);
 
-/* backup/policy-check.c: ERR_API_INVALID_REQUEST for a text that is no policy of the backup */
+/*
+ * Returns ERR_API_INVALID_REQUEST unless 'policy' is a valid resource policy for the backup 'arn'.
+ */
 MUST_CHECK int estate_check_policy(const char *policy, const char *arn, struct error *err);
 
 /* cluster/ca.c */
 
-/* What the first HSM of a cluster makes: the cluster's key, its CSR, and who vouches for them. */
+/*
+ * The identity that a cluster's first HSM generates: the cluster key, its CSR, and the hardware
+ * certificates.
+ */
 struct hsm_identity {
 	struct secret key;
 	struct bytes csr, hsm_certificate, aws_hardware_certificate,
@@ -448,29 +562,37 @@ struct hsm_identity {
 	{                                                                                          \
 		SECRET_INIT, BYTES_INIT, BYTES_INIT, BYTES_INIT, BYTES_INIT                        \
 	}
-/* Takes a while: call it outside a transaction. */
+/*
+ * Generates a new identity. Key generation is slow, so call this function outside a transaction if
+ * possible.
+ */
 MUST_CHECK int hsm_identity_make(struct estate *estate, enum cluster_mode mode,
     struct hsm_identity *identity, struct error *err);
 void hsm_identity_done(struct hsm_identity *identity);
-/* Hands the identity over to the cluster's row, the key sealed. */
+/* Moves the identity into the cluster's row, and encrypts the private key. */
 MUST_CHECK int hsm_identity_give(struct estate *estate, struct hsm_identity *identity,
     struct cluster_row *row, struct error *err);
-/* Takes it away again, when the cluster's only HSM goes before it was initialised. */
+/*
+ * Removes the identity from the row. This happens if a cluster's only HSM is deleted before the
+ * cluster is initialized.
+ */
 void hsm_identity_drop(struct cluster_row *row);
 
-/* paging.c: filters and paging */
+/* Pagination (paging.c) */
 
-/* Where a page starts: behind this item. id "" is the beginning. */
+/* Identifies the last item of the previous page. An empty 'id' means the start of the list. */
 struct page_mark {
 	int64_t created;
 	char id[RESOURCE_ID_MAX + 1];
 };
-/* token may be NULL. ERR_API_INVALID_REQUEST for one that is none of ours. */
+/*
+ * Decodes a NextToken, which can be NULL. Returns ERR_API_INVALID_REQUEST if the token is invalid.
+ */
 MUST_CHECK int page_mark_read(const char *token, struct page_mark *mark, struct error *err);
 MUST_CHECK int page_mark_write(int64_t created, const char *id, char **token, struct error *err);
 /*
- * Whether the page has begun at an item, the items being given in order, until it answers true.
- * The item of the mark itself may have gone.
+ * Returns true if the item comes after the mark, and so belongs on the page. Call this function for
+ * each item in order. It works even if the marked item has been deleted.
  */
 bool page_mark_passed(struct page_mark *mark, int64_t created, const char *id, bool ascending);
 

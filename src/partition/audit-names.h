@@ -1,11 +1,11 @@
-/* What an HSM writes down of management commands: CloudHSM's opcodes and responses. */
+/* This header defines the opcodes and response codes in an HSM's audit log. */
 #ifndef LOCALHSM_PARTITION_AUDIT_NAMES_H
 #define LOCALHSM_PARTITION_AUDIT_NAMES_H
 
 #include "base/attributes.h"
 #include "localhsm/audit.h"
 
-/* Stored by these numbers: new ones go to the end. */
+/* These values are stored in the database, so add new ones at the end. */
 enum audit_opcode {
 	AUDIT_INIT_TOKEN,
 	AUDIT_GEN_PSWD_ENC_KEY,
@@ -13,7 +13,7 @@ enum audit_opcode {
 	AUDIT_INIT_DONE,
 	AUDIT_LOGIN,
 	AUDIT_LOGOUT,
-	AUDIT_CLOSE_SESSION, /* a login that ended with its process */
+	AUDIT_CLOSE_SESSION, /* A process exited without logging out. */
 	AUDIT_CREATE_USER,
 	AUDIT_CREATE_CO,
 	AUDIT_DELETE_USER,
@@ -26,8 +26,8 @@ enum audit_opcode {
 	AUDIT_GENERATE_KEY_PAIR,
 	AUDIT_CREATE_OBJECT,
 	AUDIT_MODIFY_OBJECT,
-	AUDIT_DESTROY_OBJECT,   /* a session key */
-	AUDIT_TOMBSTONE_OBJECT, /* a token key */
+	AUDIT_DESTROY_OBJECT,   /* A session key was deleted. */
+	AUDIT_TOMBSTONE_OBJECT, /* A token key was deleted. */
 	AUDIT_SHARE_OBJECT,
 	AUDIT_WRAP_KEY,
 	AUDIT_UNWRAP_KEY,
@@ -40,8 +40,11 @@ enum audit_opcode {
 	AUDIT_SET_POLICY,
 	AUDIT_REGISTER_MFA,
 	AUDIT_DEREGISTER_MFA,
-	AUDIT_EXTRACT_USER, /* for a clone of the HSM */
-	/* These print as AUDIT_UNWRAP_KEY and AUDIT_GENERATE_KEY. Only reports tell them apart. */
+	AUDIT_EXTRACT_USER, /* A user was exported for replication to a cloned cluster. */
+	/*
+	 * The audit log prints the next two opcodes as AUDIT_UNWRAP_KEY and AUDIT_GENERATE_KEY.
+	 * Only localhsm's reports distinguish them.
+	 */
 	AUDIT_IMPORT_KEY,
 	AUDIT_DERIVE_KEY,
 	AUDIT_BACKUP_BEGIN,
@@ -52,7 +55,7 @@ enum audit_opcode {
 };
 
 #define AUDIT_BIT(opcode) (UINT64_C(1) << (opcode))
-/* The opcodes with which a key comes to an HSM. */
+/* The opcodes that add a key to an HSM. */
 #define AUDIT_KEY_ARRIVALS                                                                         \
 	(AUDIT_BIT(AUDIT_GENERATE_KEY) | AUDIT_BIT(AUDIT_GENERATE_KEY_PAIR) |                      \
 	    AUDIT_BIT(AUDIT_CREATE_OBJECT) | AUDIT_BIT(AUDIT_UNWRAP_KEY) |                         \
@@ -67,20 +70,30 @@ enum audit_response {
 	AUDIT_RESPONSES
 };
 
-/* As they are printed: see struct audit_event. "" for a number that is none. */
+/*
+ * Return an opcode or a response as the audit log prints it (see struct audit_event), or "" if the
+ * value is unknown.
+ */
 const char *audit_opcode_text(int opcode);
 const char *audit_response_text(int response);
-/* "key generated"; NULL for what changes nothing, such as a login. */
+/*
+ * Returns a description such as "key generated", or NULL if the opcode changes nothing, as with a
+ * login.
+ */
 const char *audit_opcode_change(int opcode);
 enum audit_log_type audit_opcode_log_type(int opcode);
-/* The change, or else the opcode in words: "login". */
+/* Writes a short description of an event to 'what', such as "key generated" or "login". */
 void audit_describe(int opcode, int response, char what[AUDIT_WHAT_SIZE]);
-/* Whether the user of such an event gave the command. If not, the session's login says who did. */
+/*
+ * Returns true if the user named in an event with this opcode is the one who ran the command. For
+ * other opcodes, find that user in the session's login event.
+ */
 bool audit_names_actor(int opcode);
 
 /*
- * What a quorum's event is about has the place of the public key's handle in a row, which no event
- * of users needs. 0 is none, as in rows of versions that did not tell it.
+ * Convert the quorum details of an event to and from an integer. The integer is stored in the
+ * column for the public key handle, which user events don't need. 0 means no details, as in rows
+ * that earlier releases wrote.
  */
 uint64_t audit_quorum_pack(const struct audit_quorum *quorum);
 struct audit_quorum audit_quorum_unpack(uint64_t packed);

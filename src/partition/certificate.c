@@ -1,4 +1,7 @@
-/* Certificates that applications keep in an HSM: anybody may, where the HSM type has them. */
+/*
+ * This file stores application certificates in an HSM. Any user can access them, if the HSM type
+ * supports certificate storage.
+ */
 #include "partition/private.h"
 #include "store/rows/certificate.h"
 

@@ -1,6 +1,6 @@
 /*
- * An HSM that is to be like one elsewhere, of which only lists are known. What hardware and mode
- * allow holds; nobody is asked for permission, as when an HSM is filled from a backup.
+ * This file populates a new HSM to match the inventory of a real one. The limits of the HSM type
+ * and mode are enforced. As with a restore from backup, no login or permission is required.
  */
 #include "base/error.h"
 #include "crypto/crypto.h"
@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The verifier of the row is as a client hashes the password. */
+/* Adds a user. user->verifier must be the password hash that a client would send. */
 static int add_user(struct partition *partition, const struct user_row *user, struct error *err)
 {
 	struct user_row row = *user;
@@ -27,7 +27,7 @@ int partition_fill_users(
 	size_t n = 0;
 	int rc = store_user_list(store, partition->row.id, &standing, &n, err);
 
-	/* Except the appliance's own, which every HSM has. */
+	/* Remove all existing users except the appliance user, which every HSM has. */
 	for (size_t i = 0; !rc && i < n; i++) {
 		if (standing[i].role != ROLE_APPLIANCE_USER)
 			rc = store_user_remove(store, partition->row.id, standing[i].name, err);

@@ -1,4 +1,6 @@
-/* Lists of what an HSM lacks, and the words for it. */
+/*
+ * This file manages lists of the items that an HSM is missing, and describes those items for users.
+ */
 #include "localhsm/lack.h"
 
 #include "base/array.h"

@@ -1,8 +1,17 @@
 /*
- * The partition: what one HSM holds, and every rule that its hardware enforces.
+ * A partition is the contents of one HSM or one backup: its users, keys, quorum tokens, and trust
+ * anchors. This module enforces every rule that the real hardware enforces. It knows nothing about
+ * other HSMs, except in the functions that explicitly copy or merge partitions.
  *
- * Only client and estate include this header: nobody else writes a partition. All calls run inside
- * a transaction of the store; writes inside a part (store_part_begin) of one.
+ * Call partition_open() or partition_create() first. Most other functions also take a
+ * partition_session, which partition_login() logs in.
+ *
+ * Every call must run inside a store transaction. A function that fails can leave partial writes,
+ * so the caller must roll back the transaction or a savepoint (store_part_begin()). Session keys
+ * are in process memory, and a rollback doesn't affect them.
+ *
+ * Programs and libraries don't include this header. They use the client, which sends each request
+ * to every HSM of a cluster.
  */
 #ifndef LOCALHSM_PARTITION_PARTITION_H
 #define LOCALHSM_PARTITION_PARTITION_H
@@ -33,112 +42,144 @@ struct partition {
 
 #define MFA_CHALLENGE_LEN 32
 
-/* Room for session keys: see key/room.c. */
+/* The capacity that a session has reserved for session keys. See key/room.c. */
 struct reservation {
-	struct key_counts room;  /* as in the login's row; the keys that there are count */
-	struct key_counts block; /* so much of it may be unused */
-	int64_t undos;           /* after another store_undos, the row may have less */
+	/* The count stored in the login's row. It includes the existing keys. */
+	struct key_counts room;
+	struct key_counts block; /* The maximum amount of reserved capacity that can be unused. */
+	/*
+	 * The value of store_undos() when the reservation was written. If that value has changed,
+	 * the write might have been rolled back.
+	 */
+	int64_t undos;
 };
 
 /*
- * A connection to one HSM, and the login over it. Session keys live here, with the process, and die
- * with it.
+ * A connection to one HSM, and its login. The session keys are stored here, in process memory, so
+ * they disappear when the process exits.
  */
 struct partition_session {
 	char username[USERNAME_MAX + 1];
-	enum user_role role; /* ROLE_NONE: nobody is logged in */
-	int64_t login;       /* the store's row */
-	/* No transaction undoes a change to them: the client does. */
+	enum user_role role; /* ROLE_NONE if no user is logged in. */
+	int64_t login;       /* ID of the login's database row. */
+	/*
+	 * A rollback doesn't undo changes to the session keys, so the client must undo them itself.
+	 */
 	struct session_keys keys;
 	struct reservation reserved;
-	/* What the HSM last asked to be signed: good for one answer. */
+	/*
+	 * 'is_asked' is true while the MFA challenge is outstanding. A challenge can be used only
+	 * once.
+	 */
 	bool is_asked;
 	unsigned char challenge[MFA_CHALLENGE_LEN];
-	bool mtls; /* the connection has a client certificate */
+	bool mtls; /* True if the connection was made with a client certificate. */
 };
-/* Ends the login, and wipes its session keys; the connection stays. */
+/* Clears the login and wipes its session keys. The connection remains usable. */
 void partition_session_done(struct partition_session *session);
 
-/* partition.c: making and copying, for the estate */
+/* Creating and copying partitions (partition.c) */
 
-/* A fresh HSM: the users admin (unactivated) and app_user, no keys. */
+/*
+ * Creates a new HSM with no keys and two users: the unactivated admin and app_user. 'lineage' is a
+ * random ID that a cluster shares with its clones.
+ */
 MUST_CHECK int partition_create(struct store *store, enum hsm_type type, enum cluster_mode mode,
     const unsigned char lineage[16], struct partition *partition, struct error *err);
 MUST_CHECK int partition_open(
     struct store *store, int64_t id, struct partition *partition, struct error *err);
-/* Looks at all that the partition holds but keys: each row under its MAC. In a read. */
+/*
+ * Verifies the MACs of the partition's users, trust anchors, and quorum tokens. Keys are verified
+ * by partition_check_keys().
+ */
 MUST_CHECK int partition_check(struct store *store, int64_t id, struct error *err);
-/* Opens all keys of all partitions. */
+/* Decrypts and verifies every key in every partition. */
 MUST_CHECK int partition_check_keys(struct store *store, struct error *err);
 /*
- * A copy of from (a backup, a restore, a joining HSM) in a partition of the given type, which may
- * be a newer one. The mode and the lineage stay. ERR_POLICY when 3DES keys cannot live there.
+ * Copies the partition 'from', for a backup, a restore, or a new HSM. The copy can have a newer HSM
+ * type, but keeps the mode and the lineage. Returns ERR_POLICY if the partition has 3DES keys that
+ * the new type doesn't allow.
  */
 MUST_CHECK int partition_copy(struct store *store, int64_t from, enum hsm_type type,
     struct partition *partition, struct error *err);
 /*
- * Brings the token keys that to lacks from another HSM of its cluster, as the service does by
- * itself behind its clients. *copied: how many came. Nothing is changed in keys that both hold.
+ * Copies the token keys that 'to' is missing from another HSM in its cluster, as AWS does in the
+ * background. Keys that both HSMs have are left unchanged. *copied receives the number of keys
+ * copied.
  */
 MUST_CHECK int partition_synchronise(
     const struct partition *from, struct partition *to, size_t *copied, struct error *err);
-/* The keys that it would bring, in order of their handles. It writes nothing. *refs is for free().
+/*
+ * Lists the keys that partition_synchronise() would copy, sorted by handle. Nothing is written. The
+ * caller frees *refs.
  */
 MUST_CHECK int partition_keys_to_synchronise(const struct partition *from,
     const struct partition *to, struct key_ref **refs, size_t *count, struct error *err);
-/* audit.c: the HSM writes down that it was backed up, or restored from a backup. */
+/* These two functions record a backup or a restore in the HSM's audit log. */
 MUST_CHECK int partition_audit_backup(const struct partition *partition, struct error *err);
 MUST_CHECK int partition_audit_restore(const struct partition *partition, struct error *err);
 /*
- * gather/gather.c: has into, a copy of the first member, hold what all HSMs of the cluster do
- * together, each thing as the HSM has it that was told last; what was deleted on one stays away.
- * Of admins, where changes of users take approvals, and of trust anchors, where those of the
- * cluster do, what most HSMs say counts, or else the first: one admin may have told an HSM alone
- * that missed the quorum. left_out, which may be NULL: names of users who are not in it as some HSM
- * has them for that reason, or for want of room.
+ * Merges the contents of a cluster's HSMs into 'into', which must be a copy of the first HSM. Each
+ * user and key is taken from the HSM that changed it last, and deleted items are removed.
+ *
+ * If a quorum protects admins or trust anchors, the majority of the HSMs decides about them
+ * instead, or the first HSM if there is no majority. This is because a single admin could have
+ * changed an HSM that missed the quorum setting.
+ *
+ * If 'left_out' isn't NULL, it receives the names of the users whose changes were dropped, either
+ * by that rule or because the HSM is full.
  */
 MUST_CHECK int partition_gather(const struct partition *members, size_t count,
     struct partition *into, struct bytes *left_out, struct error *err);
-/* The names that partition_gather would put in left_out. It writes nothing. */
+/* Lists the users that partition_gather() would report in 'left_out', without writing anything. */
 MUST_CHECK int partition_find_left_out(
     const struct partition *members, size_t count, struct bytes *left_out, struct error *err);
-/* Which of them is to be the first: the first that wants approvals wherever any does. */
+/*
+ * Returns the index of the HSM to pass first to partition_gather(). That is the first HSM with the
+ * most services that require quorum approval.
+ */
 size_t partition_first_guarded(const struct partition *members, size_t count);
 /*
- * fill.c: has a new HSM hold what lists of another one show. What hardware and mode allow holds as
- * for any HSM; nobody is asked for permission, and nothing is logged.
+ * The partition_fill functions populate a new HSM from the inventory of a real one. They enforce
+ * the limits of the HSM type and mode. They require no login, and write nothing to the audit log.
  */
 
-/* In the place of the users that it has. ERR_USER_LIMIT. */
+/* Replaces all users except the appliance user. Returns ERR_USER_LIMIT if there are too many. */
 MUST_CHECK int partition_fill_users(
     struct partition *partition, const struct user_row *users, size_t count, struct error *err);
 MUST_CHECK int partition_fill_quorum(
     struct partition *partition, const unsigned values[QUORUM_VALUES], struct error *err);
-/* Errors as partition_anchor_register. */
+/* Adds a trust anchor. Fails like partition_anchor_register(). */
 MUST_CHECK int partition_fill_anchor(
     struct partition *partition, unsigned reference, const char *pem, struct error *err);
-/* Under its reference, and with the lineage of the partition. Errors as partition_key_insert. */
+/*
+ * Adds a key under its existing reference, and sets its lineage to that of the partition. Fails
+ * like partition_key_insert().
+ */
 MUST_CHECK int partition_fill_key(
     struct partition *partition, struct key_object *key, struct error *err);
 
-/* What an HSM does that notices tampering: it holds nothing any more. */
+/* Erases the contents of the HSM, as real hardware does when it detects tampering. */
 MUST_CHECK int partition_zeroise(struct store *store, int64_t id, struct error *err);
 MUST_CHECK int partition_remove(struct store *store, int64_t id, struct error *err);
 
-/* user/user.c */
+/* Users (user/user.c) */
 
 MUST_CHECK int partition_user_list(
     const struct partition *partition, struct user_row **users, size_t *count, struct error *err);
 bool partition_user_is_locked(const struct user_row *user);
-/* The first admin's password; leaves EVENT_ACTIVATED. ERR_ALREADY_ACTIVATED. */
+/*
+ * Sets the first admin's password, and queues EVENT_ACTIVATED for the control plane. Returns
+ * ERR_ALREADY_ACTIVATED if the HSM is already activated.
+ */
 MUST_CHECK int partition_activate(
     struct partition *partition, const struct password_verifier *verifier, struct error *err);
-/* Whether that has happened, as the HSM itself knows it. */
+/* Sets *is_activated if this HSM has been activated, regardless of its cluster's state. */
 MUST_CHECK int partition_is_activated(
     const struct partition *partition, bool *is_activated, struct error *err);
 /*
- * Whoever may not: the refusals of permission.c, then those of partition_approve, which approval is
- * for; NULL where there is none.
+ * The next three functions first check the caller's permissions, and then check 'approval' with
+ * partition_approve(). Pass NULL if there is no quorum approval.
  */
 MUST_CHECK int partition_user_create(struct partition *partition,
     const struct partition_session *session, const char *name, enum user_role role,
@@ -156,32 +197,47 @@ MUST_CHECK int partition_user_change_password(struct partition *partition,
     const struct password_change *change, const struct quorum_approval *approval,
     struct error *err);
 
-/* user/public-key.c: public keys of users, for a second factor and for quorum */
+/* Users' public keys for MFA and quorum authentication (user/public-key.c) */
 
-/* Whether users may register it: ERR_PUBLIC_KEY_KIND unless it is RSA of 2048 bits. */
+/*
+ * Checks a public key that a user wants to register. Returns ERR_PUBLIC_KEY_KIND unless it is a
+ * 2048-bit RSA key.
+ */
 MUST_CHECK int partition_check_user_key(const void *public_key, size_t len, struct error *err);
 
-/* Asks anew: what is to be signed, by whoever logs in or registers a key over this connection. */
+/*
+ * Generates a new MFA challenge for the session. The user must sign it to log in with MFA or to
+ * register an MFA key.
+ */
 MUST_CHECK int partition_ask(const struct partition *partition, struct partition_session *session,
     unsigned char challenge[MFA_CHALLENGE_LEN], struct error *err);
 struct mfa_request {
 	const struct password_verifier *verifier;
-	const void *public_key; /* SubjectPublicKeyInfo; NULL: the second factor is taken away */
+	const void *public_key; /* A SubjectPublicKeyInfo, or NULL to disable MFA. */
 	size_t public_key_len;
-	const struct bytes *signature; /* of the challenge, by its private half */
+	const struct bytes *signature; /* The challenge, signed with the matching private key. */
 	bool change_quorum;
 };
-/* ERR_USER_UNKNOWN, ERR_USER_LOGGED_IN, ERR_QUORUM_PROOF, ERR_MFA_KEY. */
+/*
+ * Enables, changes, or disables MFA for a user, and sets a new password. Errors include
+ * ERR_USER_UNKNOWN, ERR_USER_LOGGED_IN, ERR_QUORUM_PROOF, and ERR_MFA_KEY.
+ */
 MUST_CHECK int partition_user_change_mfa(struct partition *partition,
     struct partition_session *session, const char *name, enum user_role role,
     const struct mfa_request *request, const struct quorum_approval *approval, struct error *err);
-/* The session's own user. digest: what the private half has signed. ERR_QUORUM_PROOF, ERR_MFA_KEY.
+/*
+ * Registers a quorum signing key for the logged-in user. 'signature' must be a signature of
+ * 'digest' by the matching private key, or the result is ERR_QUORUM_PROOF. Returns ERR_MFA_KEY if
+ * the user has a different key for MFA.
  */
 MUST_CHECK int partition_user_register(struct partition *partition,
     const struct partition_session *session, const void *public_key, size_t public_key_len,
     const unsigned char digest[32], const struct bytes *signature, struct error *err);
 
-/* user/account.c: see hsm_user_create, hsm_user_change_password and hsm_user_register. */
+/*
+ * The following functions implement hsm_user_create(), hsm_user_change_password(), and
+ * hsm_user_register() for Client SDK 3.
+ */
 
 typedef int partition_account_fn(struct partition *partition, struct partition_session *session,
     const char *name, enum user_role role, const struct mfa_request *request,
@@ -191,139 +247,177 @@ MUST_CHECK int partition_account_may_register(const struct partition *partition,
     const struct partition_session *session, const char *name, enum user_role role,
     struct error *err);
 
-/* user/replicate.c: users move between clones of one HSM */
+/* User replication between cloned clusters (user/replicate.c) */
 
 struct user_copy {
 	struct user_row row;
 	unsigned char lineage[16];
-	enum hsm_type type; /* of the HSM that it comes from */
+	enum hsm_type type; /* Type of the source HSM. */
 };
-/* ERR_USER_UNKNOWN. */
+/* Reads a user for replication. Returns ERR_USER_UNKNOWN if the user doesn't exist. */
 MUST_CHECK int partition_user_extract(const struct partition *partition,
     const struct partition_session *session, const char *name, enum user_role role,
     struct user_copy *copy, struct error *err);
-/* Writes down that the copy has left the HSM. */
+/* Records in the audit log that the user was exported. */
 MUST_CHECK int partition_user_extracted(struct partition *partition,
     const struct partition_session *session, const struct user_copy *copy, struct error *err);
-/* The salt and the cost of a user's password, without the hash. The cost is 0 if there is none. */
+/*
+ * Gets the salt and the cost of a user's password hash, but not the hash itself. The cost is 0 if
+ * the user doesn't exist or has no password.
+ */
 MUST_CHECK int partition_user_salt(const struct partition *partition, const char *name,
     enum user_role role, struct password_verifier *parameters, struct error *err);
-/* Whether two HSMs agree on what user list shows of a user: role, lock, MFA and quorum. */
+/*
+ * Returns true if two copies of a user match in everything that 'user list' shows: role, lock, MFA,
+ * and quorum registration.
+ */
 bool partition_user_consistent(const struct user_copy *a, const struct user_copy *b);
-/* Whether they also have the same record of the password. */
+/* Returns true if two copies of a user are consistent and also have the same password hash. */
 bool partition_user_equal(const struct user_copy *a, const struct user_copy *b);
 /*
- * ERR_CLUSTERS_UNRELATED, ERR_POLICY from a newer HSM type, ERR_USER_EXISTS with anything but the
- * failures that differs, ERR_USER_LIMIT; ERR_QUORUM_REQUIRED for a new user where users are made by
- * quorum, since nothing approves a copy. *is_locked: whether the user is locked here.
+ * Inserts a replicated user, and sets *is_locked if the user is locked on this HSM. The errors are:
+ * - ERR_CLUSTERS_UNRELATED if the source cluster isn't a clone.
+ * - ERR_POLICY if the user comes from a newer HSM type.
+ * - ERR_USER_EXISTS if a different user has the name. Failed login counts are ignored.
+ * - ERR_USER_LIMIT if the HSM is full.
+ * - ERR_QUORUM_REQUIRED if creating users requires a quorum, because replication can't be approved.
  */
 MUST_CHECK int partition_user_insert(struct partition *partition,
     const struct partition_session *session, const struct user_copy *copy, bool *is_locked,
     struct error *err);
 
-/* quorum/quorum.c: values and tokens */
+/* Quorum values and tokens (quorum/quorum.c) */
 
-/* Whether the user can approve what admins do. */
+/* Returns true if the user is an admin who has registered a quorum signing key. */
 bool partition_user_approves(const struct user_row *user);
-/* ERR_POLICY for the cluster service of hsm1.medium, ERR_QUORUM_VALUE. */
+/*
+ * Sets the number of approvals that a service requires. Returns ERR_QUORUM_VALUE if the value is
+ * invalid, and ERR_POLICY for the 'cluster' service on hsm1.medium.
+ */
 MUST_CHECK int partition_quorum_set_value(struct partition *partition,
     const struct partition_session *session, enum quorum_service service, unsigned value,
     const struct quorum_approval *approval, struct error *err);
-/* Before a token for an admin's service whose value is 1 on every HSM. ERR_QUORUM_OFF. */
+/*
+ * Checks a request for an admin token when no HSM requires a quorum for the service. Returns
+ * ERR_QUORUM_OFF in strict mode.
+ */
 MUST_CHECK int partition_check_unneeded_token(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, struct error *err);
 /*
- * A token for the session, of a key (handle) if the service is about one. What is to be signed of
- * it is written to record. ERR_QUORUM_TOKEN_EXISTS, ERR_QUORUM_TOKEN_LIMIT.
+ * Generates a quorum token for the session, and writes the data that approvers sign to 'record'.
+ * For key services, 'handle' identifies the key. Errors include ERR_QUORUM_TOKEN_EXISTS and
+ * ERR_QUORUM_TOKEN_LIMIT.
  */
 MUST_CHECK int partition_token_generate(struct partition *partition,
     const struct partition_session *session, enum quorum_service service, uint64_t handle,
     unsigned char record[TOKEN_RECORD_LEN], struct error *err);
-/* Those that can still be used, of all users, in the order in which they were made. *rows is for
- * free(). */
+/* Lists the active quorum tokens of all users, oldest first. The caller frees *rows. */
 MUST_CHECK int partition_token_list(const struct partition *partition,
     const struct partition_session *session, struct token_row **rows, size_t *count,
     struct error *err);
-/* How many approvals the token's service, or key, takes; and microseconds that are left of it. */
+/* Gets the number of approvals that the token's service or key requires. */
 MUST_CHECK int partition_token_required(const struct partition *partition,
     const struct token_row *row, unsigned *required, struct error *err);
+/* Returns the number of microseconds until the token expires. */
 int64_t partition_token_left(const struct partition *partition, const struct token_row *row);
 MUST_CHECK int partition_token_delete(struct partition *partition,
     const struct partition_session *session, bool all, struct error *err);
-/* What a record says of itself; false for one that no HSM can have written. */
+/*
+ * Reads the service and the key handle from a token record. Returns false if the record has an
+ * unknown service.
+ */
 bool partition_record_read(
     const unsigned char record[TOKEN_RECORD_LEN], enum quorum_service *service, uint64_t *handle);
-/* Whether a user of this role may register a public key. */
+/* Checks that the session is allowed to request a token for registering a public key. */
 MUST_CHECK int partition_may_register(
     const struct partition *partition, const struct partition_session *session, struct error *err);
-/* Takes back a token that this session has just made. */
+/* Deletes a token that this session has just generated. */
 MUST_CHECK int partition_token_withdraw(struct partition *partition,
     const struct partition_session *session, const unsigned char record[TOKEN_RECORD_LEN],
     struct error *err);
-/* Uses up the session's token that approval holds, if it has one here, whether or not the request
- * had to be approved. */
+/*
+ * Consumes the session's token that 'approval' refers to, if this HSM has it. The token is consumed
+ * even if the request didn't need approval.
+ */
 MUST_CHECK int partition_spend(struct partition *partition, const struct partition_session *session,
     const struct quorum_approval *approval, struct error *err);
 
 /*
- * audit.c: writes down which approvals HSMs have refused since the last call. Outside of
- * transactions: those of the refused requests are undone.
+ * Writes the pending audit events for rejected approvals. Must be called outside a transaction,
+ * because the transaction of a rejected request is rolled back.
  */
 MUST_CHECK int partition_write_refusals(struct store *store, struct error *err);
 
-/* mtls.c. ERR_POLICY on hsm1.medium, except for partition_admit. */
+/*
+ * Mutual TLS (mtls.c). The functions that manage trust anchors and enforcement return ERR_POLICY on
+ * hsm1.medium.
+ */
 
 /*
- * Whether the HSM takes a connection with this chain of certificates (PEM), or with none (NULL):
- * ERR_CERTIFICATE_INVALID with the reason when it does not. *mtls: whether the chain counted.
+ * Checks that the HSM accepts a connection with the PEM certificate chain, or without a certificate
+ * if 'chain' is NULL. Returns ERR_CERTIFICATE_INVALID with the reason if the HSM rejects it. Sets
+ * *mtls if the chain was verified against a trust anchor.
  */
 MUST_CHECK int partition_admit(
     const struct partition *partition, const char *chain, bool *mtls, struct error *err);
 /*
- * Whether a connection that was made with this chain goes on, though partition_admit would not take
- * it any more: where no certificate is a must, it may have expired since.
+ * Sets *still if an existing connection can stay open even though partition_admit() now rejects its
+ * chain. That is the case if the certificate has only expired, and the HSM doesn't enforce mutual
+ * TLS.
  */
 MUST_CHECK int partition_admits_still(
     const struct partition *partition, const char *chain, bool *still, struct error *err);
-/* *anchors is for anchor_rows_free. */
+/* Lists the trust anchors. Free *anchors with anchor_rows_free(). */
 MUST_CHECK int partition_anchor_list(const struct partition *partition, struct anchor_row **anchors,
     size_t *count, struct error *err);
-/* ERR_MTLS_INVALID, ERR_MTLS_OVERSIZED, ERR_MTLS_EXISTS, ERR_MTLS_LIMIT. */
+/*
+ * Registers a trust anchor. Errors include ERR_MTLS_INVALID, ERR_MTLS_OVERSIZED, ERR_MTLS_EXISTS,
+ * and ERR_MTLS_LIMIT.
+ */
 MUST_CHECK int partition_anchor_register(struct partition *partition,
     const struct partition_session *session, unsigned reference, const char *pem,
     const struct quorum_approval *approval, struct error *err);
-/* ERR_MTLS_UNKNOWN. */
+/* Removes a trust anchor. Returns ERR_MTLS_UNKNOWN if no anchor has this reference. */
 MUST_CHECK int partition_anchor_deregister(struct partition *partition,
     const struct partition_session *session, unsigned reference,
     const struct quorum_approval *approval, struct error *err);
 MUST_CHECK int partition_mtls_get_level(const struct partition *partition,
     const struct partition_session *session, enum mtls_level *level, struct error *err);
-/* ERR_MTLS_ADMIN, ERR_MTLS_CONNECTION. */
+/*
+ * Sets the mutual TLS enforcement level. Returns ERR_MTLS_ADMIN unless the logged-in user is named
+ * "admin", and ERR_MTLS_CONNECTION unless the connection uses a client certificate.
+ */
 MUST_CHECK int partition_mtls_set_level(struct partition *partition,
     const struct partition_session *session, enum mtls_level level,
     const struct quorum_approval *approval, struct error *err);
 
-/* user/login.c */
+/* Logins (user/login.c) */
 
-/* scrypt's N for new passwords: what the setting password-cost says, standard unless it says fast.
+/*
+ * The scrypt cost parameter N for new passwords. The 'password-cost' setting selects one of these
+ * values.
  */
 #define PASSWORD_COST_STANDARD 16384
 #define PASSWORD_COST_FAST 1024
 MUST_CHECK int partition_password_cost(struct store *store, uint64_t *cost, struct error *err);
 
 /*
- * With what salt and cost the user's password is to be hashed; for a user that does not exist,
- * values that look the same.
+ * Gets the salt and the cost with which the client must hash the user's password. If the user
+ * doesn't exist, returns plausible fake values, so that the result doesn't reveal which users
+ * exist.
  */
 MUST_CHECK int partition_login_parameters(const struct partition *partition, const char *name,
     enum user_role role, struct password_verifier *parameters, struct error *err);
 /*
- * Logs in, or counts a failure: the part is to be kept in either case. The text is the same for a
- * wrong password, a wrong signature, a locked user and a user that does not exist: ERR_CREDENTIALS,
- * ERR_USER_LOCKED, ERR_NOT_ACTIVATED. ERR_LOGIN_STALE, and nothing is counted, when the password
- * was hashed with parameters that are no longer the user's. signature: of the session's challenge,
- * for users with a second factor; without one (NULL) they are refused, whatever the password:
- * ERR_MFA_REQUIRED, and nothing is counted.
+ * Logs in, or counts a failed attempt. The caller must commit in both cases. For a user with MFA,
+ * 'signature' is the signed challenge of the session. Otherwise, it is NULL.
+ *
+ * Errors include ERR_CREDENTIALS, ERR_USER_LOCKED, and ERR_NOT_ACTIVATED. A wrong password, a wrong
+ * signature, a locked user, and an unknown user all produce the same message.
+ *
+ * Two errors aren't counted as failed attempts. ERR_LOGIN_STALE means that the password was hashed
+ * with an outdated salt or cost. ERR_MFA_REQUIRED means that the user has MFA, but 'signature' is
+ * NULL.
  */
 MUST_CHECK int partition_login(struct partition *partition, const char *name, enum user_role role,
     const struct password_verifier *offered, const struct bytes *signature,
@@ -331,306 +425,380 @@ MUST_CHECK int partition_login(struct partition *partition, const char *name, en
 MUST_CHECK int partition_logout(
     struct partition *partition, struct partition_session *session, struct error *err);
 /*
- * Before a login: ends the sessions whose processes are gone, and those that this process lost
- * without a logout.
+ * Closes the sessions of processes that have exited, and the sessions that this process lost
+ * without logging out. Call this function before a login.
  */
 MUST_CHECK int partition_close_abandoned(const struct partition *partition, struct error *err);
 
 /*
- * Whether the HSM still knows the login: a session whose row is gone, with its user or otherwise,
- * is ended here.
+ * Checks that the session's login still exists on the HSM. If it doesn't, for example because the
+ * user was deleted, clears the session.
  */
 MUST_CHECK int partition_session_check(
     const struct partition *partition, struct partition_session *session, struct error *err);
 
-/* key/key.c: finding */
+/* Finding keys (key/key.c) */
 
-/* Keys that the session sees and the filter matches, ascending; session keys have version 0. */
+/*
+ * Lists the keys that the session can see and that match the filter, sorted by handle. Session keys
+ * have version 0. The caller frees *refs.
+ */
 MUST_CHECK int partition_key_find(const struct partition *partition,
     const struct partition_session *session, const struct key_filter *filter, struct key_ref **refs,
     size_t *count, struct error *err);
-/* A key that the session sees; ERR_KEY_NOT_SINGLE "0" when there is none. Wiped by key_object_done.
+/*
+ * Loads a key. Returns ERR_KEY_NOT_SINGLE if the key doesn't exist or the session can't see it.
+ * Wipe and free the key with key_object_done().
  */
 MUST_CHECK int partition_key_load(const struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct key_object *key,
     struct error *err);
-/* The same, for who wants to have its public half outside. */
+/*
+ * Works like partition_key_load(), and also checks that the session is allowed to export the public
+ * key.
+ */
 MUST_CHECK int partition_key_load_public(const struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct key_object *key,
     struct error *err);
-/* Announces what partition_key_insert will read, so that a shared estate answers it all at once. */
+/*
+ * Queues the queries that partition_key_insert() will run, so that a database server can answer
+ * them in one round trip.
+ */
 void partition_expect_key(
     const struct partition *partition, const struct partition_session *session, uint64_t handle);
-/* Lets the store keep those answers. A key on another HSM would void them before they are used. */
+/*
+ * Reads the results that partition_expect_key() queued, so that the store caches them. Otherwise,
+ * inserting the key into another HSM first would invalidate them.
+ */
 MUST_CHECK int partition_read_ahead(const struct partition *partition, struct error *err);
-/* Announces partition_session_check. */
+/* Queues the query that partition_session_check() will run, to save a database round trip. */
 void partition_expect_session(
     const struct partition *partition, const struct partition_session *session);
 MUST_CHECK int partition_handle_is_free(const struct partition *partition,
     const struct partition_session *session, uint64_t handle, bool *is_free, struct error *err);
 
-/* key/make.c */
+/* Creating keys (key/make.c) */
 
-/* One key to make: a secret key, or one half of a pair. */
+/* Describes one key to create: a secret key, a public key, or a private key. */
 struct key_kind {
 	struct key_spec spec;
 	enum key_class class;
-	bool is_complete; /* otherwise 0 in the spec means "not known yet" */
+	bool is_complete; /* If false, a 0 in 'spec' means that the value isn't known yet. */
 };
 /*
- * Fills the object that a command asks for, except for its material and handle: type, class, label,
- * attributes by the rules of creation, owner, sharees. Checks who asks (ERR_CRYPTO_USER_REQUIRED),
- * the policy and limits of HSM type and mode (ERR_POLICY, ERR_KEY_SIZE, ERR_PUBLIC_EXPONENT), the
- * template (ERR_KEY_LABEL, ERR_ATTRIBUTE_TOKEN, ERR_ATTRIBUTE_VALUE), and the sharees, with the
- * errors of partition_key_share. Nothing is left in *key on failure.
+ * Validates a request for a new key, and fills in *key except for its material and handle. On
+ * failure, *key is left empty. The checks are:
+ * - The caller's role: ERR_CRYPTO_USER_REQUIRED.
+ * - The limits of the HSM type and mode: ERR_POLICY, ERR_KEY_SIZE, ERR_PUBLIC_EXPONENT.
+ * - The template: ERR_KEY_LABEL, ERR_ATTRIBUTE_TOKEN, ERR_ATTRIBUTE_VALUE.
+ * - The users to share the key with: the errors of partition_key_share().
  */
 MUST_CHECK int partition_key_prepare(const struct partition *partition,
     const struct partition_session *session, enum key_origin origin, const struct key_kind *kind,
     const struct key_template *template, struct key_object *key, struct error *err);
 /*
- * ERR_KEY_LIMIT when the HSM has no room for so many more keys. The session keys of every login
- * that lives take room.
+ * Returns ERR_KEY_LIMIT if the HSM has no capacity for the additional keys in 'more'. The session
+ * keys of all active logins count toward the limit.
  */
 MUST_CHECK int partition_check_room(const struct partition *partition,
     const struct partition_session *session, const struct key_counts *more, struct error *err);
-/* Whether the session has reserved room for so many more session keys. */
+/* Returns true if the session has already reserved capacity for the additional session keys. */
 bool partition_has_reserved(const struct partition *partition,
     const struct partition_session *session, const struct key_counts *more);
-/* Gives back the room that the session has reserved and does not use. */
+/* Releases the capacity that the session has reserved but doesn't use. */
 MUST_CHECK int partition_release_room(
     const struct partition *partition, struct partition_session *session, struct error *err);
-/* Whether making and destroying this key is logged. */
+/* Returns true if creating or deleting this key is recorded in the audit log. */
 bool partition_logs_key(const struct partition *partition, const struct key_view *key);
 /*
- * Session keys that are not logged have consecutive handles with this bit, which random ones lack.
- * They fit in 32 bits, because earlier PKCS #11 libraries take larger ones for certificates.
+ * Session keys that aren't logged get consecutive handles with this bit set. Random handles never
+ * have it. These handles fit in 32 bits, because earlier releases of the PKCS #11 library treat
+ * larger handles as certificates.
  */
 #define HANDLE_COUNTED 0x80000000U
-/* ERR_KEY_ID_TAKEN if a prepared key needs a unique id, and another key than its other half has it.
+/*
+ * Returns ERR_KEY_ID_TAKEN if the key requires a unique ID and another key already has that ID. The
+ * public and the private key of one pair can share an ID.
  */
 MUST_CHECK int partition_check_id(const struct partition *partition,
     const struct partition_session *session, const struct key_object *key, struct error *err);
-/* How a key comes into an HSM, for its audit log. */
+/* Tells the audit log whether a key was created on this HSM or copied from another one. */
 enum key_arrival { KEY_MADE_HERE, KEY_COPIED_HERE };
 /*
- * Takes the key whole: as a token key, or (token false) into the session. Policy, limits, people
- * and room are checked here again, for the key as it is. ERR_KEY_EXISTS when the handle is taken.
+ * Stores a complete key, as a token key or a session key depending on its 'token' attribute. Checks
+ * the policy, the key size, the users, and the capacity again, now that the material is known.
+ * Returns ERR_KEY_EXISTS if the handle is in use.
  */
 MUST_CHECK int partition_key_insert(struct partition *partition, struct partition_session *session,
     const struct key_object *key, enum key_arrival arrival, struct error *err);
 
 /*
- * key/change.c: of a key that the session sees (ERR_KEY_NOT_SINGLE "0") and owns
- * (ERR_KEY_NOT_OWNER), looked at in that order.
+ * Changing keys (key/change.c). These functions return ERR_KEY_NOT_SINGLE if the session can't see
+ * the key, and then ERR_KEY_NOT_OWNER if the user doesn't own it.
  */
 
 /*
- * ERR_KEY_NOT_MODIFIABLE, then ERR_ATTRIBUTE_VALUE or ERR_KEY_LABEL. An admin sets trusted of any
- * key.
+ * Sets one attribute. An admin can set 'trusted' on any key. Returns ERR_KEY_NOT_MODIFIABLE if the
+ * key can't be modified, and ERR_ATTRIBUTE_VALUE or ERR_KEY_LABEL if the value is invalid.
  */
 MUST_CHECK int partition_key_set_attribute(struct partition *partition,
     struct partition_session *session, uint64_t handle, const struct attribute_value *value,
     const struct quorum_approval *approval, struct error *err);
 /*
- * Sets token: takes a session key out of its session, as the token key that every HSM of the
- * cluster is to insert (*promoted, for key_object_done). ERR_ATTRIBUTE_VALUE for any other key and
- * for token=false, ERR_KEY_NOT_MODIFIABLE.
+ * Starts converting a session key to a token key. Removes the key from the session, and returns it
+ * in *promoted for the caller to insert into every HSM and to free with key_object_done().
+ *
+ * Returns ERR_ATTRIBUTE_VALUE if the key isn't a session key or the value is token=false, and
+ * ERR_KEY_NOT_MODIFIABLE if the key can't be modified.
  */
 MUST_CHECK int partition_key_promote(struct partition *partition, struct partition_session *session,
     uint64_t handle, const struct attribute_value *value, struct key_object *promoted,
     struct error *err);
 /*
- * In this order: the refusals of partition_approve, ERR_SHARE_PUBLIC, ERR_SHARE_ROLE,
- * ERR_KEY_SESSION, ERR_SHARE_SELF, ERR_USER_UNKNOWN, ERR_SHARE_TWICE.
+ * Shares a key with a user. After checking the quorum approval, reports the first of these errors
+ * that applies: ERR_SHARE_PUBLIC, ERR_SHARE_ROLE, ERR_KEY_SESSION, ERR_SHARE_SELF,
+ * ERR_USER_UNKNOWN, ERR_SHARE_TWICE.
  */
 MUST_CHECK int partition_key_share(struct partition *partition, struct partition_session *session,
     uint64_t handle, const char *username, enum user_role role,
     const struct quorum_approval *approval, struct error *err);
 /*
- * The same, then ERR_SHARE_ROLE, ERR_SHARE_NOT_SHARED, and ERR_QUORUM_VALUE when fewer users would
- * be left than the key's quorum wants.
+ * Stops sharing a key with a user. After checking the quorum approval, can return ERR_SHARE_ROLE or
+ * ERR_SHARE_NOT_SHARED. Returns ERR_QUORUM_VALUE if too few users would remain to meet the key's
+ * quorum.
  */
 MUST_CHECK int partition_key_unshare(struct partition *partition, struct partition_session *session,
     uint64_t handle, const char *username, enum user_role role,
     const struct quorum_approval *approval, struct error *err);
-/* ERR_KEY_NOT_DESTROYABLE. */
+/* Deletes a key. Returns ERR_KEY_NOT_DESTROYABLE if its 'destroyable' attribute is false. */
 MUST_CHECK int partition_key_delete(struct partition *partition, struct partition_session *session,
     uint64_t handle, struct error *err);
 /*
- * Writes down that session keys end with their session, destroyable or not, and gives back their
- * room. It skips handles that the session lacks. The caller removes the keys after the commit.
+ * Logs the deletion of session keys whose session is closing, and releases their capacity. This
+ * includes keys that aren't destroyable. Unknown handles are skipped. The caller must remove the
+ * keys from the session after the commit.
  */
 MUST_CHECK int partition_keys_end(struct partition *partition, struct partition_session *session,
     const uint64_t *handles, size_t count, struct error *err);
 
-/* key/wrap.c: keys leave and enter under other keys */
+/* Wrapping and unwrapping (key/wrap.c) */
 
 /*
- * wrapped, filled on success only: data is appended to, iv is set where the mechanism has one.
- * In this order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the payload ERR_KEY_NOT_SINGLE "0",
- * ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_OWNER, ERR_KEY_NOT_EXTRACTABLE, the refusals of
- * partition_approve; of the wrapping key ERR_KEY_NOT_SINGLE "0", ERR_KEY_TYPE_MISMATCH,
- * ERR_KEY_NOT_PERMITTED, ERR_WRAP_TRUSTED, those of partition_approve; then what the mechanism says
- * of the payload's length: ERR_WRAP_TOO_LARGE, ERR_WRAP_LENGTH, ERR_WRAP_SHORT.
- * Nobody may have what was wrapped before partition_wrapped has succeeded.
+ * Wraps the key 'payload' with the key 'wrapping'. On success, appends to wrapped->data, and sets
+ * wrapped->iv if the mechanism generates an IV. The caller must not release the result until
+ * partition_wrapped() has succeeded. The checks run in this order:
+ * 1. The caller and the mechanism: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY.
+ * 2. The payload key: ERR_KEY_NOT_SINGLE, ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_OWNER,
+ *    ERR_KEY_NOT_EXTRACTABLE, and its quorum approval.
+ * 3. The wrapping key: ERR_KEY_NOT_SINGLE, ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED,
+ *    ERR_WRAP_TRUSTED, and its quorum approval.
+ * 4. The payload length: ERR_WRAP_TOO_LARGE, ERR_WRAP_LENGTH, ERR_WRAP_SHORT.
  */
 MUST_CHECK int partition_wrap(const struct partition *partition,
     const struct partition_session *session, const struct wrap_parameters *parameters,
     uint64_t payload, uint64_t wrapping, const struct wrap_approvals *approvals,
     struct wrapped_key *wrapped, struct error *err);
-/* Both steps in one, for a caller that has nothing to do between them. */
+/* Performs partition_wrap() and partition_wrapped() in one call. */
 MUST_CHECK int partition_wrap_at_once(struct partition *partition,
     const struct partition_session *session, const struct wrap_parameters *parameters,
     uint64_t payload, uint64_t wrapping, const struct wrap_approvals *approvals,
     struct wrapped_key *wrapped, struct error *err);
 /*
- * Uses up the approvals of a wrapping, and writes down that the key has left. Refuses, as
- * partition_wrap does, what would not be allowed any more.
+ * Completes partition_wrap() by consuming the quorum approvals and logging the export. Repeats the
+ * permission checks, because the keys might have changed since they were wrapped.
  */
 MUST_CHECK int partition_wrapped(struct partition *partition,
     const struct partition_session *session, enum wrap_mechanism mechanism, uint64_t payload,
     uint64_t wrapping, const struct wrap_approvals *approvals, struct error *err);
-/* See key_extract; in a write transaction. */
+/* Implements key_extract() for one HSM. Must be called inside a write transaction. */
 MUST_CHECK int partition_extract(struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct secret *material,
     struct error *err);
 /*
- * The material, checked to be a key of the type and class; it stays empty on failure. In this
- * order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the unwrapping key ERR_KEY_NOT_SINGLE "0",
- * ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED, the refusals of partition_approve;
- * ERR_UNWRAP_FAILED. Whether the HSM takes such a key is for partition_key_insert to say, and
- * partition_unwrapped has to be called when it does. template, which may be NULL, gets the
- * unwrapping key's template for what it unwraps: see key/conditions.h.
+ * Unwraps key material, and verifies that it is a valid key of the given type and class. On
+ * failure, 'material' is left empty. If 'template' isn't NULL, it receives the unwrapping key's
+ * unwrap template (see key/conditions.h).
+ *
+ * To complete the operation, call partition_key_insert(), which decides whether the HSM accepts the
+ * key, and partition_unwrapped(). The checks run in this order:
+ * 1. The caller and the mechanism: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY.
+ * 2. The unwrapping key: ERR_KEY_NOT_SINGLE, ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED, and its
+ *    quorum approval.
+ * 3. The wrapped data: ERR_UNWRAP_FAILED.
  */
 MUST_CHECK int partition_unwrap(const struct partition *partition,
     const struct partition_session *session, const struct wrap_parameters *parameters,
     uint64_t unwrapping, enum key_type type, enum key_class class, const void *wrapped,
     size_t wrapped_len, const struct quorum_approval *approval, struct secret *material,
     struct bytes *template, struct error *err);
-/* Uses up the approval of an unwrapping, and may write down what key it was done with. */
+/*
+ * Completes partition_unwrap() by consuming the quorum approval. If 'is_logged' is set, also
+ * records the use of the unwrapping key in the audit log.
+ */
 MUST_CHECK int partition_unwrapped(struct partition *partition,
     const struct partition_session *session, uint64_t unwrapping,
     const struct quorum_approval *approval, bool is_logged, struct error *err);
-/* See key_wrap_data; in a write transaction. */
+/* Implements key_wrap_data() for one HSM. Must be called inside a write transaction. */
 MUST_CHECK int partition_wrap_data(struct partition *partition,
     const struct partition_session *session, const struct data_wrapping *wrapping,
     const struct secret *in, struct secret *out, struct error *err);
 
-/* inspect.c: for the lab, which sees into an HSM without a login. */
+/* The following functions let localhsm's own tools inspect an HSM without logging in. */
 
-/* All token keys, in ascending order of handle. *refs is for free(). */
+/* Lists all token keys, sorted by handle. The caller frees *refs. */
 MUST_CHECK int partition_inspect_keys(
     const struct partition *partition, struct key_ref **refs, size_t *count, struct error *err);
-/* ERR_KEY_NOT_SINGLE "0" when there is none. Wiped by key_object_done. */
+/*
+ * Loads a token key, or returns ERR_KEY_NOT_SINGLE if it doesn't exist. Wipe and free the key with
+ * key_object_done().
+ */
 MUST_CHECK int partition_inspect_key(
     const struct partition *partition, uint64_t handle, struct key_object *key, struct error *err);
 
 /*
- * Whether a command about keys would work, asked beforehand: by the rules of the command itself,
- * and with its errors. Who may run it, and what it takes of approvals, is not asked.
+ * The following functions predict whether a command would succeed, and return the error that it
+ * would get. They don't check the caller's permissions or quorum approvals.
  */
 
-/* Session keys included; session is NULL where there is none of one's own. */
+/*
+ * Counts the keys in the HSM, including all session keys. 'session' is NULL if the caller isn't
+ * logged in.
+ */
 MUST_CHECK int partition_count_keys(const struct partition *partition,
     const struct partition_session *session, struct key_counts *counts, struct error *err);
-/* partition_key_set_attribute, of the owner, or of an admin where it is for them. Changes key. */
+/*
+ * Applies the rules of partition_key_set_attribute() to 'key' in memory. Assumes that the caller is
+ * an admin for the 'trusted' attribute, and the owner otherwise.
+ */
 MUST_CHECK int partition_apply_attribute(const struct partition *partition, struct key_object *key,
     const struct attribute_value *value, struct error *err);
-/* Whether two HSMs that hold a token key agree on it, by key_object_equal. */
+/*
+ * Sets *same if a token key is identical on two HSMs, according to key_object_equal(). Both HSMs
+ * must have the key.
+ */
 MUST_CHECK int partition_inspect_same_key(const struct partition *a, const struct partition *b,
     uint64_t handle, bool *same, struct error *err);
-/* partition_key_share, except for who the user is. Changes key. ERR_SHARE_LIMIT. */
+/*
+ * Shares 'key' in memory like partition_key_share(), but doesn't check the user. Returns
+ * ERR_SHARE_LIMIT if the key is already shared with the maximum number of users.
+ */
 MUST_CHECK int partition_apply_share(
     struct key_object *key, const char *username, struct error *err);
-/* partition_key_unshare. Changes key. */
+/* Applies the rules of partition_key_unshare() to 'key' in memory. */
 MUST_CHECK int partition_apply_unshare(
     struct key_object *key, const char *username, struct error *err);
-/* ERR_KEY_LIMIT when there is no room for more keys beside those that are present. */
+/* Returns ERR_KEY_LIMIT if the keys in 'present' and 'more' together exceed the HSM's capacity. */
 MUST_CHECK int partition_check_limits(const struct partition *partition,
     const struct key_counts *present, const struct key_counts *more, struct error *err);
-/* partition_wrap of a secret or private key, under a new wrapping key that is trusted or not. */
+/*
+ * Checks that partition_wrap() could wrap a secret or private key with a new wrapping key.
+ * 'is_trusted' is the wrapping key's 'trusted' attribute.
+ */
 MUST_CHECK int partition_check_wrap(const struct partition *partition,
     enum wrap_mechanism mechanism, const struct key_object *payload, bool is_trusted,
     struct error *err);
 /*
- * partition_key_prepare for unwrapping or importing a key like this one, with its attributes,
- * sharees and quorum values. The users need not exist yet.
+ * Checks that this HSM could unwrap or import a key with the same attributes, shared users, and
+ * quorum values as 'key'. The users don't have to exist yet.
  */
 MUST_CHECK int partition_check_remake(
     const struct partition *partition, const struct key_view *key, struct error *err);
+/* Returns true if the data that was signed for the approval includes this token. */
 bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token);
-/* Whether all signatures count. key may be NULL. *refused: the first that does not. */
+/*
+ * Checks that every signature in the approval is valid and comes from an eligible user. If not,
+ * *refused points to the first invalid signature. 'key' is NULL for admin services.
+ */
 MUST_CHECK int partition_check_signatures(const struct partition *partition,
     const struct key_object *key, const struct quorum_approval *approval,
     const struct approval_signature **refused, struct error *err);
-/* Whether the user's signature counts for the key's quorum. */
+/* Returns true if the user's signature counts toward the key's quorum. */
 bool partition_user_approves_key(const struct user_row *user, const struct key_object *key);
-/* partition_key_delete. */
+/* Checks that partition_key_delete() could delete the key. */
 MUST_CHECK int partition_check_deletable(const struct key_object *key, struct error *err);
 /*
- * partition_insert_masked, except for the owner and the sharees, who may be yet to come. The HSM is
- * as it will be by then.
+ * The expected state of an HSM at the time when a key will be replicated to it.
+ * partition_check_insertable() uses this state to predict the result of partition_insert_masked().
+ * It doesn't check the key's users, because they might be created later.
  */
 struct partition_outlook {
-	struct key_counts keys; /* that it holds */
-	bool is_free;           /* what stands under the key's reference has been deleted */
+	struct key_counts keys; /* The number of keys that the HSM will have. */
+	bool is_free; /* True if any key with the same reference will have been deleted. */
 };
 MUST_CHECK int partition_check_insertable(const struct partition *partition,
     const struct key_object *key, const struct partition_outlook *outlook, struct error *err);
-/* Whether a user has room where there will be so many more than now, or fewer. ERR_USER_LIMIT. */
+/*
+ * Checks that the HSM has capacity for a new user after 'more' other users are added. 'more' can be
+ * negative. Returns ERR_USER_LIMIT if the HSM would be full.
+ */
 MUST_CHECK int partition_check_user_room(
     const struct partition *partition, int64_t more, struct error *err);
-/* partition_user_insert, of a user who is new there, in the same way. */
+/* Checks that partition_user_insert() could add a new user after 'more' other users are added. */
 MUST_CHECK int partition_check_user_insertable(const struct partition *partition,
     const struct user_copy *copy, int64_t more, struct error *err);
 
 /*
- * key/replicate.c: masked objects, as clones exchange them. Extracting takes an admin or the
- * owner; inserting checks lineage, policy, owner, sharees, that the handle is free or holds the
- * same key and, of a key that is new here, what an older HSM type cannot have, and capacity.
+ * The next two functions copy a key between cloned clusters as a masked object. Only an admin or
+ * the key's owner can extract it.
+ *
+ * Inserting checks that the clusters are clones, that the policy allows the key, and that its users
+ * exist. The handle must be free or refer to an identical key. For a new key, the HSM must also
+ * support its attributes and have capacity.
  */
 MUST_CHECK int partition_extract_masked(struct partition *partition,
     const struct partition_session *session, uint64_t handle, struct key_object *key,
     struct error *err);
 MUST_CHECK int partition_insert_masked(struct partition *partition,
     struct partition_session *session, const struct key_object *key, struct error *err);
-/* The same through a file: see key_mask and key_unmask. */
+/*
+ * The next two functions export and import a masked object as encrypted bytes. They implement
+ * key_mask() and key_unmask().
+ */
 MUST_CHECK int partition_mask(struct partition *partition, const struct partition_session *session,
     uint64_t handle, struct bytes *masked, struct error *err);
 MUST_CHECK int partition_unmask(struct partition *partition, struct partition_session *session,
     const struct bytes *masked, uint64_t handle, struct error *err);
 
 /*
- * key/sign.c. In this order: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY; of the key
- * ERR_KEY_NOT_SINGLE "0", ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED; what is said below; then
- * the errors of crypto_sign and crypto_verify.
+ * Signing and verifying (key/sign.c). The checks run in this order:
+ * 1. The caller and the mechanism: ERR_CRYPTO_USER_REQUIRED, ERR_POLICY.
+ * 2. The key: ERR_KEY_NOT_SINGLE, ERR_KEY_TYPE_MISMATCH, ERR_KEY_NOT_PERMITTED.
+ * 3. For signing, the hash strength and the quorum approval.
+ * 4. The data: the errors of crypto_sign() and crypto_verify().
  */
 
 /*
- * The refusals of partition_approve; what approves has to be given to partition_spend before the
- * signature is given to anybody. weak_hash: whether the client lets ECDSA sign with a hash that is
- * weaker than the key where the policy does not. ERR_MECHANISM when it does not: *key_strength, in
- * bits, tells how strong the key is.
+ * Signs data. If 'approval' isn't NULL, the caller must pass it to partition_spend() before
+ * releasing the signature.
+ *
+ * Returns ERR_MECHANISM if the ECDSA hash is weaker than the key, unless the policy or 'weak_hash'
+ * allows that. *key_strength then contains the key's security strength in bits.
  */
 MUST_CHECK int partition_sign(const struct partition *partition,
     const struct partition_session *session, const struct sign_parameters *parameters,
     bool weak_hash, uint64_t handle, const void *data, size_t data_len,
     const struct quorum_approval *approval, struct bytes *signature, unsigned *key_strength,
     struct error *err);
-/* The key for both, to be used later: see use.h. Errors as of these two. */
+/*
+ * Opens a key for repeated signing or verification (see use.h). Fails like partition_sign() and
+ * partition_verify().
+ */
 MUST_CHECK int partition_use(const struct partition *partition,
     const struct partition_session *session, const struct sign_parameters *parameters,
     bool weak_hash, enum key_purpose purpose, uint64_t handle, struct key_use **use,
     unsigned *key_strength, struct error *err);
-/* The same for cipher.h. */
+/* Opens a key for repeated use with the functions in cipher.h. */
 MUST_CHECK int partition_use_cipher(const struct partition *partition,
     const struct partition_session *session, enum cipher_mechanism mechanism,
     enum key_purpose purpose, uint64_t handle, struct key_use **use, struct error *err);
-/* length bytes for a new secret key. Errors as crypto_derive, and of using the key. */
+/*
+ * Derives 'length' bytes of key material from the key 'handle'. Fails if the session can't use the
+ * key, or with an error from crypto_derive().
+ */
 MUST_CHECK int partition_derive(const struct partition *partition,
     const struct partition_session *session, const struct derive_parameters *parameters,
     uint64_t handle, size_t length, struct secret *material, struct error *err);
-/* ERR_KEY_NOT_PERMITTED for a key whose attributes do not allow it. */
+/* Returns ERR_KEY_NOT_PERMITTED if the key's attributes don't allow the operation. */
 MUST_CHECK int partition_check_use(
     enum key_purpose purpose, const struct key_view *key, struct error *err);
 MUST_CHECK int partition_verify(const struct partition *partition,
@@ -639,8 +807,8 @@ MUST_CHECK int partition_verify(const struct partition *partition,
     struct error *err);
 
 /*
- * certificate.c: what applications keep beside their keys. Only the list asks whether the HSM type
- * has them: ERR_POLICY.
+ * The following functions store application certificates. Only partition_certificate_list() checks
+ * that the HSM type supports certificates, and returns ERR_POLICY if it doesn't.
  */
 MUST_CHECK int partition_certificate_list(const struct partition *partition,
     struct certificate **certificates, size_t *count, struct error *err);

@@ -1,5 +1,7 @@
-/* Looks for a key where the user cannot: among other users' keys, on other HSMs and in other
- * clusters. */
+/*
+ * This file explains a failed key search by looking where the user can't: among other users' keys,
+ * on other HSMs, and in other clusters.
+ */
 #include "localhsm/key-absence.h"
 
 #include "base/bytes.h"
@@ -15,7 +17,7 @@
 #include <string.h>
 
 #define SEARCHES_KEPT 32
-#define LINES_MAX 256 /* that one connection logs */
+#define LINES_MAX 256 /* Maximum number of explanations that one connection logs. */
 #define CAUSE_SIZE ERROR_HINT_MAX
 
 struct place {
@@ -23,21 +25,27 @@ struct place {
 	struct partition partition;
 };
 
-/* Some applications look for an absent key on every request. This keeps that cheap and quiet. */
+/*
+ * A cache of recent explanations. Some applications search for a missing key on every request, and
+ * the cache keeps that from being slow or flooding the log.
+ */
 struct absences {
-	/* Each HSM of the connection's cluster, and one of each other cluster. */
+	/*
+	 * The HSMs to search: all HSMs of the connection's cluster, and one HSM of each other
+	 * cluster.
+	 */
 	struct place *places;
 	size_t n_places;
 	struct store_mark places_seen;
 	struct absence {
-		uint64_t search; /* its hash */
+		uint64_t search; /* Hash of the search conditions. */
 		struct store_mark seen;
 		char cause[CAUSE_SIZE];
 	} latest[SEARCHES_KEPT];
 	size_t n_searches;
-	uint64_t logged[LINES_MAX]; /* hashes */
+	uint64_t logged[LINES_MAX]; /* Hashes of the explanations that were logged. */
 	size_t n_logged;
-	size_t keys_examined; /* by near_miss_explain */
+	size_t keys_examined; /* Total work done by near_miss_explain(). */
 };
 
 struct inquiry {
@@ -46,7 +54,7 @@ struct inquiry {
 	const struct key_test *test;
 };
 
-/* The key that was found, in the words of a cause. */
+/* A key that was found, formatted for use in an explanation. */
 struct sighting {
 	char name[KEY_LABEL_SIZE + 48], owner[USERNAME_MAX + 1];
 };
@@ -58,7 +66,7 @@ void absences_free(struct absences *absences)
 	free(absences);
 }
 
-/* Looking */
+/* Searching */
 
 static bool has_place_in(const struct absences *absences, const char *cluster_id)
 {
@@ -75,7 +83,7 @@ static bool is_current(const struct connection *connection, const struct store_m
 	       seen->others == connection->seen.others && seen->own == connection->seen.own;
 }
 
-/* What cannot be read is left out: the caller has its answer already. */
+/* Refreshes the list of HSMs to search. Errors are ignored, because the explanation is optional. */
 static void find_places(struct connection *connection)
 {
 	struct absences *absences = connection->absences;
@@ -106,7 +114,10 @@ static void find_places(struct connection *connection)
 	free(rows);
 }
 
-/* The first token key that matches, as a user of this role and the connection's name sees them. */
+/*
+ * Finds the first matching token key on an HSM. The search uses the logged-in username with the
+ * given role, which determines the keys that are visible.
+ */
 static bool sight(const struct inquiry *inquiry, const struct place *place, enum user_role role,
     struct sighting *sighting)
 {
@@ -148,7 +159,10 @@ static const struct hsm_link *link_to(
 	return NULL;
 }
 
-/* Returns false if the user sees such a key, so that the caller has refused it for its own reasons.
+/*
+ * Searches one HSM of the connection's own cluster, and writes any explanation to 'cause'. Returns
+ * false if the user can see a matching key. In that case, the caller rejected the key for its own
+ * reasons, and there is nothing to explain.
  */
 static bool look_in_own(
     const struct inquiry *inquiry, const struct place *place, char cause[CAUSE_SIZE])
@@ -157,7 +171,7 @@ static bool look_in_own(
 	const struct hsm_link *link = link_to(connection, place);
 	struct sighting key;
 
-	/* An admin sees all keys. */
+	/* Search as an admin, because admins can see all keys. */
 	if (!sight(inquiry, place, ROLE_ADMIN, &key))
 		return true;
 	if (connection->role == ROLE_NONE) {
@@ -220,9 +234,9 @@ static void find_cause(const struct inquiry *inquiry, char cause[CAUSE_SIZE])
 		look_for_near_miss(inquiry, cause);
 }
 
-/* Remembering */
+/* Caching */
 
-/* A collision costs a hint. */
+/* Combines hashes. A weak hash is fine, because a collision only affects a hint. */
 static uint64_t hash_more(uint64_t hash, const void *data, size_t len)
 {
 	return hash * UINT64_C(0x100000001b3) + names_hash(data, len);
@@ -246,7 +260,7 @@ static uint64_t hash_of(const struct inquiry *inquiry)
 	return inquiry->test ? hash_more(hash, inquiry->test->wanted, inquiry->test->size) : hash;
 }
 
-/* Any other filter takes a look at each key of the estate. */
+/* Returns true if the filter can use an index. Any other filter has to examine every key. */
 static bool has_index(const struct key_filter *filter)
 {
 	for (size_t i = 0; i < filter->count; i++) {
@@ -275,7 +289,10 @@ static void log_once(const struct connection *connection, const char *cause)
 	    cause, absences->n_logged == LINES_MAX ? " Further causes are not logged." : "");
 }
 
-/* NULL if memory runs out. A search that is new gets an entry that has seen nothing. */
+/*
+ * Returns the cache entry for a search, and creates an empty entry if the search is new. Returns
+ * NULL if memory runs out.
+ */
 static struct absence *recall(const struct inquiry *inquiry)
 {
 	struct connection *connection = inquiry->connection;
@@ -295,7 +312,7 @@ static struct absence *recall(const struct inquiry *inquiry)
 	return absence;
 }
 
-/* Inside a transaction. */
+/* Recomputes the cached explanation, and logs it. Must be called inside a transaction. */
 static void renew(const struct inquiry *inquiry, struct absence *absence)
 {
 	find_cause(inquiry, absence->cause);
@@ -309,7 +326,10 @@ const char *key_explain_absence(
 {
 	const struct inquiry inquiry = {connection, filter, test};
 	struct store *store = connection->client->store;
-	/* It is normal that a user has no keys. */
+	/*
+	 * Don't explain an unfiltered search by a logged-in user, because it is normal to have no
+	 * keys.
+	 */
 	struct absence *absence =
 	    filter->count > 0 || connection->role == ROLE_NONE ? recall(&inquiry) : NULL;
 

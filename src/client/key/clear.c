@@ -1,4 +1,4 @@
-/* Keys that come and go in clear, and keys that are derived from others. */
+/* This file imports and exports keys in plaintext, and derives keys from other keys. */
 #include "client/private.h"
 
 #include "crypto/crypto.h"

@@ -1,4 +1,4 @@
-/* Finding keys: pages of them for a person, handles for a program, and one key by itself. */
+/* This file lists keys page by page, searches for key handles, and looks up single keys. */
 #include "client/private.h"
 
 #include "base/guess.h"
@@ -18,14 +18,15 @@ static int load_view(struct connection *connection, const struct selected_key *k
 	if (rc)
 		return rc;
 	*view = object.view;
-	memset(&object.view, 0, sizeof(object.view)); /* moved */
+	memset(&object.view, 0, sizeof(object.view)); /* *view now owns the buffers. */
 	key_object_done(&object);
 	return 0;
 }
 
 /*
- * Keys of a long list wait without the room that their labels and ids do not take, which is most of
- * a view. What a view points to goes with it.
+ * Appends a key view to 'packed' without the unused parts of its label and ID buffers, which make
+ * up most of the struct. This saves memory in long lists. The packed record takes ownership of the
+ * view's allocations.
  */
 static void pack(struct bytes *packed, struct key_view *view)
 {
@@ -42,7 +43,7 @@ static void pack(struct bytes *packed, struct key_view *view)
 		key_view_done(view);
 }
 
-/* Gives back where the next one begins. */
+/* Restores one view that pack() wrote, and returns a pointer to the next record. */
 static const unsigned char *unpack(const unsigned char *at, struct key_view *view)
 {
 	const size_t head = offsetof(struct key_view, label);
@@ -61,7 +62,10 @@ static const unsigned char *unpack(const unsigned char *at, struct key_view *vie
 	return at + label_len;
 }
 
-/* Shows the first count keys, unless show is NULL, and frees them. */
+/*
+ * Calls 'show' for the first 'count' packed keys, and frees them. If 'show' is NULL, only frees
+ * them.
+ */
 static void show_packed(struct bytes *packed, size_t count,
     void (*show)(void *context, const struct key_view *key), void *context)
 {
@@ -78,7 +82,10 @@ static void show_packed(struct bytes *packed, size_t count,
 	bytes_done(packed);
 }
 
-/* Lets one query read the next keys, from the HSM that holds the first. */
+/*
+ * Tells the store which keys will be read next, so that it can fetch them in one query. They are
+ * fetched from the HSM that has the first key.
+ */
 static void expect_keys(
     struct connection *connection, const struct selected_key *keys, size_t count)
 {
@@ -91,7 +98,7 @@ static void expect_keys(
 	    connection->client->store, holder_of(connection, keys)->hsm.partition, handles, n);
 }
 
-/* Fills page->keys, or packed if there is one. */
+/* Loads the keys into 'packed', or into page->keys if 'packed' is NULL. */
 static int read_keys(struct connection *connection, const struct selected_key *keys, size_t count,
     struct bytes *packed, struct key_page *page, struct error *err)
 {
@@ -294,7 +301,9 @@ int key_get(struct connection *connection, const struct key_filter *filter, stru
     struct error *err)
 {
 	struct selected_key selected;
-	/* A session key is in this process, so it needs no snapshot. */
+	/*
+	 * Session keys are in process memory, so reading one doesn't require a database snapshot.
+	 */
 	int rc = names_session_key(connection, filter)
 		     ? connection_begin_cached_read(connection, err)
 		     : connection_begin_read(connection, err);

@@ -1,4 +1,4 @@
-/* Parses key material that the user supplies, and compares it with keys in an HSM. */
+/* This file parses key material that the user supplies, and compares it with keys in an HSM. */
 #include "localhsm/key-material.h"
 
 #include "client/private.h"

@@ -1,4 +1,7 @@
-/* Reads the file that is to be signed or verified, in constant memory where that is possible. */
+/*
+ * This file reads the data to sign or verify from a file. It uses constant memory if the mechanism
+ * allows the data to be hashed in advance.
+ */
 #include "localhsm/key.h"
 
 #include "base/error.h"
@@ -6,20 +9,26 @@
 #include "crypto/crypto.h"
 #include "localhsm/digest.h"
 
-/* Up to here a file is simply held. No digest, no mu and no message of ed25519 is longer. */
+/*
+ * Files up to this size are read into memory. No digest, ML-DSA mu value, or Ed25519 message is
+ * longer.
+ */
 #define SHORT_MAX ED25519_MESSAGE_MAX
-/* Of data that is not hashed. */
+/* Maximum size of a file that can't be hashed while it is read. */
 #define UNHASHED_MAX ((size_t)1 << 30)
 
 struct message {
 	struct sign_parameters *parameters;
 	struct bytes *data;
-	struct digest *digest; /* NULL until the message turns out to be long */
+	struct digest *digest; /* NULL until the message exceeds SHORT_MAX. */
 	bool is_hashed;
-	bool is_refused; /* whatever the rest of it is */
+	bool is_refused; /* True if the message is already too long for the mechanism. */
 };
 
-/* Ed25519ph of a digest needs a later OpenSSL than Ed25519ph of a message. */
+/*
+ * Returns true if the message can be hashed while it is read. For Ed25519ph, this depends on the
+ * OpenSSL version, because older versions can't sign a precomputed digest.
+ */
 static bool can_hash(const struct sign_parameters *parameters)
 {
 	static const unsigned char digest[DIGEST_MAX];
@@ -34,7 +43,11 @@ static bool can_hash(const struct sign_parameters *parameters)
 	return parameters->mechanism != SIGN_ED25519 && parameters->mechanism != SIGN_ML_DSA;
 }
 
-/* The refusal itself comes later, after those of the key. */
+/*
+ * Called when the message first exceeds SHORT_MAX. Starts hashing if possible. If the message is
+ * too long for the mechanism, the error is reported later, because errors about the key take
+ * precedence.
+ */
 static int begin_long(struct message *message, struct error *err)
 {
 	const struct bytes *data = message->data;

@@ -1,4 +1,7 @@
-/* Explains an empty search by a key with a similar label, or with other attributes. */
+/*
+ * This file explains an empty search result by finding a key with a similar label or with different
+ * attributes.
+ */
 #include "client/key/near-miss.h"
 
 #include "base/bytes.h"
@@ -17,7 +20,8 @@
 struct search {
 	const struct hsm_link *link;
 	const struct key_filter *filter;
-	struct key_condition *name; /* the condition on the label or, failing that, on the ID */
+	/* The condition on the label, or on the ID if the filter has no label. */
+	struct key_condition *name;
 	size_t *keys_examined;
 };
 
@@ -27,8 +31,11 @@ struct closest {
 	uint64_t reference;
 	char label[KEY_LABEL_SIZE];
 	enum key_class class;
-	size_t n_differences;                   /* not counting the search's name */
-	const struct key_condition *difference; /* the class if it differs, or else the first */
+	size_t n_differences; /* Number of failed conditions, excluding the label or ID. */
+	/*
+	 * The failed condition to report: the key class if it differs, and otherwise the first one.
+	 */
+	const struct key_condition *difference;
 };
 
 static struct key_condition *find_condition(
@@ -42,7 +49,7 @@ static struct key_condition *find_condition(
 	return NULL;
 }
 
-/* Not tolower, because the application may have chosen any locale. */
+/* tolower() can't be used, because it depends on the application's locale. */
 static int lowercase(char c)
 {
 	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
@@ -83,7 +90,10 @@ static void consider(const struct search *search, const struct key_view *key, st
 	*best = candidate;
 }
 
-/* Considers the keys that have exactly the search's name, or those that have a similar label. */
+/*
+ * Finds the closest key. If 'is_exact' is set, considers the keys with exactly the requested label
+ * or ID. Otherwise, considers the keys with a similar label.
+ */
 static void find_closest(const struct search *search, bool is_exact, struct closest *best)
 {
 	const struct key_filter candidates = {search->name, is_exact ? 1 : 0};

@@ -1,4 +1,7 @@
-/* Keys that stay open from one use to the next. */
+/*
+ * This file caches open keys, so that repeated operations skip the lookup and the permission
+ * checks.
+ */
 #include "localhsm/use-cache.h"
 
 #include "client/private.h"
@@ -25,7 +28,10 @@ int use_cache_open(struct use_cache *cache, struct connection *connection,
 		}
 	}
 	rc = key_use_open(connection, wanted, use, &differs, err);
-	/* The next use may go to another HSM, which has the key otherwise. */
+	/*
+	 * Don't cache a key that differs between HSMs, because the next operation might go to
+	 * another HSM.
+	 */
 	if (rc != 0 || differs)
 		return rc;
 	place = &cache->places[cache->next];

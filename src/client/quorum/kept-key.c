@@ -1,4 +1,7 @@
-/* Registers and logs in with the signing keys that localhsm keeps for users. */
+/*
+ * This file stores users' signing keys, and uses them to register for quorum authentication and to
+ * log in with MFA.
+ */
 #include "localhsm/kept-key.h"
 
 #include "base/files.h"
@@ -15,7 +18,10 @@
 #define KEY_BITS 2048
 #define PEM_MAX ((size_t)64 * 1024)
 
-/* The caller frees the list with globfree. Either name may be "*". */
+/*
+ * Lists the matching key files. 'cluster_id' and 'name' can be "*". Free the result with
+ * globfree().
+ */
 static glob_t list_files(
     const char *home, const char *cluster_id, const char *name, const char *suffix)
 {
@@ -31,7 +37,9 @@ static glob_t list_files(
 	return found;
 }
 
-/* Tries the files of all clusters, because a clone has the users of its source. */
+/*
+ * Searches the key files of all clusters, because a clone has the same users as its source cluster.
+ */
 void kept_key_find(const char *home, const struct user_row *user, struct secret *key)
 {
 	glob_t files = list_files(home, "*", user->name, ".pem*");
@@ -55,7 +63,10 @@ void kept_key_find(const char *home, const struct user_row *user, struct secret 
 	globfree(&files);
 }
 
-/* Leaves key empty unless it is the registered one: a login with another would count as failed. */
+/*
+ * Loads the user's stored signing key. Leaves 'key' empty unless it matches the registered public
+ * key, because using the wrong key would count as a failed login.
+ */
 static int find_key(struct connection *connection, const char *home, const char *username,
     bool only_mfa, struct secret *key, struct error *err)
 {
@@ -73,7 +84,7 @@ static int find_key(struct connection *connection, const char *home, const char 
 	return rc;
 }
 
-/* Sets earlier to <path>.<number>, and tells whether that file exists. */
+/* Writes "<path>.<number>" to 'earlier', and returns true if that file exists. */
 static bool has_earlier(const char *path, unsigned number, char earlier[PATH_MAX])
 {
 	const int length = snprintf(earlier, PATH_MAX, "%s.%u", path, number);
@@ -91,7 +102,10 @@ static unsigned count_earlier(const char *path)
 	return count;
 }
 
-/* A snapshot or a backup may still need the key that pem replaces. */
+/*
+ * Saves the existing key under a numbered name before 'pem' replaces it. A snapshot or a backup
+ * might still need the old key.
+ */
 static int keep_earlier(
     const char *path, const struct secret *pem, const struct file_owner *owner, struct error *err)
 {
@@ -159,7 +173,7 @@ void kept_keys_remove(const char *home, const char *cluster_id, const char *user
 	(void)rmdir(path);
 }
 
-/* Signs a challenge of each HSM. */
+/* Gets a challenge from each HSM, and signs it with the key. */
 static int prove(struct connection *connection, const struct secret *key,
     struct token_proofs *proofs, struct error *err)
 {

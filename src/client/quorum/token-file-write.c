@@ -1,4 +1,4 @@
-/* Writes token files: what HSMs want signed. */
+/* This file writes the token files that users sign for quorum authentication and MFA. */
 #include "client/quorum/token-file.h"
 
 #include "base/error.h"
@@ -44,7 +44,10 @@ bool token_put_base64(struct json *object, const char *name, const void *data, s
 	return good;
 }
 
-/* Takes the tree over. good: whether it could be made. */
+/*
+ * Writes the JSON tree to a file, and frees the tree. 'good' is false if memory ran out while the
+ * tree was built.
+ */
 static int write_tree(const char *path, struct json *root, bool good, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
@@ -93,7 +96,10 @@ int token_file_write_service(
 	return write_tree(path, root, good, err);
 }
 
-/* Adds an object to the list of that name; NULL without memory. Borrowed. */
+/*
+ * Appends an empty object to the array 'name', and creates the array if necessary. Returns the
+ * object, which 'root' owns, or NULL if memory runs out.
+ */
 static struct json *add_object(struct json *root, const char *name)
 {
 	struct json *list = json_member_mutable(root, name);
@@ -127,7 +133,7 @@ int token_file_write_registration(const char *path, const void *data, size_t len
 	root = json_new_object();
 	good = root && json_set_text(root, "version", TOKEN_FILE_VERSION) &&
 	       put_token(root, data, len, digest);
-	/* Before a login nobody knows whose it is going to be. */
+	/* If no user is logged in, the signer is unknown, so omit the "signatures" array. */
 	if (good && role != ROLE_NONE) {
 		signature = add_object(root, "signatures");
 		good = signature && json_set_text(signature, "username", username) &&

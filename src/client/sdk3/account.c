@@ -1,4 +1,4 @@
-/* Passwords and public keys of users, as the tools of Client SDK 3 set them. */
+/* This file manages logins, passwords, and public keys for the Client SDK 3 tools. */
 #include "base/files.h"
 #include "base/utf8.h"
 #include "client/private.h"
@@ -10,7 +10,10 @@
 #define REGISTRATION_TOKEN_MAX 245
 #define FILE_MAX ((size_t)64 * 1024)
 
-/* Unlike cloudhsm-cli, these tools tell an unknown user from a wrong password. */
+/*
+ * Unlike cloudhsm-cli, the Client SDK 3 tools report different errors for an unknown user and a
+ * wrong password.
+ */
 static int refuse_login(
     struct connection *connection, const char *name, enum user_role role, struct error *err)
 {

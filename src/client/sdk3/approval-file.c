@@ -1,4 +1,7 @@
-/* Approval files of Client SDK 3: lines of "name = value;" in a fixed order, and comments. */
+/*
+ * This file parses the approval files of Client SDK 3. They consist of comments and of "name =
+ * value;" lines in a fixed order.
+ */
 #include "localhsm/held-token.h"
 
 #include "base/error.h"
@@ -41,7 +44,7 @@ static void skip_comments(struct reader *reader)
 	}
 }
 
-/* *value is borrowed from the text. */
+/* Reads the line "name = value;". *value points into the file's buffer. */
 static int read_value(struct reader *reader, const char *name, const char **value)
 {
 	char *start, *end;

@@ -1,4 +1,7 @@
-/* The file in which Client SDK 3 asks for a second factor, and gets the answer. */
+/*
+ * This file reads and writes the MFA file ("authdata") of Client SDK 3, which contains the HSMs'
+ * challenges and the user's signatures.
+ */
 #include "client/sdk3/authdata.h"
 
 #include "base/files.h"
@@ -11,7 +14,7 @@
 #define AUTHDATA_VERSION "1.0"
 #define FILE_MAX ((size_t)256 * 1024)
 
-/* Ids and base64 need no escaping. */
+/* Appends the JSON entry with one HSM's challenge. HSM IDs and base64 strings need no escaping. */
 static int ask(struct hsm_link *link, struct bytes *text, struct error *err)
 {
 	unsigned char digest[MFA_CHALLENGE_LEN];

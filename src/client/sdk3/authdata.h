@@ -1,4 +1,4 @@
-/* A signed file of two-factor authentication, after it is read. */
+/* This header defines the parsed contents of a signed MFA file for Client SDK 3. */
 #ifndef LOCALHSM_CLIENT_SDK3_AUTHDATA_H
 #define LOCALHSM_CLIENT_SDK3_AUTHDATA_H
 
@@ -7,7 +7,8 @@
 
 struct authdata {
 	struct token_proofs proofs;
-	struct bytes public_key; /* SubjectPublicKeyInfo; empty for a login */
+	/* A SubjectPublicKeyInfo. Empty if the file is only used to log in. */
+	struct bytes public_key;
 };
 
 #endif

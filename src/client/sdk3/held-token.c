@@ -1,4 +1,4 @@
-/* Requests about the tokens that HSMs hold for the tools of Client SDK 3. */
+/* This file sends the quorum token requests of the Client SDK 3 tools to the HSMs. */
 #include "localhsm/held-token.h"
 
 #include "base/time.h"

@@ -1,4 +1,4 @@
-/* Connections to a single HSM, and what one HSM reports about itself. */
+/* This file connects to a single HSM, and reads its status and certificates. */
 #include "localhsm/hsm.h"
 
 #include "client/private.h"
@@ -41,7 +41,10 @@ int hsm_connect(struct client *client, const char *address, const char *ca_file,
 	made->single.ca_file = ca_file;
 	rc = connection_begin_read(made, err);
 	if (rc != 0) {
-		/* That advice is for the address of the client's daemon. */
+		/*
+		 * Skip the hint for an unreachable HSM. It explains how to change the client
+		 * daemon's address, which this connection doesn't use.
+		 */
 		if (rc != ERR_HSM_DISCONNECTED)
 			connection_advise(made, err);
 		hsm_disconnect(made);
@@ -98,7 +101,10 @@ int hsm_get_status(struct connection *connection, struct hsm_status *status, str
 
 	if (rc != 0)
 		return rc;
-	/* Nothing calls client_connect for a single HSM: here a slow one is late again. */
+	/*
+	 * Reset the flag so that a slow HSM delays this request too. client_connect() normally does
+	 * that, but it isn't called for a single HSM.
+	 */
 	if (connection->single.address)
 		connection->has_answered = false;
 	link = connection_first_link(connection);
@@ -110,7 +116,7 @@ int hsm_get_status(struct connection *connection, struct hsm_status *status, str
 
 static const char *certificate_of(const struct cluster_row *row, enum hsm_certificate which)
 {
-	/* The simulated hardware certificate is self-signed, and so it is its own root. */
+	/* The simulated hardware certificate is self-signed, so it is its own root. */
 	const char *const certificates[] = {
 	    [HSM_MANUFACTURER_ROOT] = row->manufacturer_hardware_certificate,
 	    [HSM_MANUFACTURER_HARDWARE] = row->manufacturer_hardware_certificate,

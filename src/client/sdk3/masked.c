@@ -1,4 +1,7 @@
-/* Masked objects: whole keys in files that only a cluster and its clones can open. */
+/*
+ * This file exports and imports masked objects, which are encrypted keys that only a cluster and
+ * its clones can decrypt.
+ */
 #include "client/private.h"
 
 #include "localhsm/key-sdk3.h"

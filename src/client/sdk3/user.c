@@ -1,4 +1,4 @@
-/* The users of one HSM, by their ids. */
+/* This file lists, finds, and copies the users of one HSM by their numeric IDs. */
 #include "localhsm/hsm-user.h"
 
 #include "client/private.h"
@@ -46,7 +46,7 @@ int hsm_user_list(
 	return 0;
 }
 
-/* The first user who has the id or the name. */
+/* Finds the first user whose ID or name matches. */
 static int find(struct connection *connection, uint64_t id, const char *name, struct hsm_user *user,
     struct error *err)
 {

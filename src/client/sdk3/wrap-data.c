@@ -1,4 +1,4 @@
-/* Wraps and unwraps data of the client host under an AES key. */
+/* This file wraps and unwraps arbitrary data with an AES key. */
 #include "client/private.h"
 
 #include "crypto/crypto.h"

@@ -1,4 +1,7 @@
-/* What a cluster holds, frozen: an HSM may lack what the others have. */
+/*
+ * This file creates the contents of a backup. If the cluster's HSMs are inconsistent, it either
+ * merges them or copies one of them.
+ */
 #include "estate/private.h"
 
 #include "base/error.h"
@@ -10,7 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Those of the HSMs that serve, the first of them first; the partition alone if it is none of them.
+/*
+ * Opens the partitions of the cluster's active HSMs, starting with the one that
+ * estate_find_active_hsm() picks. If 'partition' doesn't belong to an active HSM, opens only that
+ * partition.
  */
 static int open_members(struct estate *estate, const struct cluster_row *cluster, int64_t partition,
     struct partition *members, size_t *count, struct error *err)
@@ -27,7 +33,7 @@ static int open_members(struct estate *estate, const struct cluster_row *cluster
 	for (size_t i = 0; i < n; i++)
 		is_member =
 		    is_member || (hsms[i].state == HSM_ACTIVE && hsms[i].partition == partition);
-	/* A rollback wants nothing of what those hold that it has not come to yet. */
+	/* During a rollback, don't merge data from the HSMs that haven't been rolled back yet. */
 	is_member = is_member && cluster->state != CLUSTER_PENDING_ROLLBACK &&
 		    cluster->state != CLUSTER_ROLLBACK_IN_PROGRESS;
 	if (rc == 0)
@@ -110,8 +116,9 @@ static int copy_one(struct estate *estate, const struct partition *source,
 }
 
 /*
- * The setting decides, and not the thread's judge of leniencies: the copy is the service's work,
- * whichever command happens to settle.
+ * Merges the HSMs, or copies one of them in strict mode. This function reads the 'strict' setting
+ * instead of calling leniency_allows(), because a backup is a background task that can run during
+ * any command.
  */
 static int copy_members(struct estate *estate, const char *cluster_id, struct partition *members,
     size_t count, struct frozen *frozen, struct error *err)
@@ -129,7 +136,10 @@ static int copy_members(struct estate *estate, const char *cluster_id, struct pa
 			    is_for_hsm ? COPY_NEW_HSM : COPY_BACKUP,
 			    &(struct backup_origin){.hsm_id = ""}, err);
 	} else if (disagree && !is_for_hsm && !guess_holds_for_service(GUESS_BACKUP_OF_ONE)) {
-		/* With this answer AWS merges too, so the merge is no leniency. */
+		/*
+		 * We are assuming that AWS also merges the HSMs, so don't record a difference from
+		 * AWS.
+		 */
 		rc = merge(estate, cluster_id, members, count, frozen, err);
 	} else if (rc == 0) {
 		rc = copy_one(estate, &members[chosen], &lacks[chosen], frozen, err);
@@ -147,7 +157,7 @@ int estate_freeze(struct estate *estate, const struct cluster_row *cluster, int6
 	size_t count = 1;
 	int rc;
 
-	/* Several backups of what nobody has changed meanwhile share one copy. */
+	/* Reuse the previous copy if the partition hasn't changed since it was made. */
 	if (estate->whole->frozen.partition == partition && estate->whole->frozen.scope == scope) {
 		*copy = estate->whole->frozen.copy;
 		return 0;

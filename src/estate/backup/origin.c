@@ -1,7 +1,10 @@
 /*
- * As text, an origin is a line with the HSM, and a line "<kind> <reference> <length> <name>" for
- * each thing that it lacks. The journal gets a note in the transaction of the copy: most copies are
- * due tasks, which belong to no command.
+ * This file records which backups were made from inconsistent HSMs. A serialized origin has one
+ * line with the HSM ID, followed by one line "<kind> <reference> <length> <name>" for each missing
+ * item.
+ *
+ * The journal note is written in the same transaction as the copy, because most copies are
+ * background tasks that belong to no command.
  */
 #include "estate/backup/origin.h"
 
@@ -15,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The log names at most this many things. The report has all. */
+/* The log lists at most this many missing items. 'localhsm report' lists all of them. */
 #define LOGGED_MAX 10
 
 static const char *const subjects[COPY_KINDS] = {
@@ -90,7 +93,10 @@ static bool is_merge(const struct backup_origin *origin)
 	return origin->hsm_id[0] == '\0';
 }
 
-/* A backup may be restored in the other mode than the one in which it was made. */
+/*
+ * Logs a copy of inconsistent HSMs. The message also covers the case in which strict mode was
+ * turned on or off between the backup and the restore.
+ */
 static void log_copy(struct estate *estate, enum copy_kind kind, const char *cluster_id,
     const struct backup_origin *origin)
 {
@@ -158,7 +164,7 @@ static enum copy_kind kind_of(const struct cluster_row *cluster, const struct ba
 	return strcmp(backup->cluster_id, cluster->cluster_id) == 0 ? COPY_NEW_HSM : COPY_CLONE;
 }
 
-/* Removes the keys that the service will bring from another HSM. */
+/* Removes from 'lacks' the keys that synchronization will copy from 'from' to 'to'. */
 static int remove_keys_synced_from(const struct partition *from, const struct partition *to,
     struct lacks *lacks, struct error *err)
 {
@@ -184,7 +190,10 @@ static int remove_keys_synced_from(const struct partition *from, const struct pa
 	return rc;
 }
 
-/* A rollback takes nothing from the HSMs that it is going to replace. */
+/*
+ * Removes from 'lacks' the keys that synchronization will copy from any active HSM. During a
+ * rollback, the HSMs that are about to be replaced aren't used as sources.
+ */
 static int remove_keys_synced_later(struct estate *estate, const char *cluster_id,
     enum copy_kind kind, const struct partition *made, struct lacks *lacks, struct error *err)
 {

@@ -1,6 +1,7 @@
 /*
- * The declared networks. One setting holds them, with a line for each subnet, in the order in which
- * they were declared: "subnet zone VPC", and the security group if the VPC has one.
+ * This file stores the networks that the user has declared. The 'networks' setting has one line for
+ * each subnet, in the order of declaration. A line contains the subnet ID, the Availability Zone,
+ * the VPC ID, and optionally a security group.
  */
 #include "estate/cluster/declared.h"
 

@@ -1,4 +1,4 @@
-/* The declared subnets of all regions, as the control plane reads them. */
+/* This header gives the control plane access to the subnets that the user has declared. */
 #ifndef LOCALHSM_ESTATE_CLUSTER_DECLARED_H
 #define LOCALHSM_ESTATE_CLUSTER_DECLARED_H
 
@@ -11,19 +11,24 @@ struct estate;
 
 struct declared_subnet {
 	char subnet_id[32], zone[32], vpc_id[32];
-	char group[32]; /* of new clusters in the VPC; "": each gets a new one */
+	/* Security group for new clusters in the VPC, or "" to create one for each cluster. */
+	char group[32];
 };
 struct declared_subnets {
 	struct declared_subnet *items;
 	size_t count;
 };
 
-/* In a transaction. The caller frees list->items, also on failure. */
+/*
+ * Reads the declared subnets of all Regions. Must be called inside a transaction. The caller frees
+ * list->items, even on failure.
+ */
 MUST_CHECK int declared_subnets_read(
     struct estate *estate, struct declared_subnets *list, struct error *err);
-/* Both return NULL if there is none. */
+/* Returns the declared subnet with this ID, or NULL if there is none. */
 const struct declared_subnet *declared_subnet_find(
     const struct declared_subnets *list, const char *subnet_id);
+/* Returns the ID of the Region's most recently declared VPC, or NULL if there is none. */
 const char *declared_last_vpc(const struct declared_subnets *list, const char *region);
 
 #endif

@@ -1,4 +1,4 @@
-/* Visits the clusters of a region, page by page. */
+/* This file iterates over all clusters in a Region, and handles the pagination. */
 #include "localhsm/estate.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Finds the custom key store of a cluster. */
+/* This file finds the KMS custom key store that uses a cluster. */
 #include "estate/private.h"
 
 #include "kms/kms.h"

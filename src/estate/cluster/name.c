@@ -1,4 +1,4 @@
-/* Finds clusters by name. */
+/* This file finds clusters by name. */
 #include "localhsm/cluster-name.h"
 
 #include "base/error.h"
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* More would not fit in an error. */
+/* Maximum number of cluster IDs that fit in an error message. */
 #define LISTED_MAX 12
 
 bool cluster_name_is_plain(const char *name)

@@ -1,7 +1,7 @@
 /*
- * The subnets of a region. Three are standard: their ids are the same in every estate, so that a
- * runbook can name them. Any other id becomes a subnet when it is declared, or when a cluster first
- * names it.
+ * This file manages the subnets of a Region. Three standard subnets are predefined with fixed IDs,
+ * so that scripts can refer to them. Any other subnet is created when the user declares it, or when
+ * a cluster first uses its ID.
  */
 #include "estate/private.h"
 
@@ -18,7 +18,7 @@
 #define ZONES_MAX 6
 #define PREFIX_BITS 24
 
-/* Regions with more zones than standard subnets. */
+/* The Regions that have more than three Availability Zones. */
 static const struct {
 	const char *region;
 	unsigned zones;
@@ -33,7 +33,7 @@ static unsigned count_zones(const char *region)
 	return STANDARD_SUBNETS;
 }
 
-/* Regions whose three zones skip a letter. */
+/* The Regions whose three Availability Zones skip a letter, so that the last one ends in 'd'. */
 static const char *const regions_up_to_d[] = {"ap-northeast-1", "ca-central-1", "cn-north-1"};
 
 char network_last_zone(const char *region)
@@ -45,7 +45,10 @@ char network_last_zone(const char *region)
 	return (char)('a' + count_zones(region) - 1);
 }
 
-/* Without an id. The subnets of a zone share its addresses. */
+/*
+ * Returns a subnet row for a zone, without a subnet ID. All subnets in a zone share the same
+ * address range.
+ */
 static struct subnet_row row_in_zone(const char *region, unsigned zone, unsigned char prefix_bits)
 {
 	struct subnet_row row = {.subnet_id = ""};
@@ -99,7 +102,10 @@ int estate_network_make(struct estate *estate, struct error *err)
 	return rc;
 }
 
-/* Finds a stored subnet, or a standard one, whether that was made yet or not. */
+/*
+ * Finds a subnet among the stored rows or the standard subnets. A standard subnet is found even if
+ * it hasn't been stored yet.
+ */
 static bool find_known(
     const struct subnet_row *rows, size_t count, const char *subnet_id, struct subnet_row *known)
 {
@@ -161,14 +167,15 @@ int estate_place_subnet(
 	return rc;
 }
 
-/* The subnets of a new cluster */
+/* Subnets for a new cluster */
 
 struct placing {
 	struct estate *estate;
-	struct subnet_row *rows; /* of all regions, before this call */
+	struct subnet_row *rows; /* The subnets of all Regions, as they were before this request. */
 	size_t n_rows;
 	struct declared_subnets declared;
-	const struct declared_subnet *first_declared; /* of the ids that have been checked */
+	/* The first declared subnet among the IDs checked so far. */
+	const struct declared_subnet *first_declared;
 	const char *const *ids;
 	size_t n_ids;
 };
@@ -201,7 +208,10 @@ static int check_exists(const struct placing *placing, const char *id, struct er
 	return leniency_blame(LENIENCY_UNDECLARED_SUBNET, err);
 }
 
-/* Only the VPC of a declared subnet is known. */
+/*
+ * Checks that all declared subnets in the request are in the same VPC. Other subnets can't be
+ * checked, because their VPC is unknown.
+ */
 static int check_vpc(struct placing *placing, const char *id, struct error *err)
 {
 	const struct declared_subnet *subnet = declared_subnet_find(&placing->declared, id);
@@ -216,7 +226,10 @@ static int check_vpc(struct placing *placing, const char *id, struct error *err)
 	    first->subnet_id, id);
 }
 
-/* The first id of the request that is known to be in the zone; NULL if there is none. */
+/*
+ * Returns the first subnet ID in the request that is known to be in the zone, or NULL if there is
+ * none.
+ */
 static const char *first_in_zone(const struct placing *placing, const char *zone)
 {
 	for (size_t i = 0; i < placing->n_ids; i++) {
@@ -248,7 +261,10 @@ static int check_id(struct placing *placing, const char *id, struct error *err)
 	return ERR_API_INVALID_REQUEST;
 }
 
-/* Puts a new id into the first free zone from *zone on, and advances that. */
+/*
+ * Stores a new subnet in the first unused Availability Zone, starting at index *zone. Advances
+ * *zone past that zone.
+ */
 static int place_id(
     const struct placing *placing, const char *id, unsigned *zone, struct error *err)
 {

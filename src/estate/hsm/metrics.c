@@ -1,4 +1,7 @@
-/* The metrics of HSMs: what each of them holds, and who is connected. */
+/*
+ * This file computes the CloudWatch metrics of each HSM, such as its numbers of keys, users, and
+ * sessions.
+ */
 #include "localhsm/hsm-metrics.h"
 
 #include "base/bytes.h"

@@ -1,6 +1,6 @@
 /*
- * How many keys of each kind each user has, and what clusters have: kept when a journal begins, and
- * compared with what there is later.
+ * A census counts each user's keys by type, and each cluster's users, HSMs, and backups. One census
+ * is saved when the journal starts, and a report compares it with the current one.
  */
 #include "estate/journal/private.h"
 
@@ -15,7 +15,10 @@
 #include <string.h>
 
 #define BITS_A_BYTE 8
-/* Spreads the bits of a number, so that the sums of different sets differ: splitmix64's. */
+/*
+ * The splitmix64 constant. Multiplying by it mixes the bits of an ID, so that different sets of IDs
+ * are unlikely to have the same sum.
+ */
 #define SPREAD UINT64_C(0x9e3779b97f4a7c15)
 
 void census_done(struct census *census)
@@ -24,7 +27,10 @@ void census_done(struct census *census)
 	*census = (struct census){NULL, 0};
 }
 
-/* One more of a kind; number tells it from others of the kind. */
+/*
+ * Counts one resource of the given kind. 'number' identifies the resource, and contributes to the
+ * checksum.
+ */
 static int add(struct census *census, const char *cluster_id, const char *username,
     const char *kind, uint64_t number, struct error *err)
 {
@@ -54,7 +60,7 @@ static int by_place(const void *a, const void *b)
 	return order != 0 ? order : strcmp(x->kind, y->kind);
 }
 
-/* Makes one of those that are alike. */
+/* Sorts the items, and combines those that have the same cluster, user, and kind. */
 static void join(struct census *census)
 {
 	size_t n = 0;
@@ -73,7 +79,7 @@ static void join(struct census *census)
 	census->count = n;
 }
 
-/* Taking */
+/* Counting */
 
 static void name_kind(const struct key_view *key, char kind[64])
 {
@@ -110,7 +116,10 @@ static int add_keys(struct census *census, const struct topology_cluster *cluste
 		if (rc != 0)
 			break;
 		name_kind(&key.view, kind);
-		/* A version is never changed, and its number not used again. */
+		/*
+		 * Key versions are immutable and their numbers are never reused, so any change to a
+		 * key changes this value.
+		 */
 		rc = add(census, cluster->cluster_id, key.view.owner, kind,
 		    at->handle ^ (uint64_t)at->version << 32, err);
 		key_object_done(&key);
@@ -211,7 +220,7 @@ uint64_t census_count_hsms(const struct census *census)
 	return count;
 }
 
-/* As text: a line each, with tabs between the fields, which have none. */
+/* Writes one line for each item, with tab-separated fields. The fields never contain tabs. */
 
 void census_print(const struct census *census, struct bytes *out)
 {

@@ -1,4 +1,7 @@
-/* How long the commands of a journal take on the service, and how long HSMs run meanwhile. */
+/*
+ * This file estimates how long the recorded commands would take on AWS, and how many HSM hours they
+ * would use.
+ */
 #include "estate/journal/private.h"
 
 #include "base/text.h"
@@ -6,7 +9,10 @@
 
 #include <string.h>
 
-/* What sends requests to HSMs or to a service: a program, and how its line begins. */
+/*
+ * The commands that send requests to an HSM or to AWS, identified by program name and command
+ * prefix.
+ */
 static const struct {
 	const char *program, *prefix;
 } callers[] = {
@@ -23,10 +29,10 @@ static const struct {
     {"localhsm", "kms "},
 };
 
-/* Lines that the tools answer by themselves. */
+/* Commands that the tools handle locally, without sending a request. */
 static const char *const local_lines[] = {"exit", "quit", "help", "version"};
 
-/* A command that was not understood, or could not start, has sent nothing. */
+/* Returns false if the command failed with a usage or startup error, and so sent no request. */
 static bool has_started(const struct journal_command *command)
 {
 	enum error_class class;
@@ -65,17 +71,20 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 	for (size_t i = 0; i < count; i++) {
 		const struct journal_event *event = &events[i];
 
-		/* The notes also tell of HSMs that a killed program has added or deleted. */
+		/*
+		 * Take the HSM count from the notes' running total, which includes HSMs that a
+		 * killed program added or deleted.
+		 */
 		if (event->group == JOURNAL_GROUP_NOTE && event->order >= meter->order) {
 			meter->order = event->order;
 			meter->hsms = meter->hsms_at_first + event->hsms_since;
 		}
 		command->hsms += event->hsms;
-		/* An HSM runs until its deletion is over. */
+		/* An HSM that is being deleted still counts until the deletion completes. */
 		spend(report, command, event->lasts,
 		    meter->hsms - (event->hsms < 0 ? event->hsms : 0));
 	}
-	/* What the control plane takes includes the call. */
+	/* Add the time for one request, unless a control plane delay already includes it. */
 	if (command->lasts == 0 && is_call(command))
 		spend(report, command, meter->call_lasts, meter->hsms);
 }

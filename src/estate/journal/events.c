@@ -1,6 +1,7 @@
 /*
- * What has changed since a journal began, by the audit logs of the HSMs and the notes of the
- * control plane. Each HSM writes down what it took: here that is one change.
+ * This file lists the changes since the journal started. It reads them from the HSMs' audit logs
+ * and from the notes that the control plane writes. Each HSM logs a change separately, so matching
+ * events are combined into one.
  */
 #include "estate/journal/private.h"
 
@@ -45,7 +46,10 @@ static struct journal_event *add(struct journal_events *events)
 
 /* Audit logs */
 
-/* One HSM makes a key and the others copy it: that is one arrival. */
+/*
+ * Maps all opcodes that add a key to one group. One HSM creates a key and the others copy it, but
+ * the report shows that as one change.
+ */
 static int group_of(int opcode)
 {
 	return (AUDIT_KEY_ARRIVALS & AUDIT_BIT(opcode)) ? AUDIT_INSERT_MASKED_OBJECT : opcode;
@@ -69,12 +73,17 @@ static char *name_key(uint64_t handle)
 	return asprintf(&name, "0x%016" PRIx64, handle) < 0 ? NULL : name;
 }
 
-/* The notes of labels, in the order of their audit rows. */
+/*
+ * A cursor over the notes that record key labels. They are in the same order as their audit events.
+ */
 struct labels {
 	const struct note_row *next, *end;
 };
 
-/* Journals of earlier releases have no such notes: there it is the label that the key has now. */
+/*
+ * Returns a copy of the label that the key had at the time of the audit event. Earlier releases
+ * didn't record labels, so for their journals this is the key's current label.
+ */
 static char *find_label(struct estate *estate, struct labels *labels, const struct audit_row *row,
     uint64_t handle, struct error *err)
 {
@@ -106,7 +115,7 @@ static int fill(struct estate *estate, struct labels *labels, const struct audit
 	event->group = group_of(row->opcode);
 	change->what = audit_opcode_change(row->opcode);
 	event->partition = row->partition;
-	/* Any one HSM wraps a key, and none is different afterwards. */
+	/* Wrapping runs on a single HSM and doesn't modify it, so report no HSM count. */
 	change->hsms = row->opcode == AUDIT_WRAP_KEY ? 0 : 1;
 	memcpy(change->cluster_id, row->cluster_id, sizeof(change->cluster_id));
 	if (audit_opcode_log_type(row->opcode) == AUDIT_KEY_DETAILS) {
@@ -117,7 +126,7 @@ static int fill(struct estate *estate, struct labels *labels, const struct audit
 		    quorum.is_known ? name_quorum(&quorum, row->username) : strdup(row->username);
 		change->label = strdup("");
 	}
-	/* Its first password activates a cluster. */
+	/* Setting the unactivated admin's password activates the cluster. */
 	if (row->opcode == AUDIT_CHANGE_PSWD && row->role == ROLE_UNACTIVATED_ADMIN) {
 		change->what = "cluster activated";
 		change->hsms = 0;
@@ -172,7 +181,7 @@ static int read_notes(
 	return 0;
 }
 
-/* One change of several HSMs */
+/* Combining the events of several HSMs */
 
 static int compare_changes(const struct journal_event *x, const struct journal_event *y)
 {
@@ -212,7 +221,10 @@ static int by_order(const void *a, const void *b)
 	return x->entry != y->entry ? COMPARE(x->entry, y->entry) : COMPARE(x->order, y->order);
 }
 
-/* What one HSM writes down twice is two changes, and not one change of two HSMs. */
+/*
+ * Numbers the identical events in each HSM's log. This keeps a change that was made twice from
+ * being counted as one change on two HSMs.
+ */
 static void number_repeats(struct journal_events *events)
 {
 	qsort(events->items, events->count, sizeof(*events->items), by_hsm);

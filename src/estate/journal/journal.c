@@ -1,4 +1,4 @@
-/* The journal is begun, written and ended. */
+/* This file starts and stops the journal (the command history), and adds entries to it. */
 #include "estate/journal/private.h"
 
 #include "base/bytes.h"
@@ -19,7 +19,10 @@ static void remember(struct estate *estate, bool is_on)
 	store_set_journaled(estate->store, is_on);
 }
 
-/* What there is now, to be compared with what there is later: see report.c. */
+/*
+ * Saves the start time, the position in the audit log, and the resource counts. report.c compares
+ * them with the later state.
+ */
 static int write_before(struct estate *estate, struct error *err)
 {
 	struct census census = {NULL, 0};
@@ -88,7 +91,9 @@ void estate_journal_look(struct estate *estate)
 		remember(estate, is_on);
 }
 
-/* The transactions of a command have looked, unless there were none. */
+/*
+ * Loads the 'journal' setting if it isn't known yet. Any earlier transaction has already loaded it.
+ */
 static int look_once(struct estate *estate, struct error *err)
 {
 	return estate->whole->journal == JOURNAL_UNKNOWN ? estate_settle(estate, err) : 0;
@@ -133,7 +138,7 @@ int estate_journal_add(struct estate *estate, const struct journal_entry *entry,
 {
 	int rc;
 
-	/* The command has waited as long as its error says. It must not wait a second time. */
+	/* If the command timed out waiting for the database lock, don't wait for the lock again. */
 	if (entry->error == ERR_ESTATE_BUSY)
 		store_stop_waiting(estate->store);
 	rc = look_once(estate, err);

@@ -1,4 +1,4 @@
-/* What the control plane changes, as the journal notes it and reads it again. */
+/* This file writes and reads notes, which are the journal's records of control plane changes. */
 #include "estate/journal/private.h"
 
 #include "base/error.h"
@@ -10,11 +10,11 @@
 
 #define NO_LAG (-1)
 
-/* The names are those of AWS's operations. */
+/* Describes each type of change. The names are those of the AWS API operations. */
 static const struct {
 	const char *name;
-	int lag;  /* enum lag, or NO_LAG */
-	int hsms; /* how many come or go */
+	int lag;  /* An 'enum lag' value, or NO_LAG. */
+	int hsms; /* Change in the number of HSMs. */
 } changes[CHANGES] = {
     [CHANGE_CREATE_CLUSTER] = {"CreateCluster", LAG_CLUSTER_CREATE, 0},
     [CHANGE_INITIALIZE_CLUSTER] = {"InitializeCluster", LAG_CLUSTER_INITIALIZE, 0},
@@ -36,7 +36,10 @@ static const struct {
     [CHANGE_TWIN] = {"twin made", NO_LAG, 0},
 };
 
-/* The transaction has looked whether the journal is on: see estate_journal_look. */
+/*
+ * The cached journal state is current, because each transaction refreshes it with
+ * estate_journal_look().
+ */
 int estate_note_change(struct estate *estate, const struct change_note *note, struct error *err)
 {
 	if (estate->whole->journal != JOURNAL_ON)

@@ -1,4 +1,11 @@
-/* What the files of the journal share. */
+/*
+ * This header declares the internals of the journal (the command history).
+ *
+ * estate_journal_start() saves a census, which counts the existing resources. While the journal is
+ * on, commands add entries, the HSMs write audit events, and the control plane writes notes. Each
+ * event and note carries the ID of its entry. estate_journal_read() uses those IDs to match changes
+ * to commands, and compares the saved census with a new one.
+ */
 #ifndef LOCALHSM_ESTATE_JOURNAL_PRIVATE_H
 #define LOCALHSM_ESTATE_JOURNAL_PRIVATE_H
 
@@ -8,67 +15,80 @@
 
 struct note_row;
 
-/* census.c: how many of each kind everybody has. */
+/* The count of one kind of resource for one user or cluster. */
 
 struct census_item {
-	struct journal_difference tally; /* after is how many there are, before is not used */
-	uint64_t sum;                    /* of what tells each of them from all others */
+	/* The count is in 'tally.after'. 'tally.before' is unused. */
+	struct journal_difference tally;
+	/* A checksum of the resources, which reveals changes that leave the count equal. */
+	uint64_t sum;
 };
 struct census {
-	struct census_item *items; /* in order of cluster, username and kind */
+	struct census_item *items; /* Sorted by cluster ID, username, and kind. */
 	size_t count;
 };
-/* Within a transaction. census_done frees it in any case. */
+/*
+ * Counts the resources of all clusters. Must be called inside a transaction. Call census_done()
+ * afterward, even on failure.
+ */
 MUST_CHECK int census_take(struct estate *estate, struct census *census, struct error *err);
 void census_done(struct census *census);
-/* As text, and back. */
+/* These two functions convert a census to and from text. */
 void census_print(const struct census *census, struct bytes *out);
 MUST_CHECK int census_parse(const char *text, struct census *census, struct error *err);
 MUST_CHECK int census_compare(const struct census *before, const struct census *after,
     struct journal_report *report, struct error *err);
-/* HSMs of all clusters. */
+/* Returns the total number of HSMs in all clusters. */
 uint64_t census_count_hsms(const struct census *census);
 
-/* events.c: what changed, by the audit logs and the notes. */
+/* Events from the audit logs and the control plane's notes (events.c) */
 
-/* Each note is a change of its own. */
+/* The 'group' value for control plane notes, which are never combined. */
 #define JOURNAL_GROUP_NOTE (-1)
 
 struct journal_event {
-	int64_t entry;                /* 0: none */
-	size_t order;                 /* in which they were written */
-	int group;                    /* those of one group are one change if the rest is equal */
-	int64_t partition;            /* of the HSM that wrote it down */
-	size_t repeat;                /* how many equal ones that HSM wrote before */
-	struct journal_change change; /* what is NULL if it only takes time */
-	int64_t lasts;                /* as in struct journal_command, without the call itself */
-	int hsms;                     /* how many came, or (below 0) went */
-	int64_t hsms_since;           /* of a note: the sum of hsms of all notes up to it */
+	int64_t entry;     /* ID of the command that caused the event, or 0. */
+	size_t order;      /* Position in the order in which the events were read. */
+	int group;         /* Events are combined only if they are in the same group. */
+	int64_t partition; /* The partition of the HSM that logged the event. */
+	size_t repeat;     /* Number of identical events that the same HSM logged earlier. */
+	/* 'change.what' is NULL if the event only adds to the duration. */
+	struct journal_change change;
+	/* Estimated duration on AWS in microseconds, excluding the request itself. */
+	int64_t lasts;
+	int hsms;           /* Number of HSMs added. Negative if HSMs were deleted. */
+	int64_t hsms_since; /* For a note, the running total of 'hsms' over all notes so far. */
 };
 struct journal_events {
 	struct journal_event *items;
 	size_t count;
 };
 /*
- * All notes, and the audit logs after a number, within a transaction; each change once, with the
- * number of HSMs that took it. journal_events_done frees them in any case.
+ * Reads all control plane notes, and the audit events whose number is greater than 'after'. Each
+ * change is listed once, with the number of HSMs that applied it. Must be called inside a
+ * transaction. Call journal_events_done() afterward, even on failure.
  */
 MUST_CHECK int journal_events_read(
     struct estate *estate, int64_t after, struct journal_events *events, struct error *err);
 void journal_events_done(struct journal_events *events);
 void journal_change_done(struct journal_change *change);
 
-/* duration.c: what is known while the commands are gone through in order. */
+/* The running state of journal_add_duration(), which processes the commands in order. */
 struct journal_meter {
 	int64_t call_lasts;
 	int64_t hsms_at_first, hsms;
-	size_t order; /* of the newest note so far */
+	size_t order; /* The 'order' value of the newest note processed so far. */
 };
-/* Adds the time and the HSM hours of the next command, which has these events. */
+/*
+ * Adds the estimated duration and HSM hours of the next command to the report. 'events' are that
+ * command's events.
+ */
 void journal_add_duration(struct journal_report *report, struct journal_command *command,
     const struct journal_event *events, size_t count, struct journal_meter *meter);
 
-/* note.c: fills event, which is zeroed, and takes the row's name over. */
+/*
+ * Converts a note to an event. 'event' must be zero-initialized, and takes ownership of row->name.
+ */
 MUST_CHECK int journal_read_note(
     struct note_row *row, struct journal_event *event, struct error *err);
 

@@ -1,4 +1,7 @@
-/* What a journal says: its commands with what each changed, and what that comes to. */
+/*
+ * This file builds a report from the journal. The report lists each command with its changes, and
+ * the net result of all commands.
+ */
 #include "estate/journal/private.h"
 
 #include "base/array.h"
@@ -37,7 +40,7 @@ void journal_report_done(struct journal_report *report)
 	*report = (struct journal_report)JOURNAL_REPORT_INIT;
 }
 
-/* When the journal began */
+/* The state that was saved when the journal started. */
 
 struct beginning {
 	int64_t at, audit;
@@ -88,9 +91,9 @@ static bool are_all_standing(const char *lines)
 }
 
 /*
- * A library's row records either a failed call or only guesses. If reports list none of these
- * guesses, the row doesn't count as a command. Such rows are moved to the end, and *count becomes
- * the number of the other rows.
+ * Filters out the rows that libraries wrote only to record STANDING guesses, which reports don't
+ * list. Those rows aren't commands, so their guesses go to report->other_guesses. The rows are
+ * moved to the end, and *count becomes the number of remaining rows.
  */
 static int set_aside_standing(
     struct journal_report *report, struct journal_row *rows, size_t *count, struct error *err)
@@ -140,7 +143,7 @@ static int take_commands(
 	return 0;
 }
 
-/* Moves the changes out of the events. */
+/* Moves the changes from the events to a new array, which takes ownership of their strings. */
 static int take_changes(struct journal_event *events, size_t count, struct journal_change **changes,
     size_t *n_changes, struct error *err)
 {
@@ -161,7 +164,10 @@ static int by_entry(const void *entry, const void *event)
 	return COMPARE(*(const int64_t *)entry, ((const struct journal_event *)event)->entry);
 }
 
-/* The events of an entry follow each other. Returns how many there are, from *first on. */
+/*
+ * Returns the number of events for a journal entry, and sets *first to the index of the first one.
+ * The events must be sorted by entry.
+ */
 static size_t find_events(const struct journal_events *events, int64_t entry, size_t *first)
 {
 	const size_t from = array_lower_bound(
@@ -187,7 +193,10 @@ static int give_changes(struct journal_report *report, const struct journal_row 
 
 		journal_add_duration(report, command, own, count, meter);
 		rc = take_changes(own, count, &command->changes, &command->n_changes, err);
-		/* A line that was not understood repeats the number of the line before it. */
+		/*
+		 * Clear the events so that they aren't counted twice. In an interactive session, a
+		 * line with a usage error reuses the entry ID of the previous line.
+		 */
 		for (size_t j = 0; j < count; j++)
 			own[j].lasts = own[j].hsms = 0;
 	}
@@ -196,7 +205,10 @@ static int give_changes(struct journal_report *report, const struct journal_row 
 			     events->items, events->count, &report->others, &report->n_others, err);
 }
 
-/* A merge is noted in its own transaction, and counts as a leniency of the command that settled. */
+/*
+ * Reports that inconsistent HSMs were merged, which AWS might not do. The merge is attributed to
+ * the command during which it ran, if there is one.
+ */
 static int add_merge(struct journal_report *report, const struct journal_row *rows,
     const struct note_row *note, struct error *err)
 {

@@ -1,4 +1,7 @@
-/* The file format of invitations. */
+/*
+ * This file reads and writes invitations, which are the JSON files that let a machine connect to a
+ * shared database.
+ */
 #include "estate/share/private.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,7 @@
-/* One host of a shared estate: what it points to, and how it joins and leaves. */
+/*
+ * This file lets a machine join, leave, inspect, and upgrade an estate that is shared in a
+ * PostgreSQL database.
+ */
 #include "localhsm/share.h"
 
 #include "base/error.h"
@@ -37,7 +40,7 @@ int share_describe(const char *home, struct share_view *view, struct error *err)
 	int rc = store_address_read(home, &is_shared, &address, err);
 
 	*view = (struct share_view){.is_shared = false};
-	/* A host without libpq can still leave. */
+	/* Ignore errors, so that a machine without libpq can still run 'localhsm leave'. */
 	if (rc == 0 && is_shared)
 		(void)!share_view_fill(&address, view, &ignored);
 	store_address_done(&address);
@@ -60,7 +63,10 @@ static enum share_change change_to(const char *home, const struct store_address 
 	return change;
 }
 
-/* The store's texts are for a host that has joined. */
+/*
+ * Rewrites the store's errors to refer to the invitation. The original messages assume that this
+ * machine has already joined.
+ */
 static int blame_invitation(const struct share_view *view, struct error *err)
 {
 	if (err->code == ERR_ESTATE_KEY)
@@ -77,7 +83,10 @@ static int blame_invitation(const struct share_view *view, struct error *err)
 	return (int)err->code;
 }
 
-/* A container may join with the variables of its application. Then the address alone is right. */
+/*
+ * Retries the join without the libpq environment variables, and returns true if that succeeds. In a
+ * container, those variables might be meant for the application's own database.
+ */
 static bool joins_without_variables(
     const struct share_request *request, struct invitation *invitation, struct share_view *view)
 {

@@ -1,4 +1,6 @@
-/* What the files about shared estates have in common. */
+/*
+ * This header declares the internal functions for sharing an estate through a PostgreSQL database.
+ */
 #ifndef LOCALHSM_ESTATE_SHARE_PRIVATE_H
 #define LOCALHSM_ESTATE_SHARE_PRIVATE_H
 
@@ -13,24 +15,34 @@ struct share_view;
 
 /* invitation.c */
 
-/* Begins as zeros, and needs invitation_done after any call. */
+/*
+ * The contents of an invitation file. Zero-initialize the struct, and call invitation_done() even
+ * after a failure.
+ */
 struct invitation {
 	struct store_address address;
 	struct secret key;
 };
 void invitation_done(struct invitation *invitation);
 
-/* "-" is standard input. ERR_FILE_READ; ERR_JOIN with the fault, which never quotes the file. */
+/*
+ * Reads an invitation from 'path', or from standard input if 'path' is "-". Returns ERR_FILE_READ
+ * if the file is unreadable, and ERR_JOIN if it is invalid. Error messages never quote the file,
+ * because it contains secrets.
+ */
 MUST_CHECK int invitation_read(const char *path, struct invitation *invitation, struct error *err);
-/* Whether path is a regular file with this invitation. */
+/* Returns true if 'path' is a regular file that contains this invitation. */
 bool invitation_is_at(const struct invitation *invitation, const char *path);
-/* Appends the text of the file. The caller wipes it. */
+/* Appends the invitation as JSON. The text contains secrets, so the caller must wipe it. */
 MUST_CHECK int invitation_print(
     const struct invitation *invitation, struct bytes *text, struct error *err);
 
 /* member.c */
 
-/* ERR_DATABASE_ADDRESS and ERR_DATABASE_LIBRARY leave a view with an unknown server. */
+/*
+ * Fills in a view from a database address. After ERR_DATABASE_ADDRESS or ERR_DATABASE_LIBRARY, the
+ * view is still usable, but its server is "unknown".
+ */
 MUST_CHECK int share_view_fill(
     const struct store_address *address, struct share_view *view, struct error *err);
 

@@ -1,6 +1,7 @@
 /*
- * Moves an estate to a database. The invitation is on the disk before the move, and gets its name
- * after it. So a full disk stops the move, and no invitation leads to an estate that is not there.
+ * This file moves a local estate to a PostgreSQL database. The invitation file is written under a
+ * temporary name before the move, and renamed afterward. That way, a full disk stops the move
+ * early, and an invitation never refers to an estate that doesn't exist.
  */
 #include "localhsm/share.h"
 
@@ -25,15 +26,15 @@ struct sharing {
 	struct invitation invitation;
 	bool was_shared;
 	struct estate *estate;
-	bool is_new;             /* there was no estate */
-	struct store_mark empty; /* of a new one */
-	struct bytes text;       /* of the invitation */
+	bool is_new;             /* True if this call had to create an empty estate. */
+	struct store_mark empty; /* The state of the new estate, used to detect later changes. */
+	struct bytes text;       /* The contents of the invitation file. */
 	struct file_draft *draft;
 	bool overwrites;
-	char *snapshot; /* NULL until it is written */
+	char *snapshot; /* Path of the snapshot, or NULL until it is written. */
 };
 
-/* The address */
+/* Database address */
 
 static int check_same_address(
     const struct sharing *sharing, const struct share_view *view, struct error *err)
@@ -78,9 +79,9 @@ static int find_address(struct sharing *sharing, struct share_view *view, struct
 	return rc == 0 && sharing->was_shared ? check_same_address(sharing, view, err) : rc;
 }
 
-/* The local estate */
+/* Local estate */
 
-/* Whether nobody has changed the estate since the last call. */
+/* Returns true if the estate hasn't changed since the previous call of this function. */
 static bool is_still_empty(struct sharing *sharing)
 {
 	struct store *store = sharing->estate->store;
@@ -111,7 +112,10 @@ static int open_estate(struct sharing *sharing, struct error *err)
 	return rc;
 }
 
-/* Earlier snapshots stay. NULL when memory runs out. */
+/*
+ * Returns an unused path for the snapshot, so that earlier snapshots are kept. Returns NULL if
+ * memory runs out.
+ */
 static char *choose_snapshot_path(const struct share_request *request)
 {
 	char date[TIME_TEXT_SIZE];
@@ -160,14 +164,17 @@ static int move(struct sharing *sharing, struct error *err)
 	return store_share(store, &sharing->invitation.address, keep_snapshot, sharing, err);
 }
 
-/* Removes the snapshot, and an empty estate, which would stand in the way of join. */
+/*
+ * Cleans up after a failed move. Removes the snapshot, and any empty estate that we created,
+ * because that would block a later 'localhsm join'.
+ */
 static void take_back(struct sharing *sharing)
 {
 	const struct share_request *request = sharing->request;
 	struct error ignored = ERROR_INIT;
 	struct share_view view;
 
-	/* The failure may have come after the move. */
+	/* Keep everything if the move succeeded before the failure. */
 	if (share_describe(request->home, &view, &ignored) != 0 || view.is_shared)
 		return;
 	if (sharing->snapshot)
@@ -179,7 +186,7 @@ static void take_back(struct sharing *sharing)
 	(void)!estate_destroy(request->home, request->owner, request->ports, &ignored);
 }
 
-/* The invitation */
+/* Invitation file */
 
 static int draft_invitation(struct sharing *sharing, struct error *err)
 {
@@ -214,7 +221,10 @@ static int place_invitation(struct sharing *sharing, struct error *err)
 		    "The estate is shared, but its invitation was not written: %s. Run 'localhsm "
 		    "share --invitation FILE'",
 		    cause.text);
-	/* In a directory that a group shares, new files are the group's, too. */
+	/*
+	 * The invitation contains secrets, so remove any permissions that a group-shared directory
+	 * added.
+	 */
 	if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && (status.st_mode & S_IRWXG) != 0)
 		(void)chmod(path, INVITATION_MODE);
 	return 0;
@@ -232,7 +242,10 @@ int share_estate(const struct share_request *request, struct share_view *view, c
 		rc = draft_invitation(&sharing, err);
 	if (rc == 0 && !sharing.was_shared)
 		rc = move(&sharing, err);
-	/* After a doubt, only this estate can replace what may be in the database. */
+	/*
+	 * ERR_ESTATE_DOUBT means that the move might have been committed. Keep the local estate in
+	 * that case, because only it can retry and overwrite what is in the database.
+	 */
 	if (rc == 0)
 		rc = place_invitation(&sharing, err);
 	else if (rc != ERR_ESTATE_DOUBT)

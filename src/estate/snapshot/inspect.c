@@ -1,6 +1,7 @@
 /*
- * Temporary copies of snapshots. A copy holds all secrets of an estate, so it must not stay behind.
- * The next copy and estate_destroy remove those of killed processes.
+ * This file opens temporary copies of snapshots. A copy contains all of an estate's secrets, so it
+ * must not be left on disk. If a process is killed, its copy is removed by the next
+ * snapshot_copy_open() or estate_destroy().
  */
 #include "localhsm/snapshot.h"
 
@@ -10,7 +11,7 @@
 
 #include <errno.h>
 
-/* A backslash prevents each trigraph. */
+/* The backslashes keep the compiler from reading the question marks and hyphens as trigraphs. */
 #define UUID_PATTERN "???????\?-???\?-???\?-???\?-????????????"
 
 static const struct scratch_kind copies = {

@@ -1,4 +1,7 @@
-/* Which HSM of a cluster is to be copied, and what the copy takes from the others. */
+/*
+ * This file merges the HSMs of a cluster. It chooses the HSM to copy first, and then adds the
+ * changes that only the other HSMs have.
+ */
 #include "partition/gather/gather.h"
 
 #include "base/error.h"

@@ -1,7 +1,7 @@
 /*
- * What the HSMs of a cluster hold taken together, for a backup or an HSM that is to hold all of it.
- * Each may have missed something while it was out of reach: the audit logs tell which was told
- * last.
+ * This header declares the steps that merge the contents of a cluster's HSMs into a backup or a new
+ * HSM. Any HSM can have missed changes while it was unreachable, so the audit logs decide which HSM
+ * has the newest version of each item.
  */
 #ifndef LOCALHSM_PARTITION_GATHER_GATHER_H
 #define LOCALHSM_PARTITION_GATHER_GATHER_H
@@ -10,7 +10,7 @@
 #include "partition/partition.h"
 #include "store/rows/audit.h"
 
-/* The events after which HSMs can disagree about a user, or about a key. */
+/* The audit events that can leave a user or a key inconsistent between HSMs. */
 #define GATHER_USER_CHANGES                                                                        \
 	(AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) |                               \
 	    AUDIT_BIT(AUDIT_DELETE_USER) | AUDIT_BIT(AUDIT_CHANGE_PSWD) |                          \
@@ -21,38 +21,54 @@
 	    AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT))
 
 struct gathering {
-	const struct partition *members; /* the first is the one that into is a copy of */
+	/* The HSMs to merge. 'into' starts as a copy of the first one. */
+	const struct partition *members;
 	size_t count;
 	struct partition *into;
-	struct bytes *left_out; /* names of users, with ", " in between; NULL: nobody asks */
-	bool is_dry;            /* for gather_users: into is the first member, and stays as it is */
+	/*
+	 * Receives the names of the users that couldn't be merged, separated by commas. Can be
+	 * NULL.
+	 */
+	struct bytes *left_out;
+	/* If true, gather_users() writes nothing, and 'into' is the first HSM itself. */
+	bool is_dry;
 };
 
 /*
- * The number of the last word about a user (username), or a key (NULL, handle), in one log, or
- * (partition 0) in any; 0: there is none. *opcode, which may be NULL, tells what it was.
+ * Returns the sequence number of the last audit event about a user, or about the key 'handle' if
+ * 'username' is NULL. Returns 0 if there is no such event. Searches the log of 'partition', or all
+ * logs if it is 0. If 'opcode' isn't NULL, it receives the event's opcode.
  */
 int64_t gathering_last_word(const struct audit_words *words, const char *username, uint64_t handle,
     int64_t partition, int *opcode);
-/* Whether a deletion is the last that any HSM of the cluster was told, also one that has gone. */
+/*
+ * Returns true if the cluster's last audit event about the user or key is a deletion. The logs of
+ * deleted HSMs are included.
+ */
 bool gathering_was_deleted(const struct audit_words *words, const char *username, uint64_t handle);
 
-/* Whether any of the HSMs wants approvals for what that service guards. */
+/* Returns true if any of the HSMs requires quorum approval for the service. */
 bool gathering_is_guarded(const struct gathering *gathering, enum quorum_service service);
 
-/* Whether all have the same versions of the same keys. Then no log need be read. */
+/*
+ * Sets *same if all HSMs have the same versions of the same keys. In that case, the caller can skip
+ * reading the audit logs.
+ */
 MUST_CHECK int gathering_has_same_keys(
     const struct partition *members, size_t count, bool *same, struct error *err);
 bool gathering_has_anchor(const struct anchor_row *anchors, size_t count, const char *certificate);
 
-/* user.c */
+/* Merges the users of all HSMs into gathering->into. */
 MUST_CHECK int gather_users(struct gathering *gathering, struct error *err);
-/* key.c: those that were deleted go before the users do whose they were. */
+/*
+ * Removes the keys that were deleted on another HSM. Call this function before gather_users(),
+ * because a user who still owns keys can't be removed.
+ */
 MUST_CHECK int gather_deleted_keys(
     struct gathering *gathering, const struct audit_words *words, struct error *err);
 MUST_CHECK int gather_keys(
     struct gathering *gathering, const struct audit_words *words, struct error *err);
-/* policy.c: quorum values, trust anchors, enforcement */
+/* Merges the quorum values, the trust anchors, and the mutual TLS enforcement level. */
 MUST_CHECK int gather_policies(struct gathering *gathering, struct error *err);
 
 #endif

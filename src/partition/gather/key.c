@@ -1,4 +1,7 @@
-/* The keys of all HSMs of a cluster, each as the HSM has it that was told last of it. */
+/*
+ * This file merges the keys of a cluster's HSMs. Each key is taken from the HSM that changed it
+ * last.
+ */
 #include "partition/gather/gather.h"
 
 #include "base/error.h"
@@ -28,7 +31,10 @@ int gather_deleted_keys(
 	return rc;
 }
 
-/* In the place of what into has under the handle, if it has such a key. */
+/*
+ * Copies a key, and replaces any key that has the same handle. Skips the key if its owner or a user
+ * that it is shared with is missing in 'into'.
+ */
 static int take(
     const struct partition *from, const struct partition *into, uint64_t handle, struct error *err)
 {
@@ -60,7 +66,10 @@ static int take_missing(const struct gathering *gathering, const struct partitio
 	return rc;
 }
 
-/* Where no HSM remembers a change of the key, it stays as the first one has it. */
+/*
+ * Copies the most recently changed version of a key. If no audit log mentions the key, the current
+ * version is kept.
+ */
 static int take_last(const struct gathering *gathering, uint64_t handle,
     const struct audit_words *words, struct error *err)
 {

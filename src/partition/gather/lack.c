@@ -1,6 +1,7 @@
 /*
- * An HSM lacks whatever another one has and it has not. Where both have a user or a key in
- * different states, the audit logs tell which has missed the last change. That may be a deletion.
+ * This file compares the HSMs of a cluster to find what each one is missing. If a user or a key
+ * differs between HSMs, the audit logs show which HSM missed the last change. That change can also
+ * be a deletion.
  */
 #include "partition/gather/lack.h"
 
@@ -31,7 +32,10 @@ static int add(const struct survey *survey, size_t member, enum lack_kind kind, 
 		   : error_raise(err, ERR_MEMORY);
 }
 
-/* Of the members that have a user (name) or a key (NULL, handle), the one that was told last. */
+/*
+ * Returns the index of the HSM that most recently changed a user, or the key 'handle' if 'name' is
+ * NULL. Only the HSMs for which has[i] is true are considered.
+ */
 static size_t told_last(const struct survey *survey, const struct audit_words *words,
     const bool *has, const char *name, uint64_t handle)
 {
@@ -178,9 +182,12 @@ static int survey_keys(const struct survey *survey, struct error *err)
 	return rc;
 }
 
-/* Policies and certificates, of which there are few */
+/* Policies and certificates. These lists are short, so linear searches are fine. */
 
-/* Several other members may have the same thing. */
+/*
+ * Records a missing item unless it is already listed. The same item can be found on several other
+ * HSMs.
+ */
 static int add_once(const struct survey *survey, size_t member, enum lack_kind kind,
     const char *name, struct error *err)
 {
@@ -202,7 +209,7 @@ static int add_numbered(const struct survey *survey, size_t member, enum lack_ki
 	return add_once(survey, member, kind, name, err);
 }
 
-/* What a member holds beside users and keys. */
+/* The trust anchors and certificates of one HSM. */
 struct holdings {
 	struct anchor_row *anchors;
 	struct certificate *certificates;
@@ -313,7 +320,10 @@ static bool is_worse(const struct lacks *a, const struct lacks *b)
 	return false;
 }
 
-/* The other answer to BACKUP_SOURCE. count is at least 2. */
+/*
+ * Returns the most complete HSM other than 'worst'. This is the alternative behavior for
+ * GUESS_BACKUP_SOURCE. 'count' must be at least 2.
+ */
 static size_t best_other(const struct lacks *lacks, size_t count, size_t worst)
 {
 	size_t best = worst == 0 ? 1 : 0;

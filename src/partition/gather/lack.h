@@ -1,4 +1,7 @@
-/* Finds what each HSM of a cluster lacks, and chooses the HSM that strict mode copies. */
+/*
+ * This header finds the data that each HSM of a cluster is missing, and chooses the HSM that a
+ * backup copies in strict mode.
+ */
 #ifndef LOCALHSM_PARTITION_GATHER_LACK_H
 #define LOCALHSM_PARTITION_GATHER_LACK_H
 
@@ -6,15 +9,17 @@
 #include "partition/partition.h"
 
 /*
- * Fills lacks, which begins as zeros and has one element for each member. All stay empty if the
- * members agree. The caller calls lacks_done on each, also after a failure.
+ * Lists the users, keys, and settings that each HSM is missing. 'lacks' must be a zero-initialized
+ * array with one list for each HSM. All lists remain empty if the HSMs are consistent. The caller
+ * calls lacks_done() on each list, even on failure.
  */
 MUST_CHECK int partition_find_lacks(
     const struct partition *members, size_t count, struct lacks *lacks, struct error *err);
 
 /*
- * The member that is copied. AWS does not say which it takes, so a rehearsal gets the worst: the
- * one that lacks most of the worst kind in which they differ, and of equal ones the first.
+ * Returns the index of the HSM to copy. AWS doesn't document which HSM it uses, so we assume the
+ * worst case: the HSM that is missing the most items of the most severe kind. In a tie, the first
+ * HSM is chosen.
  */
 size_t partition_choose_source(const struct lacks *lacks, size_t count);
 

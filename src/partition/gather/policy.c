@@ -1,6 +1,7 @@
 /*
- * The policies of all HSMs of a cluster: the highest quorum values, so that nobody gets round them
- * on a new HSM, and trust anchors with their enforcement, as the HSM has them that was told last.
+ * This file merges the policies of a cluster's HSMs. The highest quorum values are used, so that a
+ * new HSM can't be used to bypass a quorum. Trust anchors and mutual TLS enforcement come from the
+ * HSM that changed them last.
  */
 #include "partition/gather/gather.h"
 
@@ -30,7 +31,10 @@ static int gather_values(struct gathering *gathering, struct error *err)
 	return differ ? store_partition_update(into->store, &into->row, err) : 0;
 }
 
-/* The last event of some opcodes in the log of a partition, or (0) in any of its cluster. */
+/*
+ * Finds the sequence number of the last audit event with one of the given opcodes. Searches the log
+ * of 'partition', or all of the cluster's logs if it is 0.
+ */
 static int last_of(const struct gathering *gathering, uint64_t opcodes, int64_t partition,
     int64_t *number, struct error *err)
 {
@@ -64,13 +68,16 @@ static int add_anchor(const struct partition *into, const struct anchor_row *anc
 
 	if (count >= MTLS_ANCHORS_MAX)
 		return 0;
-	/* The other one, if it has that number. */
+	/* If the reference number is already in use, take the next one. */
 	for (size_t i = 0; i < count; i++)
 		row.reference += existing[i].reference == row.reference;
 	return store_anchor_add(into->store, into->row.id, &row, err);
 }
 
-/* What from has and into has not: nothing, if from may just have missed that it was taken away. */
+/*
+ * Adds the trust anchors that only 'from' has. Nothing is added if a deregistration is newer than
+ * the last registration on 'from', because that HSM might have missed the deregistration.
+ */
 static int add_anchors(
     const struct gathering *gathering, const struct partition *from, struct error *err)
 {
@@ -117,7 +124,10 @@ static int replace_anchors(
 	return rc;
 }
 
-/* The HSM with the last event of some opcodes; the first where none remembers any. */
+/*
+ * Finds the HSM that has the newest audit event with one of the given opcodes. Defaults to the
+ * first HSM if there is no such event.
+ */
 static int changed_last(const struct gathering *gathering, uint64_t opcodes,
     const struct partition **latest, struct error *err)
 {
@@ -171,7 +181,7 @@ static int count_holders(
 	return rc;
 }
 
-/* An anchor that most HSMs have comes in, and one that most lack goes. */
+/* Adds the trust anchor if a majority of the HSMs have it, and removes it if a majority don't. */
 static int vote_on(struct gathering *gathering, const struct anchor_row *anchor, struct error *err)
 {
 	const struct partition *into = gathering->into;
@@ -225,7 +235,11 @@ static int has_same_anchors(
 	return rc;
 }
 
-/* One admin may have told an HSM alone that missed the quorum: what most say counts. */
+/*
+ * If trust anchors are protected by a quorum, the majority of the HSMs decides. The newest change
+ * can't be trusted, because a single admin could have made it on an HSM that missed the quorum
+ * setting.
+ */
 int gather_policies(struct gathering *gathering, struct error *err)
 {
 	bool same = true;

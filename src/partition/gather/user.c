@@ -1,9 +1,10 @@
 /*
- * The users of all HSMs of a cluster. The HSM that was told last of a user knows best: also that
- * the user has been deleted.
+ * This file merges the users of a cluster's HSMs. Each user is taken from the HSM that changed the
+ * user last, and is removed if that change was a deletion.
  *
- * Where changes of users take approvals, an HSM that has missed this lets one admin make others
- * alone. There, what becomes of admins is what most HSMs say, and if they are divided, the first.
+ * Admins are an exception if user management requires a quorum. On an HSM that missed the quorum
+ * setting, a single admin could create other admins. Therefore, the majority of the HSMs decides
+ * about each admin, and the first HSM decides if there is no majority.
  */
 #include "partition/gather/gather.h"
 
@@ -16,15 +17,16 @@
 
 struct users {
 	struct gathering *gathering;
-	struct audit_words words; /* read when the first user differs */
+	/* Audit events, loaded when the first inconsistent user is found. */
+	struct audit_words words;
 	bool has_words;
-	bool is_guarded; /* changes of users take approvals */
-	int64_t added;   /* in a dry run: users that into would have gained, less those it lost */
+	bool is_guarded; /* True if user management requires quorum approval. */
+	int64_t added;   /* In a dry run, the net number of users that would be added. */
 };
 
-/* What an HSM says of a user. */
+/* The state of one user on one HSM. */
 struct opinion {
-	int64_t number; /* of the last event that it remembers; 0: none */
+	int64_t number; /* Sequence number of the HSM's last event about the user, or 0. */
 	bool found;
 	struct user_row row;
 };
@@ -51,7 +53,7 @@ static bool agree(const struct opinion *a, const struct opinion *b)
 	return a->found == b->found && (!a->found || partition_same_user(&a->row, &b->row));
 }
 
-/* NULL where no more than half of them agree. */
+/* Returns the state that more than half of the HSMs have, or NULL if there is no majority. */
 static const struct opinion *most(const struct opinion *opinions, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -65,7 +67,10 @@ static const struct opinion *most(const struct opinion *opinions, size_t count)
 	return NULL;
 }
 
-/* Of those that have the user; where nobody remembers anything, the first of them. */
+/*
+ * Returns the most recently changed state among the HSMs that have the user. If no HSM has logged a
+ * change, returns the first. Returns NULL if no HSM has the user.
+ */
 static const struct opinion *last(const struct opinion *opinions, size_t count)
 {
 	const struct opinion *best = NULL;
@@ -96,7 +101,7 @@ static int leave_out(const struct users *users, const char *name, struct error *
 	return bytes_failed(names) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* Whoever has keys is somebody. */
+/* Removes a user from the merged HSM, unless the user still owns keys. */
 static int drop(struct users *users, const char *name, struct error *err)
 {
 	struct partition *into = users->gathering->into;
@@ -165,7 +170,10 @@ static int read_words(struct users *users, struct error *err)
 	    first->store, first->row.id, GATHER_USER_CHANGES, &users->words, err);
 }
 
-/* Decides once about each user: when member is the first HSM that disagrees with the first one. */
+/*
+ * Merges a user who differs between the first HSM and 'member'. To merge each user only once, does
+ * nothing if an earlier HSM also differs.
+ */
 static int settle(struct users *users, size_t member, const char *name, struct error *err)
 {
 	struct opinion *opinions = calloc(users->gathering->count, sizeof(*opinions));
@@ -185,7 +193,10 @@ static int settle(struct users *users, size_t member, const char *name, struct e
 	return rc;
 }
 
-/* The users of member that are not the same in the first HSM, or (missing) those that it lacks. */
+/*
+ * Merges the users of 'member' that are different or absent on the first HSM. If 'missing' is set,
+ * instead merges the first HSM's users that 'member' doesn't have.
+ */
 static int settle_differing(struct users *users, size_t member, bool missing, struct error *err)
 {
 	const struct partition *from = &users->gathering->members[missing ? 0 : member];

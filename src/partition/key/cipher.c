@@ -1,5 +1,7 @@
-/* Encrypting, decrypting, message authentication codes, deriving keys: who may, and with which
- * keys. */
+/*
+ * This file checks which users and keys are allowed to encrypt, decrypt, compute MACs, and derive
+ * keys.
+ */
 #include "base/error.h"
 #include "crypto/crypto.h"
 #include "localhsm/cipher.h"
@@ -10,7 +12,7 @@
 static const struct {
 	enum policy_item policy;
 	enum key_type type;
-	const char *name; /* of the key in an error, after "the key must be" */
+	const char *name; /* Completes the error message "the key must be ...". */
 } mechanisms[CIPHER_MECHANISMS] = {
     [CIPHER_AES_ECB] = {POLICY_AES, KEY_AES, "an AES key"},
     [CIPHER_AES_CBC] = {POLICY_AES, KEY_AES, "an AES key"},
@@ -28,7 +30,7 @@ static const struct {
     [CIPHER_AES_CMAC] = {POLICY_AES, KEY_AES, "an AES key"},
 };
 
-/* What a key must allow. */
+/* The key attribute that each operation requires. */
 static const enum key_attribute flags[] = {
     [KEY_TO_SIGN] = ATTR_SIGN,
     [KEY_TO_VERIFY] = ATTR_VERIFY,
@@ -66,7 +68,10 @@ static int check_key(enum cipher_mechanism mechanism, enum key_purpose purpose,
 	return error_raise(err, ERR_KEY_TYPE_MISMATCH, text);
 }
 
-/* Who may sign with a key may use it in any way; public keys are there for all. */
+/*
+ * All operations with secret and private keys require the permission to sign. Any crypto user can
+ * use a public key.
+ */
 int partition_use_cipher(const struct partition *partition, const struct partition_session *session,
     enum cipher_mechanism mechanism, enum key_purpose purpose, uint64_t handle,
     struct key_use **use, struct error *err)

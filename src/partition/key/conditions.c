@@ -1,4 +1,4 @@
-/* Templates of wrapping keys: see the header. */
+/* This file serializes and evaluates the wrap and unwrap templates of wrapping keys. */
 #include "partition/key/conditions.h"
 
 #include "base/array.h"
@@ -21,7 +21,7 @@ int key_conditions_write(const struct key_filter *conditions, struct bytes *out,
 	return bytes_failed(out) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* The next one; text must have room for a label. */
+/* Reads the next condition. The buffer 'text' must have KEY_LABEL_SIZE bytes. */
 static int next(
     struct bytes_reader *reader, struct key_condition *condition, char *text, struct error *err)
 {

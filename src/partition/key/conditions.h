@@ -1,6 +1,7 @@
 /*
- * Templates of a wrapping key: what a key must be to be wrapped under it, and what keys are that it
- * unwraps. They stay in the key as bytes.
+ * This header handles the wrap and unwrap templates of a wrapping key. The wrap template restricts
+ * which keys can be wrapped. The unwrap template sets the attributes of unwrapped keys. Both are
+ * stored in the key in serialized form.
  */
 #ifndef LOCALHSM_PARTITION_KEY_CONDITIONS_H
 #define LOCALHSM_PARTITION_KEY_CONDITIONS_H
@@ -10,17 +11,22 @@
 
 #include <stdbool.h>
 
-/* Appends them. ERR_MEMORY. */
+/* Serializes the conditions, and appends them to 'out'. Fails only with ERR_MEMORY. */
 MUST_CHECK int key_conditions_write(
     const struct key_filter *conditions, struct bytes *out, struct error *err);
-/* No bytes are no conditions. ERR_ESTATE_ALTERED, ERR_MEMORY. */
+/*
+ * Sets *matches if the key meets all serialized conditions. An empty template matches every key.
+ * Returns ERR_ESTATE_ALTERED if the template is corrupt.
+ */
 MUST_CHECK int key_conditions_match(
     const struct bytes *conditions, const struct key_view *key, bool *matches, struct error *err);
-/* As they were given, for key_filter_done. */
+/* Deserializes a template into a filter. Free the filter with key_filter_done(). */
 MUST_CHECK int key_conditions_read(
     const struct bytes *conditions, struct key_filter *filter, struct error *err);
-/* Gives a new key what they say. ERR_UNWRAP_TEMPLATE where it was asked for otherwise, by given or
- * by its type. */
+/*
+ * Applies an unwrap template to a new key. Returns ERR_UNWRAP_TEMPLATE if the template conflicts
+ * with the key's type or with an attribute in 'given'.
+ */
 MUST_CHECK int key_conditions_apply(const struct bytes *conditions,
     const struct attribute_list *given, struct key_object *key, struct error *err);
 

@@ -1,13 +1,19 @@
 /*
- * Room for keys on one HSM. The row of a login has the number of its session keys. Where only
- * changes are logged, it has a larger number: the room that the login has reserved.
+ * This file enforces the key capacity of an HSM. Session keys exist only in process memory, so each
+ * login's database row records how many it has.
+ *
+ * If the 'logs' setting is "changes", a login reserves capacity in blocks, and its row contains the
+ * reserved count instead. This avoids a database write for each session key.
  */
 #include "base/error.h"
 #include "partition/private.h"
 
 #include <inttypes.h>
 
-/* A block is the most room that a login leaves unused. It shrinks with the free room. */
+/*
+ * A login can reserve at most one block of unused capacity. A block is 1/16 of the HSM's free
+ * capacity, up to 64 keys.
+ */
 #define BLOCK_MAX 64
 #define BLOCKS_IN_FREE_ROOM 16
 
@@ -32,7 +38,9 @@ int partition_count_keys(const struct partition *partition, const struct partiti
 	return rc != 0 ? rc : add_session_keys(partition, session, counts, err);
 }
 
-/* kind: "" or "asymmetric ". */
+/*
+ * Raises ERR_KEY_LIMIT. 'kind' is inserted before "keys" in the hint, and is "" or "asymmetric ".
+ */
 static int refuse_room(
     const struct partition *partition, const char *kind, uint64_t limit, struct error *err)
 {
@@ -60,7 +68,7 @@ int partition_check_limits(const struct partition *partition, const struct key_c
 	return 0;
 }
 
-/* Whether what the session has reserved is enough for these keys. */
+/* Returns true if the session's reservation is still valid and is large enough for 'keys'. */
 static bool covers(const struct partition *partition, const struct partition_session *session,
     const struct key_counts *keys)
 {
@@ -103,7 +111,10 @@ static uint64_t block_of(uint64_t present, uint64_t limit)
 	return block < BLOCK_MAX ? block : BLOCK_MAX;
 }
 
-/* For a session that has so many keys. One without asymmetric keys reserves no room for any. */
+/*
+ * Chooses the block size for a session with the given key counts. A session that has no asymmetric
+ * keys reserves no capacity for them.
+ */
 static int choose_block(const struct partition *partition, const struct partition_session *session,
     const struct key_counts *keys, struct key_counts *block, struct error *err)
 {
@@ -123,7 +134,10 @@ static int choose_block(const struct partition *partition, const struct partitio
 	return rc;
 }
 
-/* Half a block stays free, so that many keys can come or go before the next write. */
+/*
+ * Reserves capacity for the keys plus half a block. The session can then create or delete many keys
+ * before the next database write.
+ */
 static int reserve(const struct partition *partition, struct partition_session *session,
     const struct key_counts *keys, const struct key_counts *block, struct error *err)
 {
@@ -158,7 +172,8 @@ int partition_session_room_set(const struct partition *partition, struct partiti
 int partition_session_room_change(const struct partition *partition,
     struct partition_session *session, const struct key_view *key, int change, struct error *err)
 {
-	const uint64_t more = (uint64_t)(int64_t)change; /* -1 wraps around, as it should */
+	/* Unsigned wraparound makes adding -1 a decrement. */
+	const uint64_t more = (uint64_t)(int64_t)change;
 	struct key_counts keys = session->keys.counts;
 
 	keys.total += more;

@@ -1,4 +1,4 @@
-/* The session keys of one login on one HSM. */
+/* This file stores the session keys of one login on one HSM in hash tables. */
 #include "partition/key/session-keys.h"
 
 #include "base/error.h"
@@ -8,7 +8,8 @@
 #include <string.h>
 
 struct session_key {
-	struct key_object object; /* first, so that an object leads to its links */
+	/* Must be first, so that a key_object pointer can be cast to this struct. */
+	struct key_object object;
 	struct hash_link links[SESSION_KEY_INDEXES];
 };
 
@@ -33,7 +34,7 @@ static uint64_t hash_id(const void *id, size_t len)
 	return names_hash(id, len);
 }
 
-/* The spare key, which has been filled, becomes one of the keys. */
+/* Adds keys->spare to the indexes. The caller must have filled it with a key. */
 static void enter_spare(struct session_keys *keys)
 {
 	struct session_key *key = keys->spare;
@@ -101,7 +102,10 @@ void session_keys_replace(struct session_keys *keys, struct key_object *key)
 	enter_spare(keys);
 }
 
-/* False if the query has nothing that is indexed. */
+/*
+ * Chooses the index and the hash value for a query. Returns false if the query has no indexed
+ * field.
+ */
 static bool choose_index(
     const struct key_query *query, enum session_key_index *index, uint64_t *hash)
 {

@@ -1,4 +1,7 @@
-/* The session keys of one login on one HSM, indexed by handle, label and id. */
+/*
+ * This header declares the in-memory table of one login's session keys on one HSM. The keys are
+ * indexed by handle, label, and ID.
+ */
 #ifndef LOCALHSM_PARTITION_KEY_SESSION_KEYS_H
 #define LOCALHSM_PARTITION_KEY_SESSION_KEYS_H
 
@@ -14,31 +17,35 @@ enum session_key_index {
 	SESSION_KEY_INDEXES
 };
 
-/* Empty if it is of zeros. It may be moved. */
+/* A zero-initialized table is empty. The struct can be moved to another address. */
 struct session_keys {
 	struct hash_table indexes[SESSION_KEY_INDEXES];
-	struct key_counts counts;  /* total and asymmetric */
-	struct session_key *spare; /* the memory of the key that was removed last, or NULL */
+	struct key_counts counts; /* Only 'total' and 'asymmetric' are maintained. */
+	/* The allocation of the most recently removed key, kept for reuse. Can be NULL. */
+	struct session_key *spare;
 };
 
-/* Wipes the keys. */
+/* Wipes and frees all keys. */
 void session_keys_done(struct session_keys *keys);
-/* Adds a copy. */
+/* Adds a copy of the key. */
 MUST_CHECK int session_keys_add(
     struct session_keys *keys, const struct key_object *key, struct error *err);
-/* NULL if there is none. */
+/* Returns the key with this handle, or NULL if there is none. */
 const struct key_object *session_keys_get(const struct session_keys *keys, uint64_t handle);
-/* Does nothing if there is no such key. */
+/* Removes and wipes a key. Does nothing if there is no such key. */
 void session_keys_remove(struct session_keys *keys, uint64_t handle);
 /*
- * Moves *key into the place of the key with its handle, which is there or was the last to be
- * removed. That takes no memory, so it can undo a change.
+ * Moves *key into the table, where it replaces the key with the same handle. That key must be in
+ * the table, or be the most recently removed one. This function never allocates memory, so it can
+ * be used to undo a change.
  */
 void session_keys_replace(struct session_keys *keys, struct key_object *key);
 
 /*
- * The keys that may have the handle, the label or the id of the query, in any order: the first if
- * key is NULL, and NULL after the last. The caller checks each. Without any of the three, all keys.
+ * Iterates over the keys that might match the query's handle, label, or ID, in no particular order.
+ * Pass NULL as 'key' to get the first key. Returns NULL after the last key. The caller must check
+ * each key, because hashes can collide. If the query has no handle, label, or ID, all keys are
+ * returned.
  */
 const struct key_object *session_keys_next(
     const struct session_keys *keys, const struct key_query *query, const struct key_object *key);

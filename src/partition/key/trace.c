@@ -1,4 +1,4 @@
-/* Makes, stores and reads the traces of keys. */
+/* This file creates, stores, and reads the records that track what happens to token keys. */
 #include "partition/key/trace.h"
 
 #include "base/error.h"
@@ -19,7 +19,10 @@ void key_trace_done(struct key_trace *trace)
 	*trace = (struct key_trace){.place = NULL};
 }
 
-/* The MAC keeps a reader of the database from guessing a short secret. */
+/*
+ * The fingerprint is a MAC rather than a plain hash, so that someone who reads the database can't
+ * brute-force a short secret.
+ */
 int key_fingerprint(struct store *store, const struct key_object *key,
     unsigned char fingerprint[FINGERPRINT_LEN], struct error *err)
 {

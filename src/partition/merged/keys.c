@@ -1,11 +1,11 @@
-/* Merges the key lists of several HSMs. */
+/* This file merges the key lists of several HSMs. */
 #include "partition/merged/merged.h"
 
 #include "base/error.h"
 
 #include <stdlib.h>
 
-/* Handles, then HSMs. */
+/* Sorts by key handle, and then by HSM index. */
 static int by_handle(const void *a, const void *b)
 {
 	const struct merged_key *x = a, *y = b;
@@ -40,7 +40,7 @@ static int add_keys(
 	return rc;
 }
 
-/* Makes one of those that several HSMs hold. */
+/* Combines the entries that have the same handle. The list must be sorted. */
 static int join(const struct partition *hsms, struct merged_keys *merged, struct error *err)
 {
 	int64_t newest = 0;

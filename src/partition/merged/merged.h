@@ -1,50 +1,58 @@
-/* The users and keys of several HSMs in one list each, with what the HSMs disagree on. */
+/*
+ * This header combines the users and the keys of several HSMs into single lists, and marks the
+ * entries that differ between HSMs.
+ */
 #ifndef LOCALHSM_PARTITION_MERGED_MERGED_H
 #define LOCALHSM_PARTITION_MERGED_MERGED_H
 
 #include "partition/partition.h"
 
-/* A user as one cluster has it. */
+/* A user, combined across all HSMs of a cluster. */
 struct merged_user {
-	struct user_row row; /* as the first HSM that has it holds it */
-	size_t first;        /* that HSM */
+	struct user_row row; /* The user's record on the first HSM that has the user. */
+	size_t first;        /* Index of the first HSM that has the user. */
 	size_t holders;
-	enum user_role other_role; /* as another holds it; ROLE_NONE: each has the same */
-	bool differs;              /* among the HSMs that have it: in anything */
+	/* A conflicting role on another HSM, or ROLE_NONE if all roles match. */
+	enum user_role other_role;
+	bool differs; /* True if the HSMs that have the user differ in any way. */
 	bool lock_differs, registration_differs;
 };
 
 struct merged_users {
-	struct merged_user *users; /* by name */
+	struct merged_user *users; /* Sorted by name. */
 	size_t count;
 };
-/* Those that HSMs of a cluster hold together, except the one that is nobody's. merged begins as
- * zeros, and merged_users_done wipes and frees what is in it, also after a failure. */
+/*
+ * Lists the users of all given HSMs, except the appliance user. 'merged' must be zero-initialized.
+ * Call merged_users_done() to wipe and free it, even on failure.
+ */
 MUST_CHECK int merged_users_list(
     const struct partition *hsms, size_t n_hsms, struct merged_users *merged, struct error *err);
 void merged_users_done(struct merged_users *merged);
 
-/* Whether both have registered the same public key, or none. */
+/* Returns true if both users have the same registered public key, or if neither has one. */
 bool partition_user_same_key(const struct user_row *a, const struct user_row *b);
-/* Whether they have registered it for the same purposes, too. */
+/* Returns true if both users have the same public key and the same MFA and quorum settings. */
 bool partition_user_same_registration(const struct user_row *a, const struct user_row *b);
 
-/* A key as one cluster has it. */
+/* A key, combined across all HSMs of a cluster. */
 struct merged_key {
-	uint64_t handle; /* first, for compare_references */
-	int64_t version; /* as the first HSM that has it holds it */
-	size_t first;    /* that HSM */
-	size_t newest;   /* the HSM whose version of it was made last */
+	uint64_t handle; /* Must be first, so that compare_references() can sort this struct. */
+	int64_t version; /* The key's version on the first HSM that has the key. */
+	size_t first;    /* Index of the first HSM that has the key. */
+	size_t newest;   /* Index of the HSM that has the newest version of the key. */
 	size_t holders;
-	bool differs; /* among the HSMs that have it */
+	bool differs; /* True if the key differs between the HSMs that have it. */
 };
 
 struct merged_keys {
-	struct merged_key *keys; /* by handle */
+	struct merged_key *keys; /* Sorted by handle. */
 	size_t count;
 };
-/* The token keys that HSMs of a cluster hold together. merged begins as zeros; its keys are for
- * free(), also after a failure. */
+/*
+ * Lists the token keys of all given HSMs. 'merged' must be zero-initialized. The caller frees
+ * merged->keys, even on failure.
+ */
 MUST_CHECK int merged_keys_list(
     const struct partition *hsms, size_t n_hsms, struct merged_keys *merged, struct error *err);
 

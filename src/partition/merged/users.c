@@ -1,4 +1,4 @@
-/* Merges the user lists of several HSMs. */
+/* This file merges the user lists of several HSMs. */
 #include "partition/merged/merged.h"
 
 #include "base/error.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Names, then HSMs. */
+/* Sorts by username, and then by HSM index. */
 static int by_name(const void *a, const void *b)
 {
 	const struct merged_user *x = a, *y = b;
@@ -29,7 +29,7 @@ static bool same_user(const struct user_row *a, const struct user_row *b)
 	return partition_user_equal(&x, &y);
 }
 
-/* Those of one HSM, except the one that is nobody's. */
+/* Appends the users of one HSM, except the appliance user. */
 static int add_users(
     const struct partition *hsm, size_t index, struct merged_users *merged, struct error *err)
 {
@@ -60,7 +60,7 @@ bool partition_user_same_registration(const struct user_row *a, const struct use
 	return a->mfa == b->mfa && a->quorum == b->quorum && partition_user_same_key(a, b);
 }
 
-/* Another HSM has the user as row. */
+/* Records how 'row', which comes from another HSM, differs from the user's first record. */
 static void note_difference(struct merged_user *user, const struct user_row *row)
 {
 	const struct user_row *first = &user->row;
@@ -74,7 +74,7 @@ static void note_difference(struct merged_user *user, const struct user_row *row
 		user->other_role = row->role;
 }
 
-/* Makes one of those that several HSMs hold. */
+/* Combines the entries that have the same username. The list must be sorted. */
 static void join(struct merged_users *merged)
 {
 	size_t n = 0;

@@ -1,4 +1,6 @@
-/* What approves a request that a quorum guards: a token, and who has signed it. */
+/*
+ * This header defines a quorum approval, which consists of a token and the approvers' signatures.
+ */
 #ifndef LOCALHSM_PARTITION_QUORUM_APPROVAL_H
 #define LOCALHSM_PARTITION_QUORUM_APPROVAL_H
 
@@ -10,16 +12,21 @@
 
 struct approval_signature {
 	char username[USERNAME_MAX + 1];
-	enum user_role role; /* ROLE_NONE: the file does not say */
+	enum user_role role; /* ROLE_NONE if the token file doesn't specify a role. */
 	struct bytes signature;
 };
 
-/* The client makes it of a token file. */
+/* A quorum approval, which the client reads from a signed token file. */
 struct quorum_approval {
-	struct bytes data; /* a record of each HSM's token, one behind the other: what is signed */
+	/* The signed data, which is the concatenated token records of all HSMs. */
+	struct bytes data;
 	struct approval_signature *signatures;
 	size_t n_signatures;
-	bool is_held; /* the HSMs have checked the signatures before: see held-token.h */
+	/*
+	 * True for a Client SDK 3 token, whose signatures the HSMs have already verified. See
+	 * held-token.h.
+	 */
+	bool is_held;
 };
 
 #endif

@@ -1,4 +1,7 @@
-/* Tokens that one HSM holds for a user until they are approved and used. */
+/*
+ * This file implements the quorum tokens of Client SDK 3, which an HSM stores until they are
+ * approved and used.
+ */
 #include "partition/quorum/held-token.h"
 
 #include "partition/private.h"
@@ -27,7 +30,7 @@ int partition_held_list(const struct partition *partition, const struct partitio
 		   : store_held_token_list(partition->store, partition->row.id, rows, count, err);
 }
 
-/* A full HSM drops its oldest token, if that has expired. */
+/* If the token table is full, deletes the oldest token. Fails if that token hasn't expired yet. */
 static int make_room(
     struct partition *partition, const struct partition_session *session, struct error *err)
 {
@@ -85,7 +88,10 @@ int partition_held_delete(struct partition *partition, const struct partition_se
 	return rc != 0 ? rc : partition_audit(partition, session, &entry, err);
 }
 
-/* One signature must not approve two requests: a file with two tokens of this HSM names none. */
+/*
+ * Finds the user's token that the approval refers to. If the approval contains two tokens from this
+ * HSM, neither is found, because one signature must not approve two requests.
+ */
 static int find(const struct partition *partition, const struct partition_session *session,
     const struct quorum_approval *approval, struct held_token_row *row, bool *found,
     struct error *err)
@@ -111,7 +117,7 @@ static void add_approver(struct token_approvers *approvers, const char *name)
 		if (strcmp(approvers->names[i], name) == 0)
 			return;
 	}
-	/* No quorum needs more than there is room for. */
+	/* Extra approvers can be dropped, because no quorum needs more than TOKEN_APPROVERS_MAX. */
 	if (approvers->count < TOKEN_APPROVERS_MAX)
 		(void)snprintf(approvers->names[approvers->count++], USERNAME_MAX + 1, "%s", name);
 }
@@ -154,7 +160,10 @@ int partition_held_approve(struct partition *partition, const struct partition_s
 	return store_held_token_put(partition->store, partition->row.id, &row, err);
 }
 
-/* Whether the token approves a request now: the quorum may have changed since it was made. */
+/*
+ * Sets *is_good if the token has enough approvals for this service and key. Uses the current quorum
+ * value, which might have changed since the token was generated.
+ */
 static int approves(const struct partition *partition, const struct held_token_row *row,
     enum quorum_service service, uint64_t handle, bool *is_good, struct error *err)
 {
@@ -211,7 +220,10 @@ int partition_held_spend(struct partition *partition, const struct partition_ses
 	return rc == 0 && found ? drop(partition, &row, err) : rc;
 }
 
-/* Fewer admins than a quorum of users needs must not be able to change that quorum. */
+/*
+ * The value of the 'quorum' service can't be lower than that of the 'user' service. Otherwise, a
+ * smaller group of admins could lower the quorum for user management.
+ */
 int partition_held_set_value(struct partition *partition, const struct partition_session *session,
     enum quorum_service service, unsigned value, const struct quorum_approval *approval,
     struct error *err)

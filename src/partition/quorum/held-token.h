@@ -1,4 +1,8 @@
-/* Tokens that one HSM holds with their approvers. held-token.h describes the requests. */
+/*
+ * This header implements the quorum tokens of Client SDK 3 for one HSM. They are called held tokens
+ * because the HSM stores each token and its approvers. See localhsm/held-token.h for the client's
+ * operations.
+ */
 #ifndef LOCALHSM_PARTITION_QUORUM_HELD_TOKEN_H
 #define LOCALHSM_PARTITION_QUORUM_HELD_TOKEN_H
 
@@ -6,10 +10,12 @@
 #include "partition/partition.h"
 #include "store/rows/held-token.h"
 
-/* The caller sets username, service and handle of row->token. */
+/*
+ * Generates and stores a token. The caller sets 'username', 'service', and 'handle' in row->token.
+ */
 MUST_CHECK int partition_held_get(struct partition *partition,
     const struct partition_session *session, struct held_token_row *row, struct error *err);
-/* Of all users. *rows is for free(). */
+/* Lists the tokens of all users. The caller frees *rows. */
 MUST_CHECK int partition_held_list(const struct partition *partition,
     const struct partition_session *session, struct held_token_row **rows, size_t *count,
     struct error *err);
@@ -26,7 +32,10 @@ MUST_CHECK int partition_held_set_value(struct partition *partition,
     const struct partition_session *session, enum quorum_service service, unsigned value,
     const struct quorum_approval *approval, struct error *err);
 
-/* What partition_check_approval and partition_spend do with an approval that is held. */
+/*
+ * These two functions implement partition_check_approval() and partition_spend() for Client SDK 3
+ * tokens.
+ */
 MUST_CHECK int partition_held_check(const struct partition *partition,
     const struct partition_session *session, enum quorum_service service, uint64_t handle,
     const struct quorum_approval *approval, struct error *err);

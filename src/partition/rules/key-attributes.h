@@ -1,4 +1,7 @@
-/* Which attribute may have which value: at creation, and by set-attribute. */
+/*
+ * This header declares the rules for the values that key attributes can have, both when a key is
+ * created and when it is modified.
+ */
 #ifndef LOCALHSM_PARTITION_RULES_KEY_ATTRIBUTES_H
 #define LOCALHSM_PARTITION_RULES_KEY_ATTRIBUTES_H
 
@@ -8,16 +11,20 @@
 
 struct error;
 
-/* The flags that a key has without any --attributes, local, always-sensitive … included. */
+/*
+ * Returns the flags of a new key for which no attributes were specified. This includes computed
+ * flags such as 'local' and 'always-sensitive'.
+ */
 uint64_t key_rules_default_flags(enum key_class class, enum key_origin origin, bool session);
 
-/* Applies the list to a key that is being made. */
+/* Validates the requested attributes, and applies them to a new key. */
 MUST_CHECK int key_rules_apply(struct key_object *key, enum key_origin origin,
     const struct attribute_list *list, struct error *err);
 
 /*
- * Changes one attribute of a key that exists, as its owner (or, trusted only, as an admin). The key
- * is unchanged on failure. token is refused here: partition_key_promote sets it.
+ * Changes one attribute of an existing key on behalf of its owner, or of an admin for the 'trusted'
+ * attribute. On failure, the key is unchanged. To set the 'token' attribute, use
+ * partition_key_promote() instead.
  */
 MUST_CHECK int key_rules_set(const struct partition *partition, enum user_role role,
     struct key_object *key, const struct attribute_value *value, struct error *err);

@@ -1,6 +1,7 @@
 /*
- * Who may do what in an HSM, and which quorum guards it: one table, read by every rule and printed
- * by localhsm-permissions(7).
+ * This header declares the table of the operations that each type of user can perform, and of the
+ * quorum that protects each operation. All permission checks use this table, and
+ * localhsm-permissions(7) is generated from it.
  */
 #ifndef LOCALHSM_PARTITION_RULES_PERMISSION_H
 #define LOCALHSM_PARTITION_RULES_PERMISSION_H
@@ -13,22 +14,25 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Who asks: a role and, where a user or a key is asked about, how it stands to them. */
+/* Classifies the caller by role, and by relationship to the affected user or key. */
 enum caller {
-	CALLER_NOBODY,            /* not logged in */
-	CALLER_UNACTIVATED_ADMIN, /* the same, before the cluster is activated */
-	CALLER_ADMIN,             /* any but the next */
-	CALLER_FIRST_ADMIN,       /* the one whose name is admin */
-	CALLER_CRYPTO_USER,       /* where nothing stands to them in any way */
-	CALLER_SELF,              /* asks about their own user */
-	CALLER_OWNER,             /* of the key */
-	CALLER_SHAREE,            /* whom the key is shared with */
-	CALLER_READER,            /* a crypto user, of a public key of others */
-	CALLER_STRANGER,          /* a crypto user, of another key of others: they do not see it */
+	CALLER_NOBODY,            /* Not logged in. */
+	CALLER_UNACTIVATED_ADMIN, /* Not logged in, and the cluster isn't activated yet. */
+	CALLER_ADMIN,             /* An admin whose username isn't "admin". */
+	CALLER_FIRST_ADMIN,       /* The admin whose username is "admin". */
+	CALLER_CRYPTO_USER,       /* A crypto user to whom none of the following values applies. */
+	CALLER_SELF,              /* A user who is acting on their own account. */
+	CALLER_OWNER,             /* The owner of the key. */
+	CALLER_SHAREE,            /* A user that the key is shared with. */
+	CALLER_READER,            /* A crypto user who accesses another user's public key. */
+	/*
+	 * A crypto user who can't see the key, because it belongs to another user and isn't shared.
+	 */
+	CALLER_STRANGER,
 	CALLERS
 };
 
-/* What is asked about. */
+/* The type of object that an operation applies to. */
 enum permission_subject { ABOUT_HSM, ABOUT_USER, ABOUT_KEY };
 
 enum permission {
@@ -77,45 +81,61 @@ enum permission {
 };
 
 /*
- * What it changes that has to be the same on HSMs to come: limited-write mode, in which a cluster
- * is while it is migrated, refuses that. Logins, session keys and the use of keys go on.
+ * Whether an operation makes persistent changes. During an in-place migration, the cluster is in
+ * limited-write mode and rejects such operations. Logins, session keys, and cryptographic
+ * operations continue to work.
  */
 enum permission_write { READS, WRITES, WRITES_TOKEN_KEYS };
 
 struct permission_rule {
-	const char *command; /* every command that begins with it, and with no longer one */
-	const char *what;    /* where a command has several rules: "the payload key"; or NULL */
+	/*
+	 * A command prefix. The rule applies to commands for which this is the longest matching
+	 * prefix.
+	 */
+	const char *command;
+	/* Distinguishes several rules for one command, as in "the payload key". Otherwise NULL. */
+	const char *what;
 	enum permission_subject about;
 	enum permission_write writes;
-	unsigned who;     /* bits 1 << enum caller */
-	unsigned guarded; /* of those, who needs the approval of the quorum of … */
+	unsigned who;     /* The allowed callers, as a mask of (1 << enum caller). */
+	unsigned guarded; /* The callers that also need quorum approval for 'service'. */
 	enum quorum_service service;
 	/*
-	 * What others are answered: who could be right in another role, who has that role, and who
-	 * does not see the key.
+	 * The errors for callers that aren't allowed. 'role_refusal' is for a caller with the wrong
+	 * role. 'refusal' is for a caller with the right role but the wrong relationship to the
+	 * user or key. 'unseen' is for a caller who can't see the key.
 	 */
 	enum error_code role_refusal, refusal, unseen;
 };
 const struct permission_rule *permission_rule(enum permission permission);
 
 /*
- * The rules of a command: those whose command is the longest that the path begins with. Returns
- * their number; 0 for a command that asks nothing of an HSM.
+ * Finds the rules whose 'command' is the longest prefix of 'path', and returns how many there are.
+ * Returns 0 for a command that doesn't involve an HSM.
  */
 size_t permissions_of(const char *path, enum permission list[PERMISSIONS]);
 
-/* "admin", "sharee" */
+/* Returns a display name such as "admin" or "shared user". */
 const char *caller_name(enum caller caller);
-/* Whether such a caller can stand so to what is asked about. */
+/*
+ * Returns true if this type of caller is relevant to rules about the given type of object. For
+ * example, CALLER_OWNER is relevant only to keys.
+ */
 bool caller_is_about(enum caller caller, enum permission_subject about);
 
-/* 0, or what the caller is answered. */
+/* Returns ERR_OK if the caller is allowed, and otherwise the error to report. */
 enum error_code permission_check(enum permission permission, enum caller caller);
-/* The same, if the caller could stand to the key in any way that goes with their role. */
+/*
+ * Works like permission_check(), but checks only the caller's role. Use it before the key has been
+ * loaded.
+ */
 enum error_code permission_check_role(enum permission permission, enum caller caller);
-/* Whether limited-write mode refuses it, whoever asks. token_key: whether it is about one. */
+/*
+ * Returns true if limited-write mode rejects the operation for all callers. Set 'token_key' if the
+ * operation affects a token key.
+ */
 bool permission_is_limited(enum permission permission, bool token_key);
-/* Whether the caller needs the approval of a quorum, where that is on. */
+/* Returns true if the caller needs quorum approval for the operation when a quorum is enabled. */
 bool permission_is_guarded(enum permission permission, enum caller caller);
 
 #endif

@@ -1,4 +1,7 @@
-/* What an HSM type and mode allows, and since when: one table, read by every rule. */
+/*
+ * This header declares the table of the features that each HSM type and mode supports, with the
+ * dates when that support began or ended. All policy checks use this table.
+ */
 #ifndef LOCALHSM_PARTITION_RULES_POLICY_H
 #define LOCALHSM_PARTITION_RULES_POLICY_H
 
@@ -22,7 +25,7 @@ enum policy_item {
 	POLICY_ED25519,
 	POLICY_ML_DSA,
 	POLICY_DSA,
-	POLICY_DES3_SDK3, /* that Client SDK 3 generates one */
+	POLICY_DES3_SDK3, /* Generating a 3DES key with Client SDK 3. */
 	/* Wrapping and unwrapping */
 	POLICY_WRAP_AES_GCM,
 	POLICY_WRAP_AES_NO_PAD,
@@ -32,7 +35,7 @@ enum policy_item {
 	POLICY_WRAP_RSA_AES,
 	POLICY_WRAP_RSA_OAEP,
 	POLICY_WRAP_RSA_PKCS,
-	/* Signing and verifying; a weak hash hinders signing only */
+	/* Signing and verifying. The restriction on weak hashes applies only to signing. */
 	POLICY_SIGN_ECDSA,
 	POLICY_SIGN_ECDSA_WEAK_HASH,
 	POLICY_SIGN_ED25519,
@@ -40,11 +43,11 @@ enum policy_item {
 	POLICY_SIGN_ML_DSA,
 	POLICY_SIGN_RSA_PKCS,
 	POLICY_SIGN_RSA_PKCS_PSS,
-	/* Changing attributes of a key that exists */
+	/* Changing the attributes of an existing key */
 	POLICY_SET_ID,
 	POLICY_SET_EXTRACTABLE,
 	POLICY_SET_DERIVE_RSA,
-	/* Policies of the cluster */
+	/* Cluster features */
 	POLICY_MTLS,
 	POLICY_QUORUM_CLUSTER,
 	POLICY_CERTIFICATES,
@@ -60,36 +63,45 @@ enum policy_group {
 	POLICY_GROUPS
 };
 
-/* Allowed from the one second until the other, which is outside. */
+/* The period during which a feature is allowed. 'from' is inclusive, and 'until' is exclusive. */
 struct policy_span {
-	int64_t from, until; /* seconds since 1970, or one of: */
+	int64_t from, until; /* Seconds since 1970, POLICY_ALWAYS, or POLICY_NEVER. */
 };
 #define POLICY_ALWAYS INT64_MIN
 #define POLICY_NEVER INT64_MAX
-/* A date for policy_allows after all changes in the table. */
+/* Pass this time to policy_allows() to apply the latest rules in the table. */
 #define POLICY_TODAY INT64_MAX
 
-/* Now is the estate's date, in microseconds as store_now has it. */
+/*
+ * Returns true if the partition's HSM type and mode allow the feature at the time 'now', which is
+ * in microseconds since 1970.
+ */
 bool policy_allows(const struct partition_row *partition, enum policy_item item, int64_t now);
-/* The same, as ERR_POLICY. */
+/* Works like policy_allows(), but returns ERR_POLICY if the feature isn't allowed. */
 MUST_CHECK int policy_check(
     const struct partition_row *partition, enum policy_item item, int64_t now, struct error *err);
-/* The item of a kind of key. curve: CURVE_NONE where it is not known yet, or for other types. */
+/*
+ * Returns the policy item for a key type. Pass CURVE_NONE if the key isn't an EC key, or if its
+ * curve isn't known yet.
+ */
 enum policy_item policy_of_key(enum key_type type, enum key_curve curve);
 
-/* ERR_KEY_SIZE for a secret key of a length that the HSM type has not. */
+/* Returns ERR_KEY_SIZE if the HSM type doesn't support secret keys of this length. */
 MUST_CHECK int policy_check_length(
     enum hsm_type type, enum key_type key_type, uint64_t length_bytes, struct error *err);
-/* The same for generic secrets and DSA keys of Client SDK 3: size is in bytes, and in bits. */
+/*
+ * Returns ERR_KEY_SIZE if Client SDK 3 doesn't support this size. 'size' is in bytes for generic
+ * secrets, and in bits for DSA keys.
+ */
 MUST_CHECK int policy_check_sdk3_size(enum key_type key_type, uint64_t size, struct error *err);
-/* ERR_KEY_SIZE for an RSA modulus of a size that the HSM type has not. */
+/* Returns ERR_KEY_SIZE if the HSM type doesn't support this RSA modulus size. */
 MUST_CHECK int policy_check_rsa(enum hsm_type type, uint64_t modulus_bits, struct error *err);
-/* ERR_PUBLIC_EXPONENT for one of RSA that the HSM type does not take. */
+/* Returns ERR_PUBLIC_EXPONENT if the HSM type doesn't support this RSA public exponent. */
 MUST_CHECK int policy_check_exponent(enum hsm_type type, uint64_t exponent, struct error *err);
 
-/* The table itself, for the page that prints it. */
+/* The following accessors are used to generate localhsm-policy(7) from the table. */
 enum policy_group policy_group(enum policy_item item);
-const char *policy_name(enum policy_item item); /* "An AES key", "rsa-pkcs" */
+const char *policy_name(enum policy_item item); /* For example, "An AES key" or "rsa-pkcs". */
 struct policy_span policy_span(enum policy_item item, enum hsm_type type, enum cluster_mode mode);
 
 #endif

@@ -1,4 +1,7 @@
-/* The mechanisms that keys are wrapped by: which key each takes, and what does the work. */
+/*
+ * This header describes each key wrapping mechanism: the keys that it requires, and the functions
+ * that implement it.
+ */
 #ifndef LOCALHSM_PARTITION_RULES_WRAP_MECHANISM_H
 #define LOCALHSM_PARTITION_RULES_WRAP_MECHANISM_H
 
@@ -10,9 +13,9 @@ struct error;
 
 struct wrap_mechanism_spec {
 	enum policy_item policy;
-	enum key_type type; /* of either key */
+	enum key_type type; /* Type of both the wrapping and the unwrapping key. */
 	enum key_class wrapping, unwrapping;
-	/* The key's name in an error: "an AES key", "an RSA public key". */
+	/* Descriptions of the required keys for error messages, such as "an RSA public key". */
 	const char *wrapping_name, *unwrapping_name;
 	int (*wrap)(const struct wrap_parameters *parameters, const struct key_object *key,
 	    const struct secret *payload, struct wrapped_key *wrapped, struct error *err);

@@ -1,4 +1,7 @@
-/* The requests of Client SDK 3 about users: each sets a password and a second factor together. */
+/*
+ * This file implements the user management requests of Client SDK 3, which set a user's password
+ * and MFA key together.
+ */
 #include "partition/private.h"
 
 static int check_role(enum user_role role, const struct mfa_request *request, struct error *err)
@@ -36,7 +39,7 @@ int partition_account_change(struct partition *partition, struct partition_sessi
 {
 	const struct password_change plain = {request->verifier, .deregister_mfa = true};
 	bool is_self = partition_is_self(session, name, role);
-	/* Users change their own passwords without approvals, and keep their tokens. */
+	/* Users can change their own password without approval, so don't consume their token. */
 	const struct quorum_approval *used = is_self ? NULL : approval;
 	struct mfa_request with_key = *request;
 	struct user_row row;
@@ -52,7 +55,10 @@ int partition_account_change(struct partition *partition, struct partition_sessi
 	rc = partition_user_find(partition, name, role, &row, err);
 	if (rc != 0)
 		return rc;
-	/* The key of a second factor can be rotated. One that only serves a quorum must stay. */
+	/*
+	 * An MFA key can be rotated, but a key that is registered only for quorum can't be
+	 * replaced.
+	 */
 	with_key.change_quorum = row.mfa;
 	return partition_user_change_mfa(partition, session, name, role, &with_key, used, err);
 }
