@@ -1,4 +1,4 @@
-# Connections, logins, and requests to HSMs.
+# The client, which connects and logs in to HSMs, and sends requests to them.
 
 sources = files(
   'certificate.c',

@@ -1,4 +1,4 @@
-# The control plane, the journal and snapshots.
+# The control plane, the journal, snapshots, and shared estates.
 
 sources = files(
   'account.c',

@@ -1,4 +1,4 @@
-# One HSM, with every rule that hardware enforces.
+# The simulation of one HSM, with every rule that the hardware enforces.
 
 sources = files(
   'audit.c',
