@@ -99,7 +99,7 @@ MUST_CHECK int client_logout(struct connection *connection, struct error *err);
  * Sets *is_transient if the user doesn't need to act. That is the case if HSMs were only
  * unreachable during a login, because the client logs in to them as soon as they respond.
  */
-char *connection_take_warning(struct connection *connection, bool *passes);
+char *connection_take_warning(struct connection *connection, bool *is_transient);
 
 /*
  * Checks that Client SDK 3 supports the connection's HSMs, and returns ERR_SDK3_HSM_TYPE if any of

@@ -281,14 +281,14 @@ MUST_CHECK int estate_describe_clusters(struct estate *estate,
     char **next_token, struct error *err);
 
 /* Callback for estate_each_cluster(). Returning an error stops the iteration. */
-typedef int estate_take_cluster_fn(
-    void *taker, const struct cluster_view *cluster, struct error *err);
+typedef int estate_visit_cluster_fn(
+    void *context, const struct cluster_view *cluster, struct error *err);
 /*
  * Calls 'visit' for each cluster in the Region, on all pages. Returns the first error from 'visit'
  * or from estate_describe_clusters().
  */
 MUST_CHECK int estate_each_cluster(
-    struct estate *estate, estate_take_cluster_fn *take, void *taker, struct error *err);
+    struct estate *estate, estate_visit_cluster_fn *visit, void *context, struct error *err);
 
 struct modify_cluster_request {
 	const char *cluster_id; /* Required. */
@@ -446,7 +446,7 @@ MUST_CHECK int estate_trust_anchor(
  * Gets how long a multi-Region KMS key stays in the Creating or Updating state, in microseconds.
  * Must be called inside a transaction.
  */
-MUST_CHECK int estate_kms_lag(struct estate *estate, int64_t *lasts, struct error *err);
+MUST_CHECK int estate_kms_lag(struct estate *estate, int64_t *duration, struct error *err);
 
 struct cluster_key_store {
 	char id[RESOURCE_ID_MAX + 1]; /* Empty if the cluster has no key store. */
@@ -461,7 +461,7 @@ MUST_CHECK int estate_find_key_store(struct estate *estate, const char *cluster_
  * called inside a transaction.
  */
 MUST_CHECK int estate_classic_lag(
-    struct estate *estate, bool is_deletion, int64_t *lasts, struct error *err);
+    struct estate *estate, bool is_deletion, int64_t *duration, struct error *err);
 
 /* The 'sdk3-dialect' setting, which selects the version of the Client SDK 3 tools to imitate. */
 enum sdk3_dialect { SDK3_EARLY, SDK3_LATE };

@@ -143,7 +143,7 @@ struct journal_report {
  * Returns ERR_LAB if the journal was never started.
  */
 MUST_CHECK int estate_journal_read(
-    struct estate *estate, int64_t call_lasts, struct journal_report *report, struct error *err);
+    struct estate *estate, int64_t call_duration, struct journal_report *report, struct error *err);
 void journal_report_done(struct journal_report *report);
 
 #endif

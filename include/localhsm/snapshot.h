@@ -65,7 +65,7 @@ MUST_CHECK int estate_knows_cluster(
     struct estate *estate, const char *cluster_id, bool *known, struct error *err);
 /* Sets *exists if the cluster exists in any Region and hasn't been deleted. */
 MUST_CHECK int estate_has_cluster(
-    struct estate *estate, const char *cluster_id, bool *there, struct error *err);
+    struct estate *estate, const char *cluster_id, bool *exists, struct error *err);
 /*
  * Deletes the estate's files from 'home', even if the estate can't be opened. Other files in the
  * directory are kept. Errors are ERR_ESTATE_MISSING, ERR_ESTATE_BUSY, and ERR_ESTATE_WRITE.

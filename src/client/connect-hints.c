@@ -23,14 +23,14 @@
 	"add-cluster --cluster-id %s --region %s"
 
 /* The facts about a cluster that the hints need. */
-struct known {
+struct known_cluster {
 	bool found;
 	char region[REGION_MAX + 1];
 };
 
-static struct known look_up(struct client *client, const char *cluster_id)
+static struct known_cluster look_up(struct client *client, const char *cluster_id)
 {
-	struct known known = {.found = false};
+	struct known_cluster known = {.found = false};
 	struct cluster_row row;
 
 	if (!*cluster_id || store_cluster_get(client->store, cluster_id, &row, &known.found, NULL))
@@ -72,7 +72,7 @@ static const char *configure_tool(const struct client *client)
  * Returns true if the configure tool has the add-cluster and remove-cluster commands. In the other
  * tools, --cluster-id replaces all configured clusters.
  */
-static bool takes_several(const struct client *client)
+static bool supports_several_clusters(const struct client *client)
 {
 	const char *tool = configure_tool(client);
 
@@ -81,18 +81,18 @@ static bool takes_several(const struct client *client)
 
 static bool needs_remove_cluster(const struct client *client)
 {
-	return client->n_connections > 1 && takes_several(client);
+	return client->n_connections > 1 && supports_several_clusters(client);
 }
 
 /*
  * Adds a hint that explains how to configure the cluster again by its ID. 'why' is the first
  * sentence of the hint, without its period.
  */
-static void advise_anew(
+static void advise_reconfigure(
     const struct connection *connection, const char *cluster_id, const char *why, struct error *err)
 {
 	struct client *client = connection->client;
-	struct known known = look_up(client, cluster_id);
+	struct known_cluster known = look_up(client, cluster_id);
 
 	if (!needs_remove_cluster(client))
 		error_advise(err, "%s. Run '{configure} --cluster-id %s --region %s'.", why,
@@ -108,7 +108,7 @@ static void advise_anew(
  * Appends a comma-separated list of the clusters that have at least one HSM. *first receives an HSM
  * of the first such cluster.
  */
-static void list_usable(struct client *client, struct bytes *ids, struct hsm_row *first)
+static void list_clusters_with_hsms(struct client *client, struct bytes *ids, struct hsm_row *first)
 {
 	struct hsm_row *rows = NULL;
 	size_t count = 0;
@@ -150,7 +150,7 @@ static void advise_absent(const struct connection *connection, struct error *err
 	struct hsm_row first;
 
 	quoted_append_inner(&word, cluster_id);
-	list_usable(client, &ids, &first);
+	list_clusters_with_hsms(client, &ids, &first);
 	if (needs_remove_cluster(client))
 		error_advise(err,
 		    "The cluster is not in the estate. To remove it from the configuration "
@@ -194,7 +194,7 @@ static void advise_client_certificate(
 {
 	struct client *client = connection->client;
 	const char *cluster_id = config_cluster_id(client->config, connection->index);
-	const struct known known = look_up(client, cluster_id);
+	const struct known_cluster known = look_up(client, cluster_id);
 
 	if (client->n_connections == 1 || !known.found)
 		error_advise(err, "%sRun '{configure} " MTLS_OPTIONS "'.", why);
@@ -252,7 +252,7 @@ static void advise_disconnected(struct connection *connection, struct error *err
 		    "the injected faults, and 'localhsm fault clear' to remove them.",
 		    cluster.cluster_id);
 	else if (!connection_address_answers(connection, &cluster))
-		advise_anew(connection, cluster.cluster_id,
+		advise_reconfigure(connection, cluster.cluster_id,
 		    "None of the IP addresses in the configuration file belongs to a reachable "
 		    "HSM",
 		    err);
@@ -294,14 +294,14 @@ static void advise_ca(struct connection *connection, struct error *err)
 {
 	struct client *client = connection->client;
 	const char *cluster_id = config_cluster_id(client->config, connection->index);
-	const struct known known = look_up(client, cluster_id);
+	const struct known_cluster known = look_up(client, cluster_id);
 	struct topology_cluster cluster;
 	struct bytes start = BYTES_INIT, id = BYTES_INIT, path = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
-	bool is_there = false;
+	bool exists = false;
 	char *file = NULL;
 
-	if (connection_find_cluster(connection, &cluster, &is_there, &ignored) == 0 && is_there) {
+	if (connection_find_cluster(connection, &cluster, &exists, &ignored) == 0 && exists) {
 		file = find_ca_file(client, cluster.cluster_id);
 		topology_cluster_done(&cluster);
 	}
@@ -410,38 +410,38 @@ static void advise_unlock(const struct connection *connection, const char *name,
     enum user_role role, uint32_t locked, struct error *err)
 {
 	const struct hsm_ids where = connection_name_hsms(connection, locked);
-	/* The user who could log in after the HSMs in 'fewest' are replaced. */
-	const char *freed = name;
-	uint32_t fewest = locked;
+	/* The user who could log in after the HSMs in 'to_replace' are replaced. */
+	const char *unlocked_user = name;
+	uint32_t to_replace = locked;
 	struct user_row *users = NULL;
 	size_t count = 0, first = (size_t)__builtin_ctz(locked);
 
 	if (partition_user_list(&connection->links[first].partition, &users, &count, NULL) != 0)
 		return;
-	for (size_t i = 0; i < count && fewest != 0; i++) {
+	for (size_t i = 0; i < count && to_replace != 0; i++) {
 		const struct account admin = find_account(connection, users[i].name, ROLE_ADMIN);
 
 		if (admin.holders &&
-		    __builtin_popcount(admin.locked) < __builtin_popcount(fewest)) {
-			fewest = admin.locked;
-			freed = users[i].name;
+		    __builtin_popcount(admin.locked) < __builtin_popcount(to_replace)) {
+			to_replace = admin.locked;
+			unlocked_user = users[i].name;
 		}
 	}
-	if (fewest == 0)
+	if (to_replace == 0)
 		error_advise(err,
 		    LOCKED
 		    "Ask %s admin, such as %s, to unlock the user with '{cli}user change-password "
 		    "--username %s --role %s{cluster}'.",
-		    name, where.list, ADMIN_FOR(role), freed, name, user_role_name(role));
-	else if ((size_t)__builtin_popcount(fewest) < connection->n_hsms)
+		    name, where.list, ADMIN_FOR(role), unlocked_user, name, user_role_name(role));
+	else if ((size_t)__builtin_popcount(to_replace) < connection->n_hsms)
 		error_advise(err,
 		    LOCKED
 		    "No admin can log in to unlock the user. The user %s can log in once "
 		    "you replace %s, which destroys any users and keys that exist only there. "
 		    "Run 'localhsm check --cluster-id %s' to see what would be lost and the "
 		    "safest repair.",
-		    name, where.list, freed, connection_name_hsms(connection, fewest).list,
-		    connection->cluster_id);
+		    name, where.list, unlocked_user,
+		    connection_name_hsms(connection, to_replace).list, connection->cluster_id);
 	else
 		error_advise(err,
 		    LOCKED
@@ -449,7 +449,8 @@ static void advise_unlock(const struct connection *connection, const char *name,
 		    "a new password. Otherwise, create a cluster from a backup that was taken "
 		    "before the lockout.",
 		    name, where.list);
-	if (fewest == 0 && connection->links[first].partition.row.quorum[QUORUM_USER] >= QUORUM_MIN)
+	if (to_replace == 0 &&
+	    connection->links[first].partition.row.quorum[QUORUM_USER] >= QUORUM_MIN)
 		error_add_hint(err,
 		    " That command requires quorum approval, so run it in an interactive "
 		    "session with --approval.");
@@ -511,48 +512,49 @@ void client_advise_refusal(const struct error *refusal, const char *hsm_id, stru
 
 void client_refuse_choice(struct client *client, const char *cluster_id, struct error *err)
 {
-	struct bytes there = BYTES_INIT, gone = BYTES_INIT;
+	struct bytes existing = BYTES_INIT, missing = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
 	bool reading = store_begin_read(client->store, &ignored) == 0;
-	struct known known = {.found = false};
+	struct known_cluster known = {.found = false};
 
 	if (reading && cluster_id)
 		known = look_up(client, cluster_id);
 	for (size_t i = 0; reading && i < client->n_connections; i++) {
 		const char *id = config_cluster_id(client->config, i);
-		struct bytes *list = look_up(client, id).found ? &there : &gone;
+		struct bytes *list = look_up(client, id).found ? &existing : &missing;
 
 		bytes_append_format(list, "%s%s", list->len ? ", " : "", id);
 	}
 	if (reading)
 		store_end_read(client->store);
 	if (!cluster_id) {
-		const char *ids = there.len ? bytes_text(&there)
-					    : "the cluster IDs that 'localhsm status' "
-					      "shows";
+		const char *ids = existing.len ? bytes_text(&existing)
+					       : "the cluster IDs that 'localhsm status' "
+						 "shows";
 
 		error_raise(err, ERR_MANY_CLUSTERS);
-		if (gone.len == 0 || !needs_remove_cluster(client))
+		if (missing.len == 0 || !needs_remove_cluster(client))
 			error_advise(err, "Add --cluster-id with one of %s.", ids);
 		else
 			error_advise(err,
 			    "Add --cluster-id with one of %s. The configuration file also lists "
 			    "clusters that are not in the estate: %s. Remove each one with "
 			    "'{configure-clusters} remove-cluster --cluster-id <CLUSTER ID>'.",
-			    ids, bytes_text(&gone));
+			    ids, bytes_text(&missing));
 	} else if (known.found) {
 		error_raise(err, ERR_CLUSTER_UNKNOWN, cluster_id,
-		    takes_several(client) ? "add-cluster " : "", cluster_id, known.region);
+		    supports_several_clusters(client) ? "add-cluster " : "", cluster_id,
+		    known.region);
 		error_fill(err, PLACEHOLDER_CONFIGURE_FILE, configure_tool(client));
 	} else {
-		bytes_clear(&there);
-		config_list_ids(client->config, &there);
-		error_raise(err, ERR_CLUSTER_NOWHERE, cluster_id, bytes_text(&there));
+		bytes_clear(&existing);
+		config_list_ids(client->config, &existing);
+		error_raise(err, ERR_CLUSTER_NOWHERE, cluster_id, bytes_text(&existing));
 		if (!starts_with(cluster_id, "cluster-"))
 			error_advise(err,
 			    "Specify the cluster ID, as you would on AWS. Only the localhsm "
 			    "command accepts cluster names.");
 	}
-	bytes_done(&there);
-	bytes_done(&gone);
+	bytes_done(&existing);
+	bytes_done(&missing);
 }

@@ -11,8 +11,8 @@
  * Sets *matches if the entry at 'index' refers to the cluster. If the entry has no cluster ID, the
  * first address that belongs to an HSM decides, as it does when the client connects.
  */
-static int leads_to(struct store *store, const struct config *config, size_t index,
-    const char *cluster_id, bool *leads, struct error *err)
+static int entry_matches(struct store *store, const struct config *config, size_t index,
+    const char *cluster_id, bool *matches, struct error *err)
 {
 	const char *id = config_cluster_id(config, index);
 	bool has_id = id[0] != '\0';
@@ -26,7 +26,7 @@ static int leads_to(struct store *store, const struct config *config, size_t ind
 			return rc;
 		id = hsm.cluster_id;
 	}
-	*leads = has_id && strcmp(id, cluster_id) == 0;
+	*matches = has_id && strcmp(id, cluster_id) == 0;
 	return 0;
 }
 
@@ -36,7 +36,7 @@ int client_entry_find(struct store *store, const struct config *config, const ch
 	struct client_entry found = {.is_known = false};
 
 	for (size_t i = 0; config && !found.is_known && i < config_cluster_count(config); i++) {
-		const int rc = leads_to(store, config, i, cluster_id, &found.is_known, err);
+		const int rc = entry_matches(store, config, i, cluster_id, &found.is_known, err);
 
 		if (rc != 0)
 			return rc;

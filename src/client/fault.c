@@ -9,27 +9,28 @@
 #include "store/rows/journal.h"
 
 #define RETRIES 3
-#define FIRST_PAUSE 50U /* Milliseconds before the first retry. The delay doubles each time. */
+#define FIRST_RETRY_DELAY                                                                          \
+	50U /* Milliseconds before the first retry. The delay doubles each time. */
 
 /*
  * Sets *is_triggered if a fault of this kind applies to the current request, and decrements the
  * fault's remaining count. The links cache their faults, so no query is needed if there are none.
  */
-static int meet(
-    struct connection *connection, enum fault_kind kind, bool *is_met, struct error *err)
+static int trigger_fault(
+    struct connection *connection, enum fault_kind kind, bool *is_triggered, struct error *err)
 {
 	struct store *store = connection->client->store;
 	int rc;
 
-	*is_met = false;
+	*is_triggered = false;
 	for (size_t i = 0; i < connection->n_links; i++)
-		*is_met = *is_met || connection->links[i].hsm.faults.has[kind];
-	if (!*is_met)
+		*is_triggered = *is_triggered || connection->links[i].hsm.faults.has[kind];
+	if (!*is_triggered)
 		return 0;
 	rc = store_begin(store, STORE_NO_FLUSH, err);
 	if (rc != 0)
 		return rc;
-	rc = topology_count_request(store, connection->cluster_id, kind, is_met, err);
+	rc = topology_count_request(store, connection->cluster_id, kind, is_triggered, err);
 	return store_end(store, rc, err);
 }
 
@@ -46,7 +47,7 @@ static unsigned count_retries(const struct connection *connection)
 	return config_retries(config, connection->index) ? RETRIES : 0;
 }
 
-static int admit(struct connection *connection, struct error *err)
+static int apply_throttling(struct connection *connection, struct error *err)
 {
 	const struct ports *ports = connection->client->ports;
 
@@ -55,7 +56,7 @@ static int admit(struct connection *connection, struct error *err)
 	connection->meets_faults = true;
 	for (unsigned retries = 0;; retries++) {
 		bool is_refused = false;
-		int rc = meet(connection, FAULT_THROTTLED, &is_refused, err);
+		int rc = trigger_fault(connection, FAULT_THROTTLED, &is_refused, err);
 
 		if (rc != 0 || !is_refused)
 			return rc;
@@ -66,7 +67,7 @@ static int admit(struct connection *connection, struct error *err)
 		    "Server. Response Code: 187");
 		if (retries == count_retries(connection))
 			return error_raise(err, ERR_THROTTLED);
-		rc = connection_delay(connection, FIRST_PAUSE << retries, err);
+		rc = connection_delay(connection, FIRST_RETRY_DELAY << retries, err);
 		if (rc != 0)
 			return rc;
 	}
@@ -74,7 +75,7 @@ static int admit(struct connection *connection, struct error *err)
 
 int connection_request(struct connection *connection, struct error *err)
 {
-	int rc = admit(connection, err);
+	int rc = apply_throttling(connection, err);
 
 	for (size_t i = 0; i < connection->n_links; i++)
 		connection->links[i].refused = false;
@@ -104,7 +105,7 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 	 * Only log a failure here. The change is already committed, and returning the store's error
 	 * would wrongly say that nothing was changed.
 	 */
-	if (meet(connection, FAULT_LOST_ANSWER, &is_lost, &failure) != 0)
+	if (trigger_fault(connection, FAULT_LOST_ANSWER, &is_lost, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
 		    "The lost answer was not counted: %s", failure.text);
 	else if (!is_lost)
@@ -115,9 +116,9 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 void connection_count_refusal(struct connection *connection)
 {
 	struct error failure = ERROR_INIT;
-	bool is_met = false;
+	bool is_triggered = false;
 
-	if (meet(connection, FAULT_REFUSES, &is_met, &failure) != 0)
+	if (trigger_fault(connection, FAULT_REFUSES, &is_triggered, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
 		    "The refusal was not counted: %s", failure.text);
 }

@@ -63,7 +63,7 @@ int pem_read_anchor(const char *const *paths, size_t count, struct bytes *pem, s
  * Returns true for a pipe, a device, or a path such as /dev/fd/3. A later command couldn't read the
  * same data from such a path.
  */
-static bool is_passing(const char *path)
+static bool is_transient(const char *path)
 {
 	struct stat status;
 
@@ -81,7 +81,7 @@ static int read_file(const char *path, struct secret *data, struct error *err)
 	struct error cause = ERROR_INIT;
 	int rc;
 
-	if (is_passing(path))
+	if (is_transient(path))
 		return error_raisef(err, ERR_CONFIG_OPTION,
 		    "%s: It is a pipe or a device. The configuration keeps the path of the file, "
 		    "which later commands read: write it to a file that stays, and name that",

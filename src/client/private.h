@@ -107,7 +107,7 @@ struct connection {
 	bool missed_hsm;
 	char *warning; /* The pending message for connection_take_warning(), or NULL. */
 	/* The warning is about a login that the client will complete automatically. */
-	bool warning_passes;
+	bool warning_is_transient;
 	char *last_warning; /* The previous warning, kept to suppress duplicates. Can be NULL. */
 	/* Cached explanations of failed key searches. Allocated on first use. */
 	struct absences *absences;

@@ -39,33 +39,33 @@ struct hsm_ids connection_name_hsms(const struct connection *connection, uint32_
 	return ids;
 }
 
-static void name(struct report *report, const char *hsm_id, enum miss miss)
+static void add_missed_hsm(struct report *report, const char *hsm_id, enum miss miss)
 {
 	bytes_append_format(
 	    &report->hsms, "%s%s %s", report->hsms.len ? ", " : "", hsm_id, reasons[miss]);
 	report->misses |= BIT(miss);
 }
 
-static void name_links(
+static void add_missed_links(
     const struct connection *connection, const struct fan_out *change, struct report *report)
 {
 	for (size_t i = 0; i < connection->n_links; i++) {
 		const struct hsm_link *link = &connection->links[i];
 
 		if (change && link->lacks_user)
-			name(report, link->hsm.hsm_id, MISS_USER);
+			add_missed_hsm(report, link->hsm.hsm_id, MISS_USER);
 		else if (change && link->refused)
-			name(report, link->hsm.hsm_id, MISS_REFUSED);
+			add_missed_hsm(report, link->hsm.hsm_id, MISS_REFUSED);
 		else if (connection->role != ROLE_NONE && link->session.role == ROLE_NONE)
-			name(report, link->hsm.hsm_id,
+			add_missed_hsm(report, link->hsm.hsm_id,
 			    link->wants_factor ? MISS_SECOND_FACTOR : MISS_LOGIN);
 	}
 }
 
-static void name_absent(const struct connection *connection, struct report *report)
+static void add_absent_hsms(const struct connection *connection, struct report *report)
 {
 	for (size_t i = 0; i < connection->n_absent; i++)
-		name(report, connection->absent[i].hsm_id, connection->absent[i].miss);
+		add_missed_hsm(report, connection->absent[i].hsm_id, connection->absent[i].miss);
 }
 
 /*
@@ -76,15 +76,16 @@ static void advise_steps(
     const struct connection *connection, unsigned misses, enum remedy remedy, struct bytes *text)
 {
 	bool again = remedy == REMEDY_AGAIN || remedy == REMEDY_APPROVE_AGAIN;
-	bool waits = misses & (BIT(MISS_AWAY) | BIT(MISS_JOINING));
-	bool factor = connection->second_factor || (misses & BIT(MISS_SECOND_FACTOR));
-	bool enters = misses & (BIT(MISS_SECOND_FACTOR) | BIT(MISS_LOGIN)) || (waits && factor);
+	bool needs_wait = misses & (BIT(MISS_AWAY) | BIT(MISS_JOINING));
+	bool uses_mfa = connection->second_factor || (misses & BIT(MISS_SECOND_FACTOR));
+	bool needs_login =
+	    misses & (BIT(MISS_SECOND_FACTOR) | BIT(MISS_LOGIN)) || (needs_wait && uses_mfa);
 
-	if (!enters && !again) {
+	if (!needs_login && !again) {
 		bytes_append_text(text, " Later commands log in there by themselves.");
 		return;
 	}
-	if (waits)
+	if (needs_wait)
 		bytes_append_text(text, " Once every HSM can be reached, ");
 	else if (misses & (BIT(MISS_LOGIN) | BIT(MISS_USER)))
 		bytes_append_text(text, " Then ");
@@ -92,9 +93,9 @@ static void advise_steps(
 		bytes_append_text(text, " The other HSMs keep it. Remove the cause, and ");
 	else
 		bytes_append_text(text, " To reach it, ");
-	if (enters)
+	if (needs_login)
 		bytes_append_format(text, "log in again%s%s",
-		    factor ? " with 'login mfa-token-sign'" : "", again ? ", and " : "");
+		    uses_mfa ? " with 'login mfa-token-sign'" : "", again ? ", and " : "");
 	if (again)
 		bytes_append_text(text, "run the command again");
 	/* The original quorum token was consumed on all HSMs. */
@@ -171,7 +172,7 @@ void connection_warn(struct connection *connection, struct bytes *text)
 		    bytes_text(text));
 		free(connection->warning);
 		connection->warning = bytes_detach(text, NULL);
-		connection->warning_passes = false;
+		connection->warning_is_transient = false;
 	}
 	bytes_done(text);
 }
@@ -197,8 +198,8 @@ void connection_report_change(struct connection *connection, const struct fan_ou
 		remedy = REMEDY_APPROVE_AGAIN;
 	if (fan_out->only || remedy == REMEDY_NONE)
 		return;
-	name_links(connection, fan_out, &report);
-	name_absent(connection, &report);
+	add_missed_links(connection, fan_out, &report);
+	add_absent_hsms(connection, &report);
 	if (report.misses)
 		warn(connection, "The change did not reach every HSM", &report, remedy,
 		    fan_out->meanwhile);
@@ -210,23 +211,23 @@ void connection_report_change(struct connection *connection, const struct fan_ou
 void connection_report_login(struct connection *connection)
 {
 	struct report report = {.hsms = BYTES_INIT};
-	bool passes;
+	bool is_transient;
 
-	name_links(connection, NULL, &report);
-	passes = !report.misses && !connection->second_factor;
-	name_absent(connection, &report);
+	add_missed_links(connection, NULL, &report);
+	is_transient = !report.misses && !connection->second_factor;
+	add_absent_hsms(connection, &report);
 	if (report.misses) {
 		warn(connection, "Not every HSM took the login", &report, REMEDY_LOGIN, NULL);
-		connection->warning_passes = passes;
+		connection->warning_is_transient = is_transient;
 	}
 	bytes_done(&report.hsms);
 }
 
-char *connection_take_warning(struct connection *connection, bool *passes)
+char *connection_take_warning(struct connection *connection, bool *is_transient)
 {
 	char *warning = connection->warning;
 
 	connection->warning = NULL;
-	*passes = connection->warning_passes;
+	*is_transient = connection->warning_is_transient;
 	return warning;
 }

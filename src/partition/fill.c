@@ -23,16 +23,16 @@ int partition_fill_users(
     struct partition *partition, const struct user_row *users, size_t count, struct error *err)
 {
 	struct store *store = partition->store;
-	struct user_row *standing = NULL;
+	struct user_row *existing = NULL;
 	size_t n = 0;
-	int rc = store_user_list(store, partition->row.id, &standing, &n, err);
+	int rc = store_user_list(store, partition->row.id, &existing, &n, err);
 
 	/* Remove all existing users except the appliance user, which every HSM has. */
 	for (size_t i = 0; !rc && i < n; i++) {
-		if (standing[i].role != ROLE_APPLIANCE_USER)
-			rc = store_user_remove(store, partition->row.id, standing[i].name, err);
+		if (existing[i].role != ROLE_APPLIANCE_USER)
+			rc = store_user_remove(store, partition->row.id, existing[i].name, err);
 	}
-	free(standing);
+	free(existing);
 	if (!rc)
 		rc = partition_check_user_room(partition, (int64_t)count, err);
 	for (size_t i = 0; !rc && i < count; i++)
@@ -67,7 +67,7 @@ int partition_fill_key(struct partition *partition, struct key_object *key, stru
 {
 	const struct key_counts one = {
 	    .total = 1, .asymmetric = key->view.class != KEY_CLASS_SECRET};
-	struct key_row standing;
+	struct key_row existing;
 	bool found = false;
 	int rc = partition_check_key(partition, &key->view, err);
 
@@ -80,7 +80,7 @@ int partition_fill_key(struct partition *partition, struct key_object *key, stru
 		rc = partition_check_room(partition, NULL, &one, err);
 	if (!rc)
 		rc = store_key_get(partition->store, partition->row.id, key->view.reference,
-		    &standing, &found, err);
+		    &existing, &found, err);
 	if (!rc && found)
 		rc = error_raise(err, ERR_KEY_EXISTS);
 	if (rc)

@@ -138,7 +138,7 @@ MUST_CHECK int partition_find_left_out(
  * Returns the index of the HSM to pass first to partition_gather(). That is the first HSM with the
  * most services that require quorum approval.
  */
-size_t partition_first_guarded(const struct partition *members, size_t count);
+size_t partition_choose_merge_base(const struct partition *members, size_t count);
 /*
  * The partition_fill functions populate a new HSM from the inventory of a real one. They enforce
  * the limits of the HSM type and mode. They require no login, and write nothing to the audit log.

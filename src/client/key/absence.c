@@ -16,11 +16,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEARCHES_KEPT 32
-#define LINES_MAX 256 /* Maximum number of explanations that one connection logs. */
+#define CACHE_ENTRIES 32
+#define LOGGED_MAX 256 /* Maximum number of explanations that one connection logs. */
 #define CAUSE_SIZE ERROR_HINT_MAX
 
-struct place {
+struct searched_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1], cluster_id[RESOURCE_ID_MAX + 1];
 	struct partition partition;
 };
@@ -34,44 +34,44 @@ struct absences {
 	 * The HSMs to search: all HSMs of the connection's cluster, and one HSM of each other
 	 * cluster.
 	 */
-	struct place *places;
-	size_t n_places;
-	struct store_mark places_seen;
+	struct searched_hsm *hsms;
+	size_t n_hsms;
+	struct store_mark hsms_mark;
 	struct absence {
 		uint64_t search; /* Hash of the search conditions. */
 		struct store_mark seen;
 		char cause[CAUSE_SIZE];
-	} latest[SEARCHES_KEPT];
+	} latest[CACHE_ENTRIES];
 	size_t n_searches;
-	uint64_t logged[LINES_MAX]; /* Hashes of the explanations that were logged. */
+	uint64_t logged[LOGGED_MAX]; /* Hashes of the explanations that were logged. */
 	size_t n_logged;
 	size_t keys_examined; /* Total work done by near_miss_explain(). */
 };
 
-struct inquiry {
+struct failed_search {
 	struct connection *connection;
 	const struct key_filter *filter;
 	const struct key_test *test;
 };
 
 /* A key that was found, formatted for use in an explanation. */
-struct sighting {
+struct found_key {
 	char name[KEY_LABEL_SIZE + 48], owner[USERNAME_MAX + 1];
 };
 
 void absences_free(struct absences *absences)
 {
 	if (absences)
-		free(absences->places);
+		free(absences->hsms);
 	free(absences);
 }
 
 /* Searching */
 
-static bool has_place_in(const struct absences *absences, const char *cluster_id)
+static bool has_hsm_in(const struct absences *absences, const char *cluster_id)
 {
-	for (size_t i = 0; i < absences->n_places; i++) {
-		if (strcmp(absences->places[i].cluster_id, cluster_id) == 0)
+	for (size_t i = 0; i < absences->n_hsms; i++) {
+		if (strcmp(absences->hsms[i].cluster_id, cluster_id) == 0)
 			return true;
 	}
 	return false;
@@ -84,32 +84,32 @@ static bool is_current(const struct connection *connection, const struct store_m
 }
 
 /* Refreshes the list of HSMs to search. Errors are ignored, because the explanation is optional. */
-static void find_places(struct connection *connection)
+static void list_hsms(struct connection *connection)
 {
 	struct absences *absences = connection->absences;
 	struct store *store = connection->client->store;
 	struct hsm_row *rows = NULL;
 	size_t count = 0;
 
-	if (is_current(connection, &absences->places_seen))
+	if (is_current(connection, &absences->hsms_mark))
 		return;
-	free(absences->places);
-	absences->n_places = 0;
-	absences->places_seen = connection->seen;
-	absences->places = store_hsm_list(store, NULL, &rows, &count, NULL) == 0
-			       ? calloc(count + 1, sizeof(*absences->places))
-			       : NULL;
-	for (size_t i = 0; absences->places && i < count; i++) {
-		struct place *place = &absences->places[absences->n_places];
+	free(absences->hsms);
+	absences->n_hsms = 0;
+	absences->hsms_mark = connection->seen;
+	absences->hsms = store_hsm_list(store, NULL, &rows, &count, NULL) == 0
+			     ? calloc(count + 1, sizeof(*absences->hsms))
+			     : NULL;
+	for (size_t i = 0; absences->hsms && i < count; i++) {
+		struct searched_hsm *hsm = &absences->hsms[absences->n_hsms];
 
 		if (rows[i].state != HSM_ACTIVE ||
 		    (strcmp(rows[i].cluster_id, connection->cluster_id) != 0 &&
-			has_place_in(absences, rows[i].cluster_id)) ||
-		    partition_open(store, rows[i].partition, &place->partition, NULL) != 0)
+			has_hsm_in(absences, rows[i].cluster_id)) ||
+		    partition_open(store, rows[i].partition, &hsm->partition, NULL) != 0)
 			continue;
-		memcpy(place->hsm_id, rows[i].hsm_id, sizeof(place->hsm_id));
-		memcpy(place->cluster_id, rows[i].cluster_id, sizeof(place->cluster_id));
-		absences->n_places++;
+		memcpy(hsm->hsm_id, rows[i].hsm_id, sizeof(hsm->hsm_id));
+		memcpy(hsm->cluster_id, rows[i].cluster_id, sizeof(hsm->cluster_id));
+		absences->n_hsms++;
 	}
 	free(rows);
 }
@@ -118,30 +118,29 @@ static void find_places(struct connection *connection)
  * Finds the first matching token key on an HSM. The search uses the logged-in username with the
  * given role, which determines the keys that are visible.
  */
-static bool sight(const struct inquiry *inquiry, const struct place *place, enum user_role role,
-    struct sighting *sighting)
+static bool find_matching_key(const struct failed_search *query, const struct searched_hsm *hsm,
+    enum user_role role, struct found_key *found_key)
 {
-	const struct key_test *test = inquiry->test;
+	const struct key_test *test = query->test;
 	struct partition_session viewer = {.role = role};
 	struct key_ref *refs = NULL;
 	size_t count = 0;
 	bool is_found = false;
 
-	memcpy(viewer.username, inquiry->connection->username, sizeof(viewer.username));
-	if (partition_key_find(&place->partition, &viewer, inquiry->filter, &refs, &count, NULL) !=
-	    0)
+	memcpy(viewer.username, query->connection->username, sizeof(viewer.username));
+	if (partition_key_find(&hsm->partition, &viewer, query->filter, &refs, &count, NULL) != 0)
 		return false;
 	for (size_t i = 0; !is_found && i < count; i++) {
 		struct key_object key;
 
-		if (partition_inspect_key(&place->partition, refs[i].handle, &key, NULL) != 0)
+		if (partition_inspect_key(&hsm->partition, refs[i].handle, &key, NULL) != 0)
 			break;
 		is_found = !test || test->fits(test->wanted, &key.view, &key.public_material);
 		if (is_found) {
-			(void)snprintf(sighting->name, sizeof(sighting->name),
+			(void)snprintf(found_key->name, sizeof(found_key->name),
 			    "Key 0x%016" PRIx64 " (%s)", key.view.reference,
 			    key.view.label[0] != '\0' ? key.view.label : "no label");
-			memcpy(sighting->owner, key.view.owner, sizeof(sighting->owner));
+			memcpy(found_key->owner, key.view.owner, sizeof(found_key->owner));
 		}
 		key_object_done(&key);
 	}
@@ -150,10 +149,10 @@ static bool sight(const struct inquiry *inquiry, const struct place *place, enum
 }
 
 static const struct hsm_link *link_to(
-    const struct connection *connection, const struct place *place)
+    const struct connection *connection, const struct searched_hsm *hsm)
 {
 	for (size_t i = 0; i < connection->n_links; i++) {
-		if (strcmp(connection->links[i].hsm.hsm_id, place->hsm_id) == 0)
+		if (strcmp(connection->links[i].hsm.hsm_id, hsm->hsm_id) == 0)
 			return &connection->links[i];
 	}
 	return NULL;
@@ -164,26 +163,26 @@ static const struct hsm_link *link_to(
  * false if the user can see a matching key. In that case, the caller rejected the key for its own
  * reasons, and there is nothing to explain.
  */
-static bool look_in_own(
-    const struct inquiry *inquiry, const struct place *place, char cause[CAUSE_SIZE])
+static bool search_own_cluster(
+    const struct failed_search *query, const struct searched_hsm *hsm, char cause[CAUSE_SIZE])
 {
-	const struct connection *connection = inquiry->connection;
-	const struct hsm_link *link = link_to(connection, place);
-	struct sighting key;
+	const struct connection *connection = query->connection;
+	const struct hsm_link *link = link_to(connection, hsm);
+	struct found_key key;
 
 	/* Search as an admin, because admins can see all keys. */
-	if (!sight(inquiry, place, ROLE_ADMIN, &key))
+	if (!find_matching_key(query, hsm, ROLE_ADMIN, &key))
 		return true;
 	if (connection->role == ROLE_NONE) {
 		(void)snprintf(cause, CAUSE_SIZE,
 		    "%s exists, but no user is logged in. Log in before you search.", key.name);
-	} else if (sight(inquiry, place, connection->role, &key)) {
+	} else if (find_matching_key(query, hsm, connection->role, &key)) {
 		if (link && link->session.role != ROLE_NONE)
 			return false;
 		(void)snprintf(cause, CAUSE_SIZE,
 		    "%s is on too few HSMs. It exists on %s, but "
 		    "%s.",
-		    key.name, place->hsm_id,
+		    key.name, hsm->hsm_id,
 		    link ? "that HSM has not accepted the login"
 			 : "the client cannot reach "
 			   "that HSM");
@@ -195,43 +194,44 @@ static bool look_in_own(
 	return true;
 }
 
-static void look_for_near_miss(const struct inquiry *inquiry, char cause[CAUSE_SIZE])
+static void look_for_near_miss(const struct failed_search *query, char cause[CAUSE_SIZE])
 {
 	struct bytes explanation = BYTES_INIT;
 
-	near_miss_explain(inquiry->connection, inquiry->filter,
-	    &inquiry->connection->absences->keys_examined, &explanation);
+	near_miss_explain(query->connection, query->filter,
+	    &query->connection->absences->keys_examined, &explanation);
 	if (!bytes_failed(&explanation))
 		sentence_print(cause, CAUSE_SIZE, "%s", bytes_text(&explanation));
 	bytes_done(&explanation);
 }
 
-static void find_cause(const struct inquiry *inquiry, char cause[CAUSE_SIZE])
+static void find_cause(const struct failed_search *query, char cause[CAUSE_SIZE])
 {
-	const struct absences *absences = inquiry->connection->absences;
-	const char *own = inquiry->connection->cluster_id;
-	struct sighting key;
+	const struct absences *absences = query->connection->absences;
+	const char *own = query->connection->cluster_id;
+	struct found_key key;
 
-	find_places(inquiry->connection);
+	list_hsms(query->connection);
 	cause[0] = '\0';
-	for (size_t i = 0; i < absences->n_places; i++) {
-		if (strcmp(absences->places[i].cluster_id, own) == 0 &&
-		    !look_in_own(inquiry, &absences->places[i], cause)) {
+	for (size_t i = 0; i < absences->n_hsms; i++) {
+		if (strcmp(absences->hsms[i].cluster_id, own) == 0 &&
+		    !search_own_cluster(query, &absences->hsms[i], cause)) {
 			cause[0] = '\0';
 			return;
 		}
 	}
-	for (size_t i = 0; cause[0] == '\0' && i < absences->n_places; i++) {
-		const struct place *place = &absences->places[i];
+	for (size_t i = 0; cause[0] == '\0' && i < absences->n_hsms; i++) {
+		const struct searched_hsm *hsm = &absences->hsms[i];
 
-		if (strcmp(place->cluster_id, own) != 0 && sight(inquiry, place, ROLE_ADMIN, &key))
+		if (strcmp(hsm->cluster_id, own) != 0 &&
+		    find_matching_key(query, hsm, ROLE_ADMIN, &key))
 			(void)snprintf(cause, CAUSE_SIZE,
 			    "%s is in another cluster, %s, where it belongs to %s. This connection "
 			    "is to %s.",
-			    key.name, place->cluster_id, key.owner, own);
+			    key.name, hsm->cluster_id, key.owner, own);
 	}
 	if (cause[0] == '\0')
-		look_for_near_miss(inquiry, cause);
+		look_for_near_miss(query, cause);
 }
 
 /* Caching */
@@ -242,13 +242,13 @@ static uint64_t hash_more(uint64_t hash, const void *data, size_t len)
 	return hash * UINT64_C(0x100000001b3) + names_hash(data, len);
 }
 
-static uint64_t hash_of(const struct inquiry *inquiry)
+static uint64_t hash_of(const struct failed_search *query)
 {
-	const char *name = inquiry->connection->username;
+	const char *name = query->connection->username;
 	uint64_t hash = hash_more(1, name, strlen(name));
 
-	for (size_t i = 0; i < inquiry->filter->count; i++) {
-		const struct key_condition *condition = &inquiry->filter->conditions[i];
+	for (size_t i = 0; i < query->filter->count; i++) {
+		const struct key_condition *condition = &query->filter->conditions[i];
 		const uint64_t numbers[] = {
 		    condition->attribute, condition->reference, condition->number};
 
@@ -257,7 +257,7 @@ static uint64_t hash_of(const struct inquiry *inquiry)
 		    hash_more(hash, condition->text, condition->text ? strlen(condition->text) : 0);
 		hash = hash_more(hash, condition->binary.data, condition->binary.len);
 	}
-	return inquiry->test ? hash_more(hash, inquiry->test->wanted, inquiry->test->size) : hash;
+	return query->test ? hash_more(hash, query->test->wanted, query->test->size) : hash;
 }
 
 /* Returns true if the filter can use an index. Any other filter has to examine every key. */
@@ -282,56 +282,56 @@ static void log_once(const struct connection *connection, const char *cause)
 		if (absences->logged[i] == hash)
 			return;
 	}
-	if (absences->n_logged == LINES_MAX)
+	if (absences->n_logged == LOGGED_MAX)
 		return;
 	absences->logged[absences->n_logged++] = hash;
 	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::key", KEY_NOT_FOUND "%s%s",
-	    cause, absences->n_logged == LINES_MAX ? " Further causes are not logged." : "");
+	    cause, absences->n_logged == LOGGED_MAX ? " Further causes are not logged." : "");
 }
 
 /*
  * Returns the cache entry for a search, and creates an empty entry if the search is new. Returns
  * NULL if memory runs out.
  */
-static struct absence *recall(const struct inquiry *inquiry)
+static struct absence *find_cache_entry(const struct failed_search *query)
 {
-	struct connection *connection = inquiry->connection;
-	const uint64_t search = hash_of(inquiry);
+	struct connection *connection = query->connection;
+	const uint64_t search = hash_of(query);
 	struct absence *absence;
 
 	if (!connection->absences)
 		connection->absences = calloc(1, sizeof(*connection->absences));
 	if (!connection->absences)
 		return NULL;
-	for (size_t i = 0; i < SEARCHES_KEPT; i++) {
+	for (size_t i = 0; i < CACHE_ENTRIES; i++) {
 		if (connection->absences->latest[i].search == search)
 			return &connection->absences->latest[i];
 	}
-	absence = &connection->absences->latest[connection->absences->n_searches++ % SEARCHES_KEPT];
+	absence = &connection->absences->latest[connection->absences->n_searches++ % CACHE_ENTRIES];
 	*absence = (struct absence){.search = search};
 	return absence;
 }
 
 /* Recomputes the cached explanation, and logs it. Must be called inside a transaction. */
-static void renew(const struct inquiry *inquiry, struct absence *absence)
+static void refresh_cause(const struct failed_search *query, struct absence *absence)
 {
-	find_cause(inquiry, absence->cause);
-	absence->seen = inquiry->connection->seen;
+	find_cause(query, absence->cause);
+	absence->seen = query->connection->seen;
 	if (absence->cause[0] != '\0')
-		log_once(inquiry->connection, absence->cause);
+		log_once(query->connection, absence->cause);
 }
 
 const char *key_explain_absence(
     struct connection *connection, const struct key_filter *filter, const struct key_test *test)
 {
-	const struct inquiry inquiry = {connection, filter, test};
+	const struct failed_search query = {connection, filter, test};
 	struct store *store = connection->client->store;
 	/*
 	 * Don't explain an unfiltered search by a logged-in user, because it is normal to have no
 	 * keys.
 	 */
 	struct absence *absence =
-	    filter->count > 0 || connection->role == ROLE_NONE ? recall(&inquiry) : NULL;
+	    filter->count > 0 || connection->role == ROLE_NONE ? find_cache_entry(&query) : NULL;
 
 	if (!absence)
 		return "";
@@ -339,7 +339,7 @@ const char *key_explain_absence(
 		return absence->cause;
 	if ((absence->seen.is_filled && !has_index(filter)) || store_begin_read(store, NULL) != 0)
 		return "";
-	renew(&inquiry, absence);
+	refresh_cause(&query, absence);
 	store_end_read(store);
 	return absence->cause;
 }
@@ -347,12 +347,12 @@ const char *key_explain_absence(
 int refuse_absent_key(
     struct connection *connection, const struct key_filter *filter, struct error *err)
 {
-	const struct inquiry inquiry = {connection, filter, NULL};
+	const struct failed_search query = {connection, filter, NULL};
 	const int rc = error_raise(err, ERR_KEY_NOT_SINGLE, "0");
-	struct absence *absence = recall(&inquiry);
+	struct absence *absence = find_cache_entry(&query);
 
 	if (absence && !is_current(connection, &absence->seen))
-		renew(&inquiry, absence);
+		refresh_cause(&query, absence);
 	if (absence && absence->cause[0] != '\0')
 		error_advise(err, "%s", absence->cause);
 	return rc;

@@ -22,7 +22,7 @@ struct message {
 	struct bytes *data;
 	struct digest *digest; /* NULL until the message exceeds SHORT_MAX. */
 	bool is_hashed;
-	bool is_refused; /* True if the message is already too long for the mechanism. */
+	bool is_too_long; /* True if the message is already too long for the mechanism. */
 };
 
 /*
@@ -55,26 +55,26 @@ static int begin_long(struct message *message, struct error *err)
 	int rc;
 
 	if (!message->is_hashed) {
-		message->is_refused = crypto_check_sign_data(message->parameters, data->data,
-					  data->len, &ignored) != 0;
+		message->is_too_long = crypto_check_sign_data(message->parameters, data->data,
+					   data->len, &ignored) != 0;
 		return 0;
 	}
 	rc = digest_begin(message->parameters->hash, &message->digest, err);
 	return rc == 0 ? digest_add(message->digest, data->data, data->len, err) : rc;
 }
 
-static int take(void *taker, const void *piece, size_t len, struct error *err)
+static int add_chunk(void *context, const void *chunk, size_t len, struct error *err)
 {
-	struct message *message = taker;
+	struct message *message = context;
 	const bool was_short = message->data->len <= SHORT_MAX;
 
 	if (message->digest)
-		return digest_add(message->digest, piece, len, err);
-	if (message->is_refused) {
+		return digest_add(message->digest, chunk, len, err);
+	if (message->is_too_long) {
 		message->parameters->dropped += len;
 		return 0;
 	}
-	bytes_append(message->data, piece, len);
+	bytes_append(message->data, chunk, len);
 	if (bytes_failed(message->data))
 		return ERR_MEMORY;
 	return was_short && message->data->len > SHORT_MAX ? begin_long(message, err) : 0;
@@ -100,7 +100,7 @@ int key_read_message(
 {
 	struct message message = {parameters, data, .is_hashed = can_hash(parameters)};
 	int rc = file_read_pieces(
-	    path, message.is_hashed ? SIZE_MAX : UNHASHED_MAX, take, &message, err);
+	    path, message.is_hashed ? SIZE_MAX : UNHASHED_MAX, add_chunk, &message, err);
 
 	if (rc == 0 && message.digest)
 		rc = end_hash(&message, err);

@@ -106,7 +106,7 @@ static unsigned count_earlier(const char *path)
  * Saves the existing key under a numbered name before 'pem' replaces it. A snapshot or a backup
  * might still need the old key.
  */
-static int keep_earlier(
+static int save_earlier(
     const char *path, const struct secret *pem, const struct file_owner *owner, struct error *err)
 {
 	struct secret old = SECRET_INIT;
@@ -136,7 +136,7 @@ int kept_key_write(const char *home, const char *cluster_id, const char *usernam
 		rc = bytes_failed(&path) ? error_raise(err, ERR_MEMORY)
 					 : crypto_private_to_pem(key, &pem, err);
 	if (rc == 0)
-		rc = keep_earlier(bytes_text(&path), &pem, owner, err);
+		rc = save_earlier(bytes_text(&path), &pem, owner, err);
 	if (rc == 0)
 		rc = file_write(bytes_text(&path), pem.data, pem.len, 0600, owner, err);
 	secret_done(&pem);
@@ -174,10 +174,11 @@ void kept_keys_remove(const char *home, const char *cluster_id, const char *user
 }
 
 /* Gets a challenge from each HSM, and signs it with the key. */
-static int prove(struct connection *connection, const struct secret *key,
+static int sign_challenges(struct connection *connection, const struct secret *key,
     struct token_proofs *proofs, struct error *err)
 {
-	const struct sign_parameters how = {SIGN_RSA_PKCS, SIGN_DATA_HASH, .hash = HASH_SHA256};
+	const struct sign_parameters parameters = {
+	    SIGN_RSA_PKCS, SIGN_DATA_HASH, .hash = HASH_SHA256};
 	int rc = 0;
 
 	proofs->proofs = calloc(connection->n_links, sizeof(*proofs->proofs));
@@ -189,7 +190,7 @@ static int prove(struct connection *connection, const struct secret *key,
 
 		rc = partition_ask(&link->partition, &link->session, proof->digest, err);
 		if (rc == 0)
-			rc = crypto_sign(&how, key, proof->digest, sizeof(proof->digest),
+			rc = crypto_sign(&parameters, key, proof->digest, sizeof(proof->digest),
 			    &proof->signature, err);
 	}
 	return rc;
@@ -212,7 +213,7 @@ int kept_key_register(struct connection *connection, const char *home,
 	if (rc == 0)
 		rc = crypto_public_of_private(&key, &spki, err);
 	if (rc == 0)
-		rc = prove(connection, &key, &proofs, err);
+		rc = sign_challenges(connection, &key, &proofs, err);
 	if (rc == 0)
 		rc = is_mfa ? connection_change_mfa(connection, &mfa, &spki, &proofs, err)
 			    : connection_register(connection, &spki, &proofs, err);
@@ -234,7 +235,7 @@ int kept_key_login(struct connection *connection, const char *home, const char *
 	int rc = find_key(connection, home, username, true, &key, err);
 
 	if (rc == 0 && key.len > 0)
-		rc = prove(connection, &key, &proofs, err);
+		rc = sign_challenges(connection, &key, &proofs, err);
 	if (rc == 0)
 		rc = connection_login(
 		    connection, username, role, password, key.len > 0 ? &proofs : NULL, err);

@@ -168,7 +168,7 @@ void hsm_registration_free(struct hsm_registration *registration)
 	free(registration);
 }
 
-struct applicant {
+struct registrant {
 	char name[USERNAME_MAX + 1];
 	enum user_role role;
 	const struct hsm_registration *registration;
@@ -176,10 +176,10 @@ struct applicant {
 
 static int register_each(struct hsm_link *link, void *context, struct error *err)
 {
-	const struct applicant *applicant = context;
-	const struct hsm_registration *given = applicant->registration;
+	const struct registrant *registrant = context;
+	const struct hsm_registration *given = registrant->registration;
 	int rc = partition_account_may_register(
-	    &link->partition, &link->session, applicant->name, applicant->role, err);
+	    &link->partition, &link->session, registrant->name, registrant->role, err);
 
 	if (rc != 0)
 		return rc;
@@ -190,10 +190,10 @@ static int register_each(struct hsm_link *link, void *context, struct error *err
 int hsm_user_register(struct connection *connection, const char *name, enum user_role role,
     const struct hsm_registration *registration, struct error *err)
 {
-	struct applicant applicant = {.role = role, .registration = registration};
+	struct registrant registrant = {.role = role, .registration = registration};
 	struct fan_out fan_out = {
-	    .kind = "user-register", .each = register_each, .context = &applicant};
-	int rc = user_name_normalise(name, applicant.name, err);
+	    .kind = "user-register", .each = register_each, .context = &registrant};
+	int rc = user_name_normalise(name, registrant.name, err);
 
 	return rc != 0 ? rc : connection_fan_out(connection, &fan_out, err);
 }

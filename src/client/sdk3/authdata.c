@@ -15,7 +15,7 @@
 #define FILE_MAX ((size_t)256 * 1024)
 
 /* Appends the JSON entry with one HSM's challenge. HSM IDs and base64 strings need no escaping. */
-static int ask(struct hsm_link *link, struct bytes *text, struct error *err)
+static int append_challenge(struct hsm_link *link, struct bytes *text, struct error *err)
 {
 	unsigned char digest[MFA_CHALLENGE_LEN];
 	int rc = partition_ask(&link->partition, &link->session, digest, err);
@@ -42,7 +42,7 @@ int authdata_write(
 	for (size_t i = 0; i < count; i++) {
 		for (size_t j = 0; rc == 0 && j < connections[i]->n_links; j++) {
 			bytes_append_text(&text, asked++ > 0 ? ",\n" : "\n");
-			rc = ask(&connections[i]->links[j], &text, err);
+			rc = append_challenge(&connections[i]->links[j], &text, err);
 		}
 	}
 	bytes_append_text(&text, "\n    ]\n}\n");

@@ -20,7 +20,7 @@ static int describe(const struct hsm_link *link, const struct held_token_row *ro
 	return partition_token_required(&link->partition, &row->token, &token->required, err);
 }
 
-struct order {
+struct token_request {
 	struct token_row wanted;
 	struct bytes records;
 	struct held_token *first;
@@ -28,32 +28,32 @@ struct order {
 
 static int get_each(struct hsm_link *link, void *context, struct error *err)
 {
-	struct order *order = context;
-	struct held_token_row row = {.token = order->wanted};
+	struct token_request *token_request = context;
+	struct held_token_row row = {.token = token_request->wanted};
 	int rc = partition_held_get(&link->partition, &link->session, &row, err);
 
-	if (rc == 0 && order->records.len == 0)
-		rc = describe(link, &row, order->first, err);
+	if (rc == 0 && token_request->records.len == 0)
+		rc = describe(link, &row, token_request->first, err);
 	if (rc != 0)
 		return rc;
-	bytes_append(&order->records, row.token.record, sizeof(row.token.record));
-	return bytes_failed(&order->records) ? error_raise(err, ERR_MEMORY) : 0;
+	bytes_append(&token_request->records, row.token.record, sizeof(row.token.record));
+	return bytes_failed(&token_request->records) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
 int held_token_get(struct connection *connection, const char *username, enum quorum_service service,
     uint64_t key_reference, struct bytes *file, struct held_token *token, struct error *err)
 {
-	struct order order = {
+	struct token_request token_request = {
 	    .wanted = {.service = service, .handle = key_reference}, .first = token};
 	struct fan_out fan_out = {
-	    .each = get_each, .context = &order, .absent = ERR_KEY_NOT_SINGLE};
-	int rc = user_name_normalise(username, order.wanted.username, err);
+	    .each = get_each, .context = &token_request, .absent = ERR_KEY_NOT_SINGLE};
+	int rc = user_name_normalise(username, token_request.wanted.username, err);
 
 	if (rc == 0)
 		rc = connection_fan_out(connection, &fan_out, err);
 	if (rc == 0)
-		bytes_append(file, order.records.data, order.records.len);
-	bytes_done(&order.records);
+		bytes_append(file, token_request.records.data, token_request.records.len);
+	bytes_done(&token_request.records);
 	return rc == 0 && bytes_failed(file) ? error_raise(err, ERR_MEMORY) : rc;
 }
 

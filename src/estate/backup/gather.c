@@ -48,12 +48,12 @@ static int open_members(struct estate *estate, const struct cluster_row *cluster
 	return rc;
 }
 
-static void put_guarded_first(struct partition *members, size_t count)
+static void put_merge_base_first(struct partition *members, size_t count)
 {
-	size_t guarded = partition_first_guarded(members, count);
-	struct partition first = members[guarded];
+	size_t base = partition_choose_merge_base(members, count);
+	struct partition first = members[base];
 
-	members[guarded] = members[0];
+	members[base] = members[0];
 	members[0] = first;
 }
 
@@ -66,7 +66,7 @@ int estate_find_left_out(struct estate *estate, const struct cluster_row *cluste
 
 	if (rc != 0)
 		return rc;
-	put_guarded_first(members, count);
+	put_merge_base_first(members, count);
 	return partition_find_left_out(members, count, names, err);
 }
 
@@ -77,7 +77,7 @@ static int merge(struct estate *estate, const char *cluster_id, struct partition
 	struct partition copy;
 	int rc;
 
-	put_guarded_first(members, count);
+	put_merge_base_first(members, count);
 	rc = partition_copy(estate->store, members[0].row.id, members[0].row.type, &copy, err);
 	if (rc == 0)
 		rc = partition_gather(members, count, &copy, &left_out, err);
@@ -112,7 +112,7 @@ static int copy_one(struct estate *estate, const struct partition *source,
 	if (rc != 0 || !found)
 		return rc;
 	memcpy(origin.hsm_id, hsm.hsm_id, sizeof(origin.hsm_id));
-	return origin_keep(estate, hsm.cluster_id, copy.row.id, COPY_BACKUP, &origin, err);
+	return origin_save(estate, hsm.cluster_id, copy.row.id, COPY_BACKUP, &origin, err);
 }
 
 /*
@@ -132,7 +132,7 @@ static int copy_members(struct estate *estate, const char *cluster_id, struct pa
 	if (disagree && !estate_is_strict(estate)) {
 		rc = merge(estate, cluster_id, members, count, frozen, err);
 		if (rc == 0)
-			rc = origin_keep(estate, cluster_id, frozen->copy,
+			rc = origin_save(estate, cluster_id, frozen->copy,
 			    is_for_hsm ? COPY_NEW_HSM : COPY_BACKUP,
 			    &(struct backup_origin){.hsm_id = ""}, err);
 	} else if (disagree && !is_for_hsm && !guess_holds_for_service(GUESS_BACKUP_OF_ONE)) {

@@ -142,7 +142,7 @@ static int record_copy(struct estate *estate, enum copy_kind kind, const char *c
 	return rc;
 }
 
-int origin_keep(struct estate *estate, const char *cluster_id, int64_t frozen, enum copy_kind kind,
+int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen, enum copy_kind kind,
     const struct backup_origin *origin, struct error *err)
 {
 	struct bytes text = BYTES_INIT;

@@ -18,7 +18,7 @@ struct backup_origin {
  * Stores the origin of the new backup partition 'frozen', and reports the copy in the log and the
  * journal.
  */
-MUST_CHECK int origin_keep(struct estate *estate, const char *cluster_id, int64_t frozen,
+MUST_CHECK int origin_save(struct estate *estate, const char *cluster_id, int64_t frozen,
     enum copy_kind kind, const struct backup_origin *origin, struct error *err);
 /*
  * Reports that the new HSM partition 'made' was restored from a backup of inconsistent HSMs. Does

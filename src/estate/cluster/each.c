@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 int estate_each_cluster(
-    struct estate *estate, estate_take_cluster_fn *take, void *taker, struct error *err)
+    struct estate *estate, estate_visit_cluster_fn *visit, void *context, struct error *err)
 {
 	struct describe_clusters_request request = {.max_results = 0};
 	struct cluster_view *clusters = NULL;
@@ -20,7 +20,7 @@ int estate_each_cluster(
 		if (rc != 0)
 			break;
 		for (size_t i = 0; rc == 0 && i < count; i++)
-			rc = take(taker, &clusters[i], err);
+			rc = visit(context, &clusters[i], err);
 		cluster_views_free(clusters, count);
 		token = next;
 	} while (rc == 0 && token);

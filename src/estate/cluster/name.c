@@ -35,7 +35,7 @@ const char *cluster_name_in(const struct tag *tags, size_t count)
 	return "";
 }
 
-static int offer_all(struct estate *estate, struct cluster_search *search, struct error *err)
+static int search_clusters(struct estate *estate, struct cluster_search *search, struct error *err)
 {
 	struct cluster_row *rows = NULL;
 	size_t count = 0;
@@ -101,7 +101,7 @@ static int resolve(struct estate *estate, bool must_exist, struct cluster_choice
     const char **cluster_id, struct error *err)
 {
 	struct cluster_search search = {.word = *cluster_id, .ids = BYTES_INIT};
-	int rc = *cluster_id ? offer_all(estate, &search, err) : 0;
+	int rc = *cluster_id ? search_clusters(estate, &search, err) : 0;
 
 	if (rc == 0 && must_exist && *cluster_id && !search.is_id && search.count == 0)
 		rc = cluster_refuse_unknown(*cluster_id, err);
@@ -126,7 +126,7 @@ int estate_try_name(struct estate *estate, struct cluster_choice *choice, const 
 int estate_check_name_is_free(struct estate *estate, const char *name, struct error *err)
 {
 	struct cluster_search search = {.word = name, .ids = BYTES_INIT};
-	int rc = offer_all(estate, &search, err);
+	int rc = search_clusters(estate, &search, err);
 
 	if (rc == 0 && (search.is_id || search.count > 0))
 		rc = error_raisef(err, ERR_LAB,

@@ -169,7 +169,7 @@ int estate_place_subnet(
 
 /* Subnets for a new cluster */
 
-struct placing {
+struct subnet_request {
 	struct estate *estate;
 	struct subnet_row *rows; /* The subnets of all Regions, as they were before this request. */
 	size_t n_rows;
@@ -186,12 +186,13 @@ int network_refuse_missing(const char *subnet_id, struct error *err)
 	    err, ERR_API_NOT_FOUND, "The subnet ID '%s' does not exist", subnet_id);
 }
 
-static int check_exists(const struct placing *placing, const char *id, struct error *err)
+static int check_exists(
+    const struct subnet_request *subnet_request, const char *id, struct error *err)
 {
-	const char *region = placing->estate->region;
+	const char *region = subnet_request->estate->region;
 	struct subnet_row row;
 
-	if (find_known(placing->rows, placing->n_rows, id, &row) &&
+	if (find_known(subnet_request->rows, subnet_request->n_rows, id, &row) &&
 	    !estate_is_zone_of(row.zone, region)) {
 		network_refuse_missing(id, err);
 		error_advise(err,
@@ -200,8 +201,8 @@ static int check_exists(const struct placing *placing, const char *id, struct er
 		    row.zone);
 		return ERR_API_NOT_FOUND;
 	}
-	if (declared_subnet_find(&placing->declared, id) ||
-	    !declared_last_vpc(&placing->declared, region) ||
+	if (declared_subnet_find(&subnet_request->declared, id) ||
+	    !declared_last_vpc(&subnet_request->declared, region) ||
 	    leniency_allows(LENIENCY_UNDECLARED_SUBNET))
 		return 0;
 	network_refuse_missing(id, err);
@@ -212,13 +213,13 @@ static int check_exists(const struct placing *placing, const char *id, struct er
  * Checks that all declared subnets in the request are in the same VPC. Other subnets can't be
  * checked, because their VPC is unknown.
  */
-static int check_vpc(struct placing *placing, const char *id, struct error *err)
+static int check_vpc(struct subnet_request *subnet_request, const char *id, struct error *err)
 {
-	const struct declared_subnet *subnet = declared_subnet_find(&placing->declared, id);
-	const struct declared_subnet *first = placing->first_declared;
+	const struct declared_subnet *subnet = declared_subnet_find(&subnet_request->declared, id);
+	const struct declared_subnet *first = subnet_request->first_declared;
 
 	if (!first)
-		placing->first_declared = subnet;
+		subnet_request->first_declared = subnet;
 	if (!first || !subnet || strcmp(first->vpc_id, subnet->vpc_id) == 0)
 		return 0;
 	return error_raisef(err, ERR_API_INVALID_REQUEST,
@@ -230,26 +231,26 @@ static int check_vpc(struct placing *placing, const char *id, struct error *err)
  * Returns the first subnet ID in the request that is known to be in the zone, or NULL if there is
  * none.
  */
-static const char *first_in_zone(const struct placing *placing, const char *zone)
+static const char *first_in_zone(const struct subnet_request *subnet_request, const char *zone)
 {
-	for (size_t i = 0; i < placing->n_ids; i++) {
+	for (size_t i = 0; i < subnet_request->n_ids; i++) {
 		const struct subnet_row *row =
-		    find(placing->rows, placing->n_rows, placing->ids[i]);
+		    find(subnet_request->rows, subnet_request->n_rows, subnet_request->ids[i]);
 
 		if (row && strcmp(row->zone, zone) == 0)
-			return placing->ids[i];
+			return subnet_request->ids[i];
 	}
 	return NULL;
 }
 
-static int check_id(struct placing *placing, const char *id, struct error *err)
+static int check_id(struct subnet_request *subnet_request, const char *id, struct error *err)
 {
-	const struct subnet_row *row = find(placing->rows, placing->n_rows, id);
-	const char *first = row ? first_in_zone(placing, row->zone) : NULL;
-	int rc = check_exists(placing, id, err);
+	const struct subnet_row *row = find(subnet_request->rows, subnet_request->n_rows, id);
+	const char *first = row ? first_in_zone(subnet_request, row->zone) : NULL;
+	int rc = check_exists(subnet_request, id, err);
 
 	if (rc == 0)
-		rc = check_vpc(placing, id, err);
+		rc = check_vpc(subnet_request, id, err);
 	if (rc != 0 || !first || strcmp(first, id) == 0)
 		return rc;
 	error_raisef(err, ERR_API_INVALID_REQUEST,
@@ -265,17 +266,17 @@ static int check_id(struct placing *placing, const char *id, struct error *err)
  * Stores a new subnet in the first unused Availability Zone, starting at index *zone. Advances
  * *zone past that zone.
  */
-static int place_id(
-    const struct placing *placing, const char *id, unsigned *zone, struct error *err)
+static int assign_zone(
+    const struct subnet_request *subnet_request, const char *id, unsigned *zone, struct error *err)
 {
-	const char *region = placing->estate->region;
+	const char *region = subnet_request->estate->region;
 
 	while (*zone < count_zones(region)) {
 		const struct subnet_row row = row_in_zone(region, (*zone)++, SUBNET_RANGE_UNKNOWN);
 
-		if (!first_in_zone(placing, row.zone))
+		if (!first_in_zone(subnet_request, row.zone))
 			return store_subnet_put(
-			    placing->estate->store, id, row.zone, row.cidr, err);
+			    subnet_request->estate->store, id, row.zone, row.cidr, err);
 	}
 	return error_raisef(err, ERR_API_INVALID_REQUEST,
 	    "Region %s has %u Availability Zones. Specify only one subnet per Availability Zone.",
@@ -285,25 +286,27 @@ static int place_id(
 int estate_take_subnets(struct estate *estate, const char *const *ids, size_t count,
     struct cluster_row *cluster, struct error *err)
 {
-	struct placing placing = {.estate = estate, .ids = ids, .n_ids = count};
+	struct subnet_request subnet_request = {.estate = estate, .ids = ids, .n_ids = count};
 	unsigned zone = 0;
 	int rc = estate_network_make(estate, err);
 
 	if (rc == 0)
-		rc = store_subnet_list(estate->store, &placing.rows, &placing.n_rows, err);
+		rc = store_subnet_list(
+		    estate->store, &subnet_request.rows, &subnet_request.n_rows, err);
 	if (rc == 0)
-		rc = declared_subnets_read(estate, &placing.declared, err);
+		rc = declared_subnets_read(estate, &subnet_request.declared, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = check_id(&placing, ids[i], err);
+		rc = check_id(&subnet_request, ids[i], err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (!find(placing.rows, placing.n_rows, ids[i]))
-			rc = place_id(&placing, ids[i], &zone, err);
+		if (!find(subnet_request.rows, subnet_request.n_rows, ids[i]))
+			rc = assign_zone(&subnet_request, ids[i], &zone, err);
 	}
 	if (rc == 0)
 		rc = estate_complete_network(estate,
-		    placing.first_declared ? placing.first_declared->subnet_id : ids[0], cluster,
-		    err);
-	free(placing.declared.items);
-	free(placing.rows);
+		    subnet_request.first_declared ? subnet_request.first_declared->subnet_id
+						  : ids[0],
+		    cluster, err);
+	free(subnet_request.declared.items);
+	free(subnet_request.rows);
 	return rc;
 }

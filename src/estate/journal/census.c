@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BITS_A_BYTE 8
+#define BITS_PER_BYTE 8
 /*
  * The splitmix64 constant. Multiplying by it mixes the bits of an ID, so that different sets of IDs
  * are unlikely to have the same sum.
@@ -49,7 +49,7 @@ static int add(struct census *census, const char *cluster_id, const char *userna
 	return 0;
 }
 
-static int by_place(const void *a, const void *b)
+static int compare_items(const void *a, const void *b)
 {
 	const struct journal_difference *x = &((const struct census_item *)a)->tally;
 	const struct journal_difference *y = &((const struct census_item *)b)->tally;
@@ -65,11 +65,11 @@ static void join(struct census *census)
 {
 	size_t n = 0;
 
-	array_sort(census->items, census->count, sizeof(*census->items), by_place);
+	array_sort(census->items, census->count, sizeof(*census->items), compare_items);
 	for (size_t i = 0; i < census->count; i++) {
 		struct census_item *item = &census->items[i];
 
-		if (n == 0 || by_place(&census->items[n - 1], item) != 0) {
+		if (n == 0 || compare_items(&census->items[n - 1], item) != 0) {
 			census->items[n++] = *item;
 			continue;
 		}
@@ -98,7 +98,7 @@ static void name_kind(const struct key_view *key, char kind[64])
 		    mldsa_algorithm_name(key->mldsa_algorithm));
 	else
 		(void)snprintf(kind, 64, "%s%s keys, %" PRIu32 " bits", class, type,
-		    BITS_A_BYTE * key->key_length_bytes);
+		    BITS_PER_BYTE * key->key_length_bytes);
 }
 
 static int add_keys(struct census *census, const struct topology_cluster *cluster,
@@ -233,7 +233,7 @@ void census_print(const struct census *census, struct bytes *out)
 	}
 }
 
-static void take_field(const char **text, char *field, size_t size)
+static void read_field(const char **text, char *field, size_t size)
 {
 	size_t len = strcspn(*text, "\t\n");
 
@@ -257,9 +257,9 @@ int census_parse(const char *text, struct census *census, struct error *err)
 		census->items = grown;
 		item = &grown[census->count++];
 		*item = (struct census_item){.sum = 0};
-		take_field(&text, item->tally.cluster_id, sizeof(item->tally.cluster_id));
-		take_field(&text, item->tally.username, sizeof(item->tally.username));
-		take_field(&text, item->tally.kind, sizeof(item->tally.kind));
+		read_field(&text, item->tally.cluster_id, sizeof(item->tally.cluster_id));
+		read_field(&text, item->tally.username, sizeof(item->tally.username));
+		read_field(&text, item->tally.kind, sizeof(item->tally.kind));
 		item->tally.after = strtoull(text, &end, 10);
 		item->sum = strtoull(end, &end, 10);
 		text = end + strcspn(end, "\n");
@@ -293,7 +293,7 @@ int census_compare(const struct census *before, const struct census *after,
 	while (rc == 0 && (i < before->count || j < after->count)) {
 		const struct census_item *a = i < before->count ? &before->items[i] : NULL;
 		const struct census_item *b = j < after->count ? &after->items[j] : NULL;
-		int order = j >= after->count ? -1 : i >= before->count ? 1 : by_place(a, b);
+		int order = j >= after->count ? -1 : i >= before->count ? 1 : compare_items(a, b);
 		struct census_item gone;
 
 		if (order < 0) {

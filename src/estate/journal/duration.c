@@ -56,7 +56,7 @@ static bool is_call(const struct journal_command *command)
 	return false;
 }
 
-static void spend(
+static void add_time(
     struct journal_report *report, struct journal_command *command, int64_t lasts, int64_t hsms)
 {
 	command->lasts += lasts;
@@ -77,14 +77,14 @@ void journal_add_duration(struct journal_report *report, struct journal_command 
 		 */
 		if (event->group == JOURNAL_GROUP_NOTE && event->order >= meter->order) {
 			meter->order = event->order;
-			meter->hsms = meter->hsms_at_first + event->hsms_since;
+			meter->hsms = meter->initial_hsms + event->hsms_since;
 		}
 		command->hsms += event->hsms;
 		/* An HSM that is being deleted still counts until the deletion completes. */
-		spend(report, command, event->lasts,
+		add_time(report, command, event->lasts,
 		    meter->hsms - (event->hsms < 0 ? event->hsms : 0));
 	}
 	/* Add the time for one request, unless a control plane delay already includes it. */
 	if (command->lasts == 0 && is_call(command))
-		spend(report, command, meter->call_lasts, meter->hsms);
+		add_time(report, command, meter->call_duration, meter->hsms);
 }

@@ -13,7 +13,7 @@
 const char journal_setting[] = "journal";
 const char journal_before_setting[] = "journal-before";
 
-static void remember(struct estate *estate, bool is_on)
+static void cache_state(struct estate *estate, bool is_on)
 {
 	estate->whole->journal = is_on ? JOURNAL_ON : JOURNAL_OFF;
 	store_set_journaled(estate->store, is_on);
@@ -23,7 +23,7 @@ static void remember(struct estate *estate, bool is_on)
  * Saves the start time, the position in the audit log, and the resource counts. report.c compares
  * them with the later state.
  */
-static int write_before(struct estate *estate, struct error *err)
+static int save_initial_state(struct estate *estate, struct error *err)
 {
 	struct census census = {NULL, 0};
 	struct bytes text = BYTES_INIT;
@@ -56,14 +56,14 @@ int estate_journal_start(struct estate *estate,
 	if (rc == 0 && !is_on)
 		rc = store_journal_clear(estate->store, err);
 	if (rc == 0 && !is_on)
-		rc = write_before(estate, err);
+		rc = save_initial_state(estate, err);
 	if (rc == 0 && !is_on)
 		rc = record_keys(estate, err);
 	if (rc == 0 && !is_on)
 		rc = store_setting_set(estate->store, journal_setting, "true", err);
 	rc = estate_finish(estate, rc, err);
 	if (rc == 0)
-		remember(estate, true);
+		cache_state(estate, true);
 	return rc;
 }
 
@@ -78,7 +78,7 @@ int estate_journal_stop(struct estate *estate, struct error *err)
 		rc = store_trace_end(estate->store, err);
 	rc = estate_finish(estate, rc, err);
 	if (rc == 0)
-		remember(estate, false);
+		cache_state(estate, false);
 	return rc;
 }
 
@@ -88,13 +88,13 @@ void estate_journal_look(struct estate *estate)
 	bool is_on = false;
 
 	if (estate_setting_flag(estate, journal_setting, false, &is_on, &ignored) == 0)
-		remember(estate, is_on);
+		cache_state(estate, is_on);
 }
 
 /*
  * Loads the 'journal' setting if it isn't known yet. Any earlier transaction has already loaded it.
  */
-static int look_once(struct estate *estate, struct error *err)
+static int load_state_once(struct estate *estate, struct error *err)
 {
 	return estate->whole->journal == JOURNAL_UNKNOWN ? estate_settle(estate, err) : 0;
 }
@@ -103,7 +103,7 @@ bool estate_journal_is_on(struct estate *estate)
 {
 	struct error ignored = ERROR_INIT;
 
-	return look_once(estate, &ignored) == 0 && estate->whole->journal == JOURNAL_ON;
+	return load_state_once(estate, &ignored) == 0 && estate->whole->journal == JOURNAL_ON;
 }
 
 int64_t journal_new_number(const struct ports *ports)
@@ -141,7 +141,7 @@ int estate_journal_add(struct estate *estate, const struct journal_entry *entry,
 	/* If the command timed out waiting for the database lock, don't wait for the lock again. */
 	if (entry->error == ERR_ESTATE_BUSY)
 		store_stop_waiting(estate->store);
-	rc = look_once(estate, err);
+	rc = load_state_once(estate, err);
 	if (rc == 0 && estate->whole->journal == JOURNAL_ON)
 		rc = write_entry(estate, *entry, err);
 	guess_clear_recorded();

@@ -75,8 +75,8 @@ void journal_change_done(struct journal_change *change);
 
 /* The running state of journal_add_duration(), which processes the commands in order. */
 struct journal_meter {
-	int64_t call_lasts;
-	int64_t hsms_at_first, hsms;
+	int64_t call_duration;
+	int64_t initial_hsms, hsms;
 	size_t order; /* The 'order' value of the newest note processed so far. */
 };
 /*

@@ -118,7 +118,7 @@ static int set_aside_standing(
 	return report->other_guesses ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-static int take_commands(
+static int move_commands(
     struct journal_report *report, struct journal_row *rows, size_t count, struct error *err)
 {
 	report->commands = calloc(count + 1, sizeof(*report->commands));
@@ -144,7 +144,7 @@ static int take_commands(
 }
 
 /* Moves the changes from the events to a new array, which takes ownership of their strings. */
-static int take_changes(struct journal_event *events, size_t count, struct journal_change **changes,
+static int move_changes(struct journal_event *events, size_t count, struct journal_change **changes,
     size_t *n_changes, struct error *err)
 {
 	*changes = calloc(count + 1, sizeof(**changes));
@@ -180,7 +180,7 @@ static size_t find_events(const struct journal_events *events, int64_t entry, si
 	return to - from;
 }
 
-static int give_changes(struct journal_report *report, const struct journal_row *rows,
+static int assign_changes(struct journal_report *report, const struct journal_row *rows,
     struct journal_events *events, struct journal_meter *meter, struct error *err)
 {
 	int rc = 0;
@@ -192,7 +192,7 @@ static int give_changes(struct journal_report *report, const struct journal_row 
 		struct journal_event *own = count > 0 ? &events->items[first] : NULL;
 
 		journal_add_duration(report, command, own, count, meter);
-		rc = take_changes(own, count, &command->changes, &command->n_changes, err);
+		rc = move_changes(own, count, &command->changes, &command->n_changes, err);
 		/*
 		 * Clear the events so that they aren't counted twice. In an interactive session, a
 		 * line with a usage error reuses the entry ID of the previous line.
@@ -201,7 +201,7 @@ static int give_changes(struct journal_report *report, const struct journal_row 
 			own[j].lasts = own[j].hsms = 0;
 	}
 	return rc != 0 ? rc
-		       : take_changes(
+		       : move_changes(
 			     events->items, events->count, &report->others, &report->n_others, err);
 }
 
@@ -240,22 +240,22 @@ static int add_merges(struct estate *estate, const struct journal_row *rows,
 	return rc;
 }
 
-static int fill(struct estate *estate, const struct beginning *beginning, int64_t call_lasts,
+static int fill(struct estate *estate, const struct beginning *beginning, int64_t call_duration,
     const struct journal_row *rows, struct journal_report *report, struct error *err)
 {
 	const int64_t hsms = (int64_t)census_count_hsms(&beginning->census);
 	struct journal_meter meter = {
-	    .call_lasts = call_lasts, .hsms_at_first = hsms, .hsms = hsms};
+	    .call_duration = call_duration, .initial_hsms = hsms, .hsms = hsms};
 	struct journal_events events = {NULL, 0};
 	int rc = journal_events_read(estate, beginning->audit, &events, err);
 
 	if (rc == 0)
-		rc = give_changes(report, rows, &events, &meter, err);
+		rc = assign_changes(report, rows, &events, &meter, err);
 	journal_events_done(&events);
 	return rc;
 }
 
-static int read_all(struct estate *estate, struct beginning *beginning, int64_t call_lasts,
+static int read_all(struct estate *estate, struct beginning *beginning, int64_t call_duration,
     struct journal_report *report, struct error *err)
 {
 	struct census after = {NULL, 0};
@@ -272,9 +272,9 @@ static int read_all(struct estate *estate, struct beginning *beginning, int64_t 
 	if (rc == 0)
 		rc = set_aside_standing(report, rows, &n_commands, err);
 	if (rc == 0)
-		rc = take_commands(report, rows, n_commands, err);
+		rc = move_commands(report, rows, n_commands, err);
 	if (rc == 0)
-		rc = fill(estate, beginning, call_lasts, rows, report, err);
+		rc = fill(estate, beginning, call_duration, rows, report, err);
 	if (rc == 0)
 		rc = add_merges(estate, rows, report, err);
 	if (rc == 0)
@@ -287,7 +287,7 @@ static int read_all(struct estate *estate, struct beginning *beginning, int64_t 
 }
 
 int estate_journal_read(
-    struct estate *estate, int64_t call_lasts, struct journal_report *report, struct error *err)
+    struct estate *estate, int64_t call_duration, struct journal_report *report, struct error *err)
 {
 	struct beginning beginning = {.at = 0};
 	int rc = store_begin_read(estate->store, err);
@@ -295,7 +295,7 @@ int estate_journal_read(
 	*report = (struct journal_report)JOURNAL_REPORT_INIT;
 	if (rc != 0)
 		return rc;
-	rc = read_all(estate, &beginning, call_lasts, report, err);
+	rc = read_all(estate, &beginning, call_duration, report, err);
 	store_end_read(estate->store);
 	census_done(&beginning.census);
 	if (rc != 0)

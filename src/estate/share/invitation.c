@@ -18,14 +18,14 @@
 #define VERSION_MEMBER "localhsm-invitation"
 #define KEY_LEN 32
 
-struct members {
+struct values {
 	const char *database, *name, *key;
 };
 
 static const struct json_field fields[] = {
-    {"database", JSON_STRING, JSON_REQUIRED, offsetof(struct members, database)},
-    {"name", JSON_STRING, JSON_REQUIRED, offsetof(struct members, name)},
-    {"key", JSON_STRING, JSON_REQUIRED, offsetof(struct members, key)},
+    {"database", JSON_STRING, JSON_REQUIRED, offsetof(struct values, database)},
+    {"name", JSON_STRING, JSON_REQUIRED, offsetof(struct values, name)},
+    {"key", JSON_STRING, JSON_REQUIRED, offsetof(struct values, key)},
 };
 
 struct reading {
@@ -47,7 +47,7 @@ static int refuse(const struct reading *reading, const char *why)
 	    reading->path, why);
 }
 
-static int refuse_member(const struct reading *reading, const char *name)
+static int refuse_field(const struct reading *reading, const char *name)
 {
 	return error_raisef(reading->err, ERR_JOIN,
 	    "Cannot use %s: its member \"%s\" is missing or damaged. Copy the invitation again",
@@ -56,7 +56,7 @@ static int refuse_member(const struct reading *reading, const char *name)
 
 static int refuse_fault(void *reading, const struct json_fault *fault)
 {
-	return refuse_member(reading, fault->name);
+	return refuse_field(reading, fault->name);
 }
 
 static int check_version(const struct reading *reading, const struct json *root)
@@ -68,7 +68,7 @@ static int check_version(const struct reading *reading, const struct json *root)
 	if (!member)
 		return refuse(reading, "it is not an invitation of localhsm");
 	if (!json_uint(member, &version) || version == 0)
-		return refuse_member(reading, VERSION_MEMBER);
+		return refuse_field(reading, VERSION_MEMBER);
 	if (version == INVITATION_VERSION)
 		return 0;
 	return error_raisef(reading->err, ERR_JOIN,
@@ -76,21 +76,21 @@ static int check_version(const struct reading *reading, const struct json *root)
 	    reading->path);
 }
 
-static int take_members(
-    const struct reading *reading, const struct members *members, struct invitation *invitation)
+static int decode_values(
+    const struct reading *reading, const struct values *values, struct invitation *invitation)
 {
 	struct error ignored = ERROR_INIT;
 	struct bytes key = BYTES_INIT;
 	int rc = 0;
 
-	if (members->database[0] == '\0')
-		rc = refuse_member(reading, "database");
-	else if (store_address_set_name(&invitation->address, members->name, &ignored) != 0)
-		rc = refuse_member(reading, "name");
-	else if (!bytes_from_base64(&key, members->key, strlen(members->key)) || key.len != KEY_LEN)
-		rc = refuse_member(reading, "key");
+	if (values->database[0] == '\0')
+		rc = refuse_field(reading, "database");
+	else if (store_address_set_name(&invitation->address, values->name, &ignored) != 0)
+		rc = refuse_field(reading, "name");
+	else if (!bytes_from_base64(&key, values->key, strlen(values->key)) || key.len != KEY_LEN)
+		rc = refuse_field(reading, "key");
 	else if (secret_set(&invitation->key, key.data, key.len) != 0 ||
-		 secret_set_text(&invitation->address.database, members->database) != 0)
+		 secret_set_text(&invitation->address.database, values->database) != 0)
 		rc = error_raise(reading->err, ERR_MEMORY);
 	bytes_wipe(&key);
 	return rc;
@@ -99,21 +99,21 @@ static int take_members(
 static int parse(struct reading *reading, const struct secret *text, struct invitation *invitation)
 {
 	const struct json_reader reader = {refuse_fault, reading, 0};
-	struct members members = {"", "", ""};
-	char unshown[ERROR_TEXT_MAX];
+	struct values values = {"", "", ""};
+	char ignored[ERROR_TEXT_MAX];
 	struct json *root;
 	int rc;
 
 	if (text->len == 0)
 		return refuse(reading, "it is empty");
-	root = json_parse(text->data, text->len, unshown, sizeof(unshown));
+	root = json_parse(text->data, text->len, ignored, sizeof(ignored));
 	if (!root)
 		return refuse(reading, "it is not JSON, or it is cut off");
 	rc = check_version(reading, root);
 	if (rc == 0)
-		rc = json_read_object(&reader, root, fields, ARRAY_LENGTH(fields), &members);
+		rc = json_read_object(&reader, root, fields, ARRAY_LENGTH(fields), &values);
 	if (rc == 0)
-		rc = take_members(reading, &members, invitation);
+		rc = decode_values(reading, &values, invitation);
 	json_free(root);
 	return rc;
 }

@@ -67,7 +67,7 @@ static enum share_change change_to(const char *home, const struct store_address 
  * Rewrites the store's errors to refer to the invitation. The original messages assume that this
  * machine has already joined.
  */
-static int blame_invitation(const struct share_view *view, struct error *err)
+static int explain_join_error(const struct share_view *view, struct error *err)
 {
 	if (err->code == ERR_ESTATE_KEY)
 		return error_raisef(err, ERR_JOIN,
@@ -119,7 +119,7 @@ int share_join(const struct share_request *request, struct share_view *view,
 		*change = change_to(request->home, address);
 		if (store_join(request->home, address, &invitation.key, request->owner,
 			request->ports, err) != 0)
-			rc = blame_invitation(view, err);
+			rc = explain_join_error(view, err);
 		if (rc != 0 && joins_without_variables(request, &invitation, view)) {
 			error_clear(err);
 			rc = 0;

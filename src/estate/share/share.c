@@ -52,7 +52,7 @@ static int check_same_address(
 	    view->name, view->server);
 }
 
-static int take_address(struct sharing *sharing, struct error *err)
+static int use_requested_address(struct sharing *sharing, struct error *err)
 {
 	const struct share_request *request = sharing->request;
 	struct store_address *address = &sharing->invitation.address;
@@ -73,7 +73,7 @@ static int find_address(struct sharing *sharing, struct share_view *view, struct
 	int rc = store_address_read(sharing->request->home, &sharing->was_shared, address, err);
 
 	if (rc == 0 && !sharing->was_shared)
-		rc = take_address(sharing, err);
+		rc = use_requested_address(sharing, err);
 	if (rc == 0)
 		rc = share_view_fill(address, view, err);
 	return rc == 0 && sharing->was_shared ? check_same_address(sharing, view, err) : rc;
@@ -131,7 +131,7 @@ static char *choose_snapshot_path(const struct share_request *request)
 	return bytes_detach(&path, NULL);
 }
 
-static int keep_snapshot(
+static int save_snapshot(
     void *context, const struct secret *key, const struct source *image, struct error *err)
 {
 	struct sharing *sharing = context;
@@ -161,14 +161,14 @@ static int move(struct sharing *sharing, struct error *err)
 	if (rc != 0)
 		return rc;
 	ports_progress(sharing->request->ports, "Copying the estate", 0, 0);
-	return store_share(store, &sharing->invitation.address, keep_snapshot, sharing, err);
+	return store_share(store, &sharing->invitation.address, save_snapshot, sharing, err);
 }
 
 /*
  * Cleans up after a failed move. Removes the snapshot, and any empty estate that we created,
  * because that would block a later 'localhsm join'.
  */
-static void take_back(struct sharing *sharing)
+static void undo_sharing(struct sharing *sharing)
 {
 	const struct share_request *request = sharing->request;
 	struct error ignored = ERROR_INIT;
@@ -208,7 +208,7 @@ static int draft_invitation(struct sharing *sharing, struct error *err)
 	    request->owner, &sharing->draft, err);
 }
 
-static int place_invitation(struct sharing *sharing, struct error *err)
+static int commit_invitation(struct sharing *sharing, struct error *err)
 {
 	const char *path = sharing->request->invitation;
 	struct error cause = ERROR_INIT;
@@ -247,9 +247,9 @@ int share_estate(const struct share_request *request, struct share_view *view, c
 	 * that case, because only it can retry and overwrite what is in the database.
 	 */
 	if (rc == 0)
-		rc = place_invitation(&sharing, err);
+		rc = commit_invitation(&sharing, err);
 	else if (rc != ERR_ESTATE_DOUBT)
-		take_back(&sharing);
+		undo_sharing(&sharing);
 	if (rc == 0)
 		*snapshot = sharing.snapshot;
 	else

@@ -10,62 +10,62 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int compare(const struct audit_word *word, const char *username, uint64_t handle)
+static int compare(const struct audit_word *event, const char *username, uint64_t handle)
 {
 	if (username)
-		return strcmp(word->username, username);
-	return (word->handle > handle) - (word->handle < handle);
+		return strcmp(event->username, username);
+	return (event->handle > handle) - (event->handle < handle);
 }
 
-int64_t gathering_last_word(const struct audit_words *words, const char *username, uint64_t handle,
-    int64_t partition, int *opcode)
+int64_t gathering_last_event(const struct audit_words *events, const char *username,
+    uint64_t handle, int64_t partition, int *opcode)
 {
-	size_t low = 0, high = words->count;
+	size_t low = 0, high = events->count;
 	int64_t last = 0;
 
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
-		if (compare(&words->items[middle], username, handle) < 0)
+		if (compare(&events->items[middle], username, handle) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	for (; low < words->count && compare(&words->items[low], username, handle) == 0; low++) {
-		const struct audit_word *word = &words->items[low];
+	for (; low < events->count && compare(&events->items[low], username, handle) == 0; low++) {
+		const struct audit_word *event = &events->items[low];
 
-		if (word->number <= last || (partition && word->partition != partition))
+		if (event->number <= last || (partition && event->partition != partition))
 			continue;
-		last = word->number;
+		last = event->number;
 		if (opcode)
-			*opcode = word->opcode;
+			*opcode = event->opcode;
 	}
 	return last;
 }
 
-bool gathering_was_deleted(const struct audit_words *words, const char *username, uint64_t handle)
+bool gathering_was_deleted(const struct audit_words *events, const char *username, uint64_t handle)
 {
 	int opcode = 0;
 
-	return gathering_last_word(words, username, handle, 0, &opcode) != 0 &&
+	return gathering_last_event(events, username, handle, 0, &opcode) != 0 &&
 	       opcode == (username ? AUDIT_DELETE_USER : AUDIT_TOMBSTONE_OBJECT);
 }
 
-static bool wants_approvals(const struct partition *partition, enum quorum_service service)
+static bool needs_quorum(const struct partition *partition, enum quorum_service service)
 {
 	return partition->row.quorum[service] >= QUORUM_MIN;
 }
 
-bool gathering_is_guarded(const struct gathering *gathering, enum quorum_service service)
+bool gathering_needs_quorum(const struct gathering *gathering, enum quorum_service service)
 {
 	for (size_t i = 0; i < gathering->count; i++) {
-		if (wants_approvals(&gathering->members[i], service))
+		if (needs_quorum(&gathering->members[i], service))
 			return true;
 	}
 	return false;
 }
 
-size_t partition_first_guarded(const struct partition *members, size_t count)
+size_t partition_choose_merge_base(const struct partition *members, size_t count)
 {
 	size_t best = 0, most = 0;
 
@@ -73,7 +73,7 @@ size_t partition_first_guarded(const struct partition *members, size_t count)
 		size_t services = 0;
 
 		for (enum quorum_service service = 0; service < QUORUM_VALUES; service++)
-			services += wants_approvals(&members[i], service);
+			services += needs_quorum(&members[i], service);
 		if (services > most) {
 			most = services;
 			best = i;
@@ -107,24 +107,24 @@ int gathering_has_same_keys(
 
 static int gather_users_and_keys(struct gathering *gathering, struct error *err)
 {
-	struct audit_words words = {NULL, 0};
+	struct audit_words events = {NULL, 0};
 	int rc = store_audit_words_of_keys(
-	    gathering->into->store, gathering->members[0].row.id, GATHER_KEY_CHANGES, &words, err);
+	    gathering->into->store, gathering->members[0].row.id, GATHER_KEY_CHANGES, &events, err);
 
 	if (rc == 0)
-		rc = gather_deleted_keys(gathering, &words, err);
+		rc = gather_deleted_keys(gathering, &events, err);
 	if (rc == 0)
 		rc = gather_users(gathering, err);
 	if (rc == 0)
-		rc = gather_keys(gathering, &words, err);
-	free(words.items);
+		rc = gather_keys(gathering, &events, err);
+	free(events.items);
 	return rc;
 }
 
 int partition_gather(const struct partition *members, size_t count, struct partition *into,
     struct bytes *left_out, struct error *err)
 {
-	struct gathering gathering = {members, count, into, left_out, .is_dry = false};
+	struct gathering gathering = {members, count, into, left_out, .is_dry_run = false};
 	bool same = false;
 	int rc;
 
@@ -140,7 +140,7 @@ int partition_find_left_out(
     const struct partition *members, size_t count, struct bytes *left_out, struct error *err)
 {
 	struct partition first = members[0];
-	struct gathering gathering = {members, count, &first, left_out, .is_dry = true};
+	struct gathering gathering = {members, count, &first, left_out, .is_dry_run = true};
 
 	return gather_users(&gathering, err);
 }

@@ -31,7 +31,7 @@ struct gathering {
 	 */
 	struct bytes *left_out;
 	/* If true, gather_users() writes nothing, and 'into' is the first HSM itself. */
-	bool is_dry;
+	bool is_dry_run;
 };
 
 /*
@@ -39,16 +39,16 @@ struct gathering {
  * 'username' is NULL. Returns 0 if there is no such event. Searches the log of 'partition', or all
  * logs if it is 0. If 'opcode' isn't NULL, it receives the event's opcode.
  */
-int64_t gathering_last_word(const struct audit_words *words, const char *username, uint64_t handle,
-    int64_t partition, int *opcode);
+int64_t gathering_last_event(const struct audit_words *events, const char *username,
+    uint64_t handle, int64_t partition, int *opcode);
 /*
  * Returns true if the cluster's last audit event about the user or key is a deletion. The logs of
  * deleted HSMs are included.
  */
-bool gathering_was_deleted(const struct audit_words *words, const char *username, uint64_t handle);
+bool gathering_was_deleted(const struct audit_words *events, const char *username, uint64_t handle);
 
 /* Returns true if any of the HSMs requires quorum approval for the service. */
-bool gathering_is_guarded(const struct gathering *gathering, enum quorum_service service);
+bool gathering_needs_quorum(const struct gathering *gathering, enum quorum_service service);
 
 /*
  * Sets *same if all HSMs have the same versions of the same keys. In that case, the caller can skip
@@ -65,9 +65,9 @@ MUST_CHECK int gather_users(struct gathering *gathering, struct error *err);
  * because a user who still owns keys can't be removed.
  */
 MUST_CHECK int gather_deleted_keys(
-    struct gathering *gathering, const struct audit_words *words, struct error *err);
+    struct gathering *gathering, const struct audit_words *events, struct error *err);
 MUST_CHECK int gather_keys(
-    struct gathering *gathering, const struct audit_words *words, struct error *err);
+    struct gathering *gathering, const struct audit_words *events, struct error *err);
 /* Merges the quorum values, the trust anchors, and the mutual TLS enforcement level. */
 MUST_CHECK int gather_policies(struct gathering *gathering, struct error *err);
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 int gather_deleted_keys(
-    struct gathering *gathering, const struct audit_words *words, struct error *err)
+    struct gathering *gathering, const struct audit_words *events, struct error *err)
 {
 	const struct partition *into = gathering->into;
 	int rc = 0;
@@ -22,7 +22,7 @@ int gather_deleted_keys(
 		rc = store_key_missing(
 		    into->store, into->row.id, gathering->members[i].row.id, &refs, &count, err);
 		for (size_t j = 0; rc == 0 && j < count; j++) {
-			if (gathering_was_deleted(words, NULL, refs[j].handle))
+			if (gathering_was_deleted(events, NULL, refs[j].handle))
 				rc = store_key_remove(
 				    into->store, into->row.id, refs[j].handle, err);
 		}
@@ -35,23 +35,23 @@ int gather_deleted_keys(
  * Copies a key, and replaces any key that has the same handle. Skips the key if its owner or a user
  * that it is shared with is missing in 'into'.
  */
-static int take(
+static int copy_key(
     const struct partition *from, const struct partition *into, uint64_t handle, struct error *err)
 {
-	struct key_row standing;
-	bool may = false, found = false;
-	int rc = partition_people_are_known(from, into, handle, &may, err);
+	struct key_row existing;
+	bool has_users = false, found = false;
+	int rc = partition_people_are_known(from, into, handle, &has_users, err);
 
-	if (rc != 0 || !may)
+	if (rc != 0 || !has_users)
 		return rc;
-	rc = store_key_get(into->store, into->row.id, handle, &standing, &found, err);
+	rc = store_key_get(into->store, into->row.id, handle, &existing, &found, err);
 	if (rc == 0 && found)
 		rc = store_key_remove(into->store, into->row.id, handle, err);
 	return rc != 0 ? rc : store_key_copy(into->store, from->row.id, into->row.id, handle, err);
 }
 
-static int take_missing(const struct gathering *gathering, const struct partition *from,
-    const struct audit_words *words, struct error *err)
+static int copy_missing(const struct gathering *gathering, const struct partition *from,
+    const struct audit_words *events, struct error *err)
 {
 	struct key_ref *refs = NULL;
 	size_t count = 0;
@@ -59,8 +59,8 @@ static int take_missing(const struct gathering *gathering, const struct partitio
 	    from->store, from->row.id, gathering->into->row.id, &refs, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (!gathering_was_deleted(words, NULL, refs[i].handle))
-			rc = take(from, gathering->into, refs[i].handle, err);
+		if (!gathering_was_deleted(events, NULL, refs[i].handle))
+			rc = copy_key(from, gathering->into, refs[i].handle, err);
 	}
 	free(refs);
 	return rc;
@@ -70,8 +70,8 @@ static int take_missing(const struct gathering *gathering, const struct partitio
  * Copies the most recently changed version of a key. If no audit log mentions the key, the current
  * version is kept.
  */
-static int take_last(const struct gathering *gathering, uint64_t handle,
-    const struct audit_words *words, struct error *err)
+static int copy_newest(const struct gathering *gathering, uint64_t handle,
+    const struct audit_words *events, struct error *err)
 {
 	const struct partition *best = NULL;
 	int64_t last = 0;
@@ -79,17 +79,18 @@ static int take_last(const struct gathering *gathering, uint64_t handle,
 	for (size_t i = 0; i < gathering->count; i++) {
 		const struct partition *member = &gathering->members[i];
 		int opcode = 0;
-		int64_t number = gathering_last_word(words, NULL, handle, member->row.id, &opcode);
+		int64_t number =
+		    gathering_last_event(events, NULL, handle, member->row.id, &opcode);
 
 		if (number <= last || opcode == AUDIT_TOMBSTONE_OBJECT)
 			continue;
 		last = number;
 		best = member;
 	}
-	return best ? take(best, gathering->into, handle, err) : 0;
+	return best ? copy_key(best, gathering->into, handle, err) : 0;
 }
 
-int gather_keys(struct gathering *gathering, const struct audit_words *words, struct error *err)
+int gather_keys(struct gathering *gathering, const struct audit_words *events, struct error *err)
 {
 	const struct partition *into = gathering->into;
 	int rc = 0;
@@ -98,12 +99,12 @@ int gather_keys(struct gathering *gathering, const struct audit_words *words, st
 		struct key_ref *refs = NULL;
 		size_t count = 0;
 
-		rc = take_missing(gathering, &gathering->members[i], words, err);
+		rc = copy_missing(gathering, &gathering->members[i], events, err);
 		if (rc == 0)
 			rc = store_key_differing(into->store, gathering->members[i].row.id,
 			    into->row.id, &refs, &count, err);
 		for (size_t j = 0; rc == 0 && j < count; j++)
-			rc = take_last(gathering, refs[j].handle, words, err);
+			rc = copy_newest(gathering, refs[j].handle, events, err);
 		free(refs);
 	}
 	return rc;

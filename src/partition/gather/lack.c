@@ -36,7 +36,7 @@ static int add(const struct survey *survey, size_t member, enum lack_kind kind, 
  * Returns the index of the HSM that most recently changed a user, or the key 'handle' if 'name' is
  * NULL. Only the HSMs for which has[i] is true are considered.
  */
-static size_t told_last(const struct survey *survey, const struct audit_words *words,
+static size_t find_last_updated(const struct survey *survey, const struct audit_words *events,
     const bool *has, const char *name, uint64_t handle)
 {
 	int64_t last = -1;
@@ -44,7 +44,7 @@ static size_t told_last(const struct survey *survey, const struct audit_words *w
 
 	for (size_t i = 0; i < survey->count; i++) {
 		const int64_t number =
-		    gathering_last_word(words, name, handle, survey->members[i].row.id, NULL);
+		    gathering_last_event(events, name, handle, survey->members[i].row.id, NULL);
 
 		if (has[i] && number > last) {
 			last = number;
@@ -69,11 +69,11 @@ static int compare_user(const struct survey *survey, size_t member, const struct
 }
 
 static int survey_user(const struct survey *survey, const struct merged_user *user,
-    const struct audit_words *words, struct error *err)
+    const struct audit_words *events, struct error *err)
 {
 	const char *name = user->row.name;
 	const bool is_deleted =
-	    user->holders < survey->count && gathering_was_deleted(words, name, 0);
+	    user->holders < survey->count && gathering_was_deleted(events, name, 0);
 	struct user_row rows[CLUSTER_HSMS_MAX];
 	bool has[CLUSTER_HSMS_MAX] = {false};
 	const struct user_row *last;
@@ -82,7 +82,7 @@ static int survey_user(const struct survey *survey, const struct merged_user *us
 	for (size_t i = 0; rc == 0 && i < survey->count; i++)
 		rc = store_user_get(survey->members[i].store, survey->members[i].row.id, name,
 		    &rows[i], &has[i], err);
-	last = &rows[told_last(survey, words, has, name, 0)];
+	last = &rows[find_last_updated(survey, events, has, name, 0)];
 	for (size_t i = 0; rc == 0 && is_deleted && i < survey->count; i++) {
 		if (has[i])
 			rc = add(survey, i, LACK_USER_DELETION, 0, name, err);
@@ -103,8 +103,8 @@ static int survey_users(const struct survey *survey, struct error *err)
 {
 	const struct partition *first = survey->members;
 	struct merged_users users = {NULL, 0};
-	struct audit_words words = {NULL, 0};
-	bool has_words = false;
+	struct audit_words events = {NULL, 0};
+	bool has_events = false;
 	int rc = merged_users_list(survey->members, survey->count, &users, err);
 
 	for (size_t i = 0; rc == 0 && i < users.count; i++) {
@@ -112,15 +112,15 @@ static int survey_users(const struct survey *survey, struct error *err)
 
 		if (!user->differs && user->holders == survey->count)
 			continue;
-		if (!has_words) {
-			has_words = true;
+		if (!has_events) {
+			has_events = true;
 			rc = store_audit_words_of_users(
-			    first->store, first->row.id, GATHER_USER_CHANGES, &words, err);
+			    first->store, first->row.id, GATHER_USER_CHANGES, &events, err);
 		}
 		if (rc == 0)
-			rc = survey_user(survey, user, &words, err);
+			rc = survey_user(survey, user, &events, err);
 	}
-	free(words.items);
+	free(events.items);
 	merged_users_done(&users);
 	return rc;
 }
@@ -128,11 +128,11 @@ static int survey_users(const struct survey *survey, struct error *err)
 /* Keys */
 
 static int survey_key(const struct survey *survey, const struct merged_key *key,
-    const struct audit_words *words, struct error *err)
+    const struct audit_words *events, struct error *err)
 {
 	const struct partition *members = survey->members;
 	const bool is_deleted =
-	    key->holders < survey->count && gathering_was_deleted(words, NULL, key->handle);
+	    key->holders < survey->count && gathering_was_deleted(events, NULL, key->handle);
 	struct key_row rows[CLUSTER_HSMS_MAX];
 	bool has[CLUSTER_HSMS_MAX] = {false};
 	size_t last;
@@ -141,7 +141,7 @@ static int survey_key(const struct survey *survey, const struct merged_key *key,
 	for (size_t i = 0; rc == 0 && i < survey->count; i++)
 		rc = store_key_get(
 		    members[i].store, members[i].row.id, key->handle, &rows[i], &has[i], err);
-	last = told_last(survey, words, has, NULL, key->handle);
+	last = find_last_updated(survey, events, has, NULL, key->handle);
 	for (size_t i = 0; rc == 0 && is_deleted && i < survey->count; i++) {
 		if (has[i])
 			rc = add(survey, i, LACK_KEY_DELETION, key->handle, rows[i].label, err);
@@ -163,7 +163,7 @@ static int survey_keys(const struct survey *survey, struct error *err)
 {
 	const struct partition *first = survey->members;
 	struct merged_keys keys = {NULL, 0};
-	struct audit_words words = {NULL, 0};
+	struct audit_words events = {NULL, 0};
 	bool same = false;
 	int rc = gathering_has_same_keys(survey->members, survey->count, &same, err);
 
@@ -172,12 +172,12 @@ static int survey_keys(const struct survey *survey, struct error *err)
 	rc = merged_keys_list(survey->members, survey->count, &keys, err);
 	if (rc == 0)
 		rc = store_audit_words_of_keys(
-		    first->store, first->row.id, GATHER_KEY_CHANGES, &words, err);
+		    first->store, first->row.id, GATHER_KEY_CHANGES, &events, err);
 	for (size_t i = 0; rc == 0 && i < keys.count; i++) {
 		if (keys.keys[i].differs || keys.keys[i].holders < survey->count)
-			rc = survey_key(survey, &keys.keys[i], &words, err);
+			rc = survey_key(survey, &keys.keys[i], &events, err);
 	}
-	free(words.items);
+	free(events.items);
 	free(keys.keys);
 	return rc;
 }
@@ -270,7 +270,7 @@ static int read_holdings(const struct partition *member, struct holdings *own, s
 			     &own->n_certificates, err);
 }
 
-static int survey_rest(const struct survey *survey, struct error *err)
+static int survey_policies(const struct survey *survey, struct error *err)
 {
 	struct holdings all[CLUSTER_HSMS_MAX] = {{.n_anchors = 0}};
 	int rc = 0;
@@ -301,7 +301,7 @@ int partition_find_lacks(
 		return 0;
 	rc = survey_users(&survey, err);
 	if (rc == 0)
-		rc = survey_rest(&survey, err);
+		rc = survey_policies(&survey, err);
 	return rc != 0 ? rc : survey_keys(&survey, err);
 }
 

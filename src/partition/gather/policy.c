@@ -35,20 +35,20 @@ static int gather_values(struct gathering *gathering, struct error *err)
  * Finds the sequence number of the last audit event with one of the given opcodes. Searches the log
  * of 'partition', or all of the cluster's logs if it is 0.
  */
-static int last_of(const struct gathering *gathering, uint64_t opcodes, int64_t partition,
+static int find_last_event(const struct gathering *gathering, uint64_t opcodes, int64_t partition,
     int64_t *number, struct error *err)
 {
 	const struct partition *first = &gathering->members[0];
-	struct audit_words words = {NULL, 0};
-	int rc = store_audit_words_of_users(first->store, first->row.id, opcodes, &words, err);
+	struct audit_words events = {NULL, 0};
+	int rc = store_audit_words_of_users(first->store, first->row.id, opcodes, &events, err);
 
 	*number = 0;
-	for (size_t i = 0; i < words.count; i++) {
-		if (words.items[i].number > *number &&
-		    (!partition || words.items[i].partition == partition))
-			*number = words.items[i].number;
+	for (size_t i = 0; i < events.count; i++) {
+		if (events.items[i].number > *number &&
+		    (!partition || events.items[i].partition == partition))
+			*number = events.items[i].number;
 	}
-	free(words.items);
+	free(events.items);
 	return rc;
 }
 
@@ -83,24 +83,24 @@ static int add_anchors(
 {
 	const struct partition *into = gathering->into;
 	struct anchor_row *own = NULL, *existing = NULL;
-	size_t n_own = 0, n_standing = 0;
+	size_t n_own = 0, n_existing = 0;
 	int64_t registered = 0, deregistered = 0;
 	int rc = store_anchor_list(from->store, from->row.id, &own, &n_own, err);
 
 	for (size_t i = 0; rc == 0 && i < n_own; i++) {
-		rc = store_anchor_list(into->store, into->row.id, &existing, &n_standing, err);
-		if (rc == 0 && !gathering_has_anchor(existing, n_standing, own[i].certificate)) {
-			rc = last_of(gathering, AUDIT_BIT(AUDIT_CERT_REGISTER), from->row.id,
-			    &registered, err);
+		rc = store_anchor_list(into->store, into->row.id, &existing, &n_existing, err);
+		if (rc == 0 && !gathering_has_anchor(existing, n_existing, own[i].certificate)) {
+			rc = find_last_event(gathering, AUDIT_BIT(AUDIT_CERT_REGISTER),
+			    from->row.id, &registered, err);
 			if (rc == 0)
-				rc = last_of(gathering, AUDIT_BIT(AUDIT_CERT_DEREGISTER), 0,
+				rc = find_last_event(gathering, AUDIT_BIT(AUDIT_CERT_DEREGISTER), 0,
 				    &deregistered, err);
 			if (rc == 0 && registered > deregistered)
-				rc = add_anchor(into, &own[i], existing, n_standing, err);
+				rc = add_anchor(into, &own[i], existing, n_existing, err);
 		}
-		anchor_rows_free(existing, n_standing);
+		anchor_rows_free(existing, n_existing);
 		existing = NULL;
-		n_standing = 0;
+		n_existing = 0;
 	}
 	anchor_rows_free(own, n_own);
 	return rc;
@@ -110,16 +110,16 @@ static int replace_anchors(
     const struct partition *from, const struct partition *into, struct error *err)
 {
 	struct anchor_row *own = NULL, *existing = NULL;
-	size_t n_own = 0, n_standing = 0;
+	size_t n_own = 0, n_existing = 0;
 	int rc = store_anchor_list(from->store, from->row.id, &own, &n_own, err);
 
 	if (rc == 0)
-		rc = store_anchor_list(into->store, into->row.id, &existing, &n_standing, err);
-	for (size_t i = 0; rc == 0 && i < n_standing; i++)
+		rc = store_anchor_list(into->store, into->row.id, &existing, &n_existing, err);
+	for (size_t i = 0; rc == 0 && i < n_existing; i++)
 		rc = store_anchor_remove(into->store, into->row.id, existing[i].reference, err);
 	for (size_t i = 0; rc == 0 && i < n_own; i++)
 		rc = store_anchor_add(into->store, into->row.id, &own[i], err);
-	anchor_rows_free(existing, n_standing);
+	anchor_rows_free(existing, n_existing);
 	anchor_rows_free(own, n_own);
 	return rc;
 }
@@ -128,7 +128,7 @@ static int replace_anchors(
  * Finds the HSM that has the newest audit event with one of the given opcodes. Defaults to the
  * first HSM if there is no such event.
  */
-static int changed_last(const struct gathering *gathering, uint64_t opcodes,
+static int find_last_changed(const struct gathering *gathering, uint64_t opcodes,
     const struct partition **latest, struct error *err)
 {
 	int64_t last = 0, number = 0;
@@ -136,7 +136,8 @@ static int changed_last(const struct gathering *gathering, uint64_t opcodes,
 
 	*latest = &gathering->members[0];
 	for (size_t i = 0; rc == 0 && i < gathering->count; i++) {
-		rc = last_of(gathering, opcodes, gathering->members[i].row.id, &number, err);
+		rc =
+		    find_last_event(gathering, opcodes, gathering->members[i].row.id, &number, err);
 		if (number > last) {
 			last = number;
 			*latest = &gathering->members[i];
@@ -149,14 +150,14 @@ static int gather_anchors(struct gathering *gathering, struct error *err)
 {
 	struct partition *into = gathering->into;
 	const struct partition *latest = NULL;
-	int rc = changed_last(gathering, ANCHOR_CHANGES, &latest, err);
+	int rc = find_last_changed(gathering, ANCHOR_CHANGES, &latest, err);
 
 	if (rc == 0 && latest != &gathering->members[0])
 		rc = replace_anchors(latest, into, err);
 	for (size_t i = 0; rc == 0 && i < gathering->count; i++)
 		rc = add_anchors(gathering, &gathering->members[i], err);
 	if (rc == 0)
-		rc = changed_last(gathering, AUDIT_BIT(AUDIT_SET_POLICY), &latest, err);
+		rc = find_last_changed(gathering, AUDIT_BIT(AUDIT_SET_POLICY), &latest, err);
 	if (rc != 0 || into->row.mtls_level == latest->row.mtls_level)
 		return rc;
 	into->row.mtls_level = latest->row.mtls_level;
@@ -182,7 +183,8 @@ static int count_holders(
 }
 
 /* Adds the trust anchor if a majority of the HSMs have it, and removes it if a majority don't. */
-static int vote_on(struct gathering *gathering, const struct anchor_row *anchor, struct error *err)
+static int apply_majority_to(
+    struct gathering *gathering, const struct anchor_row *anchor, struct error *err)
 {
 	const struct partition *into = gathering->into;
 	struct anchor_row *existing = NULL;
@@ -201,7 +203,7 @@ static int vote_on(struct gathering *gathering, const struct anchor_row *anchor,
 	return rc;
 }
 
-static int vote(struct gathering *gathering, struct error *err)
+static int apply_majority(struct gathering *gathering, struct error *err)
 {
 	int rc = 0;
 
@@ -212,7 +214,7 @@ static int vote(struct gathering *gathering, struct error *err)
 
 		rc = store_anchor_list(member->store, member->row.id, &own, &count, err);
 		for (size_t j = 0; rc == 0 && j < count; j++)
-			rc = vote_on(gathering, &own[j], err);
+			rc = apply_majority_to(gathering, &own[j], err);
 		anchor_rows_free(own, count);
 	}
 	return rc;
@@ -249,6 +251,6 @@ int gather_policies(struct gathering *gathering, struct error *err)
 		rc = has_same_anchors(&gathering->members[0], &gathering->members[i], &same, err);
 	if (rc != 0 || same)
 		return rc;
-	return gathering_is_guarded(gathering, QUORUM_CLUSTER) ? vote(gathering, err)
-							       : gather_anchors(gathering, err);
+	return gathering_needs_quorum(gathering, QUORUM_CLUSTER) ? apply_majority(gathering, err)
+								 : gather_anchors(gathering, err);
 }

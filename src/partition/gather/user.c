@@ -18,21 +18,21 @@
 struct users {
 	struct gathering *gathering;
 	/* Audit events, loaded when the first inconsistent user is found. */
-	struct audit_words words;
-	bool has_words;
-	bool is_guarded; /* True if user management requires quorum approval. */
-	int64_t added;   /* In a dry run, the net number of users that would be added. */
+	struct audit_words events;
+	bool has_events;
+	bool needs_quorum; /* True if user management requires quorum approval. */
+	int64_t added;     /* In a dry run, the net number of users that would be added. */
 };
 
 /* The state of one user on one HSM. */
-struct opinion {
+struct user_state {
 	int64_t number; /* Sequence number of the HSM's last event about the user, or 0. */
 	bool found;
 	struct user_row row;
 };
 
-static int ask_members(
-    const struct users *users, const char *name, struct opinion *opinions, struct error *err)
+static int read_states(
+    const struct users *users, const char *name, struct user_state *states, struct error *err)
 {
 	const struct gathering *gathering = users->gathering;
 	int rc = 0;
@@ -40,29 +40,29 @@ static int ask_members(
 	for (size_t i = 0; rc == 0 && i < gathering->count; i++) {
 		const struct partition *member = &gathering->members[i];
 
-		opinions[i].number =
-		    gathering_last_word(&users->words, name, 0, member->row.id, NULL);
+		states[i].number =
+		    gathering_last_event(&users->events, name, 0, member->row.id, NULL);
 		rc = store_user_get(
-		    member->store, member->row.id, name, &opinions[i].row, &opinions[i].found, err);
+		    member->store, member->row.id, name, &states[i].row, &states[i].found, err);
 	}
 	return rc;
 }
 
-static bool agree(const struct opinion *a, const struct opinion *b)
+static bool agree(const struct user_state *a, const struct user_state *b)
 {
 	return a->found == b->found && (!a->found || partition_same_user(&a->row, &b->row));
 }
 
 /* Returns the state that more than half of the HSMs have, or NULL if there is no majority. */
-static const struct opinion *most(const struct opinion *opinions, size_t count)
+static const struct user_state *find_majority(const struct user_state *states, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
 		size_t same = 0;
 
 		for (size_t j = 0; j < count; j++)
-			same += agree(&opinions[i], &opinions[j]);
+			same += agree(&states[i], &states[j]);
 		if (same > count / 2)
-			return &opinions[i];
+			return &states[i];
 	}
 	return NULL;
 }
@@ -71,21 +71,21 @@ static const struct opinion *most(const struct opinion *opinions, size_t count)
  * Returns the most recently changed state among the HSMs that have the user. If no HSM has logged a
  * change, returns the first. Returns NULL if no HSM has the user.
  */
-static const struct opinion *last(const struct opinion *opinions, size_t count)
+static const struct user_state *find_newest(const struct user_state *states, size_t count)
 {
-	const struct opinion *best = NULL;
+	const struct user_state *best = NULL;
 
 	for (size_t i = 0; i < count; i++) {
-		if (opinions[i].found && (!best || opinions[i].number > best->number))
-			best = &opinions[i];
+		if (states[i].found && (!best || states[i].number > best->number))
+			best = &states[i];
 	}
 	return best;
 }
 
-static bool is_admin(const struct opinion *opinions, size_t count)
+static bool is_admin(const struct user_state *states, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
-		if (opinions[i].found && opinions[i].row.role != ROLE_CRYPTO_USER)
+		if (states[i].found && states[i].row.role != ROLE_CRYPTO_USER)
 			return true;
 	}
 	return false;
@@ -110,7 +110,7 @@ static int drop(struct users *users, const char *name, struct error *err)
 
 	if (rc != 0 || owned)
 		return rc;
-	if (users->gathering->is_dry) {
+	if (users->gathering->is_dry_run) {
 		users->added--;
 		return 0;
 	}
@@ -129,7 +129,7 @@ static int put(struct users *users, const struct user_row *row, bool exists, str
 	}
 	if (rc != 0)
 		return rc;
-	if (users->gathering->is_dry) {
+	if (users->gathering->is_dry_run) {
 		users->added += !exists;
 		return 0;
 	}
@@ -137,59 +137,59 @@ static int put(struct users *users, const struct user_row *row, bool exists, str
 		      : store_user_add(into->store, into->row.id, row, err);
 }
 
-static int decide(
-    struct users *users, const char *name, const struct opinion *opinions, struct error *err)
+static int merge_user(
+    struct users *users, const char *name, const struct user_state *states, struct error *err)
 {
 	struct partition *into = users->gathering->into;
 	size_t count = users->gathering->count;
-	const struct opinion *best = last(opinions, count);
+	const struct user_state *best = find_newest(states, count);
 	struct user_row existing;
 	bool exists = false;
 	int rc = store_user_get(into->store, into->row.id, name, &existing, &exists, err);
 
 	if (rc != 0 || !best)
 		return rc;
-	if (gathering_was_deleted(&users->words, name, 0))
+	if (gathering_was_deleted(&users->events, name, 0))
 		return exists ? drop(users, name, err) : 0;
-	if (users->is_guarded && is_admin(opinions, count))
-		best = most(opinions, count);
+	if (users->needs_quorum && is_admin(states, count))
+		best = find_majority(states, count);
 	if (best && best->found)
 		return put(users, &best->row, exists, err);
 	rc = leave_out(users, name, err);
 	return rc == 0 && best && exists ? drop(users, name, err) : rc;
 }
 
-static int read_words(struct users *users, struct error *err)
+static int read_events(struct users *users, struct error *err)
 {
 	const struct partition *first = &users->gathering->members[0];
 
-	if (users->has_words)
+	if (users->has_events)
 		return 0;
-	users->has_words = true;
+	users->has_events = true;
 	return store_audit_words_of_users(
-	    first->store, first->row.id, GATHER_USER_CHANGES, &users->words, err);
+	    first->store, first->row.id, GATHER_USER_CHANGES, &users->events, err);
 }
 
 /*
  * Merges a user who differs between the first HSM and 'member'. To merge each user only once, does
  * nothing if an earlier HSM also differs.
  */
-static int settle(struct users *users, size_t member, const char *name, struct error *err)
+static int merge_once(struct users *users, size_t member, const char *name, struct error *err)
 {
-	struct opinion *opinions = calloc(users->gathering->count, sizeof(*opinions));
-	bool is_settled = false;
+	struct user_state *states = calloc(users->gathering->count, sizeof(*states));
+	bool is_merged = false;
 	int rc;
 
-	if (!opinions)
+	if (!states)
 		return error_raise(err, ERR_MEMORY);
-	rc = read_words(users, err);
+	rc = read_events(users, err);
 	if (rc == 0)
-		rc = ask_members(users, name, opinions, err);
+		rc = read_states(users, name, states, err);
 	for (size_t i = 1; rc == 0 && i < member; i++)
-		is_settled = is_settled || !agree(&opinions[0], &opinions[i]);
-	if (rc == 0 && !is_settled)
-		rc = decide(users, name, opinions, err);
-	free(opinions);
+		is_merged = is_merged || !agree(&states[0], &states[i]);
+	if (rc == 0 && !is_merged)
+		rc = merge_user(users, name, states, err);
+	free(states);
 	return rc;
 }
 
@@ -197,7 +197,7 @@ static int settle(struct users *users, size_t member, const char *name, struct e
  * Merges the users of 'member' that are different or absent on the first HSM. If 'missing' is set,
  * instead merges the first HSM's users that 'member' doesn't have.
  */
-static int settle_differing(struct users *users, size_t member, bool missing, struct error *err)
+static int merge_differing(struct users *users, size_t member, bool missing, struct error *err)
 {
 	const struct partition *from = &users->gathering->members[missing ? 0 : member];
 	const struct partition *to = &users->gathering->members[missing ? member : 0];
@@ -211,7 +211,7 @@ static int settle_differing(struct users *users, size_t member, bool missing, st
 
 		rc = store_user_get(to->store, to->row.id, rows[i].name, &other, &found, err);
 		if (rc == 0 && (!found || (!missing && !partition_same_user(&rows[i], &other))))
-			rc = settle(users, member, rows[i].name, err);
+			rc = merge_once(users, member, rows[i].name, err);
 	}
 	free(rows);
 	return rc;
@@ -220,14 +220,14 @@ static int settle_differing(struct users *users, size_t member, bool missing, st
 int gather_users(struct gathering *gathering, struct error *err)
 {
 	struct users users = {
-	    .gathering = gathering, .is_guarded = gathering_is_guarded(gathering, QUORUM_USER)};
+	    .gathering = gathering, .needs_quorum = gathering_needs_quorum(gathering, QUORUM_USER)};
 	int rc = 0;
 
 	for (size_t i = 1; rc == 0 && i < gathering->count; i++) {
-		rc = settle_differing(&users, i, false, err);
+		rc = merge_differing(&users, i, false, err);
 		if (rc == 0)
-			rc = settle_differing(&users, i, true, err);
+			rc = merge_differing(&users, i, true, err);
 	}
-	free(users.words.items);
+	free(users.events.items);
 	return rc;
 }

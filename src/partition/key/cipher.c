@@ -46,7 +46,7 @@ int partition_check_use(enum key_purpose purpose, const struct key_view *key, st
 		   : error_raise(err, ERR_KEY_NOT_PERMITTED, key_attribute_name(flags[purpose]));
 }
 
-static bool takes_type(enum cipher_mechanism mechanism, enum key_type type)
+static bool accepts_type(enum cipher_mechanism mechanism, enum key_type type)
 {
 	return type == mechanisms[mechanism].type || (mechanism == CIPHER_HMAC && type == KEY_AES);
 }
@@ -58,7 +58,7 @@ static int check_key(enum cipher_mechanism mechanism, enum key_purpose purpose,
 	bool is_public = purpose == KEY_TO_ENCRYPT || purpose == KEY_TO_VERIFY;
 	char text[96];
 
-	if (takes_type(mechanism, key->type) &&
+	if (accepts_type(mechanism, key->type) &&
 	    (!is_pair || (key->class == KEY_CLASS_PUBLIC) == is_public))
 		return 0;
 	(void)snprintf(text, sizeof(text), "the key must be %s%s", mechanisms[mechanism].name,
@@ -114,7 +114,7 @@ static int check_base(
 		fits = key->type == KEY_EC && key->class == KEY_CLASS_PRIVATE &&
 		       key->curve != CURVE_ED25519;
 	else
-		fits = takes_type(parameters->prf, key->type);
+		fits = accepts_type(parameters->prf, key->type);
 	return fits ? 0
 		    : error_raise(err, ERR_KEY_TYPE_MISMATCH,
 			  parameters->mechanism == DERIVE_ECDH

@@ -22,7 +22,7 @@ int key_conditions_write(const struct key_filter *conditions, struct bytes *out,
 }
 
 /* Reads the next condition. The buffer 'text' must have KEY_LABEL_SIZE bytes. */
-static int next(
+static int read_condition(
     struct bytes_reader *reader, struct key_condition *condition, char *text, struct error *err)
 {
 	const unsigned char *data;
@@ -53,7 +53,7 @@ int key_conditions_match(
 		struct key_condition condition;
 		const struct key_filter one = {&condition, 1};
 
-		rc = next(&reader, &condition, text, err);
+		rc = read_condition(&reader, &condition, text, err);
 		if (rc == 0)
 			*matches = key_filter_matches(&one, key);
 		bytes_done(&condition.binary);
@@ -80,7 +80,7 @@ int key_conditions_read(
 		}
 		found.conditions = grown;
 		grown += found.count++;
-		rc = next(&reader, grown, text, err);
+		rc = read_condition(&reader, grown, text, err);
 		grown->text = strdup(text);
 		if (rc == 0 && !grown->text)
 			rc = error_raise(err, ERR_MEMORY);
@@ -123,7 +123,7 @@ int key_conditions_apply(const struct bytes *conditions, const struct attribute_
 		struct key_condition condition;
 		const struct key_filter one = {&condition, 1};
 
-		rc = next(&reader, &condition, text, err);
+		rc = read_condition(&reader, &condition, text, err);
 		if (rc == 0 && key_attribute_kind(condition.attribute) == ATTRIBUTE_BOOL &&
 		    !is_given(given, condition.attribute))
 			assign(&condition, &key->view);

@@ -15,7 +15,7 @@
  * capacity, up to 64 keys.
  */
 #define BLOCK_MAX 64
-#define BLOCKS_IN_FREE_ROOM 16
+#define BLOCKS_IN_FREE_CAPACITY 16
 
 static int add_session_keys(const struct partition *partition,
     const struct partition_session *session, struct key_counts *counts, struct error *err)
@@ -41,7 +41,7 @@ int partition_count_keys(const struct partition *partition, const struct partiti
 /*
  * Raises ERR_KEY_LIMIT. 'kind' is inserted before "keys" in the hint, and is "" or "asymmetric ".
  */
-static int refuse_room(
+static int raise_key_limit(
     const struct partition *partition, const char *kind, uint64_t limit, struct error *err)
 {
 	int rc = error_raise(err, ERR_KEY_LIMIT);
@@ -62,15 +62,15 @@ int partition_check_limits(const struct partition *partition, const struct key_c
 	const struct hsm_limits *limits = hsm_limits(partition->row.type);
 
 	if (more->total && present->total + more->total > limits->keys)
-		return refuse_room(partition, "", limits->keys, err);
+		return raise_key_limit(partition, "", limits->keys, err);
 	if (more->asymmetric && present->asymmetric + more->asymmetric > limits->asymmetric_keys)
-		return refuse_room(partition, "asymmetric ", limits->asymmetric_keys, err);
+		return raise_key_limit(partition, "asymmetric ", limits->asymmetric_keys, err);
 	return 0;
 }
 
 /* Returns true if the session's reservation is still valid and is large enough for 'keys'. */
-static bool covers(const struct partition *partition, const struct partition_session *session,
-    const struct key_counts *keys)
+static bool reservation_covers(const struct partition *partition,
+    const struct partition_session *session, const struct key_counts *keys)
 {
 	const struct reservation *reserved = &session->reserved;
 
@@ -86,7 +86,7 @@ bool partition_has_reserved(const struct partition *partition,
 
 	keys.total += more->total;
 	keys.asymmetric += more->asymmetric;
-	return covers(partition, session, &keys);
+	return reservation_covers(partition, session, &keys);
 }
 
 int partition_check_room(const struct partition *partition, const struct partition_session *session,
@@ -104,9 +104,9 @@ int partition_check_room(const struct partition *partition, const struct partiti
 	return rc != 0 ? rc : partition_check_limits(partition, &present, more, err);
 }
 
-static uint64_t block_of(uint64_t present, uint64_t limit)
+static uint64_t block_size(uint64_t present, uint64_t limit)
 {
-	uint64_t block = present < limit ? (limit - present) / BLOCKS_IN_FREE_ROOM : 0;
+	uint64_t block = present < limit ? (limit - present) / BLOCKS_IN_FREE_CAPACITY : 0;
 
 	return block < BLOCK_MAX ? block : BLOCK_MAX;
 }
@@ -125,10 +125,10 @@ static int choose_block(const struct partition *partition, const struct partitio
 	if (rc == 0)
 		rc = store_login_count_keys(
 		    partition->store, partition->row.id, session->login, &present, err);
-	block->total = block_of(present.total + keys->total, limits->keys);
+	block->total = block_size(present.total + keys->total, limits->keys);
 	if (keys->asymmetric > 0)
 		block->asymmetric =
-		    block_of(present.asymmetric + keys->asymmetric, limits->asymmetric_keys);
+		    block_size(present.asymmetric + keys->asymmetric, limits->asymmetric_keys);
 	if (block->asymmetric > block->total)
 		block->asymmetric = block->total;
 	return rc;
@@ -160,7 +160,7 @@ int partition_session_room_set(const struct partition *partition, struct partiti
 	struct key_counts block = {0};
 	int rc = 0;
 
-	if (reserves && covers(partition, session, keys) &&
+	if (reserves && reservation_covers(partition, session, keys) &&
 	    reserved->room.total - keys->total <= reserved->block.total &&
 	    reserved->room.asymmetric - keys->asymmetric <= reserved->block.asymmetric)
 		return 0;

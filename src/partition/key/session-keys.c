@@ -35,7 +35,7 @@ static uint64_t hash_id(const void *id, size_t len)
 }
 
 /* Adds keys->spare to the indexes. The caller must have filled it with a key. */
-static void enter_spare(struct session_keys *keys)
+static void insert_spare(struct session_keys *keys)
 {
 	struct session_key *key = keys->spare;
 	const struct key_view *view = &key->object.view;
@@ -66,7 +66,7 @@ int session_keys_add(struct session_keys *keys, const struct key_object *key, st
 		return error_raise(err, ERR_MEMORY);
 	rc = key_object_copy(&keys->spare->object, key, err);
 	if (rc == 0)
-		enter_spare(keys);
+		insert_spare(keys);
 	return rc;
 }
 
@@ -99,7 +99,7 @@ void session_keys_replace(struct session_keys *keys, struct key_object *key)
 		return;
 	keys->spare->object = *key;
 	key_object_init(key);
-	enter_spare(keys);
+	insert_spare(keys);
 }
 
 /*

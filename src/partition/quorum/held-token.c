@@ -97,17 +97,17 @@ static int find(const struct partition *partition, const struct partition_sessio
     struct error *err)
 {
 	struct held_token_row *rows = NULL;
-	size_t count = 0, named = 0;
+	size_t count = 0, n_matches = 0;
 	int rc = partition_held_list(partition, session, &rows, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (approval_holds_record(approval, &rows[i].token)) {
 			*row = rows[i];
-			named++;
+			n_matches++;
 		}
 	}
 	free(rows);
-	*found = named == 1 && is_own(session, row);
+	*found = n_matches == 1 && is_own(session, row);
 	return rc;
 }
 
@@ -229,14 +229,14 @@ int partition_held_set_value(struct partition *partition, const struct partition
     struct error *err)
 {
 	const unsigned *values = partition->row.quorum;
-	unsigned guard = service == QUORUM_QUORUM ? value : values[QUORUM_QUORUM];
+	unsigned quorum_value = service == QUORUM_QUORUM ? value : values[QUORUM_QUORUM];
 	int rc = partition_permit(partition, session, PERMIT_QUORUM_SET_VALUE, err);
 
 	if (rc != 0)
 		return rc;
 	if (value < QUORUM_MIN)
 		return error_raise(err, ERR_QUORUM_VALUE);
-	if (guard < values[QUORUM_USER])
+	if (quorum_value < values[QUORUM_USER])
 		return error_raise(err, ERR_QUORUM_ORDER);
 	return partition_quorum_set_value(partition, session, service, value, approval, err);
 }
