@@ -95,11 +95,10 @@ def set_sanitizer_options(log):
         os.environ[name] = f"{options}:{os.environ.get(name, '')}:exitcode=99:log_path='{log}'"
 
 
-def findings(log):
+def reports(log):
     for path in sorted(glob.glob(glob.escape(log) + ".*")):
         with open(path, encoding="utf-8", errors="replace") as file:
-            if FINDING.search(report := file.read()):
-                yield report
+            yield file.read()
 
 
 def main(command):
@@ -113,9 +112,13 @@ def main(command):
         log = os.path.join(scratch, "sanitizer")
         set_sanitizer_options(log)
         status = run_restricted(command, programs, scratch) if programs else run(command)
-        for report in findings(log):
-            print(f"FAILED: a sanitizer reports:\n{report}", file=sys.stderr)
-            status = 1
+        for report in reports(log):
+            if FINDING.search(report):
+                print(f"FAILED: a sanitizer reports:\n{report}", file=sys.stderr)
+                status = 1
+            elif status != 0:
+                # The sanitizer itself can fail, and then its notice is the only explanation.
+                print(f"A sanitizer also wrote:\n{report}", file=sys.stderr)
         return status
     finally:
         shutil.rmtree(scratch, ignore_errors=True)
