@@ -1,4 +1,4 @@
-/* The 'drill' command, which tests a script by injecting faults into its requests. */
+/* Implements 'localhsm drill', which tests a script by injecting faults into its requests. */
 #include "lab/drill.h"
 
 #include "commands/localhsm/commands.h"
@@ -46,7 +46,7 @@ enum option {
 	OPT_OUTPUT,
 };
 
-/* From DRILL_RECOVERED to DRILL_VERDICTS. */
+/* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
 static const struct option_choice verdicts[] = {
     {"recovered", "Fail unless the command succeeds on the first attempt in every trial"},
     {"stuck", "Fail unless the command produces the correct result in every trial, either at once "
@@ -126,7 +126,7 @@ static const struct example examples[] = {
 	"drill --only CreateKey:1:throttled --output text -- localhsm kms create-key"},
 };
 
-/* *seconds stays as it is without the option. */
+/* Parses the --timeout option. Leaves '*seconds' unchanged if the option is absent. */
 static int read_timeout(const struct args *args, unsigned *seconds, struct error *err)
 {
 	const char *text = args_text(args, OPT_TIMEOUT);
@@ -141,7 +141,10 @@ static int check(const struct args *args, struct error *err)
 	return read_timeout(args, &seconds, err);
 }
 
-/* The client host that cloudhsm-cli finds, with the CA file that it borrows from the prefix. */
+/*
+ * Copies the user's client configuration into the workspace. If the configuration relies on the CA
+ * certificate in the installation directory, that file is copied too.
+ */
 static int copy_own_client(struct host *host, const struct scratch *scratch, struct error *err)
 {
 	const struct home *home = &host->home;
@@ -160,7 +163,10 @@ static int copy_own_client(struct host *host, const struct scratch *scratch, str
 	return rc;
 }
 
-/* start stays as it is if the user has no estate. */
+/*
+ * Saves a snapshot of the user's simulated account, and stores its path in 'start'. Leaves 'start'
+ * unchanged if the user has no account yet.
+ */
 static int save_own_estate(struct app *app, const struct scratch *scratch, char buffer[PATH_MAX],
     struct fresh_contents *start, struct error *err)
 {
@@ -189,11 +195,17 @@ static void end_no_change(const struct trial_change *change UNUSED, bool is_made
 {
 }
 
-/* The estate from which every run begins: strict, and with a new journal. */
+/*
+ * Creates the simulated account from which every run starts. Strict mode is turned on, and the
+ * command history is reset.
+ */
 static int make_start(struct command_context *context, const struct scratch *scratch,
     struct fresh_contents *contents, struct error *err)
 {
-	/* With this port, declared keys are listed in the same order in each drill. */
+	/*
+	 * Installing these no-op hooks keeps the keys from --apply in the same order in every
+	 * drill.
+	 */
 	static const struct trial_port no_faults = {begin_no_change, end_no_change};
 	struct app *app = context->app;
 	struct fresh_contents start = *contents;
@@ -238,7 +250,9 @@ static enum drill_verdict read_fail_on(const struct args *args)
 	return choice < 0 ? DRILL_SILENT : (enum drill_verdict)(DRILL_RECOVERED + choice);
 }
 
-/* A worker sets a variable, and that may free the array that environ points to now. */
+/*
+ * Copies the 'environ' array, because a worker process calls setenv(), which can free the original.
+ */
 static char **copy_environment(void)
 {
 	size_t count = 0;
@@ -290,7 +304,9 @@ static int run_trials(struct command_context *context, const struct args *args,
 	return rc;
 }
 
-/* The options that decide how a trial ends. */
+/*
+ * Builds the shell command that reproduces a trial, including every option that affects the result.
+ */
 static void quote_command(const struct args *args, struct bytes *before, struct bytes *after)
 {
 	static const enum option repeated[] = {OPT_SNAPSHOT, OPT_APPLY, OPT_TIMEOUT, OPT_MAX_COPY};
@@ -357,7 +373,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = lab_plan_read(contents.plan_path, getenv, &contents.plan, err);
 	if (rc != 0)
 		return rc;
-	/* Until here Ctrl-C ends the process at once: there is nothing to remove. */
+	/* From here on, defer Ctrl-C so that the temporary directory can be removed. */
 	interrupt_hold(&app->host.ports);
 	rc = workspace_make(&scratch, getenv, err);
 	if (rc == 0)
@@ -365,7 +381,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = make_start(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
-	/* Each run has a namespace of its own inside this one, and prints no warnings about it. */
+	/* Isolate the network now, so that any warning is printed once rather than by every run. */
 	if (rc == 0)
 		rc = network_guard(NETWORK_DENIED, app_warn, context, err);
 	app->host.ports.context = context;

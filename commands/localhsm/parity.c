@@ -1,4 +1,7 @@
-/* localhsm parity: runs the probe on a temporary cluster, and compares it with a recording. */
+/*
+ * Implements 'localhsm parity', which runs the probe script on a temporary cluster and compares the
+ * output with a recording from a real cluster.
+ */
 #include "lab/parity.h"
 
 #include "commands/localhsm/commands.h"
@@ -27,7 +30,7 @@
 #define WAIT_MS 250
 #define LOG_MAX (1 << 20)
 
-/* The build makes these of scripts/probe and parity.sh. */
+/* The build embeds the contents of scripts/probe and parity.sh in these strings. */
 extern const char probe_sh[], parity_sh[];
 
 enum option { OPT_FILE, OPT_OUTPUT };
@@ -105,7 +108,10 @@ static int write_script(
 
 static int prepare(struct command_context *context, struct scratch *scratch, struct error *err)
 {
-	/* The user's logins and settings would change the answers. */
+	/*
+	 * Remove these variables, because the user's credentials and settings would affect the
+	 * results.
+	 */
 	static const char *const settings[] = {"CLOUDHSM_*", "DESTINATION_CLOUDHSM_*", "AWS_*",
 	    "PROBE_*", "LOCALHSM_TRIAL*", "LOCALHSM_GUESS*", "LOCALHSM_DATABASE", "BASH_ENV",
 	    "BASH_FUNC_*", "SHELLOPTS", "BASHOPTS"};
@@ -146,7 +152,10 @@ static int refuse_run(const struct scratch *scratch, int status, struct error *e
 	return ERR_RUN;
 }
 
-/* Of the recording, the script gets only numbers, and words that the reader knows. */
+/*
+ * Runs the probe script on a temporary cluster. The recording is untrusted, so only validated
+ * numbers and keywords from its header are passed to the script.
+ */
 static int run_probe(
     struct app *app, const struct scratch *scratch, const struct json *header, struct error *err)
 {
@@ -169,7 +178,10 @@ static int run_probe(
 	while (rc == 0 && !child_wait(&child, WAIT_MS))
 		continue;
 	(void)sigprocmask(SIG_SETMASK, &app->inheritance.blocked, NULL);
-	/* The probe has cleaned up after that signal, and now it is our turn. */
+	/*
+	 * The probe has already handled the signal. Raise it again so that this process cleans up
+	 * and exits too.
+	 */
 	if (child.ending != 0)
 		(void)raise(child.ending);
 	return rc == 0 && child.status != 0 ? refuse_run(scratch, child.status, err) : rc;
@@ -202,7 +214,7 @@ static int measure(struct command_context *context, const struct recording *ther
 	struct scratch scratch = {.path = NULL};
 	int rc;
 
-	/* Until here Ctrl-C ends the process at once: there is nothing to remove. */
+	/* From here on, defer Ctrl-C so that the temporary directory can be removed. */
 	interrupt_hold(&app->host.ports);
 	rc = prepare(context, &scratch, err);
 	if (rc == 0)

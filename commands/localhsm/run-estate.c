@@ -1,4 +1,4 @@
-/* Opens or makes the estate of a run. */
+/* Opens or creates the simulated account in which a command runs. */
 #include "commands/localhsm/run-estate.h"
 
 #include "base/error.h"
@@ -19,7 +19,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Programs that make clusters may choose another client host than those that use them. */
+/*
+ * Returns true if all programs agree on the client directory. The programs that create clusters can
+ * choose a different directory than the programs that edit the configuration.
+ */
 static bool has_one_client(const struct host *host)
 {
 	struct host other;
@@ -32,7 +35,10 @@ static bool has_one_client(const struct host *host)
 	return is_same;
 }
 
-/* The paths are absolute, so the command may change its directory and HOME. */
+/*
+ * The exported paths are absolute, so they stay valid if the command changes its working directory
+ * or HOME.
+ */
 int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 {
 	int rc = host_find(host, HOME_MAKE, err);
@@ -46,7 +52,11 @@ int run_use_estate(struct host *host, bool keeps_network, struct error *err)
 	return rc == 0 ? environment_set("LOCALHSM_HOME", host->home.estate, err) : rc;
 }
 
-/* A library of the user may use the file of cloudhsm-cli, and must still do so in strict mode. */
+/*
+ * Adapts the copy of the user's client configuration. Outside strict mode, libraries can fall back
+ * to cloudhsm-cli's configuration file. We share that configuration with them explicitly, so that
+ * they keep working in strict mode.
+ */
 static int keep_client(struct command_context *context, struct error *err)
 {
 	struct app *app = context->app;
@@ -56,7 +66,10 @@ static int keep_client(struct command_context *context, struct error *err)
 
 	if (config_state_at(app->host.home.client) != CONFIG_CONFIGURED)
 		return client_host_configure(context, app, &is_configured, err);
-	/* If the file is invalid, the programs that need it say so. */
+	/*
+	 * Ignore an invalid configuration file here. The programs that need the file will report
+	 * the error.
+	 */
 	if (estate_is_strict(app->host.estate) || host_edit_config(&app->host, &ignored) != 0)
 		return 0;
 	rc = config_share(app->host.config, err);
@@ -95,7 +108,10 @@ static int apply(struct app *app, const struct fresh_contents *contents, struct 
 	return rc;
 }
 
-/* The password is exported so that the command can log in as the admin. */
+/*
+ * Generates an admin password if the user didn't set one, and exports it so that the command can
+ * log in as the admin.
+ */
 static int ensure_admin_password(struct app *app, struct error *err)
 {
 	char password[UUID_SIZE];
@@ -144,10 +160,10 @@ static int choose_home(
     struct host *host, const struct scratch *scratch, bool has_users_client, struct error *err)
 {
 	char path[PATH_MAX];
-	/* The drill copies the estate from here for each trial. */
+	/* 'localhsm drill' relies on this location when it copies the account for each trial. */
 	int rc = host_choose(host, workspace_path(scratch, TRIAL_ESTATE, path), err);
 
-	/* These name a configuration and an appliance of the user's estate. */
+	/* Unset these variables, because they refer to resources in the user's own account. */
 	if (!has_users_client) {
 		(void)unsetenv("CLOUDHSM_CONFIG_FILENAME");
 		(void)unsetenv("LOCALHSM_LUNA");
@@ -175,7 +191,10 @@ int run_make_estate(struct command_context *context, const struct scratch *scrat
 		rc = apply(app, contents, err);
 	if (rc == 0 && contents->n_crypto_users > 0)
 		rc = create_cluster(app, contents, err);
-	/* The configurations that it would renew do not exist here. */
+	/*
+	 * Cancel any pending update of stale client configuration files, which don't exist in a
+	 * temporary account.
+	 */
 	app->renewal = (struct renewal){.stale = 0};
 	return rc;
 }

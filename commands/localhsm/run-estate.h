@@ -1,4 +1,7 @@
-/* The estate that the command and the endpoint use: the user's, or a throw-away one. */
+/*
+ * Prepares the simulated account that a command uses, which is either the user's own account or a
+ * temporary one.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_RUN_ESTATE_H
 #define LOCALHSM_COMMANDS_LOCALHSM_RUN_ESTATE_H
 
@@ -14,29 +17,40 @@ struct lab_plan;
 struct lab_user;
 struct scratch;
 
-/* The initial contents of a temporary estate. Unused fields are NULL or zero. */
+/*
+ * Describes the initial contents of a temporary simulated account. Unused fields are NULL or zero.
+ */
 struct fresh_contents {
 	const char *snapshot;
 	const char *plan_path;
-	struct lab_plan *plan; /* applied after the snapshot is loaded */
+	struct lab_plan *plan; /* The resources to create after the snapshot is loaded. */
 	/*
 	 * If there are crypto users, a cluster is created for them. Its admin's password is
 	 * LOCALHSM_ADMIN_PASSWORD, which is set to a random password if it is empty.
 	 */
 	const struct lab_user *crypto_users;
 	size_t n_crypto_users;
-	const char *region; /* the Region of that cluster */
-	const char *mode;   /* its mode; NULL means FIPS */
+	const char *region; /* The Region of the cluster that is created for the crypto users. */
+	const char *mode;   /* The mode of the new cluster. NULL means FIPS. */
 	bool is_strict;
-	/* The directory has a copy of the user's client host, and the snapshot is the user's. */
+	/*
+	 * True if the snapshot is of the user's own account, and the user's client configuration
+	 * has already been copied to the temporary directory.
+	 */
 	bool has_users_client;
 };
 
-/* Both functions leave the estate open in the host, and name it in the environment. */
+/*
+ * Both of the following functions leave the simulated account open, and set LOCALHSM_HOME to its
+ * path.
+ */
 
-/* Creates the user's estate if there is none. ERR_RUN if it needs a network that is not kept. */
+/*
+ * Opens the user's own simulated account, and creates it if necessary. Fails with ERR_RUN if the
+ * account's database requires network access and 'keeps_network' is false.
+ */
 MUST_CHECK int run_use_estate(struct host *host, bool keeps_network, struct error *err);
-/* Makes an estate and its client host in the scratch directory. */
+/* Creates a simulated account and a client configuration in the temporary directory. */
 MUST_CHECK int run_make_estate(struct command_context *context, const struct scratch *scratch,
     const struct fresh_contents *contents, struct error *err);
 

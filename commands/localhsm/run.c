@@ -1,4 +1,4 @@
-/* run: a command that finds the simulation in place of AWS. */
+/* Implements 'localhsm run', which runs a command against the simulator instead of AWS. */
 #include "commands/localhsm/commands.h"
 
 #include "base/bytes.h"
@@ -107,7 +107,11 @@ struct run {
 	struct fresh_contents contents;
 	struct up_users users;
 	struct aws_settings aws;
-	struct bytes places; /* of the user, if the estate is temporary */
+	/*
+	 * The user's own localhsm directories, which are hidden if the command uses a temporary
+	 * account.
+	 */
+	struct bytes places;
 	struct scratch scratch;
 	struct child child;
 };
@@ -129,7 +133,10 @@ static int check(const struct args *args, struct error *err)
 	return 0;
 }
 
-/* Users may not expect --strict to replace their estate with an empty one. */
+/*
+ * Warns that --strict uses an empty simulated account, because users may expect it to use their
+ * own.
+ */
 static void warn_of_empty_estate(const struct run *run)
 {
 	if (run->contents.is_strict && !run->contents.plan && !run->contents.snapshot &&
@@ -157,12 +164,18 @@ static int prepare_estate(struct run *run, struct error *err)
 		rc = run_make_estate(run->context, &run->scratch, &run->contents, err);
 	else
 		rc = run_use_estate(&app->host, args_has(run->args, OPT_NETWORK), err);
-	/* The endpoint opens the estate when it is called, and no lock is held until then. */
+	/*
+	 * Close the database so that no lock is held. The API endpoint reopens it on the first
+	 * request.
+	 */
 	host_reset(&app->host);
 	return rc;
 }
 
-/* For the command, and for the endpoint in this process. */
+/*
+ * Selects the alternative behavior that --guess names, both for the child command and for the API
+ * endpoint in this process.
+ */
 static int choose_guess(const char *name, struct error *err)
 {
 	if (!name)
@@ -209,7 +222,10 @@ static int read_users(struct run *run, struct error *err)
 	return rc;
 }
 
-/* With several users, only the command knows which one it wants to log in as. */
+/*
+ * Sets the login variables if there is exactly one crypto user. If there are several, the command
+ * has to choose one itself.
+ */
 static int export_credentials(const struct run *run, struct error *err)
 {
 	int rc;
@@ -223,7 +239,10 @@ static int export_credentials(const struct run *run, struct error *err)
 	    "CLOUDHSM_PIN", secret_text(args_secret_at(run->args, OPT_CRYPTO_USER, 0)), err);
 }
 
-/* A drill warns about the network once, so its trials don't repeat the warnings. */
+/*
+ * Chooses how to isolate the network. Warnings are suppressed under 'localhsm drill', which has
+ * already printed them once.
+ */
 static enum network_policy choose_network(const struct run *run)
 {
 	if (args_has(run->args, OPT_NETWORK))
@@ -245,7 +264,7 @@ static int prepare(struct run *run, struct error *err)
 	if (rc != 0)
 		return rc;
 	run->contents.region = run->aws.region;
-	/* Until here Ctrl-C ends the process at once: there is nothing to remove. */
+	/* From here on, defer Ctrl-C so that the temporary directory can be removed. */
 	interrupt_hold(&app->host.ports);
 	app->host.ports.progress = NULL;
 	rc = workspace_make(&run->scratch, getenv, err);
@@ -281,13 +300,17 @@ static int redirect_aws(const struct run *run, uint16_t port, struct error *err)
 	return run_redirect_aws(&environment_variables, &run->scratch, &request, err);
 }
 
-/* The endpoint runs in threads of this process, so it cannot outlive it. */
+/*
+ * Starts the API endpoint, runs the command, and waits for it to exit. The endpoint runs in
+ * threads, so it can't outlive this process.
+ */
 static int serve_command(struct run *run, struct error *err)
 {
 	struct app *app = run->context->app;
 	const char *others =
 	    args_has(run->args, OPT_NETWORK) ? run_users_endpoint(&environment_variables) : NULL;
-	char *ec2_url = others ? strdup(others) : NULL; /* the variable is about to change */
+	/* Copy the URL, because redirect_aws() overwrites the environment variable. */
+	char *ec2_url = others ? strdup(others) : NULL;
 	const struct server_access access = {.ec2_url = ec2_url};
 	struct server_addresses addresses = {.count = 0};
 	struct server *server = NULL;
@@ -309,7 +332,7 @@ static int serve_command(struct run *run, struct error *err)
 	return rc;
 }
 
-/* Not as an answer: standard output belongs to the command. */
+/* Prints the error to standard error, because standard output is reserved for the child command. */
 static void show_failure(struct command_context *context, const struct error *failure)
 {
 	context_say(context, "localhsm run", failure->text);

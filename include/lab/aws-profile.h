@@ -1,4 +1,4 @@
-/* The user's profiles of AWS CLI, as a program passes them to a tool. */
+/* Defines the callbacks through which a command passes the user's AWS CLI profiles to a tool. */
 #ifndef LOCALHSM_LAB_AWS_PROFILE_H
 #define LOCALHSM_LAB_AWS_PROFILE_H
 
@@ -6,18 +6,20 @@
 
 struct error;
 
-/* The id and the secret of the access key that run gives to a command. */
+/* 'localhsm run' uses this dummy value as both the access key ID and the secret access key. */
 #define AWS_DUMMY_KEY "test"
 
-/* A line of a profile. */
+/* Represents one line of an AWS CLI profile. */
 struct aws_profile_line {
 	const char *profile;
-	const char *name, *value; /* NULL in the line that begins the profile */
-	bool is_in_config;        /* and not in the credentials file */
-	bool is_selected;         /* the profile is the one that the environment selects */
+	/* Both are NULL for the section header that starts the profile. */
+	const char *name, *value;
+	/* True if the line is in the config file, and false if it is in the credentials file. */
+	bool is_in_config;
+	bool is_selected; /* True if the environment selects this profile. */
 };
 typedef void aws_line_fn(void *context, const struct aws_profile_line *line);
-/* Passes the lines of all profiles to take. ERR_AWS_CONFIG. */
+/* Calls 'visit' for each line of each profile. Fails with ERR_AWS_CONFIG. */
 typedef int aws_each_line_fn(aws_line_fn *take, void *context, struct error *err);
 
 #endif

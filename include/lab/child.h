@@ -1,4 +1,10 @@
-/* Runs a command as a child process, so that our caller cannot tell the two apart. */
+/*
+ * Runs a command as a child process, and forwards signals and the exit status so that this process
+ * is transparent to the calling shell.
+ *
+ * Call inheritance_read() at startup, then child_block_signals() and child_start(). Call
+ * child_wait() until it returns true, clean up, and finally call child_raise_signal().
+ */
 #ifndef LOCALHSM_LAB_CHILD_H
 #define LOCALHSM_LAB_CHILD_H
 
@@ -11,10 +17,13 @@
 
 struct error;
 
-/* Exit statuses, as env(1) has them. */
+/* These exit statuses have the same meanings as in env(1). */
 enum { STATUS_RUN_FAILED = 125, STATUS_NOT_EXECUTABLE = 126, STATUS_NOT_FOUND = 127 };
 
-/* What this process got from its caller and changes for itself. The child gets the original. */
+/*
+ * The signal settings and core file limit that this process started with. They are restored in the
+ * child.
+ */
 struct inheritance {
 	sigset_t ignored, blocked;
 	struct rlimit core;
@@ -22,27 +31,33 @@ struct inheritance {
 
 struct child {
 	pid_t pid;
-	sigset_t early; /* signals that came before the child existed */
-	int status;     /* exit status as a shell has it: 128 + n after signal n */
-	int signal;     /* that killed it, or 0 */
-	int ending;     /* the last SIGINT, SIGTERM or SIGHUP that child_wait has taken, or 0 */
+	sigset_t early; /* The signals that arrived before the child was started. */
+	int status; /* The exit status as a shell reports it, which is 128 + N after signal N. */
+	int signal; /* The signal that killed the child, or 0. */
+	int ending; /* The last SIGINT, SIGTERM, or SIGHUP that child_wait() received, or 0. */
 };
 
 void inheritance_read(struct inheritance *inheritance);
 
-/* Holds the signals that child_wait passes on. Call it before any thread starts. */
+/* Blocks the signals that child_wait() forwards. Call this before starting any threads. */
 void child_block_signals(void);
 /*
- * Searches PATH for words[0], and starts it. The child is killed if this process dies. ERR_RUN; if
- * the command is at fault, child->status says how.
+ * Starts a command, searching PATH for words[0]. The child is killed if this process dies. Fails
+ * with ERR_RUN. If the command is missing or not executable, also sets 'child->status' accordingly.
  */
 MUST_CHECK int child_start(struct child *child, const char *const *words, size_t count,
     const struct inheritance *inheritance, struct error *err);
-/* Waits for a signal or for the time to pass, and returns whether the child has ended. */
+/*
+ * Waits for a signal or a timeout, and forwards the signal if necessary. Returns true if the child
+ * has exited.
+ */
 bool child_wait(struct child *child, unsigned milliseconds);
-/* Notes that a signal has killed the child, or has kept it from starting. */
+/* Records that a signal killed the child or prevented it from starting. */
 void child_set_signal(struct child *child, int number);
-/* If a signal killed the child, kills this process with it: only then does a shell end its loop. */
+/*
+ * If a signal killed the child, kills this process with the same signal. Otherwise, a shell loop
+ * would keep running after Ctrl-C.
+ */
 void child_raise_signal(const struct child *child);
 
 #endif

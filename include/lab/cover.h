@@ -1,4 +1,7 @@
-/* The directories of the user for which those of a sandbox (base/sandbox.h) stand in. */
+/*
+ * Hides the user's localhsm directories by mounting a sandbox's temporary directories over them.
+ * See also base/sandbox.h.
+ */
 #ifndef LOCALHSM_LAB_COVER_H
 #define LOCALHSM_LAB_COVER_H
 
@@ -11,8 +14,8 @@ struct bytes;
 struct pool;
 
 struct cover {
-	const char *real;       /* without links */
-	const char *substitute; /* relative to the sandbox */
+	const char *real;       /* The user's directory, with symbolic links resolved. */
+	const char *substitute; /* The replacement directory, relative to the sandbox. */
 };
 struct covers {
 	struct cover *items;
@@ -20,17 +23,22 @@ struct covers {
 };
 
 /*
- * Finds the estates of a list of places, and the configurations and logs of its client hosts. It
- * leaves out what does not exist, and what contains the current directory or one of needed.
+ * Lists the directories to hide: each simulated account in 'places', and each client's
+ * configuration and log directories. Skips a directory if it doesn't exist, or if it contains the
+ * current directory or a path in 'needed'.
  */
 void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
     size_t n_needed, struct covers *covers);
 
-/* These return false with errno set. */
-
-/* Gives the calling thread mounts of its own. It needs CAP_SYS_ADMIN in its user namespace. */
+/*
+ * Moves the calling thread into a new mount namespace. This requires CAP_SYS_ADMIN in the current
+ * user namespace. On failure, returns false and sets errno.
+ */
 MUST_CHECK bool covers_unshare(void);
-/* After covers_unshare. It makes the substitutes that the sandbox lacks. */
+/*
+ * Mounts each replacement directory, creating it if necessary. Call covers_unshare() first. On
+ * failure, returns false and sets errno.
+ */
 MUST_CHECK bool covers_mount(const struct covers *covers, const char *sandbox);
 
 #endif

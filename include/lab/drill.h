@@ -1,8 +1,11 @@
 /*
  * A drill is a fault-injection test for a script. It runs the script without faults to get a
- * baseline, and then runs many trials from the same initial estate. Each trial injects a fault into
- * one request, or simulates the alternative to one guess about AWS, and compares the final state
- * with the baseline. The code calls a baseline run "clean", and a final state an "end".
+ * baseline, and then runs many test cases, called trials. Every trial starts from the same copy of
+ * the simulated AWS account. A trial injects a fault into one request, or changes one of localhsm's
+ * assumptions about AWS, and then compares the final state with the baseline.
+ *
+ * Call drill_run(), pass the result to one of the drill_write functions, and then call
+ * drill_done().
  */
 #ifndef LOCALHSM_LAB_DRILL_H
 #define LOCALHSM_LAB_DRILL_H
@@ -23,28 +26,29 @@ struct error;
 struct json_writer;
 struct ports;
 
-/* From good to bad. */
+/* The possible results of a fault-injection trial, ordered from best to worst. */
 enum drill_verdict {
-	DRILL_SAME,      /* status 0, and the clean end */
-	DRILL_RECOVERED, /* it failed, and the second run reached the clean end */
-	DRILL_STUCK,     /* it failed twice, or a run did not end */
-	DRILL_SILENT,    /* status 0 in either run, and another end */
-	DRILL_LOST,      /* key material of the start and of the clean end is gone */
+	DRILL_SAME,      /* The command succeeded, and the final state matches the baseline. */
+	DRILL_RECOVERED, /* The command failed, but a rerun produced the correct state. */
+	DRILL_STUCK,     /* The command failed again when it was rerun, or it timed out. */
+	DRILL_SILENT,    /* The command reported success, but the final state is wrong. */
+	DRILL_LOST,      /* The command destroyed a key that the baseline run keeps. */
 	DRILL_VERDICTS
 };
 const char *drill_verdict_name(enum drill_verdict verdict);
 
 enum drill_difference_kind {
-	END_LOST,         /* key material that is in no cluster and not in KMS */
-	END_LOCKED_OUT,   /* nobody has a password with which to log in */
-	END_MISSING,      /* only the clean end has it */
-	END_DOUBLED,      /* the clean end has fewer of it */
-	END_LEFT_OVER,    /* the clean end does not have it */
-	END_INCONSISTENT, /* the HSMs disagree about it, and not so at the clean end */
-	END_CHANGED,      /* both have it, with other properties */
+	END_LOST,         /* The key material no longer exists in any cluster or in KMS. */
+	END_LOCKED_OUT,   /* The command lost a password that is needed to log in. */
+	END_MISSING,      /* The resource exists only after the baseline run. */
+	END_DOUBLED,      /* There are more copies of the resource than in the baseline. */
+	END_LEFT_OVER,    /* The resource exists after the trial, but not in the baseline. */
+	END_INCONSISTENT, /* The resource differs between HSMs, unlike in the baseline. */
+	END_CHANGED,      /* The resource has different properties than in the baseline. */
 	END_KINDS
 };
-const char *drill_difference_name(enum drill_difference_kind kind); /* "left-over" */
+/* Returns the name that JSON output uses for this type of difference, such as "left-over". */
+const char *drill_difference_name(enum drill_difference_kind kind);
 
 enum drill_thing {
 	THING_OTHER,
@@ -56,83 +60,135 @@ enum drill_thing {
 	THING_FILE
 };
 
-/* What cannot be just a step on the way from the start to the clean end. */
+/*
+ * Classifies a difference as damage if unfinished work can't explain it. A resource was either
+ * duplicated, or was deleted or made unusable.
+ */
 enum drill_harm { HARM_NONE, HARM_DOUBLED, HARM_GONE };
 
-/* How an end differs from the clean one. The texts may hold users' labels and names. */
+/*
+ * Describes one difference between a trial's final state and the baseline. The strings can contain
+ * user-supplied labels and names, so escape them before printing.
+ */
 struct drill_difference {
 	enum drill_difference_kind kind;
-	const char *subject; /* "the key data of alice in cluster-abc" */
-	const char *detail;  /* continues the subject: "is on 2 of 3 HSMs" */
+	const char *subject; /* Names the affected resource, such as a key or a user. */
+	/* Completes the sentence that 'subject' starts, for example with "is missing". */
+	const char *detail;
 	enum drill_thing thing;
 	enum drill_harm harm;
-	unsigned holders, hsms; /* of what is left over on HSMs; otherwise 0 */
+	/*
+	 * For a leftover resource, 'holders' is the number of HSMs that store it, and 'hsms' is the
+	 * number of HSMs in the cluster. Both are 0 for other differences.
+	 */
+	unsigned holders, hsms;
 };
 struct drill_differences {
-	struct drill_difference *items; /* the worst kind first */
+	struct drill_difference *items; /* The most serious differences come first. */
 	size_t count;
 };
 
-#define DRILL_WRAP "key-wrap" /* the kind of read that takes a key out of the estate */
+#define DRILL_WRAP "key-wrap" /* The request type for exporting a key. */
 #define DRILL_DELETE "key-delete"
 
-/* A change or a read that the clean run made. */
+/* Describes one request that the command sent during the baseline run. */
 struct drill_change {
-	const char *kind;    /* "user-create"; of the control plane and KMS "CreateHsm" */
-	unsigned ordinal;    /* among the requests of that kind, from 1; refused ones count */
-	bool is_call;        /* of the control plane or KMS: the faults of one HSM do not apply */
-	const char *subject; /* a username or a label; "" if it is not known */
-	const char *command; /* the command or call, without secrets; of a library its program */
+	const char *kind; /* The request type, such as "user-create" or "CreateHsm". */
+	/*
+	 * The request's number among all requests of its type, starting at 1. Rejected requests are
+	 * counted too.
+	 */
+	unsigned ordinal;
+	bool is_call; /* True if the request is an AWS API call rather than a request to an HSM. */
+	const char *subject; /* The affected username or key label, or "" if it is unknown. */
+	/*
+	 * The command line or API call that sent the request, with secrets removed. If a library
+	 * sent the request, this names the calling program.
+	 */
+	const char *command;
 	bool is_read;
-	size_t place, n_of_kind; /* among the drill's changes or reads of that kind, from 0 */
+	/*
+	 * 'index_in_kind' is the zero-based position among the listed requests of the same type,
+	 * and 'n_of_kind' is the number of those requests.
+	 */
+	size_t place, n_of_kind;
 };
 
-/* One run of the command. */
+/* Records the outcome of running the tested command once. */
 struct drill_run {
-	int status;         /* as a shell has it */
-	bool timed_out;     /* by the limit on its time or on its output */
-	const char *output; /* standard output and error together: the end, or all with only */
-	bool has_waited;    /* it made no change for long, so the clock was advanced */
+	int status;     /* The exit status, as a shell would report it. */
+	bool timed_out; /* True if the run exceeded the time limit or the output size limit. */
+	/*
+	 * The last part of the combined standard output and standard error. Much more is kept with
+	 * --only.
+	 */
+	const char *output;
+	/* True if the simulated clock was advanced because the command appeared to be waiting. */
+	bool has_waited;
 };
 
 enum drill_variant {
 	VARIANT_NONE,
-	VARIANT_AT_ONCE, /* the second run comes before the service has caught up; a third waits */
-	VARIANT_RERUN,   /* a clean run has come before the run with the fault */
+	/*
+	 * Reruns the failed command immediately, before background operations finish. If the rerun
+	 * fails too, a third run follows after those operations have finished.
+	 */
+	VARIANT_AT_ONCE,
+	/* Runs the command once without faults, and then injects the fault into a second run. */
+	VARIANT_RERUN,
 };
 #define DRILL_RUNS_MAX 3
 
 struct drill_trial {
-	/* For --only: "user-create:2:refuses", "guess:ADMIN_KEY_LIST", "login:1:throttled+rerun" */
+	/*
+	 * The name that selects this trial with --only, such as "user-create:2:refuses",
+	 * "guess:ADMIN_KEY_LIST", or "login:1:throttled+rerun".
+	 */
 	const char *name;
-	/* A change or read of the drill and its fault, or NULL and TRIAL_NO_FAULT. */
+	/*
+	 * The targeted request and the fault to inject. If the trial injects no fault, these fields
+	 * are NULL and TRIAL_NO_FAULT.
+	 */
 	const struct drill_change *change;
 	enum trial_fault fault;
-	int guess; /* an enum guess_id that has its other answer, or -1 */
+	/*
+	 * The assumption about AWS (an enum guess_id) that this trial treats as wrong, or -1 for
+	 * none.
+	 */
+	int guess;
+	/* Selects the conditions under which an earlier trial is repeated, if any. */
 	enum drill_variant variant;
-	enum drill_verdict
-	    plain_weight; /* of the trial that it repeats; DRILL_SAME if that has not run */
+	/* The result of the trial that is being repeated, or DRILL_SAME if that trial didn't run.
+	 */
+	enum drill_verdict plain_weight;
 
 	enum drill_verdict verdict;
-	bool is_met;      /* false: this time the command did not come to that change */
-	bool has_gone_on; /* the run with the fault made another change after it */
-	bool has_deleted; /* one of its runs has asked to delete a key */
-	bool has_lagged;  /* the service changed something between the first run and the second */
-	const char *command; /* that met the fault, as in struct drill_change; NULL for a guess */
+	bool is_met; /* False if the command never sent the targeted request. */
+	/* True if the command made another change after the fault, in the same run. */
+	bool has_gone_on;
+	bool has_deleted; /* True if the command tried to delete a key in any run of this trial. */
+	/* True if background operations changed the state between the first and second runs. */
+	bool has_lagged;
+	/* The command line that received the fault, or NULL if the trial injects no fault. */
+	const char *command;
 	struct drill_run runs[DRILL_RUNS_MAX];
-	size_t n_runs; /* 0: it has not run */
+	size_t n_runs; /* The number of runs, which is 0 until the trial has been executed. */
 	struct drill_differences differences;
-	size_t n_wraps;           /* that its runs asked for, except the one with the fault */
-	struct guess_set guesses; /* on which its runs relied */
+	/* The number of key wrap requests, excluding the request that received the fault. */
+	size_t n_wraps;
+	struct guess_set guesses; /* The assumptions about AWS that the trial's runs relied on. */
 };
-/* Whether it repeats the trial of a fault, with a guess or as a variant. */
+/* Returns true if the trial repeats an earlier trial's fault under different conditions. */
 bool drill_is_repetition(const struct drill_trial *trial);
 bool drill_is_harmed(const struct drill_trial *trial);
 bool drill_is_endless(const struct drill_trial *trial);
-/* The verdict, for --fail-on. A stuck trial that is harmed or endless weighs as DRILL_SILENT. */
+/*
+ * Returns the result to compare with --fail-on. A DRILL_STUCK result is raised to DRILL_SILENT if
+ * the trial caused damage or timed out.
+ */
 enum drill_verdict drill_weight(const struct drill_trial *trial);
 
-/* Users or clusters, as differences name them. */
+/* A list of names, such as the names of users, clusters, or files. */
 struct drill_subjects {
 	const char **items;
 	size_t count;
@@ -140,81 +196,123 @@ struct drill_subjects {
 
 struct drill {
 	struct pool pool;
-	const char *const *words; /* the command */
+	const char *const *words; /* The tested command and its arguments. */
 	size_t n_words;
-	struct drill_change *changes, *reads; /* in the order of the clean run */
+	/*
+	 * The write requests and read requests of the baseline run, in the order in which they were
+	 * sent.
+	 */
+	struct drill_change *changes, *reads;
 	size_t n_changes, n_reads;
-	/* By change and then by fault, the same for the reads, the guesses, and the repetitions. */
+	/*
+	 * The trials are ordered as follows: faults in write requests, faults in read requests,
+	 * changed assumptions about AWS, and repeated trials.
+	 */
 	struct drill_trial *trials;
 	size_t n_trials;
-	/* Those that have no trial, because the default is a sample. */
+	/*
+	 * The numbers of write and read requests that weren't tested, because only a sample is
+	 * tested by default.
+	 */
 	size_t n_skipped, n_skipped_reads;
-	bool has_stopped;     /* at the first trial that failed */
-	const char **varying; /* names that differ from run to run: "signer-<varies>" */
+	bool has_stopped; /* True if --fail-fast stopped the drill early. */
+	/* Patterns for the names that change from run to run, such as "signer-<varies>". */
+	const char **varying;
 	size_t n_varying;
-	struct drill_subjects
-	    hidden; /* users whose password a clean run keeps where no search finds it */
-	struct drill_subjects
-	    closed;             /* clusters in which a clean run leaves no admin who can log in */
-	unsigned limit_seconds; /* after which a run was ended */
-	unsigned clean_milliseconds; /* of a clean run */
-	bool has_mounts; /* each run had a mount namespace, with its copies over the user's files */
-	bool has_landlock; /* Landlock protected the user's files instead */
-	const char
-	    *obstacle;  /* explains an error that the isolation caused in a baseline run, or NULL */
-	bool has_input; /* the runs read the drill's standard input */
+	/* The users whose passwords couldn't be found even in the baseline run's files and output.
+	 */
+	struct drill_subjects hidden;
+	/* The clusters in which no admin can log in, even after the baseline run. */
+	struct drill_subjects closed;
+	unsigned limit_seconds;      /* The time limit for each run of the command. */
+	unsigned clean_milliseconds; /* The duration of the first baseline run. */
+	/* True if each run had a mount namespace, in which private copies hid the user's files. */
+	bool has_mounts;
+	bool has_landlock; /* True if Landlock protected the user's files. */
+	/* Explains an error that the drill's sandbox caused in a baseline run. It may be NULL. */
+	const char *obstacle;
+	bool has_input; /* True if the command read from the drill's standard input. */
 };
 void drill_done(struct drill *drill);
 
 struct drill_request {
-	const char *const *words; /* the command */
+	const char *const *words; /* The command to test and its arguments. */
 	size_t n_words;
-	const char *program; /* the path of localhsm */
-	/* A directory that is the drill's own. Its subdirectory estate has the start, closed. */
+	const char *program; /* The path of the localhsm executable. */
+	/*
+	 * The drill's temporary directory. Its "estate" subdirectory must contain the initial
+	 * simulated account, and that account's database must be closed.
+	 */
 	const char *workspace;
-	const struct bytes *places; /* of the user: see base/sandbox.h */
+	/*
+	 * The user's own localhsm directories, which the command must not access. See
+	 * base/sandbox.h.
+	 */
+	const struct bytes *places;
 	const struct ports *ports;
 	unsigned jobs;
 	bool tries_all;
-	bool fails_fast; /* no trial begins after one has weighed fail_on */
+	/* If true, no new trials start after a trial's result reaches 'fail_on'. */
+	bool fails_fast;
 	enum drill_verdict fail_on;
-	char *const *environment; /* the command's, in which it may keep passwords */
-	const char *only;         /* names of trials with commas between them, or NULL */
-	unsigned limit_seconds;   /* of a run; 0: a multiple of the clean run's time */
-	uint64_t copy_megabytes;  /* the most that the current directory may hold */
+	/* The command's environment variables, which are searched for passwords. */
+	char *const *environment;
+	/* A comma-separated list of the trials to run, or NULL to run the default trials. */
+	const char *only;
+	/*
+	 * The time limit for each run. If it is 0, the limit is derived from the duration of the
+	 * baseline run.
+	 */
+	unsigned limit_seconds;
+	uint64_t copy_megabytes; /* The maximum size of the working directory. */
 };
 /*
- * Copies the files of a client host, without its logs, to the start in the workspace. Of one that
- * is_own to an estate it copies all, and of another only etc. ERR_RUN.
+ * Copies the user's client directory, without its logs, into the workspace. If 'is_own' is true,
+ * the directory belongs to localhsm and is copied whole. Otherwise, only its "etc" subdirectory is
+ * copied. Fails with ERR_RUN.
  */
 MUST_CHECK int drill_copy_client(const char *client, bool is_own, const char *workspace,
     const struct ports *ports, struct error *err);
 /*
- * Runs the drill in child processes, so the caller must have one thread. ERR_RUN if the command
- * cannot be drilled: explanation then gets lines for the user, if there are any. ERR_INTERRUPTED.
- * The caller calls drill_done, also on failure.
+ * Runs the baseline and all trials. This function forks, so the process must be single-threaded.
+ * Call drill_done() afterward, even if this function fails.
+ *
+ * Fails with ERR_RUN if the command can't be tested, and may then append details for the user to
+ * 'explanation'. Fails with ERR_INTERRUPTED if a signal stops the drill.
  */
 MUST_CHECK int drill_run(const struct drill_request *request, struct drill *drill,
     struct bytes *explanation, struct error *err);
 
-/* Output */
-
-/* How the findings are repeated: the user's own command line around --only TRIAL. */
+/*
+ * Contains the results of a drill and the options for printing them. To reproduce a trial, the
+ * report prints 'before_only', "--only TRIAL", and 'after_only' as one command line.
+ */
 struct drill_view {
 	const struct drill *drill;
-	const char *before_only;    /* "localhsm drill --apply estate.json", quoted for a shell */
-	const char *after_only;     /* "-- sh rotate.sh" */
-	bool shows_output;          /* all output of each run: for --only */
-	enum drill_verdict fail_on; /* DRILL_VERDICTS: it always passes */
+	/* For example, "localhsm drill --apply estate.json", quoted for a shell. */
+	const char *before_only;
+	const char *after_only; /* For example, "-- sh rotate.sh". */
+	/* True if the report includes each run's output, as it does with --only. */
+	bool shows_output;
+	/* The result at which the drill fails. DRILL_VERDICTS means that it never fails. */
+	enum drill_verdict fail_on;
 };
-/* Whether every trial weighs less than fail_on, and the trials have met their faults. */
+/*
+ * Returns true if every trial's result is better than 'fail_on', and every selected request was
+ * actually tested.
+ */
 bool drill_passes(const struct drill_view *view);
-/* Writes the members that drill_reply declares into an open object. */
+/*
+ * 'drill_reply' declares the JSON fields, and drill_write_json() writes them into an open object.
+ */
 extern const struct reply_node drill_reply;
 void drill_write_json(struct json_writer *out, const struct drill_view *view);
-/* On a screen, the worst and the verdict come last. Marks out as failed if memory runs out. */
+/*
+ * Writes the report as text, Markdown, or HTML. On a terminal, the worst problem and the summary
+ * come last so that they stay visible. Marks 'out' as failed if memory runs out.
+ */
 void drill_write_page(const struct drill_view *view, struct page_medium medium, struct bytes *out);
-/* Each trial is a test. */
+/* Writes the report as JUnit XML, with one test case for each trial. */
 void drill_write_junit(const struct drill_view *view, struct bytes *out);
 
 #endif

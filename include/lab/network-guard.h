@@ -1,4 +1,4 @@
-/* Takes the network away from this process and its children. */
+/* Blocks network access for this process and its children. */
 #ifndef LOCALHSM_LAB_NETWORK_GUARD_H
 #define LOCALHSM_LAB_NETWORK_GUARD_H
 
@@ -7,22 +7,29 @@
 struct error;
 
 enum network_policy {
-	NETWORK_KEPT,     /* the user gave --network */
-	NETWORK_OPTIONAL, /* the user could have given it */
+	NETWORK_KEPT,     /* The user specified --network, so the network stays available. */
+	NETWORK_OPTIONAL, /* Block the network, and mention --network in messages. */
 	NETWORK_DENIED,
-	NETWORK_QUIET, /* no warnings: only our own programs run, or the user was already warned */
+	/*
+	 * Block the network without warnings, because only our own programs run or the user was
+	 * already warned.
+	 */
+	NETWORK_QUIET,
 };
 
 typedef void network_warn_fn(void *context, const char *text);
 
 /*
- * Moves the process, which must have one thread, into a network namespace that has only loopback.
- * If the network is kept, or the system does not allow that, it warns of what a command can reach.
- * ERR_RUN if the process is left half way.
+ * Moves the process into a network namespace that has only a loopback interface. The process must
+ * be single-threaded. If the network stays available, warns about what the command can reach. Fails
+ * with ERR_RUN if the namespace was only partly set up.
  */
 MUST_CHECK int network_guard(
     enum network_policy policy, network_warn_fn *warn, void *context, struct error *err);
-/* ERR_RUN if the estate in that directory cannot be reached without the network. */
+/*
+ * Fails with ERR_RUN if the simulated account in 'home' uses a database that requires network
+ * access.
+ */
 MUST_CHECK int network_check_estate(const char *home, struct error *err);
 
 #endif

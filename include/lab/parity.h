@@ -1,6 +1,10 @@
 /*
- * Compares two recordings of scripts/probe: one from a cluster's owner ("there"), and one that was
- * just made in an estate with a journal ("here"). The first is a stranger's data.
+ * Compares two recordings from scripts/probe, to find out where localhsm differs from AWS. One
+ * recording comes from a real cluster, and must be treated as untrusted input. The other is created
+ * locally, on a temporary localhsm cluster.
+ *
+ * Load both with recording_read(), pass them to parity_compare(), and print the report with one of
+ * the parity_write functions.
  */
 #ifndef LOCALHSM_LAB_PARITY_H
 #define LOCALHSM_LAB_PARITY_H
@@ -16,27 +20,37 @@ struct journal_report;
 struct json;
 struct json_writer;
 
-/* The header and the steps were checked against the tables of recording.c. */
+/*
+ * Holds a parsed recording. Its header and steps have been validated against the schemas in
+ * recording.c.
+ */
 struct recording {
 	struct json *header;
-	struct json *steps;              /* the records by name, in their order */
-	struct json *end;                /* NULL: it is incomplete */
-	size_t cut_line;                 /* of a record that the file ends in; 0: none */
-	size_t n_skipped, first_skipped; /* lines that are no records */
+	/* An object that maps each step's name to its record, in recorded order. */
+	struct json *steps;
+	struct json *end; /* The final record, or NULL if the recording is incomplete. */
+	size_t cut_line;  /* The line number of a truncated last record, or 0 if there is none. */
+	/* The number of lines that weren't JSON records, and the line number of the first one. */
+	size_t n_skipped, first_skipped;
 };
 
-/* Call recording_done after a failure, too. ERR_LAB, ERR_FILE_READ, ERR_MEMORY. */
+/*
+ * Reads and validates a recording. Call recording_done() afterward, even if this function fails.
+ * Fails with ERR_LAB, ERR_FILE_READ, or ERR_MEMORY.
+ */
 MUST_CHECK int recording_read(const char *path, struct recording *recording, struct error *err);
 void recording_done(struct recording *recording);
 
 /*
- * Makes the report, whose members commands/localhsm/parity.c declares. The caller frees it, after a
- * failure too. ERR_LAB if no step can be compared. ERR_INTERNAL if the journal does not fit here.
- * ERR_MEMORY.
+ * Compares two recordings, and builds a JSON report with the fields that commands/localhsm/parity.c
+ * declares. The caller must free '*report', even if this function fails.
+ *
+ * Fails with ERR_LAB if no step can be compared, with ERR_INTERNAL if the command history in
+ * 'journal' doesn't match the local recording, or with ERR_MEMORY.
  */
 MUST_CHECK int parity_compare(const struct recording *here, const struct journal_report *journal,
     const struct recording *there, struct json **report, struct error *err);
-/* Writes its members into the open object. */
+/* Writes the report's fields into the JSON object that is currently open. */
 void parity_write_json(struct json_writer *out, const struct json *report);
 void parity_write_page(struct bytes *out, const struct json *report, struct page_medium medium);
 

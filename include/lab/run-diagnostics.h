@@ -1,4 +1,7 @@
-/* Collects the libraries' diagnostics (base/diagnostic.h) during a run, and summarizes them. */
+/*
+ * Collects the errors and warnings that the CloudHSM libraries report while a command runs, and
+ * summarizes them. See also base/diagnostic.h.
+ */
 #ifndef LOCALHSM_LAB_RUN_DIAGNOSTICS_H
 #define LOCALHSM_LAB_RUN_DIAGNOSTICS_H
 
@@ -9,9 +12,9 @@ struct run_variables;
 struct scratch;
 
 /*
- * Creates the file in the workspace, and names it in the environment. Call it before
- * run_hide_places, so that processes that lose the variable still find the file. ERR_RUN,
- * ERR_MEMORY.
+ * Creates the diagnostics file, and stores its path in an environment variable. Call this before
+ * run_hide_user_directories(), which saves the environment for subprocesses that clear theirs.
+ * Fails with ERR_RUN or ERR_MEMORY.
  */
 MUST_CHECK int run_collect_diagnostics(
     const struct run_variables *variables, const struct scratch *scratch, struct error *err);
@@ -21,7 +24,7 @@ typedef void run_print_fn(void *context, const char *label, const char *text);
 
 /*
  * Prints each distinct error and warning once, up to a limit. Prints nothing if there are none.
- * ERR_FILE_READ, ERR_MEMORY.
+ * Fails with ERR_FILE_READ or ERR_MEMORY.
  */
 MUST_CHECK int run_summarize_diagnostics(
     const struct scratch *scratch, run_print_fn *print, void *context, struct error *err);

@@ -1,4 +1,10 @@
-/* Sets up the environment in which a command finds the simulation in place of AWS. */
+/*
+ * Sets up an environment in which a command uses localhsm instead of AWS.
+ *
+ * 'localhsm run' calls these functions in order: workspace_make(), run_put_programs_first(),
+ * run_collect_diagnostics(), network_guard(), run_hide_user_directories(), run_redirect_aws(), and
+ * child_start().
+ */
 #ifndef LOCALHSM_LAB_RUN_H
 #define LOCALHSM_LAB_RUN_H
 
@@ -15,47 +21,59 @@ struct scratch;
 
 #define SDK_CLIENT "/opt/cloudhsm/bin/cloudhsm-cli"
 
-/* The port to the variables that the command will inherit. ERR_MEMORY. */
+/*
+ * Callbacks that access the environment variables that the command will inherit. 'set' and 'remove'
+ * can fail with ERR_MEMORY.
+ */
 struct run_variables {
 	char *(*get)(const char *name);
 	int (*set)(const char *name, const char *value, struct error *err);
-	/* Removes those whose names match one of the shell patterns. */
+	/* Removes every variable whose name matches one of the shell patterns. */
 	int (*remove)(const char *const *patterns, size_t count, struct error *err);
 };
 
 /*
- * Makes a directory in the workspace, with links to our programs in `programs`, and puts it first
- * on PATH. Also sets LOCALHSM_PKCS11_MODULE to the PKCS #11 library that was installed with those
- * programs. ERR_RUN, ERR_MEMORY.
+ * Creates a directory of symbolic links to the localhsm programs in 'programs', and prepends it to
+ * PATH. Also sets LOCALHSM_PKCS11_MODULE to the PKCS #11 library that was installed with those
+ * programs. Fails with ERR_RUN or ERR_MEMORY.
  */
 MUST_CHECK int run_put_programs_first(const struct run_variables *variables,
     const struct scratch *scratch, const char *programs, struct error *err);
-/* Whether SDK_CLIENT exists and is not localhsm's. */
+/* Returns true if AWS's own cloudhsm-cli is installed at SDK_CLIENT. */
 bool run_has_real_sdk(void);
 
 struct run_redirection {
-	uint16_t port; /* of the endpoint */
-	/* The user's AWS_ENDPOINT_URL then stays, for the services that are not simulated. */
+	uint16_t port; /* The TCP port of the local API endpoint. */
+	/*
+	 * If true, services that localhsm doesn't simulate keep using the user's AWS_ENDPOINT_URL.
+	 */
 	bool has_network;
-	const char *region, *output; /* of the selected profile; output may be NULL */
+	/* The Region and output format of the selected AWS profile. 'output' may be NULL. */
+	const char *region, *output;
 	aws_each_line_fn *each_profile_line;
 };
 
-/* AWS_ENDPOINT_URL; NULL if there is none, or if an outer run or serve --print-env has set it. */
+/*
+ * Returns the user's own AWS_ENDPOINT_URL. Returns NULL if the variable is unset, or if it was set
+ * by an enclosing 'localhsm run' or by 'localhsm serve --print-env'.
+ */
 const char *run_users_endpoint(const struct run_variables *variables);
 
 /*
- * Points AWS CLI and the SDKs at the endpoint, and hides the user's credentials from them. It
- * writes the files that the variables name. run_put_programs_first comes first. ERR_RUN,
- * ERR_MEMORY.
+ * Points the AWS CLI and SDKs at the local endpoint, and replaces the user's credentials with dummy
+ * ones. The necessary configuration files are written to 'scratch'. Call run_put_programs_first()
+ * first. Fails with ERR_RUN or ERR_MEMORY.
  */
 MUST_CHECK int run_redirect_aws(const struct run_variables *variables,
     const struct scratch *scratch, const struct run_redirection *request, struct error *err);
 
 /*
- * After network_guard, with one thread: keeps the descendants of this process away from the user's
- * places (base/sandbox.h), with mounts where it may make them. places is NULL if the run has no
- * temporary estate: a sandbox in which it runs then goes on. ERR_RUN, ERR_MEMORY.
+ * Keeps child processes from using the user's own localhsm directories, which 'places' lists. If
+ * mounts are allowed, the directories are also hidden. Pass NULL for 'places' if the command uses
+ * the user's own account, in which case any enclosing sandbox remains in effect.
+ *
+ * Call this after network_guard(), while the process is single-threaded. Fails with ERR_RUN or
+ * ERR_MEMORY.
  */
 MUST_CHECK int run_hide_places(
     const struct scratch *scratch, const struct bytes *places, struct error *err);

@@ -1,4 +1,7 @@
-/* The temporary directory of run, drill, parity and plan --lists, and its files. */
+/*
+ * Manages the temporary directory that the 'run', 'drill', 'parity', and 'plan --lists' commands
+ * use.
+ */
 #ifndef LOCALHSM_LAB_WORKSPACE_H
 #define LOCALHSM_LAB_WORKSPACE_H
 
@@ -12,23 +15,27 @@ struct bytes;
 struct error;
 
 /*
- * Makes a private directory from which programs can run, in $TMPDIR if possible. Its path is
- * absolute. variable is as getenv. ERR_RUN.
+ * Creates a private temporary directory on a file system that allows executables, preferably in
+ * $TMPDIR. The resulting path is absolute. 'variable' must behave like getenv(). Fails with
+ * ERR_RUN.
  */
 MUST_CHECK int workspace_make(
     struct scratch *scratch, char *(*variable)(const char *name), struct error *err);
-/* Removes it with all that is in it, if it was made. ERR_RUN. */
+/* Deletes the temporary directory and its contents, if it was created. Fails with ERR_RUN. */
 MUST_CHECK int workspace_remove(struct scratch *scratch, struct error *err);
 
-/* Writes the path of a name in the directory to buffer, and returns that. */
+/* Returns the path of 'name' in the temporary directory. The result is stored in 'buffer'. */
 const char *workspace_path(const struct scratch *scratch, const char *name, char buffer[PATH_MAX]);
-/* Makes a directory in it. ERR_RUN. */
+/* Creates a subdirectory of the temporary directory. Fails with ERR_RUN. */
 MUST_CHECK int workspace_add_directory(
     const struct scratch *scratch, const char *name, struct error *err);
-/* Writes a new file, and frees text. ERR_RUN, ERR_MEMORY. */
+/*
+ * Writes 'text' to a new file in the temporary directory, and then frees 'text'. Fails with ERR_RUN
+ * or ERR_MEMORY.
+ */
 MUST_CHECK int workspace_write(const struct scratch *scratch, const char *name, struct bytes *text,
     mode_t mode, struct error *err);
-/* Raises ERR_RUN for a name that could not be made, with errno. */
+/* Raises ERR_RUN to report that the file 'name' couldn't be created, with errno as the reason. */
 int workspace_refuse(const struct scratch *scratch, const char *name, struct error *err);
 
 #endif

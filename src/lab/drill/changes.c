@@ -1,5 +1,7 @@
-/* The changes and reads of a run, as the engine wrote them down, with their commands from the
- * journal. */
+/*
+ * Reads the log of requests that a run sent, and looks up the command line of each request in the
+ * command history.
+ */
 #include "lab/drill/private.h"
 
 #include "base/files.h"
@@ -11,14 +13,14 @@
 
 #define CHANGES_MAX ((size_t)256 << 20)
 
-/* The columns of TRIAL_CHANGES. */
+/* The tab-separated columns of each line in the request log, TRIAL_CHANGES. */
 enum change_column { KIND, IS_CALL, IS_READ, IS_MADE, HAS_FAULT, ENTRY, PROGRAM, SUBJECT, COLUMNS };
 
 struct record {
 	struct bytes text;
 	char *rest;
 	struct journal_report journal;
-	size_t next; /* the command at which the search for an entry begins */
+	size_t next; /* The index in 'journal' at which the next search starts. */
 };
 
 static int record_open(const struct setup *setup, size_t number, struct estate *estate,
@@ -29,7 +31,9 @@ static int record_open(const struct setup *setup, size_t number, struct estate *
 	    trial_path(setup, number, TRIAL_CHANGES, path), CHANGES_MAX, &record->text, err);
 
 	record->rest = (char *)record->text.data;
-	/* A command that has replaced the estate has no journal: its changes get no command line.
+	/*
+	 * If the tested command replaced the simulated account, there is no command history. The
+	 * requests are then reported without command lines.
 	 */
 	if (rc == 0 && estate_journal_is_on(estate))
 		rc = estate_journal_read(estate, 0, &record->journal, err);
@@ -55,7 +59,11 @@ static bool next_line(struct record *record, char *columns[COLUMNS])
 	return false;
 }
 
-/* NULL: it was a library's, or its process was killed. Both are mostly in the same order. */
+/*
+ * Finds a command in the history by its entry number. Returns NULL if a library sent the request,
+ * or if the process was killed. Requests are usually in history order, so the search resumes at the
+ * previous match.
+ */
 static const struct journal_command *find_command(struct record *record, const char *entry)
 {
 	const struct journal_report *journal = &record->journal;
@@ -83,7 +91,10 @@ static const char *describe(
 	    columns[SUBJECT][0] != '\0' ? " " : "", columns[SUBJECT]);
 }
 
-/* Requests are counted by kind, refused ones too, as the engine counts them in a trial. */
+/*
+ * Counts requests by type. Rejected requests are included, so that the numbers match those that the
+ * fault injector uses.
+ */
 struct request_counts {
 	const char *kinds[256];
 	unsigned counts[256];
@@ -198,7 +209,10 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 		const struct journal_command *command =
 		    has_fault ? find_command(&record, columns[ENTRY]) : NULL;
 
-		/* The trial's own line has the ids and references that its output has. */
+		/*
+		 * Prefer this trial's command line to the baseline's, because its IDs and key
+		 * references match the trial's output.
+		 */
 		if (command)
 			trial->command = describe(setup->pool, command, columns);
 		if (trial->is_met && is_made_change(columns) &&

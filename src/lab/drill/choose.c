@@ -1,4 +1,7 @@
-/* Which trials a drill has: a fault at a change or a read, a guess, and repetitions of those. */
+/*
+ * Chooses the trials of a drill. The first round tests each fault and each assumption about AWS
+ * separately. The second round repeats some of those trials under different conditions.
+ */
 #include "lab/drill/private.h"
 
 #include "base/guess.h"
@@ -8,7 +11,7 @@
 static const char *const variant_names[] = {
     [VARIANT_AT_ONCE] = "at-once", [VARIANT_RERUN] = "rerun"};
 
-/* Whether it is the first, the middle or the last of its kind. */
+/* Returns true if the request is the first, middle, or last request of its type. */
 static bool is_in_sample(const struct drill_change *change)
 {
 	return change->place == 0 || change->place == change->n_of_kind / 2 ||
@@ -37,7 +40,7 @@ static void add_repetition(
 			     drill_weight(plain)});
 }
 
-/* Adds the trial, or that repetition of it, if only names it. */
+/* Adds the trial, or one of its variations, if its name matches 'only'. */
 static void add_if_named(struct drill *drill, const struct drill_trial *plain, const char *only)
 {
 	const size_t len = strlen(plain->name);
@@ -67,7 +70,10 @@ static void offer(
 		add_trial(drill, trial);
 }
 
-/* Returns how many get no trial. */
+/*
+ * Adds a trial for each fault that applies to each sampled request. Returns the number of requests
+ * that were left out of the sample.
+ */
 static size_t offer_faults(const struct drill_request *request, struct drill *drill,
     const struct drill_change *all, size_t n_all)
 {
@@ -90,7 +96,7 @@ static size_t offer_faults(const struct drill_request *request, struct drill *dr
 	return n_skipped;
 }
 
-/* request has at most one name in only. */
+/* Adds the first round of trials. 'request->only' must be NULL or a single trial name. */
 static int offer_all(const struct setup *setup, const struct drill_request *request,
     struct drill *drill, struct error *err)
 {
@@ -135,9 +141,10 @@ int choose_trials(const struct setup *setup, struct drill *drill, struct error *
 	return rc;
 }
 
-/* Repetitions */
-
-/* A trial that is bad already needs no further trouble to show that. */
+/*
+ * Returns true if the trial should be repeated under other conditions. A trial that has already
+ * failed isn't repeated, because that would reveal nothing new.
+ */
 static bool is_open(const struct setup *setup, const struct drill_trial *trial)
 {
 	return trial->is_met && !drill_is_endless(trial) &&
@@ -161,8 +168,9 @@ bool choose_wants_rerun(const struct setup *setup, const struct drill *drill)
 }
 
 /*
- * The guesses of the clean run have had their own trials. Those about refusals are tried again,
- * because a refusal that a command expects says nothing of one that it does not.
+ * Returns the assumptions about AWS that the first round has already tested. Assumptions about
+ * error reporting are left out so that they are tested again. A script that handles an expected
+ * error may still mishandle an injected one.
  */
 static struct guess_set settled_guesses(const struct setup *setup, const struct drill *drill)
 {
@@ -180,8 +188,11 @@ static struct guess_set settled_guesses(const struct setup *setup, const struct 
 }
 
 /*
- * Three requests of a kind are likely to come from one loop, which treats a guess alike each time.
- * But what follows an unnoticed failure depends on where it is.
+ * Returns true if another trial already combines this request type, fault, and assumption. Three or
+ * more requests of one type probably come from a loop, so one trial is enough.
+ *
+ * Throttling combined with the exit status assumption is always tested, because the effect of an
+ * unnoticed failure depends on which request fails.
  */
 static bool is_sampled(
     const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)
@@ -204,7 +215,8 @@ void choose_repetitions(const struct setup *setup, struct drill *drill, bool may
 	const size_t count = drill->n_trials;
 
 	for (size_t i = 0; i < count; i++) {
-		const struct drill_trial trial = drill->trials[i]; /* the array may move */
+		/* Copy the trial, because adding trials can reallocate the array. */
+		const struct drill_trial trial = drill->trials[i];
 
 		if (!trial.change || !is_open(setup, &trial))
 			continue;

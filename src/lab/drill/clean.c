@@ -1,4 +1,4 @@
-/* Performs the baseline runs, which have no faults, and records what trials are compared with. */
+/* Runs the command without faults, and records the results as the baseline for all trials. */
 #include "lab/drill/private.h"
 
 #include "base/plural.h"
@@ -13,7 +13,7 @@
 
 #define CLEAN_LIMIT_MS 600000U
 #define DIFFERENCES_SHOWN 10
-#define TICK_MS 20 /* by which the clock of time(2) may be behind */
+#define TICK_MS 20 /* time(2) can lag behind the precise clock by up to this many milliseconds. */
 
 static int64_t wall_time(const struct setup *setup)
 {
@@ -29,7 +29,7 @@ static int run_next(struct setup *setup, struct drill_trial *run, struct error *
 	    setup, run, 1, setup->n_clean_runs++, "Baseline runs", DRILL_VERDICTS, err);
 }
 
-/* Returns the last line of output, ignoring JSON brackets and the warnings of 'localhsm run'. */
+/* Returns the last line of output, ignoring JSON brackets and warnings from 'localhsm run'. */
 static const char *find_last_message(const char *output)
 {
 	const char *last = NULL;
@@ -44,7 +44,7 @@ static const char *find_last_message(const char *output)
 	return last;
 }
 
-/* Repeats the failed run with strict mode off. */
+/* Reruns the failed command with strict mode off, and sets '*works' if it then succeeds. */
 static int works_leniently(struct setup *setup, bool *works, struct error *err)
 {
 	struct drill_trial lenient;
@@ -112,7 +112,10 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 	return explain_status(setup, run, err);
 }
 
-/* Changes the isolation if that could remove an obstacle that the first baseline run met. */
+/*
+ * If the sandbox caused an error in the first baseline run, tries a different sandbox setup. Sets
+ * '*has_adapted' if the setup was changed.
+ */
 static int adapt_isolation(
     struct setup *setup, const struct drill_run *run, bool *has_adapted, struct error *err)
 {
@@ -126,7 +129,7 @@ static int adapt_isolation(
 	return landlock_allow_public(setup, has_adapted, err);
 }
 
-/* Repeats the first baseline run after each change to the isolation. */
+/* Adjusts the sandbox and repeats the first baseline run, until no further adjustment applies. */
 static int retry_after_obstacles(struct setup *setup, struct drill_trial *run, struct error *err)
 {
 	for (;;) {
@@ -158,7 +161,10 @@ static int run_to_success(
 	return explain_failure(setup, run->runs, err);
 }
 
-/* Replaces *end. With a drill, it also reads the run's requests and guesses. */
+/*
+ * Reads the final state of a baseline run into '*state', and frees the previous value. If 'drill'
+ * is not NULL, also records the run's requests and the assumptions about AWS that it relied on.
+ */
 static int read_end(struct setup *setup, size_t number, struct drill_end **end, struct drill *drill,
     struct error *err)
 {
@@ -175,7 +181,7 @@ static int read_end(struct setup *setup, size_t number, struct drill_end **end, 
 	return rc;
 }
 
-/* How the latest clean run differs from the first, by the patterns that are known. */
+/* Compares the final states of the latest and the first baseline run. */
 static int compare_latest(
     struct setup *setup, struct drill_differences *differences, struct error *err)
 {
@@ -232,7 +238,10 @@ static bool has_numbered_name(const struct setup *setup)
 	return drill_end_has_numbered_name(setup->clean) || outputs_have_numbered_name(setup);
 }
 
-/* A name with the time must differ in the second run. */
+/*
+ * Waits for the next second to begin, so that names that contain a timestamp differ between the two
+ * baseline runs.
+ */
 static int await_next_second(const struct setup *setup, struct error *err)
 {
 	const unsigned left = 1000 - (unsigned)(wall_time(setup) % USEC_PER_SEC / 1000);
@@ -267,7 +276,9 @@ int clean_run(
 		(void)outputs_narrow(setup, 1);
 		drill->obstacle = obstacles_find(setup, 1).explanation;
 	}
-	/* Generous, because a busy machine must not change a verdict. */
+	/*
+	 * The default time limit is generous, so that a busy machine doesn't cause false timeouts.
+	 */
 	if (request->limit_seconds == 0)
 		setup->limit_ms = 10 * drill->clean_milliseconds + 10000;
 	setup->waiting_ms = 3 * drill->clean_milliseconds + 3000;
@@ -288,7 +299,11 @@ int clean_run_later(struct setup *setup, struct drill *drill, bool *has_learnt, 
 		return 0;
 	rc = run_next(setup, &run, err);
 	if (rc != 0 || run.runs[0].status != 0) {
-		setup->n_clean_runs = CLEAN_RUNS_MAX; /* a failed run must not become a baseline */
+		/*
+		 * Prevent further baseline runs, so that this failed run is never used for
+		 * comparison.
+		 */
+		setup->n_clean_runs = CLEAN_RUNS_MAX;
 		return rc;
 	}
 	*has_learnt = outputs_narrow(setup, setup->n_clean_runs - 1);

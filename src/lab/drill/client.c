@@ -1,4 +1,4 @@
-/* Makes the paths in a trial's copy of the client's configurations lead into that trial. */
+/* Rewrites the paths in a trial's client configuration files to point to the trial's own files. */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -13,7 +13,10 @@
 
 #define CONFIG_MAX ((size_t)1 << 20)
 
-/* Appends the string of JSON that begins at text, and returns its end. */
+/*
+ * Copies the JSON string at 'text' to 'out', and redirects it if it is a path. Returns a pointer
+ * past the closing quotation mark.
+ */
 static const char *move_string(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
 {
@@ -37,7 +40,10 @@ static const char *move_string(
 	return end;
 }
 
-/* The same for the value in "Name = /path;" of Chrystoki.conf. */
+/*
+ * Copies the path from a "Name = /path;" line in Chrystoki.conf to 'out', and redirects it if
+ * necessary. Returns a pointer past the path.
+ */
 static const char *move_value(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
 {
@@ -51,7 +57,7 @@ static const char *move_value(
 	return text + len;
 }
 
-/* Not file_write: that waits for the disk. */
+/* Replaces a file. This avoids file_write(), which is slow because it syncs to disk. */
 static int rewrite(const char *path, const struct bytes *text, struct error *err)
 {
 	const int file = unlink(path) == 0 ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
@@ -64,7 +70,10 @@ static int rewrite(const char *path, const struct bytes *text, struct error *err
 	return 0;
 }
 
-/* The rest stays byte for byte: in strict mode, the client refuses what is not plain JSON. */
+/*
+ * Redirects the paths in one configuration file. All other bytes are preserved, so that a file with
+ * invalid JSON is still rejected in strict mode.
+ */
 static int move_paths(
     const struct setup *setup, size_t number, const char *path, bool is_json, struct error *err)
 {
@@ -97,7 +106,9 @@ int client_move_paths(const struct setup *setup, size_t number, struct error *er
 	struct bytes names = BYTES_INIT;
 	int rc = 0;
 
-	/* All names first: a file that is written anew could be listed again. */
+	/*
+	 * Collect the names first, because readdir() could return a rewritten file a second time.
+	 */
 	for (const struct dirent *entry; directory && (entry = readdir(directory)) != NULL;)
 		bytes_append(&names, entry->d_name, strlen(entry->d_name) + 1);
 	if (directory)

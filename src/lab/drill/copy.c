@@ -1,4 +1,4 @@
-/* Gives each trial its own copy of the estate and of the private files. */
+/* Creates each trial's private copy of the simulated account and of the user's files. */
 #include "lab/drill/isolation.h"
 
 #include "base/files.h"
@@ -15,18 +15,27 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define BLOCK 4096 /* what the smallest file or directory counts for */
+/* Every file or directory counts as at least this many bytes toward the size limit. */
+#define BLOCK 4096
 
 struct copy {
 	const struct ports *ports;
 	const char *root;
-	const char *left_out;                     /* a path, or NULL */
-	const struct covers *covers;              /* more that is left out, or NULL */
-	const struct private_directories *others; /* links into these lead to the copies, or NULL */
-	/* A linked file is copied, because it may be rewritten. An unreadable one is left out. */
+	const char *left_out;        /* A path to exclude from the copy, or NULL. */
+	const struct covers *covers; /* Additional directories to exclude from the copy, or NULL. */
+	/*
+	 * Symbolic links into these directories are redirected to the copies. This field may be
+	 * NULL.
+	 */
+	const struct private_directories *others;
+	/*
+	 * True when copying a client directory. Links to files are followed, because the files may
+	 * be rewritten later. Unreadable files are skipped.
+	 */
 	bool is_client;
-	bool keeps_links;          /* links are copied unchanged */
-	uint64_t megabytes, bytes; /* megabytes: the limit, or 0 for none */
+	bool keeps_links; /* If true, symbolic links are copied unchanged. */
+	/* 'megabytes' is the size limit (0 for none), and 'bytes' is the amount copied so far. */
+	uint64_t megabytes, bytes;
 	struct error *err;
 };
 
@@ -85,7 +94,10 @@ void copy_append_relative_target(struct bytes *out, const char *path, const char
 	bytes_append_format(out, ".%s", target);
 }
 
-/* A link to a private file leads to the file's copy. Any other link leads to the original. */
+/*
+ * Copies a symbolic link. If the link's target is also copied, the new link points to the copy.
+ * Otherwise, it points to the original target.
+ */
 static bool copy_link(const struct copy *copy, const char *from, const char *to)
 {
 	char target[PATH_MAX], *real = copy->keeps_links ? NULL : realpath(from, NULL);
@@ -111,7 +123,10 @@ static bool copy_link(const struct copy *copy, const char *from, const char *to)
 	return is_made;
 }
 
-/* The command couldn't open such an entry either. An example is lost+found. */
+/*
+ * Returns true if we lack permission to open the path, as with lost+found. Such paths can be
+ * skipped, because the tested command couldn't open them either.
+ */
 static bool is_inaccessible(const char *path)
 {
 	struct stat status;
@@ -187,7 +202,7 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 		   : 0;
 }
 
-/* Creates the ancestors of a path in the workspace's tree, with their original modes. */
+/* Creates the parent directories of 'path' in the workspace, with their original permissions. */
 static int make_ancestors(const struct setup *setup, const char *path, struct error *err)
 {
 	for (const char *slash = path; slash; slash = strchr(slash + 1, '/')) {
@@ -246,7 +261,10 @@ int drill_copy_client(const char *client, bool is_own, const char *workspace,
 	return rc == 0 ? directory_make(to, NULL, err) : rc;
 }
 
-/* The user's estate and client host are never copied. Links to the trial's own replace them. */
+/*
+ * The user's own account and client directories are never copied. Instead, this function creates
+ * symbolic links in their place that point to the trial's directories.
+ */
 static int link_covers(const struct setup *setup, size_t number, struct error *err)
 {
 	const struct isolation *isolation = setup->isolation;
@@ -263,7 +281,10 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 		rc =
 		    directory_make(trial_path(setup, number, cover->substitute, target), NULL, err);
 		(void)trial_file(setup, number, cover->real, link);
-		/* The parent directory may be absent from the tree, or may itself be a link. */
+		/*
+		 * Ignore the error if the parent directory wasn't copied, or is itself a symbolic
+		 * link.
+		 */
 		if (rc == 0 && symlink(target, link) != 0 && errno != ENOENT && errno != EEXIST)
 			rc = refuse(cover->real, err);
 	}

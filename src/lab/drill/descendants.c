@@ -1,4 +1,6 @@
-/* Finds the processes of a run in /proc, to measure their sleeps and to kill them. */
+/*
+ * Scans /proc for the tested command's processes, to measure how long they sleep and to kill them.
+ */
 #include "lab/drill/isolation.h"
 
 #include "base/process.h"
@@ -20,7 +22,7 @@ struct process {
 	struct process_status status;
 };
 
-/* "" if the process has gone. */
+/* Reads /proc/PID/NAME into 'text'. Returns an empty string if the process has exited. */
 static const char *read_file(pid_t pid, const char *name, char text[TEXT_MAX])
 {
 	char path[64];
@@ -47,7 +49,10 @@ static bool next_process(DIR *processes, struct process *process)
 	return false;
 }
 
-/* The worker is a subreaper, so what has left the group becomes its child, one level at a time. */
+/*
+ * This process is a subreaper, so it inherits the children of each process that it kills. The loop
+ * repeats until no descendants remain.
+ */
 void descendants_end(void)
 {
 	for (bool has_killed = true; has_killed;) {
@@ -69,7 +74,10 @@ void descendants_end(void)
 	}
 }
 
-/* sleep(1) shows its duration in its argument. A longer sleep than our maximum counts as a hang. */
+/*
+ * Returns true if the argument of a sleep(1) process is at most PAUSE_MAX_MS. A longer sleep is
+ * treated as a hang.
+ */
 static bool is_short_sleep_command(pid_t pid)
 {
 	char text[TEXT_MAX], *unit;
@@ -83,8 +91,9 @@ static bool is_short_sleep_command(pid_t pid)
 }
 
 /*
- * Runtimes sleep in nanosleep, select, epoll, or a futex, so any blocked thread counts unless it is
- * clearly waiting for another process. A mistake only delays the detection of a hang.
+ * Returns true if the thread appears to be sleeping. Language runtimes sleep in nanosleep, select,
+ * epoll, or a futex, so any blocked thread counts unless it is clearly waiting for another process.
+ * A false positive only delays the detection of a hang.
  */
 static bool is_sleeping(pid_t thread)
 {
@@ -141,15 +150,16 @@ static void add_sleepers(const struct pauses *before, pid_t pid, struct pauses *
 	(void)closedir(threads);
 }
 
-/* The processes of a run that have been seen so far in one pass over /proc. */
+/* The tested command's processes that the current scan of /proc has found so far. */
 struct family {
 	pid_t members[SLEEPERS_MAX];
 	size_t count;
 };
 
 /*
- * Programs such as sudo and expect start new sessions, so children count too. /proc normally lists
- * a parent before its children, and orphans become children of this worker.
+ * Adds the process to 'family' and returns true if it belongs to the tested command. Checking the
+ * session isn't enough, because programs such as sudo start new sessions, so the parent is checked
+ * too. This works because /proc normally lists parents before their children.
  */
 static bool join_family(struct family *family, pid_t session, const struct process *process)
 {
@@ -169,7 +179,10 @@ void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses)
 	DIR *processes = opendir("/proc");
 
 	for (struct process process; next_process(processes, &process);) {
-		/* The session leader is 'localhsm run', whose endpoint threads are always idle. */
+		/*
+		 * Skip the session leader, 'localhsm run', because its idle server threads would
+		 * look like sleeps.
+		 */
 		if (join_family(&family, session, &process) && process.pid != session)
 			add_sleepers(pauses, process.pid, &after);
 	}

@@ -53,7 +53,10 @@ static void add_directory(const struct setup *setup, const char *path, bool is_o
 	    (struct private_directory){pool_text(setup->pool, real), is_optional};
 }
 
-/* If the script is a symbolic link, it may use the directory of the link or that of the target. */
+/*
+ * Adds the directory that contains a script. If the script is a symbolic link, it might store files
+ * next to either the link or the target, so both directories are added.
+ */
 static void add_script(
     const struct setup *setup, const char *script, struct private_directories *found)
 {
@@ -98,7 +101,10 @@ static bool looks_like_script(const char *path)
 	return begins_with(path, SCRIPT_MAGIC);
 }
 
-/* Finds the scripts that a command line names literally, as in "sh -c 'cd /tmp; /srv/job.sh'". */
+/*
+ * Adds the directory of each script that appears in a shell command line, such as "sh -c 'cd /tmp;
+ * /srv/job.sh'".
+ */
 static void add_scripts_in_line(
     const struct setup *setup, const char *line, struct private_directories *found)
 {
@@ -116,9 +122,9 @@ static void add_scripts_in_line(
 }
 
 /*
- * The script can follow wrappers and interpreters, as in "timeout 60 /bin/sh job.sh". It is the
- * first argument that names a file other than a compiled program. Files after it are probably its
- * data, unless they are scripts themselves.
+ * Adds the directory of the tested script. The script can follow wrappers and interpreters, as in
+ * "timeout 60 /bin/sh job.sh", so we take the first argument that names a file other than a
+ * compiled program. Later files are assumed to be data unless they look like scripts.
  */
 static void add_scripts(const struct setup *setup, struct private_directories *found)
 {

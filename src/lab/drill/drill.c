@@ -1,4 +1,4 @@
-/* The results of a drill. */
+/* Provides helper functions for naming and classifying the results of a drill. */
 #include "lab/drill.h"
 
 const char *drill_verdict_name(enum drill_verdict verdict)

@@ -1,11 +1,19 @@
 /*
- * What an estate holds after a run, in a form that does not depend on ids or on new key material.
+ * Captures the contents of a simulated account in a form that can be compared between runs.
+ * Generated IDs and new key material differ in every run, so they are replaced with placeholders.
  *
- * Left out are session keys, logins, tokens, logs, tags, CloudHSM Classic, the service's new
- * backups, the policies and never-expires of backups, and the KMS keys that AWS manages. So are a
- * KMS key's policy, grants, key store, replica role and expiry, the contents of wrap templates, the
- * value of a new key's id, and whether two new keys have the same material. Of a password or a
- * certificate, only whether the start had it counts.
+ * First, read the initial state by calling drill_state_read() with a NULL 'start'. Then read the
+ * final state of each run against that initial state, and compare final states with
+ * drill_state_compare().
+ *
+ * The following are not captured:
+ * - Session keys, logins, quorum tokens, logs, tags, and CloudHSM Classic resources.
+ * - New automatic backups, and the resource policies and NeverExpires setting of backups.
+ * - AWS managed KMS keys, and a KMS key's policy, grants, key store, replica role, and expiration.
+ * - The contents of wrap templates, the value of a new key's ID, and whether two new keys have the
+ *   same material.
+ *
+ * For passwords and certificates, the state records only whether they are new.
  */
 #ifndef LOCALHSM_LAB_DRILL_END_H
 #define LOCALHSM_LAB_DRILL_END_H
@@ -15,46 +23,63 @@
 struct drill_end;
 struct estate;
 
-/* The uses of passwords in one trial. */
+/* Lists the passwords that the command set or used during one trial. */
 struct password_notes {
 	const struct trial_password *items;
 	size_t count;
 };
 
 /*
- * start is what the estate held before the run, or NULL to read that. It must outlive *end, and
- * cannot be compared itself. Call it outside a transaction. *end does not refer to the estate.
- * With notes, which may be NULL, HSMs agree that were given one password by different requests.
+ * Reads the account's contents into a new '*state', which remains valid after the account is
+ * closed. Don't call this function inside a transaction.
+ *
+ * To read the initial state, pass NULL for 'start'. The initial state can't be compared itself, and
+ * it must outlive every state that is read against it.
+ *
+ * 'notes' may be NULL. If it is provided, HSMs that received the same password in separate requests
+ * are considered consistent.
  */
 MUST_CHECK int drill_end_read(struct estate *estate, const struct drill_end *start,
     const struct password_notes *notes, struct drill_end **end, struct error *err);
-void drill_end_free(struct drill_end *end); /* takes NULL */
+/* Frees a state. Does nothing if 'state' is NULL. */
+void drill_end_free(struct drill_end *end);
 
-/* Both ends have the same start. The differences are in the pool. ERR_MEMORY. */
+/*
+ * Lists the differences between two final states, which must have been read against the same
+ * initial state. The differences are allocated from 'pool'. Fails with ERR_MEMORY.
+ */
 MUST_CHECK int drill_end_compare(struct pool *pool, const struct drill_end *clean,
     const struct drill_end *end, struct drill_differences *differences, struct error *err);
 
-/* How many secret or private keys of the start are in no cluster and not in KMS. */
+/*
+ * Returns the number of secret and private keys that existed before the run, but no longer exist in
+ * any cluster or in KMS.
+ */
 size_t drill_end_count_removed(const struct drill_end *end);
 
-/* Whether it has a name that the start lacks, and that could hold a time. */
+/*
+ * Returns true if the run created a name that contains a digit, and so might contain a timestamp.
+ */
 bool drill_end_has_numbered_name(const struct drill_end *end);
 /*
- * Finds the labels and names in which clean ends differ. Ends that are read later have a pattern in
- * place of each such name. *patterns are in the pool, and sorted. ERR_MEMORY.
+ * Finds the labels and names that differ between the baseline runs, and derives a pattern for each.
+ * States that are read afterward contain the pattern instead of the name. '*patterns' is sorted,
+ * and is allocated from 'pool'. Fails with ERR_MEMORY.
  */
 MUST_CHECK int drill_end_learn_names(struct drill_end *start, struct drill_end *const *clean,
     size_t n_clean, struct pool *pool, const char ***patterns, size_t *n_patterns,
     struct error *err);
 
-/* A user on one HSM. */
+/* Describes one user account on one HSM. */
 struct drill_login {
-	const char *subject, *cluster; /* as in differences */
-	size_t hsm, n_hsms;            /* of that cluster; hsm counts from 0 */
+	/* The names of the user and the cluster, as they appear in reports. */
+	const char *subject, *cluster;
+	/* The zero-based index of the HSM, and the number of HSMs in the cluster. */
+	size_t hsm, n_hsms;
 	bool is_admin, is_locked;
-	uint64_t verifier; /* as in struct trial_password */
+	uint64_t verifier; /* Identifies the stored password by the first bytes of its salt. */
 };
-/* By cluster, then by HSM. They belong to the end. */
+/* Returns all user accounts, grouped by cluster and then by HSM. The array belongs to 'state'. */
 const struct drill_login *drill_end_logins(const struct drill_end *end, size_t *count);
 void drill_differences_sort(struct drill_differences *differences);
 

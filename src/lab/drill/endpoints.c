@@ -1,6 +1,6 @@
 /*
  * Finds the TCP ports of running 'localhsm serve' processes. Without a network namespace, a script
- * that has such an address in its code would change the user's real estate.
+ * that hard-codes one of these ports would change the user's own simulated account.
  */
 #include "lab/drill/isolation.h"
 
@@ -68,7 +68,10 @@ static bool is_server(struct pool *pool, const char *process)
 	return serves;
 }
 
-/* If the descriptors of the process are hidden from us, any socket could belong to it. */
+/*
+ * Returns true if the process might own the socket. If we can't read the process's file
+ * descriptors, we assume that it does.
+ */
 static bool may_own(struct pool *pool, const char *process, const struct listener *listener)
 {
 	const char *wanted = pool_format(pool, "socket:[%lu]", listener->inode);

@@ -1,4 +1,7 @@
-/* Keys that a command wraps and then deletes. No end shows the files that hold them. */
+/*
+ * Detects key loss in scripts that export keys and then delete them. The final state doesn't
+ * include files, so this check counts the wrapped keys that the script saved.
+ */
 #include "lab/drill/private.h"
 
 #include "base/plural.h"
@@ -47,7 +50,11 @@ int exports_learn(struct setup *setup, const struct drill *drill, struct error *
 	return count_saved(setup, 0, &setup->n_saved, err);
 }
 
-/* A key that the command itself has made is in neither the start nor the end. */
+/*
+ * Returns true if the trial deleted the keys that the baseline run deletes. A key that the command
+ * both creates and deletes appears in neither state, so in that case we look for a delete request
+ * instead.
+ */
 static bool has_deleted_all(
     const struct setup *setup, const struct drill_end *end, const struct drill_trial *trial)
 {

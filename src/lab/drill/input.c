@@ -1,6 +1,7 @@
 /*
- * Gives each run the drill's standard input. A piece is only looked at until a run has read it, so
- * a command that reads nothing waits for nothing, and leaves the input to the drill's caller.
+ * Replays the drill's standard input for every run. Input is only peeked at until a run actually
+ * reads it. As a result, a command that ignores its input never blocks, and the input remains
+ * available to the calling shell.
  */
 #include "lab/drill/isolation.h"
 
@@ -14,15 +15,26 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PIECE 65536 /* what a pipe holds */
+#define PIECE 65536 /* The default capacity of a pipe. */
 #define INPUT_MEGABYTES 256
 
-/* In memory that all workers share, under the lock of copy. */
+/*
+ * All worker processes share this structure. They must lock the file 'copy' before changing the
+ * buffered input.
+ */
 struct input {
-	mode_t type;    /* of standard input */
-	int copy;       /* of all pieces so far; not on a disk, because it may have passwords */
-	off_t size;     /* of copy */
-	size_t pending; /* its last bytes are still in standard input */
+	mode_t type; /* The file type of standard input. */
+	/*
+	 * A memfd that contains all input seen so far. Input is kept off the disk, because it may
+	 * contain passwords.
+	 */
+	int copy;
+	off_t size; /* The number of bytes in 'copy'. */
+	/*
+	 * The number of bytes at the end of 'copy' that have been peeked at but not yet consumed
+	 * from standard input.
+	 */
+	size_t pending;
 	bool has_ended, was_read;
 };
 
@@ -62,7 +74,7 @@ void input_close(struct input *input)
 	(void)munmap(input, sizeof(*input));
 }
 
-/* As a read that does not wait, and that leaves the bytes where they are. */
+/* Reads from standard input without blocking and without consuming the data. */
 static ssize_t peek(const struct input *input, char piece[PIECE])
 {
 	int ends[2], failure;
@@ -84,7 +96,10 @@ static ssize_t peek(const struct input *input, char piece[PIECE])
 	return len;
 }
 
-/* A run has read all of the copy. */
+/*
+ * Consumes the pending input, and appends the next chunk to the buffer. Call this only after a run
+ * has read all buffered input.
+ */
 static int fetch(struct input *input, struct error *err)
 {
 	struct pollfd ready = {.fd = STDIN_FILENO, .events = POLLIN};
@@ -99,7 +114,7 @@ static int fetch(struct input *input, struct error *err)
 	len = peek(input, piece);
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return 0;
-	/* Input that is not open for reading, or not connected, is empty. */
+	/* Treat a write-only descriptor or a disconnected socket as empty input. */
 	if (len < 0 && errno != EBADF && errno != ENOTCONN && errno != ECONNRESET)
 		return refuse(err);
 	input->has_ended = len <= 0;
@@ -140,7 +155,7 @@ static void end_feed(struct feed *feed)
 	feed->writer = -1;
 }
 
-/* How much of what it was given the run has not read; -1 if that is not known. */
+/* Returns the number of unread bytes in the run's input pipe, or -1 on error. */
 static int count_unread(const struct feed *feed)
 {
 	int unread;
@@ -171,7 +186,7 @@ int feed_step(struct feed *feed, struct error *err)
 {
 	int rc;
 
-	/* Another worker has the lock for a moment, and the next step comes soon. */
+	/* If another worker holds the lock, skip this step. The caller polls again shortly. */
 	if (feed->writer < 0 ||
 	    fcntl(feed->input->copy, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)
 		return 0;

@@ -12,9 +12,10 @@
 
 #define MOUNTED_TEMPORARY ".localhsm-tmp"
 
-/* A run */
-
-/* The process is about to call exec, so the new strings are never freed. */
+/*
+ * Rewrites the paths in the command's arguments and environment to point to the trial's files. The
+ * new strings are never freed, because the process is about to call exec.
+ */
 static bool redirect_all(const struct setup *setup, size_t number, const char **words)
 {
 	for (size_t i = 0; i < setup->request->n_words; i++) {
@@ -42,8 +43,8 @@ static bool has_mirror(const struct isolation *isolation)
 }
 
 /*
- * The path of a private mount can contain spaces, which break scripts that don't quote the output
- * of mktemp. So TMPDIR names a link to it.
+ * Sets TMPDIR for the trial. The real directory's path can contain spaces, which break scripts that
+ * don't quote the output of mktemp. TMPDIR therefore points to a symbolic link.
  */
 static bool set_temporary(const struct setup *setup, size_t number)
 {
@@ -88,12 +89,10 @@ bool isolation_describe(const struct setup *setup, size_t number)
 	return is_described;
 }
 
-/* The drill */
-
-/* Tries the mounts that have been chosen so far, in a child process. */
+/* Returns true if the mounts that have been chosen so far succeed in a child process. */
 static bool can_mount(const struct setup *setup)
 {
-	/* A mount over the root directory has no effect. */
+	/* Mounting over the root directory has no effect, so don't try it. */
 	const pid_t child = strcmp(setup->isolation->directory, "/") == 0 ? -1 : fork();
 	int status = 1;
 
@@ -119,7 +118,10 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 			continue;
 		added = POOL_ADD(setup->pool, chosen->items, chosen->count);
 		*added = wanted->items[i];
-		/* The upper layer of an overlay can't also be part of a mirror. */
+		/*
+		 * A directory inside a mirrored directory can't use an overlay, because the mirror
+		 * would populate the overlay's upper layer.
+		 */
 		added->has_overlay = !is_nested && !mounts_exist_below(added->path);
 		if (added->has_overlay && !can_mount(setup))
 			added->has_overlay = false;
@@ -128,7 +130,7 @@ static void choose_overlays(const struct setup *setup, const struct private_dire
 	}
 }
 
-/* Returns the overlay that contains the working directory, or NULL. */
+/* Returns the path of the overlay mount that contains the working directory, or NULL. */
 static const char *find_outer_overlay(const struct isolation *isolation)
 {
 	const struct private_directory *outer =
@@ -149,8 +151,8 @@ static int place_temporary(const struct setup *setup, const char *parent, struct
 }
 
 /*
- * rename(2) fails between mounts, even on one file system. Scripts often rename a temporary file
- * into the working directory, so TMPDIR goes into the same overlay if there is one.
+ * Places TMPDIR in the same overlay mount as the working directory, if there is one. Scripts often
+ * rename a temporary file into the working directory, and rename(2) fails across mounts.
  */
 static int choose_temporary(const struct setup *setup, struct error *err)
 {
@@ -159,7 +161,10 @@ static int choose_temporary(const struct setup *setup, struct error *err)
 	return overlay ? place_temporary(setup, overlay, err) : 0;
 }
 
-/* The working directory is the last resort, because the script would see TMPDIR among its files. */
+/*
+ * Tries each overlay mount in turn. The working directory is tried last, because the script would
+ * then see the temporary directory among its own files.
+ */
 int isolation_move_temporary(const struct setup *setup, bool *has_moved, struct error *err)
 {
 	struct isolation *isolation = setup->isolation;
@@ -193,7 +198,10 @@ static int choose_protection(
 	isolation->has_mounts = false;
 	isolation->others = (struct private_directories){.count = 0};
 	for (size_t i = 0; i < wanted->count; i++) {
-		/* Protecting all of /tmp would break too many programs. */
+		/*
+		 * Don't write-protect a shared directory such as /tmp, because too many programs
+		 * would break.
+		 */
 		if (!wanted->items[i].is_optional || !directory_is_public(wanted->items[i].path))
 			*POOL_ADD(setup->pool, isolation->others.items, isolation->others.count) =
 			    wanted->items[i];

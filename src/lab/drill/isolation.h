@@ -23,15 +23,27 @@
 
 #define TRIAL_FILES "files"
 
-/* A directory outside the working directory of which each trial gets a private view. */
+/*
+ * Describes a directory, other than the working directory, for which each trial gets a private
+ * copy.
+ */
 struct private_directory {
-	const char *path; /* contains no symbolic links */
-	bool is_optional; /* with a mount namespace, it stays shared if an overlay isn't possible */
-	bool has_overlay; /* false if it is mirrored */
-	bool only_links;  /* its mirror has no copies, because no variable would lead to them */
+	const char *path; /* The absolute path, with symbolic links resolved. */
+	/*
+	 * If true and an overlay mount fails, the directory stays shared instead of being mirrored.
+	 */
+	bool is_optional;
+	/* True for an overlay mount, and false for a mirror made of copies and symbolic links. */
+	bool has_overlay;
+	/*
+	 * If true, the mirror contains only symbolic links. This is used when HOME is unset,
+	 * because programs then wouldn't find the copies.
+	 */
+	bool only_links;
 };
 struct private_directories {
-	struct private_directory *items; /* a directory comes before its subdirectories */
+	/* The list is sorted so that a directory precedes its subdirectories. */
+	struct private_directory *items;
 	size_t count;
 };
 
@@ -41,40 +53,49 @@ struct tcp_ports {
 };
 
 struct landlock {
-	int ruleset;          /* a file descriptor, or -1 if Landlock is not in use */
-	uint64_t rights;      /* the file operations that the ruleset restricts */
-	bool protects_files;  /* every way to change a file's contents is blocked */
-	bool protects_ports;  /* connections to the user's endpoints are blocked */
-	bool allows_public;   /* runs can create files in directories such as /tmp */
-	const char **guarded; /* the directories that runs must not write to */
+	int ruleset;     /* A file descriptor, or -1 if Landlock is not in use. */
+	uint64_t rights; /* The file operations that the ruleset restricts. */
+	/* True if the ruleset blocks every way of changing a file's contents. */
+	bool protects_files;
+	/* True if the ruleset blocks connections to the user's 'localhsm serve' processes. */
+	bool protects_ports;
+	/* True if the command may create files in world-writable directories such as /tmp. */
+	bool allows_public;
+	const char **guarded; /* The directories that the command must not write to. */
 	size_t n_guarded;
 };
 
 struct isolation {
-	const char *directory; /* the working directory, without symbolic links */
+	const char *directory; /* The working directory, with symbolic links resolved. */
 	struct private_directories others;
 	struct covers covers;
 	bool has_mounts;
-	const char *temporary; /* where TMPDIR leads if that is in a private mount, or NULL */
-	size_t next_temporary; /* the next location that isolation_move_temporary will try */
+	/* The directory that TMPDIR points to if it is inside a private mount, or NULL. */
+	const char *temporary;
+	/* The index of the next location that isolation_move_temporary() will try. */
+	size_t next_temporary;
 	struct landlock landlock;
-	struct tcp_ports endpoints; /* the ports of the user's own 'localhsm serve' processes */
-	struct input *input;        /* NULL if there is no standard input to pass on */
+	struct tcp_ports endpoints; /* The ports of the user's own 'localhsm serve' processes. */
+	/* The buffered standard input, or NULL if there is no input to replay. */
+	struct input *input;
 };
 
 /* isolation.c */
 
 /*
- * Call these two functions in the child process that becomes the command. The first switches to
- * the trial's files, and may rewrite words, which is a copy of the command. The second records the
- * final environment for descendants that lose it. Both return false with errno set.
+ * Call these two functions in the child process before it executes the command. isolation_enter()
+ * switches to the trial's private files, and may rewrite the paths in 'argv'. isolation_describe()
+ * saves the environment so that subprocesses that clear theirs can recover it. On failure, both
+ * return false and set errno.
  */
 MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **words);
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
 
 /* directories.c */
 
-/* Lists the directories that should be private, apart from the working directory. */
+/*
+ * Lists the directories that each trial needs a private copy of, apart from the working directory.
+ */
 void directories_find(const struct setup *setup, struct private_directories *found);
 /* Returns the outermost private directory that contains the path, or NULL. */
 const struct private_directory *directories_containing(
@@ -84,115 +105,163 @@ bool directory_is_public(const char *path);
 
 /* mounts.c */
 
-/* Returns true if a file system is mounted below the directory. An overlay would hide it. */
+/*
+ * Returns true if a file system is mounted below the directory. An overlay would hide that mount.
+ */
 bool mounts_exist_below(const char *directory);
 /*
- * Enters a new mount namespace, and mounts the files of sandbox (a trial's directory, or the
- * workspace) over the user's. Returns false with errno set.
+ * Enters a new mount namespace, and mounts the private copies in 'sandbox' over the user's files.
+ * 'sandbox' is a trial's directory or the drill's workspace. On failure, returns false and sets
+ * errno.
  */
 MUST_CHECK bool mounts_enter(const struct setup *setup, const char *sandbox);
 
 /* redirect.c */
 
-/* If the absolute path is redirected, appends its location in the trial and returns true. */
+/*
+ * If the trial has its own copy of the absolute path, appends the copy's path to 'out' and returns
+ * true.
+ */
 bool redirect_path(const struct setup *setup, size_t number, const char *path, struct bytes *out);
 /*
- * Returns a copy of an argument or of a NAME=VALUE string in which paths are redirected. The
- * caller frees it. Returns NULL if memory runs out.
+ * Returns a copy of an argument or NAME=VALUE string, with its paths rewritten to point to the
+ * trial's files. The caller must free the result. Returns NULL if memory runs out.
  */
 char *redirect_word(const struct setup *setup, size_t number, const char *word);
 
 /* copy.c */
 
-/* Writes the location of one of the user's paths in a trial's tree to buffer, and returns it. */
+/*
+ * Returns the path of the trial's copy of the user's file 'path'. The result is stored in 'buffer'.
+ */
 const char *trial_file(
     const struct setup *setup, size_t number, const char *path, char buffer[PATH_MAX]);
-/* Does the same for the workspace's tree, from which every trial starts. */
+/*
+ * Returns the path of the master copy of the user's file 'path', from which each trial's copy is
+ * made. The result is stored in 'buffer'.
+ */
 const char *template_file(const struct setup *setup, const char *path, char buffer[PATH_MAX]);
 struct stat;
-/* Copies a regular file with its mode and times. Returns false with errno set. */
+/*
+ * Copies a regular file, preserving its permissions and timestamps. On failure, returns false and
+ * sets errno.
+ */
 MUST_CHECK bool copy_file(const char *from, const char *to, const struct stat *status);
 /*
- * Appends a target for the symbolic link at path that leads to the absolute path target, relative
- * to the root of whichever tree the link is in.
+ * Appends the relative path from the symbolic link 'path' to the absolute path 'target'. A relative
+ * link stays valid when the whole tree is copied elsewhere.
  */
 void copy_append_relative_target(struct bytes *out, const char *path, const char *target);
-/* Creates the workspace's tree, with the working directory and an empty entry for each other. */
+/*
+ * Creates the master copy of the user's files. It contains the working directory, and an empty
+ * directory for each entry in 'others'.
+ */
 MUST_CHECK int copy_make_template(
     const struct setup *setup, const struct private_directories *others, struct error *err);
 
 /* mirror.c */
 
-/* Fills in the mirrored directories of the workspace's tree, and their ancestors. ERR_RUN. */
+/*
+ * Populates the master copy with the directories that can't use an overlay mount, and with their
+ * parent directories. Fails with ERR_RUN.
+ */
 MUST_CHECK int mirror_build(const struct setup *setup, struct error *err);
 
 /* landlock.c */
 
-/* Prepares the rules for all runs. Does nothing if the kernel doesn't support them. ERR_RUN. */
+/*
+ * Creates the Landlock ruleset that all runs share. If the kernel doesn't support Landlock, only
+ * lists the directories to protect. Fails with ERR_RUN.
+ */
 MUST_CHECK int landlock_prepare(const struct setup *setup, struct error *err);
-/* Applies the rules, if any, to this process and its descendants. Returns false with errno set. */
+/*
+ * Applies the Landlock ruleset, if there is one, to this process and its descendants. On failure,
+ * returns false and sets errno.
+ */
 MUST_CHECK bool landlock_enter(const struct landlock *landlock);
 
 /* endpoints.c */
 
-/* Lists the TCP ports on which a 'localhsm serve' process that runs could reach is listening. */
+/*
+ * Lists the TCP ports on which 'localhsm serve' processes are listening in our network namespace.
+ */
 void endpoints_find(struct pool *pool, struct tcp_ports *ports);
 bool endpoints_include(const struct tcp_ports *ports, unsigned port);
 
 /* client.c */
 
-/* Redirects the paths in the trial's client configuration files. ERR_RUN. */
+/*
+ * Rewrites the paths in the trial's client configuration files to point to the trial's own files.
+ * Fails with ERR_RUN.
+ */
 MUST_CHECK int client_move_paths(const struct setup *setup, size_t number, struct error *err);
 
 /* descendants.c */
 
-#define PAUSE_MAX_MS 65000 /* scripts sleep for up to a minute before they retry */
+#define PAUSE_MAX_MS 65000 /* Scripts commonly sleep for up to a minute between retries. */
 #define SLEEPERS_MAX 256
 
-/* The sleeping threads of one run. Initialize it with zeros, and with the start time in seen. */
+/*
+ * Tracks the sleeping threads of the tested command. To initialize it, set 'seen' to the start time
+ * and all other fields to zero.
+ */
 struct pauses {
 	struct sleeper {
 		pid_t thread;
-		unsigned long switches; /* this count changes whenever the thread wakes up */
+		/* The thread's context switch count, which changes whenever the thread wakes up. */
+		unsigned long switches;
 		int64_t since;
 	} sleepers[SLEEPERS_MAX];
 	size_t count;
-	int64_t seen, longest; /* in milliseconds */
+	/* The time of the last sample, and the longest sleep so far, both in milliseconds. */
+	int64_t seen, longest;
 };
 
-/* Kills all descendants of this worker, and waits for them. */
+/* Kills all descendants of this process, and waits for them to exit. */
 void descendants_end(void);
-/* Samples the threads of a run, and updates the longest uninterrupted sleep so far. */
+/* Samples the tested command's threads, and updates the longest uninterrupted sleep seen so far. */
 void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses);
 
 /* watch.c */
 
-/* A snapshot of the metadata of the user's files, if no mount namespace protects them. */
+/*
+ * A snapshot of the metadata of the user's files. It is used to detect changes when mount
+ * namespaces are unavailable.
+ */
 struct listing {
 	struct listed_file *items;
 	size_t count;
 };
 void watch_begin(const struct setup *setup, struct listing *listing);
-/* Raises ERR_RUN if one of these files has changed since watch_begin. */
+/* Fails with ERR_RUN if any of the user's files has changed since watch_begin(). */
 MUST_CHECK int watch_check(
     const struct setup *setup, const struct listing *before, struct error *err);
 
 /* input.c */
 
-/* *input stays NULL unless standard input is a pipe, a socket or a file. ERR_RUN. */
+/*
+ * Prepares to replay standard input for every run. Leaves '*input' unchanged unless standard input
+ * is a pipe, a socket, or a regular file. Fails with ERR_RUN.
+ */
 MUST_CHECK int input_open(struct input **input, struct error *err);
-bool input_was_read(const struct input *input); /* takes NULL */
-void input_close(struct input *input);          /* takes NULL */
+/* Returns true if any run has read from standard input. 'input' may be NULL. */
+bool input_was_read(const struct input *input);
+/* Frees the buffered input. 'input' may be NULL. */
+void input_close(struct input *input);
 
-/* The standard input of one run. */
+/* A pipe that feeds the buffered standard input to one run of the command. */
 struct feed {
 	struct input *input;
-	int reader, writer; /* writer is -1 after the end */
+	/* The ends of the pipe. 'writer' is -1 once all input has been written. */
+	int reader, writer;
 	off_t given;
 };
-/* False with errno set. The caller calls feed_close in any case. */
+/*
+ * Creates the input pipe for a run. On failure, returns false and sets errno. Call feed_close()
+ * afterward, even if this function fails.
+ */
 MUST_CHECK bool feed_open(struct feed *feed, struct input *input);
-/* Passes on what it can without waiting. ERR_RUN. */
+/* Writes the next chunk of input to the pipe without blocking. Fails with ERR_RUN. */
 MUST_CHECK int feed_step(struct feed *feed, struct error *err);
 void feed_close(struct feed *feed);
 

@@ -1,9 +1,9 @@
 /*
- * Uses Landlock, which needs no privileges, to keep runs from writing to the user's directories
- * and from connecting to the user's endpoints.
+ * Uses Landlock, which needs no privileges, to keep the tested command from writing to the user's
+ * directories and from connecting to the user's 'localhsm serve' processes.
  *
- * Landlock rules can only allow access. To protect a directory, we walk down to it from the root
- * and allow every entry that is not on the way. As a side effect, runs can't create files directly
+ * Landlock rules can only allow access. To protect a directory, we walk down to it from the root,
+ * and allow every sibling along the way. As a side effect, the command can't create files directly
  * in the directory's ancestors.
  */
 #include "lab/drill/isolation.h"
@@ -19,7 +19,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* The kernel's interface is repeated here, because the build host's headers may be older. */
+/* These definitions are copied from the kernel, because the build host's headers may be too old. */
 #ifndef SYS_landlock_create_ruleset
 #define SYS_landlock_create_ruleset 444
 #define SYS_landlock_add_rule 445
@@ -29,11 +29,14 @@
 #define RULE_PATH 1
 #define RULE_PORT 2
 #define RIGHT_WRITE_FILE (UINT64_C(1) << 1)
-#define RIGHTS_CHANGE_DIRECTORY UINT64_C(0x3ff0) /* remove, create, link, and rename entries */
+/* The rights to remove, create, link, and rename directory entries. */
+#define RIGHTS_CHANGE_DIRECTORY UINT64_C(0x3ff0)
 #define RIGHT_TRUNCATE (UINT64_C(1) << 14)
 #define RIGHT_CONNECT_TCP (UINT64_C(1) << 1)
 
-/* Version 1 rejects every rename between directories, which would break ordinary scripts. */
+/*
+ * Landlock version 1 rejects every rename between directories, which would break ordinary scripts.
+ */
 #define VERSION_RENAME 2
 #define VERSION_TRUNCATE 3
 #define VERSION_NETWORK 4
@@ -49,7 +52,10 @@ struct port_rule {
 	uint64_t rights, port;
 };
 
-/* A path that has disappeared, or that the kernel has no rules for, needs no rule. */
+/*
+ * Adds a rule that allows access to 'path'. A path that no longer exists, or that Landlock doesn't
+ * support, is skipped.
+ */
 static bool allow_path(int ruleset, uint64_t rights, const char *path)
 {
 	struct path_rule rule = {rights, open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC)};
@@ -171,7 +177,7 @@ int landlock_allow_public(const struct setup *setup, bool *has_changed, struct e
 	return pool_check(setup->pool, err);
 }
 
-/* no_new_privs disables sudo, so it is set only if the kernel requires it. */
+/* Setting no_new_privs breaks sudo, so we set it only if the first attempt fails. */
 bool landlock_enter(const struct landlock *landlock)
 {
 	return landlock->ruleset < 0 ||

@@ -1,9 +1,10 @@
 /*
- * Builds an inexpensive stand-in for a directory that can't have an overlay.
+ * Builds a mirror, which is an inexpensive substitute for a directory that can't use an overlay
+ * mount.
  *
- * A mirror has the same entries as the original. Small files near the top are copies, which a
- * script can change freely. Everything else is a symbolic link to the original. The ancestors of a
- * mirror contain only links, so that paths with ".." still find their files.
+ * A mirror has the same entries as the original. Small files near the top are copied, so a script
+ * can change them freely. Everything else is a symbolic link to the original. The mirror's parent
+ * directories contain only links, so that paths that contain ".." still work.
  */
 #include "lab/drill/isolation.h"
 
@@ -17,7 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Every trial copies every mirror, so these limits keep trials fast. */
+/* These limits keep trials fast, because each mirrored directory is copied for every trial. */
 #define FILE_BYTES_MAX ((off_t)256 << 10)
 #define MIRROR_BYTES_MAX ((off_t)4 << 20)
 #define MIRROR_ENTRIES_MAX 500
@@ -25,7 +26,8 @@
 
 struct mirror {
 	const struct setup *setup;
-	const char **queue; /* the directories to fill, breadth first */
+	/* The directories that still need to be populated, in breadth-first order. */
+	const char **queue;
 	size_t n_queued;
 	off_t bytes_left;
 	size_t entries_left;
@@ -36,7 +38,10 @@ static int is_child(const struct dirent *entry)
 	return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
 }
 
-/* Returns SIZE_MAX if the directory is unreadable, or has too many entries to be copied. */
+/*
+ * Returns the number of entries in a directory, or SIZE_MAX if the directory is unreadable or too
+ * large to copy.
+ */
 static size_t count_entries(const char *path)
 {
 	DIR *directory = opendir(path);
@@ -51,7 +56,10 @@ static size_t count_entries(const char *path)
 	return count <= DIRECTORY_ENTRIES_MAX ? count : SIZE_MAX;
 }
 
-/* copy_for_trial links these paths to the trial's own estate and client host. */
+/*
+ * Returns true for the user's own account and client directories. These aren't mirrored, because
+ * copy_for_trial() replaces them with symbolic links.
+ */
 static bool is_covered(const struct isolation *isolation, const char *path)
 {
 	for (size_t i = 0; i < isolation->covers.count; i++) {
@@ -61,7 +69,10 @@ static bool is_covered(const struct isolation *isolation, const char *path)
 	return false;
 }
 
-/* A link into a private directory becomes relative, so that it stays inside each trial's tree. */
+/*
+ * Returns the target for a symbolic link that stands in for 'path'. An absolute link into a copied
+ * directory is made relative, so that it points to each trial's own copy.
+ */
 static const char *link_target(const struct setup *setup, const char *path)
 {
 	struct bytes text = BYTES_INIT;
@@ -115,7 +126,10 @@ static int add_entry(struct mirror *mirror, const char *from, struct error *err)
 	if (lstat(from, &status) != 0 || is_covered(setup->isolation, from))
 		return 0;
 	if (lstat(template_file(setup, from, to), &existing) == 0) {
-		/* This is an ancestor of another private directory, or an earlier mirror. */
+		/*
+		 * The entry already exists, because it contains another copied directory or was
+		 * mirrored earlier.
+		 */
 		if (S_ISDIR(existing.st_mode) && mirror->entries_left > 0 &&
 		    strcmp(from, setup->isolation->directory) != 0)
 			*POOL_ADD(setup->pool, mirror->queue, mirror->n_queued) = from;
@@ -129,7 +143,10 @@ static int add_entry(struct mirror *mirror, const char *from, struct error *err)
 	    err, ERR_RUN, "Cannot create a private copy of %s: %s", from, strerror(errno));
 }
 
-/* An unreadable directory stays empty. Sorting makes the choice of copies repeatable. */
+/*
+ * Mirrors the entries of one directory. An unreadable directory is left empty. The entries are
+ * sorted so that the same files are copied in every drill.
+ */
 static int fill_directory(struct mirror *mirror, const char *path, struct error *err)
 {
 	struct dirent **entries = NULL;
@@ -179,7 +196,7 @@ int mirror_build(const struct setup *setup, struct error *err)
 	const struct private_directories *others = &isolation->others;
 	int rc = 0;
 
-	/* Inner directories come first, so that each gets its own share of copies. */
+	/* Process the innermost directories first, so that each one gets its own size budget. */
 	for (size_t i = others->count; rc == 0 && i-- > 0;)
 		rc = others->items[i].has_overlay ? 0 : fill_mirror(setup, &others->items[i], err);
 	for (size_t i = 0; rc == 0 && i < others->count; i++) {

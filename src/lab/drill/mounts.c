@@ -15,7 +15,7 @@
 
 #define MOUNT_TABLE "/proc/self/mounts"
 
-/* Returns the table's next mount point that is below the directory, or NULL. */
+/* Returns the next mount point in the table that is below 'directory', or NULL. */
 static const char *next_below(FILE *table, const char *directory)
 {
 	for (const struct mntent *entry; (entry = getmntent(table)) != NULL;) {
@@ -39,7 +39,10 @@ bool mounts_exist_below(const char *directory)
 	return exists;
 }
 
-/* Layers are named by descriptor, because the option string can't contain every path. */
+/*
+ * Mounts an overlay. The layers are passed as /proc/self/fd paths, because mount options can't
+ * contain arbitrary characters.
+ */
 static bool mount_layers(const char *directory, const char *upper, const char *work)
 {
 	const char *const paths[] = {directory, upper, work};
@@ -71,15 +74,19 @@ static bool mount_overlay(const struct setup *setup, const char *sandbox, size_t
 	    pool_format(setup->pool, "%s/" TRIAL_FILES "%s", sandbox, isolation->directory);
 
 	/*
-	 * The upper layer has a full copy of the working directory, which must hide the original.
-	 * This also verifies that the file system has the extended attributes that overlays need.
+	 * Mark the copy of the working directory as opaque, so that it completely hides the
+	 * original. This also verifies that the file system supports the extended attributes that
+	 * overlays need.
 	 */
 	if (setxattr(copy, "user.overlay.opaque", "y", 1, 0) != 0)
 		return false;
 	return (mkdir(work, 0700) == 0 || errno == EEXIST) && mount_layers(directory, upper, work);
 }
 
-/* In a user namespace, a remount must repeat the restrictions that the mount already has. */
+/*
+ * In a user namespace, a remount fails unless it preserves the existing nosuid, nodev, and noexec
+ * flags.
+ */
 static bool remount_read_only(const char *mount_point)
 {
 	unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY;
@@ -93,13 +100,19 @@ static bool remount_read_only(const char *mount_point)
 	return mount("none", mount_point, "", flags, NULL) == 0;
 }
 
-/* The mount table also lists mounts that other mounts hide, or that we aren't allowed to enter. */
+/*
+ * Returns true if the error means that a mount point is hidden by another mount, or that we can't
+ * access it.
+ */
 static bool is_unreachable(int error)
 {
 	return error == ENOENT || error == EINVAL || error == EACCES || error == ENOTCONN;
 }
 
-/* A remount isn't recursive, so every file system below the directory needs its own. */
+/*
+ * Makes a directory tree read-only. Remounting isn't recursive, so each file system below the
+ * directory is remounted separately.
+ */
 static bool mount_read_only(const char *directory)
 {
 	FILE *table;
@@ -120,7 +133,10 @@ static bool mount_read_only(const char *directory)
 	return failure == 0;
 }
 
-/* Makes the workspace, which is the current directory, visible again if a new mount hides it. */
+/*
+ * If a new mount hides the workspace, bind-mounts the workspace back in place. The workspace must
+ * be the current directory.
+ */
 static bool restore_workspace(const struct setup *setup, const char *mounted)
 {
 	const char *workspace = setup->request->workspace;

@@ -1,6 +1,6 @@
 /*
- * Recognizes, in the output of a baseline run, errors that the drill's own isolation causes. The
- * kernel doesn't tell us about denied operations, so the command's messages are our only evidence.
+ * Searches the output of a baseline run for errors that the drill's own sandbox caused. The kernel
+ * doesn't notify us of denied operations, so the command's error messages are the only evidence.
  */
 #include "lab/drill/isolation.h"
 
@@ -20,7 +20,10 @@
 #define LINE_SHOWN 200
 #define OUTPUT_SEARCHED ((size_t)1 << 20)
 
-/* Stands in for an explanation if the blocked file is directly in a directory such as /tmp. */
+/*
+ * A sentinel that is returned instead of an explanation if the blocked file is in a world-writable
+ * directory such as /tmp.
+ */
 static const char in_public_directory[] = "public";
 
 static bool reports(const char *line, const char *message, const char *code)
@@ -41,7 +44,7 @@ const char *obstacles_quote(struct pool *pool, const char *line)
 	return pool_take(pool, &text);
 }
 
-/* Returns an explanation if the isolation forbids writing to the path, and otherwise NULL. */
+/* Returns an explanation if the sandbox blocks writes to the path. Otherwise, returns NULL. */
 static const char *explain_path(const struct setup *setup, const char *path)
 {
 	const struct isolation *isolation = setup->isolation;
@@ -49,7 +52,7 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	const char *shown = obstacles_quote(setup->pool, path);
 	const char *parent = pool_copy(setup->pool, path, file_directory_length(path));
 
-	/* The isolation is not the cause if the drill itself couldn't write there either. */
+	/* The sandbox isn't to blame if the path is unwritable outside the sandbox too. */
 	if (path_within(setup->request->workspace, path) ||
 	    access(file_exists(path) ? path : parent, W_OK) != 0)
 		return NULL;
@@ -87,7 +90,10 @@ static const char *explain_path(const struct setup *setup, const char *path)
 	return NULL;
 }
 
-/* An absolute path that follows a quotation mark or a colon can contain spaces. */
+/*
+ * Returns true if 'word' is an absolute path that follows a quotation mark or a colon. Such a path
+ * can contain spaces.
+ */
 static bool is_delimited(const char *line, const char *word)
 {
 	const char *before = word;
@@ -106,7 +112,10 @@ static const char *explain_denial(const struct setup *setup, size_t number, cons
 				    : trial_file(setup, number, isolation->directory, buffer);
 	const char *explanation = NULL;
 
-	/* Earlier paths in a message usually name the program, so the last match counts. */
+	/*
+	 * Use the last matching path in the message, because earlier paths usually name the
+	 * program.
+	 */
 	for (const char *at = line; *(at += strspn(at, SEPARATORS)) != '\0';) {
 		const size_t len = strcspn(at, is_delimited(line, at) ? DELIMITERS : SEPARATORS);
 		const char *word = pool_copy(setup->pool, at, len);
@@ -198,7 +207,9 @@ static const char *explain_landlock_error(
 	return explanation;
 }
 
-/* GNU tools use typographic quotation marks in UTF-8 locales. */
+/*
+ * Replaces curly quotation marks, which GNU tools print in UTF-8 locales, with ASCII apostrophes.
+ */
 static void simplify_quotes(char *line)
 {
 	char *out = line;

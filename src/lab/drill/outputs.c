@@ -20,7 +20,7 @@ static const char *locate(
 	    pool_format(setup->pool, "%s/%s", setup->isolation->directory, name), path);
 }
 
-/* Returns true if the baseline run wrote the file, and left it with some content. */
+/* Returns true if the baseline run created or modified the file, and the file is not empty. */
 static bool is_filled(const struct setup *setup, size_t number, const char *name)
 {
 	const char *original = pool_format(setup->pool, "%s/%s", setup->isolation->directory, name);
@@ -86,7 +86,10 @@ int outputs_check(
 {
 	struct drill_differences *found = &trial->differences;
 
-	/* After an earlier successful run, the command may have nothing to write. */
+	/*
+	 * Skip this check if the command failed. Also skip it if the command had already succeeded
+	 * once, because a second run may have nothing to write.
+	 */
 	if (trial->runs[trial->n_runs - 1].status != 0 || trial->variant == VARIANT_RERUN)
 		return 0;
 	for (size_t i = 0; i < setup->outputs.count; i++) {

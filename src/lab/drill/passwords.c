@@ -1,20 +1,21 @@
 /*
- * Whether anybody still has the passwords of an end. The engine notes a fingerprint of each that
- * the command uses. A password is kept if the command's files, output, words or variables have it.
+ * Checks that the command didn't lose a password. The simulator records a fingerprint of each
+ * password that the command uses. A password counts as saved if it appears in the command's files,
+ * output, arguments, or environment.
  */
 #include "lab/drill/private.h"
 
 #include <string.h>
 
-/* One trial */
+/* Holds the state of the password check for one trial. */
 
 struct password_case {
 	const struct setup *setup;
 	size_t number;
 	const struct drill_trial *trial;
 	struct password_notes notes;
-	bool is_refused; /* the last run failed, and so did its last login as an admin */
-	/* The answers so far: each HSM asks for the same password. */
+	bool is_refused; /* True if the last run failed and its last admin login was rejected. */
+	/* Caches search results, because every HSM in a cluster usually has the same password. */
 	struct password_answer {
 		uint64_t verifier;
 		bool is_kept;
@@ -22,7 +23,10 @@ struct password_case {
 	size_t n_answers;
 };
 
-/* A password is set before it is offered, so the first note tells whether it is new. */
+/*
+ * Returns the first record in which the password was set or accepted. A password is set before it
+ * is used, so this record shows whether the password is new.
+ */
 static const struct trial_password *find_note(const struct password_notes *notes, uint64_t verifier)
 {
 	for (size_t i = 0; i < notes->count; i++) {
@@ -60,13 +64,16 @@ static bool look_for(const struct password_case *c, const struct drill_login *lo
 
 	if (!password)
 		password = find_note(&clean->runs[0], login->verifier);
-	/* What the command does not know, it cannot lose. */
+	/* The password is safe if the command never used it, or if it can still be found. */
 	if (!password || trace_is_in_texts(c->setup, c->trial, password) ||
 	    trace_is_in_files(c->setup, c->number, password))
 		return true;
 	if (password->use != PASSWORD_SET)
 		return !c->is_refused && (is_hidden || !trace_was_in_directory(c->setup, password));
-	/* The command can make the same one again, unless it came from a file. */
+	/*
+	 * If both baseline runs set this password, the command can generate it again. That doesn't
+	 * apply if the password was read from a file.
+	 */
 	if (is_set_in(&clean->runs[0], password) && is_set_in(&clean->runs[1], password) &&
 	    !trace_was_in_directory(c->setup, password))
 		return true;
@@ -100,7 +107,10 @@ static void report(const struct password_case *c, const char *subject, const cha
 	    END_LOCKED_OUT, pool_text(pool, subject), detail, THING_USER, HARM_GONE};
 }
 
-/* The logins are those of one cluster. Returns whether each HSM has an admin who can log in. */
+/*
+ * Returns true if every HSM has an admin who can still log in. Otherwise, reports a lockout. All
+ * entries in 'logins' must belong to the same cluster.
+ */
 static bool check_admins(struct password_case *c, const struct drill_login *logins, size_t count,
     struct drill_differences *found)
 {
@@ -163,7 +173,10 @@ static void add_subject(struct pool *pool, struct drill_subjects *subjects, cons
 		*POOL_ADD(pool, subjects->items, subjects->count) = pool_text(pool, subject);
 }
 
-/* What the rules would blame at the clean end is no fault of a trial. */
+/*
+ * Runs the password check on the baseline itself. Any problem found there is ignored in the trials,
+ * because no fault caused it.
+ */
 int passwords_learn(struct setup *setup, struct error *err)
 {
 	struct clean_passwords *clean = &setup->passwords;

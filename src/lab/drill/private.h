@@ -1,4 +1,4 @@
-/* Inside the drill: directories of trials, their processes, and the changes that they made. */
+/* Declares the functions that the drill's source files share. For an overview, see run.c. */
 #ifndef LOCALHSM_LAB_DRILL_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_PRIVATE_H
 
@@ -10,43 +10,59 @@
 
 #include <limits.h>
 
-/* Clean runs have the first numbers: two before the trials, and the others if a name may vary. */
+/*
+ * Baseline runs use the directory numbers below this value, and trials use the rest. Two baseline
+ * runs always happen, and more are added if a name might contain a timestamp.
+ */
 #define CLEAN_RUNS_MAX 4
 
-/* What the clean runs show of the way in which the command keeps passwords. */
+/* Records how the command handled passwords in the baseline runs. */
 struct clean_passwords {
 	struct password_notes runs[2];
 	struct drill_trial first;
-	struct drill_subjects hidden, closed; /* as in struct drill */
+	/* See the fields with the same names in struct drill. */
+	struct drill_subjects hidden, closed;
 };
 
-/* What all trials share. */
+/* Contains the settings and baseline results that all trials share. */
 struct setup {
 	const struct drill_request *request;
-	struct pool *pool; /* the drill's */
+	struct pool *pool; /* The memory pool of the struct drill that is being filled in. */
 	struct isolation *isolation;
-	unsigned limit_ms; /* of a run */
-	unsigned
-	    waiting_ms; /* a run without a change for so long waits for the service; 0: never */
+	unsigned limit_ms; /* The time limit for each run of the command. */
+	/* Advance the simulated clock if a run changes nothing for this long. 0 disables this. */
+	unsigned waiting_ms;
 	struct drill_end *start, *clean;
-	struct guess_set guesses; /* on which the clean run relied */
+	struct guess_set guesses; /* The assumptions about AWS that the baseline run relied on. */
 	struct clean_passwords passwords;
 	size_t n_clean_runs;
-	bool is_lenient; /* strict mode is off, to find out whether it causes a failure */
-	struct drill_subjects outputs; /* the files that every baseline run fills */
-	/* Of the clean run: its wraps, and the keys that its files hold wrapped at the end. */
+	/* True while the command is rerun with strict mode off, to diagnose a failure. */
+	bool is_lenient;
+	struct drill_subjects outputs; /* The output files that every baseline run writes. */
+	/*
+	 * The number of wrap requests in the baseline run, and the number of wrapped keys that it
+	 * saved to files.
+	 */
 	size_t n_wraps, n_saved;
-	bool only_exports; /* it deletes a key, and unwraps or imports none */
-	int stop;          /* in a worker: a pipe whose other end is closed when the drill ends */
+	/* True if the baseline run deletes a key, but never unwraps or imports one. */
+	bool only_exports;
+	/*
+	 * A pipe that tells a worker process to stop. The parent closes the write end to signal
+	 * this.
+	 */
+	int stop;
 };
 
-/* A file in the directory of the trial of this number; name may be "". Returns path. */
+/*
+ * Returns the path of 'name' in the directory of trial 'number'. The result is stored in 'path'.
+ * Pass an empty name to get the directory itself.
+ */
 const char *trial_path(
     const struct setup *setup, size_t number, const char *name, char path[PATH_MAX]);
 
 /* isolation.c */
 
-/* Prepares the private files, and chooses how to protect the originals. ERR_RUN. */
+/* Copies the user's files, and chooses how to protect the originals. Fails with ERR_RUN. */
 MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
 /*
  * Moves the TMPDIR of later runs to another private mount, so that the command can rename files
@@ -54,30 +70,37 @@ MUST_CHECK int isolation_begin(struct setup *setup, struct error *err);
  */
 MUST_CHECK int isolation_move_temporary(
     const struct setup *setup, bool *has_moved, struct error *err);
-/* Tells the drill which protection it had. Call it in any case. */
+/*
+ * Records in 'drill' how the user's files were protected, and releases the resources. Call this
+ * even if isolation_begin() failed.
+ */
 void isolation_end(struct setup *setup, struct drill *drill);
 
 /* landlock.c */
 
 /*
- * Lets later runs create files in directories such as /tmp. Landlock then no longer protects the
- * user's files below those directories, so they are checked after each run instead.
- * *has_changed is false if those directories were already allowed. ERR_RUN.
+ * Allows later runs to create files in directories such as /tmp. Landlock then no longer protects
+ * the user's files below those directories, so the files are checked after each run instead. Sets
+ * '*has_changed' to false if those directories were already allowed. Fails with ERR_RUN.
  */
 MUST_CHECK int landlock_allow_public(
     const struct setup *setup, bool *has_changed, struct error *err);
 
 /* copy.c */
 
-/* Makes the directory of a trial: its own estate, client host and working directory. ERR_RUN. */
+/*
+ * Creates a trial's directory, with private copies of the simulated account, the client
+ * configuration, and the user's files. Fails with ERR_RUN.
+ */
 MUST_CHECK int copy_for_trial(const struct setup *setup, size_t number, struct error *err);
 
 /* process.c */
 
 int64_t milliseconds_now(void);
 /*
- * Runs the command under localhsm run, and ends all processes that it has started. target and guess
- * may be NULL. ERR_RUN, ERR_INTERRUPTED.
+ * Runs the tested command once under 'localhsm run', and then kills any processes that it left
+ * behind. 'target' names the fault to inject, and 'guess' names the assumption about AWS to change.
+ * Either may be NULL. Fails with ERR_RUN or ERR_INTERRUPTED.
  */
 MUST_CHECK int process_run(const struct setup *setup, size_t number, const char *target,
     const char *guess, struct drill_run *run, struct error *err);
@@ -85,61 +108,86 @@ MUST_CHECK int process_run(const struct setup *setup, size_t number, const char 
 /* run.c */
 
 /*
- * Runs the trials that have not run yet, numbered from first. what is for the progress. A failure
- * of one ends the others, and so does a trial that weighs stop_on, unless that is DRILL_VERDICTS.
+ * Runs the pending trials in parallel worker processes. Their directories are numbered from
+ * 'first', and 'what' labels the progress display. All workers are stopped if one reports an error,
+ * or if a trial's result reaches 'stop_on'. Pass DRILL_VERDICTS to continue after any result.
  */
 MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size_t count,
     size_t first, const char *what, enum drill_verdict stop_on, struct error *err);
 
-/* clean.c */
+/* baseline.c */
 
-/* Runs the command twice without a fault, and notes what trials are compared with. */
+/* Runs the command twice without faults, and records the results as the baseline. */
 MUST_CHECK int clean_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
-/* Runs it again if a name may hold the minute or the day. *has_learnt: earlier ends are in doubt.
+/*
+ * Performs an extra baseline run to detect names that change slowly, such as names that contain the
+ * current minute. Sets '*baseline_changed' if trials that differed from the baseline must be rerun.
  */
 MUST_CHECK int clean_run_later(
     struct setup *setup, struct drill *drill, bool *has_learnt, struct error *err);
 
 /* choose.c */
 
-/* The trials with one fault or one guess, or the one that the request names. ERR_RUN. */
+/*
+ * Adds the first round of trials, or only the trials that --only names. Fails with ERR_RUN if a
+ * name is unknown.
+ */
 MUST_CHECK int choose_trials(const struct setup *setup, struct drill *drill, struct error *err);
-/* Whether the command went on after a failed read, which may do harm when all is there already. */
+/*
+ * Returns true if the command ignored a failed read request in some trial. Such a command might
+ * create duplicates when it is run a second time.
+ */
 bool choose_wants_rerun(const struct setup *setup, const struct drill *drill);
-/* Adds the repetitions that the results call for. may_rerun: a second clean run changes nothing. */
+/*
+ * Adds the second round of trials, based on the results of the first. Set 'may_rerun' only if
+ * running the command twice gives the same result as running it once.
+ */
 void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun);
 
 /* traces.c */
 
-#define TRACE_MAX 64 /* more than the longest password */
+#define TRACE_MAX 64 /* This limit exceeds the maximum password length. */
 
-/* file is TRIAL_PASSWORDS or TRIAL_WRAPS. The notes are in the drill's pool. */
+/*
+ * Reads the password or wrapped key fingerprints that a trial recorded. 'file' is TRIAL_PASSWORDS
+ * or TRIAL_WRAPS. The records are allocated from 'setup->pool'.
+ */
 MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char *file,
     struct password_notes *notes, struct error *err);
-/* Searches the trial's private files and its TMPDIR. */
+/*
+ * Returns true if the password or wrapped key appears in the trial's files or temporary directory.
+ */
 bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
-/* In the command's variables or words, or in the trial's output. */
+/* Returns true if the password appears in the command's environment, arguments, or output. */
 bool trace_is_in_texts(
     const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note);
-/* Searches the files that were copied for the trials, as they were before any run. */
+/* Returns true if the password appeared in the user's files before any run. */
 bool trace_was_in_directory(const struct setup *setup, const struct trial_password *note);
 
 /* exports.c */
 
-/* After the first clean run. */
+/* Records how many keys the command exports. Call this after the first baseline run. */
 MUST_CHECK int exports_learn(struct setup *setup, const struct drill *drill, struct error *err);
-/* Adds a difference if the trial has deleted a key that a clean run saves first. */
+/*
+ * Reports a lost key if the trial deleted keys, but exported fewer of them than the baseline run.
+ */
 MUST_CHECK int exports_check(const struct setup *setup, size_t number, const struct drill_end *end,
     struct drill_trial *trial, struct error *err);
 
 /* outputs.c */
 
-/* Lists the files in the working directory that the first baseline run filled. ERR_RUN. */
+/*
+ * Lists the non-empty files that the first baseline run wrote in the working directory. Fails with
+ * ERR_RUN.
+ */
 MUST_CHECK int outputs_learn(struct setup *setup, struct error *err);
-/* Drops the files that another baseline run didn't fill. Returns true if there were any. */
+/*
+ * Removes from the list of expected output files any that baseline run 'number' didn't write.
+ * Returns true if the list changed.
+ */
 bool outputs_narrow(struct setup *setup, size_t number);
-/* Returns true if the name of an output file contains a digit, and so might contain a time. */
+/* Returns true if the name of an output file contains a digit, and so might contain a timestamp. */
 bool outputs_have_numbered_name(const struct setup *setup);
 /* If the trial reported success, appends a difference for each missing or empty output file. */
 MUST_CHECK int outputs_check(
@@ -147,23 +195,35 @@ MUST_CHECK int outputs_check(
 
 /* obstacles.c */
 
-/* The errors in a run's output that the isolation caused. */
+/* Describes the errors in a run's output that the drill's sandbox caused. */
 struct obstacles {
-	const char *explanation;     /* complete sentences about the first error, or NULL */
-	bool needs_public_directory; /* the run couldn't create a file in a directory like /tmp */
-	bool crosses_mounts;         /* a rename or hard link between two mounts failed */
+	/* An explanation of the first error, in complete sentences, or NULL. */
+	const char *explanation;
+	/* True if the command couldn't create a file in a directory such as /tmp. */
+	bool needs_public_directory;
+	/* True if a rename or hard link failed because it crossed a mount point. */
+	bool crosses_mounts;
 };
 struct obstacles obstacles_find(const struct setup *setup, size_t number);
-/* Describes how the isolation could make a command fail without a recognizable error. */
+/*
+ * Returns troubleshooting advice for a failure that the sandbox might have caused, if no specific
+ * error was recognized.
+ */
 const char *obstacles_suggest(const struct setup *setup);
 /* Returns the first line of untrusted text, shortened and escaped for use in a message. */
 const char *obstacles_quote(struct pool *pool, const char *line);
 
 /* passwords.c */
 
-/* After the two clean runs, and again when the clean end has other names. */
+/*
+ * Records how the baseline runs handle passwords. Call this after the second baseline run, and
+ * again whenever the name patterns change.
+ */
 MUST_CHECK int passwords_learn(struct setup *setup, struct error *err);
-/* Adds a difference for each password that is gone. last_run: where its notes begin, in bytes. */
+/*
+ * Adds a difference for each password that the trial lost. 'last_run' is the offset in
+ * TRIAL_PASSWORDS at which the records of the last run begin.
+ */
 MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t last_run,
     const struct drill_end *end, struct drill_trial *trial, struct error *err);
 
@@ -173,23 +233,27 @@ MUST_CHECK int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err);
 MUST_CHECK int trial_read_end(const struct setup *setup, size_t number, struct estate *estate,
     struct drill_end **end, struct error *err);
-/* Advances the clock of the trial's estate, and runs what the service has to do meanwhile. */
+/* Advances the trial's simulated clock, and runs the background operations that become due. */
 MUST_CHECK int trial_catch_up(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);
-/* In a worker: carries out the trial, and saves the result. A clean run has no name. */
+/*
+ * Executes a trial in a worker process, and saves the result to a file. A trial without a name is a
+ * baseline run.
+ */
 void trial_work(const struct setup *setup, size_t number, struct drill_trial *trial);
-/* Reads that result, or raises the worker's error. */
+/* Loads the result that trial_work() saved. If the worker failed, raises the worker's error. */
 MUST_CHECK int trial_load(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err);
 
 /* changes.c */
 
-/* The changes and reads that a clean run made, and the guesses on which it relied. */
+/* Reads the requests that a baseline run sent, and the assumptions about AWS that it relied on. */
 MUST_CHECK int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err);
 /*
- * Sets is_met, has_gone_on, has_deleted, n_wraps, command and guesses of a trial with a fault.
- * run_end: the size of TRIAL_CHANGES after the run that had the fault.
+ * Reads a trial's request log to find out whether the fault was injected and what the command did
+ * afterward, and stores the results in 'trial'. 'run_end' is the size that the log had after the
+ * first run.
  */
 MUST_CHECK int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err);

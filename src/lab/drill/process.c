@@ -1,4 +1,6 @@
-/* One run of the command: under localhsm run, within a time limit, and with nothing left running.
+/*
+ * Runs the tested command once under 'localhsm run', enforces the time limit, and kills any
+ * leftover processes.
  */
 #include "lab/drill/isolation.h"
 
@@ -21,10 +23,15 @@
 #define POLL_MS 5
 #define IDLE_POLL_MS 50
 #define PAUSE_POLL_MS 500
-#define OUTPUT_MAX ((off_t)64 << 20) /* a command that prints more is taken to be in a loop */
+/* A command that prints more than this is assumed to be in an endless loop. */
+#define OUTPUT_MAX ((off_t)64 << 20)
 #define TAIL_SHORT 2000
 #define TAIL_LONG 1000000
-#define SYNCHRONIZATION_MINUTES 6 /* keys are copied within 5, and quorum tokens last 10 */
+/*
+ * This is long enough for key synchronization (5 minutes), but too short for quorum tokens to
+ * expire (10 minutes).
+ */
+#define SYNCHRONIZATION_MINUTES 6
 #define STATUS_TIMED_OUT 124
 #define STATUS_NOT_STARTED 125
 
@@ -41,7 +48,7 @@ static bool set_environment(const struct setup *setup, size_t number, const char
 	static const char *const paths[][2] = {{"LOCALHSM_HOME", TRIAL_ESTATE},
 	    {"LOCALHSM_CLIENT", TRIAL_ESTATE "/client"}, {TRIAL_DIRECTORY, ""}};
 	char text[PATH_MAX];
-	/* The command must meet each fault itself, and not the retries of an SDK. */
+	/* Disable retries in the AWS SDKs, so that the command itself has to handle each fault. */
 	bool is_set = setenv("AWS_MAX_ATTEMPTS", "1", 1) == 0 && unsetenv("OLDPWD") == 0 &&
 		      unsetenv(GUESS_VARIABLE) == 0;
 
@@ -83,7 +90,10 @@ static _Noreturn void execute(const struct setup *setup, size_t number, const ch
 	_exit(STATUS_NOT_STARTED);
 }
 
-/* The child stays a zombie, so that its group cannot become another's. */
+/*
+ * Returns true if the child has exited. The child isn't reaped yet, so that its process group ID
+ * can't be reused before we kill the group.
+ */
 static bool has_ended(pid_t child)
 {
 	siginfo_t info = {.si_pid = 0};
@@ -99,7 +109,10 @@ static off_t size_of(const struct setup *setup, size_t number, const char *name)
 	return stat(trial_path(setup, number, name, path), &status) == 0 ? status.st_size : 0;
 }
 
-/* A run's longest sleep doesn't count toward its time limit, because a slow retry is not a hang. */
+/*
+ * Returns the command's longest sleep so far. That time doesn't count toward the time limit,
+ * because a slow retry is not a hang.
+ */
 static int64_t longest_pause(struct pauses *pauses, pid_t child, int64_t now)
 {
 	if (now - pauses->seen >= PAUSE_POLL_MS)
@@ -111,7 +124,7 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
     struct drill_run *run, struct error *err)
 {
 	const int64_t began = milliseconds_now();
-	/* Linux before 5.3 cannot tell the end of a child by a descriptor. */
+	/* pidfd_open() requires Linux 5.3. If it fails, we poll more frequently instead. */
 	const int end = (int)syscall(SYS_pidfd_open, child, 0);
 	struct pollfd events[] = {{setup->stop, POLLIN}, {end, POLLIN}};
 	struct error ignored = ERROR_INIT;
@@ -135,7 +148,10 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 		    poll(events, 2, end < 0 || feed->writer >= 0 ? POLL_MS : IDLE_POLL_MS) > 0 &&
 		    events[0].revents != 0)
 			rc = error_raise(err, ERR_INTERRUPTED);
-		/* This fails if the command is replacing the estate, and is tried again. */
+		/*
+		 * If the command has been idle, advance the simulated clock. This can fail while
+		 * the command is replacing the database, in which case the next iteration retries.
+		 */
 		if (!run->has_waited && setup->waiting_ms > 0 && now - changed > setup->waiting_ms)
 			run->has_waited =
 			    trial_catch_up(setup, number, SYNCHRONIZATION_MINUTES, &ignored) == 0;
@@ -145,7 +161,10 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 	return rc;
 }
 
-/* From the start of a line, if it is cut. */
+/*
+ * Reads up to the last 'most' bytes of output. If the output is truncated, the partial first line
+ * is dropped.
+ */
 static int read_tail(
     struct pool *pool, int output, off_t most, struct drill_run *run, struct error *err)
 {
@@ -199,7 +218,10 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 	return rc;
 }
 
-/* With the variable, the worker itself opens no shared estate that a run has left in the trial. */
+/*
+ * Registers this worker as the owner of the trial's sandbox. Setting TRIAL_DIRECTORY also keeps the
+ * worker from opening a remote database that the command may have configured.
+ */
 static int keep_sandbox(
     const struct setup *setup, size_t number, sigset_t *refusal, struct error *err)
 {
@@ -227,7 +249,10 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 		rc = run_child(setup, number, target, guess, run, err);
 	if (rc == 0)
 		rc = watch_check(setup, &before, err);
-	/* A run that fails shows the refusal in its output. */
+	/*
+	 * Check whether the command was denied access to the user's own account. If the command
+	 * failed, its output already shows that error.
+	 */
 	if (sigtimedwait(&refusal, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,
 		    "The command tried to use an estate (simulated AWS account) or a client "

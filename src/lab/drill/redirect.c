@@ -51,7 +51,10 @@ static bool redirect_file(
 	return true;
 }
 
-/* Keeps the last component even if it is a link, because programs such as Python depend on it. */
+/*
+ * Redirects a path without resolving its last component. Some programs, such as Python in a virtual
+ * environment, depend on the path of the symbolic link that they were started from.
+ */
 static bool redirect_name(
     const struct setup *setup, size_t number, const char *path, struct bytes *out)
 {
@@ -85,7 +88,10 @@ static void append_path(
 		bytes_append_text(out, text);
 }
 
-/* Only URLs of local files, which the AWS CLI accepts for parameters, contain a path. */
+/*
+ * Appends a URL, and redirects its path if it is a file:// or fileb:// URL. The AWS CLI accepts
+ * such URLs as parameter values.
+ */
 static void append_url(const struct setup *setup, size_t number, const char *url, struct bytes *out)
 {
 	const char *rest = strstr(url, URL_MARK) + strlen(URL_MARK);
@@ -98,7 +104,7 @@ static void append_url(const struct setup *setup, size_t number, const char *url
 	}
 }
 
-/* The text is a single path, or a colon-separated list such as PATH. */
+/* Redirects a single path, or each entry of a colon-separated list such as PATH. */
 static void append_list(
     const struct setup *setup, size_t number, const char *text, struct bytes *out)
 {

@@ -1,4 +1,14 @@
-/* The steps of a drill: the start, the rounds of trials, and the workers that run them. */
+/*
+ * Coordinates a drill, which tests a command by injecting faults. The steps are:
+ *
+ * 1. Copy the user's files, and choose how to protect the originals (isolation.c).
+ * 2. Run the command twice without faults to get a baseline (baseline.c).
+ * 3. Choose the trials (choose.c), and run them in parallel (trial.c).
+ * 4. Repeat some of the trials that passed under different conditions.
+ *
+ * Each trial runs in a forked worker process, in its own numbered directory. Workers return their
+ * results through files, so the parent never sees changes that a worker makes to 'setup'.
+ */
 #include "lab/drill/private.h"
 
 #include "base/files.h"
@@ -17,12 +27,13 @@
 
 #define POLL_MS 5
 
-/* Workers */
-
 static _Noreturn void work(
     struct setup *setup, size_t number, struct drill_trial *trial, const int stop[2])
 {
-	/* Ctrl-C goes to the drill alone. It then closes the pipe, and so does its death. */
+	/*
+	 * Start a new session so that Ctrl-C reaches only the parent. The worker stops when the
+	 * parent closes the pipe or dies.
+	 */
 	(void)setsid();
 	(void)close(stop[1]);
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
@@ -81,8 +92,6 @@ int run_workers(struct setup *setup, struct drill_trial *trials, size_t count, s
 	return rc;
 }
 
-/* The start */
-
 static int prepare(struct setup *setup, struct error *err)
 {
 	const struct drill_request *request = setup->request;
@@ -99,8 +108,6 @@ static int prepare(struct setup *setup, struct error *err)
 	estate_close(estate);
 	return rc;
 }
-
-/* The trials */
 
 static bool has_failed(const struct drill_request *request, const struct drill *drill)
 {
@@ -132,7 +139,10 @@ static void forget_different_ends(struct drill *drill, size_t from)
 	}
 }
 
-/* Runs the trials from that index on. */
+/*
+ * Runs the trials starting at index 'from'. If an extra baseline run changes the baseline, reruns
+ * the trials that differed from it.
+ */
 static int run_round(
     struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
 {
@@ -173,7 +183,10 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 	return run_round(setup, drill, from, "Repeated trials", err);
 }
 
-/* A repetition that has not met its fault shows nothing: a rerun may need fewer reads. */
+/*
+ * Removes the trials that never ran. Also removes '+rerun' trials that injected no fault, which is
+ * normal because a second run may send fewer requests.
+ */
 static void drop_idle_trials(const struct drill_request *request, struct drill *drill)
 {
 	size_t kept = 0;
@@ -195,7 +208,10 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	int rc;
 
 	*drill = (struct drill){.words = request->words, .n_words = request->n_words};
-	/* If it is ignored, the kernel discards the status of each child. */
+	/*
+	 * Reset SIGCHLD, because the kernel discards the exit statuses of children if that signal
+	 * is ignored.
+	 */
 	(void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
 	rc = prepare(&setup, err);
 	if (rc == 0)

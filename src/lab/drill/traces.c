@@ -1,4 +1,7 @@
-/* Looks for a password or a wrapped key, of which the engine has noted a fingerprint. */
+/*
+ * Searches files and strings for a password or a wrapped key. Only a fingerprint of the data is
+ * known, so the search uses a rolling hash.
+ */
 #include "lab/drill/private.h"
 
 #include "base/files.h"
@@ -11,8 +14,8 @@
 
 struct scan {
 	const struct trial_password *wanted;
-	uint64_t sum;    /* of the last bytes, as many as the password has */
-	uint64_t oldest; /* the factor of the byte before those */
+	uint64_t sum;    /* The rolling hash of the last 'wanted->len' bytes. */
+	uint64_t oldest; /* The multiplier of the byte that is about to leave the window. */
 	unsigned char window[TRACE_MAX];
 	size_t at;
 	bool is_found;
@@ -47,12 +50,14 @@ static void search_text(struct scan *search, const char *text)
 	(void)search_piece(search, text, strlen(text) + 1, NULL);
 }
 
-/* What cannot be read keeps nothing. */
+/* Searches every regular file under 'root'. Unreadable files are skipped. */
 static void search_tree(struct scan *search, char *root)
 {
 	FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
 
-	/* glibc's fts_close leaks memory unless fts_read was called. */
+	/*
+	 * Always call fts_read() at least once, because glibc's fts_close() otherwise leaks memory.
+	 */
 	for (const FTSENT *entry; tree && (entry = fts_read(tree)) && !search->is_found;) {
 		struct error ignored = ERROR_INIT;
 

@@ -1,4 +1,7 @@
-/* One trial, in a worker process: its runs, its verdict, and how the result gets to the drill. */
+/*
+ * Executes one trial in a worker process, determines its result, and passes that result back to the
+ * parent through a file.
+ */
 #include "lab/drill/private.h"
 
 #include "base/files.h"
@@ -10,7 +13,10 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-/* Joins, replacements, copies of keys and a migration of a few HSMs end within this time. */
+/*
+ * This is enough simulated time to add or replace HSMs, synchronize keys, or migrate a small
+ * cluster.
+ */
 #define CATCH_UP_MINUTES (6 * 60)
 #define RESULT_MAX ((size_t)256 << 20)
 
@@ -19,7 +25,10 @@ int trial_open_estate(
 {
 	char home[PATH_MAX];
 
-	/* The command may have destroyed it. */
+	/*
+	 * Create the simulated account if it is missing, because the tested command may have
+	 * deleted it.
+	 */
 	return estate_open(trial_path(setup, number, TRIAL_ESTATE, home), true, NULL,
 	    setup->request->ports, estate, err);
 }
@@ -46,14 +55,15 @@ int trial_catch_up(const struct setup *setup, size_t number, unsigned minutes, s
 	return rc;
 }
 
-/* How far a trial has come. */
+/* Tracks the progress of the trial that is being executed. */
 struct course {
 	const struct setup *setup;
 	size_t number;
 	struct drill_trial *trial;
-	unsigned minutes;      /* by which its clock was advanced between runs */
-	size_t fault_run_end;  /* the size of TRIAL_CHANGES after the first run */
-	size_t last_run_begin; /* the size of TRIAL_PASSWORDS before the last */
+	/* The total time by which the simulated clock has been advanced between runs. */
+	unsigned minutes;
+	size_t fault_run_end;  /* The size of the request log after the first run. */
+	size_t last_run_begin; /* The size of the password log before the last run. */
 };
 
 static size_t file_size(const struct course *course, const char *name)
@@ -74,7 +84,10 @@ static int wait_until(struct course *course, unsigned minutes, struct error *err
 	return step > 0 ? trial_catch_up(course->setup, course->number, step, err) : 0;
 }
 
-/* The fault is in the first run only. The other answer to a guess holds in all. */
+/*
+ * Runs the command once. The fault is injected only into the first run, but a changed assumption
+ * about AWS applies to every run.
+ */
 static int run_once(struct course *course, struct error *err)
 {
 	struct drill_trial *trial = course->trial;
@@ -105,7 +118,9 @@ static int read_end(const struct course *course, struct drill_end **end, struct 
 	return rc;
 }
 
-/* Waits for the service, and sets has_lagged: only then would an earlier run find something else.
+/*
+ * Lets background operations finish, and records whether they changed the state. If they didn't,
+ * there is no need to test an immediate rerun.
  */
 static int wait_and_look(struct course *course, struct error *err)
 {
@@ -125,7 +140,7 @@ static int wait_and_look(struct course *course, struct error *err)
 	return rc;
 }
 
-/* What an operator does after a failure. */
+/* Reruns the command after a failure, as an operator would. */
 static int run_again(struct course *course, struct error *err)
 {
 	const struct drill_trial *trial = course->trial;
@@ -176,7 +191,7 @@ static int judge(const struct course *course, struct error *err)
 	if (rc == 0)
 		rc =
 		    passwords_check(setup, course->number, course->last_run_begin, end, trial, err);
-	/* This comes last, so that differences in the estate are listed first. */
+	/* Check the output files last, so that differences in users and keys are listed first. */
 	if (rc == 0)
 		rc = outputs_check(setup, course->number, trial, err);
 	trial->verdict = verdict_of(trial);
@@ -214,7 +229,9 @@ static int carry_out(
 	course.fault_run_end = file_size(&course, TRIAL_CHANGES);
 	if (rc == 0 && trial->name && has_failed(trial))
 		rc = run_again(&course, err);
-	/* All ends have the same time, or what expires in between would be blamed on the command.
+	/*
+	 * Advance every trial to the same simulated time. Otherwise, a resource that expires in the
+	 * meantime would be reported as a difference.
 	 */
 	if (rc == 0)
 		rc = wait_until(&course, CATCH_UP_MINUTES, err);
@@ -223,7 +240,7 @@ static int carry_out(
 	return rc == 0 && trial->name ? judge(&course, err) : rc;
 }
 
-/* The result */
+/* Serializes a trial's result for the parent process, which parses it with read_result(). */
 
 static void write_result(const struct drill_trial *trial, struct bytes *out)
 {
@@ -265,7 +282,10 @@ void trial_work(const struct setup *setup, size_t number, struct drill_trial *tr
 	char path[PATH_MAX];
 	const int rc = carry_out(setup, number, trial, &err);
 
-	/* The drill itself reads the estates of the clean runs. */
+	/*
+	 * Delete the trial's directory. A baseline run has no name, and its directory is kept
+	 * because the parent reads it later.
+	 */
 	(void)trial_path(setup, number, "", path);
 	if (trial->name)
 		(void)scratch_remove(&(struct scratch){.path = path});
@@ -332,7 +352,10 @@ int trial_load(
 	char path[PATH_MAX];
 	int rc = file_read(result_path(setup, number, path), RESULT_MAX, &text, err);
 
-	/* The next trial with this number may leave none. */
+	/*
+	 * Delete the result file, so that it can't be mistaken for the result of a later trial with
+	 * the same number.
+	 */
 	(void)remove(path);
 	bytes_reader_init(&reader, text.data, text.len);
 	failure = read_text(setup->pool, &reader);

@@ -15,7 +15,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* A home directory can be huge, so only the entries nearest to its top are checked. */
+/*
+ * A home directory can be huge, so only a limited number of entries are checked, in breadth-first
+ * order.
+ */
 #define ENTRIES_MAX 20000
 #define ENTRIES_WITH_LANDLOCK_MAX 2000
 #define CHANGES_SHOWN 3
@@ -30,7 +33,10 @@ static const char *name_of(const char *path)
 	return strrchr(path, '/') + 1;
 }
 
-/* Caches, client logs, and SQLite's shared memory change even when other programs only read. */
+/*
+ * Ignores caches, client logs, and SQLite's shared memory files. These change even when other
+ * programs only read data.
+ */
 static bool is_ignored(const struct setup *setup, const char *path)
 {
 	const struct covers *covers = &setup->isolation->covers;
@@ -116,7 +122,10 @@ static const struct stat *find(const struct listing *listing, const struct liste
 	return found ? &found->status : NULL;
 }
 
-/* The times of a directory change with its entries, and those are compared by themselves. */
+/*
+ * Returns true if a file is unchanged. Directory timestamps are ignored, because each entry in the
+ * directory is compared separately.
+ */
 static bool is_same(const struct stat *one, const struct stat *other)
 {
 	return one->st_ino == other->st_ino && one->st_mode == other->st_mode &&
@@ -126,8 +135,8 @@ static bool is_same(const struct stat *one, const struct stat *other)
 }
 
 /*
- * The command's processes have ended, so a file that is open for writing is the output of the
- * drill, of a tee after it, or of some other program.
+ * Returns true if any process has the file open for writing. The tested command has already exited,
+ * so the writer must be the drill itself or an unrelated program.
  */
 static bool is_being_written(const glob_t *descriptors, const struct listed_file *file)
 {
@@ -143,7 +152,10 @@ static bool is_being_written(const glob_t *descriptors, const struct listed_file
 	return false;
 }
 
-/* Landlock blocks direct writes, but a run may still reach the estate through its endpoint. */
+/*
+ * Returns true if the command could have changed the file. Even if Landlock blocks direct writes,
+ * the command might change the user's database through a 'localhsm serve' process.
+ */
 static bool is_writable(const struct setup *setup, const char *path)
 {
 	const struct isolation *isolation = setup->isolation;
@@ -162,13 +174,16 @@ static bool has_new_permissions(const struct stat *old, const struct stat *now)
 
 struct changes {
 	const struct setup *setup;
-	struct bytes text; /* describes the first few changes */
+	struct bytes text; /* A description of the first few changes. */
 	size_t count;
 	const char *last_path;
 	bool has_estate;
 };
 
-/* Guarded directories can be nested, so a listing can contain a path several times in a row. */
+/*
+ * Records a changed file. Consecutive duplicates are skipped, because a file is listed more than
+ * once if the protected directories are nested.
+ */
 static void add_change(
     struct changes *changes, const char *before, const char *path, const char *after)
 {
@@ -190,7 +205,10 @@ static void find_changes(
 	for (size_t i = 0; i < before->count; i++) {
 		const struct listed_file *file = &before->items[i];
 
-		/* A file can also drop out of the listing because of the limit on its size. */
+		/*
+		 * Confirm that the file is really gone, because the size limit can also drop a file
+		 * from the listing.
+		 */
 		if (!find(after, file) && is_writable(setup, file->path) &&
 		    !file_exists(file->path))
 			add_change(changes, "", file->path, "was deleted");

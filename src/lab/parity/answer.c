@@ -1,10 +1,13 @@
-/* Finds a step's answer among prompts and log lines, by the same rule as scripts/probe. */
+/*
+ * Extracts a command's response from recorded output that may also contain prompts and log lines.
+ * This must follow the same rules as scripts/probe.
+ */
 #include "lab/parity/private.h"
 
 #include "base/text.h"
 
 #define BLANKS " \t\r\n"
-/* Each try may read all of the output, so their number is limited. */
+/* Limits the number of parse attempts, because each attempt can scan the entire output. */
 #define TRIES_MAX 16
 
 size_t parity_object_length(const char *text)
@@ -46,7 +49,7 @@ static bool read_json(struct answer *answer, const char *out, const char *err)
 	}
 	if (!answer->tree)
 		return false;
-	/* LOCALHSM_ERROR_DETAIL adds it. */
+	/* Remove the "error" field, which localhsm adds only if LOCALHSM_ERROR_DETAIL is set. */
 	json_remove(answer->tree, "error");
 	if (!json_uint(json_member(answer->tree, "error_code"), &code))
 		code = UINT64_MAX;
@@ -61,7 +64,10 @@ static bool read_json(struct answer *answer, const char *out, const char *err)
 	return true;
 }
 
-/* At the start of a line, or after a prompt. */
+/*
+ * Finds 'mark' at the start of a line or directly after a prompt. Returns NULL if there is no
+ * match.
+ */
 static const char *find_mark(const char *text, const char *mark)
 {
 	for (const char *at = text; (at = strstr(at, mark)) != NULL; at++) {
@@ -71,7 +77,10 @@ static const char *find_mark(const char *text, const char *mark)
 	return NULL;
 }
 
-/* The message is its line and the indented ones below. Help follows a usage error. */
+/*
+ * Extracts a plain-text error message, including any indented continuation lines. The help text
+ * that follows a usage error is discarded.
+ */
 static bool read_message(struct answer *answer, const char *text, const char *other)
 {
 	const char *usage = find_mark(text, "error:");

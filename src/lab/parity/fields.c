@@ -1,4 +1,7 @@
-/* Compares two answers field by field. Values are masked by their form: a name may be a guess. */
+/*
+ * Compares two JSON responses field by field. Values that vary between runs are masked based on
+ * their format rather than their field name, because AWS might use different field names.
+ */
 #include "lab/parity/private.h"
 
 #include "base/text.h"
@@ -11,24 +14,32 @@
 #define BASE64 HEX "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ+/"
 #define REFERENCE_DIGITS 16
 #define CHECK_VALUE_DIGITS 6
-#define ENCODED_MIN 20    /* characters: what is shorter may be a word */
-#define CHILDREN_MAX 1000 /* a longer list is one value: matching is quadratic */
-#define TEXT_MAX 500      /* bytes that the report shows of a text */
+/* Shorter strings aren't treated as hex or base64, because they could be ordinary words. */
+#define ENCODED_MIN 20
+/*
+ * Larger arrays and objects are compared as a single value, because matching their elements takes
+ * quadratic time.
+ */
+#define CHILDREN_MAX 1000
+#define TEXT_MAX 500 /* The report truncates strings to this many bytes. */
 
 struct field_walk {
 	struct parity_comparison *comparison;
-	size_t n_old_references; /* that earlier steps have shown */
+	size_t n_old_references; /* The number of key references that were seen in earlier steps. */
 	struct json_writer out;
 	struct bytes path;
 };
 
-/* How many digits follow 0x in a word; 0 if it has another form. */
+/* Returns the number of hex digits after "0x", or 0 if the word is not a hex number. */
 static size_t count_digits(const char *word, size_t len)
 {
 	return starts_with(word, "0x") && strspn(word + 2, HEX) == len - 2 ? len - 2 : 0;
 }
 
-/* From 1; 0: unknown. The last counts, since an HSM may use a deleted key's reference again. */
+/*
+ * Returns the 1-based index of a known key reference, or 0 if it is unknown. The search runs
+ * backward, because an HSM can reuse the reference of a deleted key.
+ */
 static size_t reference_number(
     const struct parity_comparison *comparison, enum parity_side side, const char *word)
 {
@@ -52,7 +63,10 @@ static size_t time_length(const char *text)
 	return len + strspn(text + len, "0123456789.:+-Z");
 }
 
-/* Masks the word at the start of text, and returns its length. */
+/*
+ * Appends the first word of 'text' to 'out', or a placeholder if the word varies between runs.
+ * Returns the number of bytes consumed.
+ */
 static size_t mask_word(const struct parity_comparison *comparison, enum parity_side side,
     const char *text, struct bytes *out)
 {
@@ -68,7 +82,10 @@ static size_t mask_word(const struct parity_comparison *comparison, enum parity_
 
 		bytes_append_format(out, number > 0 ? "<reference %zu>" : "<reference>", number);
 	} else if (digits == CHECK_VALUE_DIGITS && !starts_with(text, "0x010001")) {
-		/* The usual exponent of RSA has that form, too. */
+		/*
+		 * Six hex digits are a key check value, except for the common RSA exponent
+		 * 0x010001.
+		 */
 		bytes_append_text(out, "<check value>");
 	} else if (digits >= ENCODED_MIN) {
 		bytes_append_format(out, "<0x and %zu digits>", digits);
@@ -76,7 +93,10 @@ static size_t mask_word(const struct parity_comparison *comparison, enum parity_
 		bytes_append_format(out, "<%zu digits>", len);
 	} else if (len >= ENCODED_MIN && padded % 4 == 0 && text[padded] == '"' && out->len > 0 &&
 		   out->data[out->len - 1] == '"') {
-		/* Only a whole string: in a sentence it may be a long name. */
+		/*
+		 * Mask base64 only if it is the entire string. Inside a sentence, it could be a
+		 * long name.
+		 */
 		bytes_append_format(out, "<%zu bytes in base64>", len * 3 / 4);
 		return padded;
 	} else {
@@ -107,7 +127,10 @@ void parity_write_text(struct json_writer *out, const char *name, const char *te
 	json_write_text(out, name, shown);
 }
 
-/* A text is NULL if that side has no such field. */
+/*
+ * Writes one differing field. 'local' or 'recorded' is NULL if that response doesn't contain the
+ * field.
+ */
 static void write_difference(
     struct json_writer *out, const char *path, const char *here, const char *there)
 {
@@ -123,7 +146,10 @@ static bool is_reference(const char *text)
 	return text && count_digits(text, strlen(text)) == REFERENCE_DIGITS;
 }
 
-/* A key that is new here is the one in the same place there, unless this answer had that before. */
+/*
+ * Pairs a new local key reference with the recorded reference in the same position. The pair is
+ * skipped if the recorded reference was already paired in this response.
+ */
 static void pair_references(struct field_walk *walk, const char *here, const char *there)
 {
 	struct parity_comparison *comparison = walk->comparison;
@@ -156,7 +182,10 @@ static void compare_values(
 	bytes_done(&theirs);
 }
 
-/* Keys and users come in any order, so they are matched by label and name. NULL: it has neither. */
+/*
+ * Returns an array element's key label or username, or NULL if it has neither. Elements are matched
+ * by this name, because keys and users can be listed in any order.
+ */
 static const char *name_of(const struct json *element)
 {
 	const char *label = json_string(json_member(json_member(element, "attributes"), "label"));
@@ -170,7 +199,10 @@ static bool has_name(const struct json *element, const char *name)
 					: name == name_of(element);
 }
 
-/* The child of other that matches this child of parent. Elements of one name keep their order. */
+/*
+ * Returns the child of 'other' that corresponds to 'child' in 'parent', or NULL. Array elements
+ * that have the same name are matched in order.
+ */
 static const struct json *find_match(
     const struct json *parent, const struct json *child, const struct json *other)
 {
@@ -189,7 +221,10 @@ static const struct json *find_match(
 	return each;
 }
 
-/* No form marks these numbers: the length of a private key's encoding, and a token's time left. */
+/*
+ * Returns true for numbers that vary between runs but can't be recognized by their format. These
+ * are the encoded length of a private key and the remaining lifetime of a quorum token.
+ */
 static bool varies(const struct field_walk *walk, const struct json *parent,
     const struct json *child, const struct json *match)
 {
@@ -201,8 +236,9 @@ static bool varies(const struct field_walk *walk, const struct json *parent,
 }
 
 /*
- * The probe keeps the first admin in the lists of users. Whether that admin still exists, has keys
- * or is locked is up to the cluster's owner. The other users show the form of these members.
+ * Returns true if the field describes the state of the default admin, which depends on how the
+ * cluster's owner has set it up. Such fields are ignored. The probe's own users still show whether
+ * these fields have the expected format.
  */
 static bool is_set_up(
     const struct field_walk *walk, const struct json *child, const struct json *match)
@@ -225,7 +261,10 @@ static bool is_set_up(
 
 static void compare(struct field_walk *walk, const struct json *here, const struct json *there);
 
-/* All children of this side, or those of the other that this one lacks. */
+/*
+ * Compares the children of an object or array. For the local side, every child is compared. For the
+ * recorded side, only children without a local counterpart are reported.
+ */
 /* NOLINTNEXTLINE(misc-no-recursion): json_parse limits the depth */
 static void compare_children(struct field_walk *walk, enum parity_side side,
     const struct json *parent, const struct json *other)

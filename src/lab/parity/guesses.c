@@ -1,4 +1,7 @@
-/* Judges each guess by the steps that rest on it, and rewrites the texts that are refuted. */
+/*
+ * Determines whether a recording confirms or refutes each of localhsm's assumptions about AWS. If
+ * an error message turns out to be worded differently, suggests a corrected line for errors.def.
+ */
 #include "lab/parity/private.h"
 
 #include "base/guess.h"
@@ -11,22 +14,31 @@
 
 #define ARGUMENT "\x01"
 
-/* The result of a guess is the highest that one of its steps gives. */
+/* The order matters: if several steps test an assumption, the highest value is reported. */
 enum guess_result { UNTESTED, CONFIRMED, OPEN, REFUTED };
 static const char *const results[] = {"open", "confirmed", "open", "refuted"};
 
 struct guess {
 	const char *name, *kind, *text;
-	int id;                /* as guess_find_line has it; -1 for a text */
-	enum error_code error; /* of a text */
+	/*
+	 * The ID from guess_find_line(), or -1 if the assumption is the wording of an error
+	 * message.
+	 */
+	int id;
+	enum error_code error; /* The error whose wording is assumed, if 'id' is -1. */
 };
 
-/* What a guess is about, besides the outcome. */
+/* Lists the parts of the output that each assumption affects, apart from success or failure. */
 static const struct subject {
-	const char *paths[4]; /* patterns for fields */
-	const char *steps[3]; /* for a guess that the journal does not tie to its steps */
+	const char *paths[4]; /* fnmatch() patterns for the affected JSON fields. */
+	/* The steps that test the assumption, if the command history doesn't identify them. */
+	const char *steps[3];
 	bool wording, file, extra_output;
-	bool has_more; /* than the steps can try, so they never confirm it */
+	/*
+	 * True if the steps test only part of the assumption, so they can refute it but never
+	 * confirm it.
+	 */
+	bool has_more;
 } subjects[GUESS_COUNT + LENIENCY_COUNT] = {
     [GUESS_EXPIRED_TOKEN] = {.wording = true},
     [GUESS_UNKNOWN_TOKEN] = {.wording = true},
@@ -109,7 +121,10 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 {
 	static const struct subject text = {.wording = true};
 	const struct subject *subject = guess->id < 0 ? &text : &subjects[guess->id];
-	/* A step that tries a leniency fails there for that, before it gets to other guesses. */
+	/*
+	 * A step may deliberately send a request that only localhsm accepts. Its failure on the
+	 * real cluster then says nothing about the other assumptions.
+	 */
 	const bool is_explained =
 	    guess->id < GUESS_COUNT && step->guesses && strstr(step->guesses, GUESS_LENIENCY_MARK);
 	const bool has_files = json_string(json_member(step->records[HERE], "file")) &&
@@ -128,7 +143,7 @@ static enum guess_result judge(const struct step *step, const struct guess *gues
 	return step->verdict == SAME && !subject->has_more ? CONFIRMED : OPEN;
 }
 
-/* Not within a longer word or number. */
+/* Finds the first 'len' bytes of 'argument' in 'text', as a whole word or number. */
 static const char *find_argument(const char *text, const char *argument, size_t len)
 {
 	for (const char *at = text; len > 0 && (at = strchr(at, argument[0])) != NULL; at++) {
@@ -139,7 +154,11 @@ static const char *find_argument(const char *text, const char *argument, size_t 
 	return NULL;
 }
 
-/* Our text gives the arguments of its form. Appends theirs with "{}" for each, if it has them. */
+/*
+ * Converts the real cluster's message, 'theirs', into a template. The arguments are extracted by
+ * matching 'ours' against 'form', and each is replaced with "{}". Returns false if 'theirs' doesn't
+ * contain all of the arguments.
+ */
 static bool replace_arguments(
     const char *form, const char *ours, const char *theirs, struct bytes *out)
 {
@@ -164,7 +183,10 @@ static bool replace_arguments(
 	return true;
 }
 
-/* Appends a masked refusal as errors.def has it: an error at the start stands in Error: "...". */
+/*
+ * Appends an error message in the form that errors.def uses. For a startup error, this removes the
+ * surrounding Error: "..." wrapper.
+ */
 static void append_message(const struct answer *answer, struct bytes *out)
 {
 	static const char frame[] = "Error: \"";
@@ -178,14 +200,20 @@ static void append_message(const struct answer *answer, struct bytes *out)
 		bytes_append_text(out, bytes_text(text));
 }
 
-/* What the probe has named, or what was masked, would be an argument that we do not pass. */
+/*
+ * Returns true if the template is safe to suggest. It must not contain a name from the probe or a
+ * masked value, because those would be arguments that localhsm doesn't supply.
+ */
 static bool is_general(const char *template)
 {
 	return *template != '\0' && quoted_is_printable(template) && !strstr(template, "lhprobe") &&
 	       !strchr(template, '<') && strlen(template) < ERROR_TEXT_MAX;
 }
 
-/* Appends the line of errors.def that gives the refusal there, or nothing if there is none. */
+/*
+ * Appends an errors.def line that would reproduce the real cluster's error message. Appends nothing
+ * if no such line can be derived.
+ */
 static void append_line(const struct step *step, struct bytes *line)
 {
 	const struct answer *there = &step->answers[THERE];
@@ -201,7 +229,7 @@ static void append_line(const struct step *step, struct bytes *line)
 		bytes_append_format(line, "ERROR(%d, %s, %s, ", (int)step->error,
 		    error_name(step->error),
 		    there->kind == KIND_START ? "CLASS_START" : "CLASS_ANSWER");
-		/* C writes a printable string as JSON does. */
+		/* A printable string is quoted the same way in C as in JSON. */
 		json_print_string(bytes_text(&template), line);
 		bytes_append_text(line, ", ");
 		json_print_string(error_hint(step->error), line);
@@ -212,7 +240,10 @@ static void append_line(const struct step *step, struct bytes *line)
 	bytes_done(&template);
 }
 
-/* Writes the new line of a text, if all steps that both sides refuse agree on one. */
+/*
+ * Writes the suggested errors.def line for an error, if every step that failed with this error
+ * suggests the same line.
+ */
 static void write_line(
     struct json_writer *out, const struct parity_comparison *comparison, enum error_code error)
 {
@@ -238,7 +269,7 @@ static void write_line(
 	bytes_done(&line);
 }
 
-/* Writes nothing if no step rests on the guess. */
+/* Writes the result for one assumption. Writes nothing if no step depends on the assumption. */
 static void write_guess(
     struct json_writer *out, const struct parity_comparison *comparison, const struct guess *guess)
 {

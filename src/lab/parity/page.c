@@ -9,10 +9,11 @@
 
 #include <string.h>
 
-#define DIFFERENCES_MAX 10 /* per step; the JSON output has all of them */
+/* The number of differences to show for each step. JSON output includes all of them. */
+#define DIFFERENCES_MAX 10
 #define FINDINGS_HEADING "Differences in exit statuses, prompts, and log lines"
 
-/* The JSON field that contains each side's value, and the name of that side for readers. */
+/* For each of the two clusters, lists its JSON field name and its name in the report. */
 static const struct {
 	const char *field, *name;
 } sides[SIDES] = {[HERE] = {"here", "localhsm"}, [THERE] = {"there", "recording"}};
@@ -27,7 +28,7 @@ static bool has(const struct json *object, const char *name, const char *value)
 	return strcmp(json_text(object, name), value) == 0;
 }
 
-/* Returns the first array element, starting at item, in which the field has this value. */
+/* Returns the first array element, starting at 'item', whose field 'name' equals 'value'. */
 static const struct json *find(const struct json *item, const char *name, const char *value)
 {
 	while (item && !has(item, name, value))
@@ -40,7 +41,7 @@ static size_t number(const struct json *object, const char *name)
 	return (size_t)json_number(json_member(object, name));
 }
 
-/* Prints the two values of a field or an exit status. */
+/* Prints the local and recorded values of a field or an exit status. */
 static void say_values(struct page *page, const struct json *item)
 {
 	for (enum parity_side side = HERE; side < SIDES; side++) {
@@ -69,7 +70,7 @@ static void put_differences(struct page *page, const struct json *differences)
 		    page, PAGE_DETAIL, "To see all %zu differences, use --output json.", count);
 }
 
-/* Prints each side's error message, or says that the step succeeded on that side. */
+/* Prints the error message from each cluster, or says that the step succeeded on that cluster. */
 static void put_messages(struct page *page, const struct json *step)
 {
 	for (enum parity_side side = HERE; side < SIDES; side++) {
@@ -133,7 +134,9 @@ static void put_findings(struct page *page, const struct json *finding)
 	}
 }
 
-/* Says how a step that depends on a refuted guess differed. Prints nothing if it didn't differ. */
+/*
+ * Prints how a step's result differed between the two clusters. Prints nothing if it didn't differ.
+ */
 static void put_evidence(struct page *page, const struct json *step)
 {
 	for (enum verdict verdict = LENIENT; verdict < SAME; verdict++) {
@@ -155,7 +158,10 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 		page_say_visible(page, json_text(guess, "text"));
 	}
 	page_end_block(page, PAGE_ITEM);
-	/* A different exit status is reported as a finding, and doesn't change a step's verdict. */
+	/*
+	 * Exit status differences have their own section in the report, so refer the reader to that
+	 * section.
+	 */
 	if (has(guess, "name", "CLI_EXIT_STATUS")) {
 		page_put(page, PAGE_DETAIL, "See \"" FINDINGS_HEADING "\" above.");
 		return;
@@ -170,7 +176,10 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	}
 }
 
-/* Prints one list item that names every element in which the field has this value, if any does. */
+/*
+ * Prints a list item with the names of all elements whose 'field' equals 'value'. Prints nothing if
+ * there are none.
+ */
 static void put_names(struct page *page, const char *introduction, const struct json *item,
     const char *field, const char *value, const char *name)
 {
@@ -213,7 +222,10 @@ static void put_other_guesses(struct page *page, const struct json *report)
 {
 	const struct json *guesses = first(report, "guesses");
 
-	/* A recording of localhsm agrees with localhsm's guesses, but that confirms nothing. */
+	/*
+	 * Omit this section if localhsm was compared with itself, because that confirms nothing
+	 * about AWS.
+	 */
 	if (json_bool(json_member(report, "self-check")) ||
 	    count_guesses(report, "refuted") == json_count(json_member(report, "guesses")))
 		return;

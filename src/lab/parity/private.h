@@ -1,4 +1,4 @@
-/* What the files of parity share. */
+/* Declares the types and functions that the source files of 'localhsm parity' share. */
 #ifndef LOCALHSM_LAB_PARITY_PRIVATE_H
 #define LOCALHSM_LAB_PARITY_PRIVATE_H
 
@@ -8,19 +8,20 @@
 #include "json/writer.h"
 #include "lab/parity.h"
 
-#define REFERENCES_MAX 1024 /* the probe makes less than a tenth as many keys */
+/* This is more than ten times the number of keys that the probe creates. */
+#define REFERENCES_MAX 1024
 
 enum parity_side { HERE, THERE, SIDES };
 
 enum verdict { NOT_COMPARED, LENIENT, TOO_STRICT, FIELDS, WORDING, SAME, VERDICTS };
 extern const struct verdict_words {
-	const char *name;         /* in JSON */
-	const char *heading;      /* of the section that lists these steps */
-	const char *introduction; /* of that section */
-	const char *of_step;      /* a sentence about one such step */
+	const char *name;         /* The value that appears in JSON output. */
+	const char *heading;      /* The heading of the report section that lists these steps. */
+	const char *introduction; /* The first paragraph of the section. */
+	const char *of_step;      /* A sentence that describes a single step with this result. */
 } parity_verdicts[VERDICTS];
 
-/* Why a step could not be compared. */
+/* The reasons why a step can't be compared. */
 enum skip_reason {
 	SKIP_NONE,
 	SKIP_NOT_RECORDED,
@@ -33,60 +34,86 @@ enum skip_reason {
 	SKIP_REASONS
 };
 extern const struct skip_words {
-	const char *name;        /* in JSON */
-	const char *explanation; /* introduces the list of these steps */
+	const char *name;        /* The value that appears in JSON output. */
+	const char *explanation; /* The sentence that introduces the list of skipped steps. */
 } parity_skip_reasons[SKIP_REASONS];
 
-/* KIND_START is an error before the command could run. KIND_SILENT failed without a message. */
+/*
+ * Classifies a command's response. KIND_STARTUP_ERROR means that the client failed before it could
+ * run the command. KIND_SILENT means that the command failed without a message.
+ */
 enum answer_kind { KIND_SUCCESS, KIND_REFUSAL, KIND_USAGE, KIND_START, KIND_SILENT, KINDS };
 
 struct answer {
 	enum answer_kind kind;
-	int status;          /* -1 in a session */
-	struct json *tree;   /* NULL if it is no JSON */
-	struct bytes text;   /* of a failure */
-	struct bytes around; /* all other output */
+	int status; /* The exit status, or -1 if the command ran in an interactive session. */
+	struct json *tree;   /* The parsed response, or NULL if the response is not JSON. */
+	struct bytes text;   /* The error message, if the command failed. */
+	struct bytes around; /* All remaining output, such as prompts and log lines. */
 };
 
 struct step {
 	const char *name;
-	const struct json *records[SIDES]; /* NULL if that side lacks the step */
+	/* An entry is NULL if that recording doesn't contain the step. */
+	const struct json *records[SIDES];
 	struct answer answers[SIDES];
 	enum verdict verdict;
 	enum skip_reason reason;
-	bool has_diverged; /* it, or a step that it needs, has another outcome */
-	bool has_statuses; /* both sides have one, for the same kind of answer */
+	/* True if this step or one of its prerequisites succeeded on only one cluster. */
+	bool has_diverged;
+	/*
+	 * True if both clusters returned the same type of response, and both exit statuses are
+	 * known.
+	 */
+	bool has_statuses;
 	struct json *differences;
-	struct bytes extra_output; /* the first such line there */
-	const char *guesses;       /* from the journal, with leniencies, one a line; may be NULL */
-	enum error_code error;     /* from the journal */
+	/* The first line of extra output that only the real cluster printed. */
+	struct bytes extra_output;
+	/*
+	 * The assumptions and relaxed checks that the local command relied on, one per line. This
+	 * field may be NULL.
+	 */
+	const char *guesses;
+	enum error_code error; /* The error code that the local command returned. */
 };
 
 struct parity_comparison {
 	struct step *steps;
 	size_t n_steps;
-	/* Those with one index stand for the same key. */
+	/* Key references at the same index identify the same key in the two recordings. */
 	uint64_t references[SIDES][REFERENCES_MAX];
 	size_t n_references;
-	bool failed; /* memory ran out */
+	bool failed; /* True if a memory allocation failed. */
 };
 
 /* answer.c */
 
-/* The length of the JSON object at the start of a string; 0 if it does not end. */
+/*
+ * Returns the length of the JSON object at the start of 'text', or 0 if the object is unterminated.
+ */
 size_t parity_object_length(const char *text);
 void parity_read_answer(struct answer *answer, const struct json *record);
-/* Appends the first line of text that the record's output lacks. False if there is none. */
+/*
+ * Finds the first line of 'text' that doesn't appear in the record's output, and appends it to
+ * 'line'. Returns false if there is no such line.
+ */
 bool parity_find_new_line(
     const char *text, const struct json *record, bool skips_warnings, struct bytes *line);
 
 /* fields.c */
 
-/* Masks what differs from run to run. */
+/*
+ * Replaces values that vary between runs, such as timestamps and key references, with placeholders.
+ */
 void parity_mask(struct parity_comparison *comparison, enum parity_side side, struct bytes *text);
-/* Sets the differences of a step that passes on both sides. */
+/*
+ * Compares the responses to a step that succeeded on both clusters, and sets 'step->differences'.
+ */
 void parity_compare_fields(struct parity_comparison *comparison, struct step *step);
-/* Writes a text of a recording, unless it is NULL. A long one loses its end. */
+/*
+ * Writes a string from a recording as a JSON field, and truncates it if it is long. Does nothing if
+ * 'text' is NULL.
+ */
 void parity_write_text(struct json_writer *out, const char *name, const char *text);
 
 /* steps.c */
@@ -98,7 +125,10 @@ void parity_compare_step(
 
 void parity_write_guesses(struct json_writer *out, const struct parity_comparison *comparison);
 void parity_write_leniencies(struct json_writer *out, const struct step *step);
-/* Returns a sentence that says what localhsm allows under the leniency with this name. */
+/*
+ * Returns a description of a request that localhsm accepts but AWS may reject. 'name' is an entry
+ * in leniencies.def.
+ */
 const char *parity_describe_leniency(const char *name);
 
 #endif

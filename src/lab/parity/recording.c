@@ -1,6 +1,7 @@
 /*
- * Reads a recording. A record is a JSON object at the start of a line. It may have several lines,
- * as after jq, and other lines may stand between records, as after 2>&1.
+ * Parses the output of scripts/probe. Each record is a JSON object that starts at the beginning of
+ * a line. A record can span several lines if the file was reformatted with jq. Other lines, such as
+ * messages captured with 2>&1, are skipped.
  */
 #include "lab/parity/private.h"
 
@@ -13,7 +14,7 @@
 #include <string.h>
 
 #define FORMAT 1
-/* A real recording has less than a tenth of either. */
+/* Both limits are more than ten times the size of a real recording. */
 #define RECORDING_MAX ((size_t)16 << 20)
 #define STEPS_MAX 4000
 
@@ -126,7 +127,10 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 		return check_header(reader, record);
 	}
 	if (json_bool(json_member(record, "end"))) {
-		/* A run with --clean may have appended another. */
+		/*
+		 * Keep only the last final record, because running the probe with --clean can
+		 * append a second one.
+		 */
 		json_free(recording->end);
 		recording->end = record;
 		return 0;

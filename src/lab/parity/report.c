@@ -1,4 +1,8 @@
-/* Compares all steps, and makes the report as JSON. */
+/*
+ * Compares two recordings step by step, and builds the report as a JSON tree. The other output
+ * formats are generated from that tree. Steps are compared in the order in which they ran, because
+ * a step's result depends on its prerequisites and on the key references seen so far.
+ */
 #include "lab/parity/private.h"
 
 #include "localhsm/journal.h"
@@ -7,8 +11,9 @@
 #include <string.h>
 
 /*
- * Passes the journal's entries of cloudhsm-cli that a record counts. The last is the step's own
- * command. step may be NULL. After too few entries, *next is beyond the end.
+ * Advances '*next' past the cloudhsm-cli commands that a record accounts for in the command
+ * history. The last of these is the step's own command, whose details are stored in 'step' unless
+ * it is NULL. If the history is too short, '*next' ends up past its end.
  */
 static void take_entries(const struct journal_report *journal, size_t *next,
     const struct json *record, struct step *step)
@@ -26,7 +31,10 @@ static void take_entries(const struct journal_report *journal, size_t *next,
 	}
 }
 
-/* False if the journal does not fit: the guesses of one step would go to another. */
+/*
+ * Pairs the steps of the two recordings by name. Returns false if the command history doesn't line
+ * up with the local steps, because history entries would then be attributed to the wrong step.
+ */
 static bool list_steps(struct parity_comparison *comparison, const struct recording *here,
     const struct journal_report *journal, const struct recording *there)
 {
@@ -153,7 +161,10 @@ static void write_notes(struct json_writer *out, const struct recording *there)
 	json_write_end(out);
 }
 
-/* What many steps have in common: the exit status of each kind of answer, and extra output. */
+/*
+ * Some differences affect many steps and are reported only once. These are the exit status for each
+ * type of response, and extra output.
+ */
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {
     [KIND_SUCCESS] = "Successful commands had a different exit status on the real cluster",
@@ -174,7 +185,9 @@ static bool has_finding(const struct step *step, unsigned finding)
 	       step->answers[HERE].status != step->answers[THERE].status;
 }
 
-/* The first step that has it is the example. */
+/*
+ * Writes a difference that affects several steps, and uses the first of those steps as the example.
+ */
 static void write_finding(
     struct json_writer *out, const struct parity_comparison *comparison, unsigned finding)
 {
@@ -217,7 +230,7 @@ static void write_step(struct json_writer *out, const struct step *step)
 	json_write_end(out);
 }
 
-/* NULL if memory runs out. */
+/* Compares all steps and returns the report. Returns NULL if memory runs out. */
 static struct json *make_report(struct parity_comparison *comparison, const struct recording *there)
 {
 	size_t counts[VERDICTS] = {0};

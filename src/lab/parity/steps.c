@@ -1,4 +1,7 @@
-/* Compares the two responses to one step of the probe, and classifies the difference. */
+/*
+ * Compares the local and recorded responses to one step of the probe, and classifies the
+ * difference.
+ */
 #include "lab/parity/private.h"
 
 #include "base/text.h"
@@ -39,7 +42,10 @@ const struct skip_words parity_skip_reasons[SKIP_REASONS] = {
 	"The probe skipped these steps on both clusters, because a prerequisite step failed"},
 };
 
-/* The name is the first len bytes. */
+/*
+ * Returns true if the named step, or one of its prerequisites, succeeded on only one cluster.
+ * 'name' is 'len' bytes long, and doesn't have to be NUL-terminated.
+ */
 static bool has_diverged(const struct parity_comparison *comparison, const char *name, size_t len)
 {
 	for (size_t i = 0; i < comparison->n_steps; i++) {
@@ -52,7 +58,10 @@ static bool has_diverged(const struct parity_comparison *comparison, const char 
 	return false;
 }
 
-/* A list needs each step that has made one of its keys. The probe labels a key after its step. */
+/*
+ * Returns true if a key listing differs because an earlier step created a key on only one cluster.
+ * The probe labels each key with the name of the step that created it.
+ */
 static bool lists_diverged_key(const struct parity_comparison *comparison, const struct step *step)
 {
 	static const char prefix[] = "[lhprobe-";

@@ -1,7 +1,10 @@
 /*
- * New clients read AWS_ENDPOINT_URL. Old versions of AWS CLI and boto3 do not, but they take their
- * table of endpoints from AWS_DATA_PATH. A wrapper replaces the --endpoint-url of a script.
- * The region goes into the default profile: a variable would overrule the one that a script sets.
+ * Redirects the AWS CLI and SDKs to the local endpoint. Recent clients read AWS_ENDPOINT_URL. Older
+ * versions of the AWS CLI and boto3 ignore that variable, so we also provide an endpoint table in
+ * AWS_DATA_PATH. A wrapper script overrides any --endpoint-url option.
+ *
+ * The Region is set in the default profile, because an environment variable could override the
+ * Region that a script selects.
  */
 #include "lab/run.h"
 
@@ -25,7 +28,10 @@
 #define DATA_DIRECTORY "aws-data"
 #define PRIVATE_FILE (S_IRUSR | S_IWUSR)
 
-/* Other variables that begin with AWS_ stay: they are preferences, or the script's own. */
+/*
+ * These variables are removed because they can contain credentials or endpoints. Other AWS_
+ * variables are kept, because they are preferences or belong to the script.
+ */
 static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_*_TOKEN",
     "AWS_*_TOKEN_FILE", "AWS_BEARER_TOKEN*", "AWS_*CREDENTIAL*", "AWS_*_EXPIRATION", "AWS_PROFILE",
     "AWS_DEFAULT_PROFILE", "AWS_ROLE_ARN", "AWS_ROLE_SESSION_NAME", "AWS_SSO_*", "AWS_LOGIN_*",
@@ -33,16 +39,19 @@ static const char *const hidden[] = {"AWS_*ACCESS_KEY*", "AWS_SECRET_KEY", "AWS_
     "AWS_*_ENDPOINT", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_CSM_*", "AMAZON_*_KEY*",
     "AMAZON_SESSION_TOKEN", "EC2_ACCESS_KEY", "EC2_SECRET_KEY", "BOTO_PATH"};
 
-/* aws-wrapper.sh */
+/* The build embeds the contents of aws-wrapper.sh in this string. */
 extern const char aws_wrapper_sh[];
 
-/* The environment is changed, and the wrapper repeats it for scripts that change it back. */
+/*
+ * Holds the settings that redirect AWS clients. Each variable is also exported by the 'aws' wrapper
+ * script, in case the command overrides it.
+ */
 struct redirection {
 	const struct run_variables *variables;
 	const struct scratch *scratch;
 	const struct run_redirection *request;
 	char url[sizeof("http://127.0.0.1:65535")];
-	char *other_url; /* for the services that are not simulated */
+	char *other_url; /* The endpoint for the AWS services that localhsm doesn't simulate. */
 	struct bytes wrapper;
 };
 
@@ -70,7 +79,7 @@ static void append_defaults(struct bytes *table, const char *url)
 	    strncasecmp(url, "https:", strlen("https:")) == 0 ? "https" : "http");
 }
 
-/* In botocore's format, for every region. */
+/* Appends an endpoint table in botocore's format that applies to every Region. */
 static void append_endpoint_table(struct bytes *table, const struct redirection *to)
 {
 	static const char *const ours[] = {"cloudhsm", "cloudhsmv2", "kms", "sts"};
@@ -123,7 +132,8 @@ static int set_variables(struct redirection *to, struct error *err)
 	    {"AWS_CONFIG_FILE", workspace_path(to->scratch, CONFIG_FILE, config)},
 	    {"AWS_SHARED_CREDENTIALS_FILE",
 		workspace_path(to->scratch, CREDENTIALS_FILE, credentials)},
-	    {"AWS_CREDENTIAL_PROFILES_FILE", credentials}, /* SDK for Java 1 */
+	    /* The AWS SDK for Java 1.x reads this variable. */
+	    {"AWS_CREDENTIAL_PROFILES_FILE", credentials},
 	    {"BOTO_CONFIG", "/dev/null"},
 	    {"AWS_EC2_METADATA_DISABLED", "true"},
 	};
@@ -138,7 +148,10 @@ static int set_variables(struct redirection *to, struct error *err)
 	return rc;
 }
 
-/* Programs differ in which spelling they prefer, so both get the user's list. */
+/*
+ * Adds localhost to both no_proxy and NO_PROXY. Programs differ in which variable they read, so if
+ * only one is set, its value is copied to the other.
+ */
 static int bypass_proxies(const struct run_variables *variables, struct error *err)
 {
 	static const char *const names[] = {"no_proxy", "NO_PROXY"};
@@ -153,7 +166,9 @@ static int bypass_proxies(const struct run_variables *variables, struct error *e
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(names); i++) {
 		const char *list = variables->get(names[i]);
 
-		/* The star means all hosts only when it stands alone. */
+		/*
+		 * Leave "*" unchanged, because it matches all hosts only if it is the entire value.
+		 */
 		if (!list || strcmp(list, "*") != 0)
 			rc = search_path_prepend(
 			    variables, names[i], "127.0.0.1,localhost", ',', NULL, err);
@@ -175,7 +190,10 @@ static int redirect(struct redirection *to, struct error *err)
 		rc = write_endpoint_table(to, err);
 	if (rc == 0)
 		rc = bypass_proxies(to->variables, err);
-	/* A script that looks for aws must not find one where none is installed. */
+	/*
+	 * Install the wrapper only if the AWS CLI is installed, so that scripts can still detect a
+	 * missing CLI.
+	 */
 	if (rc != 0 || !path_search(to->variables->get("PATH"), "aws", aws))
 		return rc;
 	bytes_append_text(&to->wrapper, aws_wrapper_sh);

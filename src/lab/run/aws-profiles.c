@@ -1,4 +1,7 @@
-/* Only settings from a list are copied: any other might hold or fetch a credential. */
+/*
+ * Generates dummy AWS profiles. Only known-safe settings are copied from the user's profiles,
+ * because any other setting might contain or fetch credentials.
+ */
 #include "lab/run/aws-profiles.h"
 
 #include "base/attributes.h"
@@ -8,7 +11,7 @@
 
 #include <string.h>
 
-/* The default profile has these two from the request. */
+/* For the default profile, the caller supplies these two settings. */
 static const char *const resolved[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
     "cli_timestamp_format", "max_attempts", "parameter_validation", "retry_mode"};
@@ -16,7 +19,7 @@ static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlpa
 struct imitation {
 	const char *url;
 	struct bytes *config, *credentials;
-	struct bytes selected; /* the preferences of the selected profile */
+	struct bytes selected; /* The settings that were copied from the user's selected profile. */
 };
 
 static void append_option(struct bytes *out, const char *name, const char *value)

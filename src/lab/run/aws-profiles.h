@@ -1,4 +1,7 @@
-/* Stand-ins for the user's AWS profiles, so that a script that names a profile can be rehearsed. */
+/*
+ * Generates dummy versions of the user's AWS profiles, so that scripts that use --profile still
+ * work.
+ */
 #ifndef LOCALHSM_LAB_RUN_AWS_PROFILES_H
 #define LOCALHSM_LAB_RUN_AWS_PROFILES_H
 
@@ -6,9 +9,9 @@ struct bytes;
 struct run_redirection;
 
 /*
- * Appends the text of a config file and of a credentials file. Each profile keeps its name, region
- * and output settings, and gets the dummy key and the endpoint's url. The profile that the user has
- * selected becomes the default one.
+ * Appends the contents of an AWS config file and credentials file. Each profile keeps its name,
+ * Region, and output settings, but uses dummy credentials and the endpoint 'url'. The user's
+ * selected profile becomes the default profile.
  */
 void aws_profiles_imitate(const struct run_redirection *request, const char *url,
     struct bytes *config, struct bytes *credentials);

@@ -1,6 +1,7 @@
 /*
- * The child stays in our process group, so the terminal is its own and the terminal's signals reach
- * it directly. We pass on only those that it has not got.
+ * Runs a child process and forwards signals to it. The child stays in our process group, so it can
+ * use the terminal and receives terminal signals directly. We forward only the signals that the
+ * child hasn't already received.
  */
 #include "lab/child.h"
 
@@ -17,7 +18,7 @@
 
 #define STATUS_SIGNALED 128
 
-/* SIGCHLD is for us. The others are passed on. */
+/* We handle SIGCHLD ourselves, and forward the other signals to the child. */
 static const int held[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM,
     SIGWINCH, SIGTSTP, SIGTTIN, SIGTTOU, SIGCONT};
 
@@ -63,12 +64,18 @@ void child_block_signals(void)
 {
 	const sigset_t set = held_signals();
 
-	/* If it is ignored, the kernel discards the child's status. */
+	/*
+	 * Reset SIGCHLD, because the kernel discards the child's exit status if that signal is
+	 * ignored.
+	 */
 	set_action(SIGCHLD, SIG_DFL);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 }
 
-/* In the child of a process with threads: no memory is allocated. errno goes to the pipe. */
+/*
+ * Executes the command in the forked child. This must not allocate memory, because the parent has
+ * threads. If exec fails, errno is written to the 'report' pipe.
+ */
 static _Noreturn void execute(
     char *const *argv, const struct inheritance *inheritance, pid_t parent, int report)
 {
@@ -142,16 +149,19 @@ static bool has_reached_child(const struct child *child, const siginfo_t *info)
 {
 	if (sigismember(&child->early, info->si_signo))
 		return false;
-	/* The child has signalled its whole group: kill 0. */
+	/*
+	 * If the child sent the signal, assume that it signaled its whole process group, as with
+	 * 'kill 0'.
+	 */
 	if (info->si_code != SI_KERNEL)
 		return info->si_pid == child->pid;
-	/* A terminal that hangs up tells only the leader of its session. */
+	/* When a terminal hangs up, the kernel sends SIGHUP only to the session leader. */
 	if (info->si_signo == SIGHUP && getsid(0) == getpid())
 		return false;
 	return getpgid(child->pid) == getpgrp();
 }
 
-/* Lets a signal take its default action on this process. */
+/* Raises a signal in this process with the signal's default action. */
 static void take_signal(int number)
 {
 	sigset_t set, before;
@@ -173,17 +183,26 @@ static bool has_terminal(void)
 	return fd >= 0;
 }
 
-/* A shell sees only this process, so it stops with the child, and continues it afterwards. */
+/*
+ * Suspends this process when the child is suspended, because the shell's job control sees only this
+ * process. The child is resumed when we are.
+ */
 static void stop_with(const struct child *child, int number)
 {
-	/* That is no job control. The sender may continue the child, and know nothing of us. */
+	/*
+	 * Without a terminal, this isn't job control. Keep running, because the sender may resume
+	 * only the child.
+	 */
 	if (number == SIGSTOP ? tcgetpgrp(STDIN_FILENO) < 0 : !has_terminal())
 		return;
 	take_signal(number);
 	(void)kill(child->pid, SIGCONT);
 }
 
-/* As the first process of a container, we also inherit the orphans of the command. */
+/*
+ * Returns true if the child has exited or stopped. Other processes are reaped too, because we
+ * inherit orphans when we run as PID 1 in a container.
+ */
 static bool reap(const struct child *child, int *status)
 {
 	pid_t pid;
@@ -238,7 +257,10 @@ void child_raise_signal(const struct child *child)
 {
 	if (child->signal == 0)
 		return;
-	/* A crash reporter ignores the limit on core files, and would take this for our crash. */
+	/*
+	 * Disable core dumps. Crash reporters ignore RLIMIT_CORE, and would report the child's
+	 * signal as a crash in localhsm.
+	 */
 	(void)prctl(PR_SET_DUMPABLE, 0);
 	take_signal(child->signal);
 }

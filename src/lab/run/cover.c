@@ -1,4 +1,4 @@
-/* Mounts a temporary estate and client host over those of the user. */
+/* Mounts temporary directories over the user's simulated account and client configuration. */
 #include "lab/cover.h"
 
 #include "base/error.h"
@@ -36,7 +36,10 @@ static void add_cover(const struct cover_search *search, const char *path, const
 	char real[PATH_MAX];
 	struct stat status;
 
-	/* The root directory has an etc and a run, too. */
+	/*
+	 * Never hide /etc or /run, which would be selected if the client directory were the root
+	 * directory.
+	 */
 	if (!realpath(path, real) || stat(real, &status) != 0 || !S_ISDIR(status.st_mode) ||
 	    strcmp(real, "/etc") == 0 || strcmp(real, "/run") == 0 || contains(real, "."))
 		return;
@@ -52,7 +55,10 @@ static void add_cover(const struct cover_search *search, const char *path, const
 	    (struct cover){pool_text(search->pool, real), substitute};
 }
 
-/* Of a client host only two directories, because a prefix also has the programs. */
+/*
+ * For a client directory, only "etc" and "run" are hidden, because the directory may also contain
+ * the installed programs.
+ */
 void covers_find(struct pool *pool, const struct bytes *places, const char *const *needed,
     size_t n_needed, struct covers *covers)
 {
@@ -68,7 +74,10 @@ void covers_find(struct pool *pool, const struct bytes *places, const char *cons
 	}
 }
 
-/* As a slave, it still sees what the machine mounts later, but nothing goes the other way. */
+/*
+ * With MS_SLAVE, we still see mounts that the host adds later, but our own mounts don't propagate
+ * to the host.
+ */
 bool covers_unshare(void)
 {
 	return unshare(CLONE_NEWNS) == 0 && mount("none", "/", "", MS_REC | MS_SLAVE, NULL) == 0;

@@ -23,12 +23,13 @@
 #define DIAGNOSTICS_FILE "diagnostics"
 #define LABEL "localhsm run"
 #define ERRORS_SHOWN 15
-#define SECONDARY_ERRORS_RESERVED 3 /* of ERRORS_SHOWN */
-#define VARIANTS_SHOWN 3            /* diagnostics that differ only in a number or a label */
+/* Secondary errors are guaranteed this many of the ERRORS_SHOWN slots. */
+#define SECONDARY_ERRORS_RESERVED 3
+#define VARIANTS_SHOWN 3 /* The limit for messages that differ only in a number or a label. */
 #define WARNINGS_SHOWN 5
-#define TEXT_SHOWN 600 /* bytes of one cause or fix */
+#define TEXT_SHOWN 600 /* The maximum length of a cause or a fix, in bytes. */
 
-/* Diagnostics that are equal except for the handles of keys and sessions. */
+/* Groups the messages that are identical apart from key and session handles. */
 struct group {
 	struct hash_link link;
 	const char *identity;
@@ -43,7 +44,8 @@ struct group_list {
 	} * items;
 	size_t count;
 	size_t occurrences;
-	const char *shown[ERRORS_SHOWN]; /* identities; fewer warnings than errors are shown */
+	/* The identities of the groups to print. Warnings have a lower limit, so they fit too. */
+	const char *shown[ERRORS_SHOWN];
 	size_t n_shown;
 };
 
@@ -69,8 +71,6 @@ int run_collect_diagnostics(
 	    DIAGNOSTICS_VARIABLE, workspace_path(scratch, DIAGNOSTICS_FILE, path), err);
 }
 
-/* Grouping */
-
 /* Returns the length of a phrase such as "key 0x1f" at the start of the text, or 0. */
 static size_t handle_length(const char *text)
 {
@@ -85,7 +85,10 @@ static size_t handle_length(const char *text)
 	return 0;
 }
 
-/* Each test creates its own keys, so the same mistake appears with many different handles. */
+/*
+ * Appends the text without its handles. Each test creates its own keys, so the same mistake can
+ * appear with many different handles.
+ */
 static void append_without_handles(struct bytes *out, const char *text)
 {
 	while (*text != '\0') {
@@ -166,7 +169,8 @@ static int read_file(struct summary *summary, const char *path, struct error *er
 		if (diagnostic_parse(line, &diagnostic))
 			add_diagnostic(summary, &diagnostic);
 		else
-			summary->is_truncated = true; /* A full disk cut the line short. */
+			/* An unparsable line was probably cut short by a full disk. */
+			summary->is_truncated = true;
 	}
 	if (ferror(file))
 		rc = error_raise(err, ERR_FILE_READ, path, strerror(errno));
@@ -176,9 +180,10 @@ static int read_file(struct summary *summary, const char *path, struct error *er
 	return rc == 0 ? pool_check(&summary->pool, err) : rc;
 }
 
-/* Choosing what to show */
-
-/* Secondary errors can be the most frequent ones, but they rarely show the root cause. */
+/*
+ * Sorts errors by frequency. Errors that usually result from an earlier failure come last, because
+ * they rarely show the root cause.
+ */
 static int most_important_first(const void *left, const void *right)
 {
 	const struct group *a = ((const struct group_entry *)left)->group;
@@ -190,7 +195,7 @@ static int most_important_first(const void *left, const void *right)
 				    : COMPARE(a->position, b->position);
 }
 
-/* Skips a number, or a label in quotes or parentheses. */
+/* Skips over a number, or a label in quotation marks or parentheses, at the start of 'text'. */
 static const char *skip_value(const char *text)
 {
 	const char *end = NULL;
@@ -213,8 +218,8 @@ static bool is_variant(const char *text, const char *other)
 }
 
 /*
- * Marks groups of one kind as shown, until the list has the limit. A test that tries hundreds of
- * sizes or labels must not crowd out other problems, so each round adds one variant of each.
+ * Selects the messages of one type to print, until 'limit' messages are selected. Each round adds
+ * one variant of each message, so that hundreds of similar errors can't crowd out other problems.
  */
 static void choose(struct group_list *list, enum diagnostic_kind kind, size_t limit)
 {
@@ -245,9 +250,10 @@ static void choose_all(struct summary *summary)
 	choose(&summary->warnings, DIAGNOSTIC_WARNING, WARNINGS_SHOWN);
 }
 
-/* Printing */
-
-/* Shortens the text if necessary, and ends it with a period. Prints nothing for an empty text. */
+/*
+ * Prints the text with a final period, and truncates it if necessary. Prints nothing if the text is
+ * empty.
+ */
 static void print_sentences(const struct summary *summary, const char *label, const char *text)
 {
 	const size_t len = strlen(text);

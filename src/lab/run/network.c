@@ -1,4 +1,7 @@
-/* Without CAP_SYS_ADMIN, a network namespace needs a user namespace that owns it. */
+/*
+ * Moves the process into a new network namespace. Without CAP_SYS_ADMIN, this also requires a new
+ * user namespace.
+ */
 #include "lab/network-guard.h"
 
 #include "base/bytes.h"
@@ -17,7 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* These functions return 0 or errno. */
+/* The static functions in this file return 0 on success, or an errno value on failure. */
 
 static int write_setting(const char *path, const char *text)
 {
@@ -38,7 +41,10 @@ static int map_to_itself(const char *path, unsigned id)
 	return write_setting(path, line);
 }
 
-/* Supplementary groups have no number in there, but the kernel still grants their rights. */
+/*
+ * Enters the namespaces as an unprivileged user. Supplementary groups can't be mapped, but the
+ * kernel still applies their permissions.
+ */
 static int enter_as_user(void)
 {
 	const uid_t user = geteuid();
@@ -53,7 +59,10 @@ static int enter_as_user(void)
 	return failure == 0 ? map_to_itself("/proc/self/gid_map", group) : failure;
 }
 
-/* Gives another process's user namespace every id of ours, under the same number. */
+/*
+ * Writes an identity mapping for all of our user or group IDs to another process's uid_map or
+ * gid_map.
+ */
 static int map_all(pid_t process, const char *name)
 {
 	struct bytes map = BYTES_INIT;
@@ -74,7 +83,10 @@ static int map_all(pid_t process, const char *name)
 	return failure;
 }
 
-/* Waits until the parent has closed the pipe. */
+/*
+ * Runs in a helper process. Waits until the parent closes the pipe, and then writes the parent's ID
+ * mappings.
+ */
 static int map_parent(const int gate[2])
 {
 	char nothing;
@@ -86,7 +98,10 @@ static int map_parent(const int gate[2])
 	return failure == 0 ? map_all(getppid(), "gid_map") : failure;
 }
 
-/* pid is what fork has returned. */
+/*
+ * Waits for a child process, and returns its exit status as an errno value. 'pid' is the return
+ * value of fork(), and may be -1.
+ */
 static int failure_of_child(pid_t pid)
 {
 	int status;
@@ -97,8 +112,9 @@ static int failure_of_child(pid_t pid)
 }
 
 /*
- * Root in a container. It keeps its rights to the files of other users only if all ids are mapped,
- * and only a process outside of the namespace may do that.
+ * Enters the namespaces as root without CAP_SYS_ADMIN, as in a container. Root keeps its access to
+ * other users' files only if all IDs are mapped. Only a process outside the namespace can write
+ * such a mapping, so we fork a helper.
  */
 static int enter_as_root(void)
 {
@@ -138,7 +154,10 @@ static int enter(void)
 	return failure == 0 ? raise_loopback() : failure;
 }
 
-/* There is no way back, and AppArmor allows only the first step, so a child tries first. */
+/*
+ * Tests the setup in a child process first. Entering a namespace can't be undone, and AppArmor may
+ * allow unshare() but deny the later steps.
+ */
 static int try_in_child(void)
 {
 	const pid_t pid = fork();

@@ -1,4 +1,7 @@
-/* Hides the user's estate and client host from a command that has temporary ones. */
+/*
+ * Hides the user's simulated account and client configuration from a command that uses temporary
+ * ones.
+ */
 #include "lab/run.h"
 
 #include "base/error.h"
@@ -14,7 +17,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Without the right to mount, the description alone protects the places. */
+/*
+ * Mounts temporary directories over the user's directories. Mount errors are ignored, because
+ * localhsm's programs also check the sandbox's list of forbidden directories.
+ */
 static int cover_places(
     const struct scratch *scratch, const struct bytes *places, struct error *err)
 {
@@ -32,8 +38,8 @@ static int cover_places(
 }
 
 /*
- * A new user namespace has given this process all capabilities. Its descendants have none, and may
- * see its descriptors in /proc only after it has given them up.
+ * Drops the capabilities that this process gained from its new user namespace. Until then, its
+ * unprivileged children can't read its file descriptors in /proc.
  */
 static void drop_capabilities(void)
 {
@@ -51,7 +57,10 @@ static void drop_capabilities(void)
 
 int run_hide_places(const struct scratch *scratch, const struct bytes *places, struct error *err)
 {
-	/* A trial already refuses more than this run would. */
+	/*
+	 * Don't create a new sandbox under 'localhsm drill', because the drill's own sandbox is
+	 * stricter.
+	 */
 	const bool is_new = places && !sandbox_variable(TRIAL_DIRECTORY);
 	const char *directory = is_new ? scratch->path : sandbox_value("directory");
 	const int rc = is_new ? cover_places(scratch, places, err) : 0;

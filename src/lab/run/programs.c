@@ -1,6 +1,6 @@
 /*
- * Our own directory does not go on PATH: if that is /usr/bin, it would hide the user's python or
- * aws. Links stand in for the programs that PATH does not find already.
+ * Puts localhsm's programs first on PATH by using a directory of symbolic links. We can't prepend
+ * the installation directory itself, because /usr/bin could hide the user's own python or aws.
  */
 #include "lab/run.h"
 
@@ -22,7 +22,10 @@ static const char *const names[] = {"ckdemo", "cloudhsm", "cloudhsm-cli", "cloud
     "configure-openssl-provider", "configure-pkcs11", "jce_info", "key_mgmt_util", "localhsm",
     "lunash"};
 
-/* A relative entry of PATH finds the program only until the command changes its directory. */
+/*
+ * Returns true if PATH already resolves 'name' to 'program'. Relative PATH entries don't count,
+ * because they stop working when the command changes directory.
+ */
 static bool is_found_first(const char *search, const char *name, const char *program)
 {
 	char found[PATH_MAX];
@@ -67,12 +70,12 @@ int search_path_prepend(const struct run_variables *variables, const char *name,
 }
 
 /*
- * Returns whether the PKCS #11 library that belongs to these programs exists. It is missing if
- * localhsm was built without p11-kit's header.
+ * Finds the PKCS #11 library that was installed with these programs. Returns false if the library
+ * is missing, which happens if localhsm was built without p11-kit's header.
  */
 static bool find_pkcs11_module(const char *programs, char module[PATH_MAX])
 {
-	/* The configured installation, the layout of the tarball, and a build directory. */
+	/* These paths cover a normal installation, an unpacked tarball, and a build directory. */
 	static const char *const directories[] = {LIBDIR_FROM_BINDIR, "../lib", "libraries/pkcs11"};
 	char path[PATH_MAX];
 

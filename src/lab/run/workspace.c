@@ -1,4 +1,4 @@
-/* Chooses a place for the directory, and writes its files. */
+/* Creates a temporary directory in a suitable location, and writes files to it. */
 #include "lab/workspace.h"
 
 #include "base/bytes.h"
@@ -15,12 +15,13 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* aws-wrapper.sh knows these directories by their names. */
+/* This prefix is also hard-coded in aws-wrapper.sh. */
 static const struct scratch_kind workspaces = {.prefix = "localhsm-run-"};
 
 /*
- * The directory goes on PATH and into a shell script, and a script in it must run. AWS CLI expands
- * $NAME in the paths of its files.
+ * Returns true if the temporary directory can be created in 'base'. The path can't contain ':',
+ * because it is added to PATH, or '$', because the AWS CLI expands variables in paths. The file
+ * system must also allow executables.
  */
 static bool is_suitable(const char *base)
 {
@@ -76,7 +77,7 @@ int workspace_add_directory(const struct scratch *scratch, const char *name, str
 	return 0;
 }
 
-/* Not file_write: that waits for the disk, and these files need not survive a crash. */
+/* This avoids file_write(), which syncs to disk. Temporary files don't need to survive a crash. */
 static bool write_file(int dir, const char *name, const struct bytes *text, mode_t mode)
 {
 	int fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);

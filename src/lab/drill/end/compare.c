@@ -1,4 +1,4 @@
-/* Says how an end differs from the clean one. */
+/* Compares a trial's final state with the baseline, and describes each difference in English. */
 #include "lab/drill/end/private.h"
 
 #include "base/plural.h"
@@ -7,7 +7,7 @@ struct end_comparison {
 	struct pool *pool;
 	const struct drill_end *clean, *end;
 	struct drill_differences found;
-	struct bytes detail; /* of the next difference */
+	struct bytes detail; /* Accumulates the description of the next difference. */
 };
 
 static struct drill_difference *report(struct end_comparison *c, enum drill_difference_kind kind,
@@ -20,7 +20,10 @@ static struct drill_difference *report(struct end_comparison *c, enum drill_diff
 	return found;
 }
 
-/* A public key is no substitute for its private key, and no loss beside it. */
+/*
+ * Returns true if the trial lost key material that the baseline run keeps. A private key counts as
+ * lost even if its public key remains.
+ */
 static bool is_lost(const struct end_comparison *c, const struct value *old)
 {
 	const struct value *clean = end_find_value(c->clean, old->text);
@@ -43,7 +46,10 @@ size_t drill_end_count_removed(const struct drill_end *end)
 	return count;
 }
 
-/* An empty value, or a property that one list lacks, stands for something that is not set. */
+/*
+ * Describes how one "name=value" property differs from the baseline. An empty value or a missing
+ * property means that the property is not set.
+ */
 static void append_change(struct bytes *out, const char *clean, const char *end)
 {
 	const char *wanted = *clean ? strchr(clean, '=') + 1 : "";
@@ -58,7 +64,10 @@ static void append_change(struct bytes *out, const char *clean, const char *end)
 		bytes_append_text(out, " unexpectedly");
 }
 
-/* A command that replaces an HSM has one more or one less on its way. */
+/*
+ * Decides whether a changed resource counts as damage. A cluster that has gained or lost a single
+ * HSM doesn't count, because the command may have stopped while replacing that HSM.
+ */
 static enum drill_harm harm_of_pair(
     const struct end_comparison *c, const struct end_item *clean, const struct end_item *item)
 {
@@ -117,7 +126,11 @@ static void append_times(struct bytes *out, const char *before, size_t count)
 		bytes_append_format(out, "%s %zu times", before, count);
 }
 
-/* Things whose subject has a placeholder may be several things that a command needs for a while. */
+/*
+ * Decides whether having too many or too few copies of a resource counts as damage. Several
+ * leftover resources whose names contain a placeholder aren't duplicates, because their real names
+ * may differ.
+ */
 static enum drill_harm harm_of_number(
     const struct end_comparison *c, const struct end_item *item, size_t count, size_t wanted)
 {
@@ -132,7 +145,10 @@ static enum drill_harm harm_of_number(
 		   : HARM_NONE;
 }
 
-/* The ends have different numbers of items with the subject of this one. */
+/*
+ * Reports that the trial and the baseline have different numbers of resources with this item's
+ * name.
+ */
 static void report_number(struct end_comparison *c, const struct end_item *item)
 {
 	size_t wanted = count_items(c->clean, item->subject);
@@ -156,7 +172,10 @@ static void report_number(struct end_comparison *c, const struct end_item *item)
 	found->hsms = names_holders ? (unsigned)item->hsms : 0;
 }
 
-/* The items of a that b lacks, in order, and then NULL. For free(); NULL without memory. */
+/*
+ * Returns a sorted, NULL-terminated array of the items that are in 'a' but not in 'b'. The caller
+ * must free the array. Returns NULL if memory runs out.
+ */
 static const struct end_item **subtract(const struct drill_end *a, const struct drill_end *b)
 {
 	const struct end_item **rest = calloc(a->n_items + 1, sizeof(void *));
@@ -172,7 +191,10 @@ static const struct end_item **subtract(const struct drill_end *a, const struct 
 	return rest;
 }
 
-/* Pairs the items that only the clean end has with those that only the other has, by subject. */
+/*
+ * Merges two sorted lists of unmatched items by name. An item that appears in both lists is
+ * reported as changed, and any other item is reported as missing or extra.
+ */
 static void report_items(
     struct end_comparison *c, const struct end_item **clean, const struct end_item **end)
 {

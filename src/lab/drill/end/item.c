@@ -1,4 +1,4 @@
-/* Builds the items of an end, and merges those of a cluster's HSMs. */
+/* Builds the items that describe resources, and merges the copies that different HSMs store. */
 #include "lab/drill/end/private.h"
 
 #include "base/text.h"
@@ -6,7 +6,8 @@
 
 #include <stdarg.h>
 
-#define TEXT_SIZE 9000 /* the longest is the description of a KMS key */
+/* Large enough for the longest property, which is a KMS key's description. */
+#define TEXT_SIZE 9000
 
 int end_compare_names(const void *a, const void *b)
 {
@@ -54,7 +55,10 @@ static void append_masked(struct reader *r, const char *text, struct bytes *out)
 		bool is_id;
 
 		memcpy(id, text + at[1].rm_so, (size_t)(at[1].rm_eo - at[1].rm_so));
-		/* The estate remembers every cluster and backup: "backup-certificate" is none. */
+		/*
+		 * An ordinary name such as "backup-certificate" can look like an ID. Cluster and
+		 * backup IDs are never forgotten, so only known ones are treated as IDs.
+		 */
 		is_id = !(starts_with(id, "cluster-") || starts_with(id, "backup-")) ||
 			end_find_value(r->end, id);
 		if (is_id)
@@ -79,7 +83,10 @@ void end_add_item(struct reader *r, enum drill_thing thing, const char *subject,
 	append_masked(r, text, &masked);
 	*r->item = (struct end_item){
 	    .subject = pool_take(&end->pool, &masked), .holders = 1, .thing = thing};
-	/* Nobody frees the buffers of a spare item. */
+	/*
+	 * If the pool is out of memory, the item is a placeholder that is never freed. Mark its
+	 * buffers as failed so that they don't allocate memory.
+	 */
 	r->item->properties.failed = r->item->exact.failed = end->pool.failed;
 }
 
@@ -116,7 +123,8 @@ bool end_set_data(
 		bytes_append_text(out, "new key material");
 	} else {
 		bytes_append_format(out, "the key material of %s", start->items[old->item].subject);
-		if (start->items[old->item].reference != 0) /* labels need not be unique */
+		/* Add the key reference, because several keys can have the same label. */
+		if (start->items[old->item].reference != 0)
 			bytes_append_format(
 			    out, " (0x%016" PRIx64 ")", start->items[old->item].reference);
 	}
@@ -162,7 +170,7 @@ static int compare_identities(const struct end_item *a, const struct end_item *b
 	return a->name && b->name ? strcmp(a->name, b->name) : strcmp(a->subject, b->subject);
 }
 
-/* Of one thing, the newest version comes first. */
+/* Sorts the copies of each resource next to each other, with the newest version first. */
 static int by_identity(const void *left, const void *right)
 {
 	const struct end_item *a = left, *b = right;

@@ -1,4 +1,6 @@
-/* Labels and names with a time or a random part: clean runs show them, and patterns replace them.
+/*
+ * Detects labels and names that contain a timestamp or a random string, by comparing the baseline
+ * runs. Such names are replaced with patterns so that they match across runs.
  */
 #include "lab/drill/end/private.h"
 
@@ -58,7 +60,7 @@ bool drill_end_has_numbered_name(const struct drill_end *end)
 	return false;
 }
 
-/* Bytes of UTF-8 count as letters, so that no pattern ends within a character. */
+/* Non-ASCII bytes count as letters, so that a pattern never splits a UTF-8 character. */
 static bool is_in_word(char c)
 {
 	return (c & 0x80) != 0 || isalnum((unsigned char)c);
@@ -72,8 +74,9 @@ static size_t word_start(const char *name, size_t at)
 }
 
 /*
- * How much two names share at their start and at their end. The words in which they differ do not
- * count, nor do the numbers beside them: the hour of a time changes too, only later.
+ * Computes the lengths of the common prefix and suffix of two names, in whole words. Numbers next
+ * to the differing words are excluded too, because they may be parts of a timestamp that change
+ * more slowly, such as the hour.
  */
 static void measure(const char *name, const char *other, size_t *before, size_t *after)
 {
@@ -94,7 +97,10 @@ static void measure(const char *name, const char *other, size_t *before, size_t 
 	*after = len - to;
 }
 
-/* The name's pattern comes from the most similar name that only another clean end has. */
+/*
+ * Derives a pattern for a name from the first baseline run, by comparing it with the most similar
+ * name that appears only in a later baseline run.
+ */
 static void add_pattern(
     struct drill_end *start, struct drill_end *const *clean, size_t n_clean, const char *name)
 {

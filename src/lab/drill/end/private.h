@@ -1,6 +1,7 @@
 /*
- * An end is a sorted list of items. Each has a subject that names it alike in every run, and
- * properties as text, so that one comparison serves all kinds of items.
+ * A state is a sorted list of items, one for each resource. Each item has a name ('subject') that
+ * is the same in every run, and a list of properties stored as strings. This lets one function
+ * compare all types of resources.
  */
 #ifndef LOCALHSM_LAB_DRILL_END_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_END_PRIVATE_H
@@ -18,58 +19,92 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define END_PHRASE "\1" /* begins a property's value that is shown without the name */
+/*
+ * If a property's value starts with this marker, reports print the value without the property's
+ * name.
+ */
+#define END_PHRASE "\1"
 
 enum end_material { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
 
-/* An id, or the digest of some data. One that the start lacks is new, and differs by run. */
+/*
+ * Records a resource ID or a hash of some data. A value that is absent from the initial state was
+ * created by the run, so it is expected to differ between runs.
+ */
 struct value {
-	char text[65]; /* first, for searches */
-	enum end_material
-	    material;     /* both halves of a pair have one digest: the private one counts */
-	size_t item;      /* of a start: the index of the item that has it */
-	const char *name; /* of a cluster that has the tag Name */
+	char text[65]; /* This field must come first, because it is the key for tsearch(). */
+	/* Both keys of a pair have the same hash, so the private key takes precedence here. */
+	enum end_material material;
+	/* The index of the item that contains this value. It is valid only in the initial state. */
+	size_t item;
+	const char *name; /* The display name of a cluster that has a Name tag, or NULL. */
 	struct value *next;
 };
 
 struct end_item {
-	const char *subject;        /* first, for compare_texts */
-	struct bytes properties;    /* "name=value" and a NUL each; in one order for one kind */
-	struct bytes exact;         /* the same with the new values in it, to compare HSMs */
-	struct bytes inconsistency; /* "is on 1 of 2 HSMs"; empty if the HSMs agree */
-	size_t holders, hsms;       /* hsms is 0 if it is not kept on HSMs */
-	uint64_t reference;         /* if 0, the subject identifies it on each HSM */
+	/* This field must come first, so that compare_texts() can compare items. */
+	const char *subject;
+	/*
+	 * A sequence of NUL-terminated "name=value" strings. The order is fixed for each type of
+	 * resource.
+	 */
+	struct bytes properties;
+	/*
+	 * The properties without placeholders, which are used to compare the copies on different
+	 * HSMs.
+	 */
+	struct bytes exact;
+	/* Describes how the HSMs disagree about the resource. It is empty if they agree. */
+	struct bytes inconsistency;
+	/*
+	 * 'holders' is the number of HSMs that store the resource. 'hsms' is the number of HSMs in
+	 * the cluster, or 0 if the resource isn't stored on HSMs.
+	 */
+	size_t holders, hsms;
+	/*
+	 * The reference that identifies the resource on every HSM, or 0 if the resource is
+	 * identified by name.
+	 */
+	uint64_t reference;
 	int64_t version;
-	const char *name; /* of a user, also where the subject has a pattern; otherwise NULL */
+	/*
+	 * The exact username, even if 'subject' contains a pattern. It is NULL for other resources.
+	 */
+	const char *name;
 	enum drill_thing thing;
-	size_t amount;      /* of a cluster: its HSMs */
-	bool is_out_of_use; /* a user who is locked, a KMS key that waits for its deletion */
-	bool is_further;    /* a new cluster that is not the first */
+	size_t amount;      /* The number of active HSMs, if the item is a cluster. */
+	bool is_out_of_use; /* True for a locked user, or for a KMS key that is pending deletion. */
+	bool is_further;    /* True for every new cluster after the first one. */
 };
 
 struct names {
-	const char **items; /* sorted */
+	const char **items; /* The names, in sorted order. */
 	size_t count;
 };
 
-/* A name that varies has this text before and after the part that does. */
+/* Matches a name that varies between runs, by its constant prefix and suffix. */
 struct name_pattern {
 	const char *before, *after;
 };
 
 struct drill_end {
 	struct pool pool;
-	const struct drill_end *start; /* NULL: this is it, and its items stay as they were read */
+	/*
+	 * The initial state, or NULL if this is the initial state. The initial state's items are
+	 * neither merged nor sorted.
+	 */
+	const struct drill_end *start;
 	struct end_item *items;
 	size_t n_items;
 	struct value *values;
-	void *value_tree;   /* for tsearch */
-	struct names names; /* except those of the start */
+	void *value_tree;   /* A tsearch() tree that indexes 'values'. */
+	struct names names; /* The labels and names that are absent from the initial state. */
 	struct drill_login *logins;
 	size_t n_logins;
-	/* Of a start only: */
-	struct drill_end *unchanged; /* the end of a run that does nothing */
-	struct names fixed_names;    /* new, and the same in all clean ends */
+	/* The remaining fields are used only in the initial state. */
+	/* The final state that a run would produce if it changed nothing. */
+	struct drill_end *unchanged;
+	struct names fixed_names; /* The new names that are identical in all baseline runs. */
 	struct name_pattern *patterns;
 	size_t n_patterns;
 };
@@ -78,28 +113,40 @@ struct reader {
 	struct store *store;
 	struct error *err;
 	struct drill_end *end;
-	const struct password_notes *notes; /* or NULL */
+	const struct password_notes *notes; /* The passwords that the run used, or NULL. */
 	regex_t id_pattern;
 	struct cluster_row *clusters;
 	size_t n_clusters;
-	size_t hsm, n_hsms;    /* whose contents are being read, of how many */
-	struct end_item *item; /* the one that is being described */
+	/* The index of the HSM that is being read, and the number of HSMs in its cluster. */
+	size_t hsm, n_hsms;
+	struct end_item *item; /* The item to which properties are currently being added. */
 };
 
-int end_compare_names(const void *a, const void *b); /* of structs that begin with a char[] */
+/* Compares two strings, or two structs whose first field is a char array. */
+int end_compare_names(const void *a, const void *b);
 void end_add_value(struct reader *r, const char *text, enum end_material material);
 const struct value *end_find_value(const struct drill_end *end, const char *text);
 bool end_is_old(const struct reader *r, const char *id);
 
-/* These two write "<new>" for each generated id that the start did not have. */
+/*
+ * state_add_item() starts a new item, and state_set_property() adds a property to that item. Both
+ * replace any ID that the run generated with "<new>".
+ */
 void end_add_item(struct reader *r, enum drill_thing thing, const char *subject, ...)
     PRINTF_LIKE(3, 4);
 void end_set(struct reader *r, const char *property, ...) PRINTF_LIKE(2, 3);
-/* The property says whether the data is new, and so does the result. name is a noun. */
+/*
+ * Adds a property that records whether the data was created by the run, and returns true if it was.
+ * 'name' appears in reports, so it must be a noun such as "password".
+ */
 bool end_set_data(
     struct reader *r, const char *name, const void *data, size_t len, enum end_material material);
-const char *end_next_property(const char *property); /* "" at the end */
-/* Joins the items from index from on that are one thing on several HSMs. Returns n_items. */
+/* Returns the next property in a list, or an empty string at the end of the list. */
+const char *end_next_property(const char *property);
+/*
+ * Merges the items that describe the same resource on different HSMs, starting at index 'from'.
+ * Returns the new number of items.
+ */
 size_t end_merge(struct reader *r, size_t from, size_t hsms);
 int end_compare_items(const void *left, const void *right);
 void end_item_done(struct end_item *item);
@@ -107,7 +154,10 @@ void end_item_done(struct end_item *item);
 /* names.c */
 
 #define NAME_VARIES "<varies>"
-/* Notes a name that the command can choose. Returns it, or its pattern. */
+/*
+ * Records a label or name that the tested command chose. If the name varies between runs, returns
+ * its pattern. Otherwise, returns the name itself.
+ */
 const char *end_name(struct reader *r, const char *name);
 
 #endif

@@ -1,4 +1,7 @@
-/* Reads what an estate holds, in one transaction. */
+/*
+ * Reads the clusters, users, keys, backups, and KMS resources of a simulated account in a single
+ * transaction.
+ */
 #include "lab/drill/end/private.h"
 
 #include "base/pool.h"
@@ -45,7 +48,11 @@ static void add_login(struct reader *r, const char *cluster, const struct user_r
 	memcpy(&login->verifier, user->verifier.salt, sizeof(login->verifier));
 }
 
-/* Each request draws another salt. Only a repair of a new user keeps one, with any password. */
+/*
+ * Adds the password property. Each request uses a new salt, so equal passwords can have different
+ * hashes, and we compare the recorded fingerprints instead. Repairing a user reuses the salt,
+ * possibly with a different password. In that case, we fall back to the hash.
+ */
 static void set_password(struct reader *r, const struct password_verifier *verifier)
 {
 	const uint64_t *fingerprint = NULL;
@@ -112,7 +119,10 @@ static int add_certificates(struct reader *r, const char *cluster, const struct 
 	return rc;
 }
 
-/* A pair is known by its public key, in a cluster as in KMS. Returns whether it is new. */
+/*
+ * Adds the key material property, and returns true if the material is new. A key pair is identified
+ * by its public key, both in a cluster and in KMS.
+ */
 static bool set_material(struct reader *r, const struct secret *key, const struct bytes *public_key)
 {
 	if (public_key->len == 0)
@@ -140,7 +150,7 @@ static void describe_key(struct reader *r, const struct key_object *object)
 	end_set(r, "public-exponent=%" PRIu64, key.spec.public_exponent);
 	end_set(r, "parameters=%s%s", key_curve_name(key.spec.curve),
 	    mldsa_algorithm_name(key.spec.mldsa_algorithm));
-	/* Scripts draw the id of a new key at random. */
+	/* Ignore the value of a new key's ID, because scripts often generate IDs at random. */
 	if (set_material(r, &object->material, &object->public_material) && id[0] != '\0')
 		id = END_PHRASE "an ID";
 	else
@@ -200,7 +210,7 @@ static int add_contents(
 			rc = parts[part](r, cluster, &hsms[r->hsm]);
 		from = end_merge(r, from, n_hsms);
 	}
-	/* A key is read once, unless the HSMs disagree on it. */
+	/* Read each key from only one HSM, unless the key differs between HSMs. */
 	for (size_t i = 0; i < merged.count; i++) {
 		const struct merged_key *key = &merged.keys[i];
 
@@ -219,7 +229,11 @@ static int add_cluster_id(struct reader *r, const struct cluster_row *row)
 	size_t count = 0;
 	int rc = store_tag_list(r->store, row->cluster_id, &tags, &count, r->err);
 
-	end_add_value(r, row->cluster_id, NO_MATERIAL); /* it is new, so it heads the list */
+	/*
+	 * The cluster ID is added for the first time here, so it becomes the head of the 'values'
+	 * list.
+	 */
+	end_add_value(r, row->cluster_id, NO_MATERIAL);
 	for (size_t i = 0; !r->end->pool.failed && row->state != CLUSTER_DELETED && i < count;
 	     i++) {
 		if (strcmp(tags[i].key, "Name") == 0 && tags[i].value[0] != '\0')
@@ -230,7 +244,10 @@ static int add_cluster_id(struct reader *r, const struct cluster_row *row)
 	return rc;
 }
 
-/* A name must tell the cluster from all others in every run, so only the start's tags count. */
+/*
+ * Returns a name that identifies the cluster in every run. A Name tag is used only if it existed,
+ * and was unique, before the run. New clusters are numbered instead.
+ */
 static const char *name_cluster(const struct reader *r, const char *id, char name[NAME_SIZE])
 {
 	const struct drill_end *start = r->end->start ? r->end->start : r->end;
@@ -282,7 +299,10 @@ static int add_cluster(struct reader *r, const struct cluster_row *row)
 	return rc;
 }
 
-/* The service makes backups and lets them expire as the clock moves, further in some runs. */
+/*
+ * Adds a backup to the state. New automatic backups and expirations are ignored, because they
+ * depend on how far the simulated clock has advanced.
+ */
 static void add_backup(struct reader *r, const struct backup_row *row)
 {
 	char name[NAME_SIZE];
@@ -295,7 +315,8 @@ static void add_backup(struct reader *r, const struct backup_row *row)
 	    (row->state == BACKUP_DELETED && end_is_old(r, name)))
 		return;
 	if (end_is_old(r, row->backup_id))
-		end_add_item(r, THING_OTHER, "%s", row->backup_id); /* also one that has expired */
+		/* A backup that existed before the run is listed even if it has since expired. */
+		end_add_item(r, THING_OTHER, "%s", row->backup_id);
 	else if (*row->source_backup && end_is_old(r, row->source_backup))
 		end_add_item(
 		    r, THING_OTHER, "the copy of %s in %s", row->source_backup, row->region);
@@ -330,7 +351,10 @@ static int add_kms_key(struct reader *r, struct kms_key *key)
 	size_t count = 0;
 	int rc = kms_check_key_store(r->store, key, r->err);
 
-	/* New keys are known by their description, so that a second one shows as doubled. */
+	/*
+	 * Identify new KMS keys by their descriptions, so that a key that is created twice is
+	 * reported as a duplicate.
+	 */
 	if (end_is_old(r, key->id))
 		end_add_item(r, THING_KMS, "the KMS key %s in %s", key->id, key->region);
 	else if (*description)

@@ -1,4 +1,4 @@
-/* The title of each type of problem, how to fix it, and a two-line shell example. */
+/* Defines the title, the recommended fix, and a short shell example for each type of problem. */
 #include "lab/drill/output/private.h"
 
 #include "base/attributes.h"
@@ -38,7 +38,7 @@
 #define DOUBLED "doubled", "A retry creates a duplicate"
 #define COVERAGE "coverage", "A change doesn't reach every HSM"
 
-/* The first matching row applies. THING_OTHER matches every type of resource. */
+/* The first matching row is used. RESOURCE_OTHER matches every type of resource. */
 static const struct row {
 	enum why cause;
 	enum drill_thing thing;
@@ -177,7 +177,10 @@ static const struct row {
 	    RETRY}},
 };
 
-/* Chooses the type of resource for the example: the one that differs, or the one in the request. */
+/*
+ * Chooses which type of resource the example is about. This is the resource that differs from the
+ * baseline or, if nothing differs, the resource in the failed request.
+ */
 static enum drill_thing topic_of(const struct drill_trial *trial)
 {
 	const char *kind = trial->change ? trial->change->kind : "";

@@ -46,7 +46,7 @@ static bool has_disagreement(const struct drill_trial *trial)
 	return false;
 }
 
-/* The end differs, but nothing is lost or doubled. */
+/* Determines the cause when the final state is wrong, but no resource was lost or duplicated. */
 static enum why cause_of_difference(const struct drill_trial *trial)
 {
 	if (has_single_copy(trial))
@@ -64,7 +64,7 @@ static enum why cause_of(const struct drill_trial *trial)
 {
 	const struct drill_difference *worst =
 	    trial->differences.count > 0 ? trial->differences.items : NULL;
-	/* A repetition that ends no worse has the cause of the trial that it repeats. */
+	/* Blame the changed conditions only if the result is worse than in the original trial. */
 	const bool is_worse = drill_weight(trial) > trial->plain_weight;
 
 	if (trial->guess >= 0 && (is_worse || !trial->change))
@@ -104,7 +104,10 @@ struct cause_key drill_cause(const struct drill_trial *trial)
 
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial)
 {
-	/* With --only, the same fault has not been tried without the guess. */
+	/*
+	 * With --only, the original trial didn't run, so we can't tell whether the changed
+	 * assumption caused the failure.
+	 */
 	if (view->shows_output && trial->change)
 		return false;
 	return trial->guess >= 0 && drill_weight(trial) > trial->plain_weight;

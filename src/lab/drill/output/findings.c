@@ -6,7 +6,9 @@
 #include <ctype.h>
 #include <string.h>
 
-/* A finding is shortened to these limits. With --only, and in JSON, more is shown. */
+/*
+ * These limits keep each problem's description short. The --only option and JSON output show more.
+ */
 #define DIFFERENCES_MAX 5
 #define ALIKE_MAX 6
 #define LAST_LINES 8
@@ -56,7 +58,10 @@ static const char *title_of(const struct drill_trial *trial)
 			     : "The command didn't send the request, so no fault was injected";
 }
 
-/* The probe script uses only cloudhsm-cli, on one cluster, with no faults or trust anchors. */
+/*
+ * Returns true if scripts/probe can test this assumption on a real cluster. The probe only runs
+ * cloudhsm-cli on one cluster, and doesn't use faults or trust anchors.
+ */
 static bool is_probed(enum guess_id guess)
 {
 	static const enum guess_id beyond[] = {GUESS_REPLICATE_FIRST_PASSWORD,
@@ -139,7 +144,7 @@ static void put_difference(
 	struct bytes sentence = BYTES_INIT;
 
 	bytes_append_format(&sentence, "%s %s.", difference->subject, difference->detail);
-	/* A subject that is only an ID, such as "backup-abc", must keep its case. */
+	/* Capitalize the sentence, unless it starts with an ID such as "backup-abc". */
 	if (!bytes_failed(&sentence) && strchr(difference->subject, ' '))
 		sentence.data[0] = (unsigned char)toupper(sentence.data[0]);
 	page_say_visible(page, bytes_text(&sentence));
@@ -229,7 +234,7 @@ static void put_output(
 	const char *name = run_name(trial, run);
 	const char *output = trial->runs[run].output, *shown;
 
-	/* In text, the indentation distinguishes this line from the next heading. */
+	/* In plain text, indent this line so that it doesn't look like a heading. */
 	page_say(page, "%s", page->form == PAGE_TEXT ? "  " : "");
 	if (!output || *output == '\0') {
 		page_put(page, PAGE_PARAGRAPH, "The %s printed nothing.", name);
@@ -273,7 +278,10 @@ static void put_alike(
 		page_fact(page, "Other trials");
 }
 
-/* If the last run failed, its output is all that an operator would see, so it is shown too. */
+/*
+ * Prints how to reproduce and fix the problem. If the rerun failed too, also prints its output,
+ * which shows the error that an operator would see.
+ */
 static void put_next_steps(
     struct page *page, const struct drill_view *view, const struct drill_trial *trial)
 {
@@ -300,7 +308,7 @@ void drill_append_finding(const struct drill_view *view, const struct drill_tria
 	page_end_plain(&page);
 }
 
-/* Numbers the findings across both sections. */
+/* Numbers the problems consecutively across both sections of the report. */
 struct numbering {
 	size_t last, total;
 };
@@ -332,7 +340,10 @@ static void put_finding(struct page *page, const struct drill_view *view,
 	put_next_steps(page, view, lead);
 }
 
-/* On a terminal, the worst finding comes last, because earlier lines scroll out of view. */
+/*
+ * Prints one section of problems. On a terminal, the worst problem comes last, because earlier
+ * lines scroll out of view.
+ */
 static void put_section(
     struct page *page, const struct drill_view *view, bool of_guesses, struct numbering *numbering)
 {

@@ -1,4 +1,6 @@
-/* Shows the result of every trial: a grid of requests and faults, and tables for the other trials.
+/*
+ * Prints the result of every trial, as a grid of requests and faults followed by tables for the
+ * remaining trials.
  */
 #include "lab/drill/output/private.h"
 
@@ -9,7 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* These widths keep the text grid within 80 columns. A shorter subject wouldn't be readable. */
+/*
+ * These widths keep the text grid within 80 columns. A name that would be cut to fewer than
+ * SUBJECT_WIDTH_MIN characters is omitted.
+ */
 #define LABEL_WIDTH_MAX 27
 #define SUBJECT_WIDTH_MIN 6
 #define CELL_WIDTH 6
@@ -19,7 +24,8 @@ enum { MARK_HARMED = DRILL_VERDICTS, MARK_ENDLESS, MARK_UNMET, MARK_NONE, MARKS 
 
 static const struct mark {
 	const char *word;
-	const char *narrow; /* for a terminal, which may have no colour */
+	/* The short form for plain text, where uppercase letters highlight failures. */
+	const char *narrow;
 	enum page_tone tone;
 	const char *meaning;
 } marks[MARKS] = {
@@ -53,7 +59,7 @@ static const char *const fault_meanings[TRIAL_FAULTS] = {
 struct grid {
 	struct page *page;
 	size_t label_width;
-	int gap; /* the number of spaces between columns */
+	int gap; /* The number of spaces between columns. */
 };
 
 static const struct mark *mark_of(const struct drill_trial *trial)
@@ -86,14 +92,20 @@ static void say_mark(struct page *page, const struct mark *mark)
 		page_say_toned(page, mark->tone, mark->word);
 }
 
-/* The grid as text. The renderer's tables would be too wide, and have no colour. */
+/*
+ * The text grid is laid out by hand, because the generic table renderer is too wide and doesn't
+ * support color.
+ */
 
 static size_t width_of(const struct bytes *text)
 {
 	return utf8_count(bytes_text(text), text->len);
 }
 
-/* "user-create:2 alice". The subject is cut, but never the part that --only needs. */
+/*
+ * Builds a row label such as "user-create:2 alice". The name may be truncated, but the request type
+ * and number are kept because --only needs them.
+ */
 static void make_label(const struct drill_change *change, struct bytes *label)
 {
 	struct bytes subject = BYTES_INIT;
@@ -129,7 +141,10 @@ static size_t measure_labels(const struct drill *drill)
 	return widest;
 }
 
-/* The name of a fault takes two lines if it has a hyphen. This is the second. */
+/*
+ * Returns the second line of a column heading. A fault name that contains a hyphen is split across
+ * two lines.
+ */
 static const char *lower_head(enum trial_fault fault)
 {
 	const char *name = trial_fault_name(fault), *hyphen = strchr(name, '-');
@@ -137,7 +152,10 @@ static const char *lower_head(enum trial_fault fault)
 	return hyphen ? hyphen + 1 : name;
 }
 
-/* The blanks between a text of so many columns and the next cell. */
+/*
+ * Returns the number of spaces between a cell's text, which is 'len' characters wide, and the next
+ * cell.
+ */
 static int padding(const struct grid *grid, enum trial_fault fault, size_t len)
 {
 	size_t head = strlen(lower_head(fault));
@@ -190,7 +208,7 @@ static void put_text_row(
 	bytes_done(&label);
 }
 
-/* The grid as a table */
+/* Markdown and HTML reports show the grid as an ordinary table. */
 
 static void put_table_head(struct page *page)
 {
@@ -212,7 +230,7 @@ static void put_table_row(
 	}
 }
 
-/* Returns how many trials have a fault. */
+/* Prints the grid of requests and faults. Returns the number of trials in the grid. */
 static size_t put_faults(const struct grid *grid, const struct drill *drill)
 {
 	const bool is_text = grid->page->form == PAGE_TEXT;
@@ -281,7 +299,11 @@ static const char *suffix_of(const struct drill_trial *trial)
 	return strchr(trial->name, '+');
 }
 
-/* The worst of the repetitions that end like the first. NULL: an earlier one has stood for them. */
+/*
+ * Returns the worst trial whose name has the same suffix as trials[first], and counts the trials
+ * with that suffix. Returns NULL if an earlier trial has the suffix, so that each suffix is listed
+ * only once.
+ */
 static const struct drill_trial *find_worst(
     const struct drill_trial *trials, size_t count, size_t first, size_t *n_alike)
 {

@@ -1,4 +1,4 @@
-/* Declarations shared by the drill's output formats. */
+/* Declares the functions that the drill's output formats share. */
 #ifndef LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 #define LOCALHSM_LAB_DRILL_OUTPUT_PRIVATE_H
 
@@ -6,7 +6,7 @@
 #include "lab/document/page.h"
 #include "lab/drill.h"
 
-/* words.c */
+/* summary.c */
 
 #define DRILL_PRIVATE                                                                              \
 	"Each trial used a private copy of your simulated AWS account, client configuration, "     \
@@ -19,7 +19,10 @@
 	"grants, key policies, CloudHSM Classic resources, or the key material of new keys."
 
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
-/* Counts the changes, and the types of read request, into which no trial could inject its fault. */
+/*
+ * Returns the number of requests into which no trial managed to inject a fault. Read requests of
+ * the same type count as one.
+ */
 size_t drill_count_gaps(const struct drill *drill);
 /* Appends the overall result as one sentence. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
@@ -27,7 +30,10 @@ void drill_append_command(const struct drill *drill, struct bytes *out);
 /* Appends the command line that runs only this trial. */
 void drill_append_repeat(
     const struct drill_view *view, const struct drill_trial *trial, struct bytes *out);
-/* A limit describes something that the drill was unable to test for this particular command. */
+/*
+ * These functions count and print the caveats that describe what the drill was unable to test for
+ * this command.
+ */
 size_t drill_count_limits(const struct drill *drill);
 void drill_append_limit(const struct drill *drill, size_t index, struct bytes *out);
 /* Returns a sentence that says how the user's original files were protected. */
@@ -38,7 +44,7 @@ enum why {
 	WHY_EXIT_STATUS,
 	WHY_WORDING,
 	WHY_ORDER,
-	WHY_GUESS, /* any other than those three */
+	WHY_GUESS, /* The command relies on some other assumption about AWS. */
 	WHY_UNMET,
 	WHY_ENDLESS,
 	WHY_PASSWORD,
@@ -56,40 +62,54 @@ enum why {
 	WHY_SECOND_RUN,
 	WHY_NO_RETRY,
 };
-/* Trials with equal keys are reported as one finding. */
+/* Trials that have the same key are reported together as one problem. */
 struct cause_key {
 	enum why cause;
 	enum drill_thing thing;
 	int guess;
 };
-/* The trial's verdict must not be DRILL_SAME. */
+/*
+ * Infers why a trial went wrong. The result is meaningless if the trial passed on the first
+ * attempt.
+ */
 struct cause_key drill_cause(const struct drill_trial *trial);
-/* Returns true if the trial ends this badly only because it simulates the alternative to a guess.
+/*
+ * Returns true if the trial's result is this bad only because it treats an assumption about AWS as
+ * wrong.
  */
 bool drill_depends_on_guess(const struct drill_view *view, const struct drill_trial *trial);
-/* Returns true if the trial represents its finding: it is the first of the worst with its cause. */
+/*
+ * Returns true if the report uses this trial as the example of its problem. The example is the
+ * worst trial with that cause, or the earliest one if there is a tie.
+ */
 bool drill_leads_finding(const struct drill_view *view, const struct drill_trial *trial);
-/* Whether the trial belongs to the finding of lead. */
+/* Returns true if 'trial' is reported under the same problem as 'lead'. */
 bool drill_is_alike(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial);
 
 /* advice.c */
 struct drill_advice {
-	const char *cause; /* one word, for JSON */
+	const char *cause; /* The identifier that appears in JSON output. */
 	const char *title;
-	const char *sentence, *shell; /* how to fix the problem, and an example */
+	const char *sentence, *shell; /* The recommended fix, and an example in shell syntax. */
 };
 const struct drill_advice *drill_advice(const struct drill_trial *trial);
 
 /* grid.c */
-/* Returns the verdict's name, or "damage", "hang", or "missed" where that is more precise. */
+/*
+ * Returns the name of the trial's result. The names "damage", "hang", and "missed" are used where
+ * they are more precise than the general name.
+ */
 const char *drill_result_name(const struct drill_trial *trial);
 /* Lists each result that occurred, with its meaning and its number of trials. */
 void drill_put_legend(struct page *page, const struct drill *drill);
 void drill_put_grid(struct page *page, const struct drill *drill);
 
 /* findings.c */
-/* Describes a trial in plain text. cause gets one line, and facts gets the details. */
+/*
+ * Describes a trial in plain text. Appends a one-line summary to 'cause', and the details to
+ * 'facts'.
+ */
 void drill_append_finding(const struct drill_view *view, const struct drill_trial *trial,
     struct bytes *cause, struct bytes *facts);
 void drill_put_findings(struct page *page, const struct drill_view *view);

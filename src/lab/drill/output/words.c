@@ -1,4 +1,6 @@
-/* The overall result of a drill, and the sentences that all output formats share. */
+/*
+ * Computes the overall result of a drill, and builds the sentences that all output formats share.
+ */
 #include "lab/drill/output/private.h"
 
 #include "base/plural.h"
@@ -29,7 +31,10 @@ static size_t count_failed(const struct drill_view *view)
 	return count_at_least(view->drill, view->fail_on);
 }
 
-/* How often a command polls may vary, so any read of a kind stands for all. */
+/*
+ * Returns true if two requests count as the same for test coverage. All reads of one type are
+ * equivalent, because the number of polling requests can vary between runs.
+ */
 static bool is_same_duty(const struct drill_change *a, const struct drill_change *b)
 {
 	return a && b && (a == b || (a->is_read && strcmp(a->kind, b->kind) == 0));
@@ -56,7 +61,10 @@ size_t drill_count_gaps(const struct drill *drill)
 	return count;
 }
 
-/* Guesses alone are evidence only for a user who has asked for one. */
+/*
+ * Returns true if at least one trial injected a fault. A trial that only changes an assumption
+ * about AWS counts if the user selected it with --only.
+ */
 static bool has_met_fault(const struct drill_view *view)
 {
 	for (size_t i = 0; i < view->drill->n_trials; i++) {
@@ -74,7 +82,7 @@ bool drill_passes(const struct drill_view *view)
 						      drill_count_gaps(view->drill) == 0);
 }
 
-/* Appends a clause that is true of every trial with at least this weight. */
+/* Appends a clause that describes all trials whose result is 'severity' or worse. */
 static void describe_trials(const struct drill *drill, enum drill_verdict weight, struct bytes *out)
 {
 	const size_t count = count_at_least(drill, weight);
