@@ -1,11 +1,12 @@
 #!/bin/sh
-# localhsm parity runs this to make a cluster like the recorded one in its throw-away estate, and to probe that.
+# Creates a temporary cluster with the same settings as the recorded cluster, and runs the probe on it.
+# 'localhsm parity' runs this script.
 # Arguments: DIRECTORY HSM-TYPE MODE HSMS CHECKS-AVAILABILITY LEVEL WAITS
 
 set -eu
 cd "$1"
 exec </dev/null >/dev/null 2>log
-# The names of this host and user would be masked on one side only.
+# Use generic host and user names, because the probe would mask the real ones in only one of the two recordings.
 export TMPDIR="$1" HOME="$1" HOSTNAME=localhost USER=root SUDO_USER=root
 password='Passw0rd!'
 

@@ -1,4 +1,4 @@
-# Compares a cluster's answers to the probe with ours.
+# Compares the output of scripts/probe on a real cluster with its output on localhsm.
 
 sources = files(
   'answer.c',

@@ -1,6 +1,7 @@
-# The aws that localhsm run puts first on PATH. It follows lines that export the run's variables.
+# Wraps the AWS CLI so that it always calls the local endpoint. 'localhsm run' prepends lines that
+# export its variables, and installs the result as 'aws' at the front of PATH.
 # shellcheck shell=sh
-# A version manager's aws searches PATH again, and must not find a wrapper.
+# Remove all wrappers from PATH, because a version manager's 'aws' shim searches PATH again.
 # shellcheck disable=SC2123
 rest=$PATH: PATH=
 while [ -n "$rest" ]; do
@@ -10,7 +11,7 @@ while [ -n "$rest" ]; do
 	esac
 	rest=${rest#*:}
 done
-# The service is the first word that is neither an option nor the value of one.
+# Find the service name, which is the first argument that isn't an option or an option's value.
 url=$AWS_ENDPOINT_URL is_value=
 for word; do
 	case $is_value:$word in
@@ -25,7 +26,7 @@ replaced() {
 		printf 'Warning: localhsm run sends this call to its own endpoint, not to %s\n' \
 			"$1" >&2
 }
-# AWS CLI also takes any beginning of the option's name.
+# Matches --endpoint-url and its abbreviations, because the AWS CLI accepts any prefix of an option.
 is_endpoint_option() {
 	# shellcheck disable=SC2194
 	case $1 in --e*) case --endpoint-url in "$1"*) return 0 ;; esac ;; esac

@@ -1,4 +1,4 @@
-# Starts a command where it finds the simulation in place of AWS.
+# Runs a command in an environment that uses localhsm instead of AWS.
 
 sources = files(
   'aws-clients.c',
