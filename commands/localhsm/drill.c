@@ -199,7 +199,7 @@ static void end_no_change(const struct trial_change *change UNUSED, bool is_made
  * Creates the simulated account from which every run starts. Strict mode is turned on, and the
  * command history is reset.
  */
-static int make_start(struct command_context *context, const struct scratch *scratch,
+static int create_initial_estate(struct command_context *context, const struct scratch *scratch,
     struct fresh_contents *contents, struct error *err)
 {
 	/*
@@ -288,7 +288,7 @@ static int run_trials(struct command_context *context, const struct args *args,
 	};
 	int rc;
 
-	request.words = args_list(args, OPT_COMMAND, &request.n_words);
+	request.argv = args_list(args, OPT_COMMAND, &request.argc);
 	if (!request.program)
 		rc = error_raisef(
 		    err, ERR_RUN, "Cannot locate the localhsm executable: %s", strerror(errno));
@@ -311,7 +311,7 @@ static void quote_command(const struct args *args, struct bytes *before, struct 
 {
 	static const enum option repeated[] = {OPT_SNAPSHOT, OPT_APPLY, OPT_TIMEOUT, OPT_MAX_COPY};
 	size_t count;
-	const char *const *words = args_list(args, OPT_COMMAND, &count);
+	const char *const *argv = args_list(args, OPT_COMMAND, &count);
 
 	quoted_append_words(before, "localhsm", "drill");
 	for (size_t i = 0; i < ARRAY_LENGTH(repeated); i++) {
@@ -322,7 +322,7 @@ static void quote_command(const struct args *args, struct bytes *before, struct 
 	}
 	bytes_append_text(after, "--");
 	for (size_t i = 0; i < count; i++)
-		quoted_append_words(after, words[i]);
+		quoted_append_words(after, argv[i]);
 }
 
 static int show(struct command_context *context, const struct args *args, const struct drill *drill,
@@ -379,7 +379,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	if (rc == 0)
 		rc = host_list_places(&app->host, &places, err);
 	if (rc == 0)
-		rc = make_start(context, &scratch, &contents, err);
+		rc = create_initial_estate(context, &scratch, &contents, err);
 	lab_plan_free(contents.plan);
 	/* Isolate the network now, so that any warning is printed once rather than by every run. */
 	if (rc == 0)

@@ -132,7 +132,7 @@ static int prepare(struct command_context *context, struct scratch *scratch, str
 	return rc == 0 ? network_guard(NETWORK_QUIET, app_warn, context, err) : rc;
 }
 
-static int refuse_run(const struct scratch *scratch, int status, struct error *err)
+static int raise_probe_error(const struct scratch *scratch, int status, struct error *err)
 {
 	struct bytes log = BYTES_INIT;
 	const char *last = "";
@@ -166,7 +166,7 @@ static int run_probe(
 	    json_type_of(check) == JSON_NULL || json_bool(check) ? "true" : "false",
 	    json_number(json_member(header, "level")) == 1 ? "1" : "2",
 	    json_bool(json_member(header, "wait")) ? "true" : "false"};
-	struct child child = {.ending = 0};
+	struct child child = {.exit_request = 0};
 	int rc;
 
 	(void)snprintf(
@@ -182,31 +182,31 @@ static int run_probe(
 	 * The probe has already handled the signal. Raise it again so that this process cleans up
 	 * and exits too.
 	 */
-	if (child.ending != 0)
-		(void)raise(child.ending);
-	return rc == 0 && child.status != 0 ? refuse_run(scratch, child.status, err) : rc;
+	if (child.exit_request != 0)
+		(void)raise(child.exit_request);
+	return rc == 0 && child.status != 0 ? raise_probe_error(scratch, child.status, err) : rc;
 }
 
-static int compare(struct app *app, const struct scratch *scratch, const struct recording *there,
+static int compare(struct app *app, const struct scratch *scratch, const struct recording *recorded,
     struct json **report, struct error *err)
 {
 	struct journal_report journal = JOURNAL_REPORT_INIT;
-	struct recording here;
+	struct recording local;
 	char path[PATH_MAX];
-	int rc = recording_read(workspace_path(scratch, "recording.jsonl", path), &here, err);
+	int rc = recording_read(workspace_path(scratch, "recording.jsonl", path), &local, err);
 
 	if (rc == 0)
 		rc = host_open_estate(&app->host, false, err);
 	if (rc == 0)
 		rc = estate_journal_read(app->host.estate, 0, &journal, err);
 	if (rc == 0)
-		rc = parity_compare(&here, &journal, there, report, err);
+		rc = parity_compare(&local, &journal, recorded, report, err);
 	journal_report_done(&journal);
-	recording_done(&here);
+	recording_done(&local);
 	return rc;
 }
 
-static int measure(struct command_context *context, const struct recording *there,
+static int replay_and_compare(struct command_context *context, const struct recording *recorded,
     struct json **report, struct error *err)
 {
 	struct app *app = context->app;
@@ -218,9 +218,9 @@ static int measure(struct command_context *context, const struct recording *ther
 	interrupt_hold(&app->host.ports);
 	rc = prepare(context, &scratch, err);
 	if (rc == 0)
-		rc = run_probe(app, &scratch, there->header, err);
+		rc = run_probe(app, &scratch, recorded->header, err);
 	if (rc == 0)
-		rc = compare(app, &scratch, there, report, err);
+		rc = compare(app, &scratch, recorded, report, err);
 	host_close(&app->host);
 	if (workspace_remove(&scratch, &failure) != 0)
 		context_warn(context, failure.text);
@@ -241,20 +241,20 @@ static void show(const struct json *report, const struct args *args, struct repl
 static int run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	struct recording there;
+	struct recording recorded;
 	struct json *report = NULL;
-	int rc = recording_read(args_text(args, OPT_FILE), &there, err);
+	int rc = recording_read(args_text(args, OPT_FILE), &recorded, err);
 
 	if (rc == 0)
 		rc = check_programs(err);
 	if (rc == 0)
-		rc = measure(context, &there, &report, err);
+		rc = replay_and_compare(context, &recorded, &report, err);
 	if (rc == 0) {
 		show(report, args, reply);
 		context_set_status(context, json_bool(json_member(report, "passed")) ? 0 : 1);
 	}
 	json_free(report);
-	recording_done(&there);
+	recording_done(&recorded);
 	return rc;
 }
 

@@ -288,7 +288,8 @@ static int prepare(struct run *run, struct error *err)
 	if (rc == 0)
 		rc = network_guard(choose_network(run), app_warn, run->context, err);
 	if (rc == 0)
-		rc = run_hide_places(&run->scratch, is_temporary(run) ? &run->places : NULL, err);
+		rc = run_hide_user_directories(
+		    &run->scratch, is_temporary(run) ? &run->places : NULL, err);
 	return rc;
 }
 

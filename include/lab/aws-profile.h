@@ -20,6 +20,6 @@ struct aws_profile_line {
 };
 typedef void aws_line_fn(void *context, const struct aws_profile_line *line);
 /* Calls 'visit' for each line of each profile. Fails with ERR_AWS_CONFIG. */
-typedef int aws_each_line_fn(aws_line_fn *take, void *context, struct error *err);
+typedef int aws_each_line_fn(aws_line_fn *visit, void *context, struct error *err);
 
 #endif

@@ -31,10 +31,11 @@ struct inheritance {
 
 struct child {
 	pid_t pid;
-	sigset_t early; /* The signals that arrived before the child was started. */
+	sigset_t early_signals; /* The signals that arrived before the child was started. */
 	int status; /* The exit status as a shell reports it, which is 128 + N after signal N. */
 	int signal; /* The signal that killed the child, or 0. */
-	int ending; /* The last SIGINT, SIGTERM, or SIGHUP that child_wait() received, or 0. */
+	int exit_request; /* The last SIGINT, SIGTERM, or SIGHUP that child_wait() received, or 0.
+			   */
 };
 
 void inheritance_read(struct inheritance *inheritance);

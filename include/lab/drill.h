@@ -38,33 +38,33 @@ enum drill_verdict {
 const char *drill_verdict_name(enum drill_verdict verdict);
 
 enum drill_difference_kind {
-	END_LOST,         /* The key material no longer exists in any cluster or in KMS. */
-	END_LOCKED_OUT,   /* The command lost a password that is needed to log in. */
-	END_MISSING,      /* The resource exists only after the baseline run. */
-	END_DOUBLED,      /* There are more copies of the resource than in the baseline. */
-	END_LEFT_OVER,    /* The resource exists after the trial, but not in the baseline. */
-	END_INCONSISTENT, /* The resource differs between HSMs, unlike in the baseline. */
-	END_CHANGED,      /* The resource has different properties than in the baseline. */
-	END_KINDS
+	DIFF_LOST,         /* The key material no longer exists in any cluster or in KMS. */
+	DIFF_LOCKED_OUT,   /* The command lost a password that is needed to log in. */
+	DIFF_MISSING,      /* The resource exists only after the baseline run. */
+	DIFF_DUPLICATED,   /* There are more copies of the resource than in the baseline. */
+	DIFF_LEFT_OVER,    /* The resource exists after the trial, but not in the baseline. */
+	DIFF_INCONSISTENT, /* The resource differs between HSMs, unlike in the baseline. */
+	DIFF_CHANGED,      /* The resource has different properties than in the baseline. */
+	DIFF_KINDS
 };
 /* Returns the name that JSON output uses for this type of difference, such as "left-over". */
 const char *drill_difference_name(enum drill_difference_kind kind);
 
-enum drill_thing {
-	THING_OTHER,
-	THING_KEY,
-	THING_USER,
-	THING_POLICY,
-	THING_CLUSTER,
-	THING_KMS,
-	THING_FILE
+enum drill_resource {
+	RESOURCE_OTHER,
+	RESOURCE_KEY,
+	RESOURCE_USER,
+	RESOURCE_POLICY,
+	RESOURCE_CLUSTER,
+	RESOURCE_KMS,
+	RESOURCE_FILE
 };
 
 /*
  * Classifies a difference as damage if unfinished work can't explain it. A resource was either
  * duplicated, or was deleted or made unusable.
  */
-enum drill_harm { HARM_NONE, HARM_DOUBLED, HARM_GONE };
+enum drill_damage { DAMAGE_NONE, DAMAGE_DUPLICATE, DAMAGE_LOSS };
 
 /*
  * Describes one difference between a trial's final state and the baseline. The strings can contain
@@ -75,8 +75,8 @@ struct drill_difference {
 	const char *subject; /* Names the affected resource, such as a key or a user. */
 	/* Completes the sentence that 'subject' starts, for example with "is missing". */
 	const char *detail;
-	enum drill_thing thing;
-	enum drill_harm harm;
+	enum drill_resource resource;
+	enum drill_damage damage;
 	/*
 	 * For a leftover resource, 'holders' is the number of HSMs that store it, and 'hsms' is the
 	 * number of HSMs in the cluster. Both are 0 for other differences.
@@ -111,7 +111,7 @@ struct drill_change {
 	 * 'index_in_kind' is the zero-based position among the listed requests of the same type,
 	 * and 'n_of_kind' is the number of those requests.
 	 */
-	size_t place, n_of_kind;
+	size_t index_in_kind, n_of_kind;
 };
 
 /* Records the outcome of running the tested command once. */
@@ -124,7 +124,7 @@ struct drill_run {
 	 */
 	const char *output;
 	/* True if the simulated clock was advanced because the command appeared to be waiting. */
-	bool has_waited;
+	bool advanced_clock;
 };
 
 enum drill_variant {
@@ -160,15 +160,15 @@ struct drill_trial {
 	enum drill_variant variant;
 	/* The result of the trial that is being repeated, or DRILL_SAME if that trial didn't run.
 	 */
-	enum drill_verdict plain_weight;
+	enum drill_verdict original_severity;
 
 	enum drill_verdict verdict;
-	bool is_met; /* False if the command never sent the targeted request. */
+	bool was_injected; /* False if the command never sent the targeted request. */
 	/* True if the command made another change after the fault, in the same run. */
-	bool has_gone_on;
-	bool has_deleted; /* True if the command tried to delete a key in any run of this trial. */
+	bool continued_after_fault;
+	bool deleted_key; /* True if the command tried to delete a key in any run of this trial. */
 	/* True if background operations changed the state between the first and second runs. */
-	bool has_lagged;
+	bool had_pending_work;
 	/* The command line that received the fault, or NULL if the trial injects no fault. */
 	const char *command;
 	struct drill_run runs[DRILL_RUNS_MAX];
@@ -180,24 +180,24 @@ struct drill_trial {
 };
 /* Returns true if the trial repeats an earlier trial's fault under different conditions. */
 bool drill_is_repetition(const struct drill_trial *trial);
-bool drill_is_harmed(const struct drill_trial *trial);
-bool drill_is_endless(const struct drill_trial *trial);
+bool drill_has_damage(const struct drill_trial *trial);
+bool drill_has_timeout(const struct drill_trial *trial);
 /*
  * Returns the result to compare with --fail-on. A DRILL_STUCK result is raised to DRILL_SILENT if
  * the trial caused damage or timed out.
  */
-enum drill_verdict drill_weight(const struct drill_trial *trial);
+enum drill_verdict drill_severity(const struct drill_trial *trial);
 
 /* A list of names, such as the names of users, clusters, or files. */
-struct drill_subjects {
+struct drill_names {
 	const char **items;
 	size_t count;
 };
 
 struct drill {
 	struct pool pool;
-	const char *const *words; /* The tested command and its arguments. */
-	size_t n_words;
+	const char *const *argv; /* The tested command and its arguments. */
+	size_t argc;
 	/*
 	 * The write requests and read requests of the baseline run, in the order in which they were
 	 * sent.
@@ -221,11 +221,11 @@ struct drill {
 	size_t n_varying;
 	/* The users whose passwords couldn't be found even in the baseline run's files and output.
 	 */
-	struct drill_subjects hidden;
+	struct drill_names untraced_users;
 	/* The clusters in which no admin can log in, even after the baseline run. */
-	struct drill_subjects closed;
-	unsigned limit_seconds;      /* The time limit for each run of the command. */
-	unsigned clean_milliseconds; /* The duration of the first baseline run. */
+	struct drill_names locked_clusters;
+	unsigned limit_seconds;         /* The time limit for each run of the command. */
+	unsigned baseline_milliseconds; /* The duration of the first baseline run. */
 	/* True if each run had a mount namespace, in which private copies hid the user's files. */
 	bool has_mounts;
 	bool has_landlock; /* True if Landlock protected the user's files. */
@@ -236,8 +236,8 @@ struct drill {
 void drill_done(struct drill *drill);
 
 struct drill_request {
-	const char *const *words; /* The command to test and its arguments. */
-	size_t n_words;
+	const char *const *argv; /* The command to test and its arguments. */
+	size_t argc;
 	const char *program; /* The path of the localhsm executable. */
 	/*
 	 * The drill's temporary directory. Its "estate" subdirectory must contain the initial

@@ -48,8 +48,8 @@ void recording_done(struct recording *recording);
  * Fails with ERR_LAB if no step can be compared, with ERR_INTERNAL if the command history in
  * 'journal' doesn't match the local recording, or with ERR_MEMORY.
  */
-MUST_CHECK int parity_compare(const struct recording *here, const struct journal_report *journal,
-    const struct recording *there, struct json **report, struct error *err);
+MUST_CHECK int parity_compare(const struct recording *local, const struct journal_report *journal,
+    const struct recording *recorded, struct json **report, struct error *err);
 /* Writes the report's fields into the JSON object that is currently open. */
 void parity_write_json(struct json_writer *out, const struct json *report);
 void parity_write_page(struct bytes *out, const struct json *report, struct page_medium medium);

@@ -75,7 +75,7 @@ MUST_CHECK int run_redirect_aws(const struct run_variables *variables,
  * Call this after network_guard(), while the process is single-threaded. Fails with ERR_RUN or
  * ERR_MEMORY.
  */
-MUST_CHECK int run_hide_places(
+MUST_CHECK int run_hide_user_directories(
     const struct scratch *scratch, const struct bytes *places, struct error *err);
 
 #endif

@@ -16,40 +16,40 @@
 /* The tab-separated columns of each line in the request log, TRIAL_CHANGES. */
 enum change_column { KIND, IS_CALL, IS_READ, IS_MADE, HAS_FAULT, ENTRY, PROGRAM, SUBJECT, COLUMNS };
 
-struct record {
+struct request_log {
 	struct bytes text;
 	char *rest;
 	struct journal_report journal;
 	size_t next; /* The index in 'journal' at which the next search starts. */
 };
 
-static int record_open(const struct setup *setup, size_t number, struct estate *estate,
-    struct record *record, struct error *err)
+static int request_log_open(const struct setup *setup, size_t number, struct estate *estate,
+    struct request_log *request_log, struct error *err)
 {
 	char path[PATH_MAX];
 	int rc = file_read(
-	    trial_path(setup, number, TRIAL_CHANGES, path), CHANGES_MAX, &record->text, err);
+	    trial_path(setup, number, TRIAL_CHANGES, path), CHANGES_MAX, &request_log->text, err);
 
-	record->rest = (char *)record->text.data;
+	request_log->rest = (char *)request_log->text.data;
 	/*
 	 * If the tested command replaced the simulated account, there is no command history. The
 	 * requests are then reported without command lines.
 	 */
 	if (rc == 0 && estate_journal_is_on(estate))
-		rc = estate_journal_read(estate, 0, &record->journal, err);
+		rc = estate_journal_read(estate, 0, &request_log->journal, err);
 	return rc;
 }
 
-static void record_done(struct record *record)
+static void request_log_done(struct request_log *request_log)
 {
-	bytes_done(&record->text);
-	journal_report_done(&record->journal);
+	bytes_done(&request_log->text);
+	journal_report_done(&request_log->journal);
 }
 
-static bool next_line(struct record *record, char *columns[COLUMNS])
+static bool next_line(struct request_log *request_log, char *columns[COLUMNS])
 {
-	while (record->rest) {
-		char *line = strsep(&record->rest, "\n");
+	while (request_log->rest) {
+		char *line = strsep(&request_log->rest, "\n");
 
 		for (enum change_column column = KIND; column < COLUMNS; column++)
 			columns[column] = strsep(&line, "\t");
@@ -64,16 +64,17 @@ static bool next_line(struct record *record, char *columns[COLUMNS])
  * or if the process was killed. Requests are usually in history order, so the search resumes at the
  * previous match.
  */
-static const struct journal_command *find_command(struct record *record, const char *entry)
+static const struct journal_command *find_command(
+    struct request_log *request_log, const char *entry)
 {
-	const struct journal_report *journal = &record->journal;
+	const struct journal_report *journal = &request_log->journal;
 	const int64_t number = strtoll(entry, NULL, 10);
 
 	for (size_t i = 0; number != 0 && i < journal->n_commands; i++) {
-		const size_t at = (record->next + i) % journal->n_commands;
+		const size_t at = (request_log->next + i) % journal->n_commands;
 
 		if (journal->commands[at].entry == number) {
-			record->next = at;
+			request_log->next = at;
 			return &journal->commands[at];
 		}
 	}
@@ -111,15 +112,15 @@ static unsigned count_request(struct request_counts *tally, const char *kind)
 	return ++tally->counts[i];
 }
 
-static void add_change(
-    struct drill *drill, struct record *record, char *const columns[COLUMNS], unsigned ordinal)
+static void add_change(struct drill *drill, struct request_log *request_log,
+    char *const columns[COLUMNS], unsigned ordinal)
 {
 	struct pool *pool = &drill->pool;
 	const struct drill_change change = {.kind = pool_text(pool, columns[KIND]),
 	    .ordinal = ordinal,
 	    .is_call = columns[IS_CALL][0] == '1',
 	    .subject = pool_text(pool, columns[SUBJECT]),
-	    .command = describe(pool, find_command(record, columns[ENTRY]), columns),
+	    .command = describe(pool, find_command(request_log, columns[ENTRY]), columns),
 	    .is_read = columns[IS_READ][0] == '1'};
 
 	if (change.is_read)
@@ -128,7 +129,7 @@ static void add_change(
 		*POOL_ADD(pool, drill->changes, drill->n_changes) = change;
 }
 
-static bool is_made_change(char *const columns[COLUMNS])
+static bool is_applied_change(char *const columns[COLUMNS])
 {
 	return columns[IS_MADE][0] == '1' && columns[IS_READ][0] != '1';
 }
@@ -150,9 +151,9 @@ static void count_kinds(struct drill_change *all, size_t n_all)
 	struct request_counts before = {.counts = {0}}, after = {.counts = {0}};
 
 	for (size_t i = 0; i < n_all; i++)
-		all[i].place = count_request(&before, all[i].kind) - 1;
+		all[i].index_in_kind = count_request(&before, all[i].kind) - 1;
 	for (size_t i = n_all; i-- > 0;)
-		all[i].n_of_kind = all[i].place + count_request(&after, all[i].kind);
+		all[i].n_of_kind = all[i].index_in_kind + count_request(&after, all[i].kind);
 }
 
 static bool is_wrap(char *const columns[COLUMNS])
@@ -160,22 +161,22 @@ static bool is_wrap(char *const columns[COLUMNS])
 	return strcmp(columns[KIND], DRILL_WRAP) == 0 && columns[HAS_FAULT][0] != '1';
 }
 
-static void read_guesses(const struct record *record, struct guess_set *guesses)
+static void read_guesses(const struct request_log *request_log, struct guess_set *guesses)
 {
-	for (size_t i = 0; i < record->journal.n_commands; i++)
-		add_guesses(record->journal.commands[i].guesses, guesses);
-	add_guesses(record->journal.other_guesses, guesses);
+	for (size_t i = 0; i < request_log->journal.n_commands; i++)
+		add_guesses(request_log->journal.commands[i].guesses, guesses);
+	add_guesses(request_log->journal.other_guesses, guesses);
 }
 
 int changes_read(const struct setup *setup, size_t number, struct estate *estate,
     struct drill *drill, struct guess_set *guesses, struct error *err)
 {
-	struct record record = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
+	struct request_log request_log = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
 	struct request_counts tally = {.counts = {0}};
 	char *columns[COLUMNS];
-	int rc = record_open(setup, number, estate, &record, err);
+	int rc = request_log_open(setup, number, estate, &request_log, err);
 
-	while (rc == 0 && next_line(&record, columns)) {
+	while (rc == 0 && next_line(&request_log, columns)) {
 		const unsigned ordinal = count_request(&tally, columns[KIND]);
 		const bool is_elsewhere = strcmp(columns[KIND], TRIAL_ELSEWHERE) == 0;
 		const bool is_read = columns[IS_READ][0] == '1';
@@ -185,29 +186,29 @@ int changes_read(const struct setup *setup, size_t number, struct estate *estate
 			    "The drill can't inject faults or compare results, because the command "
 			    "created its own estate (simulated AWS account). Change the command to "
 			    "use the estate that LOCALHSM_HOME points to");
-		else if (!is_elsewhere && (is_read || is_made_change(columns)))
-			add_change(drill, &record, columns, ordinal);
+		else if (!is_elsewhere && (is_read || is_applied_change(columns)))
+			add_change(drill, &request_log, columns, ordinal);
 	}
 	count_kinds(drill->changes, drill->n_changes);
 	count_kinds(drill->reads, drill->n_reads);
-	read_guesses(&record, guesses);
-	record_done(&record);
+	read_guesses(&request_log, guesses);
+	request_log_done(&request_log);
 	return rc;
 }
 
 int changes_find_fault(const struct setup *setup, size_t number, struct estate *estate,
     size_t run_end, struct drill_trial *trial, struct error *err)
 {
-	struct record record = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
+	struct request_log request_log = {.text = BYTES_INIT, .journal = JOURNAL_REPORT_INIT};
 	char *columns[COLUMNS];
-	int rc = record_open(setup, number, estate, &record, err);
+	int rc = request_log_open(setup, number, estate, &request_log, err);
 
-	trial->is_met = false;
+	trial->was_injected = false;
 	trial->command = trial->change->command;
-	while (rc == 0 && next_line(&record, columns)) {
-		const bool has_fault = !trial->is_met && columns[HAS_FAULT][0] == '1';
+	while (rc == 0 && next_line(&request_log, columns)) {
+		const bool has_fault = !trial->was_injected && columns[HAS_FAULT][0] == '1';
 		const struct journal_command *command =
-		    has_fault ? find_command(&record, columns[ENTRY]) : NULL;
+		    has_fault ? find_command(&request_log, columns[ENTRY]) : NULL;
 
 		/*
 		 * Prefer this trial's command line to the baseline's, because its IDs and key
@@ -215,14 +216,14 @@ int changes_find_fault(const struct setup *setup, size_t number, struct estate *
 		 */
 		if (command)
 			trial->command = describe(setup->pool, command, columns);
-		if (trial->is_met && is_made_change(columns) &&
-		    columns[KIND] < (char *)record.text.data + run_end)
-			trial->has_gone_on = true;
-		trial->is_met = trial->is_met || has_fault;
+		if (trial->was_injected && is_applied_change(columns) &&
+		    columns[KIND] < (char *)request_log.text.data + run_end)
+			trial->continued_after_fault = true;
+		trial->was_injected = trial->was_injected || has_fault;
 		trial->n_wraps += is_wrap(columns);
-		trial->has_deleted |= strcmp(columns[KIND], DRILL_DELETE) == 0;
+		trial->deleted_key |= strcmp(columns[KIND], DRILL_DELETE) == 0;
 	}
-	read_guesses(&record, &trial->guesses);
-	record_done(&record);
+	read_guesses(&request_log, &trial->guesses);
+	request_log_done(&request_log);
 	return rc;
 }

@@ -14,8 +14,8 @@ static const char *const variant_names[] = {
 /* Returns true if the request is the first, middle, or last request of its type. */
 static bool is_in_sample(const struct drill_change *change)
 {
-	return change->place == 0 || change->place == change->n_of_kind / 2 ||
-	       change->place == change->n_of_kind - 1;
+	return change->index_in_kind == 0 || change->index_in_kind == change->n_of_kind / 2 ||
+	       change->index_in_kind == change->n_of_kind - 1;
 }
 
 static bool applies(const struct drill_change *change, enum trial_fault fault)
@@ -31,37 +31,37 @@ static void add_trial(struct drill *drill, struct drill_trial trial)
 }
 
 static void add_repetition(
-    struct drill *drill, const struct drill_trial *plain, int guess, enum drill_variant variant)
+    struct drill *drill, const struct drill_trial *original, int guess, enum drill_variant variant)
 {
-	const char *name = pool_format(&drill->pool, "%s+%s", plain->name,
+	const char *name = pool_format(&drill->pool, "%s+%s", original->name,
 	    guess >= 0 ? guess_name((enum guess_id)guess) : variant_names[variant]);
 
-	add_trial(drill, (struct drill_trial){name, plain->change, plain->fault, guess, variant,
-			     drill_weight(plain)});
+	add_trial(drill, (struct drill_trial){name, original->change, original->fault, guess,
+			     variant, drill_severity(original)});
 }
 
 /* Adds the trial, or one of its variations, if its name matches 'only'. */
-static void add_if_named(struct drill *drill, const struct drill_trial *plain, const char *only)
+static void add_if_named(struct drill *drill, const struct drill_trial *original, const char *only)
 {
-	const size_t len = strlen(plain->name);
+	const size_t len = strlen(original->name);
 	const char *suffix;
 
-	if (strcmp(only, plain->name) == 0)
-		add_trial(drill, *plain);
-	if (!plain->change || strncmp(only, plain->name, len) != 0 || only[len] != '+')
+	if (strcmp(only, original->name) == 0)
+		add_trial(drill, *original);
+	if (!original->change || strncmp(only, original->name, len) != 0 || only[len] != '+')
 		return;
 	suffix = only + len + 1;
 	for (enum drill_variant variant = VARIANT_AT_ONCE; variant <= VARIANT_RERUN; variant++) {
 		if (strcmp(suffix, variant_names[variant]) == 0)
-			add_repetition(drill, plain, -1, variant);
+			add_repetition(drill, original, -1, variant);
 	}
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
 		if (guess_other_answer(id) && strcmp(suffix, guess_name(id)) == 0)
-			add_repetition(drill, plain, (int)id, VARIANT_NONE);
+			add_repetition(drill, original, (int)id, VARIANT_NONE);
 	}
 }
 
-static void offer(
+static void add_if_selected(
     const struct drill_request *request, struct drill *drill, struct drill_trial trial)
 {
 	if (request->only)
@@ -74,7 +74,7 @@ static void offer(
  * Adds a trial for each fault that applies to each sampled request. Returns the number of requests
  * that were left out of the sample.
  */
-static size_t offer_faults(const struct drill_request *request, struct drill *drill,
+static size_t add_fault_trials(const struct drill_request *request, struct drill *drill,
     const struct drill_change *all, size_t n_all)
 {
 	size_t n_skipped = 0;
@@ -89,7 +89,7 @@ static size_t offer_faults(const struct drill_request *request, struct drill *dr
 			    all[i].ordinal, trial_fault_name(fault));
 
 			if (applies(&all[i], fault))
-				offer(request, drill,
+				add_if_selected(request, drill,
 				    (struct drill_trial){name, &all[i], fault, .guess = -1});
 		}
 	}
@@ -97,7 +97,7 @@ static size_t offer_faults(const struct drill_request *request, struct drill *dr
 }
 
 /* Adds the first round of trials. 'request->only' must be NULL or a single trial name. */
-static int offer_all(const struct setup *setup, const struct drill_request *request,
+static int add_first_round(const struct setup *setup, const struct drill_request *request,
     struct drill *drill, struct error *err)
 {
 	const size_t n_before = drill->n_trials;
@@ -105,11 +105,11 @@ static int offer_all(const struct setup *setup, const struct drill_request *requ
 	struct pool *pool = &drill->pool;
 	const char *example = "";
 
-	drill->n_skipped = offer_faults(request, drill, drill->changes, drill->n_changes);
-	drill->n_skipped_reads = offer_faults(request, drill, drill->reads, drill->n_reads);
+	drill->n_skipped = add_fault_trials(request, drill, drill->changes, drill->n_changes);
+	drill->n_skipped_reads = add_fault_trials(request, drill, drill->reads, drill->n_reads);
 	for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
 		if (setup->guesses.has[id] && guess_other_answer(id))
-			offer(request, drill,
+			add_if_selected(request, drill,
 			    (struct drill_trial){pool_format(pool, "guess:%s", guess_name(id)),
 				.fault = TRIAL_NO_FAULT, .guess = (int)id});
 	}
@@ -129,14 +129,14 @@ int choose_trials(const struct setup *setup, struct drill *drill, struct error *
 {
 	struct drill_request single = *setup->request;
 	const char *rest = single.only;
-	int rc = rest ? 0 : offer_all(setup, &single, drill, err);
+	int rc = rest ? 0 : add_first_round(setup, &single, drill, err);
 
 	while (rc == 0 && rest) {
 		const size_t len = strcspn(rest, ",");
 
 		single.only = pool_copy(&drill->pool, rest, len);
 		rest = rest[len] == ',' ? rest + len + 1 : NULL;
-		rc = offer_all(setup, &single, drill, err);
+		rc = add_first_round(setup, &single, drill, err);
 	}
 	return rc;
 }
@@ -145,23 +145,23 @@ int choose_trials(const struct setup *setup, struct drill *drill, struct error *
  * Returns true if the trial should be repeated under other conditions. A trial that has already
  * failed isn't repeated, because that would reveal nothing new.
  */
-static bool is_open(const struct setup *setup, const struct drill_trial *trial)
+static bool is_worth_repeating(const struct setup *setup, const struct drill_trial *trial)
 {
-	return trial->is_met && !drill_is_endless(trial) &&
-	       drill_weight(trial) <
+	return trial->was_injected && !drill_has_timeout(trial) &&
+	       drill_severity(trial) <
 		   (setup->request->fail_on == DRILL_LOST ? DRILL_LOST : DRILL_SILENT);
 }
 
-static bool has_passed_over_read(const struct setup *setup, const struct drill_trial *trial)
+static bool ignored_failed_read(const struct setup *setup, const struct drill_trial *trial)
 {
-	return trial->change && trial->change->is_read && is_open(setup, trial) &&
-	       trial->has_gone_on;
+	return trial->change && trial->change->is_read && is_worth_repeating(setup, trial) &&
+	       trial->continued_after_fault;
 }
 
 bool choose_wants_rerun(const struct setup *setup, const struct drill *drill)
 {
 	for (size_t i = 0; i < drill->n_trials; i++) {
-		if (has_passed_over_read(setup, &drill->trials[i]))
+		if (ignored_failed_read(setup, &drill->trials[i]))
 			return true;
 	}
 	return false;
@@ -172,9 +172,9 @@ bool choose_wants_rerun(const struct setup *setup, const struct drill *drill)
  * error reporting are left out so that they are tested again. A script that handles an expected
  * error may still mishandle an injected one.
  */
-static struct guess_set settled_guesses(const struct setup *setup, const struct drill *drill)
+static struct guess_set find_tested_guesses(const struct setup *setup, const struct drill *drill)
 {
-	struct guess_set settled = setup->guesses;
+	struct guess_set tested = setup->guesses;
 
 	for (size_t i = 0; i < drill->n_trials; i++) {
 		const struct drill_trial *trial = &drill->trials[i];
@@ -182,9 +182,9 @@ static struct guess_set settled_guesses(const struct setup *setup, const struct 
 		if (trial->verdict == DRILL_SAME &&
 		    (trial->guess == GUESS_CLI_EXIT_STATUS || trial->guess == GUESS_REFUSAL_TEXTS ||
 			trial->guess == GUESS_API_MESSAGE))
-			settled.has[trial->guess] = false;
+			tested.has[trial->guess] = false;
 	}
-	return settled;
+	return tested;
 }
 
 /*
@@ -194,7 +194,7 @@ static struct guess_set settled_guesses(const struct setup *setup, const struct 
  * Throttling combined with the exit status assumption is always tested, because the effect of an
  * unnoticed failure depends on which request fails.
  */
-static bool is_sampled(
+static bool is_already_covered(
     const struct drill *drill, const struct drill_trial *trial, enum guess_id guess)
 {
 	if ((guess == GUESS_CLI_EXIT_STATUS && trial->fault == TRIAL_THROTTLED) ||
@@ -211,22 +211,22 @@ static bool is_sampled(
 
 void choose_repetitions(const struct setup *setup, struct drill *drill, bool may_rerun)
 {
-	const struct guess_set settled = settled_guesses(setup, drill);
+	const struct guess_set tested = find_tested_guesses(setup, drill);
 	const size_t count = drill->n_trials;
 
 	for (size_t i = 0; i < count; i++) {
 		/* Copy the trial, because adding trials can reallocate the array. */
 		const struct drill_trial trial = drill->trials[i];
 
-		if (!trial.change || !is_open(setup, &trial))
+		if (!trial.change || !is_worth_repeating(setup, &trial))
 			continue;
-		if (may_rerun && has_passed_over_read(setup, &trial))
+		if (may_rerun && ignored_failed_read(setup, &trial))
 			add_repetition(drill, &trial, -1, VARIANT_RERUN);
-		if (trial.has_lagged)
+		if (trial.had_pending_work)
 			add_repetition(drill, &trial, -1, VARIANT_AT_ONCE);
 		for (enum guess_id id = 0; id < GUESS_COUNT; id++) {
-			if (trial.guesses.has[id] && !settled.has[id] && guess_other_answer(id) &&
-			    (setup->request->tries_all || !is_sampled(drill, &trial, id)))
+			if (trial.guesses.has[id] && !tested.has[id] && guess_other_answer(id) &&
+			    (setup->request->tries_all || !is_already_covered(drill, &trial, id)))
 				add_repetition(drill, &trial, (int)id, VARIANT_NONE);
 		}
 	}

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#define CLEAN_LIMIT_MS 600000U
+#define BASELINE_LIMIT_MS 600000U
 #define DIFFERENCES_SHOWN 10
 #define TICK_MS 20 /* time(2) can lag behind the precise clock by up to this many milliseconds. */
 
@@ -26,7 +26,7 @@ static int run_next(struct setup *setup, struct drill_trial *run, struct error *
 {
 	*run = (struct drill_trial){.guess = -1};
 	return run_workers(
-	    setup, run, 1, setup->n_clean_runs++, "Baseline runs", DRILL_VERDICTS, err);
+	    setup, run, 1, setup->n_baseline_runs++, "Baseline runs", DRILL_VERDICTS, err);
 }
 
 /* Returns the last line of output, ignoring JSON brackets and warnings from 'localhsm run'. */
@@ -45,7 +45,7 @@ static const char *find_last_message(const char *output)
 }
 
 /* Reruns the failed command with strict mode off, and sets '*works' if it then succeeds. */
-static int works_leniently(struct setup *setup, bool *works, struct error *err)
+static int works_without_strict_mode(struct setup *setup, bool *works, struct error *err)
 {
 	struct drill_trial lenient;
 	int rc;
@@ -63,7 +63,7 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 	const bool has_started =
 	    run->status != STATUS_NOT_FOUND && run->status != STATUS_NOT_EXECUTABLE;
 	bool is_strict_only = false;
-	const int rc = has_started ? works_leniently(setup, &is_strict_only, err) : 0;
+	const int rc = has_started ? works_without_strict_mode(setup, &is_strict_only, err) : 0;
 
 	if (rc != 0)
 		return rc;
@@ -90,7 +90,7 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 
 static int explain_failure(struct setup *setup, const struct drill_run *run, struct error *err)
 {
-	const char *obstacle = obstacles_find(setup, setup->n_clean_runs - 1).explanation;
+	const char *obstacle = obstacles_find(setup, setup->n_baseline_runs - 1).explanation;
 
 	if (obstacle && run->status != STATUS_NOT_EXECUTABLE)
 		return error_raisef(
@@ -102,7 +102,7 @@ static int explain_failure(struct setup *setup, const struct drill_run *run, str
 		    "waiting for input, pipe the input to the drill, or redirect standard input "
 		    "from /dev/null",
 		    setup->limit_ms / 1000);
-	if (setup->n_clean_runs > 1)
+	if (setup->n_baseline_runs > 1)
 		return error_raisef(err, ERR_RUN,
 		    "The command succeeded in the first baseline run, but failed with exit status "
 		    "%d in the second, although no fault was injected into either run. The command "
@@ -141,7 +141,7 @@ static int retry_after_obstacles(struct setup *setup, struct drill_trial *run, s
 			return rc;
 		(void)trial_path(setup, 0, "", path);
 		(void)scratch_remove(&(struct scratch){.path = path});
-		setup->n_clean_runs = 0;
+		setup->n_baseline_runs = 0;
 		rc = run_next(setup, run, err);
 		if (rc != 0)
 			return rc;
@@ -153,7 +153,7 @@ static int run_to_success(
 {
 	int rc = run_next(setup, run, err);
 
-	if (rc == 0 && setup->n_clean_runs == 1)
+	if (rc == 0 && setup->n_baseline_runs == 1)
 		rc = retry_after_obstacles(setup, run, err);
 	if (rc != 0 || run->runs[0].status == 0)
 		return rc;
@@ -165,16 +165,16 @@ static int run_to_success(
  * Reads the final state of a baseline run into '*state', and frees the previous value. If 'drill'
  * is not NULL, also records the run's requests and the assumptions about AWS that it relied on.
  */
-static int read_end(struct setup *setup, size_t number, struct drill_end **end, struct drill *drill,
-    struct error *err)
+static int read_state(struct setup *setup, size_t number, struct drill_state **state,
+    struct drill *drill, struct error *err)
 {
 	struct estate *estate = NULL;
 	int rc = trial_open_estate(setup, number, &estate, err);
 
-	drill_end_free(*end);
-	*end = NULL;
+	drill_state_free(*state);
+	*state = NULL;
 	if (rc == 0)
-		rc = trial_read_end(setup, number, estate, end, err);
+		rc = trial_read_state(setup, number, estate, state, err);
 	if (rc == 0 && drill)
 		rc = changes_read(setup, number, estate, drill, &setup->guesses, err);
 	estate_close(estate);
@@ -185,31 +185,31 @@ static int read_end(struct setup *setup, size_t number, struct drill_end **end, 
 static int compare_latest(
     struct setup *setup, struct drill_differences *differences, struct error *err)
 {
-	struct drill_end *latest = NULL;
-	int rc = read_end(setup, setup->n_clean_runs - 1, &latest, NULL, err);
+	struct drill_state *latest = NULL;
+	int rc = read_state(setup, setup->n_baseline_runs - 1, &latest, NULL, err);
 
 	if (rc == 0)
-		rc = drill_end_compare(setup->pool, setup->clean, latest, differences, err);
-	drill_end_free(latest);
+		rc = drill_state_compare(setup->pool, setup->baseline, latest, differences, err);
+	drill_state_free(latest);
 	return rc;
 }
 
 static int learn_names(struct setup *setup, struct drill *drill, struct error *err)
 {
-	struct drill_end *ends[CLEAN_RUNS_MAX] = {setup->clean};
+	struct drill_state *states[BASELINE_RUNS_MAX] = {setup->baseline};
 	int rc = 0;
 
-	for (size_t i = 1; rc == 0 && i < setup->n_clean_runs; i++)
-		rc = read_end(setup, i, &ends[i], NULL, err);
+	for (size_t i = 1; rc == 0 && i < setup->n_baseline_runs; i++)
+		rc = read_state(setup, i, &states[i], NULL, err);
 	if (rc == 0)
-		rc = drill_end_learn_names(setup->start, ends, setup->n_clean_runs, setup->pool,
-		    &drill->varying, &drill->n_varying, err);
-	for (size_t i = 1; i < setup->n_clean_runs; i++)
-		drill_end_free(ends[i]);
-	return rc == 0 ? read_end(setup, 0, &setup->clean, NULL, err) : rc;
+		rc = drill_state_learn_names(setup->start, states, setup->n_baseline_runs,
+		    setup->pool, &drill->varying, &drill->n_varying, err);
+	for (size_t i = 1; i < setup->n_baseline_runs; i++)
+		drill_state_free(states[i]);
+	return rc == 0 ? read_state(setup, 0, &setup->baseline, NULL, err) : rc;
 }
 
-static int check_ends_alike(
+static int check_baselines_match(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err)
 {
 	struct drill_differences differences = {.count = 0};
@@ -235,7 +235,7 @@ static int check_ends_alike(
 
 static bool has_numbered_name(const struct setup *setup)
 {
-	return drill_end_has_numbered_name(setup->clean) || outputs_have_numbered_name(setup);
+	return drill_state_has_numbered_name(setup->baseline) || outputs_have_numbered_name(setup);
 }
 
 /*
@@ -251,7 +251,7 @@ static int await_next_second(const struct setup *setup, struct error *err)
 		   : error_raise(err, ERR_INTERRUPTED);
 }
 
-int clean_run(
+int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err)
 {
 	const struct drill_request *request = setup->request;
@@ -259,11 +259,12 @@ int clean_run(
 	struct drill_trial second;
 	int rc;
 
-	setup->limit_ms = request->limit_seconds ? request->limit_seconds * 1000 : CLEAN_LIMIT_MS;
+	setup->limit_ms =
+	    request->limit_seconds ? request->limit_seconds * 1000 : BASELINE_LIMIT_MS;
 	rc = run_to_success(setup, &setup->passwords.first, explanation, err);
-	drill->clean_milliseconds = (unsigned)(milliseconds_now() - began);
+	drill->baseline_milliseconds = (unsigned)(milliseconds_now() - began);
 	if (rc == 0)
-		rc = read_end(setup, 0, &setup->clean, drill, err);
+		rc = read_state(setup, 0, &setup->baseline, drill, err);
 	if (rc == 0)
 		rc = exports_learn(setup, drill, err);
 	if (rc == 0)
@@ -280,22 +281,23 @@ int clean_run(
 	 * The default time limit is generous, so that a busy machine doesn't cause false timeouts.
 	 */
 	if (request->limit_seconds == 0)
-		setup->limit_ms = 10 * drill->clean_milliseconds + 10000;
-	setup->waiting_ms = 3 * drill->clean_milliseconds + 3000;
+		setup->limit_ms = 10 * drill->baseline_milliseconds + 10000;
+	setup->idle_ms = 3 * drill->baseline_milliseconds + 3000;
 	drill->limit_seconds = setup->limit_ms / 1000;
 	if (rc == 0)
-		rc = check_ends_alike(setup, drill, explanation, err);
+		rc = check_baselines_match(setup, drill, explanation, err);
 	return rc == 0 ? passwords_learn(setup, err) : rc;
 }
 
-int clean_run_later(struct setup *setup, struct drill *drill, bool *has_learnt, struct error *err)
+int baseline_run_again(
+    struct setup *setup, struct drill *drill, bool *baseline_changed, struct error *err)
 {
 	struct drill_differences differences = {.count = 0};
 	struct drill_trial run;
 	int rc;
 
-	*has_learnt = false;
-	if (setup->n_clean_runs == CLEAN_RUNS_MAX || !has_numbered_name(setup))
+	*baseline_changed = false;
+	if (setup->n_baseline_runs == BASELINE_RUNS_MAX || !has_numbered_name(setup))
 		return 0;
 	rc = run_next(setup, &run, err);
 	if (rc != 0 || run.runs[0].status != 0) {
@@ -303,14 +305,14 @@ int clean_run_later(struct setup *setup, struct drill *drill, bool *has_learnt, 
 		 * Prevent further baseline runs, so that this failed run is never used for
 		 * comparison.
 		 */
-		setup->n_clean_runs = CLEAN_RUNS_MAX;
+		setup->n_baseline_runs = BASELINE_RUNS_MAX;
 		return rc;
 	}
-	*has_learnt = outputs_narrow(setup, setup->n_clean_runs - 1);
+	*baseline_changed = outputs_narrow(setup, setup->n_baseline_runs - 1);
 	rc = compare_latest(setup, &differences, err);
 	if (rc != 0 || differences.count == 0)
 		return rc;
-	*has_learnt = true;
+	*baseline_changed = true;
 	rc = learn_names(setup, drill, err);
 	return rc == 0 ? passwords_learn(setup, err) : rc;
 }

@@ -60,7 +60,7 @@ const char *template_file(const struct setup *setup, const char *path, char buff
 	return buffer;
 }
 
-static int refuse(const char *path, struct error *err)
+static int raise_copy_error(const char *path, struct error *err)
 {
 	return error_raisef(
 	    err, ERR_RUN, "Cannot create a private copy of %s: %s", path, strerror(errno));
@@ -152,8 +152,8 @@ static int copy_entry(struct copy *copy, const char *from, const char *to);
 static int copy_directory(struct copy *copy, const char *from, const char *to, mode_t mode)
 {
 	DIR *directory = mkdir(to, (mode & 0777) | S_IRWXU) == 0 ? opendir(from) : NULL;
-	int rc =
-	    directory ? ports_check_interrupt(copy->ports, copy->err) : refuse(from, copy->err);
+	int rc = directory ? ports_check_interrupt(copy->ports, copy->err)
+			   : raise_copy_error(from, copy->err);
 
 	for (const struct dirent *entry; rc == 0 && directory && (entry = readdir(directory));) {
 		char *source, *target;
@@ -180,7 +180,7 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 	struct stat status, target;
 
 	if (lstat(from, &status) != 0)
-		return errno == ENOENT ? 0 : refuse(from, copy->err);
+		return errno == ENOENT ? 0 : raise_copy_error(from, copy->err);
 	if (copy->is_client && stat(from, &target) == 0 &&
 	    (S_ISREG(target.st_mode) || strcmp(from + strlen(copy->root), "/etc") == 0))
 		status = target;
@@ -194,11 +194,11 @@ static int copy_entry(struct copy *copy, const char *from, const char *to)
 	if (S_ISDIR(status.st_mode))
 		return copy_directory(copy, from, to, status.st_mode);
 	if (S_ISREG(status.st_mode) && !copy_file(from, to, &status))
-		return refuse(from, copy->err);
+		return raise_copy_error(from, copy->err);
 	if (S_ISLNK(status.st_mode) && !copy_link(copy, from, to))
-		return refuse(from, copy->err);
+		return raise_copy_error(from, copy->err);
 	return S_ISFIFO(status.st_mode) && mkfifo(to, status.st_mode & 0777) != 0
-		   ? refuse(from, copy->err)
+		   ? raise_copy_error(from, copy->err)
 		   : 0;
 }
 
@@ -214,7 +214,7 @@ static int make_ancestors(const struct setup *setup, const char *path, struct er
 		if (mkdir(template_file(setup, ancestor, to), (status.st_mode & 0777) | S_IRWXU) !=
 			0 &&
 		    errno != EEXIST)
-			return refuse(path, err);
+			return raise_copy_error(path, err);
 	}
 	return pool_check(setup->pool, err);
 }
@@ -249,7 +249,7 @@ int drill_copy_client(const char *client, bool is_own, const char *workspace,
 	int rc;
 
 	if (!realpath(client, root))
-		return errno == ENOENT ? 0 : refuse(client, err);
+		return errno == ENOENT ? 0 : raise_copy_error(client, err);
 	(void)snprintf(from, sizeof(from), "%s%s", root, part);
 	(void)snprintf(logs, sizeof(logs), "%s/run", root);
 	(void)snprintf(to, sizeof(to), "%s/" TRIAL_ESTATE "%s", workspace, is_own ? "" : "/client");
@@ -286,7 +286,7 @@ static int link_covers(const struct setup *setup, size_t number, struct error *e
 		 * link.
 		 */
 		if (rc == 0 && symlink(target, link) != 0 && errno != ENOENT && errno != EEXIST)
-			rc = refuse(cover->real, err);
+			rc = raise_copy_error(cover->real, err);
 	}
 	return rc;
 }
@@ -304,11 +304,11 @@ int copy_for_trial(const struct setup *setup, size_t number, struct error *err)
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(directories); i++) {
 		if (mkdir(trial_path(setup, number, directories[i], to), 0700) != 0)
-			rc = refuse(to, err);
+			rc = raise_copy_error(to, err);
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(files); i++) {
 		if (mknod(trial_path(setup, number, files[i], to), S_IFREG | 0600, 0) != 0)
-			rc = refuse(to, err);
+			rc = raise_copy_error(to, err);
 	}
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(trees); i++) {
 		(void)snprintf(from, sizeof(from), "%s/%s", setup->request->workspace, trees[i]);

@@ -53,7 +53,7 @@ static bool next_process(DIR *processes, struct process *process)
  * This process is a subreaper, so it inherits the children of each process that it kills. The loop
  * repeats until no descendants remain.
  */
-void descendants_end(void)
+void descendants_kill(void)
 {
 	for (bool has_killed = true; has_killed;) {
 		DIR *processes;

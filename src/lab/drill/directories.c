@@ -131,8 +131,8 @@ static void add_scripts(const struct setup *setup, struct private_directories *f
 	const struct drill_request *request = setup->request;
 	bool is_past_script = false;
 
-	for (size_t i = 0; i < request->n_words; i++) {
-		const char *word = request->words[i];
+	for (size_t i = 0; i < request->argc; i++) {
+		const char *word = request->argv[i];
 		char path[PATH_MAX];
 
 		if ((i > 0 || strchr(word, '/')) && is_regular_file(word)) {

@@ -11,7 +11,7 @@ const char *drill_verdict_name(enum drill_verdict verdict)
 
 const char *drill_difference_name(enum drill_difference_kind kind)
 {
-	static const char *const names[END_KINDS] = {
+	static const char *const names[DIFF_KINDS] = {
 	    "lost", "locked-out", "missing", "doubled", "left-over", "inconsistent", "changed"};
 
 	return names[kind];
@@ -22,16 +22,16 @@ bool drill_is_repetition(const struct drill_trial *trial)
 	return trial->change && (trial->guess >= 0 || trial->variant != VARIANT_NONE);
 }
 
-bool drill_is_harmed(const struct drill_trial *trial)
+bool drill_has_damage(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->differences.count; i++) {
-		if (trial->differences.items[i].harm != HARM_NONE)
+		if (trial->differences.items[i].damage != DAMAGE_NONE)
 			return true;
 	}
 	return false;
 }
 
-bool drill_is_endless(const struct drill_trial *trial)
+bool drill_has_timeout(const struct drill_trial *trial)
 {
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		if (trial->runs[i].timed_out)
@@ -40,9 +40,10 @@ bool drill_is_endless(const struct drill_trial *trial)
 	return false;
 }
 
-enum drill_verdict drill_weight(const struct drill_trial *trial)
+enum drill_verdict drill_severity(const struct drill_trial *trial)
 {
-	return trial->verdict == DRILL_STUCK && (drill_is_harmed(trial) || drill_is_endless(trial))
+	return trial->verdict == DRILL_STUCK &&
+		       (drill_has_damage(trial) || drill_has_timeout(trial))
 		   ? DRILL_SILENT
 		   : trial->verdict;
 }

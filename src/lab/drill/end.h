@@ -15,12 +15,12 @@
  *
  * For passwords and certificates, the state records only whether they are new.
  */
-#ifndef LOCALHSM_LAB_DRILL_END_H
-#define LOCALHSM_LAB_DRILL_END_H
+#ifndef LOCALHSM_LAB_DRILL_STATE_H
+#define LOCALHSM_LAB_DRILL_STATE_H
 
 #include "lab/drill.h"
 
-struct drill_end;
+struct drill_state;
 struct estate;
 
 /* Lists the passwords that the command set or used during one trial. */
@@ -39,36 +39,36 @@ struct password_notes {
  * 'notes' may be NULL. If it is provided, HSMs that received the same password in separate requests
  * are considered consistent.
  */
-MUST_CHECK int drill_end_read(struct estate *estate, const struct drill_end *start,
-    const struct password_notes *notes, struct drill_end **end, struct error *err);
+MUST_CHECK int drill_state_read(struct estate *estate, const struct drill_state *start,
+    const struct password_notes *notes, struct drill_state **state, struct error *err);
 /* Frees a state. Does nothing if 'state' is NULL. */
-void drill_end_free(struct drill_end *end);
+void drill_state_free(struct drill_state *state);
 
 /*
  * Lists the differences between two final states, which must have been read against the same
  * initial state. The differences are allocated from 'pool'. Fails with ERR_MEMORY.
  */
-MUST_CHECK int drill_end_compare(struct pool *pool, const struct drill_end *clean,
-    const struct drill_end *end, struct drill_differences *differences, struct error *err);
+MUST_CHECK int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
+    const struct drill_state *state, struct drill_differences *differences, struct error *err);
 
 /*
  * Returns the number of secret and private keys that existed before the run, but no longer exist in
  * any cluster or in KMS.
  */
-size_t drill_end_count_removed(const struct drill_end *end);
+size_t drill_state_count_removed(const struct drill_state *state);
 
 /*
  * Returns true if the run created a name that contains a digit, and so might contain a timestamp.
  */
-bool drill_end_has_numbered_name(const struct drill_end *end);
+bool drill_state_has_numbered_name(const struct drill_state *state);
 /*
  * Finds the labels and names that differ between the baseline runs, and derives a pattern for each.
  * States that are read afterward contain the pattern instead of the name. '*patterns' is sorted,
  * and is allocated from 'pool'. Fails with ERR_MEMORY.
  */
-MUST_CHECK int drill_end_learn_names(struct drill_end *start, struct drill_end *const *clean,
-    size_t n_clean, struct pool *pool, const char ***patterns, size_t *n_patterns,
-    struct error *err);
+MUST_CHECK int drill_state_learn_names(struct drill_state *start,
+    struct drill_state *const *baseline, size_t n_baselines, struct pool *pool,
+    const char ***patterns, size_t *n_patterns, struct error *err);
 
 /* Describes one user account on one HSM. */
 struct drill_login {
@@ -80,7 +80,7 @@ struct drill_login {
 	uint64_t verifier; /* Identifies the stored password by the first bytes of its salt. */
 };
 /* Returns all user accounts, grouped by cluster and then by HSM. The array belongs to 'state'. */
-const struct drill_login *drill_end_logins(const struct drill_end *end, size_t *count);
+const struct drill_login *drill_state_logins(const struct drill_state *state, size_t *count);
 void drill_differences_sort(struct drill_differences *differences);
 
 #endif

@@ -45,7 +45,7 @@ int exports_learn(struct setup *setup, const struct drill *drill, struct error *
 	setup->only_exports = count_kind(changes, count, DRILL_DELETE) > 0 &&
 			      count_kind(changes, count, "key-unwrap") == 0 &&
 			      count_kind(changes, count, "ImportKeyMaterial") == 0;
-	if (!setup->only_exports && drill_end_count_removed(setup->clean) == 0)
+	if (!setup->only_exports && drill_state_count_removed(setup->baseline) == 0)
 		return 0;
 	return count_saved(setup, 0, &setup->n_saved, err);
 }
@@ -56,17 +56,17 @@ int exports_learn(struct setup *setup, const struct drill *drill, struct error *
  * instead.
  */
 static bool has_deleted_all(
-    const struct setup *setup, const struct drill_end *end, const struct drill_trial *trial)
+    const struct setup *setup, const struct drill_state *state, const struct drill_trial *trial)
 {
-	const size_t n_removed = drill_end_count_removed(setup->clean);
+	const size_t n_removed = drill_state_count_removed(setup->baseline);
 
 	if (n_removed > 0)
-		return drill_end_count_removed(end) == n_removed;
-	return setup->only_exports && setup->n_saved > 0 && trial->has_deleted &&
+		return drill_state_count_removed(state) == n_removed;
+	return setup->only_exports && setup->n_saved > 0 && trial->deleted_key &&
 	       trial->differences.count == 0;
 }
 
-int exports_check(const struct setup *setup, size_t number, const struct drill_end *end,
+int exports_check(const struct setup *setup, size_t number, const struct drill_state *state,
     struct drill_trial *trial, struct error *err)
 {
 	struct drill_differences *found = &trial->differences;
@@ -74,7 +74,7 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_e
 	size_t n_saved = 0;
 	int rc = 0;
 
-	if (!trial->change || !has_deleted_all(setup, end, trial))
+	if (!trial->change || !has_deleted_all(setup, state, trial))
 		return 0;
 	if (trial->n_wraps < setup->n_wraps)
 		detail = pool_format(setup->pool,
@@ -92,8 +92,8 @@ int exports_check(const struct setup *setup, size_t number, const struct drill_e
 		    COUNTED(n_saved, "key"), setup->n_saved);
 	if (!detail)
 		return rc;
-	*POOL_ADD(setup->pool, found->items, found->count) =
-	    (struct drill_difference){END_LOST, "a deleted key", detail, THING_KEY, HARM_GONE};
+	*POOL_ADD(setup->pool, found->items, found->count) = (struct drill_difference){
+	    DIFF_LOST, "a deleted key", detail, RESOURCE_KEY, DAMAGE_LOSS};
 	drill_differences_sort(found);
 	return pool_check(setup->pool, err);
 }

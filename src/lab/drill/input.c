@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PIECE 65536 /* The default capacity of a pipe. */
+#define CHUNK_SIZE 65536 /* The default capacity of a pipe. */
 #define INPUT_MEGABYTES 256
 
 /*
@@ -38,7 +38,7 @@ struct input {
 	bool has_ended, was_read;
 };
 
-static int refuse(struct error *err)
+static int raise_input_error(struct error *err)
 {
 	return error_raisef(
 	    err, ERR_RUN, "Cannot pass standard input to the command: %s", strerror(errno));
@@ -46,18 +46,20 @@ static int refuse(struct error *err)
 
 int input_open(struct input **input, struct error *err)
 {
-	struct input *made;
+	struct input *created;
 	struct stat status;
 
 	if (fstat(STDIN_FILENO, &status) != 0 ||
 	    !(S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || S_ISREG(status.st_mode)))
 		return 0;
-	made = mmap(NULL, sizeof(*made), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (made == MAP_FAILED)
-		return refuse(err);
-	*made = (struct input){.type = status.st_mode, .copy = memfd_create("input", MFD_CLOEXEC)};
-	*input = made;
-	return made->copy < 0 ? refuse(err) : 0;
+	created =
+	    mmap(NULL, sizeof(*created), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (created == MAP_FAILED)
+		return raise_input_error(err);
+	*created =
+	    (struct input){.type = status.st_mode, .copy = memfd_create("input", MFD_CLOEXEC)};
+	*input = created;
+	return created->copy < 0 ? raise_input_error(err) : 0;
 }
 
 bool input_was_read(const struct input *input)
@@ -75,20 +77,20 @@ void input_close(struct input *input)
 }
 
 /* Reads from standard input without blocking and without consuming the data. */
-static ssize_t peek(const struct input *input, char piece[PIECE])
+static ssize_t peek(const struct input *input, char chunk[CHUNK_SIZE])
 {
 	int ends[2], failure;
 	ssize_t len;
 
 	if (S_ISREG(input->type))
-		return pread(STDIN_FILENO, piece, PIECE, lseek(STDIN_FILENO, 0, SEEK_CUR));
+		return pread(STDIN_FILENO, chunk, CHUNK_SIZE, lseek(STDIN_FILENO, 0, SEEK_CUR));
 	if (S_ISSOCK(input->type))
-		return recv(STDIN_FILENO, piece, PIECE, MSG_PEEK | MSG_DONTWAIT);
+		return recv(STDIN_FILENO, chunk, CHUNK_SIZE, MSG_PEEK | MSG_DONTWAIT);
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return -1;
-	len = tee(STDIN_FILENO, ends[1], PIECE, SPLICE_F_NONBLOCK);
+	len = tee(STDIN_FILENO, ends[1], CHUNK_SIZE, SPLICE_F_NONBLOCK);
 	if (len > 0)
-		len = read(ends[0], piece, (size_t)len);
+		len = read(ends[0], chunk, (size_t)len);
 	failure = errno;
 	(void)close(ends[0]);
 	(void)close(ends[1]);
@@ -100,23 +102,23 @@ static ssize_t peek(const struct input *input, char piece[PIECE])
  * Consumes the pending input, and appends the next chunk to the buffer. Call this only after a run
  * has read all buffered input.
  */
-static int fetch(struct input *input, struct error *err)
+static int fetch_chunk(struct input *input, struct error *err)
 {
 	struct pollfd ready = {.fd = STDIN_FILENO, .events = POLLIN};
-	char piece[PIECE];
+	char chunk[CHUNK_SIZE];
 	ssize_t len;
 
 	if (input->pending > 0 && poll(&ready, 1, 0) > 0)
-		(void)!read(STDIN_FILENO, piece, input->pending);
+		(void)!read(STDIN_FILENO, chunk, input->pending);
 	input->pending = 0;
 	if (poll(&ready, 1, 0) <= 0)
 		return 0;
-	len = peek(input, piece);
+	len = peek(input, chunk);
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return 0;
 	/* Treat a write-only descriptor or a disconnected socket as empty input. */
 	if (len < 0 && errno != EBADF && errno != ENOTCONN && errno != ECONNRESET)
-		return refuse(err);
+		return raise_input_error(err);
 	input->has_ended = len <= 0;
 	if (input->has_ended)
 		return 0;
@@ -125,8 +127,8 @@ static int fetch(struct input *input, struct error *err)
 		    "The command read more than %d MB from standard input, which is more than the "
 		    "drill can replay for each run. Change the command to read from a file instead",
 		    INPUT_MEGABYTES);
-	if (pwrite(input->copy, piece, (size_t)len, input->size) != len)
-		return refuse(err);
+	if (pwrite(input->copy, chunk, (size_t)len, input->size) != len)
+		return raise_input_error(err);
 	input->size += len;
 	input->pending = (size_t)len;
 	return 0;
@@ -163,18 +165,18 @@ static int count_unread(const struct feed *feed)
 	return ioctl(feed->reader, FIONREAD, &unread) == 0 ? unread : -1;
 }
 
-static int give(struct feed *feed, struct error *err)
+static int write_chunk(struct feed *feed, struct error *err)
 {
 	struct input *input = feed->input;
-	char piece[PIECE];
+	char chunk[CHUNK_SIZE];
 	ssize_t len;
 	int rc = 0;
 
 	if (feed->given == input->size && !input->has_ended && count_unread(feed) == 0)
-		rc = fetch(input, err);
-	len = feed->given < input->size ? pread(input->copy, piece, PIECE, feed->given) : 0;
+		rc = fetch_chunk(input, err);
+	len = feed->given < input->size ? pread(input->copy, chunk, CHUNK_SIZE, feed->given) : 0;
 	if (len > 0)
-		len = write(feed->writer, piece, (size_t)len);
+		len = write(feed->writer, chunk, (size_t)len);
 	if (len > 0)
 		feed->given += len;
 	if (feed->given == input->size && input->has_ended)
@@ -190,7 +192,7 @@ int feed_step(struct feed *feed, struct error *err)
 	if (feed->writer < 0 ||
 	    fcntl(feed->input->copy, F_SETLK, &(struct flock){.l_type = F_WRLCK}) != 0)
 		return 0;
-	rc = give(feed, err);
+	rc = write_chunk(feed, err);
 	(void)fcntl(feed->input->copy, F_SETLK, &(struct flock){.l_type = F_UNLCK});
 	return rc;
 }

@@ -16,11 +16,11 @@
  * Rewrites the paths in the command's arguments and environment to point to the trial's files. The
  * new strings are never freed, because the process is about to call exec.
  */
-static bool redirect_all(const struct setup *setup, size_t number, const char **words)
+static bool redirect_all(const struct setup *setup, size_t number, const char **argv)
 {
-	for (size_t i = 0; i < setup->request->n_words; i++) {
-		words[i] = redirect_word(setup, number, words[i]);
-		if (!words[i])
+	for (size_t i = 0; i < setup->request->argc; i++) {
+		argv[i] = redirect_word(setup, number, argv[i]);
+		if (!argv[i])
 			return false;
 	}
 	for (char **entry = environ; entry && *entry; entry++) {
@@ -56,12 +56,12 @@ static bool set_temporary(const struct setup *setup, size_t number)
 	       setenv("TMPDIR", path, 1) == 0;
 }
 
-bool isolation_enter(const struct setup *setup, size_t number, const char **words)
+bool isolation_enter(const struct setup *setup, size_t number, const char **argv)
 {
 	const struct isolation *isolation = setup->isolation;
 	char path[PATH_MAX];
 
-	if (has_mirror(isolation) && !redirect_all(setup, number, words))
+	if (has_mirror(isolation) && !redirect_all(setup, number, argv))
 		return false;
 	if (!set_temporary(setup, number))
 		return false;

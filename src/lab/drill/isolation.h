@@ -88,7 +88,7 @@ struct isolation {
  * saves the environment so that subprocesses that clear theirs can recover it. On failure, both
  * return false and set errno.
  */
-MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **words);
+MUST_CHECK bool isolation_enter(const struct setup *setup, size_t number, const char **argv);
 MUST_CHECK bool isolation_describe(const struct setup *setup, size_t number);
 
 /* directories.c */
@@ -218,7 +218,7 @@ struct pauses {
 };
 
 /* Kills all descendants of this process, and waits for them to exit. */
-void descendants_end(void);
+void descendants_kill(void);
 /* Samples the tested command's threads, and updates the longest uninterrupted sleep seen so far. */
 void descendants_track_pauses(pid_t session, int64_t now, struct pauses *pauses);
 

@@ -39,7 +39,7 @@ static bool is_filled(const struct setup *setup, size_t number, const char *name
 
 int outputs_learn(struct setup *setup, struct error *err)
 {
-	struct drill_subjects *outputs = &setup->outputs;
+	struct drill_names *outputs = &setup->outputs;
 	char root[PATH_MAX];
 	const size_t len = strlen(trial_file(setup, 0, setup->isolation->directory, root));
 	FTS *tree = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
@@ -61,7 +61,7 @@ int outputs_learn(struct setup *setup, struct error *err)
 
 bool outputs_narrow(struct setup *setup, size_t number)
 {
-	struct drill_subjects *outputs = &setup->outputs;
+	struct drill_names *outputs = &setup->outputs;
 	const size_t n_before = outputs->count;
 
 	outputs->count = 0;
@@ -100,9 +100,9 @@ int outputs_check(
 
 		if (!exists || status.st_size == 0)
 			*POOL_ADD(setup->pool, found->items, found->count) =
-			    (struct drill_difference){END_MISSING,
+			    (struct drill_difference){DIFF_MISSING,
 				pool_format(setup->pool, "the output file \"%s\"", name),
-				exists ? "is empty" : "is missing", THING_FILE};
+				exists ? "is empty" : "is missing", RESOURCE_FILE};
 	}
 	return pool_check(setup->pool, err);
 }

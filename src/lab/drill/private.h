@@ -14,14 +14,14 @@
  * Baseline runs use the directory numbers below this value, and trials use the rest. Two baseline
  * runs always happen, and more are added if a name might contain a timestamp.
  */
-#define CLEAN_RUNS_MAX 4
+#define BASELINE_RUNS_MAX 4
 
 /* Records how the command handled passwords in the baseline runs. */
-struct clean_passwords {
+struct baseline_passwords {
 	struct password_notes runs[2];
 	struct drill_trial first;
 	/* See the fields with the same names in struct drill. */
-	struct drill_subjects hidden, closed;
+	struct drill_names untraced_users, locked_clusters;
 };
 
 /* Contains the settings and baseline results that all trials share. */
@@ -31,14 +31,14 @@ struct setup {
 	struct isolation *isolation;
 	unsigned limit_ms; /* The time limit for each run of the command. */
 	/* Advance the simulated clock if a run changes nothing for this long. 0 disables this. */
-	unsigned waiting_ms;
-	struct drill_end *start, *clean;
+	unsigned idle_ms;
+	struct drill_state *start, *baseline;
 	struct guess_set guesses; /* The assumptions about AWS that the baseline run relied on. */
-	struct clean_passwords passwords;
-	size_t n_clean_runs;
+	struct baseline_passwords passwords;
+	size_t n_baseline_runs;
 	/* True while the command is rerun with strict mode off, to diagnose a failure. */
 	bool is_lenient;
-	struct drill_subjects outputs; /* The output files that every baseline run writes. */
+	struct drill_names outputs; /* The output files that every baseline run writes. */
 	/*
 	 * The number of wrap requests in the baseline run, and the number of wrapped keys that it
 	 * saved to files.
@@ -118,14 +118,14 @@ MUST_CHECK int run_workers(struct setup *setup, struct drill_trial *trials, size
 /* baseline.c */
 
 /* Runs the command twice without faults, and records the results as the baseline. */
-MUST_CHECK int clean_run(
+MUST_CHECK int baseline_run(
     struct setup *setup, struct drill *drill, struct bytes *explanation, struct error *err);
 /*
  * Performs an extra baseline run to detect names that change slowly, such as names that contain the
  * current minute. Sets '*baseline_changed' if trials that differed from the baseline must be rerun.
  */
-MUST_CHECK int clean_run_later(
-    struct setup *setup, struct drill *drill, bool *has_learnt, struct error *err);
+MUST_CHECK int baseline_run_again(
+    struct setup *setup, struct drill *drill, bool *baseline_changed, struct error *err);
 
 /* choose.c */
 
@@ -160,10 +160,10 @@ MUST_CHECK int traces_read(const struct setup *setup, size_t number, const char 
  */
 bool trace_is_in_files(const struct setup *setup, size_t number, const struct trial_password *note);
 /* Returns true if the password appears in the command's environment, arguments, or output. */
-bool trace_is_in_texts(
+bool trace_is_in_command(
     const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note);
 /* Returns true if the password appeared in the user's files before any run. */
-bool trace_was_in_directory(const struct setup *setup, const struct trial_password *note);
+bool trace_was_in_original_files(const struct setup *setup, const struct trial_password *note);
 
 /* exports.c */
 
@@ -172,8 +172,8 @@ MUST_CHECK int exports_learn(struct setup *setup, const struct drill *drill, str
 /*
  * Reports a lost key if the trial deleted keys, but exported fewer of them than the baseline run.
  */
-MUST_CHECK int exports_check(const struct setup *setup, size_t number, const struct drill_end *end,
-    struct drill_trial *trial, struct error *err);
+MUST_CHECK int exports_check(const struct setup *setup, size_t number,
+    const struct drill_state *state, struct drill_trial *trial, struct error *err);
 
 /* outputs.c */
 
@@ -225,14 +225,14 @@ MUST_CHECK int passwords_learn(struct setup *setup, struct error *err);
  * TRIAL_PASSWORDS at which the records of the last run begin.
  */
 MUST_CHECK int passwords_check(const struct setup *setup, size_t number, size_t last_run,
-    const struct drill_end *end, struct drill_trial *trial, struct error *err);
+    const struct drill_state *state, struct drill_trial *trial, struct error *err);
 
 /* trial.c */
 
 MUST_CHECK int trial_open_estate(
     const struct setup *setup, size_t number, struct estate **estate, struct error *err);
-MUST_CHECK int trial_read_end(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill_end **end, struct error *err);
+MUST_CHECK int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
+    struct drill_state **state, struct error *err);
 /* Advances the trial's simulated clock, and runs the background operations that become due. */
 MUST_CHECK int trial_catch_up(
     const struct setup *setup, size_t number, unsigned minutes, struct error *err);

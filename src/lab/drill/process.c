@@ -63,8 +63,8 @@ static bool set_environment(const struct setup *setup, size_t number, const char
 static _Noreturn void execute(const struct setup *setup, size_t number, const char *target,
     const char *guess, int input, int output)
 {
-	const size_t n_words = setup->request->n_words;
-	const char **argv = calloc(n_words + 6, sizeof(*argv));
+	const size_t argc = setup->request->argc;
+	const char **argv = calloc(argc + 6, sizeof(*argv));
 	sigset_t none;
 	size_t n = 0;
 
@@ -82,7 +82,7 @@ static _Noreturn void execute(const struct setup *setup, size_t number, const ch
 		argv[n++] = guess;
 	}
 	argv[n++] = "--";
-	memcpy(argv + n, setup->request->words, n_words * sizeof(*argv));
+	memcpy(argv + n, setup->request->argv, argc * sizeof(*argv));
 	if (isolation_enter(setup, number, argv + n) && set_environment(setup, number, target) &&
 	    (!guess || setenv(GUESS_VARIABLE, guess, 1) == 0) && isolation_describe(setup, number))
 		execv(argv[0], (char *const *)(void *)argv);
@@ -152,8 +152,8 @@ static int watch(const struct setup *setup, size_t number, pid_t child, struct f
 		 * If the command has been idle, advance the simulated clock. This can fail while
 		 * the command is replacing the database, in which case the next iteration retries.
 		 */
-		if (!run->has_waited && setup->waiting_ms > 0 && now - changed > setup->waiting_ms)
-			run->has_waited =
+		if (!run->advanced_clock && setup->idle_ms > 0 && now - changed > setup->idle_ms)
+			run->advanced_clock =
 			    trial_catch_up(setup, number, SYNCHRONIZATION_MINUTES, &ignored) == 0;
 	}
 	if (end >= 0)
@@ -204,7 +204,7 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
 		(void)kill(-child, SIGKILL);
 		(void)kill(child, SIGKILL);
 		(void)waitpid(child, &status, 0);
-		descendants_end();
+		descendants_kill();
 	}
 	feed_close(&feed);
 	run->status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
@@ -222,14 +222,14 @@ static int run_child(const struct setup *setup, size_t number, const char *targe
  * Registers this worker as the owner of the trial's sandbox. Setting TRIAL_DIRECTORY also keeps the
  * worker from opening a remote database that the command may have configured.
  */
-static int keep_sandbox(
-    const struct setup *setup, size_t number, sigset_t *refusal, struct error *err)
+static int claim_sandbox(
+    const struct setup *setup, size_t number, sigset_t *denial, struct error *err)
 {
 	char path[PATH_MAX];
 
-	(void)sigemptyset(refusal);
-	(void)sigaddset(refusal, SANDBOX_REFUSAL);
-	(void)sigprocmask(SIG_BLOCK, refusal, NULL);
+	(void)sigemptyset(denial);
+	(void)sigaddset(denial, SANDBOX_REFUSAL);
+	(void)sigprocmask(SIG_BLOCK, denial, NULL);
 	if (setenv(TRIAL_DIRECTORY, trial_path(setup, number, "", path), 1) == 0 &&
 	    sandbox_keep(path))
 		return 0;
@@ -240,8 +240,8 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
     struct drill_run *run, struct error *err)
 {
 	struct listing before = {.count = 0};
-	sigset_t refusal;
-	int rc = keep_sandbox(setup, number, &refusal, err);
+	sigset_t denial;
+	int rc = claim_sandbox(setup, number, &denial, err);
 
 	if (rc == 0)
 		watch_begin(setup, &before);
@@ -253,7 +253,7 @@ int process_run(const struct setup *setup, size_t number, const char *target, co
 	 * Check whether the command was denied access to the user's own account. If the command
 	 * failed, its output already shows that error.
 	 */
-	if (sigtimedwait(&refusal, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
+	if (sigtimedwait(&denial, NULL, &(struct timespec){0}) > 0 && rc == 0 && run->status == 0)
 		rc = error_raise(err, ERR_RUN,
 		    "The command tried to use an estate (simulated AWS account) or a client "
 		    "configuration other than the trial's private copy. The drill blocked the "

@@ -48,14 +48,14 @@ int run_workers(struct setup *setup, struct drill_trial *trials, size_t count, s
 	const struct ports *ports = setup->request->ports;
 	pid_t *workers = calloc(count + 1, sizeof(*workers));
 	size_t started = 0, ended = 0;
-	bool is_enough = false;
+	bool should_stop = false;
 	int stop[2], rc = 0;
 
 	if (!workers || pipe2(stop, O_CLOEXEC) != 0) {
 		free(workers);
 		return error_raisef(err, ERR_RUN, "Cannot start a trial: %s", strerror(errno));
 	}
-	while (rc == 0 && !is_enough && ended < count) {
+	while (rc == 0 && !should_stop && ended < count) {
 		const pid_t pid = started > ended ? waitpid(-1, NULL, WNOHANG) : 0;
 
 		for (size_t i = 0; pid > 0 && i < started; i++) {
@@ -64,11 +64,11 @@ int run_workers(struct setup *setup, struct drill_trial *trials, size_t count, s
 			workers[i] = 0;
 			ended++;
 			rc = trial_load(setup, first + i, &trials[i], err);
-			is_enough = drill_weight(&trials[i]) >= stop_on;
+			should_stop = drill_severity(&trials[i]) >= stop_on;
 		}
 		for (; started < count && trials[started].n_runs > 0; started++)
 			ended++;
-		if (rc == 0 && !is_enough && started < count &&
+		if (rc == 0 && !should_stop && started < count &&
 		    started - ended < setup->request->jobs) {
 			workers[started] = fork();
 			if (workers[started] == 0)
@@ -104,7 +104,7 @@ static int prepare(struct setup *setup, struct error *err)
 	if (rc == 0)
 		rc = estate_open(path, false, NULL, request->ports, &estate, err);
 	if (rc == 0)
-		rc = drill_end_read(estate, NULL, NULL, &setup->start, err);
+		rc = drill_state_read(estate, NULL, NULL, &setup->start, err);
 	estate_close(estate);
 	return rc;
 }
@@ -113,7 +113,7 @@ static bool has_failed(const struct drill_request *request, const struct drill *
 {
 	for (size_t i = 0; i < drill->n_trials; i++) {
 		if (drill->trials[i].n_runs > 0 &&
-		    drill_weight(&drill->trials[i]) >= request->fail_on)
+		    drill_severity(&drill->trials[i]) >= request->fail_on)
 			return true;
 	}
 	return false;
@@ -128,14 +128,14 @@ static bool has_differences(const struct drill *drill, size_t from)
 	return false;
 }
 
-static void forget_different_ends(struct drill *drill, size_t from)
+static void reset_differing_trials(struct drill *drill, size_t from)
 {
 	for (size_t i = from; i < drill->n_trials; i++) {
 		struct drill_trial *trial = &drill->trials[i];
 
 		if (trial->differences.count > 0)
 			*trial = (struct drill_trial){trial->name, trial->change, trial->fault,
-			    trial->guess, trial->variant, trial->plain_weight};
+			    trial->guess, trial->variant, trial->original_severity};
 	}
 }
 
@@ -147,18 +147,18 @@ static int run_round(
     struct setup *setup, struct drill *drill, size_t from, const char *what, struct error *err)
 {
 	const struct drill_request *request = setup->request;
-	bool is_due = from < drill->n_trials;
+	bool needs_run = from < drill->n_trials;
 	int rc = pool_check(setup->pool, err);
 
-	while (rc == 0 && is_due) {
-		is_due = false;
+	while (rc == 0 && needs_run) {
+		needs_run = false;
 		rc = run_workers(setup, drill->trials + from, drill->n_trials - from,
-		    CLEAN_RUNS_MAX + from, what,
+		    BASELINE_RUNS_MAX + from, what,
 		    request->fails_fast ? request->fail_on : DRILL_VERDICTS, err);
 		if (rc == 0 && has_differences(drill, from))
-			rc = clean_run_later(setup, drill, &is_due, err);
-		if (is_due)
-			forget_different_ends(drill, from);
+			rc = baseline_run_again(setup, drill, &needs_run, err);
+		if (needs_run)
+			reset_differing_trials(drill, from);
 	}
 	drill->has_stopped = request->fails_fast && !request->only && has_failed(request, drill);
 	return rc;
@@ -174,12 +174,12 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
 	int rc = 0;
 
 	if (choose_wants_rerun(setup, drill))
-		rc = run_workers(
-		    setup, &twice, 1, CLEAN_RUNS_MAX + from, "Baseline runs", DRILL_VERDICTS, err);
+		rc = run_workers(setup, &twice, 1, BASELINE_RUNS_MAX + from, "Baseline runs",
+		    DRILL_VERDICTS, err);
 	if (rc != 0)
 		return rc;
 	choose_repetitions(setup, drill,
-	    twice.n_runs > 0 && twice.differences.count == 0 && !drill_is_endless(&twice));
+	    twice.n_runs > 0 && twice.differences.count == 0 && !drill_has_timeout(&twice));
 	return run_round(setup, drill, from, "Repeated trials", err);
 }
 
@@ -187,7 +187,7 @@ static int repeat_trials(struct setup *setup, struct drill *drill, struct error 
  * Removes the trials that never ran. Also removes '+rerun' trials that injected no fault, which is
  * normal because a second run may send fewer requests.
  */
-static void drop_idle_trials(const struct drill_request *request, struct drill *drill)
+static void drop_unused_trials(const struct drill_request *request, struct drill *drill)
 {
 	size_t kept = 0;
 
@@ -195,7 +195,7 @@ static void drop_idle_trials(const struct drill_request *request, struct drill *
 		const struct drill_trial *trial = &drill->trials[i];
 
 		if (trial->n_runs > 0 &&
-		    (request->only || trial->is_met || trial->variant != VARIANT_RERUN))
+		    (request->only || trial->was_injected || trial->variant != VARIANT_RERUN))
 			drill->trials[kept++] = *trial;
 	}
 	drill->n_trials = kept;
@@ -207,7 +207,7 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	struct setup setup = {.request = request, .pool = &drill->pool};
 	int rc;
 
-	*drill = (struct drill){.words = request->words, .n_words = request->n_words};
+	*drill = (struct drill){.argv = request->argv, .argc = request->argc};
 	/*
 	 * Reset SIGCHLD, because the kernel discards the exit statuses of children if that signal
 	 * is ignored.
@@ -215,18 +215,18 @@ int drill_run(const struct drill_request *request, struct drill *drill, struct b
 	(void)sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
 	rc = prepare(&setup, err);
 	if (rc == 0)
-		rc = clean_run(&setup, drill, explanation, err);
+		rc = baseline_run(&setup, drill, explanation, err);
 	if (rc == 0)
 		rc = choose_trials(&setup, drill, err);
 	if (rc == 0)
 		rc = run_round(&setup, drill, 0, "Trials", err);
 	if (rc == 0 && !request->only && !drill->has_stopped)
 		rc = repeat_trials(&setup, drill, err);
-	drop_idle_trials(request, drill);
-	drill->hidden = setup.passwords.hidden;
-	drill->closed = setup.passwords.closed;
-	drill_end_free(setup.clean);
-	drill_end_free(setup.start);
+	drop_unused_trials(request, drill);
+	drill->untraced_users = setup.passwords.untraced_users;
+	drill->locked_clusters = setup.passwords.locked_clusters;
+	drill_state_free(setup.baseline);
+	drill_state_free(setup.start);
 	isolation_end(&setup, drill);
 	return rc;
 }

@@ -81,7 +81,7 @@ bool trace_is_in_files(const struct setup *setup, size_t number, const struct tr
 	return search.is_found;
 }
 
-bool trace_is_in_texts(
+bool trace_is_in_command(
     const struct setup *setup, const struct drill_trial *trial, const struct trial_password *note)
 {
 	const struct drill_request *request = setup->request;
@@ -89,14 +89,14 @@ bool trace_is_in_texts(
 
 	for (char *const *variable = request->environment; variable && *variable; variable++)
 		search_text(&search, *variable);
-	for (size_t i = 0; i < request->n_words; i++)
-		search_text(&search, request->words[i]);
+	for (size_t i = 0; i < request->argc; i++)
+		search_text(&search, request->argv[i]);
 	for (size_t i = 0; i < trial->n_runs; i++)
 		search_text(&search, trial->runs[i].output);
 	return search.is_found;
 }
 
-bool trace_was_in_directory(const struct setup *setup, const struct trial_password *note)
+bool trace_was_in_original_files(const struct setup *setup, const struct trial_password *note)
 {
 	struct scan search = search_for(note);
 	char path[PATH_MAX];

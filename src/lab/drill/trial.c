@@ -33,13 +33,13 @@ int trial_open_estate(
 	    setup->request->ports, estate, err);
 }
 
-int trial_read_end(const struct setup *setup, size_t number, struct estate *estate,
-    struct drill_end **end, struct error *err)
+int trial_read_state(const struct setup *setup, size_t number, struct estate *estate,
+    struct drill_state **state, struct error *err)
 {
 	struct password_notes notes;
 	const int rc = traces_read(setup, number, TRIAL_PASSWORDS, &notes, err);
 
-	return rc == 0 ? drill_end_read(estate, setup->start, &notes, end, err) : rc;
+	return rc == 0 ? drill_state_read(estate, setup->start, &notes, state, err) : rc;
 }
 
 int trial_catch_up(const struct setup *setup, size_t number, unsigned minutes, struct error *err)
@@ -56,7 +56,7 @@ int trial_catch_up(const struct setup *setup, size_t number, unsigned minutes, s
 }
 
 /* Tracks the progress of the trial that is being executed. */
-struct course {
+struct execution {
 	const struct setup *setup;
 	size_t number;
 	struct drill_trial *trial;
@@ -66,40 +66,40 @@ struct course {
 	size_t last_run_begin; /* The size of the password log before the last run. */
 };
 
-static size_t file_size(const struct course *course, const char *name)
+static size_t file_size(const struct execution *execution, const char *name)
 {
 	char path[PATH_MAX];
 	struct stat status;
 
-	return stat(trial_path(course->setup, course->number, name, path), &status) == 0
+	return stat(trial_path(execution->setup, execution->number, name, path), &status) == 0
 		   ? (size_t)status.st_size
 		   : 0;
 }
 
-static int wait_until(struct course *course, unsigned minutes, struct error *err)
+static int wait_until(struct execution *execution, unsigned minutes, struct error *err)
 {
-	const unsigned step = minutes - course->minutes;
+	const unsigned step = minutes - execution->minutes;
 
-	course->minutes = minutes;
-	return step > 0 ? trial_catch_up(course->setup, course->number, step, err) : 0;
+	execution->minutes = minutes;
+	return step > 0 ? trial_catch_up(execution->setup, execution->number, step, err) : 0;
 }
 
 /*
  * Runs the command once. The fault is injected only into the first run, but a changed assumption
  * about AWS applies to every run.
  */
-static int run_once(struct course *course, struct error *err)
+static int run_once(struct execution *execution, struct error *err)
 {
-	struct drill_trial *trial = course->trial;
+	struct drill_trial *trial = execution->trial;
 	const char *guess = trial->guess >= 0 ? guess_name((enum guess_id)trial->guess) : NULL;
 	const char *target = NULL;
 
 	if (trial->change && trial->n_runs == 0)
-		target = pool_format(course->setup->pool, "%s:%u:%s", trial->change->kind,
+		target = pool_format(execution->setup->pool, "%s:%u:%s", trial->change->kind,
 		    trial->change->ordinal, trial_fault_name(trial->fault));
-	course->last_run_begin = file_size(course, TRIAL_PASSWORDS);
+	execution->last_run_begin = file_size(execution, TRIAL_PASSWORDS);
 	return process_run(
-	    course->setup, course->number, target, guess, &trial->runs[trial->n_runs++], err);
+	    execution->setup, execution->number, target, guess, &trial->runs[trial->n_runs++], err);
 }
 
 static bool has_failed(const struct drill_trial *trial)
@@ -107,13 +107,14 @@ static bool has_failed(const struct drill_trial *trial)
 	return trial->runs[trial->n_runs - 1].status != 0;
 }
 
-static int read_end(const struct course *course, struct drill_end **end, struct error *err)
+static int read_state(
+    const struct execution *execution, struct drill_state **state, struct error *err)
 {
 	struct estate *estate = NULL;
-	int rc = trial_open_estate(course->setup, course->number, &estate, err);
+	int rc = trial_open_estate(execution->setup, execution->number, &estate, err);
 
 	if (rc == 0)
-		rc = trial_read_end(course->setup, course->number, estate, end, err);
+		rc = trial_read_state(execution->setup, execution->number, estate, state, err);
 	estate_close(estate);
 	return rc;
 }
@@ -122,80 +123,81 @@ static int read_end(const struct course *course, struct drill_end **end, struct 
  * Lets background operations finish, and records whether they changed the state. If they didn't,
  * there is no need to test an immediate rerun.
  */
-static int wait_and_look(struct course *course, struct error *err)
+static int wait_and_compare(struct execution *execution, struct error *err)
 {
-	struct drill_end *before = NULL, *after = NULL;
+	struct drill_state *before = NULL, *after = NULL;
 	struct drill_differences differences = {.count = 0};
-	int rc = read_end(course, &before, err);
+	int rc = read_state(execution, &before, err);
 
 	if (rc == 0)
-		rc = wait_until(course, CATCH_UP_MINUTES, err);
+		rc = wait_until(execution, CATCH_UP_MINUTES, err);
 	if (rc == 0)
-		rc = read_end(course, &after, err);
+		rc = read_state(execution, &after, err);
 	if (rc == 0)
-		rc = drill_end_compare(course->setup->pool, before, after, &differences, err);
-	course->trial->has_lagged = differences.count > 0;
-	drill_end_free(before);
-	drill_end_free(after);
+		rc = drill_state_compare(execution->setup->pool, before, after, &differences, err);
+	execution->trial->had_pending_work = differences.count > 0;
+	drill_state_free(before);
+	drill_state_free(after);
 	return rc;
 }
 
 /* Reruns the command after a failure, as an operator would. */
-static int run_again(struct course *course, struct error *err)
+static int run_again(struct execution *execution, struct error *err)
 {
-	const struct drill_trial *trial = course->trial;
-	int rc = trial->variant == VARIANT_AT_ONCE ? run_once(course, err) : 0;
+	const struct drill_trial *trial = execution->trial;
+	int rc = trial->variant == VARIANT_AT_ONCE ? run_once(execution, err) : 0;
 
 	if (rc != 0 || !has_failed(trial))
 		return rc;
 	if (trial->change && !drill_is_repetition(trial))
-		rc = wait_and_look(course, err);
+		rc = wait_and_compare(execution, err);
 	else
-		rc = wait_until(course, CATCH_UP_MINUTES, err);
-	return rc == 0 ? run_once(course, err) : rc;
+		rc = wait_until(execution, CATCH_UP_MINUTES, err);
+	return rc == 0 ? run_once(execution, err) : rc;
 }
 
 static enum drill_verdict verdict_of(const struct drill_trial *trial)
 {
 	const struct drill_differences *differences = &trial->differences;
 
-	if (differences->count > 0 && differences->items[0].kind == END_LOST)
+	if (differences->count > 0 && differences->items[0].kind == DIFF_LOST)
 		return DRILL_LOST;
 	if (has_failed(trial))
 		return DRILL_STUCK;
 	if (differences->count > 0)
 		return DRILL_SILENT;
-	if (drill_is_endless(trial))
+	if (drill_has_timeout(trial))
 		return DRILL_STUCK;
 	return trial->n_runs == 1 ? DRILL_SAME : DRILL_RECOVERED;
 }
 
-static int judge(const struct course *course, struct error *err)
+static int evaluate(const struct execution *execution, struct error *err)
 {
-	const struct setup *setup = course->setup;
-	struct drill_trial *trial = course->trial;
-	struct drill_end *end = NULL;
+	const struct setup *setup = execution->setup;
+	struct drill_trial *trial = execution->trial;
+	struct drill_state *state = NULL;
 	struct estate *estate = NULL;
-	int rc = trial_open_estate(setup, course->number, &estate, err);
+	int rc = trial_open_estate(setup, execution->number, &estate, err);
 
-	trial->is_met = true;
+	trial->was_injected = true;
 	if (rc == 0 && trial->change)
 		rc = changes_find_fault(
-		    setup, course->number, estate, course->fault_run_end, trial, err);
+		    setup, execution->number, estate, execution->fault_run_end, trial, err);
 	if (rc == 0)
-		rc = trial_read_end(setup, course->number, estate, &end, err);
+		rc = trial_read_state(setup, execution->number, estate, &state, err);
 	if (rc == 0)
-		rc = drill_end_compare(setup->pool, setup->clean, end, &trial->differences, err);
+		rc = drill_state_compare(
+		    setup->pool, setup->baseline, state, &trial->differences, err);
 	if (rc == 0)
-		rc = exports_check(setup, course->number, end, trial, err);
+		rc = exports_check(setup, execution->number, state, trial, err);
 	if (rc == 0)
-		rc =
-		    passwords_check(setup, course->number, course->last_run_begin, end, trial, err);
+		rc = passwords_check(
+		    setup, execution->number, execution->last_run_begin, state, trial, err);
 	/* Check the output files last, so that differences in users and keys are listed first. */
 	if (rc == 0)
-		rc = outputs_check(setup, course->number, trial, err);
+		rc = outputs_check(setup, execution->number, trial, err);
 	trial->verdict = verdict_of(trial);
-	drill_end_free(end);
+	drill_state_free(state);
 	estate_close(estate);
 	return rc;
 }
@@ -211,10 +213,10 @@ static int turn_off_strict_mode(const struct setup *setup, size_t number, struct
 	return rc;
 }
 
-static int carry_out(
+static int execute_trial(
     const struct setup *setup, size_t number, struct drill_trial *trial, struct error *err)
 {
-	struct course course = {setup, number, trial};
+	struct execution execution = {setup, number, trial};
 	int rc = copy_for_trial(setup, number, err);
 
 	if (rc == 0 && setup->is_lenient)
@@ -222,22 +224,22 @@ static int carry_out(
 	if (rc == 0 && trial->variant == VARIANT_RERUN) {
 		rc = process_run(setup, number, NULL, NULL, &(struct drill_run){.status = 0}, err);
 		if (rc == 0)
-			rc = wait_until(&course, CATCH_UP_MINUTES / 2, err);
+			rc = wait_until(&execution, CATCH_UP_MINUTES / 2, err);
 	}
 	if (rc == 0)
-		rc = run_once(&course, err);
-	course.fault_run_end = file_size(&course, TRIAL_CHANGES);
+		rc = run_once(&execution, err);
+	execution.fault_run_end = file_size(&execution, TRIAL_CHANGES);
 	if (rc == 0 && trial->name && has_failed(trial))
-		rc = run_again(&course, err);
+		rc = run_again(&execution, err);
 	/*
 	 * Advance every trial to the same simulated time. Otherwise, a resource that expires in the
 	 * meantime would be reported as a difference.
 	 */
 	if (rc == 0)
-		rc = wait_until(&course, CATCH_UP_MINUTES, err);
+		rc = wait_until(&execution, CATCH_UP_MINUTES, err);
 	if (rc == 0)
-		rc = wait_until(&course, 2 * CATCH_UP_MINUTES, err);
-	return rc == 0 && trial->name ? judge(&course, err) : rc;
+		rc = wait_until(&execution, 2 * CATCH_UP_MINUTES, err);
+	return rc == 0 && trial->name ? evaluate(&execution, err) : rc;
 }
 
 /* Serializes a trial's result for the parent process, which parses it with read_result(). */
@@ -245,16 +247,16 @@ static int carry_out(
 static void write_result(const struct drill_trial *trial, struct bytes *out)
 {
 	bytes_append_u32(out, trial->verdict);
-	bytes_append_u32(out, trial->is_met);
-	bytes_append_u32(out, trial->has_gone_on);
-	bytes_append_u32(out, trial->has_lagged);
+	bytes_append_u32(out, trial->was_injected);
+	bytes_append_u32(out, trial->continued_after_fault);
+	bytes_append_u32(out, trial->had_pending_work);
 	bytes_append_blob(out, &trial->guesses, sizeof(trial->guesses));
 	bytes_append_text_blob(out, trial->command ? trial->command : "");
 	bytes_append_u32(out, (uint32_t)trial->n_runs);
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		bytes_append_u32(out, (uint32_t)trial->runs[i].status);
 		bytes_append_u32(out, trial->runs[i].timed_out);
-		bytes_append_u32(out, trial->runs[i].has_waited);
+		bytes_append_u32(out, trial->runs[i].advanced_clock);
 		bytes_append_text_blob(out, trial->runs[i].output);
 	}
 	bytes_append_u32(out, (uint32_t)trial->differences.count);
@@ -262,8 +264,8 @@ static void write_result(const struct drill_trial *trial, struct bytes *out)
 		bytes_append_u32(out, trial->differences.items[i].kind);
 		bytes_append_text_blob(out, trial->differences.items[i].subject);
 		bytes_append_text_blob(out, trial->differences.items[i].detail);
-		bytes_append_u32(out, trial->differences.items[i].thing);
-		bytes_append_u32(out, trial->differences.items[i].harm);
+		bytes_append_u32(out, trial->differences.items[i].resource);
+		bytes_append_u32(out, trial->differences.items[i].damage);
 		bytes_append_u32(out, trial->differences.items[i].holders);
 		bytes_append_u32(out, trial->differences.items[i].hsms);
 	}
@@ -280,7 +282,7 @@ void trial_work(const struct setup *setup, size_t number, struct drill_trial *tr
 	struct error err = ERROR_INIT;
 	struct bytes out = BYTES_INIT;
 	char path[PATH_MAX];
-	const int rc = carry_out(setup, number, trial, &err);
+	const int rc = execute_trial(setup, number, trial, &err);
 
 	/*
 	 * Delete the trial's directory. A baseline run has no name, and its directory is kept
@@ -312,9 +314,9 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 	size_t count;
 
 	trial->verdict = (enum drill_verdict)(bytes_read_u32(reader) % DRILL_VERDICTS);
-	trial->is_met = bytes_read_u32(reader) != 0;
-	trial->has_gone_on = bytes_read_u32(reader) != 0;
-	trial->has_lagged = bytes_read_u32(reader) != 0;
+	trial->was_injected = bytes_read_u32(reader) != 0;
+	trial->continued_after_fault = bytes_read_u32(reader) != 0;
+	trial->had_pending_work = bytes_read_u32(reader) != 0;
 	bytes_read_exactly(reader, &trial->guesses, sizeof(trial->guesses));
 	trial->command = read_text(pool, reader);
 	if (!trial->change)
@@ -323,7 +325,7 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 	for (size_t i = 0; i < trial->n_runs; i++) {
 		trial->runs[i].status = (int)bytes_read_u32(reader);
 		trial->runs[i].timed_out = bytes_read_u32(reader) != 0;
-		trial->runs[i].has_waited = bytes_read_u32(reader) != 0;
+		trial->runs[i].advanced_clock = bytes_read_u32(reader) != 0;
 		trial->runs[i].output = read_text(pool, reader);
 	}
 	count = bytes_read_u32(reader);
@@ -331,11 +333,11 @@ static bool read_result(struct pool *pool, struct bytes_reader *reader, struct d
 		struct drill_difference *item =
 		    POOL_ADD(pool, differences->items, differences->count);
 
-		item->kind = (enum drill_difference_kind)(bytes_read_u32(reader) % END_KINDS);
+		item->kind = (enum drill_difference_kind)(bytes_read_u32(reader) % DIFF_KINDS);
 		item->subject = read_text(pool, reader);
 		item->detail = read_text(pool, reader);
-		item->thing = (enum drill_thing)bytes_read_u32(reader);
-		item->harm = (enum drill_harm)bytes_read_u32(reader);
+		item->resource = (enum drill_resource)bytes_read_u32(reader);
+		item->damage = (enum drill_damage)bytes_read_u32(reader);
 		item->holders = bytes_read_u32(reader);
 		item->hsms = bytes_read_u32(reader);
 	}

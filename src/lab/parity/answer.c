@@ -30,7 +30,7 @@ size_t parity_object_length(const char *text)
 	return 0;
 }
 
-static bool read_json(struct answer *answer, const char *out, const char *err)
+static bool read_json(struct response *response, const char *out, const char *err)
 {
 	const char *at = out;
 	char reason[ERROR_TEXT_MAX / 4];
@@ -43,24 +43,24 @@ static bool read_json(struct answer *answer, const char *out, const char *err)
 			continue;
 		tries++;
 		len = parity_object_length(at);
-		answer->tree = json_parse(at, len, reason, sizeof(reason));
-		if (answer->tree)
+		response->tree = json_parse(at, len, reason, sizeof(reason));
+		if (response->tree)
 			break;
 	}
-	if (!answer->tree)
+	if (!response->tree)
 		return false;
 	/* Remove the "error" field, which localhsm adds only if LOCALHSM_ERROR_DETAIL is set. */
-	json_remove(answer->tree, "error");
-	if (!json_uint(json_member(answer->tree, "error_code"), &code))
+	json_remove(response->tree, "error");
+	if (!json_uint(json_member(response->tree, "error_code"), &code))
 		code = UINT64_MAX;
-	answer->kind = code == 0 ? KIND_SUCCESS : KIND_REFUSAL;
-	data = json_member(answer->tree, "data");
-	if (code == 1 && json_string(data) && json_count(answer->tree) == 2)
-		bytes_append_text(&answer->text, json_string(data));
+	response->kind = code == 0 ? KIND_SUCCESS : KIND_ERROR;
+	data = json_member(response->tree, "data");
+	if (code == 1 && json_string(data) && json_count(response->tree) == 2)
+		bytes_append_text(&response->text, json_string(data));
 	else if (code != 0)
-		json_print(answer->tree, 0, &answer->text);
-	bytes_append(&answer->around, out, (size_t)(at - out));
-	bytes_append_format(&answer->around, "\n%s\n%s", at + len, err);
+		json_print(response->tree, 0, &response->text);
+	bytes_append(&response->other_output, out, (size_t)(at - out));
+	bytes_append_format(&response->other_output, "\n%s\n%s", at + len, err);
 	return true;
 }
 
@@ -81,39 +81,39 @@ static const char *find_mark(const char *text, const char *mark)
  * Extracts a plain-text error message, including any indented continuation lines. The help text
  * that follows a usage error is discarded.
  */
-static bool read_message(struct answer *answer, const char *text, const char *other)
+static bool read_message(struct response *response, const char *text, const char *other)
 {
 	const char *usage = find_mark(text, "error:");
 	const char *at = usage ? usage : find_mark(text, "Error:");
 
 	if (!at)
 		return false;
-	answer->kind = usage ? KIND_USAGE : KIND_START;
-	bytes_append(&answer->around, text, (size_t)(at - text));
+	response->kind = usage ? KIND_USAGE : KIND_STARTUP_ERROR;
+	bytes_append(&response->other_output, text, (size_t)(at - text));
 	do {
 		size_t len;
 
 		at += strspn(at, " ");
 		len = strcspn(at, "\r\n");
-		bytes_append_text(&answer->text, answer->text.len > 0 ? " " : "");
-		bytes_append(&answer->text, at, len);
+		bytes_append_text(&response->text, response->text.len > 0 ? " " : "");
+		bytes_append(&response->text, at, len);
 		at += len + (at[len] == '\r');
 		at += *at == '\n';
 	} while (*at == ' ');
-	bytes_append_format(&answer->around, "\n%s\n%s", usage ? "" : at, other);
+	bytes_append_format(&response->other_output, "\n%s\n%s", usage ? "" : at, other);
 	return true;
 }
 
-void parity_read_answer(struct answer *answer, const struct json *record)
+void parity_read_response(struct response *response, const struct json *record)
 {
 	const char *out = json_text(record, "out"), *err = json_text(record, "err");
 	uint64_t status;
 
-	answer->status = json_uint(json_member(record, "status"), &status) ? (int)status : -1;
-	answer->kind = answer->status == 0 ? KIND_SUCCESS : KIND_SILENT;
-	if (!read_json(answer, out, err) && !read_message(answer, err, out) &&
-	    !read_message(answer, out, err))
-		bytes_append_format(&answer->around, "%s\n%s", out, err);
+	response->status = json_uint(json_member(record, "status"), &status) ? (int)status : -1;
+	response->kind = response->status == 0 ? KIND_SUCCESS : KIND_SILENT;
+	if (!read_json(response, out, err) && !read_message(response, err, out) &&
+	    !read_message(response, out, err))
+		bytes_append_format(&response->other_output, "%s\n%s", out, err);
 }
 
 static bool is_warning(const char *line)

@@ -132,12 +132,12 @@ void parity_write_text(struct json_writer *out, const char *name, const char *te
  * field.
  */
 static void write_difference(
-    struct json_writer *out, const char *path, const char *here, const char *there)
+    struct json_writer *out, const char *path, const char *local, const char *recorded)
 {
 	json_write_object(out, NULL);
 	parity_write_text(out, "path", path);
-	parity_write_text(out, "here", here);
-	parity_write_text(out, "there", there);
+	parity_write_text(out, "here", local);
+	parity_write_text(out, "there", recorded);
 	json_write_end(out);
 }
 
@@ -150,34 +150,34 @@ static bool is_reference(const char *text)
  * Pairs a new local key reference with the recorded reference in the same position. The pair is
  * skipped if the recorded reference was already paired in this response.
  */
-static void pair_references(struct field_walk *walk, const char *here, const char *there)
+static void pair_references(struct field_walk *walk, const char *local, const char *recorded)
 {
 	struct parity_comparison *comparison = walk->comparison;
 
-	if (!is_reference(here) || !is_reference(there) ||
-	    reference_number(comparison, HERE, here) > 0 ||
-	    reference_number(comparison, THERE, there) > walk->n_old_references ||
+	if (!is_reference(local) || !is_reference(recorded) ||
+	    reference_number(comparison, LOCAL, local) > 0 ||
+	    reference_number(comparison, RECORDED, recorded) > walk->n_old_references ||
 	    comparison->n_references == REFERENCES_MAX)
 		return;
-	comparison->references[HERE][comparison->n_references] = strtoull(here, NULL, 16);
-	comparison->references[THERE][comparison->n_references++] = strtoull(there, NULL, 16);
+	comparison->references[LOCAL][comparison->n_references] = strtoull(local, NULL, 16);
+	comparison->references[RECORDED][comparison->n_references++] = strtoull(recorded, NULL, 16);
 }
 
 static void compare_values(
-    struct field_walk *walk, const struct json *here, const struct json *there)
+    struct field_walk *walk, const struct json *local, const struct json *recorded)
 {
 	struct bytes ours = BYTES_INIT, theirs = BYTES_INIT;
 
-	pair_references(walk, json_string(here), json_string(there));
-	if (here)
-		json_print(here, 0, &ours);
-	if (there)
-		json_print(there, 0, &theirs);
-	parity_mask(walk->comparison, HERE, &ours);
-	parity_mask(walk->comparison, THERE, &theirs);
+	pair_references(walk, json_string(local), json_string(recorded));
+	if (local)
+		json_print(local, 0, &ours);
+	if (recorded)
+		json_print(recorded, 0, &theirs);
+	parity_mask(walk->comparison, LOCAL, &ours);
+	parity_mask(walk->comparison, RECORDED, &theirs);
 	if (strcmp(bytes_text(&ours), bytes_text(&theirs)) != 0)
 		write_difference(&walk->out, bytes_text(&walk->path),
-		    here ? bytes_text(&ours) : NULL, there ? bytes_text(&theirs) : NULL);
+		    local ? bytes_text(&ours) : NULL, recorded ? bytes_text(&theirs) : NULL);
 	bytes_done(&ours);
 	bytes_done(&theirs);
 }
@@ -240,7 +240,7 @@ static bool varies(const struct field_walk *walk, const struct json *parent,
  * cluster's owner has set it up. Such fields are ignored. The probe's own users still show whether
  * these fields have the expected format.
  */
-static bool is_set_up(
+static bool is_default_admin_state(
     const struct field_walk *walk, const struct json *child, const struct json *match)
 {
 	static const char *const states[] = {"locked", "mfa", "quorum", "cluster-coverage"};
@@ -259,7 +259,7 @@ static bool is_set_up(
 	return text_is_among(json_name(child), states, ARRAY_LENGTH(states));
 }
 
-static void compare(struct field_walk *walk, const struct json *here, const struct json *there);
+static void compare(struct field_walk *walk, const struct json *local, const struct json *recorded);
 
 /*
  * Compares the children of an object or array. For the local side, every child is compared. For the
@@ -281,10 +281,10 @@ static void compare_children(struct field_walk *walk, enum parity_side side,
 			bytes_append_format(&walk->path, "[%s]", name_of(child));
 		else
 			bytes_append_format(&walk->path, "[%zu]", index);
-		if (side == HERE && !varies(walk, parent, child, match) &&
-		    !is_set_up(walk, child, match))
+		if (side == LOCAL && !varies(walk, parent, child, match) &&
+		    !is_default_admin_state(walk, child, match))
 			compare(walk, child, match);
-		else if (side == THERE && !match)
+		else if (side == RECORDED && !match)
 			compare_values(walk, NULL, child);
 		if (walk->path.len > len)
 			walk->path.data[walk->path.len = len] = '\0';
@@ -293,35 +293,37 @@ static void compare_children(struct field_walk *walk, enum parity_side side,
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static void compare(struct field_walk *walk, const struct json *here, const struct json *there)
+static void compare(struct field_walk *walk, const struct json *local, const struct json *recorded)
 {
-	const enum json_type type = json_type_of(here);
+	const enum json_type type = json_type_of(local);
 
-	if (type != json_type_of(there) || (type != JSON_OBJECT && type != JSON_ARRAY) ||
-	    json_count(there) > CHILDREN_MAX) {
-		compare_values(walk, here, there);
+	if (type != json_type_of(recorded) || (type != JSON_OBJECT && type != JSON_ARRAY) ||
+	    json_count(recorded) > CHILDREN_MAX) {
+		compare_values(walk, local, recorded);
 		return;
 	}
-	compare_children(walk, HERE, here, there);
-	compare_children(walk, THERE, there, here);
+	compare_children(walk, LOCAL, local, recorded);
+	compare_children(walk, RECORDED, recorded, local);
 }
 
 void parity_compare_fields(struct parity_comparison *comparison, struct step *step)
 {
-	const struct json *here = step->answers[HERE].tree, *there = step->answers[THERE].tree;
-	const char *our_file = json_string(json_member(step->records[HERE], "file"));
-	const char *their_file = json_string(json_member(step->records[THERE], "file"));
+	const struct json *local = step->responses[LOCAL].tree,
+			  *recorded = step->responses[RECORDED].tree;
+	const char *our_file = json_string(json_member(step->records[LOCAL], "file"));
+	const char *their_file = json_string(json_member(step->records[RECORDED], "file"));
 	struct field_walk walk = {comparison, comparison->n_references};
 	struct bytes line = BYTES_INIT;
 
 	json_writer_init_tree(&walk.out);
 	json_write_array(&walk.out, NULL);
-	if (here && there)
-		compare(&walk, here, there);
-	else if (here || there)
-		write_difference(&walk.out, "error_code", here ? "0" : NULL, there ? "0" : NULL);
-	if (!here && parity_find_new_line(
-			 json_text(step->records[HERE], "out"), step->records[THERE], true, &line))
+	if (local && recorded)
+		compare(&walk, local, recorded);
+	else if (local || recorded)
+		write_difference(
+		    &walk.out, "error_code", local ? "0" : NULL, recorded ? "0" : NULL);
+	if (!local && parity_find_new_line(json_text(step->records[LOCAL], "out"),
+			  step->records[RECORDED], true, &line))
 		write_difference(&walk.out, "out", bytes_text(&line), NULL);
 	if (our_file && their_file && strcmp(our_file, their_file) != 0)
 		write_difference(&walk.out, "file", our_file, their_file);

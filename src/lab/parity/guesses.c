@@ -29,7 +29,7 @@ struct guess {
 };
 
 /* Lists the parts of the output that each assumption affects, apart from success or failure. */
-static const struct subject {
+static const struct guess_scope {
 	const char *paths[4]; /* fnmatch() patterns for the affected JSON fields. */
 	/* The steps that test the assumption, if the command history doesn't identify them. */
 	const char *steps[3];
@@ -38,8 +38,8 @@ static const struct subject {
 	 * True if the steps test only part of the assumption, so they can refute it but never
 	 * confirm it.
 	 */
-	bool has_more;
-} subjects[GUESS_COUNT + LENIENCY_COUNT] = {
+	bool is_partly_tested;
+} scopes[GUESS_COUNT + LENIENCY_COUNT] = {
     [GUESS_EXPIRED_TOKEN] = {.wording = true},
     [GUESS_UNKNOWN_TOKEN] = {.wording = true},
     [GUESS_NO_KEY_MATCHES] = {.wording = true},
@@ -60,13 +60,13 @@ static const struct subject {
     [GUESS_LIST_ORDER] = {.steps = {"user-order", "key-order"}, .file = true},
     [GUESS_DUPLICATE_KEY_ID] = {.steps = {"same-id", "same-id-pair"}},
     [GUESS_KEY_LIMITS] = {.steps = {"longest-id", "label-characters", "widest-exponent"},
-	.has_more = true},
+	.is_partly_tested = true},
     [GUESS_SESSION_PROMPTS] = {.steps = {"session-whole", "session"}, .extra_output = true},
     [GUESS_SESSION_ANSWERS] = {.steps = {"session"}},
 };
 
 static const struct {
-	const char *name, *what, *doubt;
+	const char *name, *what, *assumption;
 } leniencies[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) {#name, what, NULL},
 #define DOUBTFUL(name, what, aws) {#name, what, what " " aws},
@@ -85,62 +85,62 @@ static bool is_in_journal(const struct step *step, int id)
 	return false;
 }
 
-static bool rests_on(const struct step *step, const struct guess *guess)
+static bool depends_on_guess(const struct step *step, const struct guess *guess)
 {
-	const enum answer_kind kind = step->answers[HERE].kind;
+	const enum response_kind kind = step->responses[LOCAL].kind;
 
 	if (guess->id < 0)
 		return step->error == guess->error;
 	if (guess->id == GUESS_CLI_EXIT_STATUS)
-		return step->has_statuses && (kind == KIND_REFUSAL || kind == KIND_USAGE);
-	if (subjects[guess->id].steps[0] ||
+		return step->has_statuses && (kind == KIND_ERROR || kind == KIND_USAGE);
+	if (scopes[guess->id].steps[0] ||
 	    (guess->id < GUESS_COUNT && guess_is_standing((enum guess_id)guess->id)))
 		return text_is_among(
-		    step->name, subjects[guess->id].steps, ARRAY_LENGTH(subjects->steps));
+		    step->name, scopes[guess->id].steps, ARRAY_LENGTH(scopes->steps));
 	return is_in_journal(step, guess->id);
 }
 
-static bool differs_in(const struct step *step, const struct subject *subject)
+static bool differs_in(const struct step *step, const struct guess_scope *scope)
 {
 	for (const struct json *each = json_first(step->differences); each;
 	     each = json_next(each)) {
 		const char *path = json_text(each, "path");
 
-		if (subject->file && strcmp(path, "file") == 0)
+		if (scope->file && strcmp(path, "file") == 0)
 			return true;
-		for (size_t i = 0; i < ARRAY_LENGTH(subject->paths) && subject->paths[i]; i++) {
-			if (fnmatch(subject->paths[i], path, 0) == 0)
+		for (size_t i = 0; i < ARRAY_LENGTH(scope->paths) && scope->paths[i]; i++) {
+			if (fnmatch(scope->paths[i], path, 0) == 0)
 				return true;
 		}
 	}
-	return (subject->wording && step->verdict == WORDING) ||
-	       (subject->extra_output && step->extra_output.len > 0);
+	return (scope->wording && step->verdict == WORDING) ||
+	       (scope->extra_output && step->extra_output.len > 0);
 }
 
 static enum guess_result judge(const struct step *step, const struct guess *guess)
 {
-	static const struct subject text = {.wording = true};
-	const struct subject *subject = guess->id < 0 ? &text : &subjects[guess->id];
+	static const struct guess_scope text = {.wording = true};
+	const struct guess_scope *scope = guess->id < 0 ? &text : &scopes[guess->id];
 	/*
 	 * A step may deliberately send a request that only localhsm accepts. Its failure on the
 	 * real cluster then says nothing about the other assumptions.
 	 */
 	const bool is_explained =
 	    guess->id < GUESS_COUNT && step->guesses && strstr(step->guesses, GUESS_LENIENCY_MARK);
-	const bool has_files = json_string(json_member(step->records[HERE], "file")) &&
-			       json_string(json_member(step->records[THERE], "file"));
+	const bool has_files = json_string(json_member(step->records[LOCAL], "file")) &&
+			       json_string(json_member(step->records[RECORDED], "file"));
 
 	if (step->verdict == NOT_COMPARED)
 		return UNTESTED;
 	if (guess->id == GUESS_CLI_EXIT_STATUS)
-		return step->answers[HERE].status == step->answers[THERE].status ? CONFIRMED
-										 : REFUTED;
+		return step->responses[LOCAL].status == step->responses[RECORDED].status ? CONFIRMED
+											 : REFUTED;
 	if ((step->verdict == LENIENT && !is_explained) || step->verdict == TOO_STRICT ||
-	    differs_in(step, subject))
+	    differs_in(step, scope))
 		return REFUTED;
-	if (subject->file && !has_files)
+	if (scope->file && !has_files)
 		return UNTESTED;
-	return step->verdict == SAME && !subject->has_more ? CONFIRMED : OPEN;
+	return step->verdict == SAME && !scope->is_partly_tested ? CONFIRMED : OPEN;
 }
 
 /* Finds the first 'len' bytes of 'argument' in 'text', as a whole word or number. */
@@ -187,14 +187,14 @@ static bool replace_arguments(
  * Appends an error message in the form that errors.def uses. For a startup error, this removes the
  * surrounding Error: "..." wrapper.
  */
-static void append_message(const struct answer *answer, struct bytes *out)
+static void append_message(const struct response *response, struct bytes *out)
 {
 	static const char frame[] = "Error: \"";
-	const struct bytes *text = &answer->text;
+	const struct bytes *text = &response->text;
 	const size_t len = strlen(frame);
 
-	if (answer->kind == KIND_START && starts_with(bytes_text(text), frame) && text->len > len &&
-	    text->data[text->len - 1] == '"')
+	if (response->kind == KIND_STARTUP_ERROR && starts_with(bytes_text(text), frame) &&
+	    text->len > len && text->data[text->len - 1] == '"')
 		bytes_append(out, text->data + len, text->len - len - 1);
 	else
 		bytes_append_text(out, bytes_text(text));
@@ -204,7 +204,7 @@ static void append_message(const struct answer *answer, struct bytes *out)
  * Returns true if the template is safe to suggest. It must not contain a name from the probe or a
  * masked value, because those would be arguments that localhsm doesn't supply.
  */
-static bool is_general(const char *template)
+static bool is_usable_template(const char *template)
 {
 	return *template != '\0' && quoted_is_printable(template) && !strstr(template, "lhprobe") &&
 	       !strchr(template, '<') && strlen(template) < ERROR_TEXT_MAX;
@@ -216,19 +216,20 @@ static bool is_general(const char *template)
  */
 static void append_line(const struct step *step, struct bytes *line)
 {
-	const struct answer *there = &step->answers[THERE];
+	const struct response *recorded = &step->responses[RECORDED];
 	struct bytes ours = BYTES_INIT, theirs = BYTES_INIT, template = BYTES_INIT;
 	struct error form = ERROR_INIT;
 
 	error_raise(&form, step->error, ARGUMENT, ARGUMENT, ARGUMENT, ARGUMENT, ARGUMENT, ARGUMENT);
-	append_message(&step->answers[HERE], &ours);
-	append_message(there, &theirs);
-	if ((there->kind == KIND_START || json_string(json_member(there->tree, "data"))) &&
+	append_message(&step->responses[LOCAL], &ours);
+	append_message(recorded, &theirs);
+	if ((recorded->kind == KIND_STARTUP_ERROR ||
+		json_string(json_member(recorded->tree, "data"))) &&
 	    replace_arguments(form.text, bytes_text(&ours), bytes_text(&theirs), &template) &&
-	    !bytes_failed(&template) && is_general(bytes_text(&template))) {
+	    !bytes_failed(&template) && is_usable_template(bytes_text(&template))) {
 		bytes_append_format(line, "ERROR(%d, %s, %s, ", (int)step->error,
 		    error_name(step->error),
-		    there->kind == KIND_START ? "CLASS_START" : "CLASS_ANSWER");
+		    recorded->kind == KIND_STARTUP_ERROR ? "CLASS_START" : "CLASS_ANSWER");
 		/* A printable string is quoted the same way in C as in JSON. */
 		json_print_string(bytes_text(&template), line);
 		bytes_append_text(line, ", ");
@@ -276,7 +277,7 @@ static void write_guess(
 	enum guess_result result = UNTESTED;
 	size_t i = 0;
 
-	while (i < comparison->n_steps && !rests_on(&comparison->steps[i], guess))
+	while (i < comparison->n_steps && !depends_on_guess(&comparison->steps[i], guess))
 		i++;
 	if (i == comparison->n_steps)
 		return;
@@ -288,7 +289,7 @@ static void write_guess(
 	for (; i < comparison->n_steps; i++) {
 		const struct step *step = &comparison->steps[i];
 
-		if (!rests_on(step, guess))
+		if (!depends_on_guess(step, guess))
 			continue;
 		json_write_text(out, NULL, step->name);
 		if (judge(step, guess) > result)
@@ -315,10 +316,10 @@ void parity_write_guesses(struct json_writer *out, const struct parity_compariso
 			    &(struct guess){error_name(code), "text", error_text(code), -1, code});
 	}
 	for (int i = 0; i < LENIENCY_COUNT; i++) {
-		if (leniencies[i].doubt)
+		if (leniencies[i].assumption)
 			write_guess(out, comparison,
-			    &(struct guess){leniencies[i].name, "leniency", leniencies[i].doubt,
-				GUESS_COUNT + i});
+			    &(struct guess){leniencies[i].name, "leniency",
+				leniencies[i].assumption, GUESS_COUNT + i});
 	}
 	json_write_end(out);
 }

@@ -16,7 +16,7 @@
 /* For each of the two clusters, lists its JSON field name and its name in the report. */
 static const struct {
 	const char *field, *name;
-} sides[SIDES] = {[HERE] = {"here", "localhsm"}, [THERE] = {"there", "recording"}};
+} sides[SIDES] = {[LOCAL] = {"here", "localhsm"}, [RECORDED] = {"there", "recording"}};
 
 static const struct json *first(const struct json *object, const char *list)
 {
@@ -44,14 +44,14 @@ static size_t number(const struct json *object, const char *name)
 /* Prints the local and recorded values of a field or an exit status. */
 static void say_values(struct page *page, const struct json *item)
 {
-	for (enum parity_side side = HERE; side < SIDES; side++) {
+	for (enum parity_side side = LOCAL; side < SIDES; side++) {
 		const char *value = json_string(json_member(item, sides[side].field));
 
 		if (value && *value != '\0')
 			page_quote(page, value);
 		else
 			page_say(page, "%s", value ? "empty" : "missing");
-		page_say(page, "%s", side == HERE ? " in localhsm, but " : " in the recording");
+		page_say(page, "%s", side == LOCAL ? " in localhsm, but " : " in the recording");
 	}
 }
 
@@ -73,7 +73,7 @@ static void put_differences(struct page *page, const struct json *differences)
 /* Prints the error message from each cluster, or says that the step succeeded on that cluster. */
 static void put_messages(struct page *page, const struct json *step)
 {
-	for (enum parity_side side = HERE; side < SIDES; side++) {
+	for (enum parity_side side = LOCAL; side < SIDES; side++) {
 		const char *message = json_string(json_member(step, sides[side].field));
 
 		page_say(page, "%s: ", sides[side].name);
@@ -101,7 +101,7 @@ static void put_step(struct page *page, const struct json *step)
 }
 
 static void put_steps(
-    struct page *page, const struct json *steps, const struct verdict_words *verdict)
+    struct page *page, const struct json *steps, const struct verdict_strings *verdict)
 {
 	const struct json *step = find(steps, "verdict", verdict->name);
 
@@ -143,7 +143,7 @@ static void put_evidence(struct page *page, const struct json *step)
 		if (!has(step, "verdict", parity_verdicts[verdict].name))
 			continue;
 		page_quote(page, json_text(step, "step"));
-		page_put(page, PAGE_DETAIL, ": %s.", parity_verdicts[verdict].of_step);
+		page_put(page, PAGE_DETAIL, ": %s.", parity_verdicts[verdict].step_sentence);
 	}
 }
 

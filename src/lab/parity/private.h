@@ -11,14 +11,14 @@
 /* This is more than ten times the number of keys that the probe creates. */
 #define REFERENCES_MAX 1024
 
-enum parity_side { HERE, THERE, SIDES };
+enum parity_side { LOCAL, RECORDED, SIDES };
 
 enum verdict { NOT_COMPARED, LENIENT, TOO_STRICT, FIELDS, WORDING, SAME, VERDICTS };
-extern const struct verdict_words {
-	const char *name;         /* The value that appears in JSON output. */
-	const char *heading;      /* The heading of the report section that lists these steps. */
-	const char *introduction; /* The first paragraph of the section. */
-	const char *of_step;      /* A sentence that describes a single step with this result. */
+extern const struct verdict_strings {
+	const char *name;          /* The value that appears in JSON output. */
+	const char *heading;       /* The heading of the report section that lists these steps. */
+	const char *introduction;  /* The first paragraph of the section. */
+	const char *step_sentence; /* A sentence that describes a single step with this result. */
 } parity_verdicts[VERDICTS];
 
 /* The reasons why a step can't be compared. */
@@ -33,7 +33,7 @@ enum skip_reason {
 	SKIP_BLOCKED_BOTH,
 	SKIP_REASONS
 };
-extern const struct skip_words {
+extern const struct skip_strings {
 	const char *name;        /* The value that appears in JSON output. */
 	const char *explanation; /* The sentence that introduces the list of skipped steps. */
 } parity_skip_reasons[SKIP_REASONS];
@@ -42,21 +42,21 @@ extern const struct skip_words {
  * Classifies a command's response. KIND_STARTUP_ERROR means that the client failed before it could
  * run the command. KIND_SILENT means that the command failed without a message.
  */
-enum answer_kind { KIND_SUCCESS, KIND_REFUSAL, KIND_USAGE, KIND_START, KIND_SILENT, KINDS };
+enum response_kind { KIND_SUCCESS, KIND_ERROR, KIND_USAGE, KIND_STARTUP_ERROR, KIND_SILENT, KINDS };
 
-struct answer {
-	enum answer_kind kind;
+struct response {
+	enum response_kind kind;
 	int status; /* The exit status, or -1 if the command ran in an interactive session. */
-	struct json *tree;   /* The parsed response, or NULL if the response is not JSON. */
-	struct bytes text;   /* The error message, if the command failed. */
-	struct bytes around; /* All remaining output, such as prompts and log lines. */
+	struct json *tree;         /* The parsed response, or NULL if the response is not JSON. */
+	struct bytes text;         /* The error message, if the command failed. */
+	struct bytes other_output; /* All remaining output, such as prompts and log lines. */
 };
 
 struct step {
 	const char *name;
 	/* An entry is NULL if that recording doesn't contain the step. */
 	const struct json *records[SIDES];
-	struct answer answers[SIDES];
+	struct response responses[SIDES];
 	enum verdict verdict;
 	enum skip_reason reason;
 	/* True if this step or one of its prerequisites succeeded on only one cluster. */
@@ -92,7 +92,7 @@ struct parity_comparison {
  * Returns the length of the JSON object at the start of 'text', or 0 if the object is unterminated.
  */
 size_t parity_object_length(const char *text);
-void parity_read_answer(struct answer *answer, const struct json *record);
+void parity_read_response(struct response *response, const struct json *record);
 /*
  * Finds the first line of 'text' that doesn't appear in the record's output, and appends it to
  * 'line'. Returns false if there is no such line.

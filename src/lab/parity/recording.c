@@ -18,7 +18,7 @@
 #define RECORDING_MAX ((size_t)16 << 20)
 #define STEPS_MAX 4000
 
-#define REFUSAL(what)                                                                              \
+#define INVALID_RECORDING(what)                                                                    \
 	"%s, line %zu: " what ". Use the unedited output of one run of 'bash probe >FILE'"
 
 struct recording_reader {
@@ -55,31 +55,34 @@ static const struct json_field step_fields[] = {
     {"file", JSON_STRING, 0, JSON_NOWHERE},
 };
 
-static int refuse(const struct recording_reader *reader, const char *what)
+static int raise_invalid(const struct recording_reader *reader, const char *what)
 {
-	return error_raisef(reader->err, ERR_LAB, REFUSAL("%s"), reader->path, reader->line, what);
+	return error_raisef(
+	    reader->err, ERR_LAB, INVALID_RECORDING("%s"), reader->path, reader->line, what);
 }
 
-static int refuse_member(void *context, const struct json_fault *fault)
+static int raise_invalid_field(void *context, const struct json_fault *fault)
 {
 	const struct recording_reader *reader = context;
 
 	if (fault->kind == JSON_FAULT_MISSING)
 		return error_raisef(reader->err, ERR_LAB,
-		    REFUSAL("The record is missing the required field '%s'"), reader->path,
-		    reader->line, fault->name);
-	return error_raisef(reader->err, ERR_LAB, REFUSAL("The field '%s' has an invalid value"),
-	    reader->path, reader->line, fault->name);
+		    INVALID_RECORDING("The record is missing the required field '%s'"),
+		    reader->path, reader->line, fault->name);
+	return error_raisef(reader->err, ERR_LAB,
+	    INVALID_RECORDING("The field '%s' has an invalid value"), reader->path, reader->line,
+	    fault->name);
 }
 
 static int check_header(struct recording_reader *reader, const struct json *header)
 {
-	const struct json_reader members = {refuse_member, reader, JSON_NULL_IS_NONE};
+	const struct json_reader members = {raise_invalid_field, reader, JSON_NULL_IS_NONE};
 	const struct json *format = json_member(header, "format");
 	const char *date = json_string(json_member(header, "date"));
 
 	if (json_type_of(format) != JSON_NUMBER)
-		return refuse(reader, "The first record isn't the header of a probe recording");
+		return raise_invalid(
+		    reader, "The first record isn't the header of a probe recording");
 	if (json_number(format) != FORMAT)
 		return error_raisef(reader->err, ERR_LAB,
 		    "%s uses recording format %g, but this version of localhsm reads only format "
@@ -87,24 +90,25 @@ static int check_header(struct recording_reader *reader, const struct json *head
 		    "Use the version of localhsm that the probe script came from",
 		    reader->path, json_number(format), FORMAT);
 	if (date && fnmatch("[0-9][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]", date, 0) != 0)
-		return refuse_member(reader, &(struct json_fault){JSON_FAULT_VALUE, "date"});
+		return raise_invalid_field(reader, &(struct json_fault){JSON_FAULT_VALUE, "date"});
 	return json_read_object(&members, header, header_fields, ARRAY_LENGTH(header_fields), NULL);
 }
 
 static int add_step(struct recording_reader *reader, const struct json *record)
 {
-	const struct json_reader members = {refuse_member, reader, JSON_NULL_IS_NONE};
+	const struct json_reader members = {raise_invalid_field, reader, JSON_NULL_IS_NONE};
 	struct json *steps = reader->recording->steps;
 	const char *name = json_text(record, "step");
 	int rc;
 
 	if (json_member(record, "format"))
-		return refuse(
+		return raise_invalid(
 		    reader, "The file contains a second recording, which starts on this line");
 	if (json_count(steps) == STEPS_MAX)
-		return refuse(reader, "The recording has more than " DIGITS_OF(STEPS_MAX) " steps");
+		return raise_invalid(
+		    reader, "The recording has more than " DIGITS_OF(STEPS_MAX) " steps");
 	if (json_member(steps, name))
-		return refuse(reader, "This step appears twice in the recording");
+		return raise_invalid(reader, "This step appears twice in the recording");
 	rc = json_read_object(&members, record, step_fields, ARRAY_LENGTH(step_fields), NULL);
 	if (rc == 0 && !json_set(steps, name, json_copy(record)))
 		rc = error_raise(reader->err, ERR_MEMORY);
@@ -120,8 +124,8 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    REFUSAL("The record isn't valid JSON (within the record, at %s)"), reader->path,
-		    reader->line, reason);
+		    INVALID_RECORDING("The record isn't valid JSON (within the record, at %s)"),
+		    reader->path, reader->line, reason);
 	if (!recording->header) {
 		recording->header = record;
 		return check_header(reader, record);
@@ -156,7 +160,7 @@ static int read_records(struct recording_reader *reader, const char *text)
 		size_t len = *text == '{' ? parity_object_length(text) : strcspn(text, "\r\n");
 
 		if (len == 0 && strstr(text, "\n{"))
-			return refuse(reader, "The JSON record on this line is incomplete");
+			return raise_invalid(reader, "The JSON record on this line is incomplete");
 		if (len == 0) {
 			recording->cut_line = reader->line;
 			break;

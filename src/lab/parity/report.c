@@ -15,7 +15,7 @@
  * history. The last of these is the step's own command, whose details are stored in 'step' unless
  * it is NULL. If the history is too short, '*next' ends up past its end.
  */
-static void take_entries(const struct journal_report *journal, size_t *next,
+static void consume_entries(const struct journal_report *journal, size_t *next,
     const struct json *record, struct step *step)
 {
 	size_t count = (size_t)json_number(json_member(record, "commands"));
@@ -35,23 +35,23 @@ static void take_entries(const struct journal_report *journal, size_t *next,
  * Pairs the steps of the two recordings by name. Returns false if the command history doesn't line
  * up with the local steps, because history entries would then be attributed to the wrong step.
  */
-static bool list_steps(struct parity_comparison *comparison, const struct recording *here,
-    const struct journal_report *journal, const struct recording *there)
+static bool list_steps(struct parity_comparison *comparison, const struct recording *local,
+    const struct journal_report *journal, const struct recording *recorded)
 {
 	const struct json *record;
 	size_t next = 0;
 
-	take_entries(journal, &next, here->header, NULL);
-	for (record = json_first(here->steps); record; record = json_next(record)) {
+	consume_entries(journal, &next, local->header, NULL);
+	for (record = json_first(local->steps); record; record = json_next(record)) {
 		struct step *step = &comparison->steps[comparison->n_steps++];
 
 		*step = (struct step){
-		    json_name(record), {record, json_member(there->steps, json_name(record))}};
-		take_entries(journal, &next, record, step);
+		    json_name(record), {record, json_member(recorded->steps, json_name(record))}};
+		consume_entries(journal, &next, record, step);
 	}
-	take_entries(journal, &next, here->end, NULL);
-	for (record = json_first(there->steps); record; record = json_next(record)) {
-		if (!json_member(here->steps, json_name(record)))
+	consume_entries(journal, &next, local->end, NULL);
+	for (record = json_first(recorded->steps); record; record = json_next(record)) {
+		if (!json_member(local->steps, json_name(record)))
 			comparison->steps[comparison->n_steps++] =
 			    (struct step){json_name(record), {NULL, record}};
 	}
@@ -121,24 +121,24 @@ static void write_summary(struct json_writer *out, const struct json *header, co
 	json_write_unsigned(out, "same-answer", counts[SAME]);
 }
 
-static void write_notes(struct json_writer *out, const struct recording *there)
+static void write_notes(struct json_writer *out, const struct recording *recorded)
 {
-	const size_t n_left = json_count(json_member(there->end, "left"));
+	const size_t n_left = json_count(json_member(recorded->end, "left"));
 
 	json_write_array(out, "notes");
-	if (json_bool(json_member(there->header, "simulated")))
+	if (json_bool(json_member(recorded->header, "simulated")))
 		json_write_text(out, NULL,
 		    "This recording was created with localhsm, not with a real cluster. It tells "
 		    "you "
 		    "nothing about how AWS behaves");
-	if (there->cut_line > 0)
+	if (recorded->cut_line > 0)
 		write_format(out, NULL,
 		    "The recording is truncated. The partial record on line %zu was ignored",
-		    there->cut_line);
-	if (!there->end)
+		    recorded->cut_line);
+	if (!recorded->end)
 		write_format(out, NULL,
 		    "The recording is incomplete, because the probe's final record is missing%s",
-		    json_number(json_member(there->header, "level")) > 1
+		    json_number(json_member(recorded->header, "level")) > 1
 			? ". The probe might have left test users and keys on the cluster. To "
 			  "delete "
 			  "them, run the probe again with --clean"
@@ -148,16 +148,16 @@ static void write_notes(struct json_writer *out, const struct recording *there)
 		    "The probe couldn't delete %zu of the test users and keys that it created. To "
 		    "delete them, run the probe again with --clean",
 		    n_left);
-	if (there->n_skipped == 1)
+	if (recorded->n_skipped == 1)
 		write_format(out, NULL,
 		    "Line %zu of the recording was ignored, because it isn't a JSON record",
-		    there->first_skipped);
-	if (there->n_skipped > 1)
+		    recorded->first_skipped);
+	if (recorded->n_skipped > 1)
 		write_format(out, NULL,
 		    "%zu lines of the recording were ignored, because they aren't JSON records. "
 		    "The "
 		    "first is line %zu",
-		    there->n_skipped, there->first_skipped);
+		    recorded->n_skipped, recorded->first_skipped);
 	json_write_end(out);
 }
 
@@ -168,9 +168,9 @@ static void write_notes(struct json_writer *out, const struct recording *there)
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {
     [KIND_SUCCESS] = "Successful commands had a different exit status on the real cluster",
-    [KIND_REFUSAL] = "Rejected commands had a different exit status on the real cluster",
+    [KIND_ERROR] = "Rejected commands had a different exit status on the real cluster",
     [KIND_USAGE] = "Usage errors had a different exit status on the real cluster",
-    [KIND_START] = "Startup errors had a different exit status on the real cluster",
+    [KIND_STARTUP_ERROR] = "Startup errors had a different exit status on the real cluster",
     [KIND_SILENT] =
 	"Commands that failed without a message had a different exit status on the real cluster",
     [EXTRA_OUTPUT] =
@@ -181,8 +181,8 @@ static bool has_finding(const struct step *step, unsigned finding)
 {
 	if (finding == EXTRA_OUTPUT)
 		return step->extra_output.len > 0;
-	return step->has_statuses && step->answers[HERE].kind == finding &&
-	       step->answers[HERE].status != step->answers[THERE].status;
+	return step->has_statuses && step->responses[LOCAL].kind == finding &&
+	       step->responses[LOCAL].status != step->responses[RECORDED].status;
 }
 
 /*
@@ -208,8 +208,8 @@ static void write_finding(
 	if (finding == EXTRA_OUTPUT) {
 		parity_write_text(out, "there", bytes_text(&first->extra_output));
 	} else {
-		write_format(out, "here", "%d", first->answers[HERE].status);
-		write_format(out, "there", "%d", first->answers[THERE].status);
+		write_format(out, "here", "%d", first->responses[LOCAL].status);
+		write_format(out, "there", "%d", first->responses[RECORDED].status);
 	}
 	json_write_end(out);
 }
@@ -221,9 +221,9 @@ static void write_step(struct json_writer *out, const struct step *step)
 	json_write_text(out, "verdict", parity_verdicts[step->verdict].name);
 	json_write_optional(out, "reason", parity_skip_reasons[step->reason].name);
 	if (step->verdict == WORDING || step->verdict == TOO_STRICT)
-		parity_write_text(out, "here", bytes_text(&step->answers[HERE].text));
+		parity_write_text(out, "here", bytes_text(&step->responses[LOCAL].text));
 	if (step->verdict == WORDING || step->verdict == LENIENT)
-		parity_write_text(out, "there", bytes_text(&step->answers[THERE].text));
+		parity_write_text(out, "there", bytes_text(&step->responses[RECORDED].text));
 	if (step->verdict == FIELDS)
 		json_write_value(out, "differences", step->differences);
 	parity_write_leniencies(out, step);
@@ -231,20 +231,21 @@ static void write_step(struct json_writer *out, const struct step *step)
 }
 
 /* Compares all steps and returns the report. Returns NULL if memory runs out. */
-static struct json *make_report(struct parity_comparison *comparison, const struct recording *there)
+static struct json *make_report(
+    struct parity_comparison *comparison, const struct recording *recorded)
 {
 	size_t counts[VERDICTS] = {0};
 	struct json_writer out;
 
 	for (size_t i = 0; i < comparison->n_steps; i++) {
 		parity_compare_step(comparison, &comparison->steps[i],
-		    json_bool(json_member(there->header, "simulated")));
+		    json_bool(json_member(recorded->header, "simulated")));
 		counts[comparison->steps[i].verdict]++;
 	}
 	json_writer_init_tree(&out);
 	json_write_object(&out, NULL);
-	write_summary(&out, there->header, counts);
-	write_notes(&out, there);
+	write_summary(&out, recorded->header, counts);
+	write_notes(&out, recorded);
 	json_write_array(&out, "findings");
 	for (unsigned finding = 0; finding < FINDINGS; finding++)
 		write_finding(&out, comparison, finding);
@@ -261,29 +262,29 @@ static struct json *make_report(struct parity_comparison *comparison, const stru
 
 static void step_done(struct step *step)
 {
-	for (enum parity_side side = HERE; side < SIDES; side++) {
-		json_free(step->answers[side].tree);
-		bytes_done(&step->answers[side].text);
-		bytes_done(&step->answers[side].around);
+	for (enum parity_side side = LOCAL; side < SIDES; side++) {
+		json_free(step->responses[side].tree);
+		bytes_done(&step->responses[side].text);
+		bytes_done(&step->responses[side].other_output);
 	}
 	json_free(step->differences);
 	bytes_done(&step->extra_output);
 }
 
-int parity_compare(const struct recording *here, const struct journal_report *journal,
-    const struct recording *there, struct json **report, struct error *err)
+int parity_compare(const struct recording *local, const struct journal_report *journal,
+    const struct recording *recorded, struct json **report, struct error *err)
 {
 	struct parity_comparison comparison = {
-	    calloc(json_count(here->steps) + json_count(there->steps), sizeof(struct step))};
+	    calloc(json_count(local->steps) + json_count(recorded->steps), sizeof(struct step))};
 	int rc = 0;
 
 	if (!comparison.steps)
 		return error_raise(err, ERR_MEMORY);
-	if (!list_steps(&comparison, here, journal, there))
+	if (!list_steps(&comparison, local, journal, recorded))
 		rc = error_raise(err, ERR_INTERNAL,
 		    "Can't compare the results, because the temporary cluster's command history "
 		    "doesn't match the steps that the probe script ran");
-	else if ((*report = make_report(&comparison, there)) == NULL)
+	else if ((*report = make_report(&comparison, recorded)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)
 		rc = error_raise(err, ERR_LAB,

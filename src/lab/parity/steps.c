@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 
-const struct verdict_words parity_verdicts[VERDICTS] = {
+const struct verdict_strings parity_verdicts[VERDICTS] = {
     [NOT_COMPARED] = {"not compared", "Steps that weren't compared"},
     [LENIENT] = {"lenient", "Steps that succeeded only in localhsm",
 	"localhsm is too lenient: these commands failed on the real cluster. A script that uses "
@@ -27,7 +27,7 @@ const struct verdict_words parity_verdicts[VERDICTS] = {
     [SAME] = {"same"},
 };
 
-const struct skip_words parity_skip_reasons[SKIP_REASONS] = {
+const struct skip_strings parity_skip_reasons[SKIP_REASONS] = {
     [SKIP_NOT_RECORDED] = {"not recorded", "These steps are missing from the recording"},
     [SKIP_UNKNOWN] = {"unknown to this version",
 	"These steps are in the recording, but this version of the probe doesn't have them"},
@@ -83,17 +83,17 @@ static bool lists_diverged_key(const struct parity_comparison *comparison, const
 
 static int count_sides(const struct step *step, const char *flag)
 {
-	return json_bool(json_member(step->records[HERE], flag)) +
-	       json_bool(json_member(step->records[THERE], flag));
+	return json_bool(json_member(step->records[LOCAL], flag)) +
+	       json_bool(json_member(step->records[RECORDED], flag));
 }
 
 static enum skip_reason find_reason(const struct step *step)
 {
-	const struct json *here = step->records[HERE], *there = step->records[THERE];
+	const struct json *local = step->records[LOCAL], *recorded = step->records[RECORDED];
 
-	if (!here || !there)
-		return here ? SKIP_NOT_RECORDED : SKIP_UNKNOWN;
-	if (strcmp(json_text(here, "words"), json_text(there, "words")) != 0)
+	if (!local || !recorded)
+		return local ? SKIP_NOT_RECORDED : SKIP_UNKNOWN;
+	if (strcmp(json_text(local, "words"), json_text(recorded, "words")) != 0)
 		return SKIP_CHANGED;
 	if (count_sides(step, "timeout") > 0)
 		return SKIP_TIMED_OUT;
@@ -106,16 +106,16 @@ static enum skip_reason find_reason(const struct step *step)
 
 static enum verdict find_verdict(struct parity_comparison *comparison, struct step *step)
 {
-	struct answer *here = &step->answers[HERE], *there = &step->answers[THERE];
+	struct response *local = &step->responses[LOCAL], *recorded = &step->responses[RECORDED];
 
-	parity_mask(comparison, HERE, &here->text);
-	parity_mask(comparison, THERE, &there->text);
+	parity_mask(comparison, LOCAL, &local->text);
+	parity_mask(comparison, RECORDED, &recorded->text);
 	if (step->has_diverged)
-		return here->kind == KIND_SUCCESS ? LENIENT : TOO_STRICT;
-	if (here->kind != there->kind ||
-	    strcmp(bytes_text(&here->text), bytes_text(&there->text)) != 0)
+		return local->kind == KIND_SUCCESS ? LENIENT : TOO_STRICT;
+	if (local->kind != recorded->kind ||
+	    strcmp(bytes_text(&local->text), bytes_text(&recorded->text)) != 0)
 		return WORDING;
-	if (here->kind == KIND_SUCCESS)
+	if (local->kind == KIND_SUCCESS)
 		parity_compare_fields(comparison, step);
 	if (lists_diverged_key(comparison, step)) {
 		step->reason = SKIP_DIVERGED;
@@ -127,23 +127,25 @@ static enum verdict find_verdict(struct parity_comparison *comparison, struct st
 void parity_compare_step(
     struct parity_comparison *comparison, struct step *step, bool is_self_check)
 {
-	struct answer *here = &step->answers[HERE], *there = &step->answers[THERE];
-	const struct json *need = json_first(json_member(step->records[HERE], "needs"));
+	struct response *local = &step->responses[LOCAL], *recorded = &step->responses[RECORDED];
+	const struct json *need = json_first(json_member(step->records[LOCAL], "needs"));
 
 	for (; json_string(need); need = json_next(need))
 		step->has_diverged |=
 		    has_diverged(comparison, json_string(need), strlen(json_string(need)));
 	step->reason = find_reason(step);
-	if (!step->records[HERE] || !step->records[THERE] || count_sides(step, "blocked") > 0)
+	if (!step->records[LOCAL] || !step->records[RECORDED] || count_sides(step, "blocked") > 0)
 		return;
-	parity_read_answer(here, step->records[HERE]);
-	parity_read_answer(there, step->records[THERE]);
-	step->has_diverged |= (here->kind == KIND_SUCCESS) != (there->kind == KIND_SUCCESS);
+	parity_read_response(local, step->records[LOCAL]);
+	parity_read_response(recorded, step->records[RECORDED]);
+	step->has_diverged |= (local->kind == KIND_SUCCESS) != (recorded->kind == KIND_SUCCESS);
 	step->verdict = step->reason != SKIP_NONE ? NOT_COMPARED : find_verdict(comparison, step);
 	if (step->verdict == NOT_COMPARED)
 		return;
-	step->has_statuses = here->kind == there->kind && here->status >= 0 && there->status >= 0;
-	parity_find_new_line(
-	    bytes_text(&there->around), step->records[HERE], is_self_check, &step->extra_output);
-	comparison->failed |= bytes_failed(&there->around) || bytes_failed(&step->extra_output);
+	step->has_statuses =
+	    local->kind == recorded->kind && local->status >= 0 && recorded->status >= 0;
+	parity_find_new_line(bytes_text(&recorded->other_output), step->records[LOCAL],
+	    is_self_check, &step->extra_output);
+	comparison->failed |=
+	    bytes_failed(&recorded->other_output) || bytes_failed(&step->extra_output);
 }

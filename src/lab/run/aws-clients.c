@@ -60,7 +60,7 @@ static int write_profiles(const struct redirection *to, struct error *err)
 	struct bytes config = BYTES_INIT, credentials = BYTES_INIT;
 	int rc;
 
-	aws_profiles_imitate(to->request, to->url, &config, &credentials);
+	aws_profiles_write_dummies(to->request, to->url, &config, &credentials);
 	rc = workspace_write(to->scratch, CONFIG_FILE, &config, PRIVATE_FILE, err);
 	if (rc == 0)
 		rc =

@@ -16,7 +16,7 @@ static const char *const resolved[] = {"region", "output"};
 static const char *const preferences[] = {"cli_binary_format", "cli_follow_urlparam", "cli_pager",
     "cli_timestamp_format", "max_attempts", "parameter_validation", "retry_mode"};
 
-struct imitation {
+struct profile_writer {
 	const char *url;
 	struct bytes *config, *credentials;
 	struct bytes selected; /* The settings that were copied from the user's selected profile. */
@@ -41,36 +41,36 @@ static void begin_profile(struct bytes *out, const char *name, bool is_in_config
 
 static void copy_line(void *context, const struct aws_profile_line *line)
 {
-	struct imitation *imitation = context;
-	struct bytes *out = line->is_in_config ? imitation->config : imitation->credentials;
+	struct profile_writer *writer = context;
+	struct bytes *out = line->is_in_config ? writer->config : writer->credentials;
 	bool is_preference = line->name && text_is_among_any_case(
 					       line->name, preferences, ARRAY_LENGTH(preferences));
 
 	if (is_preference && line->is_selected && line->is_in_config)
-		append_option(&imitation->selected, line->name, line->value);
+		append_option(&writer->selected, line->name, line->value);
 	if (strcmp(line->profile, "default") == 0)
 		return;
 	if (!line->name)
-		begin_profile(out, line->profile, line->is_in_config, imitation->url);
+		begin_profile(out, line->profile, line->is_in_config, writer->url);
 	else if (is_preference ||
 		 text_is_among_any_case(line->name, resolved, ARRAY_LENGTH(resolved)))
 		append_option(out, line->name, line->value);
 }
 
-void aws_profiles_imitate(const struct run_redirection *request, const char *url,
+void aws_profiles_write_dummies(const struct run_redirection *request, const char *url,
     struct bytes *config, struct bytes *credentials)
 {
-	struct imitation imitation = {url, config, credentials, BYTES_INIT};
+	struct profile_writer writer = {url, config, credentials, BYTES_INIT};
 
-	if (request->each_profile_line(copy_line, &imitation, NULL) != 0) {
+	if (request->each_profile_line(copy_line, &writer, NULL) != 0) {
 		bytes_clear(config);
 		bytes_clear(credentials);
-		bytes_clear(&imitation.selected);
+		bytes_clear(&writer.selected);
 	}
 	begin_profile(config, "default", false, url);
 	append_option(config, "region", request->region);
 	append_option(config, "output", request->output);
-	bytes_append_text(config, bytes_text(&imitation.selected));
+	bytes_append_text(config, bytes_text(&writer.selected));
 	begin_profile(credentials, "default", false, url);
-	bytes_done(&imitation.selected);
+	bytes_done(&writer.selected);
 }

@@ -13,7 +13,7 @@ struct run_redirection;
  * Region, and output settings, but uses dummy credentials and the endpoint 'url'. The user's
  * selected profile becomes the default profile.
  */
-void aws_profiles_imitate(const struct run_redirection *request, const char *url,
+void aws_profiles_write_dummies(const struct run_redirection *request, const char *url,
     struct bytes *config, struct bytes *credentials);
 
 #endif

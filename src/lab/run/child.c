@@ -19,16 +19,16 @@
 #define STATUS_SIGNALED 128
 
 /* We handle SIGCHLD ourselves, and forward the other signals to the child. */
-static const int held[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM,
-    SIGWINCH, SIGTSTP, SIGTTIN, SIGTTOU, SIGCONT};
+static const int blocked_signals[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2,
+    SIGALRM, SIGWINCH, SIGTSTP, SIGTTIN, SIGTTOU, SIGCONT};
 
-static sigset_t held_signals(void)
+static sigset_t blocked_signal_set(void)
 {
 	sigset_t set;
 
 	sigemptyset(&set);
-	for (size_t i = 0; i < ARRAY_LENGTH(held); i++)
-		sigaddset(&set, held[i]);
+	for (size_t i = 0; i < ARRAY_LENGTH(blocked_signals); i++)
+		sigaddset(&set, blocked_signals[i]);
 	return set;
 }
 
@@ -62,7 +62,7 @@ static void restore(const struct inheritance *inheritance)
 
 void child_block_signals(void)
 {
-	const sigset_t set = held_signals();
+	const sigset_t set = blocked_signal_set();
 
 	/*
 	 * Reset SIGCHLD, because the kernel discards the child's exit status if that signal is
@@ -91,7 +91,7 @@ static _Noreturn void execute(
 	_exit(STATUS_RUN_FAILED);
 }
 
-static int refuse_start(struct error *err)
+static int raise_start_error(struct error *err)
 {
 	return error_raisef(err, ERR_RUN, "Cannot start a process: %s", strerror(errno));
 }
@@ -117,13 +117,13 @@ static int spawn(struct child *child, char *const *argv, const struct inheritanc
 	int report[2], rc = 0;
 
 	if (pipe2(report, O_CLOEXEC) != 0)
-		return refuse_start(err);
+		return raise_start_error(err);
 	child->pid = fork();
 	if (child->pid == 0)
 		execute(argv, inheritance, parent, report[1]);
 	if (child->pid < 0)
-		rc = refuse_start(err);
-	sigpending(&child->early);
+		rc = raise_start_error(err);
+	sigpending(&child->early_signals);
 	close(report[1]);
 	if (rc == 0)
 		rc = check_execution(child, argv[0], report[0], err);
@@ -147,7 +147,7 @@ int child_start(struct child *child, const char *const *words, size_t count,
 
 static bool has_reached_child(const struct child *child, const siginfo_t *info)
 {
-	if (sigismember(&child->early, info->si_signo))
+	if (sigismember(&child->early_signals, info->si_signo))
 		return false;
 	/*
 	 * If the child sent the signal, assume that it signaled its whole process group, as with
@@ -162,7 +162,7 @@ static bool has_reached_child(const struct child *child, const siginfo_t *info)
 }
 
 /* Raises a signal in this process with the signal's default action. */
-static void take_signal(int number)
+static void raise_with_default_action(int number)
 {
 	sigset_t set, before;
 
@@ -187,7 +187,7 @@ static bool has_terminal(void)
  * Suspends this process when the child is suspended, because the shell's job control sees only this
  * process. The child is resumed when we are.
  */
-static void stop_with(const struct child *child, int number)
+static void suspend_with_child(const struct child *child, int number)
 {
 	/*
 	 * Without a terminal, this isn't job control. Keep running, because the sender may resume
@@ -195,7 +195,7 @@ static void stop_with(const struct child *child, int number)
 	 */
 	if (number == SIGSTOP ? tcgetpgrp(STDIN_FILENO) < 0 : !has_terminal())
 		return;
-	take_signal(number);
+	raise_with_default_action(number);
 	(void)kill(child->pid, SIGCONT);
 }
 
@@ -220,7 +220,7 @@ static bool has_ended(struct child *child)
 	if (!reap(child, &status))
 		return false;
 	if (WIFSTOPPED(status)) {
-		stop_with(child, WSTOPSIG(status));
+		suspend_with_child(child, WSTOPSIG(status));
 		return false;
 	}
 	if (WIFSIGNALED(status))
@@ -233,16 +233,16 @@ static bool has_ended(struct child *child)
 bool child_wait(struct child *child, unsigned milliseconds)
 {
 	const struct timespec limit = {milliseconds / 1000, (long)(milliseconds % 1000) * 1000000};
-	const sigset_t set = held_signals();
+	const sigset_t set = blocked_signal_set();
 	siginfo_t info;
 	int number = sigtimedwait(&set, &info, &limit);
 
 	if (number == SIGINT || number == SIGTERM || number == SIGHUP)
-		child->ending = number;
+		child->exit_request = number;
 	if (number > 0 && number != SIGCHLD) {
 		if (!has_reached_child(child, &info))
 			(void)kill(child->pid, number);
-		sigdelset(&child->early, number);
+		sigdelset(&child->early_signals, number);
 	}
 	return has_ended(child);
 }
@@ -262,5 +262,5 @@ void child_raise_signal(const struct child *child)
 	 * signal as a crash in localhsm.
 	 */
 	(void)prctl(PR_SET_DUMPABLE, 0);
-	take_signal(child->signal);
+	raise_with_default_action(child->signal);
 }

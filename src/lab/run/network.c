@@ -133,7 +133,7 @@ static int enter_as_root(void)
 	return failure != 0 ? failure : mapping;
 }
 
-static int raise_loopback(void)
+static int enable_loopback(void)
 {
 	struct ifreq request = {.ifr_name = "lo", .ifr_flags = IFF_UP};
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), failure;
@@ -151,7 +151,7 @@ static int enter(void)
 
 	if (failure != 0)
 		failure = geteuid() == 0 ? enter_as_root() : enter_as_user();
-	return failure == 0 ? raise_loopback() : failure;
+	return failure == 0 ? enable_loopback() : failure;
 }
 
 /*
@@ -170,10 +170,10 @@ static int try_in_child(void)
 int network_guard(
     enum network_policy policy, network_warn_fn *warn, void *context, struct error *err)
 {
-	const int refusal = policy == NETWORK_KEPT ? 0 : try_in_child();
+	const int denial = policy == NETWORK_KEPT ? 0 : try_in_child();
 	char warning[ERROR_TEXT_MAX];
 
-	if (policy != NETWORK_KEPT && refusal == 0) {
+	if (policy != NETWORK_KEPT && denial == 0) {
 		const int failure = enter();
 
 		if (failure == 0)
@@ -184,11 +184,11 @@ int network_guard(
 	}
 	if (policy == NETWORK_QUIET)
 		return 0;
-	if (refusal != 0) {
+	if (denial != 0) {
 		(void)snprintf(warning, sizeof(warning),
 		    "The command can reach the network: this system allows no network namespace "
 		    "(%s). Your AWS credentials are still hidden%s",
-		    strerror(refusal),
+		    strerror(denial),
 		    policy == NETWORK_OPTIONAL ? ". --network turns this warning off" : "");
 		warn(context, warning);
 	}

@@ -55,7 +55,8 @@ static void drop_capabilities(void)
 	(void)syscall(SYS_capset, &header, sets);
 }
 
-int run_hide_places(const struct scratch *scratch, const struct bytes *places, struct error *err)
+int run_hide_user_directories(
+    const struct scratch *scratch, const struct bytes *places, struct error *err)
 {
 	/*
 	 * Don't create a new sandbox under 'localhsm drill', because the drill's own sandbox is

@@ -46,7 +46,7 @@ static int link_program(const char *search, const struct scratch *scratch, const
 	(void)snprintf(link, sizeof(link), PROGRAMS_DIRECTORY "/%s", name);
 	if (file_is_program(program) && !is_found_first(search, name, program) &&
 	    symlinkat(program, descriptor_fd(scratch->directory), link) != 0)
-		rc = workspace_refuse(scratch, link, err);
+		rc = workspace_raise_write_error(scratch, link, err);
 	free(program);
 	return rc;
 }

@@ -64,7 +64,7 @@ const char *workspace_path(const struct scratch *scratch, const char *name, char
 	return buffer;
 }
 
-int workspace_refuse(const struct scratch *scratch, const char *name, struct error *err)
+int workspace_raise_write_error(const struct scratch *scratch, const char *name, struct error *err)
 {
 	return error_raisef(err, ERR_RUN, "Cannot write %s/%s: %s. Set TMPDIR to another directory",
 	    scratch->path, name, strerror(errno));
@@ -73,7 +73,7 @@ int workspace_refuse(const struct scratch *scratch, const char *name, struct err
 int workspace_add_directory(const struct scratch *scratch, const char *name, struct error *err)
 {
 	if (mkdirat(descriptor_fd(scratch->directory), name, S_IRWXU) != 0)
-		return workspace_refuse(scratch, name, err);
+		return workspace_raise_write_error(scratch, name, err);
 	return 0;
 }
 
@@ -97,7 +97,7 @@ int workspace_write(const struct scratch *scratch, const char *name, struct byte
 	if (bytes_failed(text))
 		rc = error_raise(err, ERR_MEMORY);
 	else if (!write_file(descriptor_fd(scratch->directory), name, text, mode))
-		rc = workspace_refuse(scratch, name, err);
+		rc = workspace_raise_write_error(scratch, name, err);
 	bytes_done(text);
 	return rc;
 }

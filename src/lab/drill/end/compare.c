@@ -3,20 +3,20 @@
 
 #include "base/plural.h"
 
-struct end_comparison {
+struct state_comparison {
 	struct pool *pool;
-	const struct drill_end *clean, *end;
+	const struct drill_state *baseline, *state;
 	struct drill_differences found;
 	struct bytes detail; /* Accumulates the description of the next difference. */
 };
 
-static struct drill_difference *report(struct end_comparison *c, enum drill_difference_kind kind,
-    const struct end_item *item, enum drill_harm harm)
+static struct drill_difference *report(struct state_comparison *c, enum drill_difference_kind kind,
+    const struct state_item *item, enum drill_damage damage)
 {
 	struct drill_difference *found = POOL_ADD(c->pool, c->found.items, c->found.count);
 
 	*found = (struct drill_difference){kind, pool_text(c->pool, item->subject),
-	    pool_take(c->pool, &c->detail), item->thing, harm};
+	    pool_take(c->pool, &c->detail), item->resource, damage};
 	return found;
 }
 
@@ -24,21 +24,21 @@ static struct drill_difference *report(struct end_comparison *c, enum drill_diff
  * Returns true if the trial lost key material that the baseline run keeps. A private key counts as
  * lost even if its public key remains.
  */
-static bool is_lost(const struct end_comparison *c, const struct value *old)
+static bool is_lost(const struct state_comparison *c, const struct known_value *old)
 {
-	const struct value *clean = end_find_value(c->clean, old->text);
-	const struct value *kept = end_find_value(c->end, old->text);
-	enum end_material left = kept ? kept->material : NO_MATERIAL;
+	const struct known_value *baseline = state_find_value(c->baseline, old->text);
+	const struct known_value *kept = state_find_value(c->state, old->text);
+	enum material_kind left = kept ? kept->material : NO_MATERIAL;
 
-	return clean && left < clean->material && left < old->material;
+	return baseline && left < baseline->material && left < old->material;
 }
 
-size_t drill_end_count_removed(const struct drill_end *end)
+size_t drill_state_count_removed(const struct drill_state *state)
 {
 	size_t count = 0;
 
-	for (const struct value *old = end->start->values; old; old = old->next) {
-		const struct value *kept = end_find_value(end, old->text);
+	for (const struct known_value *old = state->start->values; old; old = old->next) {
+		const struct known_value *kept = state_find_value(state, old->text);
 
 		count += old->material == SECRET_MATERIAL &&
 			 (!kept || kept->material != SECRET_MATERIAL);
@@ -50,16 +50,16 @@ size_t drill_end_count_removed(const struct drill_end *end)
  * Describes how one "name=value" property differs from the baseline. An empty value or a missing
  * property means that the property is not set.
  */
-static void append_change(struct bytes *out, const char *clean, const char *end)
+static void append_change(struct bytes *out, const char *baseline, const char *state)
 {
-	const char *wanted = *clean ? strchr(clean, '=') + 1 : "";
-	const char *value = *end ? strchr(end, '=') + 1 : "";
-	const char *shown = *value ? end : clean, *rest = strchr(shown, '=') + 1;
+	const char *wanted = *baseline ? strchr(baseline, '=') + 1 : "";
+	const char *value = *state ? strchr(state, '=') + 1 : "";
+	const char *shown = *value ? state : baseline, *rest = strchr(shown, '=') + 1;
 
 	bytes_append_format(out, "%s%s %s", out->len > 0 ? ", and " : "",
-	    *value ? "has" : "does not have", *rest == *END_PHRASE ? rest + 1 : shown);
+	    *value ? "has" : "does not have", *rest == *PHRASE_MARKER ? rest + 1 : shown);
 	if (*value && *wanted)
-		bytes_append_format(out, " instead of %s", wanted + (*wanted == *END_PHRASE));
+		bytes_append_format(out, " instead of %s", wanted + (*wanted == *PHRASE_MARKER));
 	else if (*value)
 		bytes_append_text(out, " unexpectedly");
 }
@@ -68,52 +68,53 @@ static void append_change(struct bytes *out, const char *clean, const char *end)
  * Decides whether a changed resource counts as damage. A cluster that has gained or lost a single
  * HSM doesn't count, because the command may have stopped while replacing that HSM.
  */
-static enum drill_harm harm_of_pair(
-    const struct end_comparison *c, const struct end_item *clean, const struct end_item *item)
+static enum drill_damage classify_change(const struct state_comparison *c,
+    const struct state_item *baseline, const struct state_item *item)
 {
-	const struct drill_end *start = c->end->start->unchanged;
-	const struct end_item *old =
+	const struct drill_state *start = c->state->start->unchanged;
+	const struct state_item *old =
 	    array_find(item, start->items, start->n_items, sizeof(*item), compare_texts);
-	const size_t had = old ? old->amount : 0;
+	const size_t had = old ? old->n_active_hsms : 0;
 
-	if (item->amount > clean->amount && item->amount > had + 1)
-		return HARM_DOUBLED;
-	if (item->amount < clean->amount &&
-	    (item->amount + 1 < had || (item->amount == 0 && had > 0)))
-		return HARM_GONE;
-	return item->is_out_of_use && !clean->is_out_of_use && !(old && old->is_out_of_use)
-		   ? HARM_GONE
-		   : HARM_NONE;
+	if (item->n_active_hsms > baseline->n_active_hsms && item->n_active_hsms > had + 1)
+		return DAMAGE_DUPLICATE;
+	if (item->n_active_hsms < baseline->n_active_hsms &&
+	    (item->n_active_hsms + 1 < had || (item->n_active_hsms == 0 && had > 0)))
+		return DAMAGE_LOSS;
+	return item->is_unusable && !baseline->is_unusable && !(old && old->is_unusable)
+		   ? DAMAGE_LOSS
+		   : DAMAGE_NONE;
 }
 
 static void report_pair(
-    struct end_comparison *c, const struct end_item *clean, const struct end_item *item)
+    struct state_comparison *c, const struct state_item *baseline, const struct state_item *item)
 {
-	const char *was = bytes_text(&clean->inconsistency), *is = bytes_text(&item->inconsistency);
+	const char *was = bytes_text(&baseline->inconsistency),
+		   *is = bytes_text(&item->inconsistency);
 
 	if (strcmp(was, is) != 0) {
 		bytes_append_format(&c->detail, "%s%s%s", *is ? is : "is consistent across HSMs",
 		    *was ? ", but after the baseline run it " : "", was);
-		report(
-		    c, *was ? END_CHANGED : END_INCONSISTENT, item, harm_of_pair(c, clean, item));
+		report(c, *was ? DIFF_CHANGED : DIFF_INCONSISTENT, item,
+		    classify_change(c, baseline, item));
 		return;
 	}
-	for (const char *a = bytes_text(&clean->properties), *b = bytes_text(&item->properties);
-	     *a || *b; a = end_next_property(a), b = end_next_property(b)) {
+	for (const char *a = bytes_text(&baseline->properties), *b = bytes_text(&item->properties);
+	     *a || *b; a = state_next_property(a), b = state_next_property(b)) {
 		if (strcmp(a, b) != 0)
 			append_change(&c->detail, a, b);
 	}
-	report(c, END_CHANGED, item, harm_of_pair(c, clean, item));
+	report(c, DIFF_CHANGED, item, classify_change(c, baseline, item));
 }
 
-static size_t count_items(const struct drill_end *end, const char *subject)
+static size_t count_items(const struct drill_state *state, const char *subject)
 {
 	const size_t first = array_lower_bound(
-	    &subject, end->items, end->n_items, sizeof(*end->items), compare_texts);
+	    &subject, state->items, state->n_items, sizeof(*state->items), compare_texts);
 	size_t count = 0;
 
-	while (end->items && first + count < end->n_items &&
-	       strcmp(end->items[first + count].subject, subject) == 0)
+	while (state->items && first + count < state->n_items &&
+	       strcmp(state->items[first + count].subject, subject) == 0)
 		count++;
 	return count;
 }
@@ -131,29 +132,29 @@ static void append_times(struct bytes *out, const char *before, size_t count)
  * leftover resources whose names contain a placeholder aren't duplicates, because their real names
  * may differ.
  */
-static enum drill_harm harm_of_number(
-    const struct end_comparison *c, const struct end_item *item, size_t count, size_t wanted)
+static enum drill_damage classify_count(
+    const struct state_comparison *c, const struct state_item *item, size_t count, size_t wanted)
 {
-	const size_t had = count_items(c->end->start->unchanged, item->subject);
+	const size_t had = count_items(c->state->start->unchanged, item->subject);
 	const bool has_own_name =
 	    !strstr(item->subject, NAME_VARIES) && !strstr(item->subject, "<new>");
 
 	if (count < wanted)
-		return count < had ? HARM_GONE : HARM_NONE;
-	return count > had && (wanted > 0 || item->is_further || (count > 1 && has_own_name))
-		   ? HARM_DOUBLED
-		   : HARM_NONE;
+		return count < had ? DAMAGE_LOSS : DAMAGE_NONE;
+	return count > had && (wanted > 0 || item->is_extra_cluster || (count > 1 && has_own_name))
+		   ? DAMAGE_DUPLICATE
+		   : DAMAGE_NONE;
 }
 
 /*
  * Reports that the trial and the baseline have different numbers of resources with this item's
  * name.
  */
-static void report_number(struct end_comparison *c, const struct end_item *item)
+static void report_number(struct state_comparison *c, const struct state_item *item)
 {
-	size_t wanted = count_items(c->clean, item->subject);
-	size_t count = count_items(c->end, item->subject);
-	enum drill_difference_kind extra = wanted > 0 ? END_DOUBLED : END_LEFT_OVER;
+	size_t wanted = count_items(c->baseline, item->subject);
+	size_t count = count_items(c->state, item->subject);
+	enum drill_difference_kind extra = wanted > 0 ? DIFF_DUPLICATED : DIFF_LEFT_OVER;
 	const bool names_holders = wanted == 0 && count == 1 && item->hsms > 0;
 	struct drill_difference *found;
 
@@ -167,7 +168,7 @@ static void report_number(struct end_comparison *c, const struct end_item *item)
 		bytes_append_format(
 		    &c->detail, " on %zu of %zu %s", item->holders, COUNTED(item->hsms, "HSM"));
 	found = report(
-	    c, count < wanted ? END_MISSING : extra, item, harm_of_number(c, item, count, wanted));
+	    c, count < wanted ? DIFF_MISSING : extra, item, classify_count(c, item, count, wanted));
 	found->holders = names_holders ? (unsigned)item->holders : 0;
 	found->hsms = names_holders ? (unsigned)item->hsms : 0;
 }
@@ -176,14 +177,14 @@ static void report_number(struct end_comparison *c, const struct end_item *item)
  * Returns a sorted, NULL-terminated array of the items that are in 'a' but not in 'b'. The caller
  * must free the array. Returns NULL if memory runs out.
  */
-static const struct end_item **subtract(const struct drill_end *a, const struct drill_end *b)
+static const struct state_item **subtract(const struct drill_state *a, const struct drill_state *b)
 {
-	const struct end_item **rest = calloc(a->n_items + 1, sizeof(void *));
+	const struct state_item **rest = calloc(a->n_items + 1, sizeof(void *));
 
 	for (size_t i = 0, j = 0, count = 0; rest && i < a->n_items; i++) {
-		while (j < b->n_items && end_compare_items(&b->items[j], &a->items[i]) < 0)
+		while (j < b->n_items && state_compare_items(&b->items[j], &a->items[i]) < 0)
 			j++;
-		if (j < b->n_items && end_compare_items(&b->items[j], &a->items[i]) == 0)
+		if (j < b->n_items && state_compare_items(&b->items[j], &a->items[i]) == 0)
 			j++;
 		else
 			rest[count++] = &a->items[i];
@@ -196,15 +197,17 @@ static const struct end_item **subtract(const struct drill_end *a, const struct 
  * reported as changed, and any other item is reported as missing or extra.
  */
 static void report_items(
-    struct end_comparison *c, const struct end_item **clean, const struct end_item **end)
+    struct state_comparison *c, const struct state_item **baseline, const struct state_item **state)
 {
-	while (*clean || *end) {
-		int order = *clean && *end ? compare_texts(*clean, *end) : *clean ? -1 : 1;
-		const struct end_item *item = order < 0 ? *clean++ : *end++;
-		const struct end_item *next = order < 0 ? *clean : *end;
+	while (*baseline || *state) {
+		int order = *baseline && *state ? compare_texts(*baseline, *state)
+			    : *baseline         ? -1
+						: 1;
+		const struct state_item *item = order < 0 ? *baseline++ : *state++;
+		const struct state_item *next = order < 0 ? *baseline : *state;
 
 		if (order == 0)
-			report_pair(c, *clean++, item);
+			report_pair(c, *baseline++, item);
 		else if (!next || compare_texts(item, next) != 0)
 			report_number(c, item);
 	}
@@ -223,24 +226,24 @@ void drill_differences_sort(struct drill_differences *differences)
 	array_sort(differences->items, differences->count, sizeof(*differences->items), by_kind);
 }
 
-int drill_end_compare(struct pool *pool, const struct drill_end *clean, const struct drill_end *end,
-    struct drill_differences *differences, struct error *err)
+int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
+    const struct drill_state *state, struct drill_differences *differences, struct error *err)
 {
-	const struct end_item **only_clean = subtract(clean, end),
-			      **only_end = subtract(end, clean);
-	struct end_comparison c = {pool, clean, end};
+	const struct state_item **only_baseline = subtract(baseline, state),
+				**only_trial = subtract(state, baseline);
+	struct state_comparison c = {pool, baseline, state};
 
-	pool->failed |= !only_clean || !only_end;
-	if (only_clean && only_end)
-		report_items(&c, only_clean, only_end);
-	free(only_clean);
-	free(only_end);
-	for (const struct value *old = clean->start->values; old; old = old->next) {
+	pool->failed |= !only_baseline || !only_trial;
+	if (only_baseline && only_trial)
+		report_items(&c, only_baseline, only_trial);
+	free(only_baseline);
+	free(only_trial);
+	for (const struct known_value *old = baseline->start->values; old; old = old->next) {
 		if (!is_lost(&c, old))
 			continue;
 		bytes_append_text(&c.detail,
 		    "is lost, because its key material no longer exists on any HSM or in KMS");
-		report(&c, END_LOST, &clean->start->items[old->item], HARM_GONE);
+		report(&c, DIFF_LOST, &baseline->start->items[old->item], DAMAGE_LOSS);
 	}
 	drill_differences_sort(&c.found);
 	*differences = c.found;

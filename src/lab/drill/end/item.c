@@ -9,44 +9,44 @@
 /* Large enough for the longest property, which is a KMS key's description. */
 #define TEXT_SIZE 9000
 
-int end_compare_names(const void *a, const void *b)
+int state_compare_names(const void *a, const void *b)
 {
 	return strcmp(a, b);
 }
 
-const struct value *end_find_value(const struct drill_end *end, const char *text)
+const struct known_value *state_find_value(const struct drill_state *state, const char *text)
 {
-	struct value **node = tfind(text, &end->value_tree, end_compare_names);
+	struct known_value **node = tfind(text, &state->value_tree, state_compare_names);
 
 	return node ? *node : NULL;
 }
 
-void end_add_value(struct reader *r, const char *text, enum end_material material)
+void state_add_value(struct state_reader *r, const char *text, enum material_kind material)
 {
-	struct drill_end *end = r->end;
-	struct value **node = tfind(text, &end->value_tree, end_compare_names);
-	struct value *value = node ? *node : pool_array(&end->pool, 1, sizeof(*value));
+	struct drill_state *state = r->state;
+	struct known_value **node = tfind(text, &state->value_tree, state_compare_names);
+	struct known_value *value = node ? *node : pool_array(&state->pool, 1, sizeof(*value));
 
 	if (!value)
 		return;
 	if (!node) {
 		(void)snprintf(value->text, sizeof(value->text), "%s", text);
-		value->next = end->values;
-		end->values = value;
-		end->pool.failed |= !tsearch(value, &end->value_tree, end_compare_names);
+		value->next = state->values;
+		state->values = value;
+		state->pool.failed |= !tsearch(value, &state->value_tree, state_compare_names);
 	}
 	if (material > value->material) {
 		value->material = material;
-		value->item = end->n_items - 1;
+		value->item = state->n_items - 1;
 	}
 }
 
-bool end_is_old(const struct reader *r, const char *id)
+bool state_existed_before(const struct state_reader *r, const char *id)
 {
-	return !r->end->start || end_find_value(r->end->start, id);
+	return !r->state->start || state_find_value(r->state->start, id);
 }
 
-static void append_masked(struct reader *r, const char *text, struct bytes *out)
+static void append_masked(struct state_reader *r, const char *text, struct bytes *out)
 {
 	regmatch_t at[2];
 
@@ -60,18 +60,18 @@ static void append_masked(struct reader *r, const char *text, struct bytes *out)
 		 * backup IDs are never forgotten, so only known ones are treated as IDs.
 		 */
 		is_id = !(starts_with(id, "cluster-") || starts_with(id, "backup-")) ||
-			end_find_value(r->end, id);
+			state_find_value(r->state, id);
 		if (is_id)
-			end_add_value(r, id, NO_MATERIAL);
+			state_add_value(r, id, NO_MATERIAL);
 		bytes_append(out, text, (size_t)at[1].rm_so);
-		bytes_append_text(out, is_id && !end_is_old(r, id) ? "<new>" : id);
+		bytes_append_text(out, is_id && !state_existed_before(r, id) ? "<new>" : id);
 	}
 	bytes_append(out, text, strlen(text) + 1);
 }
 
-void end_add_item(struct reader *r, enum drill_thing thing, const char *subject, ...)
+void state_add_item(struct state_reader *r, enum drill_resource resource, const char *subject, ...)
 {
-	struct drill_end *end = r->end;
+	struct drill_state *state = r->state;
 	struct bytes masked = BYTES_INIT;
 	char text[TEXT_SIZE];
 	va_list args;
@@ -79,18 +79,18 @@ void end_add_item(struct reader *r, enum drill_thing thing, const char *subject,
 	va_start(args, subject);
 	(void)vsnprintf(text, sizeof(text), subject, args);
 	va_end(args);
-	r->item = POOL_ADD(&end->pool, end->items, end->n_items);
+	r->item = POOL_ADD(&state->pool, state->items, state->n_items);
 	append_masked(r, text, &masked);
-	*r->item = (struct end_item){
-	    .subject = pool_take(&end->pool, &masked), .holders = 1, .thing = thing};
+	*r->item = (struct state_item){
+	    .subject = pool_take(&state->pool, &masked), .holders = 1, .resource = resource};
 	/*
 	 * If the pool is out of memory, the item is a placeholder that is never freed. Mark its
 	 * buffers as failed so that they don't allocate memory.
 	 */
-	r->item->properties.failed = r->item->exact.failed = end->pool.failed;
+	r->item->properties.failed = r->item->exact.failed = state->pool.failed;
 }
 
-void end_set(struct reader *r, const char *property, ...)
+void state_set_property(struct state_reader *r, const char *property, ...)
 {
 	char text[TEXT_SIZE];
 	va_list args;
@@ -100,23 +100,23 @@ void end_set(struct reader *r, const char *property, ...)
 	va_end(args);
 	bytes_append(&r->item->exact, text, strlen(text) + 1);
 	append_masked(r, text, &r->item->properties);
-	r->end->pool.failed |= r->item->exact.failed || r->item->properties.failed;
+	r->state->pool.failed |= r->item->exact.failed || r->item->properties.failed;
 }
 
-bool end_set_data(
-    struct reader *r, const char *name, const void *data, size_t len, enum end_material material)
+bool state_set_data(struct state_reader *r, const char *name, const void *data, size_t len,
+    enum material_kind material)
 {
-	const struct drill_end *start = r->end->start;
+	const struct drill_state *start = r->state->start;
 	struct bytes hex = BYTES_INIT, *out = &r->item->properties;
 	unsigned char digest[32] = {0};
-	const struct value *old;
+	const struct known_value *old;
 
-	r->end->pool.failed |= crypto_sha256(data, len, digest, r->err) != 0;
+	r->state->pool.failed |= crypto_sha256(data, len, digest, r->err) != 0;
 	bytes_append_hex(&hex, digest, sizeof(digest));
-	end_add_value(r, bytes_text(&hex), material);
-	old = start ? end_find_value(start, bytes_text(&hex)) : NULL;
+	state_add_value(r, bytes_text(&hex), material);
+	old = start ? state_find_value(start, bytes_text(&hex)) : NULL;
 	bytes_append_format(&r->item->exact, "%s=%s%c", name, bytes_text(&hex), '\0');
-	bytes_append_format(out, "%s=" END_PHRASE, name);
+	bytes_append_format(out, "%s=" PHRASE_MARKER, name);
 	if (material == NO_MATERIAL) {
 		bytes_append_format(out, old ? "the original %s" : "a new %s", name);
 	} else if (!old || old->material == NO_MATERIAL) {
@@ -129,17 +129,17 @@ bool end_set_data(
 			    out, " (0x%016" PRIx64 ")", start->items[old->item].reference);
 	}
 	bytes_append_char(out, '\0');
-	r->end->pool.failed |= hex.failed || r->item->exact.failed || out->failed;
+	r->state->pool.failed |= hex.failed || r->item->exact.failed || out->failed;
 	bytes_wipe(&hex);
 	return !old;
 }
 
-const char *end_next_property(const char *property)
+const char *state_next_property(const char *property)
 {
 	return *property ? property + strlen(property) + 1 : "";
 }
 
-void end_item_done(struct end_item *item)
+void state_item_done(struct state_item *item)
 {
 	bytes_done(&item->properties);
 	bytes_wipe(&item->exact);
@@ -153,9 +153,9 @@ static int compare_bytes(const struct bytes *a, const struct bytes *b)
 	return order != 0 ? order : COMPARE(a->len, b->len);
 }
 
-int end_compare_items(const void *left, const void *right)
+int state_compare_items(const void *left, const void *right)
 {
-	const struct end_item *a = left, *b = right;
+	const struct state_item *a = left, *b = right;
 	int order = strcmp(a->subject, b->subject);
 
 	if (order == 0)
@@ -163,7 +163,7 @@ int end_compare_items(const void *left, const void *right)
 	return order != 0 ? order : compare_bytes(&a->inconsistency, &b->inconsistency);
 }
 
-static int compare_identities(const struct end_item *a, const struct end_item *b)
+static int compare_identities(const struct state_item *a, const struct state_item *b)
 {
 	if (a->reference != 0)
 		return COMPARE(a->reference, b->reference);
@@ -173,18 +173,18 @@ static int compare_identities(const struct end_item *a, const struct end_item *b
 /* Sorts the copies of each resource next to each other, with the newest version first. */
 static int by_identity(const void *left, const void *right)
 {
-	const struct end_item *a = left, *b = right;
+	const struct state_item *a = left, *b = right;
 	int order = compare_identities(a, b);
 
 	if (order == 0)
 		order = COMPARE(b->version, a->version);
-	return order != 0 ? order : end_compare_items(a, b);
+	return order != 0 ? order : state_compare_items(a, b);
 }
 
-static void find_inconsistency(struct end_item *copies, size_t count)
+static void find_inconsistency(struct state_item *copies, size_t count)
 {
 	struct bytes *out = &copies->inconsistency;
-	const struct end_item *other = &copies[count - 1];
+	const struct state_item *other = &copies[count - 1];
 	const char *lead = "differs between HSMs in ";
 
 	if (copies->holders < copies->hsms) {
@@ -195,7 +195,7 @@ static void find_inconsistency(struct end_item *copies, size_t count)
 	while (other > copies && compare_bytes(&other->exact, &copies->exact) == 0)
 		other--;
 	for (const char *a = bytes_text(&copies->exact), *b = bytes_text(&other->exact); *a || *b;
-	     a = end_next_property(a), b = end_next_property(b)) {
+	     a = state_next_property(a), b = state_next_property(b)) {
 		const char *name = *a ? a : b;
 
 		if (strcmp(a, b) != 0) {
@@ -205,29 +205,29 @@ static void find_inconsistency(struct end_item *copies, size_t count)
 	}
 }
 
-size_t end_merge(struct reader *r, size_t from, size_t hsms)
+size_t state_merge_hsms(struct state_reader *r, size_t from, size_t hsms)
 {
-	struct drill_end *end = r->end;
-	struct end_item *items = end->items;
+	struct drill_state *state = r->state;
+	struct state_item *items = state->items;
 	size_t kept = from;
 
-	if (!end->start || r->end->pool.failed)
-		return end->n_items;
-	qsort(items + from, end->n_items - from, sizeof(*items), by_identity);
-	for (size_t i = from, next; i < end->n_items; i = next) {
+	if (!state->start || r->state->pool.failed)
+		return state->n_items;
+	qsort(items + from, state->n_items - from, sizeof(*items), by_identity);
+	for (size_t i = from, next; i < state->n_items; i = next) {
 		for (next = i + 1;
-		     next < end->n_items && compare_identities(&items[i], &items[next]) == 0;
+		     next < state->n_items && compare_identities(&items[i], &items[next]) == 0;
 		     next++) {
 			items[i].holders += items[next].holders;
-			items[i].is_out_of_use |= items[next].is_out_of_use;
+			items[i].is_unusable |= items[next].is_unusable;
 		}
 		items[i].hsms = hsms;
 		find_inconsistency(&items[i], next - i);
-		r->end->pool.failed |= items[i].inconsistency.failed;
+		r->state->pool.failed |= items[i].inconsistency.failed;
 		for (size_t j = i + 1; j < next; j++)
-			end_item_done(&items[j]);
+			state_item_done(&items[j]);
 		items[kept++] = items[i];
 	}
-	end->n_items = kept;
+	state->n_items = kept;
 	return kept;
 }

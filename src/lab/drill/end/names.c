@@ -8,7 +8,7 @@
 
 #include <ctype.h>
 
-static bool has_name(const struct names *names, const char *name)
+static bool has_name(const struct name_list *names, const char *name)
 {
 	return array_find(&name, names->items, names->count, sizeof(name), compare_texts) != NULL;
 }
@@ -31,15 +31,16 @@ static const char *pattern_text(struct pool *pool, const struct name_pattern *pa
 	return pool_format(pool, "%s" NAME_VARIES "%s", pattern->before, pattern->after);
 }
 
-const char *end_name(struct reader *r, const char *name)
+const char *state_normalize_name(struct state_reader *r, const char *name)
 {
-	struct drill_end *end = r->end;
-	const struct drill_end *start = end->start;
+	struct drill_state *state = r->state;
+	const struct drill_state *start = state->start;
 	const struct name_pattern *best = NULL;
 
 	if (!name || *name == '\0' || (start && has_name(&start->names, name)))
 		return name;
-	*POOL_ADD(&end->pool, end->names.items, end->names.count) = pool_text(&end->pool, name);
+	*POOL_ADD(&state->pool, state->names.items, state->names.count) =
+	    pool_text(&state->pool, name);
 	if (!start || has_name(&start->fixed_names, name))
 		return name;
 	for (size_t i = 0; i < start->n_patterns; i++) {
@@ -48,13 +49,13 @@ const char *end_name(struct reader *r, const char *name)
 		if (matches(pattern, name) && (!best || fixed_length(pattern) > fixed_length(best)))
 			best = pattern;
 	}
-	return best ? pattern_text(&end->pool, best) : name;
+	return best ? pattern_text(&state->pool, best) : name;
 }
 
-bool drill_end_has_numbered_name(const struct drill_end *end)
+bool drill_state_has_numbered_name(const struct drill_state *state)
 {
-	for (size_t i = 0; i < end->names.count; i++) {
-		if (strpbrk(end->names.items[i], "0123456789"))
+	for (size_t i = 0; i < state->names.count; i++) {
+		if (strpbrk(state->names.items[i], "0123456789"))
 			return true;
 	}
 	return false;
@@ -78,7 +79,7 @@ static size_t word_start(const char *name, size_t at)
  * to the differing words are excluded too, because they may be parts of a timestamp that change
  * more slowly, such as the hour.
  */
-static void measure(const char *name, const char *other, size_t *before, size_t *after)
+static void measure_common_parts(const char *name, const char *other, size_t *before, size_t *after)
 {
 	const size_t len = strlen(name);
 	size_t from = 0, to = len;
@@ -101,21 +102,21 @@ static void measure(const char *name, const char *other, size_t *before, size_t 
  * Derives a pattern for a name from the first baseline run, by comparing it with the most similar
  * name that appears only in a later baseline run.
  */
-static void add_pattern(
-    struct drill_end *start, struct drill_end *const *clean, size_t n_clean, const char *name)
+static void add_pattern(struct drill_state *start, struct drill_state *const *baseline,
+    size_t n_baselines, const char *name)
 {
 	size_t most_before = 0, most_after = 0;
 	struct name_pattern pattern;
 	bool has_other = false;
 
-	for (size_t i = 1; i < n_clean; i++) {
-		for (size_t j = 0; j < clean[i]->names.count; j++) {
-			const char *other = clean[i]->names.items[j];
+	for (size_t i = 1; i < n_baselines; i++) {
+		for (size_t j = 0; j < baseline[i]->names.count; j++) {
+			const char *other = baseline[i]->names.items[j];
 			size_t before, after;
 
-			if (has_name(&clean[0]->names, other))
+			if (has_name(&baseline[0]->names, other))
 				continue;
-			measure(name, other, &before, &after);
+			measure_common_parts(name, other, &before, &after);
 			has_other = true;
 			if (before + after > most_before + most_after) {
 				most_before = before;
@@ -134,11 +135,12 @@ static void add_pattern(
 		*POOL_ADD(&start->pool, start->patterns, start->n_patterns) = pattern;
 }
 
-int drill_end_learn_names(struct drill_end *start, struct drill_end *const *clean, size_t n_clean,
-    struct pool *pool, const char ***patterns, size_t *n_patterns, struct error *err)
+int drill_state_learn_names(struct drill_state *start, struct drill_state *const *baseline,
+    size_t n_baselines, struct pool *pool, const char ***patterns, size_t *n_patterns,
+    struct error *err)
 {
-	const struct names *names = &clean[0]->names;
-	struct names *fixed = &start->fixed_names, texts = {NULL, 0};
+	const struct name_list *names = &baseline[0]->names;
+	struct name_list *fixed = &start->fixed_names, texts = {NULL, 0};
 
 	*fixed = texts;
 	start->patterns = NULL;
@@ -149,13 +151,13 @@ int drill_end_learn_names(struct drill_end *start, struct drill_end *const *clea
 
 		if (i > 0 && strcmp(name, names->items[i - 1]) == 0)
 			continue;
-		while (holders < n_clean && has_name(&clean[holders]->names, name))
+		while (holders < n_baselines && has_name(&baseline[holders]->names, name))
 			holders++;
-		if (holders == n_clean)
+		if (holders == n_baselines)
 			*POOL_ADD(&start->pool, fixed->items, fixed->count) =
 			    pool_text(&start->pool, name);
 		else
-			add_pattern(start, clean, n_clean, name);
+			add_pattern(start, baseline, n_baselines, name);
 	}
 	for (size_t i = 0; i < start->n_patterns; i++)
 		*POOL_ADD(pool, texts.items, texts.count) = pattern_text(pool, &start->patterns[i]);

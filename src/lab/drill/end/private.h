@@ -3,8 +3,8 @@
  * is the same in every run, and a list of properties stored as strings. This lets one function
  * compare all types of resources.
  */
-#ifndef LOCALHSM_LAB_DRILL_END_PRIVATE_H
-#define LOCALHSM_LAB_DRILL_END_PRIVATE_H
+#ifndef LOCALHSM_LAB_DRILL_STATE_PRIVATE_H
+#define LOCALHSM_LAB_DRILL_STATE_PRIVATE_H
 
 #include "base/array.h"
 #include "base/bytes.h"
@@ -23,25 +23,25 @@
  * If a property's value starts with this marker, reports print the value without the property's
  * name.
  */
-#define END_PHRASE "\1"
+#define PHRASE_MARKER "\1"
 
-enum end_material { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
+enum material_kind { NO_MATERIAL, PUBLIC_MATERIAL, SECRET_MATERIAL };
 
 /*
  * Records a resource ID or a hash of some data. A value that is absent from the initial state was
  * created by the run, so it is expected to differ between runs.
  */
-struct value {
+struct known_value {
 	char text[65]; /* This field must come first, because it is the key for tsearch(). */
 	/* Both keys of a pair have the same hash, so the private key takes precedence here. */
-	enum end_material material;
+	enum material_kind material;
 	/* The index of the item that contains this value. It is valid only in the initial state. */
 	size_t item;
 	const char *name; /* The display name of a cluster that has a Name tag, or NULL. */
-	struct value *next;
+	struct known_value *next;
 };
 
-struct end_item {
+struct state_item {
 	/* This field must come first, so that compare_texts() can compare items. */
 	const char *subject;
 	/*
@@ -71,13 +71,13 @@ struct end_item {
 	 * The exact username, even if 'subject' contains a pattern. It is NULL for other resources.
 	 */
 	const char *name;
-	enum drill_thing thing;
-	size_t amount;      /* The number of active HSMs, if the item is a cluster. */
-	bool is_out_of_use; /* True for a locked user, or for a KMS key that is pending deletion. */
-	bool is_further;    /* True for every new cluster after the first one. */
+	enum drill_resource resource;
+	size_t n_active_hsms; /* The number of active HSMs, if the item is a cluster. */
+	bool is_unusable; /* True for a locked user, or for a KMS key that is pending deletion. */
+	bool is_extra_cluster; /* True for every new cluster after the first one. */
 };
 
-struct names {
+struct name_list {
 	const char **items; /* The names, in sorted order. */
 	size_t count;
 };
@@ -87,69 +87,69 @@ struct name_pattern {
 	const char *before, *after;
 };
 
-struct drill_end {
+struct drill_state {
 	struct pool pool;
 	/*
 	 * The initial state, or NULL if this is the initial state. The initial state's items are
 	 * neither merged nor sorted.
 	 */
-	const struct drill_end *start;
-	struct end_item *items;
+	const struct drill_state *start;
+	struct state_item *items;
 	size_t n_items;
-	struct value *values;
-	void *value_tree;   /* A tsearch() tree that indexes 'values'. */
-	struct names names; /* The labels and names that are absent from the initial state. */
+	struct known_value *values;
+	void *value_tree;       /* A tsearch() tree that indexes 'values'. */
+	struct name_list names; /* The labels and names that are absent from the initial state. */
 	struct drill_login *logins;
 	size_t n_logins;
 	/* The remaining fields are used only in the initial state. */
 	/* The final state that a run would produce if it changed nothing. */
-	struct drill_end *unchanged;
-	struct names fixed_names; /* The new names that are identical in all baseline runs. */
+	struct drill_state *unchanged;
+	struct name_list fixed_names; /* The new names that are identical in all baseline runs. */
 	struct name_pattern *patterns;
 	size_t n_patterns;
 };
 
-struct reader {
+struct state_reader {
 	struct store *store;
 	struct error *err;
-	struct drill_end *end;
+	struct drill_state *state;
 	const struct password_notes *notes; /* The passwords that the run used, or NULL. */
 	regex_t id_pattern;
 	struct cluster_row *clusters;
 	size_t n_clusters;
 	/* The index of the HSM that is being read, and the number of HSMs in its cluster. */
 	size_t hsm, n_hsms;
-	struct end_item *item; /* The item to which properties are currently being added. */
+	struct state_item *item; /* The item to which properties are currently being added. */
 };
 
 /* Compares two strings, or two structs whose first field is a char array. */
-int end_compare_names(const void *a, const void *b);
-void end_add_value(struct reader *r, const char *text, enum end_material material);
-const struct value *end_find_value(const struct drill_end *end, const char *text);
-bool end_is_old(const struct reader *r, const char *id);
+int state_compare_names(const void *a, const void *b);
+void state_add_value(struct state_reader *r, const char *text, enum material_kind material);
+const struct known_value *state_find_value(const struct drill_state *state, const char *text);
+bool state_existed_before(const struct state_reader *r, const char *id);
 
 /*
  * state_add_item() starts a new item, and state_set_property() adds a property to that item. Both
  * replace any ID that the run generated with "<new>".
  */
-void end_add_item(struct reader *r, enum drill_thing thing, const char *subject, ...)
+void state_add_item(struct state_reader *r, enum drill_resource resource, const char *subject, ...)
     PRINTF_LIKE(3, 4);
-void end_set(struct reader *r, const char *property, ...) PRINTF_LIKE(2, 3);
+void state_set_property(struct state_reader *r, const char *property, ...) PRINTF_LIKE(2, 3);
 /*
  * Adds a property that records whether the data was created by the run, and returns true if it was.
  * 'name' appears in reports, so it must be a noun such as "password".
  */
-bool end_set_data(
-    struct reader *r, const char *name, const void *data, size_t len, enum end_material material);
+bool state_set_data(struct state_reader *r, const char *name, const void *data, size_t len,
+    enum material_kind material);
 /* Returns the next property in a list, or an empty string at the end of the list. */
-const char *end_next_property(const char *property);
+const char *state_next_property(const char *property);
 /*
  * Merges the items that describe the same resource on different HSMs, starting at index 'from'.
  * Returns the new number of items.
  */
-size_t end_merge(struct reader *r, size_t from, size_t hsms);
-int end_compare_items(const void *left, const void *right);
-void end_item_done(struct end_item *item);
+size_t state_merge_hsms(struct state_reader *r, size_t from, size_t hsms);
+int state_compare_items(const void *left, const void *right);
+void state_item_done(struct state_item *item);
 
 /* names.c */
 
@@ -158,6 +158,6 @@ void end_item_done(struct end_item *item);
  * Records a label or name that the tested command chose. If the name varies between runs, returns
  * its pattern. Otherwise, returns the name itself.
  */
-const char *end_name(struct reader *r, const char *name);
+const char *state_normalize_name(struct state_reader *r, const char *name);
 
 #endif

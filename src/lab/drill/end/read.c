@@ -18,33 +18,33 @@ static const char id_pattern[] =
     "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})([^0-9A-Za-z]|$)";
 static const char *const booleans[] = {"false", "true"};
 
-static int add_policy(struct reader *r, const char *cluster, const struct partition *hsm)
+static int add_policy(struct state_reader *r, const char *cluster, const struct partition *hsm)
 {
 	struct anchor_row *rows = NULL;
 	size_t count = 0;
 	int rc = store_anchor_list(r->store, hsm->row.id, &rows, &count, r->err);
 
-	end_add_item(r, THING_POLICY, "the configuration of %s", cluster);
+	state_add_item(r, RESOURCE_POLICY, "the configuration of %s", cluster);
 	for (enum quorum_service i = 0; i < QUORUM_VALUES; i++)
-		end_set(r, "%s-quorum=%u", quorum_service_name(i), hsm->row.quorum[i]);
-	end_set(r, "mtls-enforcement=%s", mtls_level_name(hsm->row.mtls_level));
+		state_set_property(r, "%s-quorum=%u", quorum_service_name(i), hsm->row.quorum[i]);
+	state_set_property(r, "mtls-enforcement=%s", mtls_level_name(hsm->row.mtls_level));
 	for (size_t i = 0; i < count; i++)
-		end_set_data(r, "trust anchor", rows[i].certificate, strlen(rows[i].certificate),
+		state_set_data(r, "trust anchor", rows[i].certificate, strlen(rows[i].certificate),
 		    NO_MATERIAL);
 	anchor_rows_free(rows, count);
 	return rc;
 }
 
-static void add_login(struct reader *r, const char *cluster, const struct user_row *user)
+static void add_login(struct state_reader *r, const char *cluster, const struct user_row *user)
 {
-	struct drill_login *login = POOL_ADD(&r->end->pool, r->end->logins, r->end->n_logins);
+	struct drill_login *login = POOL_ADD(&r->state->pool, r->state->logins, r->state->n_logins);
 
 	*login = (struct drill_login){.subject = r->item->subject,
-	    .cluster = pool_text(&r->end->pool, cluster),
+	    .cluster = pool_text(&r->state->pool, cluster),
 	    .hsm = r->hsm,
 	    .n_hsms = r->n_hsms,
 	    .is_admin = user->role != ROLE_CRYPTO_USER,
-	    .is_locked = r->item->is_out_of_use};
+	    .is_locked = r->item->is_unusable};
 	memcpy(&login->verifier, user->verifier.salt, sizeof(login->verifier));
 }
 
@@ -53,7 +53,7 @@ static void add_login(struct reader *r, const char *cluster, const struct user_r
  * hashes, and we compare the recorded fingerprints instead. Repairing a user reuses the salt,
  * possibly with a different password. In that case, we fall back to the hash.
  */
-static void set_password(struct reader *r, const struct password_verifier *verifier)
+static void set_password(struct state_reader *r, const struct password_verifier *verifier)
 {
 	const uint64_t *fingerprint = NULL;
 	bool is_ambiguous = false;
@@ -68,12 +68,12 @@ static void set_password(struct reader *r, const struct password_verifier *verif
 		fingerprint = &note->fingerprint;
 	}
 	if (fingerprint && !is_ambiguous)
-		end_set_data(r, "password", fingerprint, sizeof(*fingerprint), NO_MATERIAL);
+		state_set_data(r, "password", fingerprint, sizeof(*fingerprint), NO_MATERIAL);
 	else
-		end_set_data(r, "password", verifier->hash, sizeof(verifier->hash), NO_MATERIAL);
+		state_set_data(r, "password", verifier->hash, sizeof(verifier->hash), NO_MATERIAL);
 }
 
-static int add_users(struct reader *r, const char *cluster, const struct partition *hsm)
+static int add_users(struct state_reader *r, const char *cluster, const struct partition *hsm)
 {
 	struct user_row *rows = NULL;
 	size_t count = 0;
@@ -84,18 +84,18 @@ static int add_users(struct reader *r, const char *cluster, const struct partiti
 
 		if (user->role == ROLE_APPLIANCE_USER)
 			continue;
-		end_add_item(
-		    r, THING_USER, "the user \"%s\" in %s", end_name(r, user->name), cluster);
-		r->item->name = pool_text(&r->end->pool, user->name);
-		r->item->is_out_of_use = partition_user_is_locked(user);
+		state_add_item(r, RESOURCE_USER, "the user \"%s\" in %s",
+		    state_normalize_name(r, user->name), cluster);
+		r->item->name = pool_text(&r->state->pool, user->name);
+		r->item->is_unusable = partition_user_is_locked(user);
 		add_login(r, cluster, user);
-		end_set(r, "role=%s", user_role_name(user->role));
-		end_set(r, "locked=%s", booleans[r->item->is_out_of_use]);
-		end_set(r, "mfa=%s", booleans[user->mfa]);
-		end_set(r, "quorum=%s", booleans[user->quorum]);
+		state_set_property(r, "role=%s", user_role_name(user->role));
+		state_set_property(r, "locked=%s", booleans[r->item->is_unusable]);
+		state_set_property(r, "mfa=%s", booleans[user->mfa]);
+		state_set_property(r, "quorum=%s", booleans[user->quorum]);
 		set_password(r, &user->verifier);
 		if (user->public_key_len > 0)
-			end_set_data(
+			state_set_data(
 			    r, "public key", user->public_key, user->public_key_len, NO_MATERIAL);
 	}
 	secret_wipe(rows, count * sizeof(*rows));
@@ -103,16 +103,17 @@ static int add_users(struct reader *r, const char *cluster, const struct partiti
 	return rc;
 }
 
-static int add_certificates(struct reader *r, const char *cluster, const struct partition *hsm)
+static int add_certificates(
+    struct state_reader *r, const char *cluster, const struct partition *hsm)
 {
 	struct certificate *rows = NULL;
 	size_t count = 0;
 	int rc = store_certificate_list(r->store, hsm->row.id, &rows, &count, r->err);
 
 	for (size_t i = 0; i < count; i++) {
-		end_add_item(r, THING_OTHER, "a stored certificate in %s", cluster);
+		state_add_item(r, RESOURCE_OTHER, "a stored certificate in %s", cluster);
 		r->item->reference = rows[i].reference;
-		end_set_data(
+		state_set_data(
 		    r, "content", rows[i].attributes.data, rows[i].attributes.len, NO_MATERIAL);
 	}
 	certificates_free(rows, count);
@@ -123,15 +124,16 @@ static int add_certificates(struct reader *r, const char *cluster, const struct 
  * Adds the key material property, and returns true if the material is new. A key pair is identified
  * by its public key, both in a cluster and in KMS.
  */
-static bool set_material(struct reader *r, const struct secret *key, const struct bytes *public_key)
+static bool set_material(
+    struct state_reader *r, const struct secret *key, const struct bytes *public_key)
 {
 	if (public_key->len == 0)
-		return end_set_data(r, "material", key->data, key->len, SECRET_MATERIAL);
-	return end_set_data(r, "material", public_key->data, public_key->len,
+		return state_set_data(r, "material", key->data, key->len, SECRET_MATERIAL);
+	return state_set_data(r, "material", public_key->data, public_key->len,
 	    key->len > 0 ? SECRET_MATERIAL : PUBLIC_MATERIAL);
 }
 
-static void describe_key(struct reader *r, const struct key_object *object)
+static void describe_key(struct state_reader *r, const struct key_object *object)
 {
 	struct pool texts = {0};
 	struct key_record key;
@@ -139,36 +141,37 @@ static void describe_key(struct reader *r, const struct key_object *object)
 
 	key_record_make(&texts, &key, &object->view, ALL_FACTS & ~MATERIAL_FACTS);
 	id = object->view.id_len > 0 ? key_value(&key, ATTR_ID) : "";
-	r->end->pool.failed |= texts.failed;
+	r->state->pool.failed |= texts.failed;
 	if (texts.failed) {
 		pool_done(&texts);
 		return;
 	}
-	end_set(r, "label=%s", end_name(r, key.label));
-	end_set(r, "key-type=%s", key_value(&key, ATTR_KEY_TYPE));
-	end_set(r, "size=%" PRIu64, key.spec.size);
-	end_set(r, "public-exponent=%" PRIu64, key.spec.public_exponent);
-	end_set(r, "parameters=%s%s", key_curve_name(key.spec.curve),
+	state_set_property(r, "label=%s", state_normalize_name(r, key.label));
+	state_set_property(r, "key-type=%s", key_value(&key, ATTR_KEY_TYPE));
+	state_set_property(r, "size=%" PRIu64, key.spec.size);
+	state_set_property(r, "public-exponent=%" PRIu64, key.spec.public_exponent);
+	state_set_property(r, "parameters=%s%s", key_curve_name(key.spec.curve),
 	    mldsa_algorithm_name(key.spec.mldsa_algorithm));
 	/* Ignore the value of a new key's ID, because scripts often generate IDs at random. */
 	if (set_material(r, &object->material, &object->public_material) && id[0] != '\0')
-		id = END_PHRASE "an ID";
+		id = PHRASE_MARKER "an ID";
 	else
-		id = end_name(r, id);
-	end_set(r, "id=%s", id);
+		id = state_normalize_name(r, id);
+	state_set_property(r, "id=%s", id);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
 		if (FLAG_FACTS & FACT(i))
-			end_set(r, "%s=%s", key_attribute_name(i), key_value(&key, i));
+			state_set_property(r, "%s=%s", key_attribute_name(i), key_value(&key, i));
 	}
-	end_set(r, "shared-users=%s", end_name(r, key_value(&key, FACT_SHAREES)));
-	end_set(r, "manage-key-quorum-value=%u", key.manage_quorum);
-	end_set(r, "use-key-quorum-value=%u", key.use_quorum);
-	end_set(r, "wrap-template=%s", object->wrap_template.len > 0 ? "set" : "");
-	end_set(r, "unwrap-template=%s", object->unwrap_template.len > 0 ? "set" : "");
+	state_set_property(
+	    r, "shared-users=%s", state_normalize_name(r, key_value(&key, FACT_SHAREES)));
+	state_set_property(r, "manage-key-quorum-value=%u", key.manage_quorum);
+	state_set_property(r, "use-key-quorum-value=%u", key.use_quorum);
+	state_set_property(r, "wrap-template=%s", object->wrap_template.len > 0 ? "set" : "");
+	state_set_property(r, "unwrap-template=%s", object->unwrap_template.len > 0 ? "set" : "");
 	pool_done(&texts);
 }
 
-static int add_key(struct reader *r, const char *cluster, const struct partition *hsm,
+static int add_key(struct state_reader *r, const char *cluster, const struct partition *hsm,
     const struct merged_key *merged)
 {
 	static const char *const nouns[KEY_CLASSES] = {[KEY_CLASS_SECRET] = "key",
@@ -184,9 +187,10 @@ static int add_key(struct reader *r, const char *cluster, const struct partition
 		rc = partition_inspect_key(hsm, merged->handle, &key, r->err);
 	if (rc != 0 || !found)
 		return rc;
-	end_add_value(r, key_reference_text(merged->handle, reference), NO_MATERIAL);
-	end_add_item(r, THING_KEY, "the %s \"%s\" (owner %s) in %s", nouns[key.view.class],
-	    end_name(r, key.view.label), end_name(r, key.view.owner), cluster);
+	state_add_value(r, key_reference_text(merged->handle, reference), NO_MATERIAL);
+	state_add_item(r, RESOURCE_KEY, "the %s \"%s\" (owner %s) in %s", nouns[key.view.class],
+	    state_normalize_name(r, key.view.label), state_normalize_name(r, key.view.owner),
+	    cluster);
 	r->item->reference = merged->handle;
 	r->item->version = row.version;
 	r->item->holders = merged->differs ? 1 : merged->holders;
@@ -196,19 +200,19 @@ static int add_key(struct reader *r, const char *cluster, const struct partition
 }
 
 static int add_contents(
-    struct reader *r, const char *cluster, const struct partition *hsms, size_t n_hsms)
+    struct state_reader *r, const char *cluster, const struct partition *hsms, size_t n_hsms)
 {
-	static int (*const parts[])(struct reader *, const char *, const struct partition *) = {
-	    add_policy, add_users, add_certificates};
+	static int (*const parts[])(struct state_reader *, const char *,
+	    const struct partition *) = {add_policy, add_users, add_certificates};
 	struct merged_keys merged = {NULL, 0};
-	size_t from = r->end->n_items;
+	size_t from = r->state->n_items;
 	int rc = merged_keys_list(hsms, n_hsms, &merged, r->err);
 
 	r->n_hsms = n_hsms;
 	for (size_t part = 0; part < ARRAY_LENGTH(parts); part++) {
 		for (r->hsm = 0; rc == 0 && r->hsm < n_hsms; r->hsm++)
 			rc = parts[part](r, cluster, &hsms[r->hsm]);
-		from = end_merge(r, from, n_hsms);
+		from = state_merge_hsms(r, from, n_hsms);
 	}
 	/* Read each key from only one HSM, unless the key differs between HSMs. */
 	for (size_t i = 0; i < merged.count; i++) {
@@ -218,12 +222,12 @@ static int add_contents(
 		     j++)
 			rc = add_key(r, cluster, &hsms[j], key);
 	}
-	end_merge(r, from, n_hsms);
+	state_merge_hsms(r, from, n_hsms);
 	free(merged.keys);
 	return rc;
 }
 
-static int add_cluster_id(struct reader *r, const struct cluster_row *row)
+static int add_cluster_id(struct state_reader *r, const struct cluster_row *row)
 {
 	struct tag *tags = NULL;
 	size_t count = 0;
@@ -233,12 +237,12 @@ static int add_cluster_id(struct reader *r, const struct cluster_row *row)
 	 * The cluster ID is added for the first time here, so it becomes the head of the 'values'
 	 * list.
 	 */
-	end_add_value(r, row->cluster_id, NO_MATERIAL);
-	for (size_t i = 0; !r->end->pool.failed && row->state != CLUSTER_DELETED && i < count;
+	state_add_value(r, row->cluster_id, NO_MATERIAL);
+	for (size_t i = 0; !r->state->pool.failed && row->state != CLUSTER_DELETED && i < count;
 	     i++) {
 		if (strcmp(tags[i].key, "Name") == 0 && tags[i].value[0] != '\0')
-			r->end->values->name =
-			    pool_format(&r->end->pool, "cluster %s", tags[i].value);
+			r->state->values->name =
+			    pool_format(&r->state->pool, "cluster %s", tags[i].value);
 	}
 	free(tags);
 	return rc;
@@ -248,20 +252,20 @@ static int add_cluster_id(struct reader *r, const struct cluster_row *row)
  * Returns a name that identifies the cluster in every run. A Name tag is used only if it existed,
  * and was unique, before the run. New clusters are numbered instead.
  */
-static const char *name_cluster(const struct reader *r, const char *id, char name[NAME_SIZE])
+static const char *name_cluster(const struct state_reader *r, const char *id, char name[NAME_SIZE])
 {
-	const struct drill_end *start = r->end->start ? r->end->start : r->end;
-	const struct value *old = end_find_value(start, id);
+	const struct drill_state *start = r->state->start ? r->state->start : r->state;
+	const struct known_value *old = state_find_value(start, id);
 	size_t number = 0, alike = 0;
 
-	for (const struct value *at = start->values; at && old && old->name; at = at->next)
+	for (const struct known_value *at = start->values; at && old && old->name; at = at->next)
 		alike += at->name && strcmp(at->name, old->name) == 0;
-	if (end_is_old(r, id))
+	if (state_existed_before(r, id))
 		return old && alike == 1 ? old->name : id;
 	for (size_t i = 0; i < r->n_clusters; i++) {
 		const struct cluster_row *row = &r->clusters[i];
 
-		if (row->state == CLUSTER_DELETED || end_is_old(r, row->cluster_id))
+		if (row->state == CLUSTER_DELETED || state_existed_before(r, row->cluster_id))
 			continue;
 		(void)snprintf(name, NAME_SIZE, "new cluster %zu", ++number);
 		if (strcmp(row->cluster_id, id) == 0)
@@ -270,29 +274,29 @@ static const char *name_cluster(const struct reader *r, const char *id, char nam
 	return "a deleted new cluster";
 }
 
-static int add_cluster(struct reader *r, const struct cluster_row *row)
+static int add_cluster(struct state_reader *r, const struct cluster_row *row)
 {
 	char buffer[NAME_SIZE];
 	const char *name = name_cluster(r, row->cluster_id, buffer);
 	struct hsm_row *rows = NULL;
 	size_t count = 0, n_hsms = 0;
 	int rc = store_hsm_list(r->store, row->cluster_id, &rows, &count, r->err);
-	struct partition *hsms = pool_array(&r->end->pool, count, sizeof(*hsms));
+	struct partition *hsms = pool_array(&r->state->pool, count, sizeof(*hsms));
 
 	for (size_t i = 0; rc == 0 && hsms && i < count; i++) {
-		end_add_value(r, rows[i].hsm_id, NO_MATERIAL);
+		state_add_value(r, rows[i].hsm_id, NO_MATERIAL);
 		if (rows[i].state == HSM_ACTIVE)
 			rc = partition_open(r->store, rows[i].partition, &hsms[n_hsms++], r->err);
 	}
-	end_add_item(r, THING_CLUSTER, "%s", name);
-	r->item->amount = n_hsms;
-	r->item->is_further = name == buffer && strcmp(name, "new cluster 1") != 0;
-	end_set(r, "region=%s", row->region);
-	end_set(r, "state=%s", cluster_state_name(row->state));
-	end_set(r, "hsm-type=%s", hsm_type_name(row->type));
-	end_set(r, "mode=%s", cluster_mode_name(row->mode));
-	end_set(r, "hsms=%zu", n_hsms);
-	end_set(r, "backup-retention-days=%u", row->retention_days);
+	state_add_item(r, RESOURCE_CLUSTER, "%s", name);
+	r->item->n_active_hsms = n_hsms;
+	r->item->is_extra_cluster = name == buffer && strcmp(name, "new cluster 1") != 0;
+	state_set_property(r, "region=%s", row->region);
+	state_set_property(r, "state=%s", cluster_state_name(row->state));
+	state_set_property(r, "hsm-type=%s", hsm_type_name(row->type));
+	state_set_property(r, "mode=%s", cluster_mode_name(row->mode));
+	state_set_property(r, "hsms=%zu", n_hsms);
+	state_set_property(r, "backup-retention-days=%u", row->retention_days);
 	if (rc == 0 && n_hsms > 0)
 		rc = add_contents(r, name, hsms, n_hsms);
 	free(rows);
@@ -303,29 +307,29 @@ static int add_cluster(struct reader *r, const struct cluster_row *row)
  * Adds a backup to the state. New automatic backups and expirations are ignored, because they
  * depend on how far the simulated clock has advanced.
  */
-static void add_backup(struct reader *r, const struct backup_row *row)
+static void add_backup(struct state_reader *r, const struct backup_row *row)
 {
 	char name[NAME_SIZE];
 
 	(void)snprintf(name, sizeof(name), "deleted %s", row->backup_id);
-	end_add_value(r, row->backup_id, NO_MATERIAL);
+	state_add_value(r, row->backup_id, NO_MATERIAL);
 	if (row->state == BACKUP_PENDING_DELETION)
-		end_add_value(r, name, NO_MATERIAL);
+		state_add_value(r, name, NO_MATERIAL);
 	if (row->state == BACKUP_PENDING_DELETION ||
-	    (row->state == BACKUP_DELETED && end_is_old(r, name)))
+	    (row->state == BACKUP_DELETED && state_existed_before(r, name)))
 		return;
-	if (end_is_old(r, row->backup_id))
+	if (state_existed_before(r, row->backup_id))
 		/* A backup that existed before the run is listed even if it has since expired. */
-		end_add_item(r, THING_OTHER, "%s", row->backup_id);
-	else if (*row->source_backup && end_is_old(r, row->source_backup))
-		end_add_item(
-		    r, THING_OTHER, "the copy of %s in %s", row->source_backup, row->region);
+		state_add_item(r, RESOURCE_OTHER, "%s", row->backup_id);
+	else if (*row->source_backup && state_existed_before(r, row->source_backup))
+		state_add_item(
+		    r, RESOURCE_OTHER, "the copy of %s in %s", row->source_backup, row->region);
 	else if (*row->source_backup)
-		end_add_item(r, THING_OTHER, "the copy of a new backup of %s in Region %s",
+		state_add_item(r, RESOURCE_OTHER, "the copy of a new backup of %s in Region %s",
 		    name_cluster(r, row->source_cluster, name), row->region);
 }
 
-static int set_kms_materials(struct reader *r, const struct kms_key *key)
+static int set_kms_materials(struct state_reader *r, const struct kms_key *key)
 {
 	struct kms_material *rows = NULL;
 	struct secret plain = SECRET_INIT;
@@ -343,10 +347,11 @@ static int set_kms_materials(struct reader *r, const struct kms_key *key)
 	return rc;
 }
 
-static int add_kms_key(struct reader *r, struct kms_key *key)
+static int add_kms_key(struct state_reader *r, struct kms_key *key)
 {
 	const struct kms_range range = {.region = key->region, .key = key->number};
-	const char *description = key->description ? end_name(r, key->description) : "", *subject;
+	const char *description = key->description ? state_normalize_name(r, key->description) : "",
+		   *subject;
 	struct kms_alias *aliases = NULL;
 	size_t count = 0;
 	int rc = kms_check_key_store(r->store, key, r->err);
@@ -355,35 +360,35 @@ static int add_kms_key(struct reader *r, struct kms_key *key)
 	 * Identify new KMS keys by their descriptions, so that a key that is created twice is
 	 * reported as a duplicate.
 	 */
-	if (end_is_old(r, key->id))
-		end_add_item(r, THING_KMS, "the KMS key %s in %s", key->id, key->region);
+	if (state_existed_before(r, key->id))
+		state_add_item(r, RESOURCE_KMS, "the KMS key %s in %s", key->id, key->region);
 	else if (*description)
-		end_add_item(
-		    r, THING_KMS, "the new KMS key \"%s\" in %s", description, key->region);
+		state_add_item(
+		    r, RESOURCE_KMS, "the new KMS key \"%s\" in %s", description, key->region);
 	else
-		end_add_item(r, THING_KMS, "the new KMS key in %s", key->region);
+		state_add_item(r, RESOURCE_KMS, "the new KMS key in %s", key->region);
 	subject = r->item->subject;
-	r->item->is_out_of_use = kms_state(key) == KMS_PENDING_DELETION;
-	end_set(r, "key-spec=%s", kms_spec_names[key->spec]);
-	end_set(r, "key-usage=%s", kms_usage_names[key->usage]);
-	end_set(r, "origin=%s", kms_origin_names[key->origin]);
-	end_set(r, "key-state=%s", kms_state_name(kms_state(key)));
-	end_set(r, "description=%s", description);
-	end_set(r, "rotation-period-in-days=%" PRIu64, key->rotation_days);
+	r->item->is_unusable = kms_state(key) == KMS_PENDING_DELETION;
+	state_set_property(r, "key-spec=%s", kms_spec_names[key->spec]);
+	state_set_property(r, "key-usage=%s", kms_usage_names[key->usage]);
+	state_set_property(r, "origin=%s", kms_origin_names[key->origin]);
+	state_set_property(r, "key-state=%s", kms_state_name(kms_state(key)));
+	state_set_property(r, "description=%s", description);
+	state_set_property(r, "rotation-period-in-days=%" PRIu64, key->rotation_days);
 	if (rc == 0)
 		rc = set_kms_materials(r, key);
 	if (rc == 0)
 		rc = kms_alias_list(r->store, &range, &aliases, &count, r->err);
-	for (size_t i = 0; !r->end->pool.failed && i < count; i++) {
-		end_add_item(
-		    r, THING_KMS, "the alias %s in %s", end_name(r, aliases[i].name), key->region);
-		end_set(r, "target=%s", subject);
+	for (size_t i = 0; !r->state->pool.failed && i < count; i++) {
+		state_add_item(r, RESOURCE_KMS, "the alias %s in %s",
+		    state_normalize_name(r, aliases[i].name), key->region);
+		state_set_property(r, "target=%s", subject);
 	}
 	free(aliases);
 	return rc;
 }
 
-static int add_kms_region(struct reader *r, const char *region)
+static int add_kms_region(struct state_reader *r, const char *region)
 {
 	struct kms_key *keys = NULL;
 	struct key_store *stores = NULL;
@@ -392,11 +397,11 @@ static int add_kms_region(struct reader *r, const char *region)
 	int rc = key_store_list(r->store, region, &stores, &n_stores, r->err);
 
 	for (size_t i = 0; i < n_stores; i++) {
-		end_add_value(r, stores[i].id, NO_MATERIAL);
-		end_add_item(
-		    r, THING_KMS, "the key store %s in %s", end_name(r, stores[i].name), region);
-		end_set(r, "cluster=%s", name_cluster(r, stores[i].cluster_id, name));
-		end_set(r, "connection-state=%s", key_store_state_name(stores[i].state));
+		state_add_value(r, stores[i].id, NO_MATERIAL);
+		state_add_item(r, RESOURCE_KMS, "the key store %s in %s",
+		    state_normalize_name(r, stores[i].name), region);
+		state_set_property(r, "cluster=%s", name_cluster(r, stores[i].cluster_id, name));
+		state_set_property(r, "connection-state=%s", key_store_state_name(stores[i].state));
 	}
 	if (rc == 0)
 		rc = kms_key_list(r->store, region, 0, 0, &keys, &n_keys, r->err);
@@ -407,7 +412,7 @@ static int add_kms_region(struct reader *r, const char *region)
 	return rc;
 }
 
-static int read_items(struct reader *r)
+static int read_items(struct state_reader *r)
 {
 	struct backup_row *backups = NULL;
 	struct kms_region_row *regions = NULL;
@@ -429,21 +434,21 @@ static int read_items(struct reader *r)
 	free(regions);
 	free(backups);
 	cluster_rows_free(r->clusters, r->n_clusters);
-	return rc == 0 ? pool_check(&r->end->pool, r->err) : rc;
+	return rc == 0 ? pool_check(&r->state->pool, r->err) : rc;
 }
 
-static int read_end(struct estate *estate, const struct drill_end *start,
-    const struct password_notes *notes, struct drill_end **end, struct error *err)
+static int read_state(struct estate *estate, const struct drill_state *start,
+    const struct password_notes *notes, struct drill_state **state, struct error *err)
 {
-	struct reader r = {.store = estate_store(estate), .err = err, .notes = notes};
+	struct state_reader r = {.store = estate_store(estate), .err = err, .notes = notes};
 	int rc;
 
-	r.end = calloc(1, sizeof(*r.end));
-	if (!r.end || regcomp(&r.id_pattern, id_pattern, REG_EXTENDED) != 0) {
-		free(r.end);
+	r.state = calloc(1, sizeof(*r.state));
+	if (!r.state || regcomp(&r.id_pattern, id_pattern, REG_EXTENDED) != 0) {
+		free(r.state);
 		return error_raise(err, ERR_MEMORY);
 	}
-	r.end->start = start;
+	r.state->start = start;
 	rc = store_begin_read(r.store, err);
 	if (rc == 0) {
 		rc = read_items(&r);
@@ -451,48 +456,49 @@ static int read_end(struct estate *estate, const struct drill_end *start,
 	}
 	regfree(&r.id_pattern);
 	if (rc == 0 && start)
-		array_sort(r.end->items, r.end->n_items, sizeof(*r.end->items), end_compare_items);
-	array_sort(r.end->names.items, r.end->names.count, sizeof(char *), compare_texts);
+		array_sort(
+		    r.state->items, r.state->n_items, sizeof(*r.state->items), state_compare_items);
+	array_sort(r.state->names.items, r.state->names.count, sizeof(char *), compare_texts);
 	if (rc == 0)
-		*end = r.end;
+		*state = r.state;
 	else
-		drill_end_free(r.end);
+		drill_state_free(r.state);
 	return rc;
 }
 
-int drill_end_read(struct estate *estate, const struct drill_end *start,
-    const struct password_notes *notes, struct drill_end **end, struct error *err)
+int drill_state_read(struct estate *estate, const struct drill_state *start,
+    const struct password_notes *notes, struct drill_state **state, struct error *err)
 {
-	struct drill_end *read = NULL;
-	int rc = read_end(estate, start, notes, &read, err);
+	struct drill_state *read = NULL;
+	int rc = read_state(estate, start, notes, &read, err);
 
 	if (rc == 0 && read && !start)
-		rc = read_end(estate, read, NULL, &read->unchanged, err);
+		rc = read_state(estate, read, NULL, &read->unchanged, err);
 	if (rc == 0)
-		*end = read;
+		*state = read;
 	else
-		drill_end_free(read);
+		drill_state_free(read);
 	return rc;
 }
 
-const struct drill_login *drill_end_logins(const struct drill_end *end, size_t *count)
+const struct drill_login *drill_state_logins(const struct drill_state *state, size_t *count)
 {
-	*count = end->n_logins;
-	return end->logins;
+	*count = state->n_logins;
+	return state->logins;
 }
 
 static void leave_to_pool(void *value UNUSED)
 {
 }
 
-void drill_end_free(struct drill_end *end)
+void drill_state_free(struct drill_state *state)
 {
-	for (struct drill_end *next; end; end = next) {
-		next = end->unchanged;
-		for (size_t i = 0; i < end->n_items; i++)
-			end_item_done(&end->items[i]);
-		tdestroy(end->value_tree, leave_to_pool);
-		pool_done(&end->pool);
-		free(end);
+	for (struct drill_state *next; state; state = next) {
+		next = state->unchanged;
+		for (size_t i = 0; i < state->n_items; i++)
+			state_item_done(&state->items[i]);
+		tdestroy(state->value_tree, leave_to_pool);
+		pool_done(&state->pool);
+		free(state);
 	}
 }

@@ -8,10 +8,10 @@
 
 #define LIST_KEYS "cloudhsm-cli key list --filter \"attr.label=$label\" >list\n"
 #define KEY_COUNT "$(jq .data.total_key_count list)"
-#define CHECK_ANSWER                                                                               \
+#define CHECK_RESPONSE                                                                             \
 	"cloudhsm-cli \"$@\" >response.json\n"                                                     \
 	"[ \"$(jq .error_code response.json)\" = 0 ] || exit 1\n"
-#define LOOK_FIRST LIST_KEYS "case " KEY_COUNT " in 0) make_key;; 1) ;; *) exit 1; esac\n"
+#define CREATE_IF_MISSING LIST_KEYS "case " KEY_COUNT " in 0) make_key;; 1) ;; *) exit 1; esac\n"
 #define COUNT_HSMS                                                                                 \
 	"aws cloudhsmv2 describe-clusters --filters clusterIds=$id >c.json || exit\n"              \
 	"[ \"$(jq '.Clusters[0].Hsms | length' c.json)\" -ge 2 ] || add_hsm\n"
@@ -35,142 +35,142 @@
 #define LAG                                                                                        \
 	"lag", "When rerun immediately, the command doesn't wait for its earlier changes to "      \
 	       "finish"
-#define DOUBLED "doubled", "A retry creates a duplicate"
+#define DUPLICATE "doubled", "A retry creates a duplicate"
 #define COVERAGE "coverage", "A change doesn't reach every HSM"
 
 /* The first matching row is used. RESOURCE_OTHER matches every type of resource. */
 static const struct row {
-	enum why cause;
-	enum drill_thing thing;
+	enum problem_kind cause;
+	enum drill_resource resource;
 	struct drill_advice advice;
 } rows[] = {
-    {WHY_EXIT_STATUS, THING_OTHER,
+    {PROBLEM_EXIT_STATUS, RESOURCE_OTHER,
 	{"exit-status", "The command relies on the exit status of cloudhsm-cli",
 	    "Check the 'error_code' field in every response, not only the exit status.",
-	    CHECK_ANSWER}},
-    {WHY_WORDING, THING_OTHER,
+	    CHECK_RESPONSE}},
+    {PROBLEM_WORDING, RESOURCE_OTHER,
 	{"wording", "The command relies on the wording of an error message",
 	    "Don't parse error messages. Check the current state with a list command instead.",
-	    LOOK_FIRST}},
-    {WHY_ORDER, THING_OTHER,
+	    CREATE_IF_MISSING}},
+    {PROBLEM_ORDER, RESOURCE_OTHER,
 	{"order", "The command relies on the order of a list",
 	    "Select items by label or ID, not by their position in a list.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
-    {WHY_GUESS, THING_OTHER,
+    {PROBLEM_GUESS, RESOURCE_OTHER,
 	{"guess", "The command relies on unconfirmed AWS behavior",
 	    "Verify the result of each step with a list command, so that the script doesn't depend "
 	    "on this behavior.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
-    {WHY_UNMET, THING_OTHER,
+    {PROBLEM_NOT_INJECTED, RESOURCE_OTHER,
 	{"shared-state", "The command behaves differently from one run to the next",
 	    "Keep the script's state files in the working directory, so that each trial gets its "
 	    "own copy.",
 	    "state=./state\n"
 	    "mkdir -p \"$state\"\n"}},
-    {WHY_ENDLESS, THING_OTHER,
+    {PROBLEM_TIMEOUT, RESOURCE_OTHER,
 	{"endless", "The command doesn't finish",
 	    "Limit the number of attempts in every retry loop. If the script is only slow, "
 	    "increase --timeout.",
 	    RETRY}},
-    {WHY_PASSWORD, THING_OTHER,
+    {PROBLEM_PASSWORD, RESOURCE_OTHER,
 	{"password", "A password is lost",
 	    "Save a new password before you set it, and keep the old password until every HSM has "
 	    "the new one.",
 	    "[ -s pw.new ] || openssl rand -hex 12 >pw.new\n"
 	    "set_password \"$(cat pw.new)\" && cp pw pw.old && mv pw.new pw\n"}},
-    {WHY_OUTPUT, THING_OTHER,
+    {PROBLEM_OUTPUT, RESOURCE_OTHER,
 	{"missing-output", "The command reports success without writing its output file",
 	    "Check that each step succeeded before you save its output, because a shell pipeline "
 	    "can hide a failure. If a rerun skips a step that is already complete, the script must "
 	    "still write that step's output files.",
-	    CHECK_ANSWER}},
-    {WHY_LAG, THING_KEY,
+	    CHECK_RESPONSE}},
+    {PROBLEM_LAG, RESOURCE_KEY,
 	{LAG,
 	    "Don't create a key again just because some HSMs don't have it yet. CloudHSM copies a "
 	    "new key to the remaining HSMs automatically.",
-	    LOOK_FIRST}},
-    {WHY_LAG, THING_OTHER,
+	    CREATE_IF_MISSING}},
+    {PROBLEM_LAG, RESOURCE_OTHER,
 	{LAG,
 	    "Look for resources that are still being created, and wait for them instead of "
 	    "creating more.",
 	    COUNT_HSMS}},
-    {WHY_READ, THING_USER, {FAILED_READ, FIND_USER}},
-    {WHY_READ, THING_CLUSTER, {FAILED_READ, COUNT_HSMS}},
-    {WHY_READ, THING_KMS, {FAILED_READ, LIST_KMS_KEYS}},
-    {WHY_READ, THING_OTHER, {FAILED_READ, LOOK_FIRST}},
-    {WHY_DELETED, THING_OTHER,
+    {PROBLEM_READ, RESOURCE_USER, {FAILED_READ, FIND_USER}},
+    {PROBLEM_READ, RESOURCE_CLUSTER, {FAILED_READ, COUNT_HSMS}},
+    {PROBLEM_READ, RESOURCE_KMS, {FAILED_READ, LIST_KMS_KEYS}},
+    {PROBLEM_READ, RESOURCE_OTHER, {FAILED_READ, CREATE_IF_MISSING}},
+    {PROBLEM_DELETED, RESOURCE_OTHER,
 	{"deleted-early", "A key is deleted before its copy has been verified",
 	    "Before you delete a key, use 'key list' to confirm that its copy exists on every HSM.",
 	    LIST_COVERAGE IF_EVERYWHERE " || exit 1\n"}},
-    {WHY_DOUBLED, THING_CLUSTER,
-	{DOUBLED,
+    {PROBLEM_DUPLICATE, RESOURCE_CLUSTER,
+	{DUPLICATE,
 	    "An API call can take effect even though it reports an error. Before each attempt to "
 	    "create a cluster or an HSM, check how many already exist.",
 	    COUNT_HSMS}},
-    {WHY_DOUBLED, THING_KMS,
-	{DOUBLED,
+    {PROBLEM_DUPLICATE, RESOURCE_KMS,
+	{DUPLICATE,
 	    "An API call can take effect even though it reports an error. Give the KMS key a "
 	    "unique description, and search for that description before each attempt to create the "
 	    "key.",
 	    LIST_KMS_KEYS}},
-    {WHY_DOUBLED, THING_OTHER,
-	{DOUBLED,
+    {PROBLEM_DUPLICATE, RESOURCE_OTHER,
+	{DUPLICATE,
 	    "A command can take effect even though it reports an error. Check whether the resource "
 	    "already exists before each attempt to create it.",
-	    LOOK_FIRST}},
-    {WHY_SINGLE_COPY, THING_OTHER,
+	    CREATE_IF_MISSING}},
+    {PROBLEM_SINGLE_COPY, RESOURCE_OTHER,
 	{"single-copy", "A key is left behind on one HSM",
 	    "The client won't delete a key that exists on only one HSM. To delete the key, run "
 	    "'configure-cli --disable-key-availability-check' first, and enable the check again "
 	    "afterward.",
 	    "configure-cli --disable-key-availability-check; delete_key\n"
 	    "configure-cli --enable-key-availability-check\n"}},
-    {WHY_COVERAGE, THING_USER,
+    {PROBLEM_COVERAGE, RESOURCE_USER,
 	{COVERAGE,
 	    "After you change a user, run 'user list', and repeat the change if the user is "
 	    "inconsistent. The output of 'user list' doesn't show whether an HSM missed a password "
 	    "change. To be safe, run each password change twice. Log in as an admin other than the "
 	    "user whose password you are changing.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
-    {WHY_COVERAGE, THING_POLICY,
+    {PROBLEM_COVERAGE, RESOURCE_POLICY,
 	{COVERAGE,
 	    "Run the command that sets a quorum value twice, in case an HSM misses the first "
 	    "request. You can't detect a missed change, because cloudhsm-cli lists only the "
 	    "highest value in the cluster.",
 	    "set_value || exit 1\n"
 	    "set_value || exit 1\n"}},
-    {WHY_COVERAGE, THING_OTHER,
+    {PROBLEM_COVERAGE, RESOURCE_OTHER,
 	{COVERAGE,
 	    "After each change, check the 'cluster-coverage' field, and repeat the change if an "
 	    "HSM missed it.",
 	    LIST_COVERAGE IF_EVERYWHERE " || repeat_change\n"}},
-    {WHY_IGNORED, THING_OTHER,
+    {PROBLEM_IGNORED, RESOURCE_OTHER,
 	{"ignored-failure", "The command ignores a failed step",
 	    "Stop as soon as a step fails. Check each response, because a pipeline or an "
 	    "interactive session can exit with status 0 after an error.",
-	    CHECK_ANSWER}},
-    {WHY_LEFT_OVER, THING_OTHER,
+	    CHECK_RESPONSE}},
+    {PROBLEM_LEFT_OVER, RESOURCE_OTHER,
 	{"left-over", "A temporary resource is left behind",
 	    "Give temporary resources fixed names, and start the script by deleting any that an "
 	    "earlier run left behind.",
 	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},
-    {WHY_SKIPPED, THING_OTHER,
+    {PROBLEM_SKIPPED, RESOURCE_OTHER,
 	{"skipped-step", "A rerun skips unfinished steps",
 	    "Check separately whether each step is already complete, because an earlier run may "
 	    "have stopped between two steps.",
 	    "has_key || make_key\n"
 	    "is_shared || share_key\n"}},
-    {WHY_GAP, THING_OTHER,
+    {PROBLEM_GAP, RESOURCE_OTHER,
 	{"gap", "A resource is removed before its replacement exists",
 	    "Create the replacement before you delete the original, and make sure that a rerun can "
 	    "resume between the two steps.",
 	    "has_new || make_new\n"
 	    "if has_new && has_old; then remove_old; fi\n"}},
-    {WHY_SECOND_RUN, THING_USER, {SECOND_RUN, FIND_USER}},
-    {WHY_SECOND_RUN, THING_CLUSTER, {SECOND_RUN, COUNT_HSMS}},
-    {WHY_SECOND_RUN, THING_KMS, {SECOND_RUN, LIST_KMS_KEYS}},
-    {WHY_SECOND_RUN, THING_OTHER, {SECOND_RUN, LOOK_FIRST}},
-    {WHY_NO_RETRY, THING_OTHER,
+    {PROBLEM_SECOND_RUN, RESOURCE_USER, {SECOND_RUN, FIND_USER}},
+    {PROBLEM_SECOND_RUN, RESOURCE_CLUSTER, {SECOND_RUN, COUNT_HSMS}},
+    {PROBLEM_SECOND_RUN, RESOURCE_KMS, {SECOND_RUN, LIST_KMS_KEYS}},
+    {PROBLEM_SECOND_RUN, RESOURCE_OTHER, {SECOND_RUN, CREATE_IF_MISSING}},
+    {PROBLEM_NO_RETRY, RESOURCE_OTHER,
 	{"no-retry", "The command has to be rerun after a temporary failure",
 	    "Retry the failed step in the script. Before each attempt, check whether the step has "
 	    "already taken effect.",
@@ -181,28 +181,29 @@ static const struct row {
  * Chooses which type of resource the example is about. This is the resource that differs from the
  * baseline or, if nothing differs, the resource in the failed request.
  */
-static enum drill_thing topic_of(const struct drill_trial *trial)
+static enum drill_resource topic_of(const struct drill_trial *trial)
 {
 	const char *kind = trial->change ? trial->change->kind : "";
 
 	if (trial->differences.count > 0)
-		return trial->differences.items->thing;
+		return trial->differences.items->resource;
 	if (trial->change && trial->change->is_call)
 		return strstr(kind, "Hsm") || strstr(kind, "Cluster") || strstr(kind, "Backup")
-			   ? THING_CLUSTER
-			   : THING_KMS;
-	return starts_with(kind, "user-") ? THING_USER : THING_OTHER;
+			   ? RESOURCE_CLUSTER
+			   : RESOURCE_KMS;
+	return starts_with(kind, "user-") ? RESOURCE_USER : RESOURCE_OTHER;
 }
 
 const struct drill_advice *drill_advice(const struct drill_trial *trial)
 {
 	const struct cause_key key = drill_cause(trial);
-	const enum drill_thing thing = key.thing != THING_OTHER ? key.thing : topic_of(trial);
+	const enum drill_resource resource =
+	    key.resource != RESOURCE_OTHER ? key.resource : topic_of(trial);
 	size_t i = 0;
 
 	while (i + 1 < ARRAY_LENGTH(rows) &&
 	       (rows[i].cause != key.cause ||
-		   (rows[i].thing != THING_OTHER && rows[i].thing != thing)))
+		   (rows[i].resource != RESOURCE_OTHER && rows[i].resource != resource)))
 		i++;
 	return &rows[i].advice;
 }

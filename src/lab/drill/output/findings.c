@@ -10,7 +10,7 @@
  * These limits keep each problem's description short. The --only option and JSON output show more.
  */
 #define DIFFERENCES_MAX 5
-#define ALIKE_MAX 6
+#define OTHER_TRIALS_MAX 6
 #define LAST_LINES 8
 #define LAST_BYTES 1000
 
@@ -19,7 +19,7 @@ static void say_fault(struct page *page, const struct drill_trial *trial)
 	const struct drill_change *change = trial->change;
 	const char *kind = change->kind;
 
-	if (!trial->is_met)
+	if (!trial->was_injected)
 		page_say(page,
 		    "No fault was injected, because the command didn't send the '%s' request.",
 		    kind);
@@ -54,8 +54,9 @@ static const char *title_of(const struct drill_trial *trial)
 		return trial->verdict == DRILL_RECOVERED
 			   ? "The command failed, but a rerun produced the correct result"
 			   : drill_advice(trial)->title;
-	return trial->is_met ? "The command produced the correct result"
-			     : "The command didn't send the request, so no fault was injected";
+	return trial->was_injected
+		   ? "The command produced the correct result"
+		   : "The command didn't send the request, so no fault was injected";
 }
 
 /*
@@ -64,14 +65,14 @@ static const char *title_of(const struct drill_trial *trial)
  */
 static bool is_probed(enum guess_id guess)
 {
-	static const enum guess_id beyond[] = {GUESS_REPLICATE_FIRST_PASSWORD,
+	static const enum guess_id untestable[] = {GUESS_REPLICATE_FIRST_PASSWORD,
 	    GUESS_REPLICATE_OTHER_PASSWORD, GUESS_REPLICATE_USER_QUORUM, GUESS_MTLS_WITHOUT_ANCHOR,
 	    GUESS_PARTIAL_CHANGE, GUESS_PARTIAL_KEY, GUESS_INCONSISTENT_LABEL,
 	    GUESS_MINIMUM_TOKEN_COUNT, GUESS_THROTTLING, GUESS_LOST_ANSWER, GUESS_CONFIG_MEMBERS,
 	    GUESS_LOCKED_APPROVER};
 
-	for (size_t i = 0; i < ARRAY_LENGTH(beyond); i++) {
-		if (guess == beyond[i])
+	for (size_t i = 0; i < ARRAY_LENGTH(untestable); i++) {
+		if (guess == untestable[i])
 			return false;
 	}
 	return strcmp(guess_page(guess), "cloudhsm-cli") == 0;
@@ -94,7 +95,7 @@ static void put_cause(struct page *page, const struct drill_trial *trial)
 	page_quote(page, trial->name);
 	page_say(page, " (%s)", drill_result_name(trial));
 	page_fact(page, "Trial");
-	if (trial->is_met && trial->command) {
+	if (trial->was_injected && trial->command) {
 		page_quote(page, trial->command);
 		page_fact(page, "Request");
 	}
@@ -125,12 +126,12 @@ static void put_status(
 			    "The %s was stopped because it ran for more than %u seconds or printed "
 			    "more than 64 MB.",
 			    name, drill->limit_seconds);
-		else if (i == 0 && trial->is_met && trial->fault == TRIAL_KILLED)
+		else if (i == 0 && trial->was_injected && trial->fault == TRIAL_KILLED)
 			page_say(page, "The %s was killed.", name);
 		else
 			page_say(
 			    page, "The %s exited with status %d.", name, trial->runs[i].status);
-		if (trial->runs[i].has_waited)
+		if (trial->runs[i].advanced_clock)
 			page_say(page,
 			    " The drill advanced the simulated clock, because the command "
 			    "appeared to be waiting for a background operation.");
@@ -167,11 +168,11 @@ static void put_differences(struct page *page, const struct drill_differences *a
 	}
 }
 
-static void put_harm(struct page *page, const struct drill_trial *trial)
+static void put_impact(struct page *page, const struct drill_trial *trial)
 {
 	if (trial->verdict != DRILL_STUCK)
 		return;
-	if (drill_is_harmed(trial))
+	if (drill_has_damage(trial))
 		page_say(page, "A resource was duplicated, deleted, or made inaccessible, and "
 			       "rerunning the command didn't undo the damage.");
 	else if (trial->differences.count > 0)
@@ -189,7 +190,7 @@ static void put_facts(
 	put_cause(page, trial);
 	put_status(page, drill, trial);
 	put_differences(page, &trial->differences, max);
-	put_harm(page, trial);
+	put_impact(page, trial);
 }
 
 static void put_advice(struct page *page, const struct drill_trial *trial)
@@ -260,7 +261,7 @@ void drill_put_trial(
 		put_output(page, trial, i, true);
 }
 
-static void put_alike(
+static void put_other_trials(
     struct page *page, const struct drill_view *view, const struct drill_trial *lead)
 {
 	size_t count = 0;
@@ -268,12 +269,13 @@ static void put_alike(
 	for (size_t i = 0; i < view->drill->n_trials; i++) {
 		const struct drill_trial *trial = &view->drill->trials[i];
 
-		if (trial == lead || !drill_is_alike(view, lead, trial) || count++ >= ALIKE_MAX)
+		if (trial == lead || !drill_is_in_finding(view, lead, trial) ||
+		    count++ >= OTHER_TRIALS_MAX)
 			continue;
 		page_say(page, "%s", count > 1 ? ", " : "");
 		page_quote(page, trial->name);
 	}
-	page_say(page, "%s", and_more(count, ALIKE_MAX).text);
+	page_say(page, "%s", and_more(count, OTHER_TRIALS_MAX).text);
 	if (count > 0)
 		page_fact(page, "Other trials");
 }
@@ -320,7 +322,7 @@ static size_t count_findings(const struct drill_view *view, bool of_guesses)
 	for (size_t i = 0; i < view->drill->n_trials; i++) {
 		const struct drill_trial *trial = &view->drill->trials[i];
 
-		count += drill_leads_finding(view, trial) &&
+		count += drill_represents_finding(view, trial) &&
 			 drill_depends_on_guess(view, trial) == of_guesses;
 	}
 	return count;
@@ -332,11 +334,11 @@ static void put_finding(struct page *page, const struct drill_view *view,
 	size_t n_trials = 0;
 
 	for (size_t i = 0; i < view->drill->n_trials; i++)
-		n_trials += drill_is_alike(view, lead, &view->drill->trials[i]);
+		n_trials += drill_is_in_finding(view, lead, &view->drill->trials[i]);
 	page_put(page, PAGE_HEADING, "Problem %zu of %zu: %s (%zu %s)", ++numbering->last,
 	    numbering->total, drill_advice(lead)->title, COUNTED(n_trials, "trial"));
 	put_facts(page, view->drill, lead, DIFFERENCES_MAX);
-	put_alike(page, view, lead);
+	put_other_trials(page, view, lead);
 	put_next_steps(page, view, lead);
 }
 
@@ -356,12 +358,13 @@ static void put_section(
 		page_put(
 		    page, PAGE_HEADING, "Problems that occur when AWS behaves as localhsm assumes");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
-		const unsigned weight = page->is_screen ? rank : DRILL_LOST - rank;
+		const unsigned severity = page->is_screen ? rank : DRILL_LOST - rank;
 
 		for (size_t i = 0; i < view->drill->n_trials; i++) {
 			const struct drill_trial *trial = &view->drill->trials[i];
 
-			if (drill_weight(trial) == weight && drill_leads_finding(view, trial) &&
+			if (drill_severity(trial) == severity &&
+			    drill_represents_finding(view, trial) &&
 			    drill_depends_on_guess(view, trial) == of_guesses)
 				put_finding(page, view, trial, numbering);
 		}

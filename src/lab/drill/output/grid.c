@@ -20,7 +20,7 @@
 #define CELL_WIDTH 6
 #define ELLIPSIS "..."
 
-enum { MARK_HARMED = DRILL_VERDICTS, MARK_ENDLESS, MARK_UNMET, MARK_NONE, MARKS };
+enum { MARK_DAMAGE = DRILL_VERDICTS, MARK_HANG, MARK_MISSED, MARK_NONE, MARKS };
 
 static const struct mark {
 	const char *word;
@@ -37,11 +37,11 @@ static const struct mark {
     [DRILL_SILENT] = {"silent", "SILENT", PAGE_BAD,
 	"The command reported success, but the result was wrong."},
     [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "The command destroyed the last copy of a key."},
-    [MARK_HARMED] = {"damage", "DAMAGE", PAGE_BAD,
+    [MARK_DAMAGE] = {"damage", "DAMAGE", PAGE_BAD,
 	"The command failed again when rerun, and left a resource duplicated, deleted, or "
 	"inaccessible."},
-    [MARK_ENDLESS] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
-    [MARK_UNMET] = {"missed", "missed", PAGE_NEUTRAL,
+    [MARK_HANG] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
+    [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
 	"The command didn't send the request, so no fault was injected."},
     [MARK_NONE] = {"-", "-", PAGE_NEUTRAL,
 	"A dash means that the fault was not tested for that request."},
@@ -66,10 +66,10 @@ static const struct mark *mark_of(const struct drill_trial *trial)
 {
 	size_t mark = trial ? (size_t)trial->verdict : MARK_NONE;
 
-	if (mark == DRILL_SAME && trial->change && !trial->is_met)
-		mark = MARK_UNMET;
-	else if (mark == DRILL_STUCK && drill_weight(trial) > DRILL_STUCK)
-		mark = drill_is_harmed(trial) ? MARK_HARMED : MARK_ENDLESS;
+	if (mark == DRILL_SAME && trial->change && !trial->was_injected)
+		mark = MARK_MISSED;
+	else if (mark == DRILL_STUCK && drill_severity(trial) > DRILL_STUCK)
+		mark = drill_has_damage(trial) ? MARK_DAMAGE : MARK_HANG;
 	return &marks[mark];
 }
 
@@ -316,7 +316,7 @@ static const struct drill_trial *find_worst(
 		if (i < first)
 			return NULL;
 		++*n_alike;
-		worst = drill_weight(&trials[i]) > drill_weight(worst) ? &trials[i] : worst;
+		worst = drill_severity(&trials[i]) > drill_severity(worst) ? &trials[i] : worst;
 	}
 	return worst;
 }
@@ -400,8 +400,8 @@ static void explain_faults(struct page *page, const struct drill *drill, size_t 
 
 void drill_put_legend(struct page *page, const struct drill *drill)
 {
-	static const size_t worst_first[] = {DRILL_LOST, DRILL_SILENT, MARK_HARMED, MARK_ENDLESS,
-	    DRILL_STUCK, DRILL_RECOVERED, DRILL_SAME, MARK_UNMET};
+	static const size_t worst_first[] = {DRILL_LOST, DRILL_SILENT, MARK_DAMAGE, MARK_HANG,
+	    DRILL_STUCK, DRILL_RECOVERED, DRILL_SAME, MARK_MISSED};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(worst_first); i++) {
 		const struct mark *mark = &marks[worst_first[i]];

@@ -13,7 +13,7 @@ JSON_ROW(put_change, CHANGE_COLUMNS, const struct drill_change *change)
 #define RUN_COLUMNS(X, IF)                                                                         \
 	X(NUMBER, "status", (unsigned)run->status)                                                 \
 	X(BOOL, "timed-out", run->timed_out)                                                       \
-	IF(run->has_waited, BOOL, "clock-advanced", true)                                          \
+	IF(run->advanced_clock, BOOL, "clock-advanced", true)                                      \
 	X(TEXT, "output", run->output ? run->output : "")
 JSON_ROW(put_run, RUN_COLUMNS, const struct drill_run *run)
 
@@ -26,14 +26,14 @@ JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct drill_difference *diff
 #define TRIAL_COLUMNS(X, IF)                                                                       \
 	X(TEXT, "trial", trial->name)                                                              \
 	X(TEXT, "verdict", drill_verdict_name(trial->verdict))                                     \
-	IF(trial->verdict == DRILL_STUCK, BOOL, "harmed", drill_is_harmed(trial))                  \
+	IF(trial->verdict == DRILL_STUCK, BOOL, "harmed", drill_has_damage(trial))                 \
 	IF(trial->guess >= 0, TEXT, "guess", guess_name((enum guess_id)trial->guess))              \
 	IF(trial->guess >= 0, TEXT, "guess-text", guess_text((enum guess_id)trial->guess))         \
 	IF(trial->guess >= 0, NONEMPTY, "other-answer",                                            \
 	    guess_other_answer((enum guess_id)trial->guess))                                       \
 	IF(trial->change, TEXT, "fault", trial_fault_name(trial->fault))                           \
 	IF(trial->change, OBJECT, "change", put_change, trial->change)                             \
-	IF(trial->change, BOOL, "fault-met", trial->is_met)                                        \
+	IF(trial->change, BOOL, "fault-met", trial->was_injected)                                  \
 	X(NONEMPTY, "command", trial->command)                                                     \
 	X(LIST, "runs", EACH(trial->n_runs), put_run, &trial->runs[i])                             \
 	X(LIST, "differences", EACH(trial->differences.count), put_difference,                     \
@@ -44,14 +44,15 @@ JSON_ROW(put_trial, TRIAL_COLUMNS, const struct drill_view *view, const struct d
 #define FINDING_COLUMNS(X, IF)                                                                     \
 	X(TEXT, "cause", drill_advice(lead)->cause)                                                \
 	X(TEXT, "verdict", drill_verdict_name(lead->verdict))                                      \
-	X(BOOL, "fails", drill_weight(lead) >= view->fail_on)                                      \
+	X(BOOL, "fails", drill_severity(lead) >= view->fail_on)                                    \
 	IF(lead->guess >= 0, TEXT, "guess", guess_name((enum guess_id)lead->guess))                \
 	X(BOOL, "depends-on-guess", drill_depends_on_guess(view, lead))                            \
 	X(TEXT, "title", drill_advice(lead)->title)                                                \
 	X(TEXT, "advice", drill_advice(lead)->sentence)                                            \
 	X(TEXT, "example", drill_advice(lead)->shell)                                              \
 	X(TEXTS, "trials",                                                                         \
-	    EACH_IF(view->drill->n_trials, drill_is_alike(view, lead, &view->drill->trials[i])),   \
+	    EACH_IF(                                                                               \
+		view->drill->n_trials, drill_is_in_finding(view, lead, &view->drill->trials[i])),  \
 	    view->drill->trials[i].name)
 JSON_ROW(
     put_finding, FINDING_COLUMNS, const struct drill_view *view, const struct drill_trial *lead)
@@ -64,7 +65,7 @@ JSON_ROW(
 	X(NUMBER, "lost", drill_count(drill, DRILL_LOST))
 JSON_ROW(put_counts, COUNT_COLUMNS, const struct drill *drill)
 
-#define LIMIT_COLUMNS(X, IF) X(APPENDED, "reason", drill_append_limit(drill, index, &text))
+#define LIMIT_COLUMNS(X, IF) X(APPENDED, "reason", drill_append_caveat(drill, index, &text))
 JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 
 #define DRILL_COLUMNS(X, IF)                                                                       \
@@ -77,7 +78,7 @@ JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 	X(NUMBER, "reads", view->drill->n_reads)                                                   \
 	X(NUMBER, "reads-without-trial", view->drill->n_skipped_reads)                             \
 	X(TEXTS, "varying-names", EACH(view->drill->n_varying), view->drill->varying[i])           \
-	X(LIST, "limits", EACH(drill_count_limits(view->drill)), put_limit, view->drill, i)        \
+	X(LIST, "limits", EACH(drill_count_caveats(view->drill)), put_limit, view->drill, i)       \
 	X(TEXT, "not-compared", DRILL_NOT_COMPARED)                                                \
 	X(NUMBER, "limit-seconds", view->drill->limit_seconds)                                     \
 	X(TEXT, "protection", view->drill->has_mounts ? "mount-namespace" : "redirection")         \
@@ -85,7 +86,8 @@ JSON_ROW(put_limit, LIMIT_COLUMNS, const struct drill *drill, size_t index)
 	X(TEXT, "not-protected", DRILL_SHARED)                                                     \
 	X(BOOL, "input-read", view->drill->has_input)                                              \
 	X(LIST, "findings",                                                                        \
-	    EACH_IF(view->drill->n_trials, drill_leads_finding(view, &view->drill->trials[i])),    \
+	    EACH_IF(                                                                               \
+		view->drill->n_trials, drill_represents_finding(view, &view->drill->trials[i])),   \
 	    put_finding, view, &view->drill->trials[i])                                            \
 	X(LIST, "trials", EACH(view->drill->n_trials), put_trial, view, &view->drill->trials[i])
 JSON_ANSWER(drill_reply, drill_write_json, DRILL_COLUMNS, const struct drill_view *view)

@@ -8,15 +8,15 @@
 static void add_trial(
     struct junit *junit, const struct drill_view *view, const struct drill_trial *trial)
 {
-	const bool is_unmet = trial->change && !trial->is_met;
+	const bool is_missed = trial->change && !trial->was_injected;
 
 	bytes_append_text(&junit->name, trial->name);
-	if (trial->verdict != DRILL_SAME || is_unmet)
+	if (trial->verdict != DRILL_SAME || is_missed)
 		drill_append_finding(view, trial, &junit->message, &junit->detail);
-	if (drill_weight(trial) >= view->fail_on)
+	if (drill_severity(trial) >= view->fail_on)
 		junit_add(junit, JUNIT_FAILED);
 	else
-		junit_add(junit, is_unmet ? JUNIT_SKIPPED : JUNIT_PASSED);
+		junit_add(junit, is_missed ? JUNIT_SKIPPED : JUNIT_PASSED);
 }
 
 static const char *suite_of(const struct drill_trial *trial)

@@ -2,7 +2,7 @@
 #include "lab/drill/output/private.h"
 
 #define VARYING_MAX 3
-#define UNTRIED_MAX 3
+#define CAVEATS_MAX 3
 
 static void put_sample(struct page *page, const struct drill *drill)
 {
@@ -24,27 +24,27 @@ static void put_varying(struct page *page, const struct drill *drill)
 	page_put(page, PAGE_PARAGRAPH, "%s.", and_more(drill->n_varying, VARYING_MAX).text);
 }
 
-static void put_untried(struct page *page, const struct drill *drill)
+static void put_caveats(struct page *page, const struct drill *drill)
 {
-	const size_t count = drill_count_limits(drill);
+	const size_t count = drill_count_caveats(drill);
 	struct bytes text = BYTES_INIT;
 
 	for (size_t i = 0; i < count; i++) {
-		if (i >= UNTRIED_MAX && i < count - 1)
+		if (i >= CAVEATS_MAX && i < count - 1)
 			continue;
 		bytes_clear(&text);
-		drill_append_limit(drill, i, &text);
+		drill_append_caveat(drill, i, &text);
 		page_say_visible(page, bytes_text(&text));
 		page_end_block(page, PAGE_PARAGRAPH);
 	}
-	if (count > UNTRIED_MAX + 1)
+	if (count > CAVEATS_MAX + 1)
 		page_put(page, PAGE_PARAGRAPH, "To see %zu more %s like these, use --output json.",
-		    COUNTED(count - UNTRIED_MAX - 1, "note"));
+		    COUNTED(count - CAVEATS_MAX - 1, "note"));
 	page->out->failed = page->out->failed || bytes_failed(&text);
 	bytes_done(&text);
 }
 
-static void put_limits(struct page *page, const struct drill_view *view, size_t n_unmet)
+static void put_limits(struct page *page, const struct drill_view *view, size_t n_missed)
 {
 	const struct drill *drill = view->drill;
 
@@ -62,15 +62,16 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 		put_sample(page, drill);
 	if (drill->n_varying > 0)
 		put_varying(page, drill);
-	put_untried(page, drill);
-	if (n_unmet > 0)
+	put_caveats(page, drill);
+	if (n_missed > 0)
 		page_put(page, PAGE_PARAGRAPH,
 		    "In %zu %s, no fault was injected, because the command didn't send the "
 		    "expected request.%s",
-		    COUNTED(n_unmet, "trial"),
-		    drill_count_gaps(drill) > 0 ? " Check whether the command keeps state in a "
-						  "location that all trials share, such as /var."
-						: "");
+		    COUNTED(n_missed, "trial"),
+		    drill_count_untested(drill) > 0
+			? " Check whether the command keeps state in a "
+			  "location that all trials share, such as /var."
+			: "");
 }
 
 static void put_guess_count(struct page *page, const struct drill_view *view)
@@ -80,7 +81,7 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	for (size_t i = 0; i < view->drill->n_trials; i++) {
 		const struct drill_trial *trial = &view->drill->trials[i];
 
-		if (drill_weight(trial) >= view->fail_on) {
+		if (drill_severity(trial) >= view->fail_on) {
 			n_failed++;
 			n_guessed += drill_depends_on_guess(view, trial);
 		}
@@ -109,16 +110,16 @@ static void put_banner(struct page *page, const struct drill_view *view)
 {
 	const struct drill *drill = view->drill;
 	struct bytes text = BYTES_INIT;
-	size_t n_unmet = 0, n_findings = 0;
+	size_t n_missed = 0, n_findings = 0;
 	enum page_tone tone = PAGE_GOOD;
 
 	for (size_t i = 0; i < drill->n_trials; i++) {
-		n_unmet += drill->trials[i].change && !drill->trials[i].is_met;
+		n_missed += drill->trials[i].change && !drill->trials[i].was_injected;
 		n_findings += drill->trials[i].verdict >= DRILL_STUCK;
 	}
 	if (!drill_passes(view))
 		tone = PAGE_BAD;
-	else if (n_unmet > 0 || n_findings > 0 || drill->n_trials == 0 || drill->obstacle)
+	else if (n_missed > 0 || n_findings > 0 || drill->n_trials == 0 || drill->obstacle)
 		tone = PAGE_WARNING;
 	drill_append_summary(view, &text);
 	page_say(page, "%s", bytes_text(&text));
@@ -131,7 +132,7 @@ static void put_banner(struct page *page, const struct drill_view *view)
 	bytes_done(&text);
 	page_end_block(page, PAGE_PARAGRAPH);
 	put_guess_count(page, view);
-	put_limits(page, view, n_unmet);
+	put_limits(page, view, n_missed);
 	if (drill_passes(view) && drill->n_trials > 0)
 		put_remaining_risk(page, view);
 	page_end_banner(page);

@@ -23,7 +23,7 @@ size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
  * Returns the number of requests into which no trial managed to inject a fault. Read requests of
  * the same type count as one.
  */
-size_t drill_count_gaps(const struct drill *drill);
+size_t drill_count_untested(const struct drill *drill);
 /* Appends the overall result as one sentence. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
 void drill_append_command(const struct drill *drill, struct bytes *out);
@@ -34,38 +34,38 @@ void drill_append_repeat(
  * These functions count and print the caveats that describe what the drill was unable to test for
  * this command.
  */
-size_t drill_count_limits(const struct drill *drill);
-void drill_append_limit(const struct drill *drill, size_t index, struct bytes *out);
+size_t drill_count_caveats(const struct drill *drill);
+void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out);
 /* Returns a sentence that says how the user's original files were protected. */
 const char *drill_protection(const struct drill *drill);
 
 /* causes.c */
-enum why {
-	WHY_EXIT_STATUS,
-	WHY_WORDING,
-	WHY_ORDER,
-	WHY_GUESS, /* The command relies on some other assumption about AWS. */
-	WHY_UNMET,
-	WHY_ENDLESS,
-	WHY_PASSWORD,
-	WHY_OUTPUT,
-	WHY_LAG,
-	WHY_READ,
-	WHY_DELETED,
-	WHY_DOUBLED,
-	WHY_SINGLE_COPY,
-	WHY_COVERAGE,
-	WHY_IGNORED,
-	WHY_LEFT_OVER,
-	WHY_SKIPPED,
-	WHY_GAP,
-	WHY_SECOND_RUN,
-	WHY_NO_RETRY,
+enum problem_kind {
+	PROBLEM_EXIT_STATUS,
+	PROBLEM_WORDING,
+	PROBLEM_ORDER,
+	PROBLEM_GUESS, /* The command relies on some other assumption about AWS. */
+	PROBLEM_NOT_INJECTED,
+	PROBLEM_TIMEOUT,
+	PROBLEM_PASSWORD,
+	PROBLEM_OUTPUT,
+	PROBLEM_LAG,
+	PROBLEM_READ,
+	PROBLEM_DELETED,
+	PROBLEM_DUPLICATE,
+	PROBLEM_SINGLE_COPY,
+	PROBLEM_COVERAGE,
+	PROBLEM_IGNORED,
+	PROBLEM_LEFT_OVER,
+	PROBLEM_SKIPPED,
+	PROBLEM_GAP,
+	PROBLEM_SECOND_RUN,
+	PROBLEM_NO_RETRY,
 };
 /* Trials that have the same key are reported together as one problem. */
 struct cause_key {
-	enum why cause;
-	enum drill_thing thing;
+	enum problem_kind cause;
+	enum drill_resource resource;
 	int guess;
 };
 /*
@@ -82,9 +82,9 @@ bool drill_depends_on_guess(const struct drill_view *view, const struct drill_tr
  * Returns true if the report uses this trial as the example of its problem. The example is the
  * worst trial with that cause, or the earliest one if there is a tie.
  */
-bool drill_leads_finding(const struct drill_view *view, const struct drill_trial *trial);
+bool drill_represents_finding(const struct drill_view *view, const struct drill_trial *trial);
 /* Returns true if 'trial' is reported under the same problem as 'lead'. */
-bool drill_is_alike(
+bool drill_is_in_finding(
     const struct drill_view *view, const struct drill_trial *lead, const struct drill_trial *trial);
 
 /* advice.c */

@@ -17,12 +17,12 @@ size_t drill_count(const struct drill *drill, enum drill_verdict verdict)
 	return count;
 }
 
-static size_t count_at_least(const struct drill *drill, enum drill_verdict weight)
+static size_t count_at_least(const struct drill *drill, enum drill_verdict severity)
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < drill->n_trials; i++)
-		count += drill_weight(&drill->trials[i]) >= weight;
+		count += drill_severity(&drill->trials[i]) >= severity;
 	return count;
 }
 
@@ -35,29 +35,30 @@ static size_t count_failed(const struct drill_view *view)
  * Returns true if two requests count as the same for test coverage. All reads of one type are
  * equivalent, because the number of polling requests can vary between runs.
  */
-static bool is_same_duty(const struct drill_change *a, const struct drill_change *b)
+static bool is_equivalent_request(const struct drill_change *a, const struct drill_change *b)
 {
 	return a && b && (a == b || (a->is_read && strcmp(a->kind, b->kind) == 0));
 }
 
-static bool opens_gap(const struct drill *drill, size_t index)
+static bool is_first_untested(const struct drill *drill, size_t index)
 {
 	const struct drill_change *change = drill->trials[index].change;
 
 	for (size_t i = 0; i < drill->n_trials; i++) {
-		if ((i < index || drill->trials[i].is_met) &&
-		    is_same_duty(drill->trials[i].change, change))
+		if ((i < index || drill->trials[i].was_injected) &&
+		    is_equivalent_request(drill->trials[i].change, change))
 			return false;
 	}
 	return true;
 }
 
-size_t drill_count_gaps(const struct drill *drill)
+size_t drill_count_untested(const struct drill *drill)
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < drill->n_trials; i++)
-		count += drill->trials[i].change && !drill->trials[i].is_met && opens_gap(drill, i);
+		count += drill->trials[i].change && !drill->trials[i].was_injected &&
+			 is_first_untested(drill, i);
 	return count;
 }
 
@@ -65,12 +66,12 @@ size_t drill_count_gaps(const struct drill *drill)
  * Returns true if at least one trial injected a fault. A trial that only changes an assumption
  * about AWS counts if the user selected it with --only.
  */
-static bool has_met_fault(const struct drill_view *view)
+static bool has_injected_fault(const struct drill_view *view)
 {
 	for (size_t i = 0; i < view->drill->n_trials; i++) {
 		const struct drill_trial *trial = &view->drill->trials[i];
 
-		if (trial->is_met && (trial->change || view->shows_output))
+		if (trial->was_injected && (trial->change || view->shows_output))
 			return true;
 	}
 	return false;
@@ -78,23 +79,25 @@ static bool has_met_fault(const struct drill_view *view)
 
 bool drill_passes(const struct drill_view *view)
 {
-	return view->fail_on == DRILL_VERDICTS || (count_failed(view) == 0 && has_met_fault(view) &&
-						      drill_count_gaps(view->drill) == 0);
+	return view->fail_on == DRILL_VERDICTS ||
+	       (count_failed(view) == 0 && has_injected_fault(view) &&
+		   drill_count_untested(view->drill) == 0);
 }
 
 /* Appends a clause that describes all trials whose result is 'severity' or worse. */
-static void describe_trials(const struct drill *drill, enum drill_verdict weight, struct bytes *out)
+static void describe_trials(
+    const struct drill *drill, enum drill_verdict severity, struct bytes *out)
 {
-	const size_t count = count_at_least(drill, weight);
+	const size_t count = count_at_least(drill, severity);
 	const bool are_all_severe = count == count_at_least(drill, DRILL_SILENT);
 	const char *clause = "the command produced a wrong result";
 	size_t n_hung = 0;
 
 	for (size_t i = 0; i < drill->n_trials; i++)
-		n_hung += drill_is_endless(&drill->trials[i]);
-	if (weight == DRILL_LOST)
+		n_hung += drill_has_timeout(&drill->trials[i]);
+	if (severity == DRILL_LOST)
 		clause = "the command lost key material";
-	else if (!are_all_severe && weight == DRILL_RECOVERED)
+	else if (!are_all_severe && severity == DRILL_RECOVERED)
 		clause = "the command didn't succeed on the first attempt";
 	else if (!are_all_severe)
 		clause = "the command didn't finish its work correctly";
@@ -114,14 +117,14 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 		bytes_append_text(out, "Drill failed: ");
 		describe_trials(drill, view->fail_on, out);
 		bytes_append_char(out, '.');
-	} else if (!has_met_fault(view)) {
+	} else if (!has_injected_fault(view)) {
 		bytes_append_text(out, "Drill failed: no trial was able to inject a fault, so the "
 				       "command was not tested.");
 	} else {
 		bytes_append_format(out,
 		    "Drill failed: %zu %s could not be tested, because the command behaved "
 		    "differently in the trials than in the baseline run.",
-		    COUNTED(drill_count_gaps(drill), "request"));
+		    COUNTED(drill_count_untested(drill), "request"));
 	}
 }
 
@@ -161,8 +164,8 @@ void drill_append_summary(const struct drill_view *view, struct bytes *out)
 
 void drill_append_command(const struct drill *drill, struct bytes *out)
 {
-	for (size_t i = 0; i < drill->n_words; i++)
-		quoted_append_words(out, drill->words[i]);
+	for (size_t i = 0; i < drill->argc; i++)
+		quoted_append_words(out, drill->argv[i]);
 }
 
 void drill_append_repeat(
@@ -182,7 +185,7 @@ const char *drill_protection(const struct drill *drill)
 				     "couldn't protect them.";
 }
 
-static bool lacks_lag(const struct drill *drill)
+static bool skipped_creation_delay(const struct drill *drill)
 {
 	bool creates = false;
 
@@ -192,34 +195,35 @@ static bool lacks_lag(const struct drill *drill)
 		if (!change || (strcmp(change->kind, "CreateHsm") != 0 &&
 				   strcmp(change->kind, "CreateCluster") != 0))
 			continue;
-		if (drill->trials[i].has_lagged || drill->trials[i].variant == VARIANT_AT_ONCE)
+		if (drill->trials[i].had_pending_work ||
+		    drill->trials[i].variant == VARIANT_AT_ONCE)
 			return false;
 		creates |= drill->trials[i].fault == TRIAL_KILLED;
 	}
 	return creates;
 }
 
-size_t drill_count_limits(const struct drill *drill)
+size_t drill_count_caveats(const struct drill *drill)
 {
-	return drill->closed.count + drill->hidden.count + (drill->obstacle != NULL) +
-	       lacks_lag(drill);
+	return drill->locked_clusters.count + drill->untraced_users.count +
+	       (drill->obstacle != NULL) + skipped_creation_delay(drill);
 }
 
-void drill_append_limit(const struct drill *drill, size_t index, struct bytes *out)
+void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *out)
 {
-	const size_t user = index - drill->closed.count;
+	const size_t user = index - drill->locked_clusters.count;
 
-	if (index < drill->closed.count)
+	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
 		    "The drill didn't check for admin lockouts in %s, because all of that "
 		    "cluster's admins were locked out even in the baseline run.",
-		    drill->closed.items[index]);
-	else if (user < drill->hidden.count)
+		    drill->locked_clusters.items[index]);
+	else if (user < drill->untraced_users.count)
 		bytes_append_format(out,
 		    "The drill didn't find the password for %s in the command's files or output. "
 		    "It assumes that the command stores this password somewhere else.",
-		    drill->hidden.items[user]);
-	else if (user == drill->hidden.count && drill->obstacle)
+		    drill->untraced_users.items[user]);
+	else if (user == drill->untraced_users.count && drill->obstacle)
 		bytes_append_format(out,
 		    "The results may be incomplete, because the command continued after an error "
 		    "that the drill's sandbox caused. %s",

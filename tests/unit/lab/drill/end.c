@@ -12,7 +12,7 @@
 #include "store/rows/quorum.h"
 #include "client-fixture.h"
 
-static struct drill_end *start, *clean;
+static struct drill_state *start, *baseline;
 static const unsigned char old_material[32] = "the material of the old KMS key";
 static struct kms_key old_kms_key;
 
@@ -91,15 +91,15 @@ static void prepare_start(void)
 static void setup_run(void)
 {
 	setup();
-	succeed(drill_end_read(estate, NULL, NULL, &start, &err));
+	succeed(drill_state_read(estate, NULL, NULL, &start, &err));
 	log_in("alice", ROLE_CRYPTO_USER);
 }
 
 static void teardown_run(void)
 {
-	drill_end_free(clean);
-	drill_end_free(start);
-	clean = start = NULL;
+	drill_state_free(baseline);
+	drill_state_free(start);
+	baseline = start = NULL;
 	teardown();
 }
 
@@ -108,7 +108,7 @@ static void run_again(void)
 {
 	struct fixed later = machine;
 
-	succeed(drill_end_read(estate, start, NULL, &clean, &err));
+	succeed(drill_state_read(estate, start, NULL, &baseline, &err));
 	teardown();
 	setup();
 	machine = later;
@@ -120,12 +120,12 @@ static void expect(const char *wanted)
 {
 	struct drill_differences differences;
 	struct pool pool = {0};
-	struct drill_end *end = NULL;
+	struct drill_state *end = NULL;
 	struct bytes text = BYTES_INIT, shown = BYTES_INIT;
 
-	succeed(drill_end_read(estate, start, NULL, &end, &err));
-	succeed(drill_end_compare(&pool, clean, end, &differences, &err));
-	drill_end_free(end);
+	succeed(drill_state_read(estate, start, NULL, &end, &err));
+	succeed(drill_state_compare(&pool, baseline, end, &differences, &err));
+	drill_state_free(end);
 	for (size_t i = 0; i < differences.count; i++)
 		bytes_append_format(&text, "%s: %s %s\n",
 		    drill_difference_name(differences.items[i].kind), differences.items[i].subject,
@@ -485,9 +485,9 @@ START_TEST(a_backup_that_was_deleted_before_the_start_is_no_difference)
 	list_backups(first.cluster_id, backup);
 	succeed(estate_delete_backup(estate, backup, &view, &err));
 	backup_view_done(&view);
-	drill_end_free(start);
-	succeed(drill_end_read(estate, NULL, NULL, &start, &err));
-	succeed(drill_end_read(estate, start, NULL, &clean, &err));
+	drill_state_free(start);
+	succeed(drill_state_read(estate, NULL, NULL, &start, &err));
+	succeed(drill_state_read(estate, start, NULL, &baseline, &err));
 	machine.now += 8 * USEC_PER_DAY;
 	succeed(estate_settle(estate, &err));
 	expect("");

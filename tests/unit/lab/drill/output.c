@@ -12,13 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const words[] = {"sh", "my script.sh"};
+static const char *const argv[] = {"sh", "my script.sh"};
 static struct drill_change changes[4];
 static struct drill_difference differences[8];
 static struct drill_difference lost_key = {
-    END_LOST, "the key data", "is lost", THING_KEY, HARM_GONE};
+    DIFF_LOST, "the key data", "is lost", RESOURCE_KEY, DAMAGE_LOSS};
 static struct drill_difference second_key = {
-    END_DOUBLED, "the key data", "exists twice, not once", THING_KEY, HARM_DOUBLED};
+    DIFF_DUPLICATED, "the key data", "exists twice, not once", RESOURCE_KEY, DAMAGE_DUPLICATE};
 static struct drill_trial trials[16];
 static struct drill drill;
 static struct drill_view view;
@@ -33,9 +33,9 @@ static void setup(void)
 	changes[3] = (struct drill_change){"AnOperationWithAVeryLongName", 1, true, "key", "aws"};
 	for (size_t i = 0; i < ARRAY_LENGTH(differences); i++)
 		differences[i] = (struct drill_difference){
-		    END_INCONSISTENT, "the user <alice>", "is on 2 of 3 HSMs"};
-	drill = (struct drill){.words = words,
-	    .n_words = ARRAY_LENGTH(words),
+		    DIFF_INCONSISTENT, "the user <alice>", "is on 2 of 3 HSMs"};
+	drill = (struct drill){.argv = argv,
+	    .argc = ARRAY_LENGTH(argv),
 	    .changes = changes,
 	    .n_changes = ARRAY_LENGTH(changes),
 	    .trials = trials,
@@ -63,7 +63,7 @@ static struct drill_trial *add(
 	    .fault = fault,
 	    .guess = -1,
 	    .verdict = verdict,
-	    .is_met = true,
+	    .was_injected = true,
 	    .command = changes[change].command,
 	    .runs = {{has_failed, false, "first\n"}, {verdict == DRILL_STUCK, false, "second\n"}},
 	    .n_runs = has_failed ? 2 : 1,
@@ -176,7 +176,7 @@ START_TEST(a_repetition_blames_its_guess_only_if_it_ends_worse)
 	    GUESS_CLI_EXIT_STATUS;
 	add("CreateHsm:1:killed+CLI_EXIT_STATUS", 2, TRIAL_KILLED, DRILL_LOST)->guess =
 	    GUESS_CLI_EXIT_STATUS;
-	trials[1].plain_weight = trials[2].plain_weight = DRILL_STUCK;
+	trials[1].original_severity = trials[2].original_severity = DRILL_STUCK;
 	find(page(PAGE_TEXT),
 	    "  +REFUSAL_TEXTS         1  STUCK\n  +CLI_EXIT_STATUS       2  LOST\n");
 	text = find(page(PAGE_TEXT), "These failures occur only if");
@@ -210,12 +210,12 @@ END_TEST
 START_TEST(a_pass_needs_a_fault_at_each_change)
 {
 	ck_assert(!drill_passes(&view));
-	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME)->is_met = false;
+	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME)->was_injected = false;
 	find(page(PAGE_TEXT), "Drill failed: no trial was able to inject a fault");
-	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_SAME)->is_met = false;
+	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_SAME)->was_injected = false;
 	add("user-create:2:killed", 1, TRIAL_KILLED, DRILL_SAME);
 	find(page(PAGE_TEXT), "Drill failed: 1 request could not be tested");
-	trials[0].is_met = true;
+	trials[0].was_injected = true;
 	ck_assert(drill_passes(&view));
 	drill.n_trials = 0;
 	add_guess(DRILL_SAME);
@@ -257,7 +257,7 @@ END_TEST
 
 START_TEST(it_says_what_it_did_not_try)
 {
-	add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_SAME)->is_met = false;
+	add("user-create:1:refuses", 0, TRIAL_REFUSES, DRILL_SAME)->was_injected = false;
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_STUCK)->runs[1].timed_out = true;
 	drill.n_skipped = 3;
 	find(page(PAGE_TEXT), "a sample of 1 of the command's 4 requests.");
