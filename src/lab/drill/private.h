@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/guess-set.h"
 #include "lab/drill.h"
-#include "lab/drill/end.h"
+#include "lab/drill/state.h"
 
 #include <limits.h>
 

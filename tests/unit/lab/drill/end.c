@@ -1,5 +1,5 @@
 /* The ends of two runs from one start: what counts as a difference, and how it is worded. */
-#include "lab/drill/end.h"
+#include "lab/drill/state.h"
 
 #include "base/text.h"
 #include "kms/kms.h"

@@ -2,7 +2,7 @@
  * Detects labels and names that contain a timestamp or a random string, by comparing the baseline
  * runs. Such names are replaced with patterns so that they match across runs.
  */
-#include "lab/drill/end/private.h"
+#include "lab/drill/state/private.h"
 
 #include "base/text.h"
 

@@ -9,7 +9,7 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "lab/drill/end.h"
+#include "lab/drill/state.h"
 #include "partition/partition.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
  * Reads the clusters, users, keys, backups, and KMS resources of a simulated account in a single
  * transaction.
  */
-#include "lab/drill/end/private.h"
+#include "lab/drill/state/private.h"
 
 #include "base/pool.h"
 #include "kms/kms.h"

@@ -1,5 +1,5 @@
 /* Compares a trial's final state with the baseline, and describes each difference in English. */
-#include "lab/drill/end/private.h"
+#include "lab/drill/state/private.h"
 
 #include "base/plural.h"
 
@@ -50,11 +50,11 @@ size_t drill_state_count_removed(const struct drill_state *state)
  * Describes how one "name=value" property differs from the baseline. An empty value or a missing
  * property means that the property is not set.
  */
-static void append_change(struct bytes *out, const char *baseline, const char *state)
+static void append_change(struct bytes *out, const char *baseline, const char *actual)
 {
 	const char *wanted = *baseline ? strchr(baseline, '=') + 1 : "";
-	const char *value = *state ? strchr(state, '=') + 1 : "";
-	const char *shown = *value ? state : baseline, *rest = strchr(shown, '=') + 1;
+	const char *value = *actual ? strchr(actual, '=') + 1 : "";
+	const char *shown = *value ? actual : baseline, *rest = strchr(shown, '=') + 1;
 
 	bytes_append_format(out, "%s%s %s", out->len > 0 ? ", and " : "",
 	    *value ? "has" : "does not have", *rest == *PHRASE_MARKER ? rest + 1 : shown);

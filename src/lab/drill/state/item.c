@@ -1,5 +1,5 @@
 /* Builds the items that describe resources, and merges the copies that different HSMs store. */
-#include "lab/drill/end/private.h"
+#include "lab/drill/state/private.h"
 
 #include "base/text.h"
 #include "crypto/crypto.h"
