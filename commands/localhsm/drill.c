@@ -23,6 +23,7 @@
 #include "localhsm/journal.h"
 #include "localhsm/snapshot.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <sched.h>
 #include <stdlib.h>
@@ -55,6 +56,8 @@ static const struct option_choice verdicts[] = {
     {"lost", "Fail only if key material is lost"},
     {"never", "Report the results, but don't fail because of them"},
 };
+static_assert(ARRAY_LENGTH(verdicts) == DRILL_VERDICTS - DRILL_RECOVERED + 1,
+    "read_fail_on() maps each choice to a verdict");
 
 static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_JUNIT};
 

@@ -7,6 +7,7 @@
 #include "base/files.h"
 #include "lab/drill/isolation.h"
 
+#include <assert.h>
 #include <fts.h>
 #include <string.h>
 
@@ -25,6 +26,7 @@ static struct scan search_for(const struct trial_password *wanted)
 {
 	struct scan search = {.wanted = wanted, .oldest = 1};
 
+	assert(wanted->len < TRACE_MAX);
 	for (uint32_t i = 0; i < wanted->len; i++)
 		search.oldest *= PASSWORD_FACTOR;
 	return search;

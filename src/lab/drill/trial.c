@@ -10,6 +10,7 @@
 #include "base/time.h"
 #include "localhsm/estate.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <sys/stat.h>
 
@@ -94,6 +95,7 @@ static int run_once(struct execution *execution, struct error *err)
 	const char *guess = trial->guess >= 0 ? guess_name((enum guess_id)trial->guess) : NULL;
 	const char *target = NULL;
 
+	assert(trial->n_runs < DRILL_RUNS_MAX);
 	if (trial->change && trial->n_runs == 0)
 		target = pool_format(execution->setup->pool, "%s:%u:%s", trial->change->kind,
 		    trial->change->ordinal, trial_fault_name(trial->fault));

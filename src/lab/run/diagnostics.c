@@ -13,6 +13,7 @@
 #include "lab/run.h"
 #include "lab/workspace.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +29,8 @@
 #define VARIANTS_SHOWN 3 /* The limit for messages that differ only in a number or a label. */
 #define WARNINGS_SHOWN 5
 #define TEXT_SHOWN 600 /* The maximum length of a cause or a fix, in bytes. */
+
+static_assert(WARNINGS_SHOWN <= ERRORS_SHOWN, "struct group_list is also used for warnings");
 
 /* Groups the messages that are identical apart from key and session handles. */
 struct group {

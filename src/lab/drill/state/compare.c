@@ -3,6 +3,8 @@
 
 #include "base/plural.h"
 
+#include <assert.h>
+
 struct state_comparison {
 	struct pool *pool;
 	const struct drill_state *baseline, *state;
@@ -233,6 +235,7 @@ int drill_state_compare(struct pool *pool, const struct drill_state *baseline,
 				**only_trial = subtract(state, baseline);
 	struct state_comparison c = {pool, baseline, state};
 
+	assert(baseline->start && baseline->start == state->start);
 	pool->failed |= !only_baseline || !only_trial;
 	if (only_baseline && only_trial)
 		report_items(&c, only_baseline, only_trial);

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 
+#include <assert.h>
 #include <ctype.h>
 
 static bool has_name(const struct name_list *names, const char *name)
@@ -142,6 +143,7 @@ int drill_state_learn_names(struct drill_state *start, struct drill_state *const
 	const struct name_list *names = &baseline[0]->names;
 	struct name_list *fixed = &start->fixed_names, texts = {NULL, 0};
 
+	assert(!start->start);
 	*fixed = texts;
 	start->patterns = NULL;
 	start->n_patterns = 0;
