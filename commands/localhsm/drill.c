@@ -50,8 +50,8 @@ enum option {
 /* These choices must be in the same order as enum drill_verdict, starting at DRILL_RECOVERED. */
 static const struct option_choice verdicts[] = {
     {"recovered", "Fail unless the command succeeds on the first attempt in every trial"},
-    {"stuck", "Fail unless the command produces the correct result in every trial, either at once "
-	      "or when it is rerun"},
+    {"stuck", "Fail unless the command produces the correct result in every trial, either on the "
+	      "first attempt or on a rerun"},
     {"silent", "Fail if the command produces a wrong result, causes damage, or hangs"},
     {"lost", "Fail only if key material is lost"},
     {"never", "Report the results, but don't fail because of them"},
@@ -74,9 +74,9 @@ static const struct option_spec options[] = {
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Start each run with the resources that this JSON file declares. The resources are "
-		"created in an empty simulated AWS account. If you also specify --snapshot, they "
-		"are created in a temporary copy of the snapshot instead"},
+	.help = "Start each run with the resources that are described in the specified JSON file. "
+		"The resources are created in an empty simulated AWS account. If you also specify "
+		"--snapshot, they are created in a temporary copy of the snapshot instead"},
     [OPT_JOBS] = {.name = "jobs",
 	.type = OPTION_U64,
 	.metavar = "N",
@@ -86,8 +86,8 @@ static const struct option_spec options[] = {
 	.help = "The number of trials to run in parallel"},
     [OPT_ALL] = {.name = "all",
 	.type = OPTION_FLAG,
-	.help = "Test every request. By default, only the first, middle, and last request of each "
-		"type are tested"},
+	.help = "Test every request. By default, if the command repeats an operation many times, "
+		"the drill tests only the first, middle, and last occurrences"},
     [OPT_ONLY] = {.name = "only",
 	.type = OPTION_STRING,
 	.metavar = "TRIAL",
@@ -98,19 +98,19 @@ static const struct option_spec options[] = {
 	CHOICES(verdicts),
 	.metavar = "VERDICT",
 	.default_text = "silent",
-	.help = "Exit with status 1 if any trial has this result or a worse one. From best to "
-		"worst, the results are 'same', 'recovered', 'stuck', 'silent', and 'lost'"},
+	.help = "Exit with status 1 if any trial has this result or a worse one. The main "
+		"description of this command explains each result"},
     [OPT_FAIL_FAST] = {.name = "fail-fast",
 	.type = OPTION_FLAG,
 	.help = "Stop as soon as one trial fails"},
     [OPT_TIMEOUT] = {.name = "timeout",
 	.type = OPTION_STRING,
 	.metavar = "SPAN",
-	.default_text = "10 minutes for a baseline run; trials are allowed 10 times as long as the "
-			"baseline run took, plus 10 seconds",
-	.help = "Stop a run that takes longer than this, such as 90s or 10m. A number without a "
-		"unit means seconds. If the command sleeps, for example between retries, the drill "
-		"can extend the default limit by up to one minute"},
+	.default_text = "10 minutes for a baseline run, and a calculated limit for each trial",
+	.help = "The time limit for each run of the command, such as 90s or 10m. A number without "
+		"a unit means seconds. By default, the limit for a trial is 10 times the duration "
+		"of the baseline run, plus 10 seconds. The command's longest sleep doesn't count "
+		"toward that default limit, unless the sleep lasts more than about a minute"},
     [OPT_MAX_COPY] = {.name = "max-copy",
 	.type = OPTION_U64,
 	.metavar = "MB",
@@ -403,87 +403,93 @@ static int run(struct command_context *context, const struct args *args, struct 
 static void write_details(struct bytes *text)
 {
 	static const char *const paragraphs[] = {
-	    "The two baseline runs must both succeed and produce the same result, although labels "
-	    "and names can contain a timestamp or a random part. If standard input is not a "
-	    "terminal, every run receives the same input.",
+	    "The two baseline runs must both succeed and produce the same result. Key labels and "
+	    "resource names can differ between the runs, for example if they contain a timestamp. "
+	    "If standard input is not a terminal, every run receives the same input.",
 
-	    "A trial's name consists of the request type, the request's number, and the fault. For "
-	    "example, 'user-create:2:refuses' makes one HSM reject the second 'user create' "
-	    "request. A request that changes an HSM is tested with six faults: one HSM can't be "
-	    "reached ('unreachable'), one HSM rejects the change ('refuses'), one HSM doesn't "
-	    "store the change ('lost-write'), the response is lost ('lost-answer'), the request is "
-	    "throttled ('throttled'), or the command is killed after the change ('killed'). An AWS "
-	    "API call that changes a resource is tested only with 'lost-answer', 'throttled', and "
-	    "'killed'. Read requests, such as logins, searches, and key wrapping, are tested with "
-	    "'unreachable' and 'throttled'.",
+	    "Each trial has a name of the form TYPE:N:FAULT, which means that the fault is "
+	    "injected into the Nth request of that type. For example, in the trial "
+	    "'user-create:2:refuses', one HSM rejects the second 'user create' request. The drill "
+	    "tests each request that changes an HSM with six different faults. The 'unreachable' "
+	    "fault makes one HSM unreachable. The 'refuses' fault makes one HSM reject the change. "
+	    "The 'lost-write' fault makes one HSM report success without storing the change. The "
+	    "'lost-answer' fault applies the change, but drops the response. The 'throttled' fault "
+	    "throttles the request. The 'killed' fault kills the command right after the change "
+	    "takes effect. An AWS API call that changes a resource is tested only with "
+	    "'lost-answer', 'throttled', and 'killed'. Requests that don't change anything are "
+	    "tested only with 'unreachable' and 'throttled'. These requests include logging in, "
+	    "listing keys, and wrapping keys.",
 
-	    "Where AWS's behavior is unconfirmed, localhsm makes an assumption, which is called a "
-	    "guess. If the baseline run relied on a guess, a trial named 'guess:NAME' tests what "
-	    "happens if that guess is wrong. The report lists problems from these trials "
-	    "separately.",
+	    "localhsm makes assumptions about undocumented AWS behavior. If the command relies on "
+	    "one of these assumptions, a trial named 'guess:NAME' tests what happens if the "
+	    "assumption is wrong. The report lists problems from these trials separately.",
 
-	    "If a trial passes, the drill repeats it under different conditions, and adds a suffix "
-	    "to the trial's name to identify each variation. A '+NAME' trial injects the same "
-	    "fault, but also tests what happens if localhsm's assumption about AWS is wrong. NAME "
-	    "identifies the assumption. An '+at-once' trial "
-	    "reruns the failed command immediately, while background operations are still in "
-	    "progress. A '+rerun' trial lets the command succeed once, and then injects a fault "
-	    "into a read request during a second run.",
+	    "If the command handles a fault without causing damage, the drill repeats the trial "
+	    "with several variations. A suffix in the trial's name identifies each variation. An "
+	    "uppercase suffix is the name of an assumption that localhsm makes about AWS. A trial "
+	    "with an uppercase suffix injects the fault, and also simulates what happens if the "
+	    "assumption is wrong. An '+at-once' trial reruns the failed command immediately, while "
+	    "background operations are still in progress. A '+rerun' trial runs the command twice, "
+	    "and injects a fault into a read request during the second run.",
 
 	    "Before the drill reruns a failed command, it advances the simulated clock by six "
-	    "hours so that background operations, such as key synchronization, can finish. The "
-	    "drill examines the final state after a total of twelve simulated hours. If a run "
-	    "appears to be waiting for key synchronization, the drill advances the clock by six "
-	    "minutes. New HSMs and clusters are ready immediately unless you run 'localhsm set lag "
-	    "realistic' before the drill.",
+	    "hours so that background operations, such as key synchronization, can finish. Before "
+	    "the drill checks the final state, it advances the clock again, so that every run ends "
+	    "twelve simulated hours after it began. If the command makes no changes for an "
+	    "unusually long time, the drill advances the clock by six minutes, in case the command "
+	    "is waiting for key synchronization. New HSMs and clusters are ready immediately "
+	    "unless you run 'localhsm set lag realistic' before the drill.",
 
-	    "The drill reports an existing key as lost if the baseline run keeps the key, but a "
-	    "trial leaves no copy of it in any cluster or in KMS. If the command exports keys and "
-	    "then deletes them, the drill also reports a loss when a trial exports fewer keys than "
-	    "the baseline run. If both baseline runs write to a file in the working directory, a "
-	    "trial fails when the command exits with status 0 and that file is missing or empty.",
+	    "The drill reports a key as lost if a fault causes the command to destroy the last "
+	    "copy of the key. Some commands export keys and then delete them. For such a command, "
+	    "the drill reports a loss if a fault causes fewer keys to be exported. The drill also "
+	    "notes which files the command normally writes in the working directory. A trial fails "
+	    "if the command reports success but one of those files is missing or empty.",
 
-	    "The drill also checks that the command doesn't lose a password that it sets. A "
-	    "password counts as saved if it appears in one of the trial's files, in the command's "
-	    "arguments or environment, or near the end of the command's output. If the drill can't "
-	    "find an admin's password even after the baseline run, it assumes that the command "
-	    "stores the password elsewhere, and notes this in the report. Because the drill can't "
-	    "check such a password, it reports that the admin is locked out only if the command's "
-	    "last login attempt is rejected.",
+	    "The drill also checks that the command doesn't lose a password that it sets. The "
+	    "drill searches for the password in the files that it copied for the command, in the "
+	    "command's temporary files, and in the last lines of the command's output. The drill "
+	    "also considers a password safe if you passed it to the command in an argument or an "
+	    "environment variable. Some commands store an admin's password elsewhere, such as in a "
+	    "secrets manager. The report tells you if the drill couldn't find a password for this "
+	    "reason. In that case, the drill relies on the command's last login attempt to "
+	    "determine whether the admin is locked out.",
 
 	    "Each trial has a private copy of your simulated AWS account, client configuration, "
-	    "working "
-	    "directory, home directory, and script directory. The script directory is the "
-	    "directory that contains the script that you specify on the command line. Other "
-	    "locations, such as /etc, /var, and the directories of any scripts that your script "
-	    "calls, are shared by all trials, and changes to them are not undone. If the system "
-	    "allows mount namespaces, the private copies are mounted over the originals, so "
-	    "absolute paths work unchanged.",
+	    "working directory, home directory, and script directory. The script directory is the "
+	    "location of the script that you are testing. All trials share the rest of the file "
+	    "system, and changes to it are not undone. For example, the drill doesn't copy /etc, "
+	    "/var, or the directories of other scripts that your script calls. If the system "
+	    "allows mount namespaces, each private copy appears at the same path as the original, "
+	    "so you can use absolute paths.",
 
-	    "Some systems, including Docker containers and Ubuntu 24.04, don't allow mount "
-	    "namespaces by default. On those systems, the command runs in a copy of the working "
+	    "By default, mount namespaces aren't allowed on Ubuntu 24.04 or inside Docker "
+	    "containers. In those environments, the command runs in a copy of the working "
 	    "directory, and the drill rewrites paths in its arguments and environment to point to "
-	    "the copies. The drill copies only a few hundred small files from the home and script "
-	    "directories, starting with the top-level files. The remaining files are not copied. "
-	    "The command can read them, but the drill blocks or reports any attempt to change "
-	    "them. The drill uses Landlock, a Linux security feature, "
-	    "to prevent the command from writing to your original files or connecting to your own "
-	    "'localhsm serve' process. If Landlock is not available, the drill checks your files "
-	    "after each run, and stops if one has changed. Outside the working directory, this "
-	    "check is limited to about 20,000 files in each directory tree. Landlock can't block "
-	    "changes to file permissions, so after each run the drill also checks the permissions "
-	    "of up to about 2,000 files in each directory tree.",
+	    "the copies. Without mount namespaces, the drill copies the home and script "
+	    "directories only in part. It copies up to about 500 small files from each directory, "
+	    "starting at the top level. The command can read the remaining files, but must not "
+	    "change them. The drill uses Landlock, a Linux security feature, to prevent the "
+	    "command from writing to your original files or connecting to your own 'localhsm "
+	    "serve' process. If Landlock is not available, the drill checks your files after each "
+	    "run, and stops if one has changed. This check covers all files in the working "
+	    "directory, and the first 20,000 files in each of the other directories that the drill "
+	    "copies. Landlock can't block changes to file permissions. To detect such changes, the "
+	    "drill checks the first 2,000 files in each protected directory after every run.",
 
-	    "The drill doesn't inject faults into HSM signing operations, requests to Luna "
-	    "appliances, or localhsm's own commands, such as 'localhsm up'. It doesn't compare the "
-	    "command's output, file contents, session keys, logs, tags, grants, resource policies, "
-	    "automatic backups, or CloudHSM Classic resources. New keys are compared by label, "
-	    "owner, and attributes, but not by key material or ID. The drill doesn't check whether "
-	    "the command saves an admin's MFA key.",
+	    "The drill doesn't inject faults into signing operations on an HSM. It also doesn't "
+	    "inject faults into CloudHSM Classic (Luna) appliances, or into localhsm's own "
+	    "commands, such as 'localhsm up'. The drill doesn't check the command's output, or the "
+	    "contents of the files that the command writes. It also ignores session keys, logs, "
+	    "tags, grants, resource policies, automatic backups, and CloudHSM Classic resources. "
+	    "New keys are compared by label, owner, and attributes, but not by key material or ID. "
+	    "If the command sets up MFA for an admin, the drill doesn't check that the command "
+	    "saves the private key.",
 
 	    "The drill sets AWS_MAX_ATTEMPTS to 1, so that the AWS SDKs don't hide faults by "
-	    "retrying. On AWS, an SDK's automatic retry after a lost response can also create a "
-	    "duplicate key or HSM.",
+	    "retrying. As a result, the drill doesn't test the SDKs' automatic retries. In "
+	    "production, an automatic retry can create a duplicate key or HSM if the first "
+	    "response was lost.",
 	};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(paragraphs); i++)
@@ -495,23 +501,28 @@ const struct command command_drill = {
     .summary = "Test a script by injecting HSM and network faults",
     .description =
 	"Tests whether a command leaves your users, keys, and clusters in the correct state when "
-	"something goes wrong. Put -- before the command.\n\nThe drill first runs the command "
-	"twice without faults to establish a baseline. It then runs a series of test cases, called "
-	"trials. Each trial injects one fault into one request, reruns the command if it fails, "
-	"and compares the final state with the baseline.\n\nEvery run starts from a private copy "
-	"of your estate (your simulated AWS account), and has no access to your AWS credentials. "
-	"The drill turns on strict mode, in which localhsm rejects requests that AWS would reject. "
-	"Every run also has private copies of the working directory, your home directory, and the "
-	"script's directory, but changes to files in other locations are not undone.\n\nEach trial "
-	"has one of five results. 'same' means that the command succeeded and the final state "
-	"matches the baseline. 'recovered' means that the command failed, but a rerun produced the "
-	"correct state. 'stuck' means that the rerun failed too, or that a run timed out. 'silent' "
-	"means that the command reported success, but the final state is wrong or an output file "
-	"is missing or empty. 'lost' means that the command destroyed the last copy of a "
-	"key.\n\nBy default, the drill exits with status 1 if any result is 'silent' or 'lost'. A "
-	"'stuck' trial fails the drill only if it timed out or caused damage, such as a duplicate "
-	"key, a deleted user, or a lost password. The drill also exits with status 1 if a baseline "
-	"run fails, or if the drill was unable to inject faults into the command's requests.",
+	"something goes wrong. Put -- before the command.\n\n"
+	"The drill first runs the command twice without faults to establish a baseline. It then "
+	"runs a series of test cases, called trials. Each trial injects one fault into one "
+	"request, reruns the command if it fails, and compares the final state with the "
+	"baseline.\n\n"
+	"Every run starts from a private copy of your simulated AWS account, and has no access to "
+	"your AWS credentials. The drill also copies the working directory, your home directory, "
+	"and the directory of the script that you are testing. If the command changes files in any "
+	"other location, the drill doesn't undo those changes.\n\n"
+	"By default, localhsm accepts a few requests that AWS rejects. The drill turns on strict "
+	"mode, so these requests fail as they do on AWS.\n\n"
+	"Each trial has one of five results. 'same' means that the command succeeded and the final "
+	"state matches the baseline. 'recovered' means that the command failed, but a rerun "
+	"produced the correct state. 'stuck' means that the rerun failed too, or that a run timed "
+	"out. 'silent' means a silent failure: the command reported success, but the final state "
+	"is wrong. A missing or empty output file also counts as a silent failure. 'lost' means "
+	"that the command destroyed the last copy of a key.\n\n"
+	"By default, the drill exits with status 1 if any result is 'silent' or 'lost'. A 'stuck' "
+	"result counts as a failure only if the command timed out or caused damage. Examples of "
+	"damage are a duplicate key, a deleted user, and a lost password. The drill also exits "
+	"with status 1 if a baseline run fails, or if the drill was unable to inject faults into "
+	"the command's requests.",
     .section = {"DETAILS", write_details},
     .options = options,
     .n_options = ARRAY_LENGTH(options),

@@ -41,12 +41,13 @@ static const struct option_spec options[] = {
     [OPT_FILE] = {.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_POSITIONAL | OPTION_REQUIRED,
-	.help = "The file that the probe script recorded on a real cluster"},
+	.help = "The output file from running localhsm's probe script against a real cluster"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Compare a recording of a real cluster with localhsm", "parity recording.jsonl"},
+    {"Show where localhsm's responses differ from a real cluster's recorded responses",
+	"parity recording.jsonl"},
     {"Format the differences as Markdown for a bug report",
 	"parity recording.jsonl --output markdown"},
 };
@@ -145,8 +146,8 @@ static int raise_probe_error(const struct scratch *scratch, int status, struct e
 		last = last ? last + 1 : bytes_text(&log);
 	}
 	error_raisef(err, ERR_RUN,
-	    "Can't repeat the recorded steps on a temporary localhsm cluster. The script exited "
-	    "with status %d and this message: %s",
+	    "Can't repeat the recorded steps on a temporary localhsm cluster. The probe script "
+	    "exited with status %d. Its last message was: %s",
 	    status, last);
 	bytes_done(&log);
 	return ERR_RUN;
@@ -260,16 +261,17 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_parity = {
     .path = "parity",
-    .summary = "Compare localhsm with a recording of a real cluster",
+    .summary = "Show where localhsm differs from a real cluster",
     .description =
 	"Shows where localhsm behaves differently from a real CloudHSM cluster. First, run the "
 	"probe script (share/localhsm/probe in the installation directory) on one of your client "
 	"hosts. The script runs a series of cloudhsm-cli commands, called steps, and records their "
 	"output. For details, see localhsm-probe(7).\n\n"
-	"This command repeats the steps on a temporary localhsm cluster with the same HSM type, "
-	"mode, and number of HSMs, and compares the results. It requires bash, jq, and openssl. It "
-	"doesn't use the network or your existing localhsm clusters, and it never runs commands "
-	"from the recording.\n\n"
+	"'localhsm parity' runs the same steps on a temporary localhsm cluster, and compares the "
+	"results. The temporary cluster has the same HSM type, FIPS mode, and number of HSMs as "
+	"the real cluster. 'localhsm parity' requires bash, jq, and openssl. It doesn't use the "
+	"network or your existing localhsm clusters. For safety, 'localhsm parity' uses its own "
+	"copy of the probe script, and treats the recording only as data.\n\n"
 	"The report groups the steps by how they differ. In JSON output, each step's 'verdict' "
 	"field has one of these values:\n\n"
 	"- same: Both clusters produced equivalent output.\n"
@@ -278,11 +280,10 @@ const struct command command_parity = {
 	"- too strict: The step failed in localhsm, but succeeded on the real cluster.\n"
 	"- lenient: The step succeeded in localhsm, but failed on the real cluster.\n"
 	"- not compared: The step couldn't be compared, for example because it timed out.\n\n"
-	"A guess is an assumption that localhsm makes where AWS's behavior is unknown. For each "
-	"guess that the steps test, the report says whether the recording confirms the guess, "
-	"refutes it, or is inconclusive.\n\n"
+	"localhsm makes assumptions about undocumented AWS behavior. The report shows which of "
+	"these assumptions the real cluster confirmed, which it refuted, and which remain open.\n\n"
 	"If you run the probe against localhsm instead of a real cluster, the report is labeled as "
-	"a self-check. A self-check tells you nothing about how AWS behaves.\n\n"
+	"a self-check. The results of a self-check don't show how AWS behaves.\n\n"
 	"The exit status is 1 if any step succeeded on one cluster and failed on the other.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),

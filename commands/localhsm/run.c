@@ -65,23 +65,25 @@ static const struct option_spec options[] = {
     [OPT_MODE] = {.name = "mode",
 	CHOICES(modes),
 	.default_text = "FIPS",
-	.help = "Mode of the cluster that --crypto-user creates"},
+	.help = "The FIPS mode of the cluster that --crypto-user creates"},
     [OPT_FRESH] = {.name = "fresh",
 	.type = OPTION_FLAG,
-	.help = "Use an empty, temporary estate instead of your own"},
+	.help = "Use a new, empty simulated AWS account, and delete it when the command exits"},
     [OPT_APPLY] = {.name = "apply",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "Create the resources that this JSON file declares before the command starts. Use "
-		"- to read standard input. Implies --fresh"},
+	.help =
+	    "Before the command starts, create the resources that are described in the specified "
+	    "JSON file. To read the JSON from standard input, specify '-'. Implies --fresh"},
     [OPT_SNAPSHOT] = {.name = "snapshot",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.help = "Load this snapshot before the command starts. Implies --fresh"},
     [OPT_STRICT] = {.name = "strict",
 	.type = OPTION_FLAG,
-	.help = "Reject requests that localhsm normally accepts but AWS rejects. Implies --fresh, "
-		"so the estate is empty unless you add --crypto-user, --apply, or --snapshot"},
+	.help = "Turn on strict mode. By default, localhsm accepts a few requests that fail on "
+		"AWS. In strict mode, those requests fail in localhsm too. Implies --fresh. To "
+		"create resources for the command, add --crypto-user, --apply, or --snapshot"},
     [OPT_NETWORK] = {.name = "network",
 	.type = OPTION_FLAG,
 	.help = "Let the command use the network"},
@@ -89,15 +91,16 @@ static const struct option_spec options[] = {
 	CHOICES(guesses),
 	.metavar = "NAME",
 	.flags = OPTION_ANY_CASE,
-	.help = "Use the alternative behavior for this guess about AWS. The name is not "
-		"case-sensitive, and may have hyphens instead of underscores"},
+	.help = "Simulate what happens if one of localhsm's assumptions about AWS is wrong. NAME "
+		"identifies the assumption, and is not case-sensitive. You can use hyphens instead "
+		"of underscores in NAME"},
 };
 
 static const struct example examples[] = {
-    {"Run a command as a crypto user of a temporary cluster",
+    {"Create a temporary cluster with one crypto user, and list that user's keys",
 	"run --network --strict --crypto-user alice:Passw0rd! -- cloudhsm-cli key list"},
     {"Show the command's environment variables", "run --network -- env"},
-    {"Run a command on a temporary estate that a file declares",
+    {"Create temporary resources from a JSON file, and run a command against them",
 	"run --network --apply estate.json -- localhsm status"},
 };
 
@@ -129,7 +132,8 @@ static int check(const struct args *args, struct error *err)
 	if (args_has(args, OPT_CRYPTO_USER) && args_has(args, OPT_SNAPSHOT))
 		return error_raise(err, ERR_USAGE,
 		    "'--crypto-user' can't be used with '--snapshot'. Create the user before you "
-		    "save the snapshot, or declare the user in a file and add '--apply <FILE>'");
+		    "save the snapshot, or describe the user in a JSON file and pass that file to "
+		    "'--apply'");
 	return 0;
 }
 
@@ -142,10 +146,11 @@ static void warn_of_empty_estate(const struct run *run)
 	if (run->contents.is_strict && !run->contents.plan && !run->contents.snapshot &&
 	    run->users.count == 0 && !args_has(run->args, OPT_FRESH))
 		context_warn(run->context,
-		    "--strict runs the command on an empty estate, not on yours. To create a "
-		    "cluster, add --crypto-user NAME:PASSWORD or --apply FILE. To use a copy of "
-		    "your estate, run 'localhsm snapshot save FILE' and add --snapshot FILE. To "
-		    "silence this warning, add --fresh");
+		    "Because you specified --strict, the command runs in a new, empty simulated "
+		    "AWS account. To create a cluster, add --crypto-user NAME:PASSWORD or --apply "
+		    "FILE. To use a copy of your existing resources, run 'localhsm snapshot save "
+		    "FILE', and then add --snapshot FILE to 'localhsm run'. To silence this "
+		    "warning, add --fresh");
 }
 
 static bool is_temporary(const struct run *run)
@@ -200,13 +205,14 @@ static int read_settings(
 	}
 	rc = aws_settings_read(NULL, settings, &ignored);
 	if (rc == ERR_AWS_PROFILE) {
-		error_prefix(&ignored, "The command runs with your default AWS profile");
+		error_prefix(
+		    &ignored, "Using the Region and output format from your default AWS profile");
 		context_warn(context, ignored.text);
 		rc = aws_settings_read("default", settings, &ignored);
 	}
 	if (rc == 0)
 		return 0;
-	error_prefix(&ignored, "The command runs without the settings of your AWS profiles");
+	error_prefix(&ignored, "Ignoring the Region and output format in your AWS profiles");
 	context_warn(context, ignored.text);
 	return aws_settings_set_region(settings, aws_region_of_environment(), err);
 }
@@ -351,7 +357,7 @@ static void show_library_errors(const struct run *run)
 
 	if (run_summarize_diagnostics(&run->scratch, print_line, run->context, &failure) == 0)
 		return;
-	error_prefix(&failure, "The errors of the CloudHSM libraries can't be shown");
+	error_prefix(&failure, "Can't show the errors that the CloudHSM libraries reported");
 	context_warn(run->context, failure.text);
 }
 
@@ -395,41 +401,48 @@ const struct command command_run = {
     .summary = "Run a command against the simulator, isolated from AWS",
     .description =
 	"Runs a command, such as a test suite or an admin script, so that it uses localhsm instead "
-	"of AWS. Put -- before the command. The command is executed directly, without a shell, and "
-	"its arguments are not recorded in the journal (the command history).\n\n"
-	"By default, the command uses your estate (your simulated AWS account), which is created "
-	"if it doesn't exist. With --crypto-user, --apply, --snapshot, --strict, or --fresh, the "
-	"command uses a temporary estate and client configuration instead, and can't reach yours. "
-	"The temporary estate has fast password checks, and is deleted when the command exits. If "
-	"you specify both --snapshot and --apply, the snapshot is loaded first.\n\n"
-	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. With exactly one "
-	"crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's credentials. The "
-	"password of the user 'admin' is in LOCALHSM_ADMIN_PASSWORD, and is random unless you set "
-	"that variable yourself.\n\n"
-	"LOCALHSM_PKCS11_MODULE is set to the path of the PKCS #11 library, LOCALHSM_RUN is set to "
-	"1, and localhsm's programs come first on PATH. The AWS CLI and the AWS SDKs call a local "
-	"endpoint, whose address is in AWS_ENDPOINT_URL. Your AWS credentials are replaced with "
-	"dummy ones, but your profiles keep their names, Regions, and output formats. With "
-	"--network, your own AWS_ENDPOINT_URL still applies to services that localhsm doesn't "
-	"simulate. localhsm-environment(7) lists all the variables.\n\n"
-	"If the command fails, run prints each distinct error that the PKCS #11, JCE, and OpenSSL "
-	"libraries returned to it, with the number of occurrences, the cause, and the fix. It also "
-	"prints warnings about keys that permit no operation, and about searches that missed a "
-	"key. This summary goes to standard error, and is limited to 15 errors and 5 warnings. The "
-	"most frequent errors come first, except for those that an earlier failure often causes, "
-	"such as CKR_USER_ALREADY_LOGGED_IN.\n\n"
+	"of AWS. Put -- before the command. The command is executed directly, without a shell. "
+	"localhsm doesn't save the command's arguments in its own command history.\n\n"
+	"By default, the command uses your simulated AWS account, which localhsm calls an estate. "
+	"The account is created if it doesn't exist. The options --crypto-user, --apply, "
+	"--snapshot, --strict, and --fresh create a temporary account and client configuration "
+	"instead. The command then has no access to your own simulated account. To speed up "
+	"logins, the temporary account uses weaker password hashing. The temporary account is "
+	"deleted when the command exits. If you specify both --snapshot and --apply, the snapshot "
+	"is loaded first.\n\n"
+	"--crypto-user creates an active hsm2m.medium cluster with two HSMs. If you specify "
+	"exactly one crypto user, CLOUDHSM_ROLE and CLOUDHSM_PIN are set to that user's "
+	"credentials. To choose the password for the user 'admin', set LOCALHSM_ADMIN_PASSWORD. "
+	"Otherwise, localhsm generates a random password and passes it to the command in that "
+	"variable.\n\n"
+	"'localhsm run' adds localhsm's programs to the beginning of PATH. It sets "
+	"LOCALHSM_PKCS11_MODULE to the path of the PKCS #11 library, and sets LOCALHSM_RUN to 1. "
+	"The AWS CLI and the AWS SDKs call a local endpoint, whose address is in AWS_ENDPOINT_URL. "
+	"The command receives dummy AWS credentials instead of your real ones. It can still use "
+	"the names, Regions, and output formats of your AWS profiles. If you set AWS_ENDPOINT_URL "
+	"yourself and specify --network, requests to services that localhsm doesn't simulate go to "
+	"your URL. localhsm-environment(7) lists all the variables.\n\n"
+	"If the command fails, 'localhsm run' summarizes the errors that the PKCS #11, JCE, and "
+	"OpenSSL libraries returned. For each distinct error, the summary shows the number of "
+	"occurrences, the cause, and the fix. The summary also warns about likely mistakes, such "
+	"as creating a key that can't be used for any operation. This summary goes to standard "
+	"error, and is limited to 15 errors and 5 warnings. The most frequent errors are listed "
+	"first. Errors that are usually side effects of another failure, such as "
+	"CKR_USER_ALREADY_LOGGED_IN, are listed last.\n\n"
 	"Unless you specify --network, the command runs in a network namespace that has only a "
-	"loopback interface. In that namespace, sudo works only for root, and a shared estate can "
-	"be reached only through a Unix socket. If the system doesn't allow namespaces, run prints "
-	"a warning and leaves the network available. This isolation protects against mistakes, not "
-	"against malicious code: the command can still read your files.\n\n"
-	"A guess is an unconfirmed assumption about how AWS behaves. With --guess, the CloudHSM "
-	"tools, the libraries, and the endpoint use a plausible alternative behavior for one "
-	"guess, so that you can test whether your code depends on it. LOCALHSM_GUESS is set to the "
-	"name of the guess. Commands that exist only in localhsm are not affected.\n\n"
-	"Signals are forwarded to the command, and run exits with the command's exit status. The "
-	"status is 125 if run itself fails, 126 if the command can't be executed, and 127 if the "
-	"command is not found.",
+	"loopback interface. In that namespace, non-root users can't use sudo. If your simulated "
+	"account is stored in PostgreSQL, the command can connect to the database only through a "
+	"Unix socket. If the system doesn't allow namespaces, 'localhsm run' prints a warning and "
+	"leaves the network available. This isolation protects against mistakes, not against "
+	"malicious code: the command can still read your files.\n\n"
+	"localhsm makes assumptions about undocumented AWS behavior. To test whether your code "
+	"depends on one of these assumptions, pass its name to --guess. The simulator then behaves "
+	"as AWS might if the assumption is wrong. LOCALHSM_GUESS is set to the name of the "
+	"assumption. The --guess option affects the CloudHSM tools, the libraries, and the AWS API "
+	"endpoint. It doesn't affect localhsm's own commands, such as 'localhsm status'.\n\n"
+	"Signals are forwarded to the command, and 'localhsm run' exits with the command's exit "
+	"status. The status is 125 if 'localhsm run' itself fails, 126 if the command can't be "
+	"executed, and 127 if the command is not found.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -72,7 +72,7 @@ for number in range(1, 21):
 module.call("C_Finalize", None)
 with rejected: module.call("C_Finalize", None)
 """, *TEMPORARY)
-        self.assertRegex(said, r"(?s)Error 1 of .*CKA_PRIVATE.*fix the errors above first.\n\n"
+        self.assertRegex(said, r"(?s)Error 1 of .*CKA_PRIVATE.*Fix the errors above first.\n\n"
                                r"Error 15 of \d+: C_Login returned CKR_USER_ALREADY_LOGGED_IN .*5 times.*earlier test")
         self.assertNotIn("C_Finalize", said)
 

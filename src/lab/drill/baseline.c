@@ -76,9 +76,9 @@ static int explain_status(struct setup *setup, const struct drill_run *run, stru
 		    err, " Its last message was \"%s\".", obstacles_quote(setup->pool, message));
 	if (is_strict_only)
 		error_append(err,
-		    " The command succeeds when strict mode is off, so it relies on behavior "
-		    "that AWS rejects or might reject. To reproduce the failure, run "
-		    "'localhsm set strict on', and then run the command");
+		    " The command succeeds when strict mode is off. This means that the "
+		    "command sends a request that AWS is likely to reject. To reproduce the "
+		    "failure, run 'localhsm set strict on', and then run the command");
 	else if (!has_started)
 		error_append(err,
 		    " This status usually means that a program was not found or is not executable");
@@ -229,7 +229,7 @@ static int check_baselines_match(
 	return error_raisef(err, ERR_RUN,
 	    "Two runs without faults produced different results (%zu %s), so the drill has no "
 	    "baseline to compare trials with. Change the command so that it creates the same "
-	    "resources in every run. Only their labels and names may vary",
+	    "resources in every run. The resources can have different labels and names in each run",
 	    COUNTED(differences.count, "difference"));
 }
 

@@ -58,16 +58,16 @@ static const char *explain_path(const struct setup *setup, const char *path)
 		return NULL;
 	if (outer && !outer->has_overlay && isolation->has_mounts)
 		return pool_format(setup->pool,
-		    "The command couldn't write to %s. The drill mounts %s read-only, because it "
-		    "can't create a copy-on-write view of that directory. Keep the file in the "
+		    "The command couldn't write to %s. The drill couldn't create a private copy of "
+		    "the directory %s, so it made the directory read-only. Keep the file in the "
 		    "working directory instead.",
 		    shown, obstacles_quote(setup->pool, outer->path));
 	for (size_t i = 0; i < isolation->landlock.n_guarded; i++) {
 		if (path_within(isolation->landlock.guarded[i], path))
 			return pool_format(setup->pool,
-			    "The drill blocked a write to your real file %s. This system doesn't "
-			    "allow mount namespaces, so the drill can't redirect the write to a "
-			    "private copy. Keep the file in the working directory, and use a "
+			    "The drill blocked a write to your original file %s. This system "
+			    "doesn't allow mount namespaces, so the drill can't redirect the write "
+			    "to a private copy. Keep the file in the working directory, and use a "
 			    "relative path.",
 			    shown);
 	}
@@ -79,10 +79,11 @@ static const char *explain_path(const struct setup *setup, const char *path)
 				   ? in_public_directory
 				   : pool_format(setup->pool,
 					 "The drill blocked a write to %s. This system doesn't "
-					 "allow mount namespaces, so the drill write-protects %s "
-					 "instead. As a side effect, the command can't create "
-					 "files in any of its parent directories. Create "
-					 "the file in $TMPDIR or in the working directory instead.",
+					 "allow mount namespaces, so the drill write-protects the "
+					 "directory %s instead. This protection also prevents the "
+					 "command from creating files in any parent of that "
+					 "directory. Create the file in $TMPDIR or in the working "
+					 "directory instead.",
 					 shown,
 					 obstacles_quote(
 					     setup->pool, isolation->landlock.guarded[i]));
@@ -144,8 +145,9 @@ static const char *explain_connection(const struct setup *setup, const char *lin
 		if (at && at > line && strchr(": =", at[-1]) &&
 		    !isdigit((unsigned char)at[strlen(port)]))
 			return pool_format(setup->pool,
-			    "The drill blocked a connection to port %s, because your own 'localhsm "
-			    "serve' process may be listening on that port. Change the command to "
+			    "The drill blocked a connection to port %s, because 'localhsm serve' "
+			    "might be listening on that port. Through that server, the command "
+			    "could change your own simulated AWS account. Change the command to "
 			    "use the address in AWS_ENDPOINT_URL instead.",
 			    port);
 	}
@@ -161,18 +163,18 @@ static const char *explain_mount_error(const struct setup *setup, size_t number,
 {
 	if (reports_cross_device(line))
 		return pool_format(setup->pool,
-		    "A rename or hard link failed with the message \"%s\". The drill mounts "
-		    "private copies over %s and over your home directory. Files can't be renamed "
-		    "or hard-linked from one mount to another. Outside the working directory, "
-		    "renaming a directory can fail even within one mount, because the private "
-		    "copies are overlay file systems. Use "
-		    "'mv', or create the file in its destination directory.",
+		    "A rename or hard link failed with the message \"%s\". During the drill, the "
+		    "directory %s and your home directory are on temporary mounts. Files can't be "
+		    "renamed or hard-linked from one mount to another. The temporary mounts can "
+		    "also prevent the command from renaming directories that are outside the "
+		    "working directory. Use 'mv', or create the file in its destination directory.",
 		    obstacles_quote(setup->pool, line),
 		    obstacles_quote(setup->pool, setup->isolation->directory));
 	if (reports(line, "too large for defined data type", "EOVERFLOW"))
 		return pool_format(setup->pool,
-		    "A write failed with the message \"%s\". The drill's overlay mounts can't copy "
-		    "a file or directory that belongs to another user or group. Keep the file in "
+		    "A write failed with the message \"%s\". During the drill, the command can't "
+		    "modify a file or directory that belongs to another user or group. This is a "
+		    "limitation of the overlay file system that the drill uses. Keep the file in "
 		    "the working directory instead.",
 		    obstacles_quote(setup->pool, line));
 	return reports(line, "read-only file system", "EROFS") ? explain_denial(setup, number, line)
@@ -265,11 +267,10 @@ const char *obstacles_suggest(const struct setup *setup)
 	return setup->isolation->has_mounts
 		   ? "If the command succeeds outside the drill, check whether it uses a Unix "
 		     "socket or a named pipe in a directory that the drill copies, such as the "
-		     "working directory or your home directory. Sockets and pipes that other "
-		     "programs created don't work in the drill's private copies of those "
-		     "directories"
+		     "working directory or your home directory. The command can't use such a "
+		     "socket or pipe to communicate with programs outside the drill"
 		   : "If the command succeeds outside the drill, check whether it uses absolute "
 		     "paths to files in the working directory or your home directory. This system "
-		     "doesn't allow mount namespaces, so the drill runs the command in copies of "
-		     "those directories, at a different location";
+		     "doesn't allow mount namespaces, so the drill's copies of those directories "
+		     "have different paths than the originals";
 }

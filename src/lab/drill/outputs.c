@@ -46,7 +46,7 @@ int outputs_learn(struct setup *setup, struct error *err)
 
 	if (!tree)
 		return error_raisef(
-		    err, ERR_RUN, "Cannot list the files of the baseline run: %s", strerror(errno));
+		    err, ERR_RUN, "Cannot list the command's output files: %s", strerror(errno));
 	for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
 		const char *name = entry->fts_info == FTS_F ? entry->fts_path + len + 1 : NULL;
 

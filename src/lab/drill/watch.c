@@ -238,17 +238,17 @@ static int report_changes(struct changes *changes, struct error *err)
 		    COUNTED(changes->count - CHANGES_SHOWN, "change"));
 	if (changes->has_estate)
 		return error_raisef(err, ERR_RUN,
-		    "The drill stopped because your own estate (simulated AWS account) was changed "
-		    "while the command was running (%s). The changes have not been undone. If the "
-		    "command connects to your own 'localhsm serve' process, change it to use the "
-		    "address in AWS_ENDPOINT_URL instead",
+		    "The drill stopped because the command or another program changed your own "
+		    "simulated AWS account (%s). The changes have not been undone. If the command "
+		    "connects to your own 'localhsm serve' process, change it to use the address "
+		    "in AWS_ENDPOINT_URL instead",
 		    bytes_text(&changes->text));
 	return error_raisef(err, ERR_RUN,
-	    "The drill stopped because your real files changed while the command was running (%s). "
-	    "The changes have not been undone. The drill couldn't prevent the changes, because "
-	    "this system doesn't allow mount namespaces. Keep the command's files in the working "
-	    "directory, and use relative paths. If another program made the changes, stop that "
-	    "program and run the drill again",
+	    "The drill stopped because your original files changed while the command was running "
+	    "(%s). The changes have not been undone. The drill couldn't prevent the changes, "
+	    "because this system doesn't allow mount namespaces. Keep the command's files in the "
+	    "working directory, and use relative paths. If another program made the changes, stop "
+	    "that program and run the drill again",
 	    bytes_text(&changes->text));
 }
 

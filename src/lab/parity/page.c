@@ -152,7 +152,8 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	page_quote(page, json_text(guess, "name"));
 	page_say(page, ": ");
 	if (has(guess, "kind", "text")) {
-		page_say(page, "localhsm uses unconfirmed wording for this error message: ");
+		page_say(page, "The real cluster's response doesn't match the following localhsm "
+			       "error message: ");
 		page_quote(page, json_text(guess, "text"));
 	} else {
 		page_say_visible(page, json_text(guess, "text"));
@@ -169,8 +170,8 @@ static void put_refuted(struct page *page, const struct json *steps, const struc
 	for (const struct json *name = first(guess, "steps"); name; name = json_next(name))
 		put_evidence(page, find(steps, "step", json_string(name)));
 	if (json_member(guess, "line")) {
-		page_say(page, "To correct localhsm's source code, replace this error's row in "
-			       "include/base/errors.def with the following: ");
+		page_say(page, "If you maintain localhsm, you can fix this message by using the "
+			       "following line in include/base/errors.def: ");
 		page_quote(page, json_text(guess, "line"));
 		page_end_block(page, PAGE_DETAIL);
 	}
@@ -212,8 +213,8 @@ static void put_refuted_guesses(struct page *page, const struct json *report)
 		return;
 	page_put(page, PAGE_HEADING, "Refuted guesses");
 	page_put(page, PAGE_PARAGRAPH,
-	    "A guess is an assumption that localhsm makes where AWS's behavior is unknown. The "
-	    "recording contradicts the following guesses.");
+	    "localhsm makes assumptions about undocumented AWS behavior. The real cluster's output "
+	    "contradicts the following assumptions.");
 	for (; guess; guess = find(json_next(guess), "result", "refuted"))
 		put_refuted(page, first(report, "steps"), guess);
 }
@@ -231,8 +232,8 @@ static void put_other_guesses(struct page *page, const struct json *report)
 		return;
 	page_put(page, PAGE_HEADING, "Confirmed and open guesses");
 	page_put(page, PAGE_PARAGRAPH,
-	    "Each name below identifies an assumption that localhsm makes about AWS. To see the "
-	    "descriptions, use --output json.");
+	    "The following lists name the assumptions that localhsm makes about AWS. To see a "
+	    "description of each assumption, use --output json.");
 	put_names(page, "The real cluster's output confirms these assumptions", guesses, "result",
 	    "confirmed", "name");
 	put_names(page, "The real cluster's output neither confirms nor refutes these assumptions",
@@ -259,19 +260,20 @@ static void put_facts(struct page *page, const struct json *report)
 	    json_text(report, "mode"), COUNTED(number(report, "hsms"), "HSM"));
 	page_fact(page, "Cluster");
 	page_say(page, "%s",
-	    number(report, "level") == 1 ? "Level 1 (read-only commands, without credentials)"
-					 : "Level 2 (creates and deletes test users and keys)");
+	    number(report, "level") == 1 ? "Level 1 (ran read-only commands without logging in)"
+					 : "Level 2 (created and deleted test users and keys)");
 	page_fact(page, "Probe");
 	page_say(page, "%zu of %zu compared", number(report, "compared"), n_steps);
 	page_fact(page, "Steps");
 	if (json_bool(json_member(report, "self-check")))
 		page_say(page,
-		    "%zu assumptions about AWS apply, but only a real cluster can confirm them",
+		    "The steps rely on %zu assumptions about AWS, which only a real cluster can "
+		    "confirm",
 		    json_count(json_member(report, "guesses")));
 	else
 		page_say(page,
-		    "Of localhsm's assumptions about AWS, the real cluster confirmed %zu, refuted "
-		    "%zu, and left %zu undecided",
+		    "The real cluster confirmed %zu of localhsm's assumptions about AWS and "
+		    "refuted %zu. The results for another %zu were inconclusive",
 		    count_guesses(report, "confirmed"), count_guesses(report, "refuted"),
 		    count_guesses(report, "open"));
 	page_fact(page, "Guesses");

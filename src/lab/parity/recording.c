@@ -19,7 +19,7 @@
 #define STEPS_MAX 4000
 
 #define INVALID_RECORDING(what)                                                                    \
-	"%s, line %zu: " what ". Use the unedited output of one run of 'bash probe >FILE'"
+	"%s, line %zu: " what ". Run the probe script again, and don't edit its output"
 
 struct recording_reader {
 	struct recording *recording;
@@ -82,7 +82,7 @@ static int check_header(struct recording_reader *reader, const struct json *head
 
 	if (json_type_of(format) != JSON_NUMBER)
 		return raise_invalid(
-		    reader, "The first record isn't the header of a probe recording");
+		    reader, "The file doesn't start with the header that the probe script writes");
 	if (json_number(format) != FORMAT)
 		return error_raisef(reader->err, ERR_LAB,
 		    "%s uses recording format %g, but this version of localhsm reads only format "
@@ -105,8 +105,9 @@ static int add_step(struct recording_reader *reader, const struct json *record)
 		return raise_invalid(
 		    reader, "The file contains a second recording, which starts on this line");
 	if (json_count(steps) == STEPS_MAX)
-		return raise_invalid(
-		    reader, "The recording has more than " DIGITS_OF(STEPS_MAX) " steps");
+		return error_raisef(reader->err, ERR_LAB,
+		    INVALID_RECORDING("The recording has more than %d steps"), reader->path,
+		    reader->line, STEPS_MAX);
 	if (json_member(steps, name))
 		return raise_invalid(reader, "This step appears twice in the recording");
 	rc = json_read_object(&members, record, step_fields, ARRAY_LENGTH(step_fields), NULL);
@@ -124,7 +125,9 @@ static int read_record(struct recording_reader *reader, const char *text, size_t
 
 	if (!record)
 		return error_raisef(reader->err, ERR_LAB,
-		    INVALID_RECORDING("The record isn't valid JSON (within the record, at %s)"),
+		    INVALID_RECORDING(
+			"The record that starts on this line isn't valid JSON. Counting from the "
+			"start of the record, the syntax error is at %s"),
 		    reader->path, reader->line, reason);
 	if (!recording->header) {
 		recording->header = record;
@@ -174,8 +177,8 @@ static int read_records(struct recording_reader *reader, const char *text)
 	if (rc == 0 && json_count(recording->steps) == 0)
 		return error_raisef(reader->err, ERR_LAB,
 		    recording->header
-			? "%s contains no steps, because the probe stopped before its first step. "
-			  "Run the probe again"
+			? "%s contains no results, because the probe script stopped before it ran "
+			  "any commands. Run the probe script again"
 			: "%s isn't a probe recording. To create one, run 'bash probe >FILE' on a "
 			  "CloudHSM client host",
 		    reader->path);

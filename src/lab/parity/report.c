@@ -80,17 +80,17 @@ static void write_headline(
 
 	if (diverged > 0 && differing > 0)
 		bytes_append_format(&text,
-		    "%s failed: %zu of %zu steps had a different outcome, and %zu more had "
-		    "different "
-		    "output",
+		    "%s failed: %zu of %zu steps succeeded on one cluster but failed on the other, "
+		    "and another %zu printed different output",
 		    subject, diverged, compared, differing);
 	else if (diverged > 0)
-		bytes_append_format(&text, "%s failed: %zu of %zu steps had a different outcome",
+		bytes_append_format(&text,
+		    "%s failed: %zu of %zu steps succeeded on one cluster but failed on the other",
 		    subject, diverged, compared);
 	else if (differing > 0)
 		bytes_append_format(&text,
-		    "%s passed: %zu of %zu steps had the same outcome, but %zu had different "
-		    "output",
+		    "%s passed: %zu of %zu steps had the same outcome (success or failure) on both "
+		    "clusters, but %zu printed different output",
 		    subject, compared, compared, differing);
 	else
 		bytes_append_format(&text, "%s passed: %zu of %zu steps had the same outcome",
@@ -128,9 +128,8 @@ static void write_notes(struct json_writer *out, const struct recording *recorde
 	json_write_array(out, "notes");
 	if (json_bool(json_member(recorded->header, "simulated")))
 		json_write_text(out, NULL,
-		    "This recording was created with localhsm, not with a real cluster. It tells "
-		    "you "
-		    "nothing about how AWS behaves");
+		    "This recording was created with localhsm, not with a real cluster. The "
+		    "results therefore don't show how AWS behaves");
 	if (recorded->cut_line > 0)
 		write_format(out, NULL,
 		    "The recording is truncated. The partial record on line %zu was ignored",
@@ -167,12 +166,15 @@ static void write_notes(struct json_writer *out, const struct recording *recorde
  */
 enum { EXTRA_OUTPUT = KINDS, FINDINGS };
 static const char *const findings[FINDINGS] = {
-    [KIND_SUCCESS] = "Successful commands had a different exit status on the real cluster",
-    [KIND_ERROR] = "Rejected commands had a different exit status on the real cluster",
-    [KIND_USAGE] = "Usage errors had a different exit status on the real cluster",
-    [KIND_STARTUP_ERROR] = "Startup errors had a different exit status on the real cluster",
+    [KIND_SUCCESS] =
+	"The exit status for successful commands differs between localhsm and the real cluster",
+    [KIND_ERROR] =
+	"The exit status for failed commands differs between localhsm and the real cluster",
+    [KIND_USAGE] = "The exit status for usage errors differs between localhsm and the real cluster",
+    [KIND_STARTUP_ERROR] =
+	"The exit status for startup errors differs between localhsm and the real cluster",
     [KIND_SILENT] =
-	"Commands that failed without a message had a different exit status on the real cluster",
+	"The exit status for silent failures differs between localhsm and the real cluster",
     [EXTRA_OUTPUT] =
 	"The recorded output contains prompts or log lines that localhsm doesn't print",
 };
@@ -282,17 +284,15 @@ int parity_compare(const struct recording *local, const struct journal_report *j
 		return error_raise(err, ERR_MEMORY);
 	if (!list_steps(&comparison, local, journal, recorded))
 		rc = error_raise(err, ERR_INTERNAL,
-		    "Can't compare the results, because the temporary cluster's command history "
-		    "doesn't match the steps that the probe script ran");
+		    "Can't compare the results, because localhsm didn't log the expected number of "
+		    "commands while it ran the probe script. This is probably a bug in localhsm");
 	else if ((*report = make_report(&comparison, recorded)) == NULL)
 		rc = error_raise(err, ERR_MEMORY);
 	else if (json_number(json_member(*report, "compared")) == 0)
 		rc = error_raise(err, ERR_LAB,
-		    "None of the steps in the recording can be compared, because they were "
-		    "skipped, "
-		    "timed out, or came from a different version of the probe. Create a new "
-		    "recording "
-		    "with the probe script from this version of localhsm");
+		    "The recording contains no steps that can be compared. Either the steps didn't "
+		    "complete, or a different version of the probe script recorded them. Create a "
+		    "new recording with the probe script from this version of localhsm");
 	for (size_t i = 0; i < comparison.n_steps; i++)
 		step_done(&comparison.steps[i]);
 	free(comparison.steps);

@@ -9,12 +9,13 @@
 const struct verdict_strings parity_verdicts[VERDICTS] = {
     [NOT_COMPARED] = {"not compared", "Steps that weren't compared"},
     [LENIENT] = {"lenient", "Steps that succeeded only in localhsm",
-	"localhsm is too lenient: these commands failed on the real cluster. A script that uses "
-	"them can pass its tests in localhsm and then fail on a real cluster.",
+	"These commands succeeded in localhsm but failed on the real cluster, so localhsm is too "
+	"lenient. A script that uses them can pass its tests in localhsm and then fail on a real "
+	"cluster.",
 	"This step succeeded in localhsm, but failed on the real cluster"},
     [TOO_STRICT] = {"too strict", "Steps that failed only in localhsm",
-	"localhsm is too strict: these commands succeeded on the real cluster. A script that works "
-	"on a real cluster can fail in localhsm.",
+	"These commands failed in localhsm but succeeded on the real cluster, so localhsm is too "
+	"strict. A script that works on a real cluster can fail in localhsm.",
 	"This step failed in localhsm, but succeeded on the real cluster"},
     [FIELDS] = {"fields", "Steps with different output fields",
 	"These commands succeeded on both clusters, but their output has different fields or "

@@ -308,9 +308,8 @@ static void print_errors(struct summary *summary)
 			continue;
 		if (previous && previous->first.kind != group->first.kind)
 			print_sentences(summary, "\n" LABEL,
-			    "Errors of the following types are often caused by an earlier failure, "
-			    "so "
-			    "fix the errors above first.");
+			    "The remaining errors are often side effects of other errors. Fix the "
+			    "errors above first.");
 		print_error(summary, group, ++number);
 		previous = group;
 	}
@@ -340,8 +339,7 @@ static void print_omissions(struct summary *summary)
 		    warnings > 0 ? " and " : "");
 	if (warnings > 0)
 		bytes_append_format(&omitted, "%zu more %s", COUNTED(warnings, "warning"));
-	bytes_append_text(
-	    &omitted, ". To see the rest, fix the problems above or run fewer tests.");
+	bytes_append_text(&omitted, ". To see the omitted messages, run fewer tests at a time.");
 	print_sentences(summary, "\n" LABEL, pool_take(&summary->pool, &omitted));
 }
 

@@ -179,23 +179,25 @@ int network_guard(
 		if (failure == 0)
 			return 0;
 		return error_raisef(err, ERR_RUN,
-		    "Cannot make a network namespace: %s. Try again%s", strerror(failure),
-		    policy == NETWORK_OPTIONAL ? ", or give --network" : "");
+		    "Cannot create a network namespace: %s. Try again%s", strerror(failure),
+		    policy == NETWORK_OPTIONAL
+			? ", or use --network to run the command without network isolation"
+			: "");
 	}
 	if (policy == NETWORK_QUIET)
 		return 0;
 	if (denial != 0) {
 		(void)snprintf(warning, sizeof(warning),
-		    "The command can reach the network: this system allows no network namespace "
-		    "(%s). Your AWS credentials are still hidden%s",
+		    "The command can reach the network, because this system doesn't allow network "
+		    "namespaces (%s). Your AWS credentials are not passed to the command%s",
 		    strerror(denial),
-		    policy == NETWORK_OPTIONAL ? ". --network turns this warning off" : "");
+		    policy == NETWORK_OPTIONAL ? ". To suppress this warning, use --network" : "");
 		warn(context, warning);
 	}
 	if (run_has_real_sdk())
-		warn(context,
-		    SDK_CLIENT " is not localhsm's. A command that calls AWS's programs or "
-			       "libraries by their paths reaches your real clusters");
+		warn(context, SDK_CLIENT
+		    " is AWS's own client, not the localhsm simulator. If the command loads AWS's "
+		    "programs or libraries from /opt/cloudhsm, it could change your real clusters");
 	return 0;
 }
 
@@ -207,8 +209,9 @@ int network_check_estate(const char *home, struct error *err)
 	if (rc != 0 || !view.uses_tcp)
 		return rc;
 	return error_raisef(err, ERR_RUN,
-	    "The estate is shared, and the command cannot reach its database %s by TCP from a "
-	    "network namespace. Give --network to keep the network, or run on a copy: 'localhsm "
-	    "snapshot save FILE', and then --snapshot FILE",
+	    "The command can't connect to the database server %s, because 'localhsm run' blocks "
+	    "network access. Your simulated AWS account is stored on that server. To allow network "
+	    "access, add --network. To use a local copy of the account instead, run 'localhsm "
+	    "snapshot save FILE', and then add --snapshot FILE to 'localhsm run'",
 	    view.server);
 }

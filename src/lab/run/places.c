@@ -70,7 +70,8 @@ int run_hide_user_directories(
 		return rc;
 	drop_capabilities();
 	if ((is_new && !sandbox_describe(directory, places)) || !sandbox_keep(directory))
-		return error_raisef(
-		    err, ERR_RUN, "Cannot hide your estate from the command: %s", strerror(errno));
+		return error_raisef(err, ERR_RUN,
+		    "Cannot isolate the command from your own simulated AWS account: %s",
+		    strerror(errno));
 	return 0;
 }

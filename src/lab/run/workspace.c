@@ -43,8 +43,8 @@ int workspace_make(struct scratch *scratch, char *(*variable)(const char *name),
 			return 0;
 	}
 	return error_raise(err, ERR_RUN,
-	    "Cannot make a temporary directory. Set TMPDIR to a directory that you can write to, "
-	    "and that is not mounted noexec");
+	    "Cannot create a temporary directory. Set TMPDIR to a writable directory on a file "
+	    "system that isn't mounted with noexec");
 }
 
 int workspace_remove(struct scratch *scratch, struct error *err)

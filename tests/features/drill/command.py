@@ -138,7 +138,8 @@ class CommandTest(DrillCase):
         self.assertIn("key-", result.stderr)
 
     def test_a_command_with_an_estate_of_its_own_is_not_passed(self):
-        self.assertIn("its own estate", self.run_drill("LOCALHSM_HOME=$(mktemp -d) localhsm kms create-key").data)
+        self.assertIn("account that the drill provides",
+                      self.run_drill("LOCALHSM_HOME=$(mktemp -d) localhsm kms create-key").data)
 
     def test_an_example_that_makes_its_own_cluster_and_admin(self):
         result = self.estate.run("localhsm", "drill", "--only", "user-create:1:throttled", "--", "bash",

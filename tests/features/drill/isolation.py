@@ -124,7 +124,7 @@ class EstateTest(IsolationCase):
             result = self.start(machine, f"bare LOCALHSM_HOME={self.estate.home} {THROUGH_LIBRARY} || :; carol",
                                 "drill")
             self.assertRefused(result)
-            self.assertIn("blocked the attempt, but the command continued", result.data)
+            self.assertIn("blocked the attempt, but the command ignored the error", result.data)
 
     def test_any_other_estate_is_refused_too(self):
         for machine in one_of(WITH_MOUNTS):
@@ -215,7 +215,7 @@ class DirectoryTest(IsolationCase):
         for machine in WITHOUT_MOUNTS.values():
             for path in self.estate.path("script.sh"), self.user + "/new", self.estate.config_path():
                 result = self.start(machine, f"echo >{path}; carol", "drill")
-                self.assertIn(f"blocked a write to your real file {path}.", result.data)
+                self.assertIn(f"blocked a write to your original file {path}.", result.data)
         for machine in one_of(WITHOUT_MOUNTS):
             limit, = self.passes(machine, f"touch {self.user}/new || :; carol")["limits"]
             self.assertIn(self.user + "/new", limit["reason"])
@@ -376,7 +376,7 @@ except OSError:
                 if LANDLOCK_VERSION >= 4:
                     self.assertIn("blocked a connection", self.estate.run(*machine, *drill, env=self.env).data)
                     self.assertEqual(self.estate.lab_command("kms", "list-keys").answer["Keys"], [])
-                self.assertIn("was changed while the command was running",
+                self.assertIn("changed your own simulated AWS account",
                               self.estate.run(*machine, *WITHOUT_LANDLOCK, *drill, env=self.env).data)
 
     def test_the_drills_own_output_is_no_change(self):

@@ -45,7 +45,7 @@ class ParityTest(LabTest):
         self.assertEqual(result.stdout.partition("\n")[0],
                          f"Self-check passed: {self.count} of {self.count} steps had the same outcome")
         self.assertIn(f"{self.recording.header['date']}, with {self.recording.header['client']}", result.stdout)
-        self.assertIn("nothing about how AWS behaves", " ".join(result.stdout.split()))
+        self.assertIn("don't show how AWS behaves", " ".join(result.stdout.split()))
         self.assertNotIn("confirmed", result.stdout)
         self.assertEqual((estate.stored(), estate.log()), before)
         self.assertEqual(os.listdir(estate.path("tmp")), [])
@@ -78,8 +78,9 @@ class ParityTest(LabTest):
             "hsm-info": "fields", "empty-variables": "lenient", "half-credentials": "too strict",
             "needs-admin": "wording", "needs-user": "changed since the recording", "logout": "not recorded",
             "later": "unknown to this version"})
-        self.assertEqual(report["summary"], f"Comparison failed: 2 of {self.count - 2} steps had a different outcome, "
-                                            "and 2 more had different output (3 not compared)")
+        self.assertEqual(report["summary"], f"Comparison failed: 2 of {self.count - 2} steps succeeded on one cluster "
+                                            "but failed on the other, and another 2 printed different output "
+                                            "(3 not compared)")
         self.assertEqual(next(step for step in report["steps"] if step["step"] == "hsm-info")["differences"], [
             {"path": "data.hsms[0].vendor", "here": '"Marvell Semiconductors, Inc."'},
             {"path": "data.hsms[1].colour", "there": '"blue"'}])
@@ -127,10 +128,10 @@ class ParityTest(LabTest):
         many = "".join(f'{{"step":"{number}","words":"","out":"","err":""}}\n' for number in range(4001))
         for content, message in [
                 ("", "isn't a probe recording"), (header[:50], "isn't a probe recording"),
-                (header, "contains no steps"), (first, "line 1: The first record isn't the header"),
+                (header, "contains no results"), (first, "line 1: The file doesn't start with the header"),
                 (gzip.compress(self.text.encode()), "decompress it"),
                 (header + first[:90] + "\n" + rest[0], "line 2: The JSON record on this line is incomplete"),
-                (header + "{step}", "line 2: The record isn't valid JSON"),
+                (header + "{step}", "line 2: The record that starts on this line isn't valid JSON"),
                 (header + first + first, "line 3: This step appears twice"),
                 (self.text * 2, "contains a second recording"), (header + many, "more than 4000 steps"),
                 (header + " " * 2 ** 24, "too large"), (header + '{"step":"a"}', "missing the required field 'words'"),
@@ -138,7 +139,7 @@ class ParityTest(LabTest):
                 (self.text.replace('"simulated":true,', ""), "missing the required field 'simulated'"),
                 (self.text.replace('"hsms":2', '"hsms":29'), "'hsms' has an invalid value"),
                 (self.text.replace('"mode":"FIPS"', '"mode":"$(touch ran)"'), "'mode' has an invalid value"),
-                (self.text.replace('"words":"', '"words":"0'), "None of the steps in the recording can be compared")]:
+                (self.text.replace('"words":"', '"words":"0'), "contains no steps that can be compared")]:
             with self.subTest(message=message):
                 result = parity(self.estate, content)
                 self.assertRefused(result)

@@ -124,7 +124,7 @@ class LevelTwoTest(LabTest):
             "wrap-fixed": "wording", "wrap-not-permitted": "wording",
             **dict.fromkeys({*followers, "admin-key-list", "key-order"}, "needs a step with another outcome")})
         self.assertEqual([(each["text"], each.get("here"), each["there"]) for each in report["findings"]], [
-            ("Rejected commands had a different exit status on the real cluster", "1", "0"),
+            ("The exit status for failed commands differs between localhsm and the real cluster", "1", "0"),
             ("The recorded output contains prompts or log lines that localhsm doesn't print", None,
              "INFO {connection: 1} is up")])
         self.assertEqual({name: guess.get("line") for name, guess in guesses(report, "refuted").items()}, {

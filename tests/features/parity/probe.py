@@ -147,7 +147,7 @@ class Guards(Case):
                                ("fault lost-write; create mallory admin; localhsm fault clear", "inconsistent"),
                                ("fault lost-write; create lhprobe_old admin; localhsm fault clear", "with --clean"),
                                (LEAVE_KEY, "has keys"),
-                               (anchor, "no trust anchor"),
+                               (anchor, "without mutual TLS"),
                                (lock, "locked|inconsistent"),
                                ("create lhprobe_me admin; echo 'admin lhprobe_me:password' >people", "not named")):
             with self.subTest(text):
@@ -167,7 +167,7 @@ class Guards(Case):
         esac
         """
         self.wrap(wrapper)
-        self.assertGuarded("no trust anchor")
+        self.assertGuarded("without mutual TLS")
         self.wrap(wrapper + """[ "$1" != quorum ] || { cloudhsm-cli "$@" | jq 'del(.data.cluster)'; exit; }""")
         self.probe(*self.level_2, "--clean")
 
@@ -180,7 +180,7 @@ class Guards(Case):
 
     def test_a_quorum_and_a_second_factor(self):
         for command, change, text in (("quorum token-sign", ".data.user = 2", "must show 1"),
-                                      ("user list", '.data.users[1].mfa = [{strategy: "token-sign"}]', "factor")):
+                                      ("user list", '.data.users[1].mfa = [{strategy: "token-sign"}]', "MFA")):
             with self.subTest(text):
                 self.begin()
                 self.wrap(f"""[ "$1 $2" != '{command}' ] || {{ cloudhsm-cli "$@" | jq '{change}'; exit; }}""")
@@ -384,12 +384,12 @@ class CleanUp(Case):
     def test_an_hsm_that_is_away_is_not_called_clean(self):
         self.begin("create lhprobe_old admin; configure-cli --disable-key-availability-check")
         self.wrap("""[ "$2" != hsm-info ] || { cloudhsm-cli "$@" | jq '.data.hsms |= .[:1]'; exit; }""")
-        self.assertIn("does not answer", self.probe(*self.level_2, "--clean", status=1).stderr)
+        self.assertIn("is not responding", self.probe(*self.level_2, "--clean", status=1).stderr)
 
     def test_a_password_that_changes_is_not_tried_again(self):
         self.begin(LEAVE_KEY)
         self.wrap('case $CLOUDHSM_PIN$1 in morgana:*user) echo >>"$NOTES/logins"; CLOUDHSM_PIN=morgana:incorrect; esac')
-        self.assertIn("not tried again", self.probe(*self.level_2, "--clean", status=1).stderr)
+        self.assertIn("did not try again", self.probe(*self.level_2, "--clean", status=1).stderr)
         self.assertEqual(self.estate.read("logins"), b"\n")
 
 

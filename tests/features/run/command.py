@@ -220,7 +220,7 @@ class EstateTest(RunTest):
         self.estate.lab_command("snapshot", "save", "saved")
         for more, count, warns in ([], "0", True), (["--fresh"], "0", False), (["--snapshot", "saved"], "1", False):
             result = self.estate.run("localhsm", "run", "--network", "--strict", *more, "--", "sh", "-c", self.COUNT)
-            self.assertEqual((count, warns), (result.stdout.strip(), "an empty estate" in result.stderr), more)
+            self.assertEqual((count, warns), (result.stdout.strip(), "a new, empty" in result.stderr), more)
 
     def test_fresh_needs_no_home(self):
         self.assertEqual("0\n", self.script(self.COUNT, "--fresh", env={"LOCALHSM_HOME": None}))

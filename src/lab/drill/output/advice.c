@@ -32,9 +32,7 @@
 	"second-run", "The command can't resume after a failure",                                  \
 	    "Skip each step that is already complete, so that a rerun can finish the remaining "   \
 	    "work."
-#define LAG                                                                                        \
-	"lag", "When rerun immediately, the command doesn't wait for its earlier changes to "      \
-	       "finish"
+#define LAG "lag", "An immediate rerun doesn't wait for operations that the first run started"
 #define DUPLICATE "doubled", "A retry creates a duplicate"
 #define COVERAGE "coverage", "A change doesn't reach every HSM"
 
@@ -57,7 +55,7 @@ static const struct row {
 	    "Select items by label or ID, not by their position in a list.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
     {PROBLEM_GUESS, RESOURCE_OTHER,
-	{"guess", "The command relies on unconfirmed AWS behavior",
+	{"guess", "The command relies on behavior that might be different on AWS",
 	    "Verify the result of each step with a list command, so that the script doesn't depend "
 	    "on this behavior.",
 	    LIST_KEYS "[ \"" KEY_COUNT "\" = 1 ] || exit 1\n"}},
@@ -81,8 +79,8 @@ static const struct row {
     {PROBLEM_OUTPUT, RESOURCE_OTHER,
 	{"missing-output", "The command reports success without writing its output file",
 	    "Check that each step succeeded before you save its output, because a shell pipeline "
-	    "can hide a failure. If a rerun skips a step that is already complete, the script must "
-	    "still write that step's output files.",
+	    "can hide a failure. Make sure that the script also writes its output files when an "
+	    "earlier run has already done the work.",
 	    CHECK_RESPONSE}},
     {PROBLEM_LAG, RESOURCE_KEY,
 	{LAG,
@@ -120,23 +118,24 @@ static const struct row {
 	    CREATE_IF_MISSING}},
     {PROBLEM_SINGLE_COPY, RESOURCE_OTHER,
 	{"single-copy", "A key is left behind on one HSM",
-	    "The client won't delete a key that exists on only one HSM. To delete the key, run "
-	    "'configure-cli --disable-key-availability-check' first, and enable the check again "
-	    "afterward.",
+	    "By default, cloudhsm-cli can't delete a key that exists on only one HSM. To delete "
+	    "the key, run 'configure-cli --disable-key-availability-check' first, and enable the "
+	    "check again afterward.",
 	    "configure-cli --disable-key-availability-check; delete_key\n"
 	    "configure-cli --enable-key-availability-check\n"}},
     {PROBLEM_COVERAGE, RESOURCE_USER,
 	{COVERAGE,
 	    "After you change a user, run 'user list', and repeat the change if the user is "
 	    "inconsistent. The output of 'user list' doesn't show whether an HSM missed a password "
-	    "change. To be safe, run each password change twice. Log in as an admin other than the "
-	    "user whose password you are changing.",
+	    "change. To be safe, run each password change twice. To change an admin's password, "
+	    "log in as a different admin, so that you can still log in if the change only partly "
+	    "succeeds.",
 	    LIST_USERS "! grep -q inconsistent list || repeat_change\n"}},
     {PROBLEM_COVERAGE, RESOURCE_POLICY,
 	{COVERAGE,
-	    "Run the command that sets a quorum value twice, in case an HSM misses the first "
-	    "request. You can't detect a missed change, because cloudhsm-cli lists only the "
-	    "highest value in the cluster.",
+	    "Set each quorum value twice, in case an HSM misses the first request. You can't tell "
+	    "whether an HSM missed the change, because cloudhsm-cli doesn't show each HSM's quorum "
+	    "value separately.",
 	    "set_value || exit 1\n"
 	    "set_value || exit 1\n"}},
     {PROBLEM_COVERAGE, RESOURCE_OTHER,
@@ -151,12 +150,12 @@ static const struct row {
 	    CHECK_RESPONSE}},
     {PROBLEM_LEFT_OVER, RESOURCE_OTHER,
 	{"left-over", "A temporary resource is left behind",
-	    "Give temporary resources fixed names, and start the script by deleting any that an "
-	    "earlier run left behind.",
+	    "Use fixed names for temporary resources. At the start of the script, delete any "
+	    "temporary resources that an earlier run left behind.",
 	    LIST_KEYS "case " KEY_COUNT " in 0) ;; 1) remove;; *) exit 1; esac\n"}},
     {PROBLEM_SKIPPED, RESOURCE_OTHER,
 	{"skipped-step", "A rerun skips unfinished steps",
-	    "Check separately whether each step is already complete, because an earlier run may "
+	    "Before each step, check whether that step is already complete. An earlier run might "
 	    "have stopped between two steps.",
 	    "has_key || make_key\n"
 	    "is_shared || share_key\n"}},

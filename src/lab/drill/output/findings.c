@@ -83,10 +83,10 @@ static void put_guess(struct page *page, enum guess_id guess)
 	page_say_visible(page, guess_text(guess));
 	page_fact(page, "Assumption");
 	page_say_visible(page, guess_other_answer(guess));
-	page_say(page, " This trial tested what happens if AWS behaves this way.");
+	page_say(page, " The drill simulated that behavior in this trial.");
 	if (is_probed(guess))
-		page_say(page, " To find out what AWS really does, run localhsm's 'probe' script "
-			       "on a real cluster.");
+		page_say(page, " To check how AWS behaves, run the script share/localhsm/probe "
+			       "against a real cluster, as described in localhsm-probe(7).");
 	page_fact(page, "Alternative");
 }
 
@@ -132,9 +132,9 @@ static void put_status(
 			page_say(
 			    page, "The %s exited with status %d.", name, trial->runs[i].status);
 		if (trial->runs[i].advanced_clock)
-			page_say(page,
-			    " The drill advanced the simulated clock, because the command "
-			    "appeared to be waiting for a background operation.");
+			page_say(page, " The command appeared to be waiting for a background "
+				       "operation, so the drill advanced the simulator's clock to "
+				       "let the operation finish.");
 	}
 	page_fact(page, "Outcome");
 }
@@ -353,10 +353,10 @@ static void put_section(
 
 	if (count > 0 && of_guesses)
 		page_put(page, PAGE_HEADING,
-		    "Problems that occur only if AWS behaves differently than localhsm assumes");
+		    "Problems that occur only if localhsm's assumptions about AWS are wrong");
 	else if (count > 0 && count < numbering->total)
-		page_put(
-		    page, PAGE_HEADING, "Problems that occur when AWS behaves as localhsm assumes");
+		page_put(page, PAGE_HEADING,
+		    "Problems that occur even if localhsm's assumptions about AWS are correct");
 	for (unsigned rank = 0; rank <= DRILL_LOST; rank++) {
 		const unsigned severity = page->is_screen ? rank : DRILL_LOST - rank;
 

@@ -38,8 +38,7 @@ static const struct mark {
 	"The command reported success, but the result was wrong."},
     [DRILL_LOST] = {"lost", "LOST", PAGE_BAD, "The command destroyed the last copy of a key."},
     [MARK_DAMAGE] = {"damage", "DAMAGE", PAGE_BAD,
-	"The command failed again when rerun, and left a resource duplicated, deleted, or "
-	"inaccessible."},
+	"The command failed twice, and a resource was duplicated, deleted, or made inaccessible."},
     [MARK_HANG] = {"hang", "HANG", PAGE_BAD, "The command didn't finish within the time limit."},
     [MARK_MISSED] = {"missed", "missed", PAGE_NEUTRAL,
 	"The command didn't send the request, so no fault was injected."},
@@ -48,7 +47,7 @@ static const struct mark {
 };
 
 static const char *const fault_meanings[TRIAL_FAULTS] = {
-    [TRIAL_UNREACHABLE] = "One HSM is unreachable (or all HSMs, for a read request).",
+    [TRIAL_UNREACHABLE] = "One HSM is unreachable. For a read request, all HSMs are unreachable.",
     [TRIAL_REFUSES] = "One HSM rejects the change.",
     [TRIAL_LOST_WRITE] = "One HSM reports success, but doesn't store the change.",
     [TRIAL_LOST_ANSWER] = "The change takes effect, but the response is lost.",
@@ -268,8 +267,8 @@ static void put_guesses(const struct grid *grid, const struct drill_trial *trial
 	int widest = 0;
 
 	page_put(page, PAGE_PARAGRAPH,
-	    "Where AWS's behavior is unconfirmed, localhsm has to guess. Each of the following "
-	    "trials tests what happens if one of those guesses is wrong:");
+	    "localhsm makes assumptions about undocumented AWS behavior. Each of the following "
+	    "trials tests what happens if one of those assumptions is wrong:");
 	if (page->form != PAGE_TEXT) {
 		page_table(page, heads, ARRAY_LENGTH(heads));
 		for (size_t i = 0; i < count; i++) {
@@ -330,12 +329,12 @@ static void explain_variations(struct page *page, const struct drill_trial *tria
 		has_at_once = has_at_once || trials[i].variant == VARIANT_AT_ONCE;
 		has_rerun = has_rerun || trials[i].variant == VARIANT_RERUN;
 	}
-	page_say(page, "Some trials were repeated under different conditions. A suffix in the "
-		       "trial's name identifies the condition.");
+	page_say(page, "Some trials were repeated with a variation, such as different timing. A "
+		       "suffix in the trial's name identifies the variation.");
 	if (has_guess)
-		page_say(page, " If a trial's name has an uppercase suffix, the suffix names one "
-			       "of localhsm's assumptions about AWS, and the trial tests what "
-			       "happens if that assumption is wrong.");
+		page_say(page, " An uppercase suffix is the name of an assumption that localhsm "
+			       "makes about AWS. A trial with such a suffix tests what happens if "
+			       "the assumption is wrong.");
 	if (has_at_once)
 		page_say(page, " In a trial with the suffix '+at-once', the command is rerun "
 			       "immediately, while background operations such as key "

@@ -15,8 +15,8 @@ static void put_sample(struct page *page, const struct drill *drill)
 
 static void put_varying(struct page *page, const struct drill *drill)
 {
-	page_say(page,
-	    "These names change from run to run, so the drill ignored the part that varies: ");
+	page_say(page, "The following resource names change from run to run, so the drill ignored "
+		       "the varying part when it compared results: ");
 	for (size_t i = 0; i < drill->n_varying && i < VARYING_MAX; i++) {
 		page_say(page, "%s", i > 0 ? ", " : "");
 		page_quote(page, drill->varying[i]);
@@ -65,8 +65,8 @@ static void put_limits(struct page *page, const struct drill_view *view, size_t 
 	put_caveats(page, drill);
 	if (n_missed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "In %zu %s, no fault was injected, because the command didn't send the "
-		    "expected request.%s",
+		    "In %zu %s, no fault was injected, because the command didn't send the request "
+		    "that the drill was targeting.%s",
 		    COUNTED(n_missed, "trial"),
 		    drill_count_untested(drill) > 0
 			? " Check whether the command keeps state in a "
@@ -88,11 +88,11 @@ static void put_guess_count(struct page *page, const struct drill_view *view)
 	}
 	if (n_guessed > 0 && n_guessed == n_failed)
 		page_put(page, PAGE_PARAGRAPH,
-		    "These failures occur only if AWS behaves differently than localhsm assumes.");
+		    "These failures occur only if localhsm's assumptions about AWS are wrong.");
 	else if (n_guessed > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "Of these failures, %zu can occur only if AWS behaves differently than "
-		    "localhsm assumes.",
+		    "Of these failures, %zu can occur only if localhsm's assumptions about AWS are "
+		    "wrong.",
 		    n_guessed);
 }
 
@@ -101,8 +101,9 @@ static void put_remaining_risk(struct page *page, const struct drill_view *view)
 {
 	if (view->fail_on == DRILL_SILENT && drill_count(view->drill, DRILL_STUCK) > 0)
 		page_put(page, PAGE_PARAGRAPH,
-		    "In a stuck trial, the command causes no damage but keeps failing until "
-		    "someone intervenes. To treat stuck trials as failures, add --fail-on stuck.");
+		    "In the trials that are marked 'stuck', the command caused no damage, but "
+		    "rerunning it didn't fix the failure. To treat stuck trials as failures, add "
+		    "--fail-on stuck.");
 	page_put(page, PAGE_PARAGRAPH, DRILL_NOT_COMPARED);
 }
 
@@ -148,9 +149,9 @@ void drill_write_page(const struct drill_view *view, struct page_medium medium, 
 		put_banner(&page, view);
 	if (view->drill->n_trials > 0)
 		page_put(&page, PAGE_PARAGRAPH,
-		    "Each trial injects one fault, reruns the command if it fails, and compares "
-		    "the final users, keys, and clusters with a baseline from a run without "
-		    "faults.");
+		    "Each trial injects one fault, and reruns the command if it fails. The drill "
+		    "then checks that the users, keys, and clusters are the same as after a normal "
+		    "run (the baseline).");
 	if (view->shows_output) {
 		for (size_t i = 0; i < view->drill->n_trials; i++)
 			drill_put_trial(&page, view, &view->drill->trials[i]);

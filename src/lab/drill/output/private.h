@@ -9,14 +9,16 @@
 /* summary.c */
 
 #define DRILL_PRIVATE                                                                              \
-	"Each trial used a private copy of your simulated AWS account, client configuration, "     \
-	"working directory, and home directory, and of the directory that contains your script."
+	"Each trial used private copies of your simulated AWS account and client configuration. "  \
+	"The working directory, your home directory, and your script's directory were also "       \
+	"copied."
 #define DRILL_SHARED                                                                               \
 	"Other locations, such as /etc and /var, are shared by all trials, and changes to them "   \
 	"are not undone."
 #define DRILL_NOT_COMPARED                                                                         \
-	"The drill didn't compare the command's output, file contents, session keys, tags, "       \
-	"grants, key policies, CloudHSM Classic resources, or the key material of new keys."
+	"The drill didn't check the command's output, or the contents of the files that the "      \
+	"command wrote. It also didn't check session keys, tags, grants, key policies, CloudHSM "  \
+	"Classic resources, or the key material of new keys."
 
 size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
 /*
@@ -24,7 +26,7 @@ size_t drill_count(const struct drill *drill, enum drill_verdict verdict);
  * the same type count as one.
  */
 size_t drill_count_untested(const struct drill *drill);
-/* Appends the overall result as one sentence. */
+/* Appends a one-line summary of the overall result. */
 void drill_append_summary(const struct drill_view *view, struct bytes *out);
 void drill_append_command(const struct drill *drill, struct bytes *out);
 /* Appends the command line that runs only this trial. */

@@ -118,12 +118,12 @@ static void append_failure(const struct drill_view *view, struct bytes *out)
 		describe_trials(drill, view->fail_on, out);
 		bytes_append_char(out, '.');
 	} else if (!has_injected_fault(view)) {
-		bytes_append_text(out, "Drill failed: no trial was able to inject a fault, so the "
-				       "command was not tested.");
+		bytes_append_text(out, "Drill failed: the command was not tested, because the "
+				       "drill couldn't inject a fault into any of its requests.");
 	} else {
 		bytes_append_format(out,
-		    "Drill failed: %zu %s could not be tested, because the command behaved "
-		    "differently in the trials than in the baseline run.",
+		    "Drill failed: %zu %s could not be tested, because the command doesn't send "
+		    "the same requests in every run.",
 		    COUNTED(drill_count_untested(drill), "request"));
 	}
 }
@@ -141,12 +141,12 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 		bytes_append_format(out, " (stuck trials: %zu).", n_stuck);
 	} else if (n_stuck > 0) {
 		bytes_append_format(out,
-		    "Drill %s, but the command failed even when rerun in %zu of %zu %s (marked as "
-		    "stuck).",
+		    "Drill %s, but in %zu of %zu %s, the command failed again when it was rerun. "
+		    "These trials are marked as stuck.",
 		    result, n_stuck, COUNTED(drill->n_trials, "trial"));
 	} else {
 		bytes_append_format(out,
-		    "Drill %s: %zu %s ran, with no wrong results and no stuck trials.", result,
+		    "Drill %s: %zu %s ran, and the final result was always correct.", result,
 		    COUNTED(drill->n_trials, "trial"));
 	}
 }
@@ -179,10 +179,13 @@ void drill_append_repeat(
 const char *drill_protection(const struct drill *drill)
 {
 	if (drill->has_mounts)
-		return "A mount namespace protected your original files.";
-	return drill->has_landlock ? "Landlock blocked writes to your original files."
-				   : "The drill checked your original files after each run, but "
-				     "couldn't protect them.";
+		return "The drill used a mount namespace to keep the command from changing your "
+		       "original files.";
+	return drill->has_landlock
+		   ? "The drill used Landlock, a Linux security feature, to write-protect your "
+		     "original files."
+		   : "The drill couldn't write-protect your original files. Instead, it checked "
+		     "them after each run, and found no changes.";
 }
 
 static bool skipped_creation_delay(const struct drill *drill)
@@ -215,8 +218,8 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 
 	if (index < drill->locked_clusters.count)
 		bytes_append_format(out,
-		    "The drill didn't check for admin lockouts in %s, because all of that "
-		    "cluster's admins were locked out even in the baseline run.",
+		    "The command locks out every admin of %s even when no fault is injected. The "
+		    "drill therefore doesn't report admin lockouts in that cluster.",
 		    drill->locked_clusters.items[index]);
 	else if (user < drill->untraced_users.count)
 		bytes_append_format(out,
@@ -225,12 +228,14 @@ void drill_append_caveat(const struct drill *drill, size_t index, struct bytes *
 		    drill->untraced_users.items[user]);
 	else if (user == drill->untraced_users.count && drill->obstacle)
 		bytes_append_format(out,
-		    "The results may be incomplete, because the command continued after an error "
-		    "that the drill's sandbox caused. %s",
+		    "The results may be incomplete. One of the command's operations failed because "
+		    "the drill restricts file and network access, and the command ignored the "
+		    "error. %s",
 		    drill->obstacle);
 	else
 		bytes_append_text(out,
-		    "New HSMs and clusters became ready immediately, so the drill didn't test "
-		    "a rerun while they were still being created. To test that case, run "
-		    "'localhsm set lag realistic' first.");
+		    "The drill didn't test what happens if you rerun the command while an HSM "
+		    "or a cluster is still being created. By default, localhsm creates these "
+		    "resources instantly. To simulate realistic creation times, run 'localhsm "
+		    "set lag realistic' before the drill.");
 }

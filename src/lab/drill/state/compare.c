@@ -95,8 +95,10 @@ static void report_pair(
 		   *is = bytes_text(&item->inconsistency);
 
 	if (strcmp(was, is) != 0) {
-		bytes_append_format(&c->detail, "%s%s%s", *is ? is : "is consistent across HSMs",
-		    *was ? ", but after the baseline run it " : "", was);
+		bytes_append_text(&c->detail, *is ? is : "is consistent across HSMs");
+		if (*was)
+			bytes_append_format(
+			    &c->detail, ". When no fault is injected, this resource %s", was);
 		report(c, *was ? DIFF_CHANGED : DIFF_INCONSISTENT, item,
 		    classify_change(c, baseline, item));
 		return;

@@ -194,9 +194,8 @@ START_TEST(stuck_fails_with_harm_or_without_end)
 	trial->differences.count = 0;
 	ck_assert(drill_passes(&view));
 	find(page(PAGE_TEXT), "Impact        The final state is correct");
-	find(find(page(PAGE_TEXT),
-		 "Drill passed, but the command failed even when rerun in 1 of 1 trial"),
-	    "The drill didn't compare");
+	find(find(page(PAGE_TEXT), "Drill passed, but in 1 of 1 trial, the command failed again"),
+	    "The drill didn't check");
 	trial->runs[0].timed_out = true;
 	ck_assert(!drill_passes(&view));
 	find(find(page(PAGE_TEXT), " HANG\n"), "user-create:1:killed (hang)");
@@ -211,7 +210,7 @@ START_TEST(a_pass_needs_a_fault_at_each_change)
 {
 	ck_assert(!drill_passes(&view));
 	add("user-create:1:killed", 0, TRIAL_KILLED, DRILL_SAME)->was_injected = false;
-	find(page(PAGE_TEXT), "Drill failed: no trial was able to inject a fault");
+	find(page(PAGE_TEXT), "Drill failed: the command was not tested");
 	add("user-create:2:refuses", 1, TRIAL_REFUSES, DRILL_SAME)->was_injected = false;
 	add("user-create:2:killed", 1, TRIAL_KILLED, DRILL_SAME);
 	find(page(PAGE_TEXT), "Drill failed: 1 request could not be tested");
@@ -247,7 +246,7 @@ START_TEST(a_finding_names_its_guess_and_the_probe)
 	find(page(PAGE_TEXT), "guess:TRUSTED_RSA  STUCK\n");
 	find(page(PAGE_HTML), guess_other_answer(GUESS_TRUSTED_RSA));
 	find(page(PAGE_HTML), guess_text(GUESS_TRUSTED_RSA));
-	find(page(PAGE_MARKDOWN), "'probe' script");
+	find(page(PAGE_MARKDOWN), "share/localhsm/probe");
 	ck_assert(drill_passes(&view));
 	find(page(PAGE_MARKDOWN), "add --fail-on stuck");
 	view.fail_on = DRILL_STUCK;
