@@ -1,5 +1,7 @@
-/* report: what was done in the estate since its journal began, and what it means for the real
- * service. */
+/*
+ * Implements 'localhsm report', which summarizes a practice migration and estimates its time and
+ * cost on AWS.
+ */
 #include "lab/rehearsal.h"
 
 #include "commands/localhsm/commands.h"
@@ -15,7 +17,7 @@
 #include <math.h>
 #include <string.h>
 
-/* A guess: a single command opens connections and logs in first. */
+/* Assume one command per second on AWS, because each command must first connect and log in. */
 #define CALLS_A_SECOND 1
 #define CALLS_A_SECOND_MAX 10000
 
@@ -58,7 +60,7 @@ static const struct example examples[] = {
 	"report --output html --price 1.45"},
 };
 
-/* A price is digits, with digits after a point. */
+/* Parses a decimal price such as "1.45". Returns false if the string has any other format. */
 static bool read_price(const char *text, double *price)
 {
 	size_t whole = strspn(text, "0123456789");

@@ -1,4 +1,4 @@
-/* The verify command, which checks a migration against its plan and a fresh inventory. */
+/* Implements 'localhsm verify', which checks a migration against its plan and a fresh inventory. */
 #include "lab/verify.h"
 
 #include "commands/localhsm/commands.h"

@@ -1,6 +1,7 @@
 /*
- * What differs between two clusters of an estate, seen from outside: no login, and nothing is
- * written, neither to a log. The destination is to become what the source is.
+ * Finds the differences between two simulated clusters, and the commands that make the destination
+ * match the source. The comparison reads the HSMs directly, so it doesn't log in, change anything,
+ * or write to a log.
  */
 #ifndef LOCALHSM_LAB_COMPARE_H
 #define LOCALHSM_LAB_COMPARE_H
@@ -21,51 +22,66 @@ struct estate;
 struct json_writer;
 
 /*
- * Told in the order in which commands can be run: of quorum values that are to be lowered, of
- * users, of keys, of users whom the destination alone has, of quorum values that are to be raised.
+ * The types of difference. Differences are reported in the order in which their commands can be
+ * run:
+ * 1. Quorum values that must be lowered.
+ * 2. Users of the source.
+ * 3. Keys.
+ * 4. Users that exist only on the destination.
+ * 5. Quorum values that must be raised.
  */
 enum difference_kind {
-	DIFFERENCE_QUORUM_VALUE, /* name: the service */
+	DIFFERENCE_QUORUM_VALUE, /* 'name' is the quorum service. */
 
-	/* name: the username */
-	DIFFERENCE_USER_COVERAGE, /* the HSMs of one cluster disagree */
-	DIFFERENCE_USER,          /* one cluster does not have it */
+	/* For differences between users, 'name' is the username. */
+	DIFFERENCE_USER_COVERAGE, /* The user is inconsistent across one cluster's HSMs. */
+	DIFFERENCE_USER,          /* The user exists on only one cluster. */
 	DIFFERENCE_ROLE,
 	DIFFERENCE_LOCKED,
-	DIFFERENCE_PASSWORD, /* of clones only: strangers never hold the same of one */
+	DIFFERENCE_PASSWORD, /* Password hashes are salted, so they are compared only for clones. */
 	DIFFERENCE_MFA,
-	DIFFERENCE_QUORUM, /* registration */
+	DIFFERENCE_QUORUM, /* The registered signing keys differ. */
 
-	/* name: the reference, label: the key's; both are the source's if it has the key */
+	/*
+	 * For differences between keys, 'name' is the key reference and 'label' is the key's label.
+	 * Both values come from the source if the source has the key.
+	 */
 	DIFFERENCE_KEY,
 	DIFFERENCE_MATERIAL,
 	DIFFERENCE_OWNER,
-	DIFFERENCE_ATTRIBUTE,        /* member: the attribute's name */
-	DIFFERENCE_SHAREE,           /* member: the sharee */
-	DIFFERENCE_KEY_QUORUM_VALUE, /* member: "manage-key-quorum-value" or "use-key-quorum-value"
-				      */
+	DIFFERENCE_ATTRIBUTE, /* 'member' is the attribute name. */
+	DIFFERENCE_SHAREE,    /* 'member' is the user that the key is shared with. */
+	/* 'member' is "manage-key-quorum-value" or "use-key-quorum-value". */
+	DIFFERENCE_KEY_QUORUM_VALUE,
 	DIFFERENCE_KEY_COVERAGE,
 
-	DIFFERENCE_TRUST_ANCHOR, /* name: the certificate reference, on the source if it is there */
-	DIFFERENCE_MTLS,         /* name: "enforcement" */
+	/*
+	 * 'name' is the certificate reference, from the source if the source has the trust anchor.
+	 */
+	DIFFERENCE_TRUST_ANCHOR,
+	DIFFERENCE_MTLS, /* 'name' is always "enforcement". */
 
-	/* The lists of a twin do not show it. name: a key, a user or a cluster; member: what */
+	/*
+	 * A property can't be compared, because the inventory of a real cluster doesn't show it.
+	 * 'name' identifies the key, user, or cluster, and 'member' names the property.
+	 */
 	DIFFERENCE_UNKNOWN,
 };
-const char *difference_kind_name(enum difference_kind kind); /* "user-coverage" */
+/* Returns the name used in JSON output, such as "user-coverage". */
+const char *difference_kind_name(enum difference_kind kind);
 
 /*
- * What makes a difference go, or is the first step to it. Commands that have been run are not
- * suggested for ever: what each fixes is not made different again by the next ones.
+ * The command that fixes a difference, or that starts to fix it. Later commands never undo earlier
+ * ones, so repeatedly comparing the clusters and running the commands always terminates.
  */
 enum fix {
-	FIX_NONE, /* no one command does, or others must be run first */
+	FIX_NONE, /* No command can fix the difference yet. */
 	FIX_SET_QUORUM_VALUE,
 	FIX_USER_CREATE,
 	FIX_USER_REPLICATE,
 	FIX_USER_DELETE,
 	FIX_CHANGE_PASSWORD,
-	FIX_DEREGISTER_MFA, /* these three change the password, too */
+	FIX_DEREGISTER_MFA, /* The three deregistration commands also change the user's password. */
 	FIX_DEREGISTER_QUORUM,
 	FIX_DEREGISTER_BOTH,
 	FIX_KEY_REPLICATE,
@@ -78,30 +94,45 @@ enum fix {
 struct difference {
 	enum difference_kind kind;
 	const char *name;
-	const char *label, *member;       /* NULL where the kind has none */
-	const char *source, *destination; /* as each has it, in words; never anything secret */
+	/* NULL if the field doesn't apply to this type of difference. */
+	const char *label, *member;
+	/* The value on each cluster, for display. These strings never contain secrets. */
+	const char *source, *destination;
 	enum fix fix;
-	/* Of a key that is paired by material, else NULL. The command has this reference. */
+	/*
+	 * The key's reference on the destination if keys are matched by key material, or else NULL.
+	 * The suggested command selects the key by this reference.
+	 */
 	const char *destination_reference;
-	const char *owner;   /* of the key, who alone may run the command; NULL: an admin runs it */
-	const char *reason;  /* why there is no command; NULL where there is one */
-	bool changes_source; /* it is the source that is to be changed */
-	enum user_role role; /* of the user, for the fixes of users */
+	/* The key owner who must run the command, or NULL if an admin runs it. */
+	const char *owner;
+	const char *reason; /* Why no command is suggested, or NULL if there is a command. */
+	/* True if the command changes the source instead of the destination. */
+	bool changes_source;
+	enum user_role role; /* The user's role, for commands that manage a user. */
 };
 
 struct comparison {
 	struct pool pool;
 	bool clones;
-	struct difference *differences; /* of one thing after the other, each by its name */
+	/* Grouped by the user, key, or setting that they describe. */
+	struct difference *differences;
 	size_t count;
-	bool by_material;   /* keys are paired by their material, and not by their references */
-	size_t paired_keys; /* that both clusters have, with or without differences */
-	bool by_lists;      /* a cluster is a twin, of which only what its lists show counts */
-	bool has_passwords; /* password records were compared */
+	bool by_material;   /* True if keys are matched by key material, not by reference. */
+	size_t paired_keys; /* Number of keys that exist on both clusters. */
+	/*
+	 * True if either cluster is a twin (a local replica of a real cluster). Only values that
+	 * were collected from the real cluster are then compared.
+	 */
+	bool by_lists;
+	bool has_passwords; /* True if password hashes were compared. */
 };
 void comparison_done(struct comparison *comparison);
 size_t compare_count_unknown(const struct comparison *comparison);
-/* The result and the remaining risk, for the headline. */
+/*
+ * The headline of the output, which states the result and the number of keys that exist only on the
+ * source.
+ */
 struct compare_summary {
 	char text[256];
 };
@@ -109,49 +140,56 @@ struct compare_summary compare_summary(const struct comparison *comparison);
 
 struct compare_request {
 	const char *source_id, *destination_id;
-	/* The estate that has the source, if that is another one: no command is offered then. NULL:
-	 * the same. */
+	/*
+	 * The estate (simulated account) that contains the source cluster, or NULL if both clusters
+	 * are in the same estate. No commands are suggested for clusters in different estates.
+	 */
 	struct estate *source_estate;
-	/* Offer to delete keys of which no copy would be left in the two clusters. */
+	/* If true, also suggest deleting a key when that would destroy the last copy. */
 	bool deletes_last_copies;
-	/* Whether clients use keys of the cluster that are on one HSM only. */
+	/* True if the cluster's clients are configured to use keys that exist on only one HSM. */
 	bool source_takes_one_hsm, destination_takes_one_hsm;
 };
-/* Sets the last two members from the configuration of a client host, which may be NULL. */
+/*
+ * Sets 'source_takes_one_hsm' and 'destination_takes_one_hsm' from the client configuration.
+ * 'config' may be NULL.
+ */
 MUST_CHECK int compare_request_configure(struct estate *estate, struct compare_request *request,
     const struct config *config, struct error *err);
 
 /*
- * Compares all HSMs of both clusters that are ACTIVE, also those that no client can reach, in one
- * transaction. A command is offered only if the HSMs would accept it when it is run, after those
- * that are listed before it; of what it takes, only logins and approvals are left out. Nothing is
- * deleted to be replicated again unless the replica would be accepted. *comparison is the caller's,
- * for comparison_done. ERR_LAB for a cluster that does not exist, is not ACTIVE or has no HSM, and
- * for one cluster with itself.
+ * Compares all ACTIVE HSMs of both clusters in one transaction, including HSMs that clients can't
+ * reach. On success, the caller must free *comparison with comparison_done(). Returns ERR_LAB if a
+ * cluster doesn't exist, isn't ACTIVE, has no HSMs, or is compared with itself.
  *
- * Keys of clones are paired by reference. So are those of a twin and its original in another
- * estate; key material, passwords and public keys of users are then not compared, because a twin
- * has new ones. Keys of unrelated clusters are paired by material.
+ * A command is suggested only if the HSMs would accept it after the preceding commands have run.
+ * Logins and quorum approvals are not checked. A user or key is deleted for replacement only if the
+ * HSMs would accept the replacement.
  *
- * Otherwise a twin stands for its real cluster. What it made up or presumed is DIFFERENCE_UNKNOWN,
- * and no command rests on that.
+ * Keys of clones are matched by key reference. Keys of other clusters are matched by key material.
+ *
+ * A twin is a local replica of a cluster, with dummy keys. If the source is the twin's original in
+ * another estate (simulated account), keys are matched by reference, and key material, passwords,
+ * and signing keys are not compared. Otherwise, a twin represents a real cluster. Values that
+ * weren't collected from the real cluster are reported as DIFFERENCE_UNKNOWN, and no command
+ * depends on those values.
  */
 MUST_CHECK int compare_clusters(struct estate *estate, const struct compare_request *request,
     struct comparison *comparison, struct error *err);
 
 /*
- * Appends the line for cloudhsm-cli, without the program's name; nothing where no one command fixes
- * it. Passwords are left out, and asked for. With ids of NULL, a command for one cluster has no
- * --cluster-id.
+ * Appends the cloudhsm-cli arguments that fix the difference, or nothing if there is no fix. The
+ * arguments omit passwords, because cloudhsm-cli prompts for them. If the cluster IDs are NULL,
+ * --cluster-id is omitted.
  */
 void compare_fix_line(const struct difference *difference, const char *source_id,
     const char *destination_id, struct bytes *line);
 
-/* Writes the members that compare_reply declares into an open object. */
+/* compare_reply declares the JSON fields that compare_write_json() adds to an open object. */
 extern const struct reply_node compare_reply;
 void compare_write_json(struct json_writer *out, const struct comparison *comparison,
     const struct compare_request *request);
-/* Appends a document. If memory runs out, out is marked as failed. */
+/* Appends the comparison as text, Markdown, or HTML. Marks 'out' as failed if memory runs out. */
 void compare_write_page(struct bytes *out, const struct comparison *comparison,
     const struct compare_request *request, struct page_medium medium);
 

@@ -1,9 +1,11 @@
 /*
- * Where the token keys of an estate have gone since its journal began, and which protection they
- * lost. It follows key material, so it does not matter which program moved the keys.
+ * Determines where token keys were copied during a practice migration, and which security settings
+ * were weakened. The analysis covers everything since the journal (command history) was started. It
+ * identifies keys by their key material, so any program can perform the migration.
  *
- * A source is a cluster from which a key was copied, or whose backup became a cluster. Its keys are
- * those that it had when the journal began or has made since, except transport keys.
+ * A cluster is a source if a key was copied from it, or if one of its backups was restored. A
+ * source's keys are those that it had when the journal was started and those that it created later,
+ * except for temporary wrapping keys (transport keys).
  */
 #ifndef LOCALHSM_LAB_MOVEMENT_H
 #define LOCALHSM_LAB_MOVEMENT_H
@@ -19,12 +21,13 @@
 #include <stdint.h>
 
 enum movement_outcome {
-	OUTCOME_DELETED, /* no cluster and no key of KMS has its material */
-	OUTCOME_LEFT,    /* no destination of its source has it */
+	OUTCOME_DELETED, /* No cluster or KMS key has the key material anymore. */
+	OUTCOME_LEFT,    /* The key wasn't copied to any destination. */
 	OUTCOME_MOVED,
-	OUTCOME_ARRIVED,   /* no cluster had it before */
-	OUTCOME_LEFT_OVER, /* a transport key that is still there */
-	OUTCOME_UNKNOWN,   /* a twin may have had it already: its lists do not tell */
+	OUTCOME_ARRIVED,   /* The key was imported from outside the simulated account. */
+	OUTCOME_LEFT_OVER, /* The key is a temporary wrapping key that wasn't deleted. */
+	/* The collected data doesn't show whether the real destination already has the key. */
+	OUTCOME_UNKNOWN,
 	OUTCOMES
 };
 
@@ -33,27 +36,42 @@ enum movement_route {
 	MOVED_BY_RESTORE,
 	MOVED_BY_REPLICATE,
 	MOVED_BY_WRAP,
-	MOVED_BY_IMPORT, /* a public key */
+	MOVED_BY_IMPORT, /* A public key was exported and imported as a PEM file. */
 	MOVED_TO_KMS,
-	MOVED_EARLIER,  /* the destination had it when the journal began */
-	MOVED_UNTRACED, /* while the journal was off */
+	MOVED_EARLIER,  /* The destination had the key before the rehearsal started. */
+	MOVED_UNTRACED, /* The key was copied while command recording was turned off. */
 	MOVEMENT_ROUTES
 };
 
 enum in_place { IN_PLACE_NONE, IN_PLACE_RUNNING, IN_PLACE_DONE, IN_PLACE_ROLLED_BACK };
 
-/* How the keys of a cluster can be had back. Times are microseconds since 1970. */
+/*
+ * Describes how a cluster can be rolled back, and how its deleted keys can be recovered. Times are
+ * in microseconds since the Unix epoch.
+ */
 struct way_back {
-	int64_t rollback_until; /* of a migration in place; 0: there was none */
+	int64_t rollback_until; /* Deadline for rolling back an in-place migration, or 0. */
 	bool can_roll_back;
-	size_t n_gone;                       /* of its keys, those that it no longer has */
-	size_t n_in_backups, n_backups;      /* of those; and how many backups that takes */
-	char backup_id[RESOURCE_ID_MAX + 1]; /* of the backups that this takes, the first to go */
-	int64_t backup_until;                /* 0: it stays until a user deletes it */
-	bool presumes_contents, presumes_retention; /* no list of a twin shows these */
+	size_t n_gone; /* Number of keys that were deleted from the cluster. */
+	/*
+	 * Number of deleted keys that are still in backups, and number of backups needed to recover
+	 * them.
+	 */
+	size_t n_in_backups, n_backups;
+	/* ID of the backup that expires first, among those needed to recover the deleted keys. */
+	char backup_id[RESOURCE_ID_MAX + 1];
+	int64_t backup_until; /* When backup 'backup_id' expires, or 0 if it never expires. */
+	/*
+	 * True if the backup's contents or retention period are assumed, because the real cluster's
+	 * inventory doesn't show them.
+	 */
+	bool presumes_contents, presumes_retention;
 };
 
-/* What the lists of a twin did not show, and the report depends on. X(constant, name, text) */
+/*
+ * The values that a report may have to assume, because the real cluster's inventory doesn't show
+ * them. Each row is X(constant, JSON name, display text).
+ */
 #define EACH_PRESUMPTION(X)                                                                        \
 	X(PRESUMED_ALL, "facts", "what an earlier localhsm version assumed")                       \
 	X(PRESUMED_TYPE, "hsm-type", "the HSM type")                                               \
@@ -69,7 +87,7 @@ enum presumption { EACH_PRESUMPTION(KEY_ROW_CONSTANT) PRESUMPTIONS };
 
 #define SITE_ID_SIZE (sizeof("KMS in ") + REGION_MAX)
 
-/* A cluster, or KMS in one region. */
+/* A site is a location that stores keys: either a cluster, or KMS in one Region. */
 struct movement_site {
 	char id[SITE_ID_SIZE], region[REGION_MAX + 1];
 	bool is_kms, is_deleted;
@@ -78,25 +96,31 @@ struct movement_site {
 	enum cluster_mode mode;
 	enum in_place in_place;
 	bool is_twin;
-	unsigned presumed; /* 1 << PRESUMED_x */
-	size_t gaps;       /* of a twin */
-	size_t n_keys;     /* its own: moved, left and deleted */
+	unsigned presumed; /* A bit mask of the assumed values, indexed by enum presumption. */
+	size_t gaps;       /* Number of items that are missing from the real cluster's inventory. */
+	size_t n_keys;     /* Number of keys that originated here, including deleted keys. */
 	struct way_back way_back;
 };
 
 struct movement_key {
 	enum movement_outcome outcome;
 	const struct movement_site
-	    *site; /* its source; where it is, if it arrived or is left over */
+	    /*
+	     * The key's source. For an imported key or a leftover wrapping key, this is the key's
+	     * current location.
+	     */
+	    *site;
 	uint64_t reference;
 	const char *label, *owner;
 	enum key_type type;
 	enum key_class class;
-	const char *note; /* why it may have been left, or is unknown; "" */
-	/* Of a deleted key: the newest backup that has it; "": none. */
+	const char *note; /* An explanation of why the key wasn't migrated, or an empty string. */
+	/*
+	 * ID of the newest backup that contains a deleted key, or an empty string if there is none.
+	 */
 	char backup_id[RESOURCE_ID_MAX + 1];
 	bool is_backup_presumed;
-	const struct movement_copy *copies; /* of a key that moved: one for each destination */
+	const struct movement_copy *copies; /* A migrated key has one copy for each destination. */
 	size_t n_copies;
 };
 
@@ -104,19 +128,22 @@ struct movement_copy {
 	const struct movement_site *site;
 	enum movement_route route;
 	uint64_t reference;
-	const char *kms_key_id; /* NULL in a cluster */
+	const char *kms_key_id; /* NULL unless the copy is in KMS. */
 };
 
-/* The keys with one source, outcome, destination and route. */
+/* A flow counts the keys that have the same source, destination, outcome, and migration method. */
 struct movement_flow {
-	const struct movement_site *from; /* NULL: they arrived */
-	const struct movement_site *to;   /* NULL: they are not known to have moved */
+	const struct movement_site *from; /* NULL for keys that were imported from outside. */
+	const struct movement_site *to;   /* NULL if the keys have no known destination. */
 	enum movement_outcome outcome;
-	enum movement_route route; /* if there is a destination */
+	enum movement_route route; /* The migration method. Valid only if 'to' is not NULL. */
 	size_t count;
 };
 
-/* X(constant, name, what it is about, text) */
+/*
+ * The ways in which a migration can weaken security. Each row is X(constant, JSON name, type of
+ * affected resource, display text).
+ */
 #define EACH_DOWNGRADE(X)                                                                          \
 	X(DOWNGRADE_FIPS, "fips", "key", "no longer in FIPS mode")                                 \
 	X(DOWNGRADE_KMS, "kms", "key", "in multi-tenant KMS instead of a dedicated HSM")           \
@@ -139,69 +166,98 @@ enum downgrade_kind { EACH_DOWNGRADE(KEY_ROW_CONSTANT) DOWNGRADE_KINDS };
 
 struct downgrade {
 	enum downgrade_kind kind;
-	const struct movement_site *site; /* where the protection is lower */
-	size_t count;                     /* of keys, for FIPS and KMS; otherwise 1 */
-	const char *label;                /* of the key; NULL if this is not about one key */
+	const struct movement_site *site; /* The location where security was weakened. */
+	/*
+	 * Number of affected keys for DOWNGRADE_FIPS and DOWNGRADE_KMS. Always 1 for other
+	 * downgrades.
+	 */
+	size_t count;
+	/* The affected key's label, or NULL if the downgrade doesn't apply to a single key. */
+	const char *label;
 	uint64_t reference;
 	const char *detail; /* The change, such as "user: from 2 to none", or a username. */
 };
 
-/* Something that a copy of one HSM lacked, in strict mode. */
+/*
+ * A user, key, or setting that a backup or a new HSM is missing, because it was copied from an HSM
+ * that was out of sync. Such losses are simulated only in strict mode.
+ */
 struct movement_loss {
 	enum copy_kind copy;
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* of the copy */
-	char hsm_id[RESOURCE_ID_MAX + 1];     /* that was copied */
+	/* The cluster that the new HSM or backup belongs to. */
+	char cluster_id[RESOURCE_ID_MAX + 1];
+	char hsm_id[RESOURCE_ID_MAX + 1]; /* The HSM whose contents were copied. */
 	struct lack lack;
-	/* A finished migration in place lacks it, or a clone, whose keys have outcomes instead. */
+	/*
+	 * True if the loss makes the migration fail. That applies to losses in a completed in-place
+	 * migration or in a clone. Keys missing from a clone are excluded, because they are
+	 * reported as not migrated.
+	 */
 	bool affects_verdict;
 };
 
 enum movement_verdict {
-	VERDICT_UNKNOWN, /* an earlier release began the journal, and recorded no keys */
+	VERDICT_UNKNOWN, /* The journal was started by an older version that didn't record keys. */
 	VERDICT_NO_MIGRATION,
 	VERDICT_ROLLED_BACK,
 	VERDICT_RUNNING,
 	VERDICT_ALL_MOVED,
-	VERDICT_KEYS_UNKNOWN, /* none is known to be left or deleted */
+	/* Some keys have an unknown outcome, and all other keys were migrated. */
+	VERDICT_KEYS_UNKNOWN,
 	VERDICT_KEYS_LEFT,
 	VERDICT_KEYS_DELETED,
-	VERDICT_LOST, /* no key was left or deleted, but something else was lost */
+	VERDICT_LOST, /* All keys were migrated, but a user or a setting was lost. */
 };
 
 struct movement {
 	struct pool pool;
 	enum movement_verdict verdict;
-	size_t gaps; /* of the twins that took part: the verdict is incomplete unless this is 0 */
-	unsigned presumed; /* of those twins */
+	/*
+	 * Number of items missing from the inventories of the clusters involved. If this is not 0,
+	 * the result is incomplete.
+	 */
+	size_t gaps;
+	unsigned presumed; /* The union of the 'presumed' masks of the clusters involved. */
 	size_t counts[OUTCOMES];
-	size_t n_temporary;         /* keys that were made and deleted again, and moved nowhere */
-	size_t n_undone;            /* copies that were made and are gone */
-	size_t n_elsewhere;         /* Keys with OUTCOME_LEFT that are no longer on their source. */
-	bool signed_with_twin_keys; /* Set by movement_find_twin_signatures(). */
+	/* Number of keys that were created and deleted without being migrated. */
+	size_t n_temporary;
+	size_t n_undone; /* Number of migrated copies that were later deleted. */
+	/* Number of keys with OUTCOME_LEFT that were deleted from their source. */
+	size_t n_elsewhere;
+	/* True if the rehearsal used dummy signing keys. Set by movement_find_twin_signatures(). */
+	bool signed_with_twin_keys;
 	struct movement_site *sites;
 	size_t n_sites;
-	struct movement_key *keys; /* by outcome, site and label */
+	struct movement_key *keys; /* Sorted by outcome, site, and label. */
 	size_t n_keys;
-	struct movement_flow *flows; /* by source */
+	struct movement_flow *flows; /* Sorted by source. */
 	size_t n_flows;
-	struct downgrade *downgrades; /* by kind, site, detail and label */
+	struct downgrade *downgrades; /* Sorted by type, site, detail, and label. */
 	size_t n_downgrades;
-	struct movement_loss *losses; /* by copy, cluster, kind and name */
-	size_t n_losses, n_lost;      /* n_lost of them are of the verdict */
-	struct survey *survey;        /* private: it owns the texts */
+	struct movement_loss *losses; /* Sorted by type of copy, cluster, type of loss, and name. */
+	size_t n_losses, n_lost; /* 'n_lost' counts the losses that have 'affects_verdict' set. */
+	struct survey *survey;   /* Private working state, which owns the strings in the results. */
 };
 
-/* began: that of the journal's report. The caller calls movement_done, also on failure. */
+/*
+ * Analyzes how keys were migrated. 'began' is the start time from struct journal_report. The caller
+ * must call movement_done(), even after a failure.
+ */
 MUST_CHECK int movement_read(
     struct estate *estate, int64_t began, struct movement *movement, struct error *err);
 void movement_done(struct movement *movement);
 
 struct journal_report;
-/* Determines whether the journal's commands approved, registered, or logged in with a twin's key.
+/*
+ * Sets 'signed_with_twin_keys' if a recorded command used a dummy signing key to approve an
+ * operation, to register, or to log in.
  */
 void movement_find_twin_signatures(struct movement *movement, const struct journal_report *journal);
 
-/* For estate_journal_start. From then on the HSMs add a trace for what happens to each key. */
+/*
+ * Records the initial state of all clusters and keys, and makes the HSMs record every later change
+ * to a key. Pass this function to estate_journal_start().
+ */
 MUST_CHECK int movement_begin(struct estate *estate, struct error *err);
 
 #endif

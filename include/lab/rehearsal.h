@@ -1,4 +1,7 @@
-/* What was done since the journal began, and where the keys went: what `localhsm report` shows. */
+/*
+ * Builds the output of 'localhsm report', which summarizes a rehearsal (a practice migration). The
+ * report lists the recorded commands, and shows where each key was copied.
+ */
 #ifndef LOCALHSM_LAB_REHEARSAL_H
 #define LOCALHSM_LAB_REHEARSAL_H
 
@@ -21,48 +24,57 @@ struct json_writer;
 struct leniency;
 
 struct rehearsal_options {
-	uint64_t calls_per_second; /* of cloudhsm-cli on the real service; at least 1 */
-	double price;              /* of one HSM for an hour */
+	/* Assumed rate of cloudhsm-cli commands on AWS. Must be at least 1. */
+	uint64_t calls_per_second;
+	double price; /* Price of one HSM per hour. */
 	bool has_price;
-	bool shows_all; /* a page lists every command, and each moved key in a row */
+	bool shows_all; /* If true, list every command and every migrated key individually. */
 };
 
-/* A guess or a leniency, and how many commands met it. */
+/*
+ * Counts the commands that relied on one guess (an unconfirmed assumption about AWS) or on one
+ * leniency (a request that localhsm accepts but AWS may reject).
+ */
 struct met_guess {
 	const char *text;
-	const struct leniency *leniency; /* NULL for a guess, and for one of a later release */
-	bool is_refusal; /* text is what was said, in words that the service may not use */
+	/* NULL for a guess, or for a leniency that this version doesn't know. */
+	const struct leniency *leniency;
+	bool is_refusal; /* True if 'text' is an error message that AWS may word differently. */
 	size_t count;
 };
 
 struct met_list {
-	struct met_guess *at; /* in the order in which they were met */
+	struct met_guess *at; /* In order of first use. */
 	size_t count;
 };
 
-/* What was done since the journal began. */
+/* The data for a report on everything that happened since command recording was started. */
 struct rehearsal {
 	struct pool pool;
 	struct rehearsal_options options;
 	struct journal_report whole;
-	/* A view of that, without the commands of localhsm's own that have changed nothing. */
+	/* A shallow copy of 'full_journal' that omits read-only localhsm commands. */
 	struct journal_report journal;
 	struct movement movement;
 	struct log_gap gap;
 	struct met_list guesses, leniencies;
-	size_t n_refused;       /* Failed commands, including failed library calls. */
-	size_t n_library_calls; /* The journal records a library call only if it fails. */
-	double cost;            /* of the HSM hours */
+	size_t n_refused; /* Number of failed commands, including failed library calls. */
+	/* Number of failed library calls. Successful calls are not recorded. */
+	size_t n_library_calls;
+	double cost; /* Estimated cost of the HSM-hours on AWS. */
 };
-/* The caller calls rehearsal_done, also on failure. Errors as estate_journal_read. */
+/*
+ * Collects the data for the report. Returns the same errors as estate_journal_read(). The caller
+ * must call rehearsal_done(), even after a failure.
+ */
 MUST_CHECK int rehearsal_read(struct estate *estate, const struct rehearsal_options *options,
     struct rehearsal *rehearsal, struct error *err);
 void rehearsal_done(struct rehearsal *rehearsal);
 
-/* Writes the members that rehearsal_reply declares into an open object. */
+/* rehearsal_reply declares the JSON fields that rehearsal_write_json() adds to an open object. */
 extern const struct reply_node rehearsal_reply;
 void rehearsal_write_json(struct json_writer *out, const struct rehearsal *rehearsal);
-/* Appends a document. If memory runs out, out is marked as failed. */
+/* Appends the report as text, Markdown, or HTML. Marks 'out' as failed if memory runs out. */
 void rehearsal_write_page(
     struct bytes *out, const struct rehearsal *rehearsal, struct page_medium medium);
 

@@ -1,4 +1,7 @@
-/* The two members with which the answer of each tool that judges begins. */
+/*
+ * Defines the "passed" and "summary" fields, which begin the JSON output of every command that
+ * reports a pass or fail result.
+ */
 #ifndef LOCALHSM_LAB_VERDICT_H
 #define LOCALHSM_LAB_VERDICT_H
 
@@ -14,7 +17,10 @@ struct json_writer;
 		"summary", REPLY_STRING                                                            \
 	}
 
-/* It joins the sentences into one, so they must have no text of users. */
+/*
+ * Writes the "passed" and "summary" fields. The sentences are joined with semicolons by rewriting
+ * their periods, so they must not contain user-supplied text.
+ */
 void verdict_write_json(struct json_writer *out, bool has_passed, const char *sentences);
 
 #endif

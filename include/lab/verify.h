@@ -1,6 +1,6 @@
 /*
- * Verifies a migration against its plan and an inventory that was collected afterward. This
- * module only reads files, and doesn't need an estate.
+ * Verifies a migration against its plan and against an inventory of the clusters that was collected
+ * afterward. This module only reads files, and doesn't use the simulator's state.
  */
 #ifndef LOCALHSM_LAB_VERIFY_H
 #define LOCALHSM_LAB_VERIFY_H
@@ -18,33 +18,36 @@ struct json_writer;
 struct verification;
 
 struct verify_request {
-	const char *plan;           /* the path of plan.json */
-	const char *lists;          /* the inventory directory for both clusters */
-	const char *results;        /* the results CSV, or NULL to look next to the plan */
-	const char *destination_id; /* NULL to determine it from the other inputs */
-	bool allows_new_keys;       /* excludes keys and users that are not in the plan */
+	const char *plan;    /* Path of plan.json. */
+	const char *lists;   /* Path of the inventory directory for both clusters. */
+	const char *results; /* Path of the results CSV, or NULL to look in the plan's directory. */
+	const char *destination_id; /* If NULL, the ID is determined from the input files. */
+	bool allows_new_keys;       /* If true, ignore keys and users that are not in the plan. */
 	int64_t now;
 };
 
 /*
- * Returns ERR_FILE_READ, or ERR_VERIFY if an input has the wrong format. Missing data is not an
- * error, but fails the verification. The request's strings are borrowed until verify_free.
+ * Verifies a migration. On success, the caller must free *verification with verify_free(), and must
+ * keep the strings in 'request' valid until then.
+ *
+ * Returns ERR_FILE_READ if an input can't be read, or ERR_VERIFY if an input has the wrong format.
+ * An incomplete inventory is not an error, but makes verify_is_complete() return false.
  */
 MUST_CHECK int verify_migration(
     const struct verify_request *request, struct verification **verification, struct error *err);
-void verify_free(struct verification *verification); /* takes NULL */
+void verify_free(struct verification *verification); /* 'verification' may be NULL. */
 
 bool verify_is_complete(const struct verification *verification);
 /* Returns the headline and the counts, which contain no user-supplied text. */
 const char *verify_summary(const struct verification *verification);
 
-/* Writes the members that verify_reply declares into an open object. */
+/* verify_reply declares the JSON fields that verify_write_json() adds to an open object. */
 extern const struct reply_node verify_reply;
 void verify_write_json(struct json_writer *out, const struct verification *verification);
-/* Appends a document. If memory runs out, out is marked as failed. */
+/* Appends the result as text, Markdown, or HTML. Marks 'out' as failed if memory runs out. */
 void verify_write_page(
     struct bytes *out, const struct verification *verification, struct page_medium medium);
-/* Each key, user and finding is a test. */
+/* Appends the result as JUnit XML, with one test case for each key, user, and finding. */
 void verify_write_junit(struct bytes *out, const struct verification *verification);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Whether commands about keys would work. The HSMs are asked, by the rules that they keep to when
- * the command is run, and as they will be by then.
+ * Predicts whether 'key replicate' would succeed. The prediction applies the HSMs' own rules to the
+ * state that the HSMs will have after the preceding commands have run.
  */
 #include "base/error.h"
 #include "lab/compare/private.h"
@@ -9,8 +9,10 @@
 
 const char *compare_reason(const struct error *refusal)
 {
-	/* The usual hints advise deleting keys or users, which could destroy the last copy of a
-	 * key. */
+	/*
+	 * Don't use the standard hints for these errors. They advise deleting keys or users, which
+	 * could destroy the last copy of a key.
+	 */
 	if (refusal->code == ERR_KEY_LIMIT)
 		return "The key can't be copied, because the cluster has reached its maximum "
 		       "number of keys";
@@ -20,7 +22,10 @@ const char *compare_reason(const struct error *refusal)
 	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
 }
 
-/* Owners and sharees may be on their way: compare_users has said who. */
+/*
+ * Sets 'refusal' if the key's owner, or a user that the key is shared with, will still be missing
+ * from cluster 'to' after the suggested user commands have run.
+ */
 static void ask_people(const struct compare *compare, enum side to, const struct key_object *key,
     struct error *refusal)
 {
@@ -39,12 +44,15 @@ static void ask_people(const struct compare *compare, enum side to, const struct
 	refusal->cause = CAUSE_USER_ABSENT;
 }
 
-/* The HSM when every command has been run that is listed before. */
+/* Predicts how many keys an HSM will store after all the preceding commands have run. */
 static struct partition_outlook outlook_of(
     const struct compare *compare, enum side to, size_t hsm, bool is_free, bool is_asymmetric)
 {
 	const struct compared_cluster *side = &compare->sides[to];
-	/* A place that is free now is not to be taken by a key that waits for one. */
+	/*
+	 * When a key is replaced, reserve capacity for all the keys that the destination is
+	 * missing. Otherwise, those keys could use up the space that the replacement needs.
+	 */
 	const struct key_counts *more = is_free ? &compare->missing_keys : &side->new_keys;
 	struct partition_outlook outlook = {
 	    .keys = side->cluster.key_counts[hsm], .is_free = is_free};
@@ -82,7 +90,10 @@ int compare_ask_copy(struct compare *compare, enum side to, const struct key_obj
 			return rc;
 		}
 	}
-	/* Last, for it may be over with the next comparison. */
+	/*
+	 * Check the users last, because a missing user may have been created by the next
+	 * comparison.
+	 */
 	if (!refusal->code)
 		ask_people(compare, to, key, refusal);
 	return 0;

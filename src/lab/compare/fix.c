@@ -46,7 +46,7 @@ static void put_setting(struct bytes *line, const struct difference *difference)
 	quoted_append_option(line, "--value", difference->source);
 }
 
-/* All but which clusters it is about. */
+/* Appends the command and its options, except for the cluster IDs. */
 static void put_command(struct bytes *line, const struct difference *difference)
 {
 	switch (difference->fix) {

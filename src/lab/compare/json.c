@@ -1,4 +1,4 @@
-/* The differences between two clusters as JSON. */
+/* Writes the differences between two clusters as JSON. */
 #include "lab/compare.h"
 
 #include "lab/document/columns.h"

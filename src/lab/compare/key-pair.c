@@ -1,6 +1,6 @@
 /*
- * One token key of two clusters that are compared, and the command that is next. It is opened only
- * if it is not one version on all HSMs.
+ * Compares one token key across two clusters, and chooses the next command to suggest. Decrypting a
+ * stored key is slow, so keys that have the same version on every HSM are skipped.
  */
 #include "base/error.h"
 #include "base/secret.h"
@@ -25,7 +25,9 @@ static int open_key(
 	    merged->handle, key, err);
 }
 
-/* What differs between HSMs of the source comes first: which of them is right is not for us to say.
+/*
+ * Sets 'refusal' if the key is inconsistent across the source's HSMs. Only the user can decide
+ * which version of the key is correct.
  */
 static void ask_source(const struct merged_pair *pair, struct error *refusal)
 {
@@ -54,8 +56,11 @@ static void refuse_copy(uint64_t reference, struct error *refusal)
 }
 
 /*
- * One HSM's key of the destination; source: what comes in its place, or NULL. A key that the source
- * has under another reference was moved on purpose, and applications may use it.
+ * Sets 'refusal' if one HSM's copy of a destination key can't or shouldn't be deleted. 'source' is
+ * the key that would replace it, or NULL.
+ *
+ * If the source has the same key material under another reference, the key is never deleted.
+ * Someone copied it deliberately, and applications may use it.
  */
 static int ask_deletion(struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal, struct error *err)
@@ -81,7 +86,9 @@ static int ask_deletion(struct compare *compare, const struct key_object *key,
 	return rc;
 }
 
-/* Whether key delete works in the destination, and loses nothing. */
+/*
+ * Sets 'refusal' unless 'key delete' would succeed on the destination without losing key material.
+ */
 static int ask_deletions(const struct merged_pair *pair, const struct key_object *source,
     struct error *refusal, struct error *err)
 {
@@ -91,7 +98,7 @@ static int ask_deletions(const struct merged_pair *pair, const struct key_object
 
 	if (merged->holders < 2 && !side->takes_one_hsm)
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
-	/* Where all have the same, one is enough. */
+	/* If every HSM has the same version of the key, checking one HSM is enough. */
 	for (size_t i = merged->first; rc == 0 && !refusal->code && i < side->cluster.n_partitions;
 	     i++) {
 		struct key_object key;
@@ -112,7 +119,10 @@ static int ask_deletions(const struct merged_pair *pair, const struct key_object
 	return rc;
 }
 
-/* Whoever has a key that stays is not deleted. */
+/*
+ * Records that 'owner' has a key that will remain on the destination. Deleting that user would
+ * delete the key, so no such command is suggested.
+ */
 static void note_keeper(struct compare *compare, const char *owner)
 {
 	struct pool *pool = &compare->found->pool;
@@ -146,7 +156,7 @@ static void report(const struct merged_pair *pair, const struct difference *diff
 	compare_add(pair->compare, &complete);
 }
 
-/* A key that one side has, and the other may have. */
+/* Reports a key that exists on one cluster and might also exist on the other. */
 static void report_unknown(const struct merged_pair *pair, const char *name,
     const struct key_object *key, const struct error *reason)
 {
@@ -234,8 +244,9 @@ static int report_surplus(const struct merged_pair *pair, const char *name,
 }
 
 /*
- * HSMs that lack a key get it from the other cluster, if that has it whole and the same. What
- * several have, and each has otherwise, is not one key that could be completed.
+ * Reports a key that is inconsistent across one cluster's HSMs. Replication is suggested only if
+ * the other cluster has the same key on every HSM. Replication can't repair a key whose attributes
+ * differ between HSMs.
  */
 static int report_coverage(const struct merged_pair *pair, const char *name, enum side side,
     const struct key_object *other, struct error *err)
@@ -268,7 +279,10 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 	return rc;
 }
 
-/* A key that was wrapped is changed in place or not at all: nothing could replicate it again. */
+/*
+ * Explains why a key can't be replaced when the clusters are not clones. Replication is impossible
+ * between such clusters, so the key can only be modified.
+ */
 static void refuse_exchange(const struct merged_pair *pair, struct key_exchange *exchange)
 {
 	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
@@ -290,7 +304,10 @@ static void refuse_exchange(const struct merged_pair *pair, struct key_exchange 
 		    "with the correct owner, attributes, and quorum values");
 }
 
-/* Whether the destination's can be deleted, for the source's to be replicated. */
+/*
+ * Determines whether the destination's key can be deleted and then replicated again from the
+ * source.
+ */
 static int plan_exchange(const struct merged_pair *pair, const struct key_object *source,
     struct key_exchange *exchange, struct error *err)
 {
@@ -325,7 +342,7 @@ static int plan_exchange(const struct merged_pair *pair, const struct key_object
 	return rc;
 }
 
-/* Both clusters have it, but not the same on all HSMs. */
+/* Reports the differences of a key that exists on both clusters. */
 static int compare_both(const struct merged_pair *pair, const char *name,
     const struct key_object *source, const struct key_object *destination, struct error *err)
 {
@@ -359,7 +376,10 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 	return 0;
 }
 
-/* Whether both clusters have the key alike on all HSMs, as far as that shows without opening it. */
+/*
+ * Returns true if the key is known to be identical on every HSM of both clusters. This quick check
+ * doesn't decrypt the key, so it may return false for identical keys.
+ */
 static bool is_equal(const struct merged_pair *pair)
 {
 	const struct compare *compare = pair->compare;

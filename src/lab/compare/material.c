@@ -1,11 +1,14 @@
-/* Finds keys of equal material in two clusters. */
+/* Matches the keys of two clusters by their key material. */
 #include "lab/compare/private.h"
 
 #define CLASS FACT(ATTR_CLASS)
 #define LABEL FACT(ATTR_LABEL)
 #define OWNER FACT(FACT_OWNER)
 
-/* What two keys of equal material may also have in common, the best matches first. */
+/*
+ * If several keys have the same key material, these sets of attributes decide which keys are
+ * matched. The strictest set comes first.
+ */
 static const uint64_t traits[] = {
     KIND_FACTS | LABEL | OWNER | SETTING_FACTS,
     KIND_FACTS | BY_NAME | OWNER | SETTING_FACTS,
@@ -20,7 +23,7 @@ static const uint64_t traits[] = {
     CLASS,
 };
 
-/* Where the lists show too little of the material, a namesake is the key that may be the same. */
+/* If the inventory doesn't identify a key's material, fall back to matching keys by label. */
 static const struct key_round namesakes[] = {
     {KIND_FACTS | BY_NAME | OWNER | SETTING_FACTS, POSSIBLE_MATERIAL},
     {KIND_FACTS | BY_NAME | OWNER, POSSIBLE_MATERIAL},
@@ -95,7 +98,9 @@ int compare_index_keys(struct compare *compare, enum side side, struct error *er
 	keys = indexed->cluster.keys;
 	indexed->index.round.material = compare->by_lists ? POSSIBLE_MATERIAL : EQUAL_FINGERPRINT;
 	for (size_t i = 0; i < indexed->cluster.n_keys; i++) {
-		/* A rehearsal's copy stands for its original, and for no other key that is missing.
+		/*
+		 * Don't index destination keys that were copied during a rehearsal. Their originals
+		 * are known, so they can't be a possible match for any other missing key.
 		 */
 		if (side == SIDE_SOURCE || keys[i].provenance != PROVENANCE_COPY)
 			key_index_add(&compare->pool, &indexed->index, &keys[i]);

@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-/* One certificate, which either cluster may have. */
+/* A CA certificate that is a trust anchor on at least one of the two clusters. */
 struct anchor {
-	const char *certificate; /* PEM, normalized by the HSMs */
-	unsigned reference;      /* on the source, if the source has it */
-	size_t hsms[SIDES];      /* the number of HSMs that have it */
+	const char *certificate; /* In PEM format, as normalized by the HSMs. */
+	unsigned reference; /* The reference on the source, if the source has the certificate. */
+	size_t hsms[SIDES]; /* Number of HSMs in each cluster that have the certificate. */
 };
 
 struct anchors {
@@ -116,8 +116,10 @@ static void compare_enforcement(struct compare *compare)
 		"your clients before you change the level with 'cluster mtls set-enforcement'",
 	};
 
-	/* A twin never enforces mutual TLS, so its level says nothing about its original or its
-	 * clones. */
+	/*
+	 * A local replica (twin) never enforces mutual TLS, so comparing its enforcement level with
+	 * its original or its clones would be meaningless.
+	 */
 	if (compare->has_other_keys || compare_has_rehearsed_clone(compare) ||
 	    !compare_knows(compare, SHOWN_MTLS))
 		return;

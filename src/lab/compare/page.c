@@ -1,4 +1,7 @@
-/* The differences between two clusters as a document, in the order of their commands. */
+/*
+ * Writes the differences between two clusters as text, Markdown, or HTML. The differences appear in
+ * the order in which their commands must be run.
+ */
 #include "lab/compare.h"
 
 #include "base/plural.h"
@@ -7,7 +10,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A heading consists of the subject, its name, and a description of the difference. */
+/*
+ * The heading for each type of difference. The name of the user, key, or service is inserted
+ * between 'subject' and 'text'.
+ */
 static const struct heading {
 	const char *subject, *text;
 } headings[] = {
@@ -174,7 +180,9 @@ void compare_write_page(struct bytes *out, const struct comparison *comparison,
 	struct page page;
 
 	page_begin(&page, medium, "Cluster comparison", out);
-	/* A document is read from its top, and a terminal shows the end. */
+	/*
+	 * Put the summary first in a file, but last on a terminal, where earlier lines scroll away.
+	 */
 	if (!page.is_screen)
 		put_banner(&page, comparison, request);
 	for (size_t i = 0; i < comparison->count; i++)

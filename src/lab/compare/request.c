@@ -1,4 +1,4 @@
-/* Takes the settings of a comparison from a client host. */
+/* Reads the client settings that affect which commands a comparison can suggest. */
 #include "lab/compare.h"
 
 #include "localhsm/client-entry.h"
@@ -17,7 +17,11 @@ int compare_request_configure(struct estate *estate, struct compare_request *req
 		    estate_store(estate), config, request->destination_id, &destination, err);
 	if (rc != 0)
 		return rc;
-	/* The commands for a cluster that this host does not know will run on another. */
+	/*
+	 * If this client isn't configured for a cluster, the commands will run on another client
+	 * whose settings are unknown. Assume that the other client accepts keys that are on only
+	 * one HSM.
+	 */
 	request->source_takes_one_hsm = source.takes_one_hsm || !source.is_known;
 	request->destination_takes_one_hsm = destination.takes_one_hsm || !destination.is_known;
 	return 0;

@@ -1,10 +1,16 @@
-/* Where a cluster is a twin: what its lists do not show of a key. */
+/*
+ * Determines which properties of a key can't be compared, because the inventory of the real cluster
+ * doesn't show them.
+ */
 #include "base/bytes.h"
 #include "base/error.h"
 #include "lab/compare/private.h"
 #include "localhsm/key-difference.h"
 
-/* Why even what the lists show of the key is no fact; or NULL. */
+/*
+ * Returns the reason why the inventory's data about the key is unreliable, or NULL if the data is
+ * reliable.
+ */
 static const char *doubt_listing(const struct key_record *key)
 {
 	if (key->provenance != PROVENANCE_LISTED || !key->listed)
@@ -17,7 +23,10 @@ static const char *doubt_listing(const struct key_record *key)
 		   : NULL;
 }
 
-/* A flag that a rehearsal has changed is no longer presumed. key_same_material judges material. */
+/*
+ * Returns a mask of the key's assumed attributes. An attribute that was changed during a rehearsal
+ * is no longer assumed. Key material is excluded, because key_same_material() compares it.
+ */
 static uint64_t presumed_of(const struct key_record *key)
 {
 	if (key->provenance != PROVENANCE_LISTED || !key->listed)
@@ -26,7 +35,10 @@ static uint64_t presumed_of(const struct key_record *key)
 	       ~(FACT(ATTR_CHECK_VALUE) | FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT));
 }
 
-/* A rehearsal's copy has taken over what was presumed, so what is equal in them is no news. */
+/*
+ * A key that was copied during a rehearsal inherits the assumed attributes of its original. Report
+ * such attributes as unknown only if they now differ.
+ */
 static void forget_inherited(struct key_doubt *doubt, const struct key_object *const keys[SIDES])
 {
 	const struct key_view *a = &keys[SIDE_SOURCE]->view, *b = &keys[SIDE_DESTINATION]->view;
@@ -75,7 +87,10 @@ bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute at
 	return doubt->match == MATCH_DIFFERENT;
 }
 
-/* One difference names them all: Client SDK 3 leaves out several of every key. */
+/*
+ * Reports all of a key's unknown attributes as one difference. Separate differences would flood the
+ * output, because Client SDK 3 omits several attributes of every key.
+ */
 static void tell_presumed(
     struct compare *compare, const struct key_doubt *doubt, struct difference difference)
 {
@@ -128,7 +143,10 @@ void compare_tell_doubt(
 	tell_presumed(pair->compare, doubt, difference);
 }
 
-/* Fills reason if a key of the side may have the same material. */
+/*
+ * Returns true and sets 'reason' if the cluster has a key that might have the same key material as
+ * 'key'.
+ */
 static bool find_lookalike(const struct compare *compare, enum side side,
     const struct key_record *key, struct error *reason)
 {
@@ -156,7 +174,7 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 	    !key_index_find(&compare->sides[lacks].index, key, MATCH_SAME, NULL) &&
 	    find_lookalike(compare, lacks, key, reason))
 		return true;
-	/* The real cluster cannot have a key that was generated here. */
+	/* The real cluster can't have a key that was generated in the simulator. */
 	if (!compare_has_gaps(compare, lacks) ||
 	    (key->provenance == PROVENANCE_OWN && key->is_generated))
 		return false;

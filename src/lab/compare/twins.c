@@ -1,4 +1,7 @@
-/* Where a cluster is a twin: what its lists do not show of the cluster and its users. */
+/*
+ * Determines which users and settings can't be compared, because the inventory of the real cluster
+ * doesn't show them.
+ */
 #include "base/error.h"
 #include "lab/compare/private.h"
 
@@ -11,7 +14,11 @@ int compare_open_twins(struct compare *compare, struct error *err)
 	struct twin_facts *facts = compare->facts;
 	int rc;
 
-	/* Beside its original or its own earlier state, a twin stands for itself. */
+	/*
+	 * If both clusters have the same ID, a local replica (twin) is being compared with its
+	 * simulated original or with its own snapshot. In that case, compare the simulated state
+	 * directly.
+	 */
 	compare->by_lists = (source->is_twin || destination->is_twin) &&
 			    strcmp(source->cluster_id, destination->cluster_id) != 0;
 	if (!compare->by_lists)
@@ -27,7 +34,10 @@ int compare_open_twins(struct compare *compare, struct error *err)
 	return rc;
 }
 
-/* NULL if the side stands for itself. */
+/*
+ * Returns the data that was collected from the real cluster, or NULL if this side doesn't represent
+ * a real cluster.
+ */
 static const struct twin_record *record_of(const struct compare *compare, enum side side)
 {
 	return compare->by_lists ? compare->sides[side].cluster.twin : NULL;
@@ -70,7 +80,10 @@ static bool presumes_clones(const struct compare *compare)
 	       !is_shown(compare, SHOWN_CLONES);
 }
 
-/* HSMs refuse these if the user, key or share is there already. */
+/*
+ * These commands are safe even if the inventory is incomplete, because the HSMs reject them if the
+ * user, key, or share already exists.
+ */
 static bool only_adds(enum fix fix)
 {
 	return fix == FIX_USER_CREATE || fix == FIX_USER_REPLICATE || fix == FIX_KEY_REPLICATE ||
@@ -115,7 +128,10 @@ const char *compare_doubt_user(const struct compare *compare, enum side side, co
 				 : NULL;
 }
 
-/* is_unknown says on which sides. */
+/*
+ * Reports that a cluster-wide property is unknown for at least one cluster. Does nothing if both
+ * entries of 'is_unknown' are false.
+ */
 static void tell(
     struct compare *compare, const bool is_unknown[SIDES], const char *member, const char *reason)
 {
@@ -133,7 +149,10 @@ static void tell(
 		compare_add(compare, &difference);
 }
 
-/* A twin without a record of its inventory is reported once, instead of once per setting. */
+/*
+ * Reports a setting that the inventory doesn't show. Replicas from older versions of localhsm are
+ * skipped, because compare_tell_gaps() reports each of them only once.
+ */
 static void tell_unknown_setting(
     struct compare *compare, enum shown_fact setting, enum difference_kind kind, const char *reason)
 {

@@ -1,13 +1,18 @@
-/* Which commands a report counts. It is about what AWS would see. */
+/*
+ * Decides which recorded commands the report counts. Read-only localhsm commands are omitted,
+ * because they have no equivalent on AWS.
+ */
 #include "lab/rehearsal/private.h"
 
 #include "base/text.h"
 
 #include <string.h>
 
-/* The commands of localhsm that stand for those of AWS CLI. */
+/* The localhsm subcommands that emulate the AWS CLI. */
 static const char *const services[] = {"cloudhsmv2", "cloudhsm", "kms"};
-/* These change the simulation in ways for which the journal may list no change. */
+/*
+ * These commands always count. They change the simulation even if no change was recorded for them.
+ */
 static const char *const actions[] = {"up", "down", "twin", "fault set", "fault clear", "clock set",
     "clock advance", "clock reset", "snapshot load", "share", "join", "leave", "upgrade"};
 
@@ -20,7 +25,7 @@ static bool begins_with_one(const char *line, const char *const *commands, size_
 	return false;
 }
 
-/* Options of AWS CLI may come before the name of the service. */
+/* Returns true for an emulated AWS CLI command. Global options may precede the service name. */
 static bool calls_service(const char *line)
 {
 	const bool has_options_first = line[0] == '-';
@@ -33,7 +38,7 @@ static bool calls_service(const char *line)
 	return false;
 }
 
-/* Without a value, a setting only shows itself. */
+/* Returns true for 'set NAME VALUE'. Without a value, the command only displays the setting. */
 static bool sets_value(const char *line)
 {
 	const char *value = starts_with(line, "set ") ? strchr(line + strlen("set "), ' ') : NULL;

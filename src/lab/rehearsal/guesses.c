@@ -1,6 +1,7 @@
 /*
- * Reads the guesses and leniencies of a row of the journal. A row has their names. Earlier releases
- * stored sentences, which are shown as they are.
+ * Parses the guesses (unconfirmed assumptions about AWS) and leniencies (requests that AWS may
+ * reject) that were recorded for a command. The current format stores their names. Older versions
+ * stored whole sentences, which are displayed unchanged.
  */
 #include "lab/rehearsal/private.h"
 
@@ -11,14 +12,20 @@
 
 #include <string.h>
 
-/* A doubtful leniency is a guess, too. Beside a sentence, earlier releases stored this as well. */
+/*
+ * If it is unconfirmed that AWS rejects a request, the request is also reported as an assumption,
+ * with this text.
+ */
 static const char *const doubts[LENIENCY_COUNT] = {
 #define KNOWN(name, what, aws) NULL,
 #define DOUBTFUL(name, what, aws) what " " aws,
 #include "base/leniencies.def"
 };
 
-/* The hashes of the sentences that were stored for leniencies. No rewording changes this list. */
+/*
+ * Older versions recorded each leniency as a sentence instead of a name. These are the hashes of
+ * those sentences, so don't update them when a message is reworded.
+ */
 static const uint32_t released[] = {
     [LENIENCY_DES3_IN_FIPS] = 0xd6864bce,
     [LENIENCY_NEW_HSM1] = 0x1eecca7f,
@@ -57,7 +64,10 @@ static const uint32_t released[] = {
     [LENIENCY_JCE_SOFTWARE_KEY] = 0x7a35da0c,
 };
 
-/* Leniencies that earlier releases recorded, by name or as a sentence, and that no longer exist. */
+/*
+ * The report skips these entries, which older versions recorded for leniencies that no longer
+ * exist. Don't reword them, because they must match the stored strings.
+ */
 static const char *const withdrawn[] = {
     GUESS_LENIENCY_MARK "PKCS11_DERIVED_SENSITIVE",
     GUESS_LENIENCY_MARK "CKA_SENSITIVE in the template of C_DeriveKey",
@@ -84,7 +94,10 @@ static const struct leniency *find_released(const char *sentence, size_t len)
 	return NULL;
 }
 
-/* In these two, the text is NULL if the line is of the other kind. */
+/*
+ * Converts an entry that was recorded by name. The result's 'text' is NULL if the entry is not of
+ * the type that 'of_leniencies' selects.
+ */
 
 static struct journal_line read_name(int id, bool of_leniencies)
 {
@@ -103,7 +116,10 @@ static struct journal_line read_name(int id, bool of_leniencies)
 	    text, text ? strlen(text) : 0, leniency, id == GUESS_API_MESSAGE};
 }
 
-/* Also a name that only a later release knows. */
+/*
+ * Converts an entry that is not a known name. The entry is either a sentence from an older version
+ * or a name from a newer version.
+ */
 static struct journal_line read_sentence(const char *text, size_t len, bool of_leniencies)
 {
 	const size_t mark = strlen(GUESS_LENIENCY_MARK);

@@ -1,4 +1,4 @@
-/* A rehearsal as JSON. */
+/* Writes the output of 'localhsm report' as JSON. */
 #include "lab/rehearsal.h"
 
 #include "base/leniency.h"
@@ -8,7 +8,7 @@
 
 #define MILLION 1e6
 
-/* The movement of keys */
+/* The following definitions write the "migration" object. */
 
 #define COPY_COLUMNS(X, IF)                                                                        \
 	X(TEXT, "destination", copy->site->id)                                                     \
@@ -127,7 +127,7 @@ static bool is_complete(const struct movement *movement)
 	X(LIST, "keys", EACH(all->n_keys), put_key, &all->keys[i])
 JSON_ROW(put_movement, MOVEMENT_COLUMNS, const struct movement *all)
 
-/* The journal */
+/* The following definitions write the recorded commands and their changes. */
 
 #define CHANGE_COLUMNS(X, IF)                                                                      \
 	X(TEXT, "what", change->what)                                                              \

@@ -1,4 +1,4 @@
-/* What the parts of a rehearsal's report share. */
+/* Internal interface of the code that builds and writes the output of 'localhsm report'. */
 #ifndef LOCALHSM_LAB_REHEARSAL_PRIVATE_H
 #define LOCALHSM_LAB_REHEARSAL_PRIVATE_H
 
@@ -6,15 +6,15 @@
 #include "lab/document/page.h"
 #include "lab/rehearsal.h"
 
-/* A picture with more rows does not fit on page one, which then shows the sums of the flows. */
+/* A diagram with more rows doesn't fit on the first page, which then shows only the totals. */
 #define FLOW_ROWS_MAX 7
 
-/* words.c */
+/* Writes a time in the format "2026-01-31 09:24 UTC". */
 
 void say_time(struct page *page, int64_t time);
 
 struct words {
-	const char *name; /* in JSON */
+	const char *name; /* The enumerated value in JSON output, which must not change. */
 	const char *text;
 };
 extern const struct words outcome_words[OUTCOMES], route_words[MOVEMENT_ROUTES],
@@ -23,9 +23,15 @@ extern const struct downgrade_words {
 	const char *name, *subject, *text;
 } downgrade_words[DOWNGRADE_KINDS];
 
-/* Appends the result and the remaining risks. The text can contain a username. */
+/*
+ * Appends the report's headline, which states the result and the remaining risks. The text can
+ * contain a username.
+ */
 void movement_headline(const struct movement *movement, struct bytes *out);
-/* The keys of all sources, and those that were deleted elsewhere. */
+/*
+ * Returns the number of keys on all source clusters, plus the number of keys that were deleted from
+ * other clusters.
+ */
 size_t movement_total(const struct movement *movement);
 bool movement_has_twins(const struct movement *movement);
 
@@ -33,19 +39,23 @@ enum way {
 	WAY_NOT_NEEDED,
 	WAY_ROLLED_BACK,
 	WAY_IN_PLACE,
-	WAY_EXPIRED, /* a migration in place cannot be rolled back any more */
-	WAY_SOURCE,  /* it has all its keys */
+	WAY_EXPIRED, /* The in-place migration can no longer be rolled back. */
+	WAY_SOURCE,  /* The source still has all its keys, so clients can switch back to it. */
 	WAY_BACKUP,
 	WAY_NONE,
 };
 enum way movement_way_back(const struct movement_site *site);
 
-/* The height of the picture: a row for each flow, and one for each source. */
+/*
+ * Returns the height of the diagram, which has one row for each source and one for each flow of
+ * keys.
+ */
 size_t rehearsal_flow_rows(const struct movement *movement);
 
 /*
- * The parts of the document. Those for page one are bounded in length. With in_details, a part adds
- * what did not fit there, if anything.
+ * These functions write the sections of the report. Sections on the first page have a limited
+ * length. If 'in_details' is true, a function writes only the content that didn't fit on the first
+ * page.
  */
 void rehearsal_put_verdict(struct page *page, const struct rehearsal *rehearsal);
 void rehearsal_put_flow(struct page *page, const struct movement *movement, bool in_details);
@@ -56,18 +66,25 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 void rehearsal_put_losses(struct page *page, const struct movement *movement);
 void rehearsal_put_log(struct page *page, const struct rehearsal *rehearsal);
 
-/* counted.c: false for a command of localhsm's own that has changed nothing. */
+/* Returns true if the report counts this command. Read-only localhsm commands are not counted. */
 bool rehearsal_counts(const struct journal_command *command);
 bool rehearsal_is_library_call(const struct journal_command *command);
 
-/* guesses.c: one of the guesses and leniencies of a command. */
+/*
+ * One guess (an unconfirmed assumption about AWS) or leniency (a request that AWS may reject) that
+ * was recorded for a command.
+ */
 struct journal_line {
 	const char *text;
 	size_t len;
-	const struct leniency *leniency; /* NULL for a guess, and for one of a later release */
-	bool is_guessed_message;         /* the command's refusal has guessed words */
+	/* NULL for a guess, or for a leniency that this version doesn't know. */
+	const struct leniency *leniency;
+	bool is_guessed_message; /* True if AWS may word the command's error message differently. */
 };
-/* Reads the next line of that kind from *at, and moves on. False at the end. */
+/*
+ * Reads the next entry from *at, and advances *at. Reads only leniencies if 'of_leniencies' is
+ * true, and otherwise only guesses. Returns false if no entries remain.
+ */
 bool rehearsal_next_line(const char **at, bool of_leniencies, struct journal_line *line);
 
 #endif

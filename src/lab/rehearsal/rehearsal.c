@@ -1,4 +1,10 @@
-/* Sums up the journal: refusals, guesses, leniencies and cost. */
+/*
+ * Collects the data for 'localhsm report' from the journal (command history): the failed commands,
+ * the assumptions about AWS, the migrated keys, and the cost.
+ *
+ * Call rehearsal_read(), then rehearsal_write_page() or rehearsal_write_json(), and finally
+ * rehearsal_done(). The writers use only struct rehearsal, so they don't access the database.
+ */
 #include "lab/rehearsal/private.h"
 
 #include "base/time.h"
@@ -6,7 +12,10 @@
 
 #include <string.h>
 
-/* An old row may have a leniency in other words than a new one. */
+/*
+ * Compare by identity where possible, because an older version may have recorded the same entry
+ * with different wording.
+ */
 static bool is_met(const struct met_guess *met, const struct journal_line *line)
 {
 	if (line->leniency)
@@ -33,7 +42,10 @@ static void add_leniencies(struct pool *pool, struct met_list *list, const char 
 		add_met(pool, list, false, &line);
 }
 
-/* What the service did by itself is listed, but counts no command. */
+/*
+ * Adds the leniencies that were recorded outside any command, with a command count of 0. This
+ * resets all counts, so call it before adding any command.
+ */
 static void add_others(struct pool *pool, struct met_list *list, const char *at)
 {
 	add_leniencies(pool, list, at);
@@ -41,7 +53,10 @@ static void add_others(struct pool *pool, struct met_list *list, const char *at)
 		list->at[i].count = 0;
 }
 
-/* A refusal with guessed words is quoted. */
+/*
+ * Counts the assumptions that a command relied on. If the wording of the command's error message is
+ * unconfirmed, the message itself is listed.
+ */
 static void add_guesses(
     struct pool *pool, struct met_list *list, const struct journal_command *command)
 {

@@ -1,4 +1,7 @@
-/* The names and sentences that all forms of a report use for the movement of keys. */
+/*
+ * Defines the names and sentences that all output formats of the report use to describe migrated
+ * keys.
+ */
 #include "base/time.h"
 #include "lab/rehearsal/private.h"
 
@@ -60,7 +63,9 @@ bool movement_has_twins(const struct movement *movement)
 	return false;
 }
 
-/* The runbook and 'localhsm verify' report the same counts in the same words. */
+/*
+ * Keep these sentences in sync with migrate.sh and 'localhsm verify', which report the same counts.
+ */
 static void write_counts(const struct movement *movement, struct bytes *out)
 {
 	const size_t total = movement_total(movement), migrated = movement->counts[OUTCOME_MOVED];

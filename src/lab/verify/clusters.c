@@ -1,4 +1,7 @@
-/* Finds both clusters in the inventory, and checks that they are the planned ones. */
+/*
+ * Finds the source and destination in the inventory, and checks that they are the clusters in the
+ * plan.
+ */
 #include "lab/verify/private.h"
 
 #include "base/error.h"
@@ -8,7 +11,10 @@
 
 enum identity { IDENTITY_UNKNOWN, IDENTITY_SAME, IDENTITY_OTHER };
 
-/* A twin has the id of its original, and only the certificate tells them apart. */
+/*
+ * Compares the cluster's certificate with the plan. Comparing IDs is not enough, because a local
+ * replica (twin) has the same ID as the real cluster.
+ */
 static enum identity identify(const struct verify_side *side)
 {
 	if (!side->certificate || !side->cluster || side->cluster->certificate_sha256[0] == '\0')
@@ -26,7 +32,10 @@ static void refuse_other_cluster(struct verification *verification, const struct
 	    side->id, side->name);
 }
 
-/* A twin makes up the material of all keys, so one key with the planned material is real. */
+/*
+ * Returns true if any key has the key material that the plan recorded. That proves that the
+ * inventory comes from the real cluster, because a local replica has only dummy keys.
+ */
 static bool has_planned_material(
     const struct verification *verification, const struct verify_side *side)
 {
@@ -74,7 +83,10 @@ static bool has_runbook_tag(const struct listed_cluster *cluster)
 	return false;
 }
 
-/* The id of the only cluster besides the source that has lists, or NULL. */
+/*
+ * Returns the ID of the only cluster in the inventory other than the source, or NULL if there isn't
+ * exactly one. If 'needs_tag' is true, only clusters that migrate.sh tagged are considered.
+ */
 static const char *find_only_other(const struct verification *verification, bool needs_tag)
 {
 	const char *found = NULL;
@@ -128,7 +140,10 @@ static int check_given_id(const struct verification *verification, struct error 
 		return error_raisef(err, ERR_VERIFY,
 		    "--destination-cluster-id must be the ID or name of the new cluster, which "
 		    "can't be the source cluster");
-	/* An ID that isn't in the inventory is missing data, but an unknown name is a typo. */
+	/*
+	 * An unknown cluster ID is reported later as missing data. An unknown name is probably a
+	 * typo, so reject it now.
+	 */
 	if (starts_with(given, "cluster-"))
 		return 0;
 	return lists_require_cluster(&verification->listed, given, ERR_VERIFY, err);
@@ -158,7 +173,8 @@ static void check_hsm_count(struct verification *verification)
 		    "The destination has only one HSM, so its keys are not verified yet. By "
 		    "default, clients use only keys that are on at least two HSMs. Add an HSM, and "
 		    "then run collect again.");
-	else if (count < planned) /* This isn't a failure, because migrate.sh accepts --hsms. */
+	/* Only warn, because the user can choose fewer HSMs with 'migrate.sh --hsms'. */
+	else if (count < planned)
 		verify_warn(verification, TOPIC_CLUSTER,
 		    "The destination has %zu %s, but the plan specifies %zu.",
 		    COUNTED(count, "HSM"), planned);
@@ -190,7 +206,10 @@ static void check_destination(struct verification *verification)
 		check_hsm_count(verification);
 }
 
-/* In place, the inventory shows the cluster after the change, and the plan shows it before. */
+/*
+ * After an in-place migration, the inventory describes the migrated cluster, so treat it as the
+ * destination. Only the plan describes the cluster before the migration.
+ */
 static void take_source_as_destination(struct verification *verification)
 {
 	struct verify_side *source = &verification->source,

@@ -1,4 +1,4 @@
-/* Writes a verification as JSON. */
+/* Writes the result of 'localhsm verify' as JSON. */
 #include "lab/verify/private.h"
 
 #include "lab/document/columns.h"
@@ -33,7 +33,7 @@ const char *verify_topic_name(enum topic topic)
 	return topics[topic];
 }
 
-/* Returns NULL for a row that is not about a key or user of the source. */
+/* Returns the JSON name of a final state, or NULL for STATE_NONE. */
 static const char *end_name(enum end end)
 {
 	static const char *const names[ENDS] = {

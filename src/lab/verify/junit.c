@@ -1,4 +1,4 @@
-/* Writes a verification as JUnit XML. */
+/* Writes the result of 'localhsm verify' as JUnit XML. */
 #include "lab/verify/private.h"
 
 #include "lab/document/junit.h"
@@ -14,7 +14,10 @@ static void add_row(struct junit *junit, const struct row *row)
 		junit_add(junit, row->result == RESULT_SAME ? JUNIT_PASSED : JUNIT_SKIPPED);
 }
 
-/* Labels need not be unique, and a key that the source lacks has only a new reference. */
+/*
+ * Names a key's test case. The name includes the key reference, because labels aren't unique. A key
+ * that exists only on the destination uses its reference there.
+ */
 static void name_key(struct junit *junit, const struct row *row)
 {
 	const bool is_old = row->old_reference && *row->old_reference != '\0';

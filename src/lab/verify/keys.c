@@ -1,4 +1,4 @@
-/* Judges each key of the plan, and adds its row to the verification. */
+/* Verifies each key in the migration plan, and adds one result row for each key. */
 #include "lab/verify/private.h"
 
 #include "localhsm/api-kms.h"
@@ -11,19 +11,23 @@ static const char of_kms_user[] =
 
 #define DELETED_FROM_SOURCE "This key was deleted from the source after the plan was created."
 
-/* What KMS keeps of a key. */
+/* The key attributes that are preserved when a key is imported into KMS. */
 #define KMS_FACTS (KIND_FACTS | MATERIAL_FACTS | FACT(ATTR_CURVE) | FACT(ATTR_KEY_LENGTH_BYTES))
 
-/* What a list shows in place of a byte that is not UTF-8. */
+/* cloudhsm-cli prints U+FFFD in place of bytes that aren't valid UTF-8. */
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
 
-/* Counts for the findings. */
+/* Counts the keys that have each type of problem, so that each problem is reported only once. */
 struct tally {
 	size_t unshown_keys, uncompared, doubted, replaced, unfinished, inconsistent, inexact;
-	uint64_t unshown; /* facts that a copy should have, and its list lacks */
+	/* A mask of the expected attributes that the destination's inventory doesn't show. */
+	uint64_t unshown;
 };
 
-/* Decides whether the destination must have the key. */
+/*
+ * Decides whether the destination must have the key, and sets 'is_required' and 'waiver'
+ * accordingly.
+ */
 static void oblige(const struct migration_plan *plan, struct planned_key *key)
 {
 	const bool keeps_all = is_in_place(plan) || is_clone(plan);
@@ -42,14 +46,20 @@ static void oblige(const struct migration_plan *plan, struct planned_key *key)
 		key->waiver = WAIVER_FINAL;
 		key->reason = KEY_STORE_STAYS;
 	}
-	/* A plan that was made after a killed run has that run's transport keys. */
+	/*
+	 * A plan that was created after an interrupted migration may list leftover temporary
+	 * wrapping keys. Those keys don't need to be migrated.
+	 */
 	key->is_transport_key = plan_is_transport_key(&key->wanted);
 	key->must_arrive = !key->is_transport_key && key->waiver == WAIVER_NONE &&
 			   (route_moves(key->route) || is_in_place(plan) ||
 			       (key->is_unseen && keeps_all && key->on_source));
 }
 
-/* Whether another key has taken the reference of one that the plan waives. */
+/*
+ * Returns true if the plan doesn't migrate this key, and a different source key now has the same
+ * key reference.
+ */
 static bool is_superseded(const struct migration_plan *plan, const struct planned_key *key)
 {
 	return key->on_source && !is_clone(plan) && !is_in_place(plan) &&
@@ -123,7 +133,10 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 	}
 }
 
-/* If the original has changed, the copy is out of date. */
+/*
+ * Checks whether the source key has changed since the plan was created, which would make its copy
+ * out of date.
+ */
 static void compare_source(
     struct verification *verification, const struct planned_key *key, struct row *row)
 {
@@ -143,7 +156,10 @@ static void compare_source(
 		row->differences[i].is_on_source = true;
 }
 
-/* An admin's list has the keys of a key store, which no other list has. */
+/*
+ * Returns true if the inventory would list this owner's keys. The keys of a KMS custom key store
+ * appear only in an admin's key list.
+ */
 static bool would_show(const struct verify_side *side, const char *owner)
 {
 	return verify_would_show(side, owner) ||
@@ -224,14 +240,20 @@ static void judge_copy(struct verification *verification, const struct planned_k
 		    "compared with the copy's.");
 }
 
-/* A key can fail after its material was compared, for example until its approvers register. */
+/*
+ * Returns true if migrate.sh compared the key material. A key can be marked as failed even after
+ * that comparison, for example if its approvers haven't registered yet.
+ */
 static bool has_compared(const struct claim *claim)
 {
 	return strcmp(claim->result, "moved") == 0 ||
 	       (strcmp(claim->result, "failed") == 0 && *claim->proof != '\0');
 }
 
-/* A plan that was created from a simulated account has compared the key material itself. */
+/*
+ * Returns true if 'localhsm plan' already compared the key material of the key and its copy. That
+ * is possible only for simulated clusters that are not replicas of real ones.
+ */
 static bool plan_has_compared(
     const struct verification *verification, const struct planned_key *key)
 {
@@ -240,8 +262,9 @@ static bool plan_has_compared(
 }
 
 /*
- * Judges a key that a backup, replication, or an in-place migration carried. Unless the key has a
- * check value or a public key, migrate.sh has seen no more than the inventory shows.
+ * Returns the final state of a key that was copied by a backup, by replication, or by an in-place
+ * migration. For these methods, migrate.sh can compare key material only if the key has a key check
+ * value or a public key.
  */
 static enum end weigh_carried_key(
     const struct verification *verification, const struct planned_key *key, struct tally *tally)
@@ -255,8 +278,9 @@ static enum end weigh_carried_key(
 		return END_LIMIT;
 	}
 	/*
-	 * A twin has other material than the plan, but migrate.sh compared it before and after the
-	 * change. A resumed run couldn't do that, and says so in the detail column.
+	 * In a rehearsal, the dummy keys don't match the plan. Rely on migrate.sh, which compared
+	 * the keys before and after the in-place migration. A resumed run can't make that
+	 * comparison, and says so in the 'detail' column.
 	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
 		       key_evidence(key->copy).digits && strcmp(claim->proof, "equal lists") == 0 &&
@@ -265,7 +289,10 @@ static enum end weigh_carried_key(
 		   : END_LIMIT;
 }
 
-/* Judges a key whose attributes match, but whose material the inventory doesn't show. */
+/*
+ * Returns the final state of a key whose material can't be verified from the inventory. The
+ * decision relies on the results file from migrate.sh.
+ */
 static enum end weigh_claim(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
@@ -301,8 +328,8 @@ static enum end weigh_claim(struct verification *verification, const struct plan
 }
 
 /*
- * A key that the plan doesn't migrate can still reach the destination, in a backup or through an
- * earlier migration. A key that the plan only suspected to be its copy doesn't count.
+ * Checks whether the destination has a key that the plan doesn't migrate. A backup or an earlier
+ * migration may have copied the key. Matches that the plan couldn't confirm are ignored.
  */
 static void find_other_copy(
     const struct verification *verification, const struct planned_key *key, struct row *row)
@@ -360,7 +387,8 @@ void verify_waive_key(struct verification *verification, struct row *row, enum w
 	if (!row->owner || strcmp(row->owner, KMS_USER) != 0)
 		return;
 	row->result = RESULT_UNPROVED;
-	row->is_only_on_source = false; /* The row among the left keys already says so. */
+	/* Avoid listing the key twice, because it was already added to 'left'. */
+	row->is_only_on_source = false;
 	row->detail = "The plan doesn't migrate this key.";
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
@@ -378,7 +406,7 @@ static const char *reason_of(const struct planned_key *key)
 		   : "This key was excluded, because it doesn't match the plan's filter.";
 }
 
-/* Judges a key for which the plan has no migration method, and which wasn't excluded. */
+/* Reports a key that has no migration method in the plan, and that the user didn't exclude. */
 static void judge_open_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
@@ -402,7 +430,11 @@ static void judge_open_key(struct verification *verification, const struct plann
 	verify_add_row(verification, &verification->keys, row);
 }
 
-/* A final reason explains why a key is absent, but not why its copy differs. */
+/*
+ * Reports a key that was excluded or can't be migrated. Such a key may be absent from the
+ * destination. However, if a key can't be migrated and the destination has a copy anyway, the copy
+ * must match.
+ */
 static void judge_waived_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
@@ -519,7 +551,10 @@ static void report_claims(struct verification *verification, const struct tally 
 		    COUNTED(tally->replaced, "key"));
 }
 
-/* Only an admin's list shows the keys of a key store, and only by reference and label. */
+/*
+ * Returns true if the plan includes keys for which only the reference and label are known. An
+ * admin's key list shows the keys of a KMS custom key store in that form.
+ */
 static bool knows_key_store(const struct migration_plan *plan)
 {
 	for (size_t i = 0; i < plan->n_keys; i++) {
@@ -529,7 +564,10 @@ static bool knows_key_store(const struct migration_plan *plan)
 	return false;
 }
 
-/* In place, a key that the plan could not see may be lost without a trace. */
+/*
+ * Fails an in-place migration if the plan doesn't list a user's keys, because the loss of those
+ * keys couldn't be detected.
+ */
 static void report_unlisted_users(struct verification *verification)
 {
 	const struct migration_plan *plan = &verification->plan;

@@ -13,7 +13,10 @@ static const char *skip_text(const char *text, const char *beginning)
 									: NULL;
 }
 
-/* The runbook describes a key as "CloudHSM key 0xREF of CLUSTER-ID (…): LABEL". */
+/*
+ * Returns the CloudHSM key reference in a KMS key's description, or 0 if there is none. migrate.sh
+ * writes descriptions in the format "CloudHSM key 0xREF of CLUSTER-ID (...): LABEL".
+ */
 static uint64_t described_reference(const struct verification *verification, const char *text)
 {
 	uint64_t reference = 0;
@@ -88,7 +91,10 @@ static bool is_claimed(const struct planned_key *key, const struct kms_key *cand
 	return key->claim && strcmp(key->claim->new_reference, candidate->arn) == 0;
 }
 
-/* Another plan, or a run after a deletion, makes a second KMS key for one key. */
+/*
+ * Scores a KMS key as a match for a planned key. Repeating a migration can create several KMS keys
+ * for one CloudHSM key, and the highest score wins.
+ */
 static unsigned rank(const struct planned_key *key, const struct kms_key *candidate)
 {
 	const bool fits = !differs(key->kms_spec, candidate->spec) &&
@@ -99,7 +105,10 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 	       (strcmp(candidate->state, "Enabled") == 0);
 }
 
-/* A key that cannot move any more may have a KMS key of an earlier plan. */
+/*
+ * Returns true if the planned key can be matched with this KMS key. A key that can no longer be
+ * migrated still qualifies, because an earlier migration may have imported it.
+ */
 static bool may_have(const struct planned_key *key, const struct kms_key *candidate)
 {
 	return key->must_arrive || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
@@ -112,7 +121,10 @@ static void offer(struct planned_key *key, struct kms_key *candidate)
 		key->kms_key = candidate;
 }
 
-/* By its description, or by the CSV if somebody has changed that. */
+/*
+ * Matches KMS keys by their descriptions. If a description was edited, the ARN in the results file
+ * is used instead.
+ */
 void verify_pair_kms_keys(struct verification *verification)
 {
 	const struct migration_plan *plan = &verification->plan;
@@ -147,7 +159,7 @@ void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row)
 {
 	const struct migration_plan *plan = &verification->plan;
-	/* A public key has no KMS key of its own. */
+	/* A public key is verified against the KMS key that was imported from its private key. */
 	const struct planned_key *holder =
 	    key->private_key != 0 ? FIND_REFERENCE(plan->keys, plan->n_keys, key->private_key)
 				  : key;
@@ -173,7 +185,10 @@ void verify_judge_kms_key(
 		compare(verification, row, "expiration-model", "KEY_MATERIAL_DOES_NOT_EXPIRE",
 		    "KEY_MATERIAL_EXPIRES");
 	verify_add_differences(verification, row, ALL_FACTS, &key->wanted, &copy->facts);
-	/* A KMS key has both halves of a pair. */
+	/*
+	 * A KMS key contains both the public and the private key, so give it the expected class
+	 * before comparing.
+	 */
 	held = copy->facts;
 	key_record_complete(&held, &key->wanted, FACT(ATTR_CLASS));
 	verify_prove(verification, row, &key->wanted, &held);

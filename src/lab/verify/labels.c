@@ -1,19 +1,20 @@
 /*
- * Applications find a key by its label and class. If that finds more keys on the destination than
- * on the source, they fail or use the wrong one.
+ * Detects ambiguous labels on the destination. Applications look up keys by label and class. If a
+ * lookup matches more keys on the destination than on the source, an application may fail or use
+ * the wrong key.
  */
 #include "lab/verify/private.h"
 
 #include <string.h>
 
-/* In the place of a user: all of them see a public key. */
+/* This value replaces the username for public keys, which every user can see. */
 #define EVERYBODY ""
 
-/* A user finds a key under a label. */
+/* Records that a user finds a key when searching for its label and class. */
 struct sighting {
 	const char *label, *user;
 	enum key_class class;
-	bool is_copy; /* of a key of the plan */
+	bool is_copy; /* True if the key is the migrated copy of a key in the plan. */
 	uint64_t reference;
 };
 
@@ -32,13 +33,13 @@ static int by_search(const void *a, const void *b)
 	return order != 0 ? order : strcmp(x->user, y->user);
 }
 
-/* For the end of what a search finds. */
+/* A comparison function that makes array_lower_bound() return the position after the last match. */
 static int after_search(const void *wanted, const void *item)
 {
 	return by_search(wanted, item) >= 0 ? 1 : -1;
 }
 
-/* The keys that the migration has not made come first. */
+/* Among keys that match the same search, sorts unrelated keys before migrated copies. */
 static int by_search_and_origin(const void *a, const void *b)
 {
 	const struct sighting *x = a, *y = b;
@@ -49,7 +50,10 @@ static int by_search_and_origin(const void *a, const void *b)
 	return order != 0 ? order : COMPARE(x->reference, y->reference);
 }
 
-/* The owner, and then each sharee. NULL after the last. */
+/*
+ * Enumerates the users who can see a key: the owner at index 0, followed by the users that the key
+ * is shared with. Returns NULL after the last user.
+ */
 static const char *viewer(const struct key_record *key, size_t index)
 {
 	if (key->class == KEY_CLASS_PUBLIC)
@@ -72,7 +76,10 @@ static void add_key(
 		    key->label, viewer(key, i), key->class, is_copy, key->reference};
 }
 
-/* The source as it is now. The plan adds the keys that it lacks by now, and their new labels. */
+/*
+ * Adds the source's current keys. Also adds planned keys that are no longer on the source, and
+ * unlabeled keys under the labels that the migration gives them.
+ */
 static void add_source(
     const struct verification *verification, struct pool *pool, struct sightings *sightings)
 {
@@ -88,7 +95,9 @@ static void add_source(
 	}
 }
 
-/* Sets *first to the place of the first. */
+/*
+ * Returns the number of keys that match a search, and sets *first to the index of the first match.
+ */
 static size_t count_found(
     const struct sightings *sightings, const struct sighting *search, size_t *first)
 {
@@ -110,7 +119,10 @@ static void check_key(
 		const size_t expected = count_found(before, &search, &first),
 			     actual = count_found(after, &search, &first);
 
-		/* A label that the source has changed makes a difference of its own. */
+		/*
+		 * If the source has no match, the label was changed there. That change is reported
+		 * separately.
+		 */
 		if (expected > 0 && actual > expected)
 			key->clash =
 			    (struct label_clash){*search.user ? search.user : wanted->owner,
@@ -125,7 +137,10 @@ void verify_find_label_clashes(struct verification *verification)
 	struct sightings before = {NULL, 0}, after = before;
 	struct pool scratch = {0};
 
-	/* In place there is no source to compare with, and later keys are no fault. */
+	/*
+	 * Skip KMS, which has no labels. Also skip in-place migrations, which leave no source to
+	 * compare with.
+	 */
 	if (plan->kind == DESTINATION_KMS || is_in_place(plan))
 		return;
 	add_source(verification, &scratch, &before);

@@ -1,4 +1,4 @@
-/* Reads the inventory, and reports missing or outdated data. */
+/* Reads the inventory that the 'collect' script saved, and reports missing or outdated data. */
 #include "lab/verify/private.h"
 
 #include "base/array.h"
@@ -11,7 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Hashes the output that sha256sum prints for all files, so that an auditor can reproduce it. */
+/*
+ * Returns a digest of the whole inventory. The digest is the SHA-256 hash of the output of
+ * sha256sum for all files, so an auditor can reproduce it.
+ */
 static const char *digest_files(
     struct verification *verification, struct lists_file *files, size_t count)
 {
@@ -94,7 +97,10 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
 		struct key_record *key = &cluster->keys[at];
 
 		key_record_normalize(pool, key);
-		/* All other users have listed their keys, so the rest is this user's. */
+		/*
+		 * If only kmsuser's key list is missing, any key with an unknown owner must belong
+		 * to kmsuser.
+		 */
 		if (!key_knows(key, FACT(FACT_OWNER)) &&
 		    strcmp(cluster->lists.only_unlisted, KMS_USER) == 0)
 			key_record_set_owner(key, KMS_USER);
@@ -120,13 +126,13 @@ static bool is_about(const struct lists_note *note, const struct verify_side *si
 	return side->cluster && strcmp(note->cluster_id, side->cluster->cluster_id) == 0;
 }
 
-/* A reason may end with the words of the client. */
+/* Returns true if the text ends with a period, as a quoted error message may. */
 static bool ends_sentence(const char *text)
 {
 	return text[0] != '\0' && text[strlen(text) - 1] == '.';
 }
 
-/* Whether the migration can be complete without the key list of that user. */
+/* Returns true if verification can pass without this user's key list. */
 static bool is_excused(const struct migration_plan *plan, const char *name)
 {
 	const struct planned_user *user = verify_find_user(plan, name);
@@ -139,7 +145,10 @@ static bool is_excused(const struct migration_plan *plan, const char *name)
 	return user ? user->is_waived : is_in_place(plan) && name[0] != '\0';
 }
 
-/* Only an admin sees which keys a connected key store has. */
+/*
+ * Requires an admin's key list if the cluster backs a KMS custom key store. While the key store is
+ * connected, only an admin can list its keys.
+ */
 static void check_key_store(struct verification *verification, const struct verify_side *side)
 {
 	const struct inventory_user *user =
@@ -154,7 +163,10 @@ static void check_key_store(struct verification *verification, const struct veri
 		    side->name);
 }
 
-/* True if the note says only that an admin listed a key whose owner is unknown. */
+/*
+ * Returns true if the only problem in 'note' is that the owner of a key in an admin's key list is
+ * unknown.
+ */
 static bool is_about_ownerless_keys(const struct lists_note *note, const struct verify_side *side)
 {
 	const char *digits = strstr(note->what, "0x");
@@ -169,8 +181,9 @@ static bool is_about_ownerless_keys(const struct lists_note *note, const struct 
 }
 
 /*
- * A key with an unknown owner belongs to one of the users whose key lists are missing. Returns true
- * if there are such users and none of their lists is required. The key itself is still judged.
+ * Returns true if some users' key lists are missing, but verification doesn't require any of those
+ * lists. Keys with unknown owners must belong to those users, so the unknown owners are not an
+ * error.
  */
 static bool are_owners_excused(const struct migration_plan *plan, const struct verify_side *side)
 {
@@ -230,9 +243,12 @@ static void report_gaps(struct verification *verification)
 }
 
 /*
- * The time of what the plan knows: that of its own lists, or else of its estate, whose clock a
- * rehearsal advances beyond the machine's. The time of the file cannot stand in, because that may
- * be a copy. 0 if it is unknown.
+ * Returns the time of the data that the plan is based on, or 0 if that time is unknown. This is the
+ * date of the original inventory, or else the date in the plan.
+ *
+ * A date that is later than the plan file's modification time is ignored, because a rehearsal can
+ * advance the simulator's clock. The modification time can't replace the date, because the file may
+ * be a copy.
  */
 static int64_t time_of_plan(const struct verification *verification, const struct verify_side *side)
 {
@@ -243,7 +259,10 @@ static int64_t time_of_plan(const struct verification *verification, const struc
 	return saved > 0 && saved + USEC_PER_SEC < date ? 0 : date;
 }
 
-/* The lists of the destination were collected again, and those of the source were not. */
+/*
+ * Returns true if the destination's inventory was collected again after the plan was created, but
+ * the source's was not.
+ */
 static bool is_left_over(const struct verification *verification, const struct verify_side *side)
 {
 	const struct verify_side *to = &verification->destination;
@@ -257,7 +276,11 @@ static void check_age(struct verification *verification, const struct verify_sid
 {
 	const int64_t planned = time_of_plan(verification, side),
 		      dated = side->cluster->lists.saved_at;
-	/* Copying makes a file younger, so its time can only show that it is too old. */
+	/*
+	 * If the inventory has no date, use its oldest file's modification time. Copying a file
+	 * updates that time, so it can prove that the inventory is outdated, but not that it is
+	 * recent.
+	 */
 	const int64_t listed = dated > 0 ? dated : verification->oldest_file;
 	char then[TIME_TEXT_SIZE];
 
@@ -286,7 +309,10 @@ static void check_age(struct verification *verification, const struct verify_sid
 			side->name));
 }
 
-/* Coverage is "full" if all HSMs have a key that the client has reached. */
+/*
+ * Checks that the inventory covers every HSM. cloudhsm-cli reports "full" coverage if all reachable
+ * HSMs have a key, so an unreachable HSM could hide a missing key.
+ */
 static void check_reach(struct verification *verification, const struct verify_side *side)
 {
 	const size_t reached = side->cluster->lists.n_serials, all = side->cluster->n_hsms;
@@ -326,7 +352,10 @@ static void check_side(struct verification *verification, const struct verify_si
 	}
 }
 
-/* A clone looks like its source, and so would the source's lists under the clone's name. */
+/*
+ * Checks that the same cluster wasn't saved as both the source and the destination. The mistake
+ * would otherwise go unnoticed, because a clone has the same users and keys as its source.
+ */
 static void check_hsms_differ(struct verification *verification)
 {
 	const struct inventory *from = verification->source.cluster,

@@ -5,7 +5,7 @@
 
 #define WHITE_SPACE " \t\r\n"
 
-/* Compares two PEM certificates, which may have different line breaks. */
+/* Compares two PEM certificates, ignoring whitespace and line breaks. */
 static bool is_same_certificate(const char *a, const char *b)
 {
 	for (;; a++, b++) {
@@ -16,7 +16,7 @@ static bool is_same_certificate(const char *a, const char *b)
 	}
 }
 
-/* Counts the trust anchors of one cluster that the other cluster doesn't have. */
+/* Counts the trust anchors that 'one' has and 'other' doesn't have. */
 static size_t count_absent(const struct listed_cluster *one, const struct listed_cluster *other)
 {
 	size_t absent = 0;

@@ -1,4 +1,7 @@
-/* Writes a verification as text, Markdown, or HTML: a one-page result, followed by tables. */
+/*
+ * Writes the result of 'localhsm verify' as text, Markdown, or HTML. A one-page summary comes
+ * first, followed by tables of keys and users.
+ */
 #include "lab/verify/private.h"
 
 #include "base/time.h"
@@ -10,7 +13,7 @@
 /* The number of items of each type that fit on the first page. */
 #define ROWS_MAX 6
 #define FINDINGS_MAX 6
-/* A modulus or an EC point is cut to this length. JSON output has all digits. */
+/* A modulus or an EC point is truncated to this length. The JSON output has the full value. */
 #define VALUE_WIDTH 24
 
 static void begin_sentence(struct page *page)
@@ -25,7 +28,10 @@ static void say_sentences(struct page *page, const char *text)
 	page_say_visible(page, text);
 }
 
-/* Adds a sentence whose arguments are users' text. The only conversion in the format is %s. */
+/*
+ * Adds a sentence, and escapes each argument as user-supplied text. The format may contain only %s
+ * conversions.
+ */
 PRINTF_LIKE(2, 3) static void say_quoting(struct page *page, const char *format, ...)
 {
 	va_list values;
@@ -182,7 +188,10 @@ static void put_more(struct page *page, size_t count, size_t shown)
 		page_put(page, PAGE_ITEM, "The sections below list %zu more.", count - shown);
 }
 
-/* Names the keys that pass although they weren't migrated. Failed keys are listed as problems. */
+/*
+ * Lists keys that exist only on the source but don't cause a failure. Returns 'count' plus the
+ * number of such keys.
+ */
 static size_t put_unmigrated_rows(struct page *page, const struct rows *rows, size_t count)
 {
 	for (size_t i = 0; i < rows->count; i++) {
@@ -237,7 +246,10 @@ static void put_failing_rows(struct page *page, const struct rows *rows)
 	put_more(page, count, ROWS_MAX);
 }
 
-/* Returns true if there are more than max findings of this type. */
+/*
+ * Lists up to 'max' findings: failures if 'failing' is true, and otherwise warnings. Returns true
+ * if some findings were omitted.
+ */
 static bool put_findings(
     struct page *page, const struct verification *verification, bool failing, size_t max)
 {
@@ -323,7 +335,10 @@ static enum result section_of(const struct row *row)
 	return row->end == END_MET_BY_RUN ? RESULT_SAME : row->result;
 }
 
-/* A terminal can't fold a section, so text output omits verified keys that have nothing to note. */
+/*
+ * Returns true if the row belongs in this section. Plain text has no collapsible sections, so it
+ * omits verified keys that have no notes.
+ */
 static bool is_shown(const struct page *page, const struct row *row, enum result section)
 {
 	return section_of(row) == section && (page->form != PAGE_TEXT || section != RESULT_SAME ||

@@ -1,4 +1,4 @@
-/* Finds the copy of each key on a cluster. */
+/* Matches each key in the migration plan with its copy on the destination cluster. */
 #include "lab/verify/private.h"
 
 #define NAME_FACTS (FACT(FACT_OWNER) | FACT(ATTR_LABEL))
@@ -6,23 +6,31 @@
 
 enum purpose {
 	ANY_KEY,
-	CLAIMED_KEY, /* the one that the CSV names, by the facts that are known of both */
-	BRIEF_KEY,   /* keys of which the lists show only the label */
+	CLAIMED_KEY, /* Match a key with the copy that the results file names. */
+	/* Match only keys for which the inventory shows nothing but the label and reference. */
+	BRIEF_KEY,
 };
 
+/*
+ * The matching rounds, from strictest to loosest. Each round considers only keys that earlier
+ * rounds didn't match.
+ */
 static const struct key_round rounds[] = {
     {ALL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
     {NAMESAKE | SETTING_FACTS, SAME_MATERIAL},
-    /* Attributes were changed. */
+    /* These rounds match copies whose attributes were changed. */
     {NAMESAKE | MATERIAL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
     {NAMESAKE, SAME_MATERIAL},
-    /* So was the label. */
+    /* These rounds match copies whose labels were changed. */
     {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
     {FACT(FACT_OWNER) | KIND_FACTS, ALIKE_MATERIAL},
-    /* The lists show too little of the material. */
+    /* These rounds match keys whose material the inventory doesn't identify. */
     {NAMESAKE | SETTING_FACTS, POSSIBLE_MATERIAL},
     {NAMESAKE, POSSIBLE_MATERIAL},
-    /* Another key took its place. */
+    /*
+     * These rounds match a different key that has replaced the copy, so that the difference can be
+     * reported.
+     */
     {ALL_FACTS & ~ORIGIN_FACTS & ~MATERIAL_FACTS, ANY_MATERIAL},
     {NAME_FACTS | FACT(ATTR_CLASS), ANY_MATERIAL},
     {FACT(ATTR_LABEL), ANY_MATERIAL, BRIEF_KEY},
@@ -46,12 +54,17 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 	if (round->material == SAME_MATERIAL || round->material == ALIKE_MATERIAL ||
 	    !verify_was_there(verification, key))
 		return true;
-	/* The run has compared such a key with the original, and only its CSV tells what it found.
+	/*
+	 * The destination had this key before the migration, and it may be an unconfirmed copy. If
+	 * there is a results file, rely on that file instead, because migrate.sh compared the keys.
 	 */
 	return find_foreign(verification, key)->may_be_copy && verification->n_claims == 0;
 }
 
-/* NULL if the destination has no such key, or it is paired or left out. */
+/*
+ * Returns the slot of the destination key with this reference. Returns NULL if the key doesn't
+ * exist, is already matched, or is excluded from matching.
+ */
 static struct key_slot *find_free(
     const struct verify_side *side, const struct key_pairing *pairing, uint64_t reference)
 {
@@ -77,7 +90,11 @@ static void pair_claimed(
 	}
 }
 
-/* After a clone was made, it can give a free reference to a key of its own. */
+/*
+ * Matches keys that keep their references when they are migrated. A key that the plan doesn't
+ * migrate must also have matching attributes, because a clone can reuse a free reference for an
+ * unrelated key.
+ */
 static void pair_by_reference(const struct verification *verification, struct key_pairing *pairing)
 {
 	for (size_t i = 0; i < pairing->n_originals; i++) {
@@ -95,8 +112,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 }
 
 /*
- * Neither a transport key nor the copy of a key that does not move can stand for a key that does.
- * Such a copy is still judged, unless the user has waived its key.
+ * Prevents temporary wrapping keys, and copies of keys that the plan doesn't migrate, from being
+ * matched with a required key. Such a copy is still compared with its own original, unless the user
+ * excluded that key.
  */
 static void leave_out(const struct verification *verification, struct key_pairing *pairing)
 {
@@ -110,7 +128,10 @@ static void leave_out(const struct verification *verification, struct key_pairin
 
 		if (key->must_arrive || match == MATCH_DIFFERENT || pairing->originals[i].partner)
 			continue;
-		/* A namesake that an HSM has generated is a replacement, and no copy. */
+		/*
+		 * If the destination generated the key itself, the key is a replacement with the
+		 * same label, not a copy.
+		 */
 		if (key->route < ROUTES && key->waiver != WAIVER_USER &&
 		    (!key->may_be_other ||
 			(key_is_described(copy->key) && !copy->key->is_generated)))
@@ -156,7 +177,7 @@ bool verify_keeps_reference(const struct migration_plan *plan, const struct plan
 {
 	if (route_moves(key->route))
 		return route_copies(key->route);
-	/* A key can also have been wrapped into a clone. */
+	/* Even on a clone, a key has a new reference if it was copied by wrapping. */
 	if (key->earlier_copy != 0 && key->earlier_copy != key->facts.reference && !key->is_unseen)
 		return false;
 	return is_in_place(plan) || is_clone(plan);

@@ -1,4 +1,7 @@
-/* Reads plan.json, including the files of earlier versions, which have fewer fields. */
+/*
+ * Reads plan.json. Plans from older versions of localhsm are also accepted, although they have
+ * fewer fields.
+ */
 #include "lab/verify/private.h"
 
 #include "base/error.h"
@@ -18,7 +21,7 @@
 struct reading {
 	struct verification *verification;
 	struct error *err;
-	const struct json *object; /* the one at hand */
+	const struct json *object; /* The object that is being read, for error messages. */
 };
 
 static int refuse(const struct reading *reading, const struct json *at, const char *member)
@@ -49,7 +52,10 @@ static int read_object(struct reading *reading, const struct json *object,
 	return json_read_object(&reader, object, fields, count, into);
 }
 
-/* The tree is freed before the lists are read, which are as large. */
+/*
+ * Copies a string out of the JSON tree. The tree is freed before the inventory is read, because
+ * both can be large.
+ */
 static const char *copy(const struct reading *reading, const char *text)
 {
 	return pool_text(&reading->verification->pool, text);
@@ -118,7 +124,7 @@ static bool take_date(const struct json *value, void *place)
 	return rest && *rest == '\0';
 }
 
-/* Keys */
+/* The fields of one key in plan.json. */
 
 struct planned_entry {
 	uint64_t reference, private_key, earlier_copy, manage_quorum, use_quorum;
@@ -187,7 +193,10 @@ static int read_facts(struct reading *reading, const struct json *object,
 	*entry = (struct planned_entry){
 	    .route = ROUTES, .manage_quorum = NOT_GIVEN, .use_quorum = NOT_GIVEN};
 	rc = READ(reading, object, key_fields, entry);
-	/* Label, type and class stand beside the other attributes. */
+	/*
+	 * The label, type, and class are stored in the key object itself. The other attributes are
+	 * in its "attributes" object.
+	 */
 	if (rc == 0)
 		rc = read_attributes(reading, object, &draft);
 	if (rc == 0)
@@ -220,7 +229,10 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 		return rc;
 	key->route = entry.route;
 	key->waiver = entry.waiver;
-	/* Earlier versions do not say why a key has no route. */
+	/*
+	 * Older plans don't record why a key has no migration method, so infer the reason from the
+	 * missing data.
+	 */
 	key->is_unseen = !has_route && (entry.is_unseen ||
 					   (!plan->is_complete && !key_is_described(&key->facts)));
 	if (!has_route && !key->is_unseen && key->waiver == WAIVER_NONE)
@@ -273,8 +285,6 @@ static int read_foreign_keys(struct reading *reading, const struct json *keys)
 	    compare_references);
 	return rc;
 }
-
-/* Users and places */
 
 #define IN_USER(member) offsetof(struct planned_user, member)
 
@@ -477,7 +487,9 @@ int verify_read_plan(struct verification *verification, struct error *err)
 		    "%s is not valid JSON: %s. For --plan, specify the plan.json file that "
 		    "'localhsm plan --runbook' created",
 		    path, reason);
-	/* What `localhsm plan` prints has the plan in an envelope. */
+	/*
+	 * Also accept the JSON output of 'localhsm plan', which wraps the plan in a "data" object.
+	 */
 	answer = json_member(tree, "data");
 	rc = read_root(&reading, answer && json_type_of(answer) == JSON_OBJECT ? answer : tree);
 	json_free(tree);

@@ -1,8 +1,9 @@
 /*
- * The state of one verification, and the steps that fill it in. verify.c calls the steps in order.
+ * Declares the state of one verification, and the steps that fill it in. verify.c calls the steps
+ * in order.
  *
- * All strings and arrays are in the verification's pool. If memory runs out, the steps continue
- * with partial data, and verify.c reports the error at the end.
+ * The verification's pool owns all strings and arrays. If memory runs out, the steps continue with
+ * partial data, and verify.c reports the error at the end.
  */
 #ifndef LOCALHSM_LAB_VERIFY_PRIVATE_H
 #define LOCALHSM_LAB_VERIFY_PRIVATE_H
@@ -29,17 +30,24 @@ struct json;
 #define KEY_STORE_STAYS                                                                            \
 	"This key belongs to an AWS KMS custom key store, which can be migrated only to a clone."
 
-/* A row of the results CSV. It names a key's copy, and says how migrate.sh verified it. */
+/*
+ * One row of the results file that migrate.sh writes. The row identifies a key's copy, and records
+ * how the copy was verified.
+ */
 struct claim {
 	uint64_t reference;
 	const char *new_reference, *result, *proof, *detail;
 };
 
-/* A search by label and class that matches more keys on the destination than on the source. */
+/*
+ * Describes a search by label and class that matches more keys on the destination than on the
+ * source.
+ */
 struct label_clash {
-	const char *user; /* The user who searches, or NULL if there is no clash. */
+	/* The user whose search is ambiguous, or NULL if there is no such user. */
+	const char *user;
 	size_t expected, actual;
-	uint64_t other; /* The reference of one of the additional matches. */
+	uint64_t other; /* The key reference of one unexpected match. */
 };
 
 struct planned_key {
@@ -47,16 +55,27 @@ struct planned_key {
 	enum route route; /* ROUTES if the plan has no migration method for the key. */
 	const char *reason, *new_label, *kms_spec, *kms_usage;
 	uint64_t private_key;
-	uint64_t earlier_copy; /* A copy that the plan found on the destination, or 0. */
-	bool may_be_other;     /* The plan couldn't confirm that earlier_copy is a copy. */
+	/*
+	 * Reference of a copy that was already on the destination when the plan was created, or 0.
+	 */
+	uint64_t earlier_copy;
+	/* True if it is unconfirmed that 'earlier_copy' has the same key material. */
+	bool may_be_other;
 	enum waiver waiver;
-	bool is_unseen; /* The plan's inventory didn't show the key's attributes. */
-	/* A key that is neither required nor waived is "open": the plan couldn't decide on it. */
+	bool is_unseen; /* True if the key's attributes were unknown when the plan was created. */
+	/*
+	 * 'is_required' is true if the destination must have the key. A key that is neither
+	 * required nor excluded has no migration method, and makes verification fail.
+	 */
 	bool must_arrive, is_transport_key;
 	struct label_clash clash;
 	struct key_record wanted; /* The attributes that the copy should have. */
 	const struct claim *claim;
-	const struct key_record *on_source, *copy; /* From the inventory, or NULL. */
+	/*
+	 * The key on the source and its copy on the destination. Each is NULL if the inventory
+	 * doesn't list it.
+	 */
+	const struct key_record *on_source, *copy;
 	struct kms_key *kms_key;
 };
 
@@ -66,74 +85,96 @@ struct planned_user {
 	enum route route;
 	bool mfa, quorum;
 	bool is_waived;
-	bool is_unlisted;   /* The plan's inventory was missing this user's keys. */
-	bool may_be_locked; /* The user was locked, or the plan is too old to say. */
+	bool is_unlisted; /* True if this user's keys were unknown when the plan was created. */
+	/*
+	 * True if the user was locked out when the plan was created, or if the plan doesn't record
+	 * the lock status.
+	 */
+	bool may_be_locked;
 };
 
-/* The source or the destination. */
+/* Describes the source or the destination, with data from both the plan and the inventory. */
 struct verify_side {
 	const char *name;
-	const char *id, *region, *hsm_type, *mode; /* as planned; NULL: there is none */
-	const char *certificate;                   /* its SHA-256 in the plan, or NULL */
-	bool is_twin;                              /* the plan was made on a twin of it */
-	int64_t listed_at;               /* when the plan's own lists were saved; 0: not known */
-	const struct inventory *cluster; /* NULL if the inventory doesn't include it. */
+	/* These values come from the plan, and are NULL if the plan omits them. */
+	const char *id, *region, *hsm_type, *mode;
+	const char *certificate; /* SHA-256 hash of the cluster certificate in the plan, or NULL. */
+	bool is_twin; /* True if the plan was created from a local replica (twin) of the cluster. */
+	/* Date of the inventory that was used to create the plan, or 0 if unknown. */
+	int64_t listed_at;
+	const struct inventory *cluster; /* NULL if the inventory doesn't include the cluster. */
 	bool has_gaps;
-	uint64_t quorum[QUORUM_VALUES]; /* of its services, in the plan; 0: not known */
-	const struct key_record *keys;  /* sorted by reference */
-	bool *is_paired;                /* True for each key that has a row. */
+	/* Each service's quorum value in the plan, or 0 if unknown. */
+	uint64_t quorum[QUORUM_VALUES];
+	const struct key_record *keys; /* Sorted by key reference. */
+	/* For each entry in 'keys', true if a result row already covers that key. */
+	bool *is_paired;
 	size_t n_keys;
 };
 
-/* A key that the destination had before. */
+/* A key that was already on the destination when the plan was created. */
 struct foreign_key {
-	struct key_record facts; /* first, for compare_references */
-	bool may_be_copy;        /* The plan couldn't distinguish it from a source key. */
+	/* Must be the first field, because compare_references() sorts by it. */
+	struct key_record facts;
+	bool may_be_copy; /* True if the key might be a copy of a source key. */
 };
 
 struct migration_plan {
 	enum destination_kind kind;
 	bool is_complete;
-	bool has_attributes;      /* the first version of plans has only label, type and owner */
-	int64_t saved_at;         /* of the file; 0: not known */
-	uint64_t n_unnamed;       /* keys outside the filter, which the first version only counts */
-	uint64_t hsms;            /* of the destination */
-	struct planned_key *keys; /* sorted by reference */
+	/* False for the oldest plans, which record only each key's label, type, and owner. */
+	bool has_attributes;
+	int64_t saved_at; /* Modification time of the plan file, or 0 if unknown. */
+	/*
+	 * Number of keys that the plan's filter excluded. Set only for the oldest plans, which
+	 * don't list those keys.
+	 */
+	uint64_t n_unnamed;
+	uint64_t hsms;            /* Planned number of HSMs in the destination. */
+	struct planned_key *keys; /* Sorted by key reference. */
 	size_t n_keys;
-	struct foreign_key *foreign_keys; /* sorted by reference */
+	struct foreign_key *foreign_keys; /* Sorted by key reference. */
 	size_t n_foreign_keys;
-	struct planned_user *users, *foreign_users; /* the second are only on the destination */
+	/* 'users' are the source's users, and 'preexisting_users' exist only on the destination. */
+	struct planned_user *users, *foreign_users;
 	size_t n_users, n_foreign_users;
 };
 
 struct kms_key {
-	const char *arn; /* first, for compare_texts */
+	const char *arn; /* Must be the first field, because compare_texts() sorts by it. */
 	const char *description, *state, *spec, *usage;
 	bool expires, is_paired;
-	struct key_record facts; /* the public key; reference is that of the source's key, or 0 */
+	/*
+	 * The KMS key's public key. 'facts.reference' is the reference of the original CloudHSM
+	 * key, or 0 if unknown.
+	 */
+	struct key_record facts;
 };
 
-/* The outcome */
+/* The result of comparing a key or user on the destination with the expected one. */
 
 enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RESULT_SAME, RESULTS };
 
-/* The final state of a key or user of the source. JSON output calls it "end". */
+/*
+ * The final state of a source key or user, which determines whether verification passes. The JSON
+ * output calls this field "end".
+ */
 enum end {
-	END_GAP,        /* Data that the inputs should have is missing. */
-	END_FAILED,     /* The inputs show a problem. */
-	END_MET,        /* The inventory verifies it. */
-	END_MET_BY_RUN, /* Attributes match, and migrate.sh or the plan compared the material. */
-	END_LIMIT,      /* Attributes match, and no inventory can show the material. */
+	END_GAP,    /* The input files are missing required data. */
+	END_FAILED, /* The input files show a problem. */
+	END_MET,    /* The inventory shows that the copy is correct. */
+	/* The attributes match, and migrate.sh or 'localhsm plan' compared the key material. */
+	END_MET_BY_RUN,
+	END_LIMIT, /* The attributes match, but an inventory can't identify this key's material. */
 	END_WAIVED,
-	END_NONE, /* The row is not about a key or user of the source. */
+	END_NONE, /* The row doesn't describe a key or user from the source. */
 	ENDS
 };
 
-/* How the summary counts a key of the source. */
+/* The categories in which the summary counts the source's keys. */
 enum key_category {
 	COUNTED_AS_VERIFIED,
-	COUNTED_AS_NOT_VERIFIED, /* The key was migrated, but nothing shows that it is the same key.
-				  */
+	COUNTED_AS_NOT_VERIFIED, /* The key was migrated, but its key material wasn't compared. */
 	COUNTED_AS_EXCLUDED,
 	COUNTED_AS_UNMOVABLE,
 	COUNTED_AS_FAILED,
@@ -148,20 +189,23 @@ struct mismatch {
 
 /* The result for one key or user. */
 struct row {
-	const char *name; /* label or username */
+	const char *name; /* The key's label, or the username. */
 	const char *old_reference, *new_reference, *owner, *role, *route;
 	enum result result;
 	enum end end;
 	enum waiver waiver;
 	bool is_planned;
-	bool is_deleted; /* The source no longer has the key. */
-	/* For a key that the plan doesn't migrate: whether the destination has it anyway. */
+	bool is_deleted; /* True if the key was deleted from the source. */
+	/*
+	 * For a key that the plan doesn't migrate, these are true if the destination has a copy
+	 * anyway, and if that copy is verified.
+	 */
 	bool has_other_copy, is_other_copy_verified;
-	bool is_only_on_source; /* Set by verify_settle_key. */
-	bool has_finding;       /* A finding already reports this row's problem. */
+	bool is_only_on_source; /* Set by verify_count_key(). */
+	bool has_finding;       /* True if a separate finding already reports this row's problem. */
 	const char *proof;
-	const char *detail; /* An explanation, or NULL. It can contain users' text. */
-	const char *reason; /* Why the plan couldn't decide on the key, or NULL. */
+	const char *detail; /* An explanation, or NULL. It can contain user-supplied text. */
+	const char *reason; /* Why the plan has no migration method for the key, or NULL. */
 	const struct claim *claim;
 	struct mismatch *differences;
 	size_t n_differences;
@@ -193,98 +237,129 @@ enum topic {
 struct verify_finding {
 	enum topic topic;
 	bool fails;
-	const char *text;  /* It can contain usernames. */
+	const char *text;  /* The message, which can contain usernames. */
 	const char *quote; /* The underlying error message, or NULL. */
 };
 
 struct input_file {
-	const char *path, *sha256; /* path NULL: there is none */
-	int64_t date;              /* 0: not known */
+	const char *path, *sha256; /* 'path' is NULL if the file wasn't found. */
+	int64_t date;              /* The date recorded in the input, or 0 if unknown. */
 };
 
 struct verification {
 	struct verify_request request;
-	struct cluster_choice named; /* holds request.destination_id, if that was a name */
+	/* Stores the cluster ID if the user specified the destination by name. */
+	struct cluster_choice named;
 	struct input_file plan_file, lists, results;
-	int64_t oldest_file; /* of the lists */
+	int64_t oldest_file; /* Modification time of the oldest file in the inventory. */
 	struct migration_plan plan;
 	struct lists listed;
-	struct verify_side source, destination; /* in place, only the destination has lists */
-	struct claim *claims;                   /* sorted by reference */
+	/* After an in-place migration, only 'destination' has inventory data. */
+	struct verify_side source, destination;
+	struct claim *claims; /* Sorted by key reference. */
 	size_t n_claims;
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
-	bool is_rehearsal;   /* The inventory comes from a twin of the planned source. */
-	bool knows_material; /* The plan's key material applies to this inventory. */
+	/* True if the inventory comes from a local replica (twin) of the source. */
+	bool is_rehearsal;
+	/* True if the key material in the plan can be compared with the inventory. */
+	bool knows_material;
 
 	struct rows keys, left, users;
 	size_t key_ends[ENDS], user_ends[ENDS];
 	size_t key_outcomes[KEY_CATEGORIES], keys_only_on_source;
 	size_t open_keys, new_keys, stricter_keys;
-	bool is_on_one_hsm; /* The destination has one HSM, although the source had more. */
+	bool is_on_one_hsm; /* True if the destination has one HSM, and the source had more. */
 	struct verify_finding *findings;
 	size_t n_findings;
 	const char **unchecked;
 	size_t n_unchecked;
-	const char *headline, *outcome, *summary; /* the summary is both */
+	/* 'summary' is 'headline' followed by 'outcome'. */
+	const char *headline, *outcome, *summary;
 
 	struct pool pool;
 };
 
-/* store.c */
+/*
+ * These functions format a key reference or a SHA-256 digest as a string that the verification's
+ * pool owns.
+ */
 
 const char *verify_reference(struct verification *verification, uint64_t reference);
 const char *verify_sha256(struct verification *verification, const struct bytes *data);
 
-/* A finding that makes the migration incomplete, and one that does not. */
+/*
+ * verify_fail() adds a finding that makes verification fail. verify_warn() adds a finding that is
+ * only a warning.
+ */
 void verify_fail(struct verification *verification, enum topic topic, const char *format, ...)
     PRINTF_LIKE(3, 4);
 void verify_warn(struct verification *verification, enum topic topic, const char *format, ...)
     PRINTF_LIKE(3, 4);
 void verify_add_finding(struct verification *verification, const struct verify_finding *finding);
+/* Adds a sentence to the "What was not checked" section. The sentence is not copied. */
 void verify_unchecked(struct verification *verification, const char *sentence);
 void verify_add_detail(struct verification *verification, struct row *row, const char *sentence);
 void verify_add_difference(
     struct verification *verification, struct row *row, const struct mismatch *difference);
 void verify_add_row(struct verification *verification, struct rows *rows, const struct row *row);
-/* Each key and user of the source must be passed to one of these exactly once. */
+/*
+ * These functions set a row's final state and update the totals. Call one of them exactly once for
+ * each key and user of the source.
+ */
 void verify_settle_key(struct verification *verification, struct row *row, enum end end);
 void verify_settle_user(struct verification *verification, struct row *row, enum end end);
 
-/* record.c */
-
-/* A key of the plan, while it is read. */
+/* A key from the plan whose attributes are still being parsed. */
 struct key_draft {
 	struct key_view view;
 	uint64_t known;
 };
-/* Takes a member of "attributes" of `key list`. False: the value is not of that attribute. */
+/*
+ * Parses one JSON field in the format of 'key list' attributes. Ignores unknown attributes, and
+ * returns false if the value is invalid.
+ */
 MUST_CHECK bool draft_take_attribute(struct key_draft *draft, const struct json *member);
-/* Frees what the draft has. */
+/* Converts the draft into a key record, and frees the draft's contents. */
 void draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key);
-/* False: spki is no public key. */
+/* Fills in a key record from a DER-encoded public key. Returns false if 'spki' can't be parsed. */
 bool record_from_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key);
-/* Sets the proof of the row, and its result unless there are differences. */
+/*
+ * Compares the public keys or key check values of a key and its copy, and sets the row's 'result'
+ * and 'proof' fields.
+ */
 void verify_prove(struct verification *verification, struct row *row,
     const struct key_record *original, const struct key_record *copy);
 bool is_of_kms_user(const struct key_record *key);
 
-/* For arrays whose items begin with a reference. */
+/*
+ * Searches a sorted array whose elements each begin with a key reference. Returns the matching
+ * element, or NULL.
+ */
 #define FIND_REFERENCE(items, count, reference)                                                    \
 	array_find(&(const uint64_t){reference}, items, count, sizeof(*(items)), compare_references)
-/* "0x" and hexadecimal digits. Returns the rest of text, or NULL. */
+/*
+ * Parses a hexadecimal key reference that starts with "0x". Returns a pointer to the text after the
+ * reference, or NULL if the reference is invalid.
+ */
 const char *read_reference(const char *text, uint64_t *reference);
-/* True for a string that needs no quoting in a message, such as an ID or a Region. */
+/* Returns true if a string needs no quoting in a message, as with an ID or a Region. */
 bool is_plain_word(const char *text);
 
-/* The steps, in their order */
+/*
+ * The following functions are the steps of a verification. Call them in the order in which they are
+ * declared.
+ */
 
 MUST_CHECK int verify_read_plan(struct verification *verification, struct error *err);
 MUST_CHECK int verify_read_lists(struct verification *verification, struct error *err);
-/* clusters.c: finds the source in the lists, and whether it is the planned one. */
+/* Finds the source in the inventory, and checks that it is the cluster in the plan. */
 void verify_find_source(struct verification *verification);
-/* results.c: the CSV, and the id that the run has saved of a new cluster. */
+/*
+ * Reads the results file from migrate.sh. Sets *new_cluster to the ID of the cluster that
+ * migrate.sh created, or to NULL.
+ */
 MUST_CHECK int verify_read_results(
     struct verification *verification, const char **new_cluster, struct error *err);
 MUST_CHECK int verify_find_destination(
@@ -296,74 +371,85 @@ void verify_check_quorums(struct verification *verification);
 void verify_check_mtls(struct verification *verification);
 void verify_summarize(struct verification *verification);
 
-/* users.c. Returns NULL if the cluster has no such user, or if its users are unknown. */
+/*
+ * Returns a user from the inventory, or NULL if the cluster has no such user or its user list is
+ * missing.
+ */
 const struct inventory_user *verify_listed_user(const struct verify_side *side, const char *name);
 
-/* quorum.c. Adds a difference to the row if too few users can approve operations with the copy. */
+/* Adds a difference to the row if too few users can approve operations with the copy. */
 void verify_check_approvers(
     struct verification *verification, const struct key_record *copy, struct row *row);
 
-/* plan.c. NULL if the source had no such user. */
+/* Returns a source user from the plan, or NULL if the plan has no such user. */
 struct planned_user *verify_find_user(const struct migration_plan *plan, const char *name);
 
-/* labels.c, after the pairing */
+/*
+ * Sets 'clash' for each key whose label is ambiguous on the destination. Call this after
+ * verify_pair_keys().
+ */
 void verify_find_label_clashes(struct verification *verification);
 
-/* unplanned.c: the rows of the keys that the plan lacks, on both sides. */
+/* Adds a row for each key on the source or destination that is not in the plan. */
 void verify_add_unplanned_keys(struct verification *verification);
 
-/* lists.c */
-
-/* NULL unless there are lists of its users or keys. */
+/*
+ * Returns the inventory's data for a cluster, or NULL if the inventory lists neither its users nor
+ * its keys.
+ */
 const struct listed_cluster *verify_find_lists(
     const struct verification *verification, const char *id);
-/* Reads the cluster of a side, if there are such lists. */
+/*
+ * Loads a cluster's users and keys into 'side'. Does nothing if the inventory doesn't include the
+ * cluster.
+ */
 void verify_load_side(struct verification *verification, struct verify_side *side);
-/* True if the inventory has all keys of this owner, or of every user if owner is NULL. */
+/*
+ * Returns true if the inventory lists all keys of this owner, or of every user if 'owner' is NULL.
+ */
 bool verify_would_show(const struct verify_side *side, const char *owner);
 
-/* pair.c */
-
-/* Finds the copy of each key of the plan on a cluster. */
+/* Sets 'copy' for each planned key that has a match on the destination cluster. */
 void verify_pair_keys(struct verification *verification);
 bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key);
-/* Whether the destination had the key when the plan was made. */
+/* Returns true if the destination already had the key when the plan was created. */
 bool verify_was_there(const struct verification *verification, const struct key_record *key);
 
-/* kms.c */
+/* Reads the keys from a kms-keys.json file. Ignores a file that describes another Region. */
 void verify_take_kms_keys(struct verification *verification, const struct json *list);
 void verify_pair_kms_keys(struct verification *verification);
-/* Fills the result of a key that must arrive. */
+/* Compares a planned key with its KMS key, and stores the result in the row. */
 void verify_judge_kms_key(
     struct verification *verification, const struct planned_key *key, struct row *row);
 void verify_add_extra_kms_keys(struct verification *verification);
-
-/* keys.c */
 
 /* Records a key that was excluded or can't be migrated. */
 void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver);
 /* If kmsuser owns the key, explains why the inventory shows so little about it. */
 void verify_explain_owner(struct verification *verification, struct row *row);
-/* Compares the attributes in the mask "which", and adds each difference to the row. */
+/* Compares the attributes in the mask 'which', and adds each difference to the row. */
 void verify_add_differences(struct verification *verification, struct row *row, uint64_t which,
     const struct key_record *expected, const struct key_record *actual);
 
 /*
- * Compares a copy with the expected attributes, and checks that the copy is usable. A stricter
- * attribute is not a difference, and is only noted.
+ * Compares a copy with the expected attributes, and checks that it is the same on every HSM. An
+ * attribute that is stricter on the copy causes a note instead of a failure.
  */
 void verify_compare_copy(struct verification *verification, struct row *row,
     const struct key_record *expected, const struct key_record *copy);
 
-/* page.c: the sentences about a key or a user, in plain text. */
+/* Appends the explanation of a row's result as plain text. */
 void verify_append_outcome(const struct row *row, struct bytes *out);
-/* page.c: the row's result in a few words, such as "Not verified". */
+/* Returns a short label for the row's result, such as "Not verified". */
 const char *verify_result_label(const struct row *row);
 
-/* json.c */
+/* Returns the topic's name in the JSON and JUnit output. */
 const char *verify_topic_name(enum topic topic);
 
-/* True if the inventory has the cluster, and all of these enum shown_fact values for it. */
+/*
+ * Returns true if the inventory includes the cluster, and shows all the data in 'facts', which is a
+ * mask of enum shown_fact values.
+ */
 static inline bool verify_shows(const struct verify_side *side, unsigned facts)
 {
 	return side->cluster && inventory_shows(side->cluster, facts);
@@ -384,7 +470,10 @@ static inline const char *or_empty(const char *text)
 	return text ? text : "";
 }
 
-/* Whether a key or a user arrives whole, and a key keeps its reference. */
+/*
+ * Returns true if the migration method creates an exact copy of a key or user. Such a copy keeps
+ * its key reference.
+ */
 static inline bool route_copies(enum route route)
 {
 	return route == ROUTE_IN_PLACE || route == ROUTE_RESTORE || route == ROUTE_REPLICATE;

@@ -1,15 +1,16 @@
 /*
- * Compares the quorum values of services, and checks that the destination has enough approvers for
- * each service and key. A locked user counts as an approver, because signing requires no login.
+ * Compares the clusters' quorum values, and checks that the destination has enough approvers for
+ * each quorum service and each key. A locked user counts as an approver, because signing a token
+ * requires no login.
  */
 #include "lab/verify/private.h"
 
 #include <inttypes.h>
 
-/* The users who are allowed to approve one service or key. */
+/* The users who are eligible to approve operations for one quorum service or key. */
 struct approvers {
 	size_t registered;
-	struct bytes unregistered; /* Names, separated by commas. */
+	struct bytes unregistered; /* Comma-separated names of the users who have no signing key. */
 };
 
 static void add_approver(
@@ -24,7 +25,10 @@ static void add_approver(
 		    approvers->unregistered.len > 0 ? ", " : "", user->name);
 }
 
-/* Returns the next step for a quorum that can't be met, and frees the names. */
+/*
+ * Returns advice that names the users who could register a signing key, or returns 'otherwise' if
+ * there are none. Frees the list of names.
+ */
 static const char *advise(struct pool *pool, struct approvers *approvers, const char *otherwise)
 {
 	const char *names = pool_take(pool, &approvers->unregistered);
@@ -92,7 +96,10 @@ static void compare_value(
 	const struct verify_side *side = &verification->destination;
 	const uint64_t actual = side->cluster->quorum[service];
 	const char *name = quorum_service_name(service);
-	/* An unrelated cluster doesn't inherit the value, so it fails only for lowering its own. */
+	/*
+	 * Only a clone or an in-place migration inherits the source's quorum values. Any other
+	 * destination fails only if its value was lowered after the plan was created.
+	 */
 	const bool must_match = is_clone(&verification->plan) || is_in_place(&verification->plan) ||
 				actual < side->quorum[service];
 

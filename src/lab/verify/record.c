@@ -1,4 +1,4 @@
-/* The records of the keys in a plan and in KMS, and what they prove. */
+/* Builds key records from the plan and from KMS public keys, and compares their key material. */
 #include "lab/verify/private.h"
 
 #include "base/error.h"
@@ -119,7 +119,10 @@ void verify_prove(struct verification *verification, struct row *row,
 	if (match != MATCH_DIFFERENT && evidence.digits && key_evidence(copy).digits &&
 	    key_differences(original, copy, MATERIAL_FACTS) == 0)
 		row->proof = evidence.is_public ? "public key" : "check value";
-	/* Nothing else tells them apart than that an HSM has generated this one. */
+	/*
+	 * If no other attribute differs, the keys can't be the same only because the destination
+	 * generated its key. Report the 'local' attribute as the difference.
+	 */
 	if (match == MATCH_DIFFERENT && row->n_differences == 0)
 		verify_add_difference(verification, row,
 		    &(struct mismatch){

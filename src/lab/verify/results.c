@@ -1,4 +1,7 @@
-/* Reads what migrate.sh saved next to the plan: the results CSV, and the new cluster's ID. */
+/*
+ * Reads the files that migrate.sh saves in the plan's directory: the results CSV, and the new
+ * cluster's ID.
+ */
 #include "lab/verify/private.h"
 
 #include "base/encoding.h"
@@ -14,11 +17,15 @@ enum column { OLD_REFERENCE, NEW_REFERENCE, RESULT, PROOF, DETAIL, COLUMNS };
 static const char *const heads[COLUMNS] = {
     "old-reference", "new-reference", "result", "proof", "detail"};
 
-/* RFC 4180, or as a spreadsheet saves it: with other separators, quotes and ends of lines. */
+/*
+ * The state of the CSV parser. It accepts RFC 4180, and also the separators and line endings that
+ * spreadsheets use.
+ */
 struct table {
 	const char *at, *end;
 	char separator;
-	size_t places[COLUMNS]; /* counted from 1; 0: the table lacks the column */
+	/* The 1-based position of each column, or 0 if the column is missing. */
+	size_t places[COLUMNS];
 };
 
 static bool skip(struct table *table, char character)
@@ -29,7 +36,7 @@ static bool skip(struct table *table, char character)
 	return true;
 }
 
-/* Returns whether the row has another cell. */
+/* Reads the next cell. Returns true if the row has more cells. */
 static bool read_cell(struct table *table, struct bytes *cell)
 {
 	bool is_quoted = skip(table, '"');
@@ -135,7 +142,7 @@ static const char *beside_plan(
 	    plan, name, mode, extension);
 }
 
-/* NULL if the run has saved none. */
+/* Returns the ID of the cluster that migrate.sh created, or NULL if no ID was saved. */
 static const char *read_new_cluster(struct verification *verification, const char *mode)
 {
 	const char *path = beside_plan(verification, "destination", mode, "txt"), *id = "";
@@ -149,7 +156,10 @@ static const char *read_new_cluster(struct verification *verification, const cha
 	return is_plain_word(id) ? id : NULL;
 }
 
-/* Later runs number their lists: lists-real-2. */
+/*
+ * Returns true if the path ends with 'name' and an optional number. Later runs of migrate.sh add a
+ * number, as in "lists-real-2".
+ */
 static bool has_name(const char *path, const char *name)
 {
 	const char *at = path ? strstr(path, name) : NULL;
@@ -157,7 +167,10 @@ static bool has_name(const char *path, const char *name)
 	return at && at[strlen(name) + strspn(at + strlen(name), "-0123456789/")] == '\0';
 }
 
-/* One directory serves a rehearsal and the real run. The files of the other must not be taken. */
+/*
+ * Returns "real" or "rehearsal", which selects the files to read. The plan's directory can contain
+ * the results of both a rehearsal and the real migration.
+ */
 static const char *choose_mode(struct verification *verification)
 {
 	const struct verify_request *request = &verification->request;

@@ -1,4 +1,7 @@
-/* The headline and the counts. scripts/migrate/runbook/summary.py prints the same sentences. */
+/*
+ * Builds the headline and the counts at the top of the output. Keep the wording in sync with
+ * scripts/migrate/runbook/summary.py, which prints the same counts.
+ */
 #include "lab/verify/private.h"
 
 static void say_count(struct bytes *out, size_t count, const char *one, const char *several)

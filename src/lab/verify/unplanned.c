@@ -1,4 +1,4 @@
-/* Judges the keys that are in the inventory but not in the plan. */
+/* Reports the keys that are in the inventory but not in the plan. */
 #include "lab/verify/private.h"
 
 static struct row begin_extra_row(const struct key_record *key)
@@ -11,7 +11,10 @@ static struct row begin_extra_row(const struct key_record *key)
 	    .end = END_NONE};
 }
 
-/* The label suffices if the key is newer than the plan. Early plans do not have all keys. */
+/*
+ * Returns true if a key has a label that is reserved for temporary wrapping keys, and was created
+ * after the plan. The oldest plans don't list every key, so this always returns false for them.
+ */
 static bool may_be_transport_key(
     const struct verification *verification, const struct key_record *key)
 {
@@ -52,7 +55,10 @@ static void add_transport_keys(struct verification *verification, const struct v
 	}
 }
 
-/* A backup can also carry a key that is newer than the plan. Returns its copy, or NULL. */
+/*
+ * Returns the clone's copy of a key that is not in the plan, or NULL. A backup also includes keys
+ * that were created after the plan.
+ */
 static const struct key_record *take_from_clone(
     const struct verification *verification, const struct key_record *key)
 {
@@ -75,7 +81,10 @@ static void compare_carried_key(struct verification *verification, const struct 
 	verify_check_approvers(verification, copy, row);
 }
 
-/* If the plan lacked the owner's list, nothing shows that the key is newer. */
+/*
+ * Returns true if the key may have existed when the plan was created, because its owner's key list
+ * was missing at that time.
+ */
 static bool may_be_old(const struct migration_plan *plan, const struct key_record *key)
 {
 	const struct planned_user *owner = verify_find_user(plan, key->owner);
@@ -83,7 +92,10 @@ static bool may_be_old(const struct migration_plan *plan, const struct key_recor
 	return owner && owner->is_unlisted && !owner->is_waived && !is_of_kms_user(key);
 }
 
-/* A plan of the first version says only how many keys its filter has left out. */
+/*
+ * Returns true if the plan's filter explains all source keys that are not in the plan. The oldest
+ * plans record only how many keys the filter excluded, so this compares the counts.
+ */
 static bool are_all_filtered(const struct verification *verification)
 {
 	const struct verify_side *source = &verification->source;

@@ -1,9 +1,9 @@
 /*
- * Compares each user on the destination with the source's fresh inventory. After an in-place
- * migration there is no such inventory, so the plan represents the source.
+ * Compares each user on the destination with the source's current inventory. After an in-place
+ * migration, the source no longer exists, so users are compared with the plan instead.
  *
- * A backup or replication carries MFA and signing keys, so losing them is a failure. A user who is
- * created again can't have them yet, which is only a warning.
+ * Backups and replication preserve MFA and signing keys, so losing either is a failure. A
+ * re-created user starts without them, which causes only a warning.
  */
 #include "lab/verify/private.h"
 
@@ -24,7 +24,10 @@ static void add_difference(struct verification *verification, struct row *row, b
 	row->end = fails ? END_FAILED : row->end;
 }
 
-/* The users who must still set up MFA or a signing key, and those who have more than before. */
+/*
+ * Counts the users who must still set up MFA or a signing key, who have stricter settings on the
+ * destination, or who were excluded.
+ */
 struct user_tally {
 	size_t unregistered, stricter, excluded;
 };
@@ -101,7 +104,7 @@ static bool has_role(const struct inventory_user *user, const char *role)
 	return user->role == ROLE_INCONSISTENT || strcmp(role, user_role_name(user->role)) == 0;
 }
 
-/* True if the source's fresh inventory shows that the user was deleted after the plan. */
+/* Returns true if the user was deleted from the source after the plan was created. */
 static bool was_deleted(const struct verification *verification, const struct planned_user *user)
 {
 	const struct inventory_user *original =
@@ -209,7 +212,7 @@ static void check_planned_users(struct verification *verification)
 	report(verification, &tally);
 }
 
-/* Judges a user of the source who is not in the plan, or who has another role there. */
+/* Reports a source user who is not in the plan, or whose role differs from the plan. */
 static void judge_new_user(
     struct verification *verification, const struct inventory_user *user, struct row *row)
 {

@@ -1,4 +1,12 @@
-/* Runs the steps of a verification in order, and decides whether it passed. */
+/*
+ * Verifies a migration by comparing the plan, the current inventory of both clusters, and the
+ * results file from migrate.sh.
+ *
+ * run_steps() reads the inputs, identifies the clusters, and then checks the keys, users, quorum
+ * values, and mutual TLS settings. Each key and user of the source gets exactly one final state.
+ * The default state is "missing data", so nothing passes without evidence. Verification passes only
+ * if no key, user, or finding has failed.
+ */
 #include "lab/verify/private.h"
 
 #include "base/error.h"

@@ -1,4 +1,7 @@
-/* What copies of one HSM lacked, by the notes of the journal. */
+/*
+ * Finds the users, keys, and settings that were lost because a backup or a new HSM was copied from
+ * an HSM that was out of sync.
+ */
 #include "base/array.h"
 #include "base/error.h"
 #include "estate/backup/origin.h"
@@ -8,7 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Takes the names of the origin over. */
+/*
+ * Adds a loss for each item that the copied HSM was missing. Takes ownership of the item names in
+ * 'origin'.
+ */
 static void add_losses(
     struct movement *movement, const struct note_row *note, struct backup_origin *origin)
 {
@@ -46,7 +52,10 @@ static int by_thing(const void *a, const void *b)
 	return order != 0 ? order : strcmp(x->hsm_id, y->hsm_id);
 }
 
-/* Each HSM of a migration lacks the same, and so does each periodic backup. */
+/*
+ * Sorts the losses and removes duplicates. The same loss is recorded for each new HSM of a
+ * migration, and for each periodic backup.
+ */
 static void drop_repeats(struct movement *movement)
 {
 	size_t kept = 0;
@@ -91,7 +100,10 @@ int survey_find_losses(
 
 		if (notes[i].kind != NOTE_LACKS || notes[i].count >= COPY_KINDS)
 			continue;
-		/* An early rollback brings it back, and a late one has a note of its own. */
+		/*
+		 * Ignore losses from a migration that was rolled back. An early rollback restores
+		 * the lost items, and a late rollback records its own losses.
+		 */
 		if (notes[i].count == COPY_MIGRATION &&
 		    is_in_place(movement, notes[i].cluster_id, IN_PLACE_ROLLED_BACK))
 			continue;

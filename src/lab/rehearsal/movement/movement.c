@@ -1,4 +1,14 @@
-/* Runs the steps of the analysis, and gives the verdict. */
+/*
+ * Determines the result of a practice migration by following each key's material.
+ *
+ * analyze() runs these steps in one read transaction, and each step depends on the earlier ones:
+ * 1. Read the current clusters and keys, and then the recorded key events.
+ * 2. Find in-place migrations and lost data.
+ * 3. Group the events by key, and find the sources, destinations, and temporary wrapping keys.
+ * 4. Determine each key's outcome, the weakened security settings, and the rollback options.
+ *
+ * The array of sites can grow only in step 1, because later steps keep pointers into it.
+ */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 #include "store/rows/journal.h"
@@ -31,7 +41,10 @@ void movement_done(struct movement *movement)
 	*movement = (struct movement){.survey = NULL};
 }
 
-/* A rollback leaves nothing in the row of a cluster, but the journal has noted the request. */
+/*
+ * Returns true if an in-place migration of the cluster was requested. This searches the recorded
+ * requests, because the cluster's own record shows no sign of a migration after a rollback.
+ */
 static bool was_asked_to_migrate(const struct note_row *notes, size_t count, const char *cluster_id)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -111,7 +124,10 @@ static void sum_up_twins(struct movement *movement)
 	}
 }
 
-/* Sorting. The sites are in one array, in the order of their creation. */
+/*
+ * Orders sites by creation, with NULL last. Comparing the pointers works because all sites are
+ * stored in one array in creation order.
+ */
 
 static int compare_sites(const struct movement_site *a, const struct movement_site *b)
 {

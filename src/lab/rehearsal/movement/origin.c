@@ -1,17 +1,21 @@
-/* Finds which cluster each key came from, and which keys only served to transport others. */
+/*
+ * Determines which cluster each key came from, and which keys are temporary wrapping keys
+ * (transport keys).
+ */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
 #include <string.h>
-
-/* Copies */
 
 static int compare_material(const struct key_trace *a, const struct key_trace *b)
 {
 	return memcmp(a->fingerprint, b->fingerprint, FINGERPRINT_LEN);
 }
 
-/* The present was read first, but comes last. */
+/*
+ * Returns a sort key for chronological order. The current state of the keys is read before the
+ * recorded events, but must sort after them.
+ */
 static size_t order_of(const struct occurrence *occurrence)
 {
 	return occurrence->order + (occurrence->trace.event == TRACE_PRESENT ? SIZE_MAX / 2 : 0);
@@ -83,7 +87,10 @@ bool survey_is_copy(
 	       (key->last->class == copy->last->class && key->last->type == copy->last->type);
 }
 
-/* A second key of the same material in the cluster of the first is a key of that cluster, too. */
+/*
+ * Marks the originals among the keys that have the same material. A key is an original if it
+ * existed before the rehearsal, or if it is in the first cluster that had the material.
+ */
 static void find_owners(const struct survey *survey, const struct material *material)
 {
 	const struct key_copy *first[KEY_CLASSES] = {NULL};
@@ -109,8 +116,6 @@ static void find_owners(const struct survey *survey, const struct material *mate
 	}
 }
 
-/* Sources and destinations */
-
 static void add_link(struct survey *survey, size_t source, size_t destination)
 {
 	*survey_link(survey, source, destination) = true;
@@ -118,7 +123,10 @@ static void add_link(struct survey *survey, size_t source, size_t destination)
 	survey->movement->sites[destination].is_destination = true;
 }
 
-/* If several clusters had a key, a copy is from the one that gave it out. */
+/*
+ * Returns the original that 'copy' was created from, or NULL. If several clusters had the key,
+ * prefer the cluster whose backup was restored, and then a cluster that exported the key.
+ */
 static const struct key_copy *find_origin(
     const struct survey *survey, const struct material *material, const struct key_copy *copy)
 {
@@ -155,7 +163,7 @@ static void link_copies(struct survey *survey, const struct material *material)
 	}
 }
 
-/* A clone is a destination even if its backup had none of the keys. */
+/* Marks each restored cluster as a destination, even if its backup contained no keys. */
 static void link_clones(struct survey *survey)
 {
 	for (size_t i = 0; i < survey->movement->n_sites; i++) {
@@ -169,11 +177,9 @@ static void link_clones(struct survey *survey)
 	}
 }
 
-/* Transport keys */
-
-/* What the copies of a material have in common. */
+/* Summarizes all keys that have the same key material. */
 struct traits {
-	const struct key_copy *home; /* the first one */
+	const struct key_copy *home; /* The oldest of the keys. */
 	size_t n_public, n_private, n_present;
 	bool is_old, has_carried, can_carry, is_spread, is_in_kms;
 };
@@ -199,7 +205,11 @@ static struct traits find_traits(const struct survey *survey, const struct mater
 	return traits;
 }
 
-/* A transport key travels against the flow, so a wrapping key cannot show which way that goes. */
+/*
+ * Returns true if the key material might belong to a temporary wrapping key. Such a key is usually
+ * copied from the destination to the source, so it must not be used to determine the direction of
+ * the migration.
+ */
 static bool may_be_transport(const struct traits *traits)
 {
 	return !traits->is_in_kms &&
@@ -208,7 +218,10 @@ static bool may_be_transport(const struct traits *traits)
 		   (traits->can_carry && !traits->is_old && traits->n_present == 0));
 }
 
-/* After the other keys have shown the sources. Only copies that are new can be transport keys. */
+/*
+ * Returns true if a key that was created during the rehearsal is a temporary wrapping key. Call
+ * this only after the ordinary keys have identified the source clusters.
+ */
 static bool is_transport(
     const struct survey *survey, const struct traits *traits, const struct key_copy *copy)
 {
@@ -238,7 +251,10 @@ static void mark_transport(const struct survey *survey, const struct material *m
 	}
 }
 
-/* Links the copies of the materials that may be transport keys, or of the others. */
+/*
+ * Records the source and destination of each copied key. If 'possible_transport' is true, only
+ * possible temporary wrapping keys are processed. Otherwise, only the other keys are processed.
+ */
 static void link_materials(struct survey *survey, bool doubtful)
 {
 	for (size_t i = 0; i < survey->n_materials; i++) {

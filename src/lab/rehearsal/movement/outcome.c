@@ -1,4 +1,4 @@
-/* Decides for each key whether it moved, was left, was deleted or arrived. */
+/* Determines whether each key was migrated, left on the source, deleted, or imported. */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
@@ -24,7 +24,10 @@ static void count_flow(struct movement *movement, const struct movement_flow *fl
 	    (struct movement_flow){flow->from, flow->to, flow->outcome, flow->route, 1};
 }
 
-/* There is room for as many keys as the survey has copies. */
+/*
+ * Adds a key to the results. This can't overflow, because the array was allocated with one entry
+ * for each key that the analysis found.
+ */
 static struct movement_key *add_key(
     struct survey *survey, const struct key_copy *copy, enum movement_outcome outcome)
 {
@@ -45,7 +48,10 @@ static struct movement_key *add_key(
 	return key;
 }
 
-/* A key of a source, or one that was deleted. */
+/*
+ * Adds a key that originated in its cluster. If the key was deleted, it is also queued for the
+ * search of backups.
+ */
 static struct movement_key *add_own_key(
     struct survey *survey, const struct key_copy *copy, enum movement_outcome outcome)
 {
@@ -74,7 +80,10 @@ static enum movement_route find_route(
 	return copy->last->class == KEY_CLASS_PUBLIC ? MOVED_BY_IMPORT : MOVED_BY_WRAP;
 }
 
-/* The copy that a site has now. Of several, the one that is most like the key. */
+/*
+ * Returns the copy of 'key' that the site has now, or NULL. If there are several copies, prefer one
+ * with the same owner, then the same label, and then the same reference.
+ */
 static const struct key_copy *find_copy(const struct survey *survey,
     const struct material *material, const struct key_copy *key, size_t site)
 {
@@ -147,7 +156,9 @@ static bool exists_anywhere(
 	return false;
 }
 
-/* Whether a twin has a key that may be the same: any twin, or a destination of the key's cluster.
+/*
+ * Returns true if the inventory of another real cluster has a key that might be a copy of 'key'.
+ * Unless 'anywhere' is true, only the migration's destinations are searched.
  */
 static bool may_have_copy(const struct survey *survey, const struct key_copy *key, bool anywhere)
 {
@@ -201,7 +212,10 @@ static void add_unmoved(struct survey *survey, const struct material *material,
 	count_flow(survey->movement, &flow);
 }
 
-/* Whether it is new, was not generated here, and is no half of a pair that a cluster had. */
+/*
+ * Returns true if the key was imported from outside during the rehearsal. A key doesn't count if a
+ * cluster generated or already had the same key pair.
+ */
 static bool has_arrived(const struct material *material, const struct key_copy *key)
 {
 	if (key->is_old || !key->is_present ||
@@ -222,7 +236,10 @@ static void add_arrival(struct survey *survey, const struct key_copy *key)
 	const struct movement_flow flow = {
 	    NULL, site_of(survey, key), OUTCOME_ARRIVED, find_route(survey, key, key), 0};
 
-	/* It may have been generated while the journal was off. */
+	/*
+	 * Don't report the key as imported, because it may have been generated while command
+	 * recording was turned off.
+	 */
 	if (flow.route == MOVED_UNTRACED && trace_flag(key->last, ATTR_LOCAL))
 		return;
 	add_key(survey, key, OUTCOME_ARRIVED);
@@ -280,7 +297,9 @@ int survey_find_outcomes(struct survey *survey, struct error *err)
 		for (size_t j = 0; j < material->count; j++)
 			judge(survey, material, &material->copies[j]);
 	}
-	/* The array of moved copies does not grow any more. */
+	/*
+	 * Set the pointers only now, because the 'moved' array may be reallocated while it grows.
+	 */
 	for (size_t i = 0, at = 0; i < movement->n_keys; i++) {
 		if (movement->keys[i].n_copies > 0)
 			movement->keys[i].copies = &survey->moved[at];

@@ -1,4 +1,7 @@
-/* What the files that follow the keys share. All calls are made within a transaction. */
+/*
+ * Internal interface of the analysis that follows migrated keys. Call these functions inside a
+ * store transaction, in the order that movement.c describes.
+ */
 #ifndef LOCALHSM_LAB_REHEARSAL_MOVEMENT_PRIVATE_H
 #define LOCALHSM_LAB_REHEARSAL_MOVEMENT_PRIVATE_H
 
@@ -11,60 +14,80 @@
 
 #define NO_SITE SIZE_MAX
 
-/* How a cluster is protected. Lists are like " alice bob ", and NULL if it has no contents. */
+/*
+ * A cluster's security settings. Each user list is a string such as " alice bob ", with a space
+ * before and after each name. The lists are NULL if the cluster has neither HSMs nor a backup.
+ */
 struct protections {
 	unsigned quorum[QUORUM_VALUES];
 	bool enforces_mtls;
 	const char *users, *with_mfa, *registered;
-	const char *signing_keys; /* Public keys in hexadecimal. The journal doesn't record them. */
+	/* The users' public keys in hexadecimal. Available only for the cluster's current state. */
+	const char *signing_keys;
 };
 
-/* What the analysis knows about a site, beside struct movement_site. */
+/* Private data about a cluster or a KMS Region, which supplements struct movement_site. */
 struct site_facts {
 	unsigned char lineage[16];
-	struct protections first, last; /* when the journal began, and now or in its last backup */
-	bool is_old;                    /* it had contents when the journal began */
+	/*
+	 * The security settings before the rehearsal and now. If the cluster has no HSMs, 'last'
+	 * comes from its latest backup.
+	 */
+	struct protections first, last;
+	bool is_old; /* True if the cluster had HSMs or a backup before the rehearsal. */
 	bool has_contents;
-	const struct twin_record *twin; /* NULL: it is none */
-	bool inherits_mtls;             /* the real cluster enforces it, or would */
-	struct key_index listed;        /* the keys of its lists that it still has */
-	size_t parent;                  /* whose backup it was made from, or NO_SITE */
-	int64_t created;                /* by store_monotonic_now, like the next */
-	int64_t migrated_at;            /* when its migration in place began */
+	/* NULL unless the cluster is a local replica of a real cluster. */
+	const struct twin_record *twin;
+	/*
+	 * True if the real cluster enforces mutual TLS, or would inherit enforcement from a backup.
+	 */
+	bool inherits_mtls;
+	struct key_index listed; /* The keys from the real cluster's inventory that still exist. */
+	size_t parent;   /* Index of the cluster that this cluster was cloned from, or NO_SITE. */
+	int64_t created; /* Creation time, on the store_monotonic_now() clock. */
+	/* Start time of the in-place migration on the store_monotonic_now() clock, or 0. */
+	int64_t migrated_at;
 };
 
+/* One recorded event for a key, or the key's current state. */
 struct occurrence {
 	struct key_trace trace;
 	size_t site, order;
 	int64_t at;
 };
 
-/* One key in one site, from all its occurrences. */
+/* The history of one key in one cluster or KMS Region, combined from all of the key's events. */
 struct key_copy {
 	const struct key_record
-	    *listed; /* the key of the lists that it is, or is a copy of; or NULL */
-	const struct key_record *record; /* NULL unless it is a key of a real cluster */
+	    *listed; /* The inventory's record of this key or of its original, or NULL. */
+	/* NULL unless this key represents a key on a real cluster. */
+	const struct key_record *record;
 	const struct key_trace *first, *last;
-	const struct key_trace *changed; /* after its last change; NULL: there was none */
+	/* The key's state after its last change, or NULL if it never changed. */
+	const struct key_trace *changed;
 	size_t site, order;
 	int64_t since;
 	bool is_old, is_present, was_exported, has_carried;
-	bool is_own; /* no other cluster had it earlier */
+	bool is_own; /* True if the key wasn't copied from another cluster during the rehearsal. */
 	bool is_transport;
 };
 
-/* The copies of one material: secrets, or both halves of a pair. */
+/*
+ * All keys that have the same key material. The public and private keys of a pair are grouped
+ * together.
+ */
 struct material {
 	struct key_copy *copies;
 	size_t count;
 };
 
+/* The working state of the analysis. */
 struct survey {
 	struct estate *estate;
 	struct movement *movement;
 	struct twin_facts twins;
-	struct site_facts *facts; /* one for each of movement->sites */
-	int64_t began;            /* by store_monotonic_now */
+	struct site_facts *facts; /* This array is parallel to movement->sites. */
+	int64_t began; /* Start time of the rehearsal, on the store_monotonic_now() clock. */
 	bool has_beginning;
 	struct occurrence *occurrences;
 	size_t n_occurrences;
@@ -72,10 +95,16 @@ struct survey {
 	size_t n_copies;
 	struct material *materials;
 	size_t n_materials;
-	bool *links; /* [source * n_sites + destination] */
+	/*
+	 * A matrix that records which sites copied keys to which other sites. Access it with
+	 * survey_link().
+	 */
+	bool *links;
 	struct movement_copy *moved;
 	size_t n_moved;
-	/* The keys that their own clusters no longer have, and the entry of each in movement->keys.
+	/*
+	 * The keys that were deleted from their original clusters. 'key' is an index into
+	 * movement->keys.
 	 */
 	struct gone_key {
 		const struct key_copy *copy;
@@ -95,56 +124,86 @@ static inline bool *survey_link(const struct survey *survey, size_t source, size
 	return &survey->links[source * survey->movement->n_sites + destination];
 }
 
-/* sites.c: the estate as it is. Adds the sites, and an occurrence with that event for each key. */
+/*
+ * Reads the current clusters and KMS keys. Adds each site, and adds an occurrence of type 'event'
+ * for each key.
+ */
 MUST_CHECK int survey_estate(struct survey *survey, enum trace_event event, struct error *err);
-/* *site is NO_SITE for a cluster that the estate does not know. KMS is added when it is new. */
+/*
+ * Sets *site to the index of the site with this ID, or to NO_SITE if the cluster is unknown. A KMS
+ * Region is added on first use.
+ */
 MUST_CHECK int survey_find_site(
     struct survey *survey, const char *id, size_t *site, struct error *err);
-/* Takes the trace over, also on failure. */
+/* Adds an event for a key. Takes ownership of 'trace', even on failure. */
 MUST_CHECK int survey_add(
     struct survey *survey, struct key_trace *trace, int64_t at, struct error *err);
 
-/* record.c: what the journal has recorded. */
+/*
+ * Reads the recorded initial state and key events. Sets 'has_initial_state' only if the records
+ * belong to the rehearsal that started at time 'began'.
+ */
 MUST_CHECK int survey_read_records(struct survey *survey, int64_t began, struct error *err);
 
-/* origin.c: groups occurrences into copies, and finds sources, destinations and transport keys. */
+/*
+ * Groups the events by key, and identifies the sources, destinations, and temporary wrapping keys.
+ */
 MUST_CHECK int survey_find_origins(struct survey *survey, struct error *err);
-/* Whether copy can stand for key. KMS holds both halves of a pair in one key. */
+/*
+ * Returns true if 'copy' has the same type and class as 'key'. A KMS key always qualifies, because
+ * it contains both the public and the private key.
+ */
 bool survey_is_copy(
     const struct survey *survey, const struct key_copy *key, const struct key_copy *copy);
 
-/* twins.c: what is a fact about the real clusters. */
-
-/* Of the last site, whose parent is known. */
+/*
+ * If the most recently added site is a replica of a real cluster, records which of its values are
+ * assumed. The site's 'parent' must already be set.
+ */
 MUST_CHECK int survey_describe_twin(struct survey *survey, struct error *err);
-/* After the occurrences are grouped. */
+/*
+ * Links each key to its record in the real cluster's inventory. Call this after
+ * survey_find_origins().
+ */
 MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
-/* Whether a key of equal material is a copy also on the real clusters. */
+/*
+ * For two keys with the same simulated material, returns false if the inventory doesn't confirm
+ * that the real keys are also the same.
+ */
 bool survey_is_proved(const struct key_copy *key, const struct key_copy *copy);
-/* A listed key of the site that is the same (with other made-up material), or may be; or NULL. */
+/*
+ * Searches the site's inventory for a key that is the same as 'key' (MATCH_SAME) or might be the
+ * same (MATCH_UNKNOWN). Returns NULL if there is none.
+ */
 const struct key_copy *survey_find_listed(
     const struct survey *survey, const struct key_copy *key, size_t site, enum key_match match);
-/* Notes what the comparison of a key with its copy has to presume. */
+/*
+ * Records that the report relies on assumed attributes or templates, if the inventory doesn't show
+ * them for this migrated key.
+ */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route);
 
-/* outcome.c: fills the keys and the flows. */
+/* Fills in movement->keys and movement->flows. */
 MUST_CHECK int survey_find_outcomes(struct survey *survey, struct error *err);
 
-/* protection.c: fills the downgrades. copy may be key itself. */
+/*
+ * These functions add each weakened security setting to movement->downgrades. To find changes to a
+ * key that wasn't copied, pass the same key as 'key' and 'copy'.
+ */
 void survey_compare_key(
     struct survey *survey, const struct key_copy *key, const struct key_copy *copy);
 void survey_compare_clusters(struct survey *survey);
 
-/* losses.c: fills the losses, once it is known which migrations in place have finished. */
 struct note_row;
+/* Fills in movement->losses. The 'in_place' field of each site must already be set. */
 MUST_CHECK int survey_find_losses(
     struct survey *survey, const struct note_row *notes, size_t count, struct error *err);
 
-/* way-back.c */
+/* Determines how each cluster can be rolled back, and which backups contain its deleted keys. */
 MUST_CHECK int survey_find_ways_back(struct survey *survey, struct error *err);
 
-/* movement.c. The caller calls movement_done, also on failure. */
+/* Initializes an empty analysis. The caller must call movement_done(), even after a failure. */
 MUST_CHECK int movement_init(struct movement *movement, struct estate *estate, struct error *err);
 
 #endif

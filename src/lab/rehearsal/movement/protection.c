@@ -1,10 +1,12 @@
-/* Compares keys and clusters with their origins, and lists the protection that they lack. */
+/*
+ * Finds the security settings of keys and clusters that were weakened during a practice migration.
+ */
 #include "lab/rehearsal/movement/private.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* Attributes that lower the protection of a key when they get that value. */
+/* Changing one of these attributes to the listed value weakens a key's security. */
 static const struct {
 	enum downgrade_kind kind;
 	enum key_attribute attribute;
@@ -28,7 +30,10 @@ static const struct {
     {DOWNGRADE_TRUSTED, ATTR_TRUSTED, true},
 };
 
-/* Adds a downgrade unless detail is empty, and empties that. key may be NULL. */
+/*
+ * Adds a downgrade unless 'detail' is empty. Moves the text out of 'detail', which can then be
+ * reused. 'key' may be NULL.
+ */
 static void add(struct survey *survey, enum downgrade_kind kind, size_t site,
     const struct key_trace *key, struct bytes *detail)
 {
@@ -45,7 +50,10 @@ static const char *comma(const struct bytes *list)
 	return list->len > 0 ? ", " : "";
 }
 
-/* Takes the next name from a list like " alice bob ", with both its blanks. */
+/*
+ * Copies the next name from a list such as " alice bob " into 'word', including the spaces on both
+ * sides. Returns false at the end of the list.
+ */
 static bool next_name(const char **list, char word[USERNAME_MAX + 3])
 {
 	size_t len = *list && **list != '\0' ? strcspn(*list + 1, " ") : 0;
@@ -76,12 +84,14 @@ static void describe_quorum(
 		bytes_append_text(out, "none");
 }
 
-/* Keys */
-
-/* A key as it is now, and its origin when the journal began and when it was last seen. */
+/*
+ * Three states of a key: 'first' is the original before the rehearsal, 'last' is the original's
+ * latest state, and 'now' is the copy's current state.
+ */
 struct versions {
 	const struct key_trace *first, *last, *now;
-	const struct key_record *listed; /* the origin in the lists; NULL: it is no twin's */
+	/* The original's record in the real cluster's inventory, or NULL. */
+	const struct key_record *listed;
 };
 
 static void describe_attributes(
@@ -122,7 +132,10 @@ static void describe(enum downgrade_kind kind, const struct versions *key, struc
 	describe_attributes(kind, key, out);
 }
 
-/* A transport key is new, so it lowers the protection only by being trusted. */
+/*
+ * A temporary wrapping key has no earlier state to compare with, so it weakens security only if it
+ * is marked as trusted.
+ */
 static void check_transport(struct survey *survey, const struct key_copy *key)
 {
 	struct bytes detail = BYTES_INIT;
@@ -135,13 +148,21 @@ static void check_transport(struct survey *survey, const struct key_copy *key)
 void survey_compare_key(
     struct survey *survey, const struct key_copy *key, const struct key_copy *copy)
 {
-	/* A copy of one HSM may have undone the last change. */
+	/*
+	 * Compare with the last recorded change, because copying an out-of-sync HSM may have undone
+	 * that change.
+	 */
 	const struct key_trace *last = key == copy && key->changed ? key->changed : key->last;
-	/* A key that was made during the rehearsal may have been set up in several steps. */
+	/*
+	 * Ignore the initial state of a key that was created during the rehearsal, because the key
+	 * may have been set up in several steps.
+	 */
 	const struct versions versions = {
 	    key->is_old ? key->first : last, last, copy->last, key->listed};
 	bool is_in_kms = survey->movement->sites[copy->site].is_kms;
-	/* KMS has no attributes and no owners. Its keys are listed under the labels that they had.
+	/*
+	 * KMS keys have no CloudHSM attributes or owners, so only the loss of a key quorum is
+	 * reported for them.
 	 */
 	enum downgrade_kind end = is_in_kms ? DOWNGRADE_KEY_QUORUM : DOWNGRADE_TRUSTED;
 
@@ -157,9 +178,9 @@ void survey_compare_key(
 	}
 }
 
-/* Clusters */
-
-/* The users of the destination that are in the list was, but not in the list now. */
+/*
+ * Adds a downgrade for each of the site's users who is in the 'was' list but not in the 'now' list.
+ */
 static void compare_users(
     struct survey *survey, enum downgrade_kind kind, size_t site, const char *was, const char *now)
 {
@@ -175,7 +196,10 @@ static void compare_users(
 	}
 }
 
-/* The strictest of what a cluster and its sources have had. */
+/*
+ * The strictest security settings that a cluster or any of its sources had, before or after the
+ * rehearsal.
+ */
 struct baseline {
 	unsigned quorum[QUORUM_VALUES];
 	bool enforces_mtls;
@@ -240,7 +264,7 @@ static void compare_cluster(struct survey *survey, size_t site)
 	bytes_done(&baseline.registered);
 }
 
-/* What all keys lose that went from one site to another. */
+/* Adds a downgrade if keys were migrated to KMS, or from a FIPS cluster to a non-FIPS cluster. */
 static void compare_sites(struct survey *survey, size_t source, size_t site)
 {
 	struct movement *movement = survey->movement;

@@ -1,4 +1,6 @@
-/* The first record of a journal describes all clusters and keys. Each later one is a key's trace.
+/*
+ * Writes and reads the stored history of keys. The first record describes all clusters and keys at
+ * the start of the rehearsal. Each later record describes one event for one key.
  */
 #include "lab/rehearsal/movement/private.h"
 
@@ -107,7 +109,10 @@ static int read_record(void *context, int64_t at, const struct bytes *blob, stru
 	bytes_reader_init(&reader, blob->data, blob->len);
 	if (reading->is_first) {
 		reading->is_first = false;
-		/* If an earlier release has begun another journal since, the records are stale. */
+		/*
+		 * The records are stale if the start times differ. That happens when an older
+		 * version of localhsm restarts recording without replacing these records.
+		 */
 		survey->has_beginning = (int64_t)bytes_read_u64(&reader) == reading->began;
 		survey->began = at;
 		for (uint32_t n = bytes_read_u32(&reader); rc == 0 && n > 0; n--)

@@ -1,6 +1,7 @@
 /*
- * Detects whether a rehearsal signed with the dummy signing keys of a twin. Those keys are all in
- * one directory, so the rehearsal could approve and register unattended. The real migration can't.
+ * Detects whether a practice migration used the dummy signing keys that 'localhsm twin' generates.
+ * With those keys, a script can approve operations unattended. The real migration needs each user's
+ * own private key, so the report must warn about the difference.
  */
 #include "base/text.h"
 #include "lab/rehearsal/movement/private.h"
@@ -31,7 +32,10 @@ static bool has_signed_change(
 	return false;
 }
 
-/* A login changes nothing, so only its command line shows that it used MFA. */
+/*
+ * Returns true for a successful MFA login. A login records no change, so this checks the command
+ * line.
+ */
 static bool is_mfa_login(const struct journal_command *command)
 {
 	return command->status == 0 && starts_with(command->line, "login ") &&
@@ -50,7 +54,10 @@ static bool signed_on(const struct journal_report *journal, const char *cluster_
 	return has_signed_change(journal->others, journal->n_others, cluster_id);
 }
 
-/* Both lists have a space after each key, and may be NULL. */
+/*
+ * Returns true if the two lists have a public key in common. Each key is followed by a space.
+ * Either list may be NULL.
+ */
 static bool share_a_key(const char *keys, const char *others)
 {
 	for (const char *end; keys && others && (end = strchr(keys, ' ')); keys = end + 1) {
@@ -60,7 +67,10 @@ static bool share_a_key(const char *keys, const char *others)
 	return false;
 }
 
-/* True for a twin with signing keys, and for a cluster where a user has registered one of them. */
+/*
+ * Returns true if a user on this cluster has registered a dummy signing key that 'localhsm twin'
+ * generated.
+ */
 static bool has_twin_key(const struct movement *movement, size_t site)
 {
 	const struct site_facts *facts = movement->survey->facts;

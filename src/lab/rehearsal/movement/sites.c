@@ -1,4 +1,4 @@
-/* Reads the clusters and KMS as they are now, with their keys. */
+/* Reads the current state of all clusters and KMS Regions, including their keys. */
 #include "base/error.h"
 #include "kms/kms.h"
 #include "lab/rehearsal/movement/private.h"
@@ -12,7 +12,7 @@
 
 static const char kms_prefix[] = "KMS in ";
 
-/* The new site is the last one. */
+/* Appends a site to movement->sites, and a matching entry to survey->facts. */
 static int add_site(struct survey *survey, const char *id, const char *region, struct error *err)
 {
 	struct movement *movement = survey->movement;
@@ -74,15 +74,16 @@ static int add_key(struct survey *survey, const char *place, enum trace_event ev
 	return rc;
 }
 
-/* Clusters */
-
-/* The partitions that hold what a cluster has. */
+/* The partitions that store a cluster's users and keys: one for each HSM, or a single backup. */
 struct partitions {
 	struct partition *hsms;
 	size_t count;
 };
 
-/* A cluster without HSMs gets its contents back from its last backup. */
+/*
+ * Opens the cluster's latest usable backup. A cluster without HSMs is restored from that backup
+ * when an HSM is added.
+ */
 static int open_last_backup(
     struct store *store, const char *cluster_id, struct partitions *contents, struct error *err)
 {
@@ -173,7 +174,10 @@ static int add_keys(struct survey *survey, const char *cluster_id,
 	return rc;
 }
 
-/* Clusters are listed in the order of their creation, so the parent is known already. */
+/*
+ * Finds the cluster whose backup this cluster was restored from. Clusters are read in creation
+ * order, so that cluster has already been added.
+ */
 static int find_parent(
     struct survey *survey, const struct cluster_row *row, size_t *parent, struct error *err)
 {
@@ -226,7 +230,10 @@ static int add_cluster(
 	return rc;
 }
 
-/* KMS. Its keys are seen as keys of a cluster whose label is their id. */
+/*
+ * Adds a key for each version of a symmetric KMS key's imported material. The analysis treats a KMS
+ * key like a cluster key whose label is the KMS key ID.
+ */
 
 static int add_kms_secrets(struct survey *survey, const char *place, const struct kms_key *kms,
     enum trace_event event, struct key_object *key, struct error *err)

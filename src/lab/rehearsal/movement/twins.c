@@ -1,12 +1,19 @@
-/* Tells what the lists of a twin showed from what it presumed or made up. */
+/*
+ * Distinguishes the values that were collected from a real cluster from the values that its local
+ * replica (twin) had to assume.
+ */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
 #include <string.h>
 
-/* An index has records, and this leads back to the copy. */
+/*
+ * A key index returns only a key record. This wrapper lets the caller get from that record to the
+ * key_copy.
+ */
 struct real_key {
-	struct key_record record; /* first */
+	/* Must be the first field, so that a pointer to it can be cast to the struct. */
+	struct key_record record;
 	const struct key_copy *copy;
 };
 
@@ -58,7 +65,10 @@ int survey_describe_twin(struct survey *survey, struct error *err)
 	return rc;
 }
 
-/* Of a key in a twin without facts, a trace tells the type and no size. */
+/*
+ * Links a key to its record in the real cluster's inventory. Replicas from older versions have no
+ * such records, so only the type and class of their keys are known.
+ */
 static void identify(struct survey *survey, struct key_copy *copy)
 {
 	const struct key_trace *trace = copy->first;
@@ -108,7 +118,10 @@ const struct key_copy *survey_find_listed(
 	return found ? ((const struct real_key *)found)->copy : NULL;
 }
 
-/* Backups and replication carry all of a key, whatever it is. */
+/*
+ * Backups and replication preserve every attribute, so unknown attributes matter only for the other
+ * migration methods.
+ */
 void survey_note_presumed(
     struct survey *survey, const struct key_copy *key, enum movement_route route)
 {

@@ -1,11 +1,16 @@
-/* Finds how long a migration can be rolled back, and which backups have the keys that are gone. */
+/*
+ * Determines how long a migration can be rolled back, and which backups contain the deleted keys.
+ */
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/* When a backup stops being usable, by store_monotonic_now; 0: when a user deletes it. */
+/*
+ * Returns the time when a backup stops being usable, on the store_monotonic_now() clock. Returns 0
+ * if the backup never expires.
+ */
 static int64_t find_end(
     const struct cluster_row *cluster, const struct backup_row *backup, bool is_final)
 {
@@ -35,7 +40,10 @@ static int backup_has_key(
 	return rc;
 }
 
-/* Marks the gone keys that are in the backup and in no newer one. */
+/*
+ * Searches one backup for the site's deleted keys. Skips keys that were already found in a newer
+ * backup.
+ */
 static int search_backup(
     struct survey *survey, size_t site, const struct backup_row *backup, struct error *err)
 {
@@ -68,7 +76,10 @@ static int search_backups(
 {
 	struct way_back *way = &survey->movement->sites[site].way_back;
 	struct store *store = survey->estate->store;
-	/* The last backup of a cluster does not expire, but a live cluster makes a newer one. */
+	/*
+	 * A cluster's last backup never expires. This applies only to a deleted cluster, because an
+	 * active cluster keeps creating newer backups.
+	 */
 	bool is_final = survey->movement->sites[site].is_deleted;
 	struct backup_row *rows = NULL;
 	int64_t searched = 0;

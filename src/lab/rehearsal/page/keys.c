@@ -1,4 +1,7 @@
-/* The keys of a report and their protection: in short for page one, and in full for the details. */
+/*
+ * Writes the parts of the report that describe keys and weakened security settings. The first page
+ * has a summary, and the later sections list every key.
+ */
 #include "base/array.h"
 #include "base/utf8.h"
 #include "base/visible.h"
@@ -9,8 +12,8 @@
 #include <string.h>
 
 /*
- * In columns of a fixed-width font. The labels on page one get the room that the flows and the
- * kinds of lowered protection leave.
+ * These limits keep the summary on one page, and are measured in character columns. Key labels get
+ * the space that remains after the flow diagram and the list of weakened settings.
  */
 #define PAGE_ROOM 1800
 #define FLOW_ROOM 180
@@ -18,7 +21,8 @@
 #define PRESUMPTION_ROOM 30
 #define LABELS_ROOM_MIN 200
 #define SHARE_KEYS_MAX 20
-#define COUNTED_KINDS_MAX 8 /* with more kinds, only the details have their numbers */
+/* If more types of setting were weakened, the first page omits their counts. */
+#define COUNTED_KINDS_MAX 8
 #define LABEL_WIDTH_MAX 36
 #define SEPARATOR_WIDTH 3
 
@@ -43,9 +47,10 @@ static void quote_name(struct page *page, const char *label, uint64_t reference)
 		page_quote(page, label);
 }
 
-/* Page one */
-
-/* Appends as much of a label as fits, and returns its width. Other scripts may be twice as wide. */
+/*
+ * Appends a label, truncated to LABEL_WIDTH_MAX columns, and returns its width. Each non-ASCII
+ * character counts as two columns, because it may be double-width.
+ */
 static size_t shorten(const char *label, struct bytes *out)
 {
 	struct bytes shown = BYTES_INIT;
@@ -90,7 +95,7 @@ static void say_labels(
 	bytes_done(&label);
 }
 
-/* The keys are sorted by outcome. */
+/* Returns the first key with this outcome. This relies on the keys being sorted by outcome. */
 static const struct movement_key *keys_with(
     const struct movement *movement, enum movement_outcome outcome)
 {
@@ -120,7 +125,10 @@ static size_t find_room(const struct movement *movement)
 	return used + LABELS_ROOM_MIN < PAGE_ROOM ? PAGE_ROOM - used : LABELS_ROOM_MIN;
 }
 
-/* Keys that need attention get three times the room. */
+/*
+ * Returns this outcome's relative share of the space for labels. Deleted and unmigrated keys get
+ * three times as much space, because they need attention.
+ */
 static size_t share_of(const struct movement *movement, enum movement_outcome outcome)
 {
 	size_t count = movement->counts[outcome];
@@ -148,7 +156,10 @@ static void put_key_fact(struct page *page, const struct movement *movement,
 		page->out->failed = true;
 		return;
 	}
-	/* They come site by site, but here the sites are not named. */
+	/*
+	 * Sort a copy of the keys by label. The original array is grouped by site, but the summary
+	 * doesn't show sites.
+	 */
 	memcpy(keys, keys_with(movement, outcome), count * sizeof(*keys));
 	array_sort(keys, count, sizeof(*keys), by_label);
 	page_say(page, "%zu %s%s: ", count, outcome == OUTCOME_LEFT_OVER ? "transport " : "",
@@ -221,8 +232,6 @@ void rehearsal_put_key_facts(struct page *page, const struct movement *movement)
 		put_protection_fact(page, movement);
 }
 
-/* Details */
-
 static void say_remark(struct page *page, const struct movement_key *key)
 {
 	const char *separator = key->note[0] != '\0' ? " " : "";
@@ -260,7 +269,7 @@ static void put_row(struct page *page, const struct movement_key *key)
 	page_end_block(page, PAGE_CELL);
 }
 
-/* The keys of one outcome and site. */
+/* Lists keys that all have the same outcome and site. */
 static void put_site(
     struct page *page, const struct movement_key *keys, size_t count, bool as_table)
 {
@@ -315,7 +324,7 @@ static bool is_alike(const struct downgrade *a, const struct downgrade *b)
 		   strcmp(a->detail, b->detail) == 0);
 }
 
-/* One item for downgrades that are alike. */
+/* Writes one list item for a group of downgrades that is_alike() considers equivalent. */
 static void put_downgrades(struct page *page, const struct downgrade *first, size_t count)
 {
 	bool is_of_users = first->kind == DOWNGRADE_MFA || first->kind == DOWNGRADE_REGISTRATION;

@@ -1,4 +1,7 @@
-/* The last part of a report: refusals, differences and commands. */
+/*
+ * Writes the last part of the report: the failed commands, the changed resources, and the command
+ * log.
+ */
 #include "lab/rehearsal/private.h"
 
 #include <ctype.h>
@@ -6,16 +9,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* So many of the same command in a row are shown by themselves. */
+/* A longer run of similar commands is collapsed into one log entry. */
 #define ALIKE_MAX 3
-/* Of what a command changed, at most this many things are named. */
+/* If a command made more changes than this, the log shows only their counts. */
 #define CHANGES_MAX 5
-/* Longer lists are summed up by kind. */
+/* Lists of commands or failures that exceed these limits are grouped by command name. */
 #define COMMANDS_MAX 100
 #define REFUSALS_MAX 20
 #define KIND_WORDS_MAX 3
 
-/* How many words of two lines are the same from the beginning, up to the first option. */
+/* Returns the length of a command line up to its first option. */
 static size_t path_length(const char *line)
 {
 	const char *option = strstr(line, " -");
@@ -56,7 +59,10 @@ static void put_line(struct page *page, const struct journal_command *command)
 	bytes_done(&line);
 }
 
-/* The names of changes are enumerated values in JSON, so only the page can use clearer ones. */
+/*
+ * Returns the display text for a type of change. The stored names can't be reworded, because they
+ * are enumerated values in the JSON output.
+ */
 static const char *describe_change(const char *name)
 {
 	static const struct words clearer[] = {
@@ -98,7 +104,7 @@ static void put_change(
 	page_end_block(page, block);
 }
 
-/* How many there are of each kind of change, in the order in which they came first. */
+/* Writes the number of changes of each type, in order of first occurrence. */
 static void put_sums(
     struct page *page, const struct journal_command *commands, size_t count, enum page_block block)
 {
@@ -142,7 +148,7 @@ static void put_command(
 		put_change(page, &command->changes[i], PAGE_DETAIL);
 }
 
-/* The first stands for all. */
+/* Collapses a run of similar commands, and shows only the first and last of them. */
 static void put_alike(struct page *page, const struct journal_command *commands, size_t count)
 {
 	put_line(page, commands);
@@ -153,7 +159,7 @@ static void put_alike(struct page *page, const struct journal_command *commands,
 	put_sums(page, commands, count, PAGE_DETAIL);
 }
 
-/* So many commands from this one on are shown as one. */
+/* Returns the number of commands, starting at 'index', that are shown as one log entry. */
 static size_t step_at(const struct rehearsal *rehearsal, size_t index)
 {
 	size_t alike = rehearsal->options.shows_all ? 1 : count_alike(&rehearsal->journal, index);
@@ -183,7 +189,7 @@ static bool is_long(const struct rehearsal *rehearsal)
 	return shown > COMMANDS_MAX;
 }
 
-/* Commands of one kind, or with one refusal. */
+/* A group of commands that have the same name or the same error. */
 struct alike_commands {
 	const struct journal_command *first;
 	size_t count, n_refused, n_changes;
@@ -191,7 +197,7 @@ struct alike_commands {
 
 typedef bool same_fn(const struct journal_command *a, const struct journal_command *b);
 
-/* The line after options such as --endpoint-url URL, which may come before the command. */
+/* Returns the command line without leading global options, such as --endpoint-url URL. */
 static const char *kind_of(const struct journal_command *command)
 {
 	const char *line = command->line;
@@ -209,7 +215,10 @@ static const char *kind_of(const struct journal_command *command)
 	return line;
 }
 
-/* The words of a command up to its first option, number or other argument. */
+/*
+ * Returns the length of the command name, which ends before the first option or non-alphabetic
+ * argument.
+ */
 static int kind_length(const char *line)
 {
 	size_t len = 0, end = path_length(line);
@@ -238,7 +247,10 @@ static bool is_same_refusal(const struct journal_command *a, const struct journa
 	       (a->status == 0 || is_same_kind(a, b));
 }
 
-/* In the order in which they came first. For free(); NULL if memory runs out. */
+/*
+ * Groups the commands in order of first occurrence. Returns an array that the caller must free, or
+ * NULL if memory runs out.
+ */
 static struct alike_commands *make_groups(
     const struct journal_report *report, same_fn *is_same, size_t *count)
 {
@@ -337,7 +349,10 @@ static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 	}
 }
 
-/* Shows the return code and the suggested fix, which earlier versions didn't record. */
+/*
+ * Writes the return code and suggested fix of a failed library call. 'output' is empty if an older
+ * version recorded the call.
+ */
 static void put_library_output(struct page *page, const char *output)
 {
 	struct bytes line = BYTES_INIT;

@@ -1,10 +1,13 @@
-/* What backups and HSMs lacked because they were copies of one HSM. */
+/*
+ * Writes the parts of the report that list data lost when a backup or a new HSM was copied from an
+ * out-of-sync HSM.
+ */
 #include "lab/rehearsal/private.h"
 #include "localhsm/key.h"
 
 #include <string.h>
 
-/* Page one names at most this many things. */
+/* The maximum number of lost items that the first page names. */
 #define NAMED_MAX 3
 
 static void say_lack(struct page *page, const struct lack *lack, bool with_reference)
@@ -27,7 +30,10 @@ static bool is_same_copy(const struct movement_loss *a, const struct movement_lo
 	return a->copy == b->copy && strcmp(a->cluster_id, b->cluster_id) == 0;
 }
 
-/* The worst copy comes first, and stands for the others. */
+/*
+ * The first page describes only the first operation that lost data. The losses are sorted so that
+ * the most serious operation comes first.
+ */
 void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 {
 	const struct movement_loss *losses = movement->losses;

@@ -1,4 +1,7 @@
-/* A rehearsal as a document: a page for a change board, then the details, then the log. */
+/*
+ * Writes the report on a practice migration as text, Markdown, or HTML. A one-page summary for a
+ * change review comes first, followed by the details and the command log.
+ */
 #include "base/bytes.h"
 #include "base/leniency.h"
 #include "base/time.h"
@@ -21,7 +24,9 @@ static void put_leniencies(struct page *page, const struct met_list *leniencies)
 		const struct met_guess *met = &leniencies->at[i];
 
 		page_say(page, "%s", met->text);
-		/* Earlier releases stored a phrase instead of a sentence. */
+		/*
+		 * Older versions stored a phrase instead of a sentence, so add the missing period.
+		 */
 		if (met->leniency)
 			page_say(page, "%s %s",
 			    strcmp(met->text, met->leniency->what) == 0 ? "" : ".",

@@ -1,4 +1,7 @@
-/* The top of a report: the verdict, and the picture of the flow of keys. */
+/*
+ * Writes the top of the report: the overall result, and the diagram that shows where the keys were
+ * copied.
+ */
 #include "lab/rehearsal/private.h"
 
 #include <stdio.h>
@@ -6,7 +9,9 @@
 
 #define NOTE_SIZE 96
 
-/* A destination that lacks keys which its source sent elsewhere. */
+/*
+ * Describes a destination that received only some of the keys that were migrated from its source.
+ */
 struct shortfall {
 	const struct movement_site *from, *to;
 	size_t has;
@@ -56,7 +61,7 @@ static enum page_tone find_tone(const struct movement *movement)
 									       : PAGE_NEUTRAL;
 }
 
-/* Sentences share one paragraph, so each but the first needs a space in front of it. */
+/* Adds a space if the paragraph already contains a sentence, and returns 'page'. */
 static struct page *next_sentence(struct page *page)
 {
 	page_say(page, "%s", page->block.len > 0 ? " " : "");
@@ -158,7 +163,9 @@ static void say_caveats(struct page *page, const struct movement *movement)
 					      "key.");
 }
 
-/* True if there is nothing to say about keys, as when the journal recorded an application's tests.
+/*
+ * Returns true if there is nothing to report about keys, for example if only an application's tests
+ * were recorded.
  */
 static bool is_without_migration(const struct movement *movement)
 {
@@ -201,7 +208,7 @@ void rehearsal_put_verdict(struct page *page, const struct rehearsal *rehearsal)
 	page_end_banner(page);
 }
 
-/* The picture */
+/* The default label, target, and color of the diagram's arrow for each outcome. */
 
 static const struct page_flow_edge outcome_edges[] = {
     [OUTCOME_DELETED] = {.label = "deleted", .to = "no remaining copy", .tone = PAGE_BAD},

@@ -1,7 +1,7 @@
-/* Says for each source how to get back to it, and until when. */
+/* Writes the part of the report that explains how to roll back each source cluster, and by when. */
 #include "lab/rehearsal/private.h"
 
-/* So many clusters fit on page one. */
+/* The maximum number of clusters whose rollback is described on the first page. */
 #define WAYS_MAX 2
 
 static void say_backups(struct page *page, const struct movement_site *site)
