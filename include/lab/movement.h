@@ -49,7 +49,7 @@ enum in_place { IN_PLACE_NONE, IN_PLACE_RUNNING, IN_PLACE_DONE, IN_PLACE_ROLLED_
  * Describes how a cluster can be rolled back, and how its deleted keys can be recovered. Times are
  * in microseconds since the Unix epoch.
  */
-struct way_back {
+struct rollback {
 	int64_t rollback_until; /* Deadline for rolling back an in-place migration, or 0. */
 	bool can_roll_back;
 	size_t n_gone; /* Number of keys that were deleted from the cluster. */
@@ -99,7 +99,7 @@ struct movement_site {
 	unsigned presumed; /* A bit mask of the assumed values, indexed by enum presumption. */
 	size_t gaps;       /* Number of items that are missing from the real cluster's inventory. */
 	size_t n_keys;     /* Number of keys that originated here, including deleted keys. */
-	struct way_back way_back;
+	struct rollback rollback;
 };
 
 struct movement_key {
@@ -221,9 +221,9 @@ struct movement {
 	size_t counts[OUTCOMES];
 	/* Number of keys that were created and deleted without being migrated. */
 	size_t n_temporary;
-	size_t n_undone; /* Number of migrated copies that were later deleted. */
+	size_t n_deleted_copies; /* Number of migrated copies that were later deleted. */
 	/* Number of keys with OUTCOME_LEFT that were deleted from their source. */
-	size_t n_elsewhere;
+	size_t n_deleted_from_source;
 	/* True if the rehearsal used dummy signing keys. Set by movement_find_twin_signatures(). */
 	bool signed_with_twin_keys;
 	struct movement_site *sites;

@@ -35,16 +35,17 @@ struct rehearsal_options {
  * Counts the commands that relied on one guess (an unconfirmed assumption about AWS) or on one
  * leniency (a request that localhsm accepts but AWS may reject).
  */
-struct met_guess {
+struct guess_usage {
 	const char *text;
 	/* NULL for a guess, or for a leniency that this version doesn't know. */
 	const struct leniency *leniency;
-	bool is_refusal; /* True if 'text' is an error message that AWS may word differently. */
+	bool is_error_message; /* True if 'text' is an error message that AWS may word differently.
+				*/
 	size_t count;
 };
 
-struct met_list {
-	struct met_guess *at; /* In order of first use. */
+struct guess_usages {
+	struct guess_usage *at; /* In order of first use. */
 	size_t count;
 };
 
@@ -52,13 +53,13 @@ struct met_list {
 struct rehearsal {
 	struct pool pool;
 	struct rehearsal_options options;
-	struct journal_report whole;
+	struct journal_report full_journal;
 	/* A shallow copy of 'full_journal' that omits read-only localhsm commands. */
 	struct journal_report journal;
 	struct movement movement;
 	struct log_gap gap;
-	struct met_list guesses, leniencies;
-	size_t n_refused; /* Number of failed commands, including failed library calls. */
+	struct guess_usages guesses, leniencies;
+	size_t n_failed; /* Number of failed commands, including failed library calls. */
 	/* Number of failed library calls. Successful calls are not recorded. */
 	size_t n_library_calls;
 	double cost; /* Estimated cost of the HSM-hours on AWS. */

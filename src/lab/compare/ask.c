@@ -26,8 +26,8 @@ const char *compare_reason(const struct error *refusal)
  * Sets 'refusal' if the key's owner, or a user that the key is shared with, will still be missing
  * from cluster 'to' after the suggested user commands have run.
  */
-static void ask_people(const struct compare *compare, enum side to, const struct key_object *key,
-    struct error *refusal)
+static void check_users_exist(const struct compare *compare, enum side to,
+    const struct key_object *key, struct error *refusal)
 {
 	const struct key_view *view = &key->view;
 	const char *missing = compare_is_ready(compare, to, view->owner) ? NULL : view->owner;
@@ -45,7 +45,7 @@ static void ask_people(const struct compare *compare, enum side to, const struct
 }
 
 /* Predicts how many keys an HSM will store after all the preceding commands have run. */
-static struct partition_outlook outlook_of(
+static struct partition_outlook predict_key_counts(
     const struct compare *compare, enum side to, size_t hsm, bool is_free, bool is_asymmetric)
 {
 	const struct compared_cluster *side = &compare->sides[to];
@@ -66,22 +66,22 @@ static struct partition_outlook outlook_of(
 	return outlook;
 }
 
-static bool is_enough(const struct compared_cluster *side)
+static bool has_enough_hsms(const struct compared_cluster *side)
 {
 	return side->takes_one_hsm || side->cluster.n_partitions > 1;
 }
 
-int compare_ask_copy(struct compare *compare, enum side to, const struct key_object *key,
+int compare_check_replication(struct compare *compare, enum side to, const struct key_object *key,
     bool is_free, struct error *refusal, struct error *err)
 {
 	bool is_asymmetric = key->view.class != KEY_CLASS_SECRET;
 
-	if (!is_enough(&compare->sides[SIDE_SOURCE]) ||
-	    !is_enough(&compare->sides[SIDE_DESTINATION]))
+	if (!has_enough_hsms(&compare->sides[SIDE_SOURCE]) ||
+	    !has_enough_hsms(&compare->sides[SIDE_DESTINATION]))
 		error_raise(refusal, ERR_KEY_AVAILABILITY);
 	for (size_t i = 0; i < compare->sides[to].cluster.n_partitions && !refusal->code; i++) {
 		const struct partition_outlook outlook =
-		    outlook_of(compare, to, i, is_free, is_asymmetric);
+		    predict_key_counts(compare, to, i, is_free, is_asymmetric);
 		int rc = partition_check_insertable(
 		    &compare->sides[to].cluster.partitions[i], key, &outlook, refusal);
 
@@ -95,6 +95,6 @@ int compare_ask_copy(struct compare *compare, enum side to, const struct key_obj
 	 * comparison.
 	 */
 	if (!refusal->code)
-		ask_people(compare, to, key, refusal);
+		check_users_exist(compare, to, key, refusal);
 	return 0;
 }

@@ -29,7 +29,7 @@ static int open_key(
  * Sets 'refusal' if the key is inconsistent across the source's HSMs. Only the user can decide
  * which version of the key is correct.
  */
-static void ask_source(const struct merged_pair *pair, struct error *refusal)
+static void check_source_consistent(const struct merged_pair *pair, struct error *refusal)
 {
 	if (!is_full(pair, SIDE_SOURCE))
 		error_raisef(refusal, ERR_LAB,
@@ -62,7 +62,7 @@ static void refuse_copy(uint64_t reference, struct error *refusal)
  * If the source has the same key material under another reference, the key is never deleted.
  * Someone copied it deliberately, and applications may use it.
  */
-static int ask_deletion(struct compare *compare, const struct key_object *key,
+static int check_hsm_deletion(struct compare *compare, const struct key_object *key,
     const struct key_object *source, struct error *refusal, struct error *err)
 {
 	const struct key_record *original = NULL;
@@ -75,7 +75,7 @@ static int ask_deletion(struct compare *compare, const struct key_object *key,
 	if (compare->by_lists || !compare->is_apart)
 		rc = compare_find_in_source(compare, key, &record, &original, err);
 	if (rc == 0 && compare->by_lists && !original)
-		compare_doubt_deletion(compare, &record, refusal);
+		compare_check_twin_deletion(compare, &record, refusal);
 	if (original) {
 		refuse_copy(original->reference, refusal);
 	} else if (!refusal->code && !compare->deletes_last_copies) {
@@ -89,7 +89,7 @@ static int ask_deletion(struct compare *compare, const struct key_object *key,
 /*
  * Sets 'refusal' unless 'key delete' would succeed on the destination without losing key material.
  */
-static int ask_deletions(const struct merged_pair *pair, const struct key_object *source,
+static int check_deletion(const struct merged_pair *pair, const struct key_object *source,
     struct error *refusal, struct error *err)
 {
 	const struct merged_key *merged = pair->merged[SIDE_DESTINATION];
@@ -110,7 +110,7 @@ static int ask_deletions(const struct merged_pair *pair, const struct key_object
 			continue;
 		}
 		if (rc == 0) {
-			rc = ask_deletion(pair->compare, &key, source, refusal, err);
+			rc = check_hsm_deletion(pair->compare, &key, source, refusal, err);
 			key_object_done(&key);
 		}
 		if (!merged->differs)
@@ -123,7 +123,7 @@ static int ask_deletions(const struct merged_pair *pair, const struct key_object
  * Records that 'owner' has a key that will remain on the destination. Deleting that user would
  * delete the key, so no such command is suggested.
  */
-static void note_keeper(struct compare *compare, const char *owner)
+static void record_remaining_owner(struct compare *compare, const char *owner)
 {
 	struct pool *pool = &compare->found->pool;
 	const size_t n = compare->n_keepers;
@@ -170,7 +170,7 @@ static void report_unknown(const struct merged_pair *pair, const char *name,
 	};
 
 	if (!pair->merged[SIDE_SOURCE])
-		note_keeper(pair->compare, key->view.owner);
+		record_remaining_owner(pair->compare, key->view.owner);
 	report(pair, &difference, FIX_NONE, reason);
 }
 
@@ -187,7 +187,7 @@ static int report_absence(const struct merged_pair *pair, const char *name,
 	};
 	int rc = 0;
 
-	ask_source(pair, &refusal);
+	check_source_consistent(pair, &refusal);
 	if (!refusal.code && pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
 		    "The key can't be replicated, because the clusters are not clones. To see "
@@ -196,7 +196,8 @@ static int report_absence(const struct merged_pair *pair, const char *name,
 		    pair->compare->sides[SIDE_SOURCE].cluster.cluster_id,
 		    pair->compare->sides[SIDE_DESTINATION].cluster.cluster_id);
 	if (!refusal.code && !pair->compare->is_apart)
-		rc = compare_ask_copy(pair->compare, SIDE_DESTINATION, key, false, &refusal, err);
+		rc = compare_check_replication(
+		    pair->compare, SIDE_DESTINATION, key, false, &refusal, err);
 	if (rc == 0 && !refusal.code)
 		count_copy(pair->compare, SIDE_DESTINATION, &key->view);
 	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
@@ -230,13 +231,13 @@ static int report_surplus(const struct merged_pair *pair, const char *name,
 	struct error refusal = ERROR_INIT;
 	struct difference coverage = coverage_of(pair, name, key, SIDE_DESTINATION),
 			  difference = coverage;
-	int rc = ask_deletions(pair, NULL, &refusal, err);
+	int rc = check_deletion(pair, NULL, &refusal, err);
 
 	difference.kind = DIFFERENCE_KEY;
 	difference.source = "absent";
 	difference.destination = "present";
 	if (refusal.code)
-		note_keeper(pair->compare, key->view.owner);
+		record_remaining_owner(pair->compare, key->view.owner);
 	report(pair, &difference, FIX_KEY_DELETE, &refusal);
 	if (!is_full(pair, SIDE_DESTINATION))
 		report(pair, &coverage, FIX_KEY_DELETE, &refusal);
@@ -268,7 +269,7 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		error_raisef(&refusal, ERR_LAB,
 		    "The key can't be replicated, because neither cluster has it on every HSM");
 	else
-		rc = compare_ask_copy(pair->compare, side, other, false, &refusal, err);
+		rc = compare_check_replication(pair->compare, side, other, false, &refusal, err);
 	if (refusal.code == ERR_KEY_EXISTS)
 		error_raisef(&refusal, ERR_LAB,
 		    "Fix the key's other differences first. Until then, the key can't be "
@@ -283,13 +284,13 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
  * Explains why a key can't be replaced when the clusters are not clones. Replication is impossible
  * between such clusters, so the key can only be modified.
  */
-static void refuse_exchange(const struct merged_pair *pair, struct key_exchange *exchange)
+static void explain_no_replacement(const struct merged_pair *pair, struct key_exchange *exchange)
 {
 	const struct compared_cluster *side = &pair->compare->sides[SIDE_DESTINATION];
 	struct error *refusal = &exchange->refusal;
 
 	if (pair->merged[SIDE_SOURCE]->differs)
-		ask_source(pair, refusal);
+		check_source_consistent(pair, refusal);
 	else if (!is_full(pair, SIDE_DESTINATION))
 		error_raisef(refusal, ERR_LAB,
 		    "The key is inconsistent across the destination's HSMs. Repair the "
@@ -308,7 +309,7 @@ static void refuse_exchange(const struct merged_pair *pair, struct key_exchange 
  * Determines whether the destination's key can be deleted and then replicated again from the
  * source.
  */
-static int plan_exchange(const struct merged_pair *pair, const struct key_object *source,
+static int check_replacement(const struct merged_pair *pair, const struct key_object *source,
     struct key_exchange *exchange, struct error *err)
 {
 	int rc = 0;
@@ -325,15 +326,15 @@ static int plan_exchange(const struct merged_pair *pair, const struct key_object
 		return 0;
 	}
 	if (pair->compare->by_material) {
-		refuse_exchange(pair, exchange);
+		explain_no_replacement(pair, exchange);
 		return 0;
 	}
-	ask_source(pair, &exchange->refusal);
+	check_source_consistent(pair, &exchange->refusal);
 	if (!exchange->refusal.code)
-		rc = compare_ask_copy(
+		rc = compare_check_replication(
 		    pair->compare, SIDE_DESTINATION, source, true, &exchange->refusal, err);
 	if (rc == 0 && !exchange->refusal.code)
-		rc = ask_deletions(pair, source, &exchange->refusal, err);
+		rc = check_deletion(pair, source, &exchange->refusal, err);
 	if (exchange->refusal.code && is_full(pair, SIDE_SOURCE))
 		(void)error_raisef(&exchange->refusal, ERR_LAB,
 		    "This difference can't be fixed in place, and the key can't safely be "
@@ -353,17 +354,17 @@ static int compare_both(const struct merged_pair *pair, const char *name,
 	int rc;
 
 	if (pair->compare->by_lists) {
-		exchange.doubt =
-		    compare_doubt_keys(pair, (const struct key_object *[]){source, destination});
-		compare_tell_doubt(pair, &exchange.doubt, source->view.label);
+		exchange.doubt = compare_find_unknown_properties(
+		    pair, (const struct key_object *[]){source, destination});
+		compare_report_unknown_key(pair, &exchange.doubt, source->view.label);
 	}
-	rc = plan_exchange(pair, source, &exchange, err);
+	rc = check_replacement(pair, source, &exchange, err);
 	if (rc == 0)
 		rc = compare_key_objects(pair->compare,
 		    &side->cluster.partitions[pair->merged[SIDE_DESTINATION]->first], source,
 		    destination, &exchange, &is_replaced, err);
 	if (rc == 0 && !is_replaced)
-		note_keeper(pair->compare, destination->view.owner);
+		record_remaining_owner(pair->compare, destination->view.owner);
 	if (rc != 0 || (is_full(pair, SIDE_SOURCE) && is_full(pair, SIDE_DESTINATION)))
 		return rc;
 	if (!is_full(pair, SIDE_SOURCE))
@@ -408,7 +409,7 @@ int compare_merged_pair(const struct merged_pair *pair, struct error *err)
 	if (rc != 0)
 		return rc;
 	key_reference_text(key.view.reference, name);
-	if ((!a || !b) && pair->compare->by_lists && compare_doubt_absence(pair, &doubt)) {
+	if ((!a || !b) && pair->compare->by_lists && compare_may_exist_on_both(pair, &doubt)) {
 		report_unknown(pair, name, &key, &doubt);
 	} else if (!a) {
 		rc = report_surplus(pair, name, &key, err);
@@ -439,7 +440,7 @@ int compare_count_missing(const struct merged_pair *pair, struct error *err)
 	rc = open_key(pair, SIDE_SOURCE, &key, err);
 	if (rc != 0)
 		return rc;
-	rc = compare_ask_copy(compare, SIDE_DESTINATION, &key, true, &refusal, err);
+	rc = compare_check_replication(compare, SIDE_DESTINATION, &key, true, &refusal, err);
 	if (rc == 0 && (!refusal.code || refusal.code == ERR_KEY_LIMIT ||
 			   refusal.cause == CAUSE_USER_ABSENT)) {
 		compare->missing_keys.total++;

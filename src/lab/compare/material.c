@@ -24,7 +24,7 @@ static const uint64_t traits[] = {
 };
 
 /* If the inventory doesn't identify a key's material, fall back to matching keys by label. */
-static const struct key_round namesakes[] = {
+static const struct key_round label_rounds[] = {
     {KIND_FACTS | BY_NAME | OWNER | SETTING_FACTS, POSSIBLE_MATERIAL},
     {KIND_FACTS | BY_NAME | OWNER, POSSIBLE_MATERIAL},
     {KIND_FACTS | BY_NAME, POSSIBLE_MATERIAL},
@@ -69,7 +69,7 @@ int compare_pair_by_material(struct compare *compare, struct key_pairs *pairs, s
 	pair_by_traits(pool, &pairing, EQUAL_FINGERPRINT);
 	if (compare->by_lists) {
 		pair_by_traits(pool, &pairing, ALIKE_MATERIAL);
-		key_pair_rounds(pool, &pairing, namesakes, ARRAY_LENGTH(namesakes));
+		key_pair_rounds(pool, &pairing, label_rounds, ARRAY_LENGTH(label_rounds));
 	}
 	if (!pairing.originals || !pairing.copies || pool->failed)
 		return error_raise(err, ERR_MEMORY);

@@ -1,4 +1,4 @@
-# Differences between two clusters, and the commands that fix them.
+# Finds the differences between two clusters, and the commands that fix them.
 
 sources = files(
   'ask.c',

@@ -174,21 +174,21 @@ bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute at
  * Determines which properties of two matched keys are unknown. 'keys' must be the two keys that
  * 'pair' refers to.
  */
-struct key_doubt compare_doubt_keys(
+struct key_doubt compare_find_unknown_properties(
     const struct merged_pair *pair, const struct key_object *const keys[SIDES]);
 /* Adds DIFFERENCE_UNKNOWN entries for the key's unknown properties. */
-void compare_tell_doubt(
+void compare_report_unknown_key(
     const struct merged_pair *pair, const struct key_doubt *doubt, const char *label);
 /*
  * For a key that was found on only one cluster, returns true and sets 'reason' if the other real
  * cluster might also have the key.
  */
-bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason);
+bool compare_may_exist_on_both(const struct merged_pair *pair, struct error *reason);
 /*
  * Sets 'refusal' if deleting the destination's key is unsafe, because the key might be a copy of a
  * source key or some of its attributes are unknown.
  */
-void compare_doubt_deletion(
+void compare_check_twin_deletion(
     const struct compare *compare, const struct key_record *key, struct error *refusal);
 
 /* Compares the trust anchors and the mutual TLS enforcement level. */
@@ -289,8 +289,8 @@ MUST_CHECK int compare_count_missing(const struct merged_pair *pair, struct erro
  * true, the check assumes that any existing key with the same reference was deleted. Returns an
  * error only if the check itself fails.
  */
-MUST_CHECK int compare_ask_copy(struct compare *compare, enum side to, const struct key_object *key,
-    bool is_free, struct error *refusal, struct error *err);
+MUST_CHECK int compare_check_replication(struct compare *compare, enum side to,
+    const struct key_object *key, bool is_free, struct error *refusal, struct error *err);
 /* Returns the explanation to display for a command that would be rejected. */
 const char *compare_reason(const struct error *refusal);
 

@@ -11,7 +11,7 @@
  * Returns the reason why the inventory's data about the key is unreliable, or NULL if the data is
  * reliable.
  */
-static const char *doubt_listing(const struct key_record *key)
+static const char *explain_unreliable_key(const struct key_record *key)
 {
 	if (key->provenance != PROVENANCE_LISTED || !key->listed)
 		return NULL;
@@ -50,7 +50,7 @@ static void forget_inherited(struct key_doubt *doubt, const struct key_object *c
 	}
 }
 
-struct key_doubt compare_doubt_keys(
+struct key_doubt compare_find_unknown_properties(
     const struct merged_pair *pair, const struct key_object *const keys[SIDES])
 {
 	const struct key_record *a = compare_record_of(pair, SIDE_SOURCE);
@@ -61,7 +61,7 @@ struct key_doubt compare_doubt_keys(
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++) {
 		const struct key_record *key = i == SIDE_SOURCE ? a : b;
 
-		doubt.reason = doubt.reason ? doubt.reason : doubt_listing(key);
+		doubt.reason = doubt.reason ? doubt.reason : explain_unreliable_key(key);
 		doubt.real[i] = key->listed ? key->listed : key;
 		doubt.presumed[i] =
 		    presumed_of(key) & ~(pair->compare->by_material ? ORIGIN_FACTS : 0);
@@ -91,7 +91,7 @@ bool compare_shows_material(const struct key_doubt *doubt, enum key_attribute at
  * Reports all of a key's unknown attributes as one difference. Separate differences would flood the
  * output, because Client SDK 3 omits several attributes of every key.
  */
-static void tell_presumed(
+static void report_unknown_attributes(
     struct compare *compare, const struct key_doubt *doubt, struct difference difference)
 {
 	const uint64_t presumed = doubt->presumed[SIDE_SOURCE] | doubt->presumed[SIDE_DESTINATION];
@@ -120,7 +120,7 @@ static void tell_presumed(
 	bytes_done(&reason);
 }
 
-void compare_tell_doubt(
+void compare_report_unknown_key(
     const struct merged_pair *pair, const struct key_doubt *doubt, const char *label)
 {
 	char names[SIDES][KEY_REFERENCE_SIZE];
@@ -140,14 +140,14 @@ void compare_tell_doubt(
 		key_reference_text(pair->merged[i]->handle, names[i]);
 	if (doubt->reason)
 		compare_add(pair->compare, &difference);
-	tell_presumed(pair->compare, doubt, difference);
+	report_unknown_attributes(pair->compare, doubt, difference);
 }
 
 /*
  * Returns true and sets 'reason' if the cluster has a key that might have the same key material as
  * 'key'.
  */
-static bool find_lookalike(const struct compare *compare, enum side side,
+static bool find_possible_copy(const struct compare *compare, enum side side,
     const struct key_record *key, struct error *reason)
 {
 	const char *why = NULL;
@@ -163,7 +163,7 @@ static bool find_lookalike(const struct compare *compare, enum side side,
 	return true;
 }
 
-bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
+bool compare_may_exist_on_both(const struct merged_pair *pair, struct error *reason)
 {
 	const struct compare *compare = pair->compare;
 	const enum side has = pair->merged[SIDE_SOURCE] ? SIDE_SOURCE : SIDE_DESTINATION;
@@ -172,7 +172,7 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 
 	if (compare->by_material &&
 	    !key_index_find(&compare->sides[lacks].index, key, MATCH_SAME, NULL) &&
-	    find_lookalike(compare, lacks, key, reason))
+	    find_possible_copy(compare, lacks, key, reason))
 		return true;
 	/* The real cluster can't have a key that was generated in the simulator. */
 	if (!compare_has_gaps(compare, lacks) ||
@@ -185,12 +185,12 @@ bool compare_doubt_absence(const struct merged_pair *pair, struct error *reason)
 	return true;
 }
 
-void compare_doubt_deletion(
+void compare_check_twin_deletion(
     const struct compare *compare, const struct key_record *key, struct error *refusal)
 {
-	if (doubt_listing(key))
-		error_raisef(refusal, ERR_LAB, "%s", doubt_listing(key));
-	else if (!find_lookalike(compare, SIDE_SOURCE, key, refusal) && presumed_of(key) != 0)
+	if (explain_unreliable_key(key))
+		error_raisef(refusal, ERR_LAB, "%s", explain_unreliable_key(key));
+	else if (!find_possible_copy(compare, SIDE_SOURCE, key, refusal) && presumed_of(key) != 0)
 		error_raisef(refusal, ERR_LAB,
 		    "The inventory is missing some of the key's attributes, so it might not be "
 		    "safe to delete the key");

@@ -132,7 +132,7 @@ const char *compare_doubt_user(const struct compare *compare, enum side side, co
  * Reports that a cluster-wide property is unknown for at least one cluster. Does nothing if both
  * entries of 'is_unknown' are false.
  */
-static void tell(
+static void report_unknown_property(
     struct compare *compare, const bool is_unknown[SIDES], const char *member, const char *reason)
 {
 	const enum side named = is_unknown[SIDE_SOURCE] ? SIDE_SOURCE : SIDE_DESTINATION;
@@ -153,7 +153,7 @@ static void tell(
  * Reports a setting that the inventory doesn't show. Replicas from older versions of localhsm are
  * skipped, because compare_tell_gaps() reports each of them only once.
  */
-static void tell_unknown_setting(
+static void report_unknown_setting(
     struct compare *compare, enum shown_fact setting, enum difference_kind kind, const char *reason)
 {
 	bool is_unknown[SIDES];
@@ -161,7 +161,7 @@ static void tell_unknown_setting(
 	for (enum side i = SIDE_SOURCE; i < SIDES; i++)
 		is_unknown[i] = !compare_knows(compare, setting) && !lacks_facts(compare, i) &&
 				!twin_record_shows(record_of(compare, i), setting);
-	tell(compare, is_unknown, difference_kind_name(kind), reason);
+	report_unknown_property(compare, is_unknown, difference_kind_name(kind), reason);
 }
 
 void compare_tell_gaps(struct compare *compare)
@@ -173,23 +173,23 @@ void compare_tell_gaps(struct compare *compare)
 		gaps[i] = compare_has_gaps(compare, i);
 		clones[i] = !old[i] && presumes_clones(compare);
 	}
-	tell(compare, old, "facts",
+	report_unknown_property(compare, old, "facts",
 	    "An earlier version of localhsm created the twin (local replica) without recording "
 	    "which values came from the real cluster. Create the twin again");
-	tell(compare, gaps, "lists",
+	report_unknown_property(compare, gaps, "lists",
 	    "The inventory is missing data, so the real cluster might have more users and keys. "
 	    "The output of 'localhsm twin' lists the missing data");
-	tell(compare, clones, "clones",
+	report_unknown_property(compare, clones, "clones",
 	    "localhsm assumes that the clusters are clones because they have a key in common. To "
 	    "confirm this, add the complete 'describe-clusters' output, including the cluster "
 	    "certificates, to the inventory");
-	tell_unknown_setting(compare, SHOWN_QUORUM, DIFFERENCE_QUORUM_VALUE,
+	report_unknown_setting(compare, SHOWN_QUORUM, DIFFERENCE_QUORUM_VALUE,
 	    "The inventory doesn't show the real cluster's quorum values. Add the output of "
 	    "'quorum token-sign list-quorum-values' to the inventory");
-	tell_unknown_setting(compare, SHOWN_ANCHORS, DIFFERENCE_TRUST_ANCHOR,
+	report_unknown_setting(compare, SHOWN_ANCHORS, DIFFERENCE_TRUST_ANCHOR,
 	    "The inventory doesn't show the real cluster's trust anchors. Add the output of "
 	    "'cluster mtls list-trust-anchors' to the inventory");
-	tell_unknown_setting(compare, SHOWN_MTLS, DIFFERENCE_MTLS,
+	report_unknown_setting(compare, SHOWN_MTLS, DIFFERENCE_MTLS,
 	    "The inventory doesn't show whether the real cluster enforces mutual TLS. Add the "
 	    "output of 'cluster mtls get-enforcement' to the inventory");
 }

@@ -48,30 +48,31 @@ JSON_ROW(put_flow, FLOW_COLUMNS, const struct movement_flow *flow)
 	X(TEXT, "detail", downgrade->detail)
 JSON_ROW(put_downgrade, DOWNGRADE_COLUMNS, const struct downgrade *downgrade)
 
-static const char *const way_names[] = {[WAY_ROLLED_BACK] = "rolled-back",
-    [WAY_IN_PLACE] = "in-place",
-    [WAY_EXPIRED] = "expired",
-    [WAY_SOURCE] = "source",
-    [WAY_BACKUP] = "backup",
-    [WAY_NONE] = "none"};
+static const char *const recovery_names[] = {[RECOVERY_ROLLED_BACK] = "rolled-back",
+    [RECOVERY_IN_PLACE] = "in-place",
+    [RECOVERY_EXPIRED] = "expired",
+    [RECOVERY_SOURCE] = "source",
+    [RECOVERY_BACKUP] = "backup",
+    [RECOVERY_NONE] = "none"};
 
-static int64_t deadline_of(const struct way_back *back, enum way way)
+static int64_t deadline_of(const struct rollback *back, enum recovery_method method)
 {
-	return way == WAY_BACKUP ? back->backup_until : back->rollback_until;
+	return method == RECOVERY_BACKUP ? back->backup_until : back->rollback_until;
 }
 
-#define WAY_BACK_COLUMNS(X, IF)                                                                    \
+#define ROLLBACK_COLUMNS(X, IF)                                                                    \
 	X(TEXT, "cluster-id", site->id)                                                            \
-	X(TEXT, "way", way_names[way])                                                             \
-	IF(deadline_of(&site->way_back, way) != 0, TIME, "deadline",                               \
-	    deadline_of(&site->way_back, way))                                                     \
-	X(NONEMPTY, "backup-id", site->way_back.backup_id)                                         \
-	IF(site->way_back.presumes_contents, BOOL, "backup-presumed", true)                        \
-	IF(way == WAY_BACKUP && site->way_back.presumes_retention, BOOL, "deadline-presumed",      \
-	    true)                                                                                  \
-	X(NUMBER, "keys-gone", site->way_back.n_gone)                                              \
-	X(NUMBER, "keys-in-backups", site->way_back.n_in_backups)
-JSON_ROW(put_way_back, WAY_BACK_COLUMNS, const struct movement_site *site, enum way way)
+	X(TEXT, "way", recovery_names[method])                                                     \
+	IF(deadline_of(&site->rollback, method) != 0, TIME, "deadline",                            \
+	    deadline_of(&site->rollback, method))                                                  \
+	X(NONEMPTY, "backup-id", site->rollback.backup_id)                                         \
+	IF(site->rollback.presumes_contents, BOOL, "backup-presumed", true)                        \
+	IF(method == RECOVERY_BACKUP && site->rollback.presumes_retention, BOOL,                   \
+	    "deadline-presumed", true)                                                             \
+	X(NUMBER, "keys-gone", site->rollback.n_gone)                                              \
+	X(NUMBER, "keys-in-backups", site->rollback.n_in_backups)
+JSON_ROW(
+    put_rollback, ROLLBACK_COLUMNS, const struct movement_site *site, enum recovery_method method)
 
 #define TWIN_COLUMNS(X, IF)                                                                        \
 	X(TEXT, "cluster-id", site->id)                                                            \
@@ -122,8 +123,9 @@ static bool is_complete(const struct movement *movement)
 	X(LIST, "flows", EACH(all->n_flows), put_flow, &all->flows[i])                             \
 	X(LIST, "lowered", EACH(all->n_downgrades), put_downgrade, &all->downgrades[i])            \
 	X(LIST, "rollback",                                                                        \
-	    EACH_IF(all->n_sites, movement_way_back(&all->sites[i]) != WAY_NOT_NEEDED),            \
-	    put_way_back, &all->sites[i], movement_way_back(&all->sites[i]))                       \
+	    EACH_IF(                                                                               \
+		all->n_sites, movement_recovery_method(&all->sites[i]) != RECOVERY_NOT_NEEDED),    \
+	    put_rollback, &all->sites[i], movement_recovery_method(&all->sites[i]))                \
 	X(LIST, "keys", EACH(all->n_keys), put_key, &all->keys[i])
 JSON_ROW(put_movement, MOVEMENT_COLUMNS, const struct movement *all)
 
@@ -166,33 +168,33 @@ JSON_ROW(put_command, COMMAND_COLUMNS, const struct journal_command *command)
 JSON_ROW(put_difference, DIFFERENCE_COLUMNS, const struct journal_difference *difference)
 
 #define GUESS_COLUMNS(X, IF)                                                                       \
-	IF(!met->is_refusal, TEXT, "guess", met->text)                                             \
-	IF(met->is_refusal, TEXT, "refusal", met->text)                                            \
-	X(NUMBER, "commands", met->count)
-JSON_ROW(put_guess, GUESS_COLUMNS, const struct met_guess *met)
+	IF(!usage->is_error_message, TEXT, "guess", usage->text)                                   \
+	IF(usage->is_error_message, TEXT, "refusal", usage->text)                                  \
+	X(NUMBER, "commands", usage->count)
+JSON_ROW(put_guess, GUESS_COLUMNS, const struct guess_usage *usage)
 
 #define LENIENCY_COLUMNS(X, IF)                                                                    \
-	X(TEXT, "leniency", met->text)                                                             \
-	IF(met->leniency, TEXT, "on-aws", met->leniency->aws)                                      \
-	X(NUMBER, "commands", met->count)
-JSON_ROW(put_leniency, LENIENCY_COLUMNS, const struct met_guess *met)
+	X(TEXT, "leniency", usage->text)                                                           \
+	IF(usage->leniency, TEXT, "on-aws", usage->leniency->aws)                                  \
+	X(NUMBER, "commands", usage->count)
+JSON_ROW(put_leniency, LENIENCY_COLUMNS, const struct guess_usage *usage)
 
 #define REHEARSAL_COLUMNS(X, IF)                                                                   \
-	X(TEXT, "journal", rehearsal->whole.is_on ? "on" : "off")                                  \
-	X(TIME, "began", rehearsal->whole.began)                                                   \
+	X(TEXT, "journal", rehearsal->full_journal.is_on ? "on" : "off")                           \
+	X(TIME, "began", rehearsal->full_journal.began)                                            \
 	IF(rehearsal->gap.exists, TEXT, "logs", "changes")                                         \
 	IF(rehearsal->gap.until != 0, TIME, "logs-until", rehearsal->gap.until)                    \
-	X(NUMBER, "refused", rehearsal->n_refused)                                                 \
-	X(NUMBER, "seconds", (uint64_t)(rehearsal->whole.lasts / USEC_PER_SEC))                    \
-	X(DECIMAL, "hsm-hours", (int64_t)(rehearsal->whole.hsm_hours * MILLION))                   \
+	X(NUMBER, "refused", rehearsal->n_failed)                                                  \
+	X(NUMBER, "seconds", (uint64_t)(rehearsal->full_journal.lasts / USEC_PER_SEC))             \
+	X(DECIMAL, "hsm-hours", (int64_t)(rehearsal->full_journal.hsm_hours * MILLION))            \
 	IF(rehearsal->options.has_price, DECIMAL, "cost", (int64_t)(rehearsal->cost * MILLION))    \
 	X(OBJECT, "migration", put_movement, &rehearsal->movement)                                 \
-	X(LIST, "commands", EACH(rehearsal->whole.n_commands), put_command,                        \
-	    &rehearsal->whole.commands[i])                                                         \
-	X(LIST, "changes-without-command", EACH(rehearsal->whole.n_others), put_change,            \
-	    &rehearsal->whole.others[i])                                                           \
-	X(LIST, "differences", EACH(rehearsal->whole.n_differences), put_difference,               \
-	    &rehearsal->whole.differences[i])                                                      \
+	X(LIST, "commands", EACH(rehearsal->full_journal.n_commands), put_command,                 \
+	    &rehearsal->full_journal.commands[i])                                                  \
+	X(LIST, "changes-without-command", EACH(rehearsal->full_journal.n_others), put_change,     \
+	    &rehearsal->full_journal.others[i])                                                    \
+	X(LIST, "differences", EACH(rehearsal->full_journal.n_differences), put_difference,        \
+	    &rehearsal->full_journal.differences[i])                                               \
 	X(LIST, "guesses", EACH(rehearsal->guesses.count), put_guess, &rehearsal->guesses.at[i])   \
 	X(LIST, "leniencies", EACH(rehearsal->leniencies.count), put_leniency,                     \
 	    &rehearsal->leniencies.at[i])

@@ -1,4 +1,4 @@
-# What a rehearsal did and where its keys went, for localhsm report.
+# Summarizes a practice migration and where its keys were copied, for 'localhsm report'.
 
 sources = files(
   'counted.c',
@@ -12,15 +12,15 @@ sources = files(
   'movement/outcome.c',
   'movement/protection.c',
   'movement/record.c',
+  'movement/rollback.c',
   'movement/signing.c',
   'movement/sites.c',
   'movement/twins.c',
-  'movement/way-back.c',
   'page/keys.c',
   'page/log.c',
   'page/losses.c',
   'page/page.c',
+  'page/rollback.c',
   'page/verdict.c',
-  'page/way-back.c',
 )
 rehearsal = static_library('rehearsal', sources, kwargs: layer)

@@ -11,7 +11,7 @@
 
 /* Writes a time in the format "2026-01-31 09:24 UTC". */
 
-void say_time(struct page *page, int64_t time);
+void rehearsal_say_time(struct page *page, int64_t time);
 
 struct words {
 	const char *name; /* The enumerated value in JSON output, which must not change. */
@@ -35,16 +35,16 @@ void movement_headline(const struct movement *movement, struct bytes *out);
 size_t movement_total(const struct movement *movement);
 bool movement_has_twins(const struct movement *movement);
 
-enum way {
-	WAY_NOT_NEEDED,
-	WAY_ROLLED_BACK,
-	WAY_IN_PLACE,
-	WAY_EXPIRED, /* The in-place migration can no longer be rolled back. */
-	WAY_SOURCE,  /* The source still has all its keys, so clients can switch back to it. */
-	WAY_BACKUP,
-	WAY_NONE,
+enum recovery_method {
+	RECOVERY_NOT_NEEDED,
+	RECOVERY_ROLLED_BACK,
+	RECOVERY_IN_PLACE,
+	RECOVERY_EXPIRED, /* The in-place migration can no longer be rolled back. */
+	RECOVERY_SOURCE,  /* The source still has all its keys, so clients can switch back to it. */
+	RECOVERY_BACKUP,
+	RECOVERY_NONE,
 };
-enum way movement_way_back(const struct movement_site *site);
+enum recovery_method movement_recovery_method(const struct movement_site *site);
 
 /*
  * Returns the height of the diagram, which has one row for each source and one for each flow of
@@ -59,7 +59,7 @@ size_t rehearsal_flow_rows(const struct movement *movement);
  */
 void rehearsal_put_verdict(struct page *page, const struct rehearsal *rehearsal);
 void rehearsal_put_flow(struct page *page, const struct movement *movement, bool in_details);
-void rehearsal_put_way_back(struct page *page, const struct movement *movement, bool in_details);
+void rehearsal_put_rollback(struct page *page, const struct movement *movement, bool in_details);
 void rehearsal_put_key_facts(struct page *page, const struct movement *movement);
 void rehearsal_put_keys(struct page *page, const struct movement *movement, bool shows_all);
 void rehearsal_put_loss_fact(struct page *page, const struct movement *movement);

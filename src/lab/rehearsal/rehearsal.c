@@ -16,37 +16,38 @@
  * Compare by identity where possible, because an older version may have recorded the same entry
  * with different wording.
  */
-static bool is_met(const struct met_guess *met, const struct journal_line *line)
+static bool is_same_entry(const struct guess_usage *usage, const struct journal_line *line)
 {
 	if (line->leniency)
-		return met->leniency == line->leniency;
-	return strlen(met->text) == line->len && memcmp(met->text, line->text, line->len) == 0;
+		return usage->leniency == line->leniency;
+	return strlen(usage->text) == line->len && memcmp(usage->text, line->text, line->len) == 0;
 }
 
-static void add_met(
-    struct pool *pool, struct met_list *list, bool is_refusal, const struct journal_line *line)
+static void count_usage(struct pool *pool, struct guess_usages *list, bool is_error_message,
+    const struct journal_line *line)
 {
 	for (size_t i = 0; i < list->count; i++) {
-		if (list->at[i].is_refusal == is_refusal && is_met(&list->at[i], line)) {
+		if (list->at[i].is_error_message == is_error_message &&
+		    is_same_entry(&list->at[i], line)) {
 			list->at[i].count++;
 			return;
 		}
 	}
-	*POOL_ADD(pool, list->at, list->count) = (struct met_guess){
-	    pool_copy(pool, line->text, line->len), line->leniency, is_refusal, 1};
+	*POOL_ADD(pool, list->at, list->count) = (struct guess_usage){
+	    pool_copy(pool, line->text, line->len), line->leniency, is_error_message, 1};
 }
 
-static void add_leniencies(struct pool *pool, struct met_list *list, const char *at)
+static void add_leniencies(struct pool *pool, struct guess_usages *list, const char *at)
 {
 	for (struct journal_line line; rehearsal_next_line(&at, true, &line);)
-		add_met(pool, list, false, &line);
+		count_usage(pool, list, false, &line);
 }
 
 /*
  * Adds the leniencies that were recorded outside any command, with a command count of 0. This
  * resets all counts, so call it before adding any command.
  */
-static void add_others(struct pool *pool, struct met_list *list, const char *at)
+static void add_others(struct pool *pool, struct guess_usages *list, const char *at)
 {
 	add_leniencies(pool, list, at);
 	for (size_t i = 0; i < list->count; i++)
@@ -58,7 +59,7 @@ static void add_others(struct pool *pool, struct met_list *list, const char *at)
  * unconfirmed, the message itself is listed.
  */
 static void add_guesses(
-    struct pool *pool, struct met_list *list, const struct journal_command *command)
+    struct pool *pool, struct guess_usages *list, const struct journal_command *command)
 {
 	const struct journal_line refusal = {command->refusal, strlen(command->refusal)};
 	const char *at = command->guesses;
@@ -68,27 +69,27 @@ static void add_guesses(
 		if (line.is_guessed_message)
 			is_guessed = true;
 		else
-			add_met(pool, list, false, &line);
+			count_usage(pool, list, false, &line);
 	}
 	if (is_guessed)
-		add_met(pool, list, true, &refusal);
+		count_usage(pool, list, true, &refusal);
 }
 
 static void summarize(struct rehearsal *rehearsal)
 {
 	struct journal_report *counted = &rehearsal->journal;
 
-	*counted = rehearsal->whole;
+	*counted = rehearsal->full_journal;
 	counted->commands = NULL;
 	counted->n_commands = 0;
 	add_others(&rehearsal->pool, &rehearsal->leniencies, rehearsal->journal.other_guesses);
-	for (size_t i = 0; i < rehearsal->whole.n_commands; i++) {
-		const struct journal_command *command = &rehearsal->whole.commands[i];
+	for (size_t i = 0; i < rehearsal->full_journal.n_commands; i++) {
+		const struct journal_command *command = &rehearsal->full_journal.commands[i];
 
 		if (rehearsal_counts(command)) {
 			*POOL_ADD(&rehearsal->pool, counted->commands, counted->n_commands) =
 			    *command;
-			rehearsal->n_refused += command->status != 0;
+			rehearsal->n_failed += command->status != 0;
 			rehearsal->n_library_calls += rehearsal_is_library_call(command);
 		}
 		add_guesses(&rehearsal->pool, &rehearsal->guesses, command);
@@ -100,7 +101,7 @@ void rehearsal_done(struct rehearsal *rehearsal)
 {
 	pool_done(&rehearsal->pool);
 	movement_done(&rehearsal->movement);
-	journal_report_done(&rehearsal->whole);
+	journal_report_done(&rehearsal->full_journal);
 }
 
 int rehearsal_read(struct estate *estate, const struct rehearsal_options *options,
@@ -108,17 +109,18 @@ int rehearsal_read(struct estate *estate, const struct rehearsal_options *option
 {
 	int rc;
 
-	*rehearsal = (struct rehearsal){.options = *options, .whole = JOURNAL_REPORT_INIT};
-	rc = estate_journal_read(
-	    estate, USEC_PER_SEC / (int64_t)options->calls_per_second, &rehearsal->whole, err);
+	*rehearsal = (struct rehearsal){.options = *options, .full_journal = JOURNAL_REPORT_INIT};
+	rc = estate_journal_read(estate, USEC_PER_SEC / (int64_t)options->calls_per_second,
+	    &rehearsal->full_journal, err);
 	if (rc == 0)
-		rc = movement_read(estate, rehearsal->whole.began, &rehearsal->movement, err);
+		rc =
+		    movement_read(estate, rehearsal->full_journal.began, &rehearsal->movement, err);
 	if (rc == 0)
-		rc = estate_log_gap(estate, rehearsal->whole.began, &rehearsal->gap, err);
-	rehearsal->cost = options->price * rehearsal->whole.hsm_hours;
+		rc = estate_log_gap(estate, rehearsal->full_journal.began, &rehearsal->gap, err);
+	rehearsal->cost = options->price * rehearsal->full_journal.hsm_hours;
 	if (rc != 0)
 		return rc;
 	summarize(rehearsal);
-	movement_find_twin_signatures(&rehearsal->movement, &rehearsal->whole);
+	movement_find_twin_signatures(&rehearsal->movement, &rehearsal->full_journal);
 	return pool_check(&rehearsal->pool, err);
 }

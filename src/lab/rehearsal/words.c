@@ -40,7 +40,7 @@ const struct downgrade_words downgrade_words[DOWNGRADE_KINDS] = {EACH_DOWNGRADE(
 #define PRESUMPTION_ROW(constant, name, text) [constant] = {name, text},
 const struct words presumption_words[PRESUMPTIONS] = {EACH_PRESUMPTION(PRESUMPTION_ROW)};
 
-void say_time(struct page *page, int64_t time)
+void rehearsal_say_time(struct page *page, int64_t time)
 {
 	char text[TIME_TEXT_SIZE];
 
@@ -69,7 +69,7 @@ bool movement_has_twins(const struct movement *movement)
 static void write_counts(const struct movement *movement, struct bytes *out)
 {
 	const size_t total = movement_total(movement), migrated = movement->counts[OUTCOME_MOVED];
-	const size_t source_only = movement->counts[OUTCOME_LEFT] - movement->n_elsewhere;
+	const size_t source_only = movement->counts[OUTCOME_LEFT] - movement->n_deleted_from_source;
 
 	if (total == 0) {
 		bytes_append_text(out, "The source had no keys to migrate.");
@@ -145,7 +145,7 @@ static void write_losses(const struct movement *movement, struct bytes *out)
 void movement_headline(const struct movement *movement, struct bytes *out)
 {
 	const size_t deleted = movement->counts[OUTCOME_DELETED];
-	const size_t elsewhere = movement->n_elsewhere;
+	const size_t elsewhere = movement->n_deleted_from_source;
 	const size_t unknown = movement->counts[OUTCOME_UNKNOWN];
 
 	write_result(movement, out);
@@ -173,15 +173,15 @@ void movement_headline(const struct movement *movement, struct bytes *out)
 		    out, " The result is incomplete, because the inventory is missing data.");
 }
 
-enum way movement_way_back(const struct movement_site *site)
+enum recovery_method movement_recovery_method(const struct movement_site *site)
 {
-	const struct way_back *way = &site->way_back;
+	const struct rollback *rollback = &site->rollback;
 
 	if (site->in_place == IN_PLACE_ROLLED_BACK && !site->is_source)
-		return WAY_ROLLED_BACK;
-	if (way->rollback_until != 0 && !site->is_deleted)
-		return way->can_roll_back ? WAY_IN_PLACE : WAY_EXPIRED;
-	if (way->n_gone > 0)
-		return way->n_in_backups > 0 ? WAY_BACKUP : WAY_NONE;
-	return site->is_source && !site->is_deleted ? WAY_SOURCE : WAY_NOT_NEEDED;
+		return RECOVERY_ROLLED_BACK;
+	if (rollback->rollback_until != 0 && !site->is_deleted)
+		return rollback->can_roll_back ? RECOVERY_IN_PLACE : RECOVERY_EXPIRED;
+	if (rollback->n_gone > 0)
+		return rollback->n_in_backups > 0 ? RECOVERY_BACKUP : RECOVERY_NONE;
+	return site->is_source && !site->is_deleted ? RECOVERY_SOURCE : RECOVERY_NOT_NEEDED;
 }

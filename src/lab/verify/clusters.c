@@ -94,7 +94,7 @@ static const char *find_only_other(const struct verification *verification, bool
 	for (size_t i = 0; i < verification->listed.n_clusters; i++) {
 		const struct listed_cluster *cluster = &verification->listed.clusters[i];
 
-		if (!is_plain_word(cluster->cluster_id) ||
+		if (!verify_is_plain_word(cluster->cluster_id) ||
 		    strcmp(cluster->cluster_id, verification->source.id) == 0 ||
 		    !listed_cluster_has_contents(cluster) ||
 		    (needs_tag && !has_runbook_tag(cluster)))
@@ -136,7 +136,7 @@ static int check_given_id(const struct verification *verification, struct error 
 		    "This plan already specifies the destination (%s), so omit "
 		    "--destination-cluster-id",
 		    planned ? planned : "KMS");
-	if (!is_plain_word(given) || strcmp(given, verification->source.id) == 0)
+	if (!verify_is_plain_word(given) || strcmp(given, verification->source.id) == 0)
 		return error_raisef(err, ERR_VERIFY,
 		    "--destination-cluster-id must be the ID or name of the new cluster, which "
 		    "can't be the source cluster");
@@ -156,7 +156,7 @@ static void compare_setting(struct verification *verification, enum shown_fact f
 	    strcmp(planned, listed) != 0)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination's %s is %s, but the plan specifies %s.", name,
-		    is_plain_word(listed) ? listed : "unrecognized", planned);
+		    verify_is_plain_word(listed) ? listed : "unrecognized", planned);
 }
 
 static void check_hsm_count(struct verification *verification)

@@ -34,28 +34,28 @@ const char *verify_topic_name(enum topic topic)
 }
 
 /* Returns the JSON name of a final state, or NULL for STATE_NONE. */
-static const char *end_name(enum end end)
+static const char *state_name(enum final_state state)
 {
-	static const char *const names[ENDS] = {
-	    [END_GAP] = "gap",
-	    [END_FAILED] = "failed",
-	    [END_MET] = "met",
-	    [END_MET_BY_RUN] = "met",
-	    [END_LIMIT] = "limit",
-	    [END_WAIVED] = "waived",
+	static const char *const names[FINAL_STATES] = {
+	    [STATE_MISSING_DATA] = "gap",
+	    [STATE_FAILED] = "failed",
+	    [STATE_VERIFIED] = "met",
+	    [STATE_VERIFIED_BY_RUNBOOK] = "met",
+	    [STATE_UNVERIFIABLE] = "limit",
+	    [STATE_NOT_REQUIRED] = "waived",
 	};
 
-	return names[end];
+	return names[state];
 }
 
-#define ENDS_COLUMNS(X, IF)                                                                        \
-	X(NUMBER, "proved-by-lists", ends[END_MET])                                                \
-	X(NUMBER, "proved-by-run", ends[END_MET_BY_RUN])                                           \
-	X(NUMBER, "not-proved", ends[END_LIMIT])                                                   \
-	X(NUMBER, "waived", ends[END_WAIVED])                                                      \
-	X(NUMBER, "failed", ends[END_FAILED])                                                      \
-	X(NUMBER, "gaps", ends[END_GAP])
-JSON_ROW(put_ends, ENDS_COLUMNS, const size_t *ends)
+#define STATES_COLUMNS(X, IF)                                                                      \
+	X(NUMBER, "proved-by-lists", states[STATE_VERIFIED])                                       \
+	X(NUMBER, "proved-by-run", states[STATE_VERIFIED_BY_RUNBOOK])                              \
+	X(NUMBER, "not-proved", states[STATE_UNVERIFIABLE])                                        \
+	X(NUMBER, "waived", states[STATE_NOT_REQUIRED])                                            \
+	X(NUMBER, "failed", states[STATE_FAILED])                                                  \
+	X(NUMBER, "gaps", states[STATE_MISSING_DATA])
+JSON_ROW(put_states, STATES_COLUMNS, const size_t *states)
 
 #define OUTCOMES_COLUMNS(X, IF)                                                                    \
 	X(NUMBER, "verified", verification->key_outcomes[COUNTED_AS_VERIFIED])                     \
@@ -68,13 +68,13 @@ JSON_ROW(put_ends, ENDS_COLUMNS, const size_t *ends)
 JSON_ROW(put_outcomes, OUTCOMES_COLUMNS, const struct verification *verification)
 
 #define COUNTS_COLUMNS(X, IF)                                                                      \
-	X(OBJECT, "keys", put_ends, verification->key_ends)                                        \
-	X(OBJECT, "users", put_ends, verification->user_ends)                                      \
+	X(OBJECT, "keys", put_states, verification->key_states)                                    \
+	X(OBJECT, "users", put_states, verification->user_states)                                  \
 	X(OBJECT, "key-outcomes", put_outcomes, verification)
 JSON_ROW(put_counts, COUNTS_COLUMNS, const struct verification *verification)
 
-#define END_COLUMNS(X)                                                                             \
-	X(NONEMPTY, "end", end_name(row->end))                                                     \
+#define STATE_COLUMNS(X)                                                                           \
+	X(NONEMPTY, "end", state_name(row->state))                                                 \
 	X(NONEMPTY, "waiver", waiver_name(row->waiver))
 
 #define INPUT_COLUMNS(X, IF)                                                                       \
@@ -109,19 +109,19 @@ JSON_ROW(put_finding, FINDING_COLUMNS, const struct verify_finding *finding)
 	X(TEXT, "actual", mismatch->actual)
 JSON_ROW(put_mismatch, MISMATCH_COLUMNS, const struct mismatch *mismatch)
 
-#define CLAIM_COLUMNS(X, IF)                                                                       \
-	X(TEXT, "new-reference", claim->new_reference)                                             \
-	X(TEXT, "result", claim->result)                                                           \
-	X(TEXT, "proof", claim->proof)                                                             \
-	X(TEXT, "detail", claim->detail)
-JSON_ROW(put_claim, CLAIM_COLUMNS, const struct claim *claim)
+#define RUNBOOK_RESULT_COLUMNS(X, IF)                                                              \
+	X(TEXT, "new-reference", runbook_result->new_reference)                                    \
+	X(TEXT, "result", runbook_result->result)                                                  \
+	X(TEXT, "proof", runbook_result->proof)                                                    \
+	X(TEXT, "detail", runbook_result->detail)
+JSON_ROW(put_runbook_result, RUNBOOK_RESULT_COLUMNS, const struct runbook_result *runbook_result)
 
 #define RESULT_COLUMNS(X, IF)                                                                      \
 	IF(row->route, TEXT, "route", row->route)                                                  \
 	X(TEXT, "result", result_name(row->result))                                                \
 	X(BOOL, "planned", row->is_planned)                                                        \
 	X(BOOL, "fails", row_fails(row))                                                           \
-	END_COLUMNS(X)
+	STATE_COLUMNS(X)
 
 #define DETAIL_COLUMNS(IF)                                                                         \
 	IF(row->detail, TEXT, "detail", row->detail)                                               \
@@ -137,7 +137,8 @@ JSON_ROW(put_claim, CLAIM_COLUMNS, const struct claim *claim)
 	X(NONEMPTY, "reason", row->reason)                                                         \
 	IF(row->proof, TEXT, "proof", row->proof)                                                  \
 	DETAIL_COLUMNS(IF)                                                                         \
-	IF(row->claim && row->result != RESULT_SAME, OBJECT, "claim", put_claim, row->claim)
+	IF(row->runbook_result && row->result != RESULT_SAME, OBJECT, "claim", put_runbook_result, \
+	    row->runbook_result)
 JSON_ROW(put_key, KEY_COLUMNS, const struct row *row)
 
 #define LEFT_KEY_COLUMNS(X, IF)                                                                    \
@@ -146,7 +147,7 @@ JSON_ROW(put_key, KEY_COLUMNS, const struct row *row)
 	X(TEXT, "owner", row->owner ? row->owner : "")                                             \
 	IF(row->route, TEXT, "route", row->route)                                                  \
 	X(TEXT, "reason", row->detail)                                                             \
-	END_COLUMNS(X)
+	STATE_COLUMNS(X)
 JSON_ROW(put_left_key, LEFT_KEY_COLUMNS, const struct row *row)
 
 #define USER_COLUMNS(X, IF)                                                                        \

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-static const char of_kms_user[] =
+static const char kms_user_note[] =
     "The inventory shows few details of this key, because its owner, " KMS_USER
     ", can't log in while the KMS key store is connected.";
 
@@ -19,20 +19,21 @@ static const char of_kms_user[] =
 
 /* Counts the keys that have each type of problem, so that each problem is reported only once. */
 struct tally {
-	size_t unshown_keys, uncompared, doubted, replaced, unfinished, inconsistent, inexact;
+	size_t unlisted_keys, uncompared, failed_comparison, replaced, unfinished, inconsistent,
+	    inexact_labels;
 	/* A mask of the expected attributes that the destination's inventory doesn't show. */
-	uint64_t unshown;
+	uint64_t unlisted_attributes;
 };
 
 /*
  * Decides whether the destination must have the key, and sets 'is_required' and 'waiver'
  * accordingly.
  */
-static void oblige(const struct migration_plan *plan, struct planned_key *key)
+static void decide_if_required(const struct migration_plan *plan, struct planned_key *key)
 {
 	const bool keeps_all = is_in_place(plan) || is_clone(plan);
 	struct planned_user *owner =
-	    key->is_unseen ? verify_find_user(plan, key->wanted.owner) : NULL;
+	    key->lacks_attributes ? verify_find_user(plan, key->wanted.owner) : NULL;
 
 	if (owner && !key_is_described(&key->facts))
 		owner->is_unlisted = true;
@@ -41,19 +42,19 @@ static void oblige(const struct migration_plan *plan, struct planned_key *key)
 	if (key->waiver == WAIVER_NONE && !is_in_place(plan) &&
 	    (key->route == ROUTE_ROTATE || key->route == ROUTE_STAYS))
 		key->waiver = WAIVER_FINAL;
-	if (key->waiver == WAIVER_NONE && key->is_unseen && !keeps_all &&
-	    is_of_kms_user(&key->wanted)) {
+	if (key->waiver == WAIVER_NONE && key->lacks_attributes && !keeps_all &&
+	    verify_is_kms_user_key(&key->wanted)) {
 		key->waiver = WAIVER_FINAL;
-		key->reason = KEY_STORE_STAYS;
+		key->reason = KEY_STORE_NOT_MIGRATED;
 	}
 	/*
 	 * A plan that was created after an interrupted migration may list leftover temporary
 	 * wrapping keys. Those keys don't need to be migrated.
 	 */
 	key->is_transport_key = plan_is_transport_key(&key->wanted);
-	key->must_arrive = !key->is_transport_key && key->waiver == WAIVER_NONE &&
+	key->is_required = !key->is_transport_key && key->waiver == WAIVER_NONE &&
 			   (route_moves(key->route) || is_in_place(plan) ||
-			       (key->is_unseen && keeps_all && key->on_source));
+			       (key->lacks_attributes && keeps_all && key->on_source));
 }
 
 /*
@@ -75,14 +76,15 @@ static void prepare(struct verification *verification, struct planned_key *key)
 
 	if (!verification->knows_material)
 		key->facts.known &= ~MATERIAL_FACTS;
-	key->claim = FIND_REFERENCE(verification->claims, verification->n_claims, reference);
+	key->runbook_result = FIND_REFERENCE(
+	    verification->runbook_results, verification->n_runbook_results, reference);
 	key->on_source = FIND_REFERENCE(source->keys, source->n_keys, reference);
 	key->wanted = key->facts;
 	if (key->on_source) {
 		key_record_complete(&key->wanted, key->on_source, ALL_FACTS);
 		source->is_paired[key->on_source - source->keys] = true;
 	}
-	oblige(&verification->plan, key);
+	decide_if_required(&verification->plan, key);
 	if (is_superseded(&verification->plan, key))
 		source->is_paired[key->on_source - source->keys] = false;
 	if (!verify_keeps_reference(&verification->plan, key)) {
@@ -160,9 +162,9 @@ static void compare_source(
  * Returns true if the inventory would list this owner's keys. The keys of a KMS custom key store
  * appear only in an admin's key list.
  */
-static bool would_show(const struct verify_side *side, const char *owner)
+static bool would_list_keys(const struct verify_side *side, const char *owner)
 {
-	return verify_would_show(side, owner) ||
+	return verify_has_key_list(side, owner) ||
 	       (side->cluster && side->cluster->lists.has_admin_list &&
 		   (!owner || strcmp(owner, KMS_USER) == 0));
 }
@@ -172,7 +174,7 @@ static void judge_absent(
 {
 	const struct verify_side *side = &verification->destination;
 
-	row->result = would_show(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
+	row->result = would_list_keys(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
 	if (row->result == RESULT_UNPROVED)
 		verify_add_detail(verification, row,
 		    "It isn't known whether the destination has this key, because the inventory "
@@ -181,7 +183,7 @@ static void judge_absent(
 		verify_add_detail(verification, row,
 		    "The key isn't in the destination's inventory, but that inventory is "
 		    "incomplete.");
-	else if (key->is_unseen && is_clone(&verification->plan))
+	else if (key->lacks_attributes && is_clone(&verification->plan))
 		verify_add_detail(verification, row,
 		    "The plan's inventory didn't show this key's attributes, so migrate.sh didn't "
 		    "copy it. Have an admin copy it with 'key replicate'.");
@@ -213,8 +215,8 @@ static void judge_copy(struct verification *verification, const struct planned_k
 		verify_add_difference(verification, row,
 		    &(struct mismatch){"key-reference", row->old_reference, row->new_reference});
 	verify_compare_copy(verification, row, &key->wanted, copy);
-	verify_prove(verification, row, &key->wanted, copy);
-	if (key->must_arrive)
+	verify_compare_material(verification, row, &key->wanted, copy);
+	if (key->is_required)
 		verify_check_approvers(verification, copy, row);
 	if (key->clash.user)
 		add_clash(verification, &key->clash, row);
@@ -223,14 +225,14 @@ static void judge_copy(struct verification *verification, const struct planned_k
 		verify_add_detail(verification, row,
 		    "The inventory may not show this key's exact label, because the label may not "
 		    "be valid UTF-8.");
-		tally->inexact++;
+		tally->inexact_labels++;
 	}
 	if (!key_value(copy, ATTR_KEY_TYPE)) {
 		verify_add_detail(
 		    verification, row, "The inventory shows only this key's reference and label.");
 		return;
 	}
-	tally->unshown |= key->wanted.known & ~copy->known;
+	tally->unlisted_attributes |= key->wanted.known & ~copy->known;
 	if (!key_evidence(copy).digits)
 		verify_add_detail(verification, row,
 		    "The inventory shows no key check value or public key for this key.");
@@ -244,10 +246,10 @@ static void judge_copy(struct verification *verification, const struct planned_k
  * Returns true if migrate.sh compared the key material. A key can be marked as failed even after
  * that comparison, for example if its approvers haven't registered yet.
  */
-static bool has_compared(const struct claim *claim)
+static bool has_compared(const struct runbook_result *runbook_result)
 {
-	return strcmp(claim->result, "moved") == 0 ||
-	       (strcmp(claim->result, "failed") == 0 && *claim->proof != '\0');
+	return strcmp(runbook_result->result, "moved") == 0 ||
+	       (strcmp(runbook_result->result, "failed") == 0 && *runbook_result->proof != '\0');
 }
 
 /*
@@ -257,8 +259,8 @@ static bool has_compared(const struct claim *claim)
 static bool plan_has_compared(
     const struct verification *verification, const struct planned_key *key)
 {
-	return key->copy && key->copy->reference == key->earlier_copy && !key->may_be_other &&
-	       !verification->source.is_twin;
+	return key->copy && key->copy->reference == key->earlier_copy &&
+	       !key->is_copy_unconfirmed && !verification->source.is_twin;
 }
 
 /*
@@ -266,16 +268,16 @@ static bool plan_has_compared(
  * migration. For these methods, migrate.sh can compare key material only if the key has a key check
  * value or a public key.
  */
-static enum end weigh_carried_key(
+static enum final_state judge_exact_copy(
     const struct verification *verification, const struct planned_key *key, struct tally *tally)
 {
-	const struct claim *claim = key->claim;
+	const struct runbook_result *runbook_result = key->runbook_result;
 
-	if (!claim || strcmp(claim->result, "left") == 0)
-		return END_LIMIT;
-	if (strcmp(claim->result, "moved") != 0) {
+	if (!runbook_result || strcmp(runbook_result->result, "left") == 0)
+		return STATE_UNVERIFIABLE;
+	if (strcmp(runbook_result->result, "moved") != 0) {
 		tally->unfinished++;
-		return END_LIMIT;
+		return STATE_UNVERIFIABLE;
 	}
 	/*
 	 * In a rehearsal, the dummy keys don't match the plan. Rely on migrate.sh, which compared
@@ -283,48 +285,50 @@ static enum end weigh_carried_key(
 	 * comparison, and says so in the 'detail' column.
 	 */
 	return is_in_place(&verification->plan) && !verification->knows_material && key->copy &&
-		       key_evidence(key->copy).digits && strcmp(claim->proof, "equal lists") == 0 &&
-		       *claim->detail == '\0'
-		   ? END_MET_BY_RUN
-		   : END_LIMIT;
+		       key_evidence(key->copy).digits &&
+		       strcmp(runbook_result->proof, "equal lists") == 0 &&
+		       *runbook_result->detail == '\0'
+		   ? STATE_VERIFIED_BY_RUNBOOK
+		   : STATE_UNVERIFIABLE;
 }
 
 /*
  * Returns the final state of a key whose material can't be verified from the inventory. The
  * decision relies on the results file from migrate.sh.
  */
-static enum end weigh_claim(struct verification *verification, const struct planned_key *key,
-    struct row *row, struct tally *tally)
+static enum final_state judge_by_runbook_result(struct verification *verification,
+    const struct planned_key *key, struct row *row, struct tally *tally)
 {
-	const struct claim *claim = row->claim;
+	const struct runbook_result *runbook_result = row->runbook_result;
 
 	if (row->new_reference[0] == '\0') {
-		tally->unshown_keys++;
-		return END_GAP;
+		tally->unlisted_keys++;
+		return STATE_MISSING_DATA;
 	}
 	if (verify_keeps_reference(&verification->plan, key))
-		return weigh_carried_key(verification, key, tally);
-	if (claim && has_compared(claim) && strcmp(claim->new_reference, row->new_reference) == 0)
-		return END_MET_BY_RUN;
+		return judge_exact_copy(verification, key, tally);
+	if (runbook_result && has_compared(runbook_result) &&
+	    strcmp(runbook_result->new_reference, row->new_reference) == 0)
+		return STATE_VERIFIED_BY_RUNBOOK;
 	if (plan_has_compared(verification, key)) {
 		verify_add_detail(
 		    verification, row, "The plan found that both keys have the same key material.");
-		return END_MET_BY_RUN;
+		return STATE_VERIFIED_BY_RUNBOOK;
 	}
-	if (!claim || strcmp(claim->result, "left") == 0) {
+	if (!runbook_result || strcmp(runbook_result->result, "left") == 0) {
 		verify_add_detail(verification, row,
 		    "The key on the destination may differ from the original, because there is no "
 		    "record that migrate.sh compared the two keys.");
 		tally->uncompared++;
-	} else if (strcmp(claim->result, "moved") != 0) {
-		tally->doubted++;
+	} else if (strcmp(runbook_result->result, "moved") != 0) {
+		tally->failed_comparison++;
 	} else {
 		verify_add_detail(verification, row,
 		    "The key that is now on the destination is not the copy that migrate.sh "
 		    "verified.");
 		tally->replaced++;
 	}
-	return END_GAP;
+	return STATE_MISSING_DATA;
 }
 
 /*
@@ -345,7 +349,7 @@ static void find_other_copy(
 	}
 	if (!copy)
 		copy = FIND_REFERENCE(side->keys, side->n_keys, key->earlier_copy);
-	if (!copy || (key->may_be_other && copy->reference != key->facts.reference))
+	if (!copy || (key->is_copy_unconfirmed && copy->reference != key->facts.reference))
 		return;
 	match = key_same_material(&key->wanted, copy, NULL);
 	row->has_other_copy = match != MATCH_DIFFERENT;
@@ -364,9 +368,9 @@ static struct row begin_row(struct verification *verification, const struct plan
 	    .new_reference = "",
 	    .owner = owner || !key->copy ? owner : key_value(key->copy, FACT_OWNER),
 	    .route = key->route < ROUTES ? route_name(key->route) : NULL,
-	    .is_planned = key->must_arrive,
-	    .is_deleted = !key->on_source && would_show(&verification->source, owner),
-	    .claim = key->claim,
+	    .is_planned = key->is_required,
+	    .is_deleted = !key->on_source && would_list_keys(&verification->source, owner),
+	    .runbook_result = key->runbook_result,
 	};
 }
 
@@ -375,14 +379,14 @@ void verify_explain_owner(struct verification *verification, struct row *row)
 	if (row->owner && strcmp(row->owner, KMS_USER) == 0 &&
 	    (row->result == RESULT_UNPROVED || row->result == RESULT_EXTRA)) {
 		row->result = RESULT_UNPROVED;
-		verify_add_detail(verification, row, of_kms_user);
+		verify_add_detail(verification, row, kms_user_note);
 	}
 }
 
 void verify_waive_key(struct verification *verification, struct row *row, enum waiver waiver)
 {
 	row->waiver = waiver;
-	verify_settle_key(verification, row, END_WAIVED);
+	verify_count_key(verification, row, STATE_NOT_REQUIRED);
 	verify_add_row(verification, &verification->left, row);
 	if (!row->owner || strcmp(row->owner, KMS_USER) != 0)
 		return;
@@ -407,7 +411,7 @@ static const char *reason_of(const struct planned_key *key)
 }
 
 /* Reports a key that has no migration method in the plan, and that the user didn't exclude. */
-static void judge_open_key(struct verification *verification, const struct planned_key *key,
+static void judge_undecided_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
 	struct row left = *row;
@@ -425,8 +429,9 @@ static void judge_open_key(struct verification *verification, const struct plann
 	if (row->n_differences > 0)
 		row->result = RESULT_DIFFERS;
 	row->reason = left.detail;
-	verification->open_keys++;
-	verify_settle_key(verification, row, row->n_differences > 0 ? END_FAILED : END_GAP);
+	verification->undecided_keys++;
+	verify_count_key(
+	    verification, row, row->n_differences > 0 ? STATE_FAILED : STATE_MISSING_DATA);
 	verify_add_row(verification, &verification->keys, row);
 }
 
@@ -459,20 +464,20 @@ static void judge_waived_key(struct verification *verification, const struct pla
 		    "Keep the copy, because the key can't be migrated again. Correct the "
 		    "differences on the destination, or exclude the key with 'localhsm plan "
 		    "--leave-key'.");
-		verify_settle_key(verification, row, END_FAILED);
+		verify_count_key(verification, row, STATE_FAILED);
 	} else {
 		row->result = row->n_differences > 0 ? RESULT_EXTRA : row->result;
 		row->waiver = key->waiver;
-		verify_settle_key(verification, row, END_WAIVED);
+		verify_count_key(verification, row, STATE_NOT_REQUIRED);
 	}
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
 }
 
-static void judge_owed_key(struct verification *verification, const struct planned_key *key,
+static void judge_required_key(struct verification *verification, const struct planned_key *key,
     struct row *row, struct tally *tally)
 {
-	enum end end = END_FAILED;
+	enum final_state state = STATE_FAILED;
 
 	if (verification->plan.kind == DESTINATION_KMS)
 		verify_judge_kms_key(verification, key, row);
@@ -484,18 +489,18 @@ static void judge_owed_key(struct verification *verification, const struct plann
 	if (row->n_differences > 0 && row->result != RESULT_MISSING)
 		row->result = RESULT_DIFFERS;
 	if (row->result == RESULT_SAME)
-		end = END_MET;
+		state = STATE_VERIFIED;
 	else if (row->result == RESULT_UNPROVED)
-		end = weigh_claim(verification, key, row, tally);
-	if (verification->is_on_one_hsm && end != END_FAILED && end != END_GAP) {
-		end = END_GAP;
+		state = judge_by_runbook_result(verification, key, row, tally);
+	if (verification->is_on_one_hsm && state != STATE_FAILED && state != STATE_MISSING_DATA) {
+		state = STATE_MISSING_DATA;
 		row->result = RESULT_UNPROVED;
 		row->has_finding = true;
 		verify_add_detail(
 		    verification, row, "Only one HSM of the destination has this key.");
 	}
 	tally->inconsistent += key->on_source && key->on_source->is_inconsistent;
-	verify_settle_key(verification, row, end);
+	verify_count_key(verification, row, state);
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
 }
@@ -505,20 +510,21 @@ static void judge(
 {
 	struct row row = begin_row(verification, key);
 
-	if (key->must_arrive)
-		judge_owed_key(verification, key, &row, tally);
+	if (key->is_required)
+		judge_required_key(verification, key, &row, tally);
 	else if (key->waiver != WAIVER_NONE)
 		judge_waived_key(verification, key, &row, tally);
 	else
-		judge_open_key(verification, key, &row, tally);
+		judge_undecided_key(verification, key, &row, tally);
 }
 
-static void report_unshown(struct verification *verification, uint64_t unshown)
+static void report_unlisted_attributes(
+    struct verification *verification, uint64_t unlisted_attributes)
 {
 	struct bytes text = BYTES_INIT;
 
 	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
-		if (unshown & FACT(fact))
+		if (unlisted_attributes & FACT(fact))
 			bytes_append_format(
 			    &text, "%s%s", text.len > 0 ? ", " : "", key_fact_name(fact));
 	}
@@ -529,7 +535,7 @@ static void report_unshown(struct verification *verification, uint64_t unshown)
 			      pool_take(&verification->pool, &text)));
 }
 
-static void report_claims(struct verification *verification, const struct tally *tally)
+static void report_uncompared_keys(struct verification *verification, const struct tally *tally)
 {
 	if (tally->uncompared > 0)
 		verify_fail(verification, TOPIC_RESULTS,
@@ -538,11 +544,12 @@ static void report_claims(struct verification *verification, const struct tally 
 		    "each copy with its original, or pass the results file of an earlier run with "
 		    "--results.",
 		    COUNTED(tally->uncompared, "key"));
-	if (tally->doubted + tally->unfinished > 0)
-		(tally->doubted > 0 ? verify_fail : verify_warn)(verification, TOPIC_RESULTS,
+	if (tally->failed_comparison + tally->unfinished > 0)
+		(tally->failed_comparison > 0 ? verify_fail : verify_warn)(verification,
+		    TOPIC_RESULTS,
 		    "According to the results file, migrate.sh didn't finish migrating and "
 		    "verifying %zu %s. Run migrate.sh again.",
-		    COUNTED(tally->doubted + tally->unfinished, "key"));
+		    COUNTED(tally->failed_comparison + tally->unfinished, "key"));
 	if (tally->replaced > 0)
 		verify_fail(verification, TOPIC_RESULTS,
 		    "For %zu %s, the key reference in the results file doesn't match the key "
@@ -558,7 +565,7 @@ static void report_claims(struct verification *verification, const struct tally 
 static bool knows_key_store(const struct migration_plan *plan)
 {
 	for (size_t i = 0; i < plan->n_keys; i++) {
-		if (plan->keys[i].is_unseen && !key_is_described(&plan->keys[i].facts))
+		if (plan->keys[i].lacks_attributes && !key_is_described(&plan->keys[i].facts))
 			return true;
 	}
 	return false;
@@ -598,12 +605,12 @@ static bool has_empty_selection(const struct migration_plan *plan)
 
 static void report(struct verification *verification, const struct tally *tally)
 {
-	if (verification->open_keys > 0)
+	if (verification->undecided_keys > 0)
 		verify_fail(verification, TOPIC_PLAN,
 		    "The plan has no migration method for %zu %s. Fix the problems that the plan "
 		    "reports, or exclude the affected keys with 'localhsm plan --leave-key'. Then "
 		    "create a new plan and run it.",
-		    COUNTED(verification->open_keys, "key"));
+		    COUNTED(verification->undecided_keys, "key"));
 	if (has_empty_selection(&verification->plan))
 		verify_warn(verification, TOPIC_PLAN,
 		    "The plan's filter didn't match any key, so no keys were migrated. Check the "
@@ -620,21 +627,21 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "The plan includes %zu %s whose state is inconsistent across the source's "
 		    "HSMs. Run 'localhsm check' on the source's inventory for details.",
 		    COUNTED(tally->inconsistent, "key"));
-	if (tally->unshown_keys > 0)
+	if (tally->unlisted_keys > 0)
 		verify_fail(verification, TOPIC_LISTS,
 		    "The inventory has too little data to show whether the destination has %zu "
 		    "planned %s.",
-		    COUNTED(tally->unshown_keys, "key"));
-	report_claims(verification, tally);
-	if (tally->inexact > 0)
+		    COUNTED(tally->unlisted_keys, "key"));
+	report_uncompared_keys(verification, tally);
+	if (tally->inexact_labels > 0)
 		verify_warn(verification, TOPIC_PLAN,
 		    "The character U+FFFD appears in the label of %zu migrated %s. cloudhsm-cli "
 		    "prints that character in place of bytes that aren't valid UTF-8. If the "
 		    "original label has such bytes, applications won't find the copy until you set "
 		    "its label through PKCS #11.",
-		    COUNTED(tally->inexact, "key"));
-	if (tally->unshown != 0)
-		report_unshown(verification, tally->unshown);
+		    COUNTED(tally->inexact_labels, "key"));
+	if (tally->unlisted_attributes != 0)
+		report_unlisted_attributes(verification, tally->unlisted_attributes);
 }
 
 void verify_check_keys(struct verification *verification)

@@ -22,7 +22,7 @@ static uint64_t described_reference(const struct verification *verification, con
 	uint64_t reference = 0;
 
 	text = skip_text(text, "CloudHSM key ");
-	text = skip_text(text ? read_reference(text, &reference) : NULL, " of ");
+	text = skip_text(text ? verify_parse_reference(text, &reference) : NULL, " of ");
 	return skip_text(skip_text(text, verification->source.id), " (") ? reference : 0;
 }
 
@@ -44,14 +44,14 @@ static void take_key(struct verification *verification, const struct json *objec
 	if (*key->arn == '\0' || *key->state == '\0' ||
 	    (*public_key != '\0' &&
 		!(bytes_from_base64(&spki, public_key, strlen(public_key)) &&
-		    record_from_public_key(&verification->pool, &spki, &key->facts))))
+		    verify_parse_public_key(&verification->pool, &spki, &key->facts))))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The KMS key on line %zu of " KMS_LIST " can't be parsed. Run collect again.",
 		    json_line(object));
 	bytes_done(&spki);
 }
 
-void verify_take_kms_keys(struct verification *verification, const struct json *list)
+void verify_read_kms_keys(struct verification *verification, const struct json *list)
 {
 	const struct json *keys = json_member(list, "keys");
 
@@ -86,9 +86,10 @@ static bool differs(const char *planned, const char *listed)
 	return planned && strcmp(planned, listed) != 0;
 }
 
-static bool is_claimed(const struct planned_key *key, const struct kms_key *candidate)
+static bool is_in_results(const struct planned_key *key, const struct kms_key *candidate)
 {
-	return key->claim && strcmp(key->claim->new_reference, candidate->arn) == 0;
+	return key->runbook_result &&
+	       strcmp(key->runbook_result->new_reference, candidate->arn) == 0;
 }
 
 /*
@@ -101,7 +102,7 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
 			  !differs(key->kms_usage, candidate->usage) &&
 			  key_differences(&key->wanted, &candidate->facts, ALL_FACTS) == 0;
 
-	return 8U * has_material(candidate) + 4U * fits + 2U * is_claimed(key, candidate) +
+	return 8U * has_material(candidate) + 4U * fits + 2U * is_in_results(key, candidate) +
 	       (strcmp(candidate->state, "Enabled") == 0);
 }
 
@@ -111,7 +112,7 @@ static unsigned rank(const struct planned_key *key, const struct kms_key *candid
  */
 static bool may_have(const struct planned_key *key, const struct kms_key *candidate)
 {
-	return key->must_arrive || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
+	return key->is_required || (key->waiver == WAIVER_FINAL && !awaits_deletion(candidate));
 }
 
 static void offer(struct planned_key *key, struct kms_key *candidate)
@@ -138,11 +139,13 @@ void verify_pair_kms_keys(struct verification *verification)
 		offer(FIND_REFERENCE(plan->keys, plan->n_keys, all[i].facts.reference), &all[i]);
 	for (size_t i = 0; i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
-		const struct kms_key wanted = {.arn = key->claim ? key->claim->new_reference : ""};
-		struct kms_key *claimed = bsearch(&wanted, all, count, sizeof(*all), compare_texts);
+		const struct kms_key wanted = {
+		    .arn = key->runbook_result ? key->runbook_result->new_reference : ""};
+		struct kms_key *recorded =
+		    bsearch(&wanted, all, count, sizeof(*all), compare_texts);
 
-		if (claimed && claimed->facts.reference == 0 && !claimed->is_paired)
-			offer(key, claimed);
+		if (recorded && recorded->facts.reference == 0 && !recorded->is_paired)
+			offer(key, recorded);
 		if (key->kms_key)
 			key->kms_key->is_paired = true;
 	}
@@ -191,7 +194,7 @@ void verify_judge_kms_key(
 	 */
 	held = copy->facts;
 	key_record_complete(&held, &key->wanted, FACT(ATTR_CLASS));
-	verify_prove(verification, row, &key->wanted, &held);
+	verify_compare_material(verification, row, &key->wanted, &held);
 	if (!key_evidence(&copy->facts).digits)
 		row->detail = "The key material can't be compared, because KMS doesn't provide a "
 			      "key check value for secret keys.";
@@ -211,7 +214,7 @@ void verify_add_extra_kms_keys(struct verification *verification)
 				.old_reference = "",
 				.new_reference = key->arn,
 				.result = RESULT_EXTRA,
-				.end = END_NONE,
+				.state = STATE_NONE,
 				.detail = "This key exists only in KMS, and is not part of the "
 					  "migration."});
 	}

@@ -11,21 +11,21 @@
 #define EVERYBODY ""
 
 /* Records that a user finds a key when searching for its label and class. */
-struct sighting {
+struct search_hit {
 	const char *label, *user;
 	enum key_class class;
 	bool is_copy; /* True if the key is the migrated copy of a key in the plan. */
 	uint64_t reference;
 };
 
-struct sightings {
-	struct sighting *at;
+struct search_hits {
+	struct search_hit *at;
 	size_t count;
 };
 
 static int by_search(const void *a, const void *b)
 {
-	const struct sighting *x = a, *y = b;
+	const struct search_hit *x = a, *y = b;
 	int order = strcmp(x->label, y->label);
 
 	if (order == 0)
@@ -42,7 +42,7 @@ static int after_search(const void *wanted, const void *item)
 /* Among keys that match the same search, sorts unrelated keys before migrated copies. */
 static int by_search_and_origin(const void *a, const void *b)
 {
-	const struct sighting *x = a, *y = b;
+	const struct search_hit *x = a, *y = b;
 	int order = by_search(x, y);
 
 	if (order == 0)
@@ -69,10 +69,10 @@ static bool has_label(const struct key_record *key)
 }
 
 static void add_key(
-    struct pool *pool, struct sightings *sightings, const struct key_record *key, bool is_copy)
+    struct pool *pool, struct search_hits *search_hits, const struct key_record *key, bool is_copy)
 {
 	for (size_t i = 0; has_label(key) && viewer(key, i); i++)
-		*POOL_ADD(pool, sightings->at, sightings->count) = (struct sighting){
+		*POOL_ADD(pool, search_hits->at, search_hits->count) = (struct search_hit){
 		    key->label, viewer(key, i), key->class, is_copy, key->reference};
 }
 
@@ -81,17 +81,17 @@ static void add_key(
  * unlabeled keys under the labels that the migration gives them.
  */
 static void add_source(
-    const struct verification *verification, struct pool *pool, struct sightings *sightings)
+    const struct verification *verification, struct pool *pool, struct search_hits *search_hits)
 {
 	const struct migration_plan *plan = &verification->plan;
 
 	for (size_t i = 0; i < verification->source.n_keys; i++)
-		add_key(pool, sightings, &verification->source.keys[i], false);
+		add_key(pool, search_hits, &verification->source.keys[i], false);
 	for (size_t at = 0; at < plan->n_keys; at++) {
 		const struct planned_key *key = &plan->keys[at];
 
-		if (key->must_arrive && !(key->on_source && has_label(key->on_source)))
-			add_key(pool, sightings, &key->wanted, false);
+		if (key->is_required && !(key->on_source && has_label(key->on_source)))
+			add_key(pool, search_hits, &key->wanted, false);
 	}
 }
 
@@ -99,22 +99,22 @@ static void add_source(
  * Returns the number of keys that match a search, and sets *first to the index of the first match.
  */
 static size_t count_found(
-    const struct sightings *sightings, const struct sighting *search, size_t *first)
+    const struct search_hits *search_hits, const struct search_hit *search, size_t *first)
 {
-	*first =
-	    array_lower_bound(search, sightings->at, sightings->count, sizeof(*search), by_search);
+	*first = array_lower_bound(
+	    search, search_hits->at, search_hits->count, sizeof(*search), by_search);
 	return array_lower_bound(
-		   search, sightings->at, sightings->count, sizeof(*search), after_search) -
+		   search, search_hits->at, search_hits->count, sizeof(*search), after_search) -
 	       *first;
 }
 
 static void check_key(
-    struct planned_key *key, const struct sightings *before, const struct sightings *after)
+    struct planned_key *key, const struct search_hits *before, const struct search_hits *after)
 {
 	const struct key_record *wanted = &key->wanted;
 
 	for (size_t i = 0; viewer(wanted, i) && !key->clash.user; i++) {
-		const struct sighting search = {wanted->label, viewer(wanted, i), wanted->class};
+		const struct search_hit search = {wanted->label, viewer(wanted, i), wanted->class};
 		size_t first;
 		const size_t expected = count_found(before, &search, &first),
 			     actual = count_found(after, &search, &first);
@@ -134,7 +134,7 @@ void verify_find_label_clashes(struct verification *verification)
 {
 	const struct verify_side *side = &verification->destination;
 	const struct migration_plan *plan = &verification->plan;
-	struct sightings before = {NULL, 0}, after = before;
+	struct search_hits before = {NULL, 0}, after = before;
 	struct pool scratch = {0};
 
 	/*
@@ -151,7 +151,7 @@ void verify_find_label_clashes(struct verification *verification)
 	for (size_t i = 0; !scratch.failed && after.at && i < plan->n_keys; i++) {
 		struct planned_key *key = &plan->keys[i];
 
-		if ((key->must_arrive || key->waiver == WAIVER_FINAL) && key->copy &&
+		if ((key->is_required || key->waiver == WAIVER_FINAL) && key->copy &&
 		    has_label(&key->wanted))
 			check_key(key, &before, &after);
 	}

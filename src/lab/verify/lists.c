@@ -39,7 +39,7 @@ static void read_kms_list(struct verification *verification, const struct lists_
 		tree = lists_parse_json(
 		    &verification->listed.pool, bytes_text(&file->data), file->data.len);
 	if (tree)
-		verify_take_kms_keys(verification, json_member(tree, "kms-keys"));
+		verify_read_kms_keys(verification, json_member(tree, "kms-keys"));
 	json_free(tree);
 }
 
@@ -107,7 +107,7 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
 	}
 }
 
-bool verify_would_show(const struct verify_side *side, const char *owner)
+bool verify_has_key_list(const struct verify_side *side, const char *owner)
 {
 	const struct inventory *cluster = side->cluster;
 
@@ -137,9 +137,9 @@ static bool is_excused(const struct migration_plan *plan, const char *name)
 {
 	const struct planned_user *user = verify_find_user(plan, name);
 
-	for (size_t i = 0; i < plan->n_foreign_users; i++) {
-		if (plan->foreign_users[i].is_waived &&
-		    strcmp(plan->foreign_users[i].name, name) == 0)
+	for (size_t i = 0; i < plan->n_preexisting_users; i++) {
+		if (plan->preexisting_users[i].is_waived &&
+		    strcmp(plan->preexisting_users[i].name, name) == 0)
 			return true;
 	}
 	return user ? user->is_waived : is_in_place(plan) && name[0] != '\0';
@@ -173,7 +173,7 @@ static bool is_about_ownerless_keys(const struct lists_note *note, const struct 
 	const struct key_record *key = NULL;
 	uint64_t reference = 0;
 
-	if (digits && read_reference(digits, &reference))
+	if (digits && verify_parse_reference(digits, &reference))
 		key = FIND_REFERENCE(side->keys, side->n_keys, reference);
 	return note->cause == GAP_PRESUMED && note->keys_of[0] == '\0' &&
 	       (key ? !key_knows(key, FACT(FACT_OWNER))
@@ -263,7 +263,7 @@ static int64_t time_of_plan(const struct verification *verification, const struc
  * Returns true if the destination's inventory was collected again after the plan was created, but
  * the source's was not.
  */
-static bool is_left_over(const struct verification *verification, const struct verify_side *side)
+static bool is_source_stale(const struct verification *verification, const struct verify_side *side)
 {
 	const struct verify_side *to = &verification->destination;
 
@@ -291,7 +291,7 @@ static void check_age(struct verification *verification, const struct verify_sid
 		    "The inventory of the %s was collected at %s, so it predates the inventory "
 		    "that was used to create the plan. Run collect again.",
 		    side->name, time_format(listed, TIME_RFC3339, then));
-	else if (is_left_over(verification, side))
+	else if (is_source_stale(verification, side))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The source's inventory is the one that the plan was created from, so it "
 		    "doesn't show later changes. Run collect again.");
@@ -313,7 +313,7 @@ static void check_age(struct verification *verification, const struct verify_sid
  * Checks that the inventory covers every HSM. cloudhsm-cli reports "full" coverage if all reachable
  * HSMs have a key, so an unreachable HSM could hide a missing key.
  */
-static void check_reach(struct verification *verification, const struct verify_side *side)
+static void check_hsms_reached(struct verification *verification, const struct verify_side *side)
 {
 	const size_t reached = side->cluster->lists.n_serials, all = side->cluster->n_hsms;
 
@@ -335,7 +335,7 @@ static void check_side(struct verification *verification, const struct verify_si
 {
 	if (side->cluster) {
 		check_age(verification, side);
-		check_reach(verification, side);
+		check_hsms_reached(verification, side);
 		check_key_store(verification, side);
 		if (side->cluster->lists.relies_on_admin)
 			verify_unchecked(verification,

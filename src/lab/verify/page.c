@@ -83,23 +83,24 @@ static void say_difference(struct page *page, const struct mismatch *difference)
 		    difference->name, actual, expected);
 }
 
-static void say_claim(struct page *page, const struct row *row)
+static void say_runbook_result(struct page *page, const struct row *row)
 {
-	const struct claim *claim = row->claim;
+	const struct runbook_result *runbook_result = row->runbook_result;
 
-	if (row->end == END_MET_BY_RUN && strcmp(claim->new_reference, row->new_reference) == 0)
+	if (row->state == STATE_VERIFIED_BY_RUNBOOK &&
+	    strcmp(runbook_result->new_reference, row->new_reference) == 0)
 		say_sentences(
 		    page, "migrate.sh compared the copy's key material with the original's.");
-	else if (strcmp(claim->result, "moved") != 0)
-		say_quoting(
-		    page, "The results file of migrate.sh lists this key as '%s'.", claim->result);
-	else if (strcmp(claim->new_reference, row->new_reference) != 0 ||
+	else if (strcmp(runbook_result->result, "moved") != 0)
+		say_quoting(page, "The results file of migrate.sh lists this key as '%s'.",
+		    runbook_result->result);
+	else if (strcmp(runbook_result->new_reference, row->new_reference) != 0 ||
 		 row->result == RESULT_MISSING)
 		say_quoting(page,
 		    "According to its results file, migrate.sh migrated this key to %s.",
-		    claim->new_reference);
-	if (*claim->detail != '\0' && row->end != END_MET_BY_RUN)
-		say_sentences(page, claim->detail);
+		    runbook_result->new_reference);
+	if (*runbook_result->detail != '\0' && row->state != STATE_VERIFIED_BY_RUNBOOK)
+		say_sentences(page, runbook_result->detail);
 }
 
 static void say_outcome(struct page *page, const struct row *row)
@@ -114,9 +115,9 @@ static void say_outcome(struct page *page, const struct row *row)
 		say_sentences(page, row->detail);
 	if (row->reason)
 		say_sentences(page, row->reason);
-	if (row->claim && (row->result == RESULT_UNPROVED || row->result == RESULT_MISSING) &&
-	    row->is_planned)
-		say_claim(page, row);
+	if (row->runbook_result &&
+	    (row->result == RESULT_UNPROVED || row->result == RESULT_MISSING) && row->is_planned)
+		say_runbook_result(page, row);
 }
 
 void verify_append_outcome(const struct row *row, struct bytes *out)
@@ -138,9 +139,9 @@ const char *verify_result_label(const struct row *row)
 	    [RESULT_SAME] = "Verified",
 	};
 
-	if (row->end == END_WAIVED && !row->has_other_copy)
+	if (row->state == STATE_NOT_REQUIRED && !row->has_other_copy)
 		return row->waiver == WAIVER_FINAL ? "Can't be migrated" : "Excluded";
-	return labels[row->end == END_MET_BY_RUN ? RESULT_SAME : row->result];
+	return labels[row->state == STATE_VERIFIED_BY_RUNBOOK ? RESULT_SAME : row->result];
 }
 
 static void say_key_name(struct page *page, const struct row *row)
@@ -273,7 +274,7 @@ static bool put_findings(
 
 static void put_scope(struct page *page, const struct verification *verification)
 {
-	const size_t *users = verification->user_ends;
+	const size_t *users = verification->user_states;
 
 	page_put(page, PAGE_SUBHEADING, "What was checked");
 	if (verification->plan.kind == DESTINATION_KMS) {
@@ -287,8 +288,9 @@ static void put_scope(struct page *page, const struct verification *verification
 		page_put(page, PAGE_ITEM,
 		    "Users were compared by role, MFA, and whether they have a registered signing "
 		    "key. The comparison passed for %zu of %zu %s.",
-		    users[END_MET],
-		    COUNTED(users[END_MET] + users[END_WAIVED] + users[END_FAILED] + users[END_GAP],
+		    users[STATE_VERIFIED],
+		    COUNTED(users[STATE_VERIFIED] + users[STATE_NOT_REQUIRED] +
+				users[STATE_FAILED] + users[STATE_MISSING_DATA],
 			"user"));
 	}
 	if (is_in_place(&verification->plan))
@@ -332,7 +334,7 @@ static void put_inputs(struct page *page, const struct verification *verificatio
 
 static enum result section_of(const struct row *row)
 {
-	return row->end == END_MET_BY_RUN ? RESULT_SAME : row->result;
+	return row->state == STATE_VERIFIED_BY_RUNBOOK ? RESULT_SAME : row->result;
 }
 
 /*

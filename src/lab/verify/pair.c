@@ -2,13 +2,13 @@
 #include "lab/verify/private.h"
 
 #define NAME_FACTS (FACT(FACT_OWNER) | FACT(ATTR_LABEL))
-#define NAMESAKE (NAME_FACTS | KIND_FACTS)
+#define NAME_AND_TYPE_FACTS (NAME_FACTS | KIND_FACTS)
 
 enum purpose {
 	ANY_KEY,
-	CLAIMED_KEY, /* Match a key with the copy that the results file names. */
+	KEY_IN_RESULTS, /* Match a key with the copy that the results file names. */
 	/* Match only keys for which the inventory shows nothing but the label and reference. */
-	BRIEF_KEY,
+	LABEL_ONLY_KEY,
 };
 
 /*
@@ -16,32 +16,32 @@ enum purpose {
  * rounds didn't match.
  */
 static const struct key_round rounds[] = {
-    {ALL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
-    {NAMESAKE | SETTING_FACTS, SAME_MATERIAL},
+    {ALL_FACTS, ANY_MATERIAL, KEY_IN_RESULTS},
+    {NAME_AND_TYPE_FACTS | SETTING_FACTS, SAME_MATERIAL},
     /* These rounds match copies whose attributes were changed. */
-    {NAMESAKE | MATERIAL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
-    {NAMESAKE, SAME_MATERIAL},
+    {NAME_AND_TYPE_FACTS | MATERIAL_FACTS, ANY_MATERIAL, KEY_IN_RESULTS},
+    {NAME_AND_TYPE_FACTS, SAME_MATERIAL},
     /* These rounds match copies whose labels were changed. */
-    {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, ANY_MATERIAL, CLAIMED_KEY},
+    {FACT(FACT_OWNER) | KIND_FACTS | MATERIAL_FACTS, ANY_MATERIAL, KEY_IN_RESULTS},
     {FACT(FACT_OWNER) | KIND_FACTS, ALIKE_MATERIAL},
     /* These rounds match keys whose material the inventory doesn't identify. */
-    {NAMESAKE | SETTING_FACTS, POSSIBLE_MATERIAL},
-    {NAMESAKE, POSSIBLE_MATERIAL},
+    {NAME_AND_TYPE_FACTS | SETTING_FACTS, POSSIBLE_MATERIAL},
+    {NAME_AND_TYPE_FACTS, POSSIBLE_MATERIAL},
     /*
      * These rounds match a different key that has replaced the copy, so that the difference can be
      * reported.
      */
     {ALL_FACTS & ~ORIGIN_FACTS & ~MATERIAL_FACTS, ANY_MATERIAL},
     {NAME_FACTS | FACT(ATTR_CLASS), ANY_MATERIAL},
-    {FACT(ATTR_LABEL), ANY_MATERIAL, BRIEF_KEY},
+    {FACT(ATTR_LABEL), ANY_MATERIAL, LABEL_ONLY_KEY},
 };
 
-static const struct foreign_key *find_foreign(
+static const struct preexisting_key *find_preexisting(
     const struct verification *verification, const struct key_record *key)
 {
 	const struct migration_plan *plan = &verification->plan;
 
-	return FIND_REFERENCE(plan->foreign_keys, plan->n_foreign_keys, key->reference);
+	return FIND_REFERENCE(plan->preexisting_keys, plan->n_preexisting_keys, key->reference);
 }
 
 static bool is_candidate(void *context, const struct key_round *round, size_t copy)
@@ -49,16 +49,17 @@ static bool is_candidate(void *context, const struct key_round *round, size_t co
 	const struct verification *verification = context;
 	const struct key_record *key = &verification->destination.keys[copy];
 
-	if (round->purpose == BRIEF_KEY && key_knows(key, FACT(ATTR_KEY_TYPE)))
+	if (round->purpose == LABEL_ONLY_KEY && key_knows(key, FACT(ATTR_KEY_TYPE)))
 		return false;
 	if (round->material == SAME_MATERIAL || round->material == ALIKE_MATERIAL ||
-	    !verify_was_there(verification, key))
+	    !verify_is_preexisting(verification, key))
 		return true;
 	/*
 	 * The destination had this key before the migration, and it may be an unconfirmed copy. If
 	 * there is a results file, rely on that file instead, because migrate.sh compared the keys.
 	 */
-	return find_foreign(verification, key)->may_be_copy && verification->n_claims == 0;
+	return find_preexisting(verification, key)->may_be_copy &&
+	       verification->n_runbook_results == 0;
 }
 
 /*
@@ -74,16 +75,17 @@ static struct key_slot *find_free(
 	return slot && slot->key && !slot->partner ? slot : NULL;
 }
 
-static void pair_claimed(
+static void pair_by_results(
     const struct verification *verification, struct key_pairing *pairing, uint64_t facts)
 {
 	for (size_t i = 0; i < pairing->n_originals; i++) {
-		const struct claim *claim = verification->plan.keys[i].claim;
+		const struct runbook_result *runbook_result =
+		    verification->plan.keys[i].runbook_result;
 		struct key_slot *original = &pairing->originals[i], *copy = NULL;
 		uint64_t reference = 0;
 
-		if (original->key && !original->partner && claim &&
-		    read_reference(claim->new_reference, &reference))
+		if (original->key && !original->partner && runbook_result &&
+		    verify_parse_reference(runbook_result->new_reference, &reference))
 			copy = find_free(&verification->destination, pairing, reference);
 		if (copy && key_differences(original->key, copy->key, facts) == 0)
 			key_pair(original, copy);
@@ -102,9 +104,9 @@ static void pair_by_reference(const struct verification *verification, struct ke
 		struct key_slot *copy =
 		    find_free(&verification->destination, pairing, key->facts.reference);
 
-		pairing->originals[i].key = key->must_arrive ? &key->wanted : NULL;
+		pairing->originals[i].key = key->is_required ? &key->wanted : NULL;
 		if (copy && verify_keeps_reference(&verification->plan, key) &&
-		    (key->must_arrive ||
+		    (key->is_required ||
 			key_differences(&key->wanted, copy->key,
 			    ALL_FACTS & ~key_stricter_facts(&key->wanted, copy->key)) == 0))
 			key_pair(&pairing->originals[i], copy);
@@ -126,14 +128,14 @@ static void leave_out(const struct verification *verification, struct key_pairin
 		const enum key_match match =
 		    copy ? key_same_material(&key->wanted, copy->key, NULL) : MATCH_DIFFERENT;
 
-		if (key->must_arrive || match == MATCH_DIFFERENT || pairing->originals[i].partner)
+		if (key->is_required || match == MATCH_DIFFERENT || pairing->originals[i].partner)
 			continue;
 		/*
 		 * If the destination generated the key itself, the key is a replacement with the
 		 * same label, not a copy.
 		 */
 		if (key->route < ROUTES && key->waiver != WAIVER_USER &&
-		    (!key->may_be_other ||
+		    (!key->is_copy_unconfirmed ||
 			(key_is_described(copy->key) && !copy->key->is_generated)))
 			key_pair(&pairing->originals[i], copy);
 		else
@@ -159,8 +161,8 @@ void verify_pair_keys(struct verification *verification)
 	pair_by_reference(verification, &pairing);
 	leave_out(verification, &pairing);
 	for (size_t i = 0; i < ARRAY_LENGTH(rounds); i++) {
-		if (rounds[i].purpose == CLAIMED_KEY)
-			pair_claimed(verification, &pairing, rounds[i].facts);
+		if (rounds[i].purpose == KEY_IN_RESULTS)
+			pair_by_results(verification, &pairing, rounds[i].facts);
 		else
 			key_pair_rounds(pool, &pairing, &rounds[i], 1);
 	}
@@ -178,14 +180,15 @@ bool verify_keeps_reference(const struct migration_plan *plan, const struct plan
 	if (route_moves(key->route))
 		return route_copies(key->route);
 	/* Even on a clone, a key has a new reference if it was copied by wrapping. */
-	if (key->earlier_copy != 0 && key->earlier_copy != key->facts.reference && !key->is_unseen)
+	if (key->earlier_copy != 0 && key->earlier_copy != key->facts.reference &&
+	    !key->lacks_attributes)
 		return false;
 	return is_in_place(plan) || is_clone(plan);
 }
 
-bool verify_was_there(const struct verification *verification, const struct key_record *key)
+bool verify_is_preexisting(const struct verification *verification, const struct key_record *key)
 {
-	const struct foreign_key *before = find_foreign(verification, key);
+	const struct preexisting_key *before = find_preexisting(verification, key);
 
-	return before && key_differences(&before->facts, key, NAMESAKE) == 0;
+	return before && key_differences(&before->facts, key, NAME_AND_TYPE_FACTS) == 0;
 }

@@ -64,7 +64,7 @@ static const char *copy(const struct reading *reading, const char *text)
 static bool take_word(const struct json *value, void *place)
 {
 	*(const char **)place = json_string(value);
-	return is_plain_word(json_string(value));
+	return verify_is_plain_word(json_string(value));
 }
 
 static bool take_username(const struct json *value, void *place)
@@ -76,7 +76,7 @@ static bool take_username(const struct json *value, void *place)
 
 static bool take_reference(const struct json *value, void *place)
 {
-	const char *rest = read_reference(json_string(value), place);
+	const char *rest = verify_parse_reference(json_string(value), place);
 
 	return rest && *rest == '\0';
 }
@@ -131,7 +131,7 @@ struct planned_entry {
 	char owner[USERNAME_MAX + 1];
 	enum route route;
 	enum waiver waiver;
-	bool is_unseen;
+	bool lacks_attributes;
 	const char *reason, *new_label, *kms_spec, *kms_usage;
 	const struct json *attributes, *sharees;
 };
@@ -144,7 +144,7 @@ static const struct json_field key_fields[] = {
     {"destination-reference", JSON_STRING, 0, IN_KEY(earlier_copy), .take = take_reference},
     {"may-be-same-as", JSON_STRING, 0, IN_KEY(earlier_copy), .take = take_reference},
     {"waiver", JSON_STRING, 0, IN_KEY(waiver), .take = take_waiver},
-    {"unseen", JSON_BOOL, 0, IN_KEY(is_unseen)},
+    {"unseen", JSON_BOOL, 0, IN_KEY(lacks_attributes)},
     {"attributes", JSON_OBJECT, 0, IN_KEY(attributes)},
     {"sharees", JSON_ARRAY, 0, IN_KEY(sharees), .max = HSM_USERS_MAX},
     {"manage-quorum", JSON_NUMBER, 0, IN_KEY(manage_quorum)},
@@ -178,7 +178,7 @@ static int read_attributes(
     const struct reading *reading, const struct json *object, struct key_draft *draft)
 {
 	for (const struct json *at = json_first(object); at; at = json_next(at)) {
-		if (!draft_take_attribute(draft, at))
+		if (!verify_draft_parse_attribute(draft, at))
 			return refuse(reading, at, json_name(at));
 	}
 	return 0;
@@ -211,7 +211,7 @@ static int read_facts(struct reading *reading, const struct json *object,
 		       (entry->sharees ? FACT(FACT_SHAREES) : 0) |
 		       (entry->manage_quorum != NOT_GIVEN ? FACT(FACT_MANAGE_QUORUM) : 0) |
 		       (entry->use_quorum != NOT_GIVEN ? FACT(FACT_USE_QUORUM) : 0);
-	draft_finish(&reading->verification->pool, &draft, facts);
+	verify_draft_finish(&reading->verification->pool, &draft, facts);
 	return rc;
 }
 
@@ -233,13 +233,14 @@ static int read_key(struct reading *reading, const struct json *object, bool has
 	 * Older plans don't record why a key has no migration method, so infer the reason from the
 	 * missing data.
 	 */
-	key->is_unseen = !has_route && (entry.is_unseen ||
-					   (!plan->is_complete && !key_is_described(&key->facts)));
-	if (!has_route && !key->is_unseen && key->waiver == WAIVER_NONE)
+	key->lacks_attributes =
+	    !has_route &&
+	    (entry.lacks_attributes || (!plan->is_complete && !key_is_described(&key->facts)));
+	if (!has_route && !key->lacks_attributes && key->waiver == WAIVER_NONE)
 		key->waiver = WAIVER_FILTER;
 	key->private_key = entry.private_key;
 	key->earlier_copy = entry.earlier_copy;
-	key->may_be_other = json_member(object, "may-be-same-as") != NULL;
+	key->is_copy_unconfirmed = json_member(object, "may-be-same-as") != NULL;
 	key->reason = route_moves(entry.route) ? NULL : copy(reading, entry.reason);
 	key->new_label = copy(reading, entry.new_label);
 	key->kms_spec = copy(reading, entry.kms_spec);
@@ -268,21 +269,21 @@ static int read_keys(struct reading *reading, const struct json *keys, const str
 	return rc;
 }
 
-static int read_foreign_keys(struct reading *reading, const struct json *keys)
+static int read_preexisting_keys(struct reading *reading, const struct json *keys)
 {
 	struct migration_plan *plan = &reading->verification->plan;
 	int rc = 0;
 
 	for (const struct json *at = json_first(keys); rc == 0 && at; at = json_next(at)) {
-		struct foreign_key *key = POOL_ADD(
-		    &reading->verification->pool, plan->foreign_keys, plan->n_foreign_keys);
+		struct preexisting_key *key = POOL_ADD(
+		    &reading->verification->pool, plan->preexisting_keys, plan->n_preexisting_keys);
 		struct planned_entry entry;
 
 		rc = read_facts(reading, at, &entry, &key->facts);
 		key->may_be_copy = json_member(at, "may-be-same-as") != NULL;
 	}
-	array_sort(plan->foreign_keys, plan->n_foreign_keys, sizeof(*plan->foreign_keys),
-	    compare_references);
+	array_sort(plan->preexisting_keys, plan->n_preexisting_keys,
+	    sizeof(*plan->preexisting_keys), compare_references);
 	return rc;
 }
 
@@ -299,7 +300,7 @@ static const struct json_field user_fields[] = {
     {"locked-out", JSON_BOOL, 0, IN_USER(may_be_locked)},
 };
 
-static const struct json_field foreign_user_fields[] = {
+static const struct json_field preexisting_user_fields[] = {
     {"username", JSON_STRING, JSON_REQUIRED, IN_USER(name), .take = take_username},
     {"waiver", JSON_STRING, 0, IN_USER(is_waived), .take = take_user_waiver},
 };
@@ -320,15 +321,15 @@ static int read_users(struct reading *reading, const struct json *users)
 	return rc;
 }
 
-static int read_foreign_users(struct reading *reading, const struct json *users)
+static int read_preexisting_users(struct reading *reading, const struct json *users)
 {
 	struct migration_plan *plan = &reading->verification->plan;
 	int rc = 0;
 
 	for (const struct json *at = json_first(users); rc == 0 && at; at = json_next(at))
-		rc = READ(reading, at, foreign_user_fields,
-		    POOL_ADD(
-			&reading->verification->pool, plan->foreign_users, plan->n_foreign_users));
+		rc = READ(reading, at, preexisting_user_fields,
+		    POOL_ADD(&reading->verification->pool, plan->preexisting_users,
+			plan->n_preexisting_users));
 	return rc;
 }
 
@@ -423,9 +424,9 @@ static int read_sides(struct reading *reading, const struct root *root)
 	if (rc == 0)
 		rc = read_side(reading, root->destination, &verification->destination);
 	if (rc == 0)
-		rc = read_foreign_keys(reading, json_member(root->destination, "other-keys"));
+		rc = read_preexisting_keys(reading, json_member(root->destination, "other-keys"));
 	if (rc == 0)
-		rc = read_foreign_users(reading, json_member(root->destination, "other-users"));
+		rc = read_preexisting_users(reading, json_member(root->destination, "other-users"));
 	if (verification->destination.listed_at == 0)
 		verification->destination.listed_at = verification->source.listed_at;
 	if (is_in_place(plan))

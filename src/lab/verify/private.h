@@ -27,14 +27,14 @@ struct json;
 
 #define FILE_SIZE_MAX ((size_t)512 << 20)
 #define KMS_LIST "kms-keys.json"
-#define KEY_STORE_STAYS                                                                            \
+#define KEY_STORE_NOT_MIGRATED                                                                     \
 	"This key belongs to an AWS KMS custom key store, which can be migrated only to a clone."
 
 /*
  * One row of the results file that migrate.sh writes. The row identifies a key's copy, and records
  * how the copy was verified.
  */
-struct claim {
+struct runbook_result {
 	uint64_t reference;
 	const char *new_reference, *result, *proof, *detail;
 };
@@ -60,17 +60,18 @@ struct planned_key {
 	 */
 	uint64_t earlier_copy;
 	/* True if it is unconfirmed that 'earlier_copy' has the same key material. */
-	bool may_be_other;
+	bool is_copy_unconfirmed;
 	enum waiver waiver;
-	bool is_unseen; /* True if the key's attributes were unknown when the plan was created. */
+	bool lacks_attributes; /* True if the key's attributes were unknown when the plan was
+				  created. */
 	/*
 	 * 'is_required' is true if the destination must have the key. A key that is neither
 	 * required nor excluded has no migration method, and makes verification fail.
 	 */
-	bool must_arrive, is_transport_key;
+	bool is_required, is_transport_key;
 	struct label_clash clash;
 	struct key_record wanted; /* The attributes that the copy should have. */
-	const struct claim *claim;
+	const struct runbook_result *runbook_result;
 	/*
 	 * The key on the source and its copy on the destination. Each is NULL if the inventory
 	 * doesn't list it.
@@ -113,7 +114,7 @@ struct verify_side {
 };
 
 /* A key that was already on the destination when the plan was created. */
-struct foreign_key {
+struct preexisting_key {
 	/* Must be the first field, because compare_references() sorts by it. */
 	struct key_record facts;
 	bool may_be_copy; /* True if the key might be a copy of a source key. */
@@ -133,11 +134,11 @@ struct migration_plan {
 	uint64_t hsms;            /* Planned number of HSMs in the destination. */
 	struct planned_key *keys; /* Sorted by key reference. */
 	size_t n_keys;
-	struct foreign_key *foreign_keys; /* Sorted by key reference. */
-	size_t n_foreign_keys;
+	struct preexisting_key *preexisting_keys; /* Sorted by key reference. */
+	size_t n_preexisting_keys;
 	/* 'users' are the source's users, and 'preexisting_users' exist only on the destination. */
-	struct planned_user *users, *foreign_users;
-	size_t n_users, n_foreign_users;
+	struct planned_user *users, *preexisting_users;
+	size_t n_users, n_preexisting_users;
 };
 
 struct kms_key {
@@ -159,16 +160,17 @@ enum result { RESULT_MISSING, RESULT_DIFFERS, RESULT_UNPROVED, RESULT_EXTRA, RES
  * The final state of a source key or user, which determines whether verification passes. The JSON
  * output calls this field "end".
  */
-enum end {
-	END_GAP,    /* The input files are missing required data. */
-	END_FAILED, /* The input files show a problem. */
-	END_MET,    /* The inventory shows that the copy is correct. */
+enum final_state {
+	STATE_MISSING_DATA, /* The input files are missing required data. */
+	STATE_FAILED,       /* The input files show a problem. */
+	STATE_VERIFIED,     /* The inventory shows that the copy is correct. */
 	/* The attributes match, and migrate.sh or 'localhsm plan' compared the key material. */
-	END_MET_BY_RUN,
-	END_LIMIT, /* The attributes match, but an inventory can't identify this key's material. */
-	END_WAIVED,
-	END_NONE, /* The row doesn't describe a key or user from the source. */
-	ENDS
+	STATE_VERIFIED_BY_RUNBOOK,
+	STATE_UNVERIFIABLE, /* The attributes match, but an inventory can't identify this key's
+			       material. */
+	STATE_NOT_REQUIRED,
+	STATE_NONE, /* The row doesn't describe a key or user from the source. */
+	FINAL_STATES
 };
 
 /* The categories in which the summary counts the source's keys. */
@@ -192,7 +194,7 @@ struct row {
 	const char *name; /* The key's label, or the username. */
 	const char *old_reference, *new_reference, *owner, *role, *route;
 	enum result result;
-	enum end end;
+	enum final_state state;
 	enum waiver waiver;
 	bool is_planned;
 	bool is_deleted; /* True if the key was deleted from the source. */
@@ -206,7 +208,7 @@ struct row {
 	const char *proof;
 	const char *detail; /* An explanation, or NULL. It can contain user-supplied text. */
 	const char *reason; /* Why the plan has no migration method for the key, or NULL. */
-	const struct claim *claim;
+	const struct runbook_result *runbook_result;
 	struct mismatch *differences;
 	size_t n_differences;
 };
@@ -218,7 +220,7 @@ struct rows {
 
 static inline bool row_fails(const struct row *row)
 {
-	return row->end == END_GAP || row->end == END_FAILED;
+	return row->state == STATE_MISSING_DATA || row->state == STATE_FAILED;
 }
 
 enum topic {
@@ -256,8 +258,8 @@ struct verification {
 	struct lists listed;
 	/* After an in-place migration, only 'destination' has inventory data. */
 	struct verify_side source, destination;
-	struct claim *claims; /* Sorted by key reference. */
-	size_t n_claims;
+	struct runbook_result *runbook_results; /* Sorted by key reference. */
+	size_t n_runbook_results;
 	struct kms_key *kms_keys;
 	size_t n_kms_keys, n_unreadable_kms_keys;
 	bool has_kms_list;
@@ -267,9 +269,9 @@ struct verification {
 	bool knows_material;
 
 	struct rows keys, left, users;
-	size_t key_ends[ENDS], user_ends[ENDS];
+	size_t key_states[FINAL_STATES], user_states[FINAL_STATES];
 	size_t key_outcomes[KEY_CATEGORIES], keys_only_on_source;
-	size_t open_keys, new_keys, stricter_keys;
+	size_t undecided_keys, new_keys, stricter_keys;
 	bool is_on_one_hsm; /* True if the destination has one HSM, and the source had more. */
 	struct verify_finding *findings;
 	size_t n_findings;
@@ -308,8 +310,8 @@ void verify_add_row(struct verification *verification, struct rows *rows, const 
  * These functions set a row's final state and update the totals. Call one of them exactly once for
  * each key and user of the source.
  */
-void verify_settle_key(struct verification *verification, struct row *row, enum end end);
-void verify_settle_user(struct verification *verification, struct row *row, enum end end);
+void verify_count_key(struct verification *verification, struct row *row, enum final_state state);
+void verify_count_user(struct verification *verification, struct row *row, enum final_state state);
 
 /* A key from the plan whose attributes are still being parsed. */
 struct key_draft {
@@ -320,18 +322,18 @@ struct key_draft {
  * Parses one JSON field in the format of 'key list' attributes. Ignores unknown attributes, and
  * returns false if the value is invalid.
  */
-MUST_CHECK bool draft_take_attribute(struct key_draft *draft, const struct json *member);
+MUST_CHECK bool verify_draft_parse_attribute(struct key_draft *draft, const struct json *member);
 /* Converts the draft into a key record, and frees the draft's contents. */
-void draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key);
+void verify_draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key);
 /* Fills in a key record from a DER-encoded public key. Returns false if 'spki' can't be parsed. */
-bool record_from_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key);
+bool verify_parse_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key);
 /*
  * Compares the public keys or key check values of a key and its copy, and sets the row's 'result'
  * and 'proof' fields.
  */
-void verify_prove(struct verification *verification, struct row *row,
+void verify_compare_material(struct verification *verification, struct row *row,
     const struct key_record *original, const struct key_record *copy);
-bool is_of_kms_user(const struct key_record *key);
+bool verify_is_kms_user_key(const struct key_record *key);
 
 /*
  * Searches a sorted array whose elements each begin with a key reference. Returns the matching
@@ -343,9 +345,9 @@ bool is_of_kms_user(const struct key_record *key);
  * Parses a hexadecimal key reference that starts with "0x". Returns a pointer to the text after the
  * reference, or NULL if the reference is invalid.
  */
-const char *read_reference(const char *text, uint64_t *reference);
+const char *verify_parse_reference(const char *text, uint64_t *reference);
 /* Returns true if a string needs no quoting in a message, as with an ID or a Region. */
-bool is_plain_word(const char *text);
+bool verify_is_plain_word(const char *text);
 
 /*
  * The following functions are the steps of a verification. Call them in the order in which they are
@@ -407,16 +409,16 @@ void verify_load_side(struct verification *verification, struct verify_side *sid
 /*
  * Returns true if the inventory lists all keys of this owner, or of every user if 'owner' is NULL.
  */
-bool verify_would_show(const struct verify_side *side, const char *owner);
+bool verify_has_key_list(const struct verify_side *side, const char *owner);
 
 /* Sets 'copy' for each planned key that has a match on the destination cluster. */
 void verify_pair_keys(struct verification *verification);
 bool verify_keeps_reference(const struct migration_plan *plan, const struct planned_key *key);
 /* Returns true if the destination already had the key when the plan was created. */
-bool verify_was_there(const struct verification *verification, const struct key_record *key);
+bool verify_is_preexisting(const struct verification *verification, const struct key_record *key);
 
 /* Reads the keys from a kms-keys.json file. Ignores a file that describes another Region. */
-void verify_take_kms_keys(struct verification *verification, const struct json *list);
+void verify_read_kms_keys(struct verification *verification, const struct json *list);
 void verify_pair_kms_keys(struct verification *verification);
 /* Compares a planned key with its KMS key, and stores the result in the row. */
 void verify_judge_kms_key(

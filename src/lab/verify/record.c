@@ -50,7 +50,7 @@ static bool take_hex(struct key_view *view, enum key_attribute attribute, const 
 	return is_valid;
 }
 
-bool draft_take_attribute(struct key_draft *draft, const struct json *member)
+bool verify_draft_parse_attribute(struct key_draft *draft, const struct json *member)
 {
 	const enum key_attribute attribute = key_attribute_from_name(json_name(member));
 	const char *text = json_string(member);
@@ -80,7 +80,7 @@ bool draft_take_attribute(struct key_draft *draft, const struct json *member)
 	return text && take_word(view, attribute, text);
 }
 
-void draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key)
+void verify_draft_finish(struct pool *pool, struct key_draft *draft, struct key_record *key)
 {
 	key_record_make(pool, key, &draft->view, draft->known);
 	key->provenance = PROVENANCE_LISTED;
@@ -88,7 +88,7 @@ void draft_finish(struct pool *pool, struct key_draft *draft, struct key_record 
 	key_view_done(&draft->view);
 }
 
-bool record_from_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key)
+bool verify_parse_public_key(struct pool *pool, const struct bytes *spki, struct key_record *key)
 {
 	struct crypto_public_info info = {0};
 	struct error refusal = ERROR_INIT;
@@ -105,11 +105,11 @@ bool record_from_public_key(struct pool *pool, const struct bytes *spki, struct 
 	    .modulus = info.modulus};
 	info.ec_point = info.public_exponent = info.modulus = (struct bytes)BYTES_INIT;
 	crypto_public_info_done(&info);
-	draft_finish(pool, &draft, key);
+	verify_draft_finish(pool, &draft, key);
 	return true;
 }
 
-void verify_prove(struct verification *verification, struct row *row,
+void verify_compare_material(struct verification *verification, struct row *row,
     const struct key_record *original, const struct key_record *copy)
 {
 	const enum key_match match = key_same_material(original, copy, NULL);
@@ -129,12 +129,12 @@ void verify_prove(struct verification *verification, struct row *row,
 			key_fact_name(ATTR_LOCAL), "false", key_value(copy, ATTR_LOCAL)});
 }
 
-bool is_of_kms_user(const struct key_record *key)
+bool verify_is_kms_user_key(const struct key_record *key)
 {
 	return strcmp(key->owner, KMS_USER) == 0;
 }
 
-const char *read_reference(const char *text, uint64_t *reference)
+const char *verify_parse_reference(const char *text, uint64_t *reference)
 {
 	char *end;
 
@@ -145,7 +145,7 @@ const char *read_reference(const char *text, uint64_t *reference)
 	return errno == 0 ? end : NULL;
 }
 
-bool is_plain_word(const char *text)
+bool verify_is_plain_word(const char *text)
 {
 	const size_t len =
 	    strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.");

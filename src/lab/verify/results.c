@@ -62,15 +62,15 @@ static bool read_heads(struct table *table)
 {
 	struct bytes cell = BYTES_INIT;
 	const char *separator = table->at;
-	bool goes_on = true;
+	bool has_more_cells = true;
 
 	while (separator < table->end && !strchr(",;\t", *separator))
 		separator++;
 	table->separator = ',';
 	if (separator < table->end)
 		table->separator = *separator;
-	for (size_t place = 1; goes_on; place++) {
-		goes_on = read_cell(table, &cell);
+	for (size_t place = 1; has_more_cells; place++) {
+		has_more_cells = read_cell(table, &cell);
 		for (enum column column = 0; column < COLUMNS; column++) {
 			if (strcmp(bytes_text(&cell), heads[column]) == 0)
 				table->places[column] = place;
@@ -86,20 +86,20 @@ static void read_row(struct verification *verification, struct table *table)
 	const char *cells[COLUMNS] = {"", "", "", "", ""};
 	struct bytes cell = BYTES_INIT;
 	uint64_t reference = 0;
-	bool goes_on = true;
+	bool has_more_cells = true;
 
-	for (size_t place = 1; goes_on; place++) {
-		goes_on = read_cell(table, &cell);
+	for (size_t place = 1; has_more_cells; place++) {
+		has_more_cells = read_cell(table, &cell);
 		for (enum column column = 0; column < COLUMNS; column++) {
 			if (table->places[column] == place && cell.len > 0)
 				cells[column] = pool_take(&verification->pool, &cell);
 		}
 	}
 	bytes_done(&cell);
-	if (read_reference(cells[OLD_REFERENCE], &reference))
-		*POOL_ADD(&verification->pool, verification->claims, verification->n_claims) =
-		    (struct claim){reference, cells[NEW_REFERENCE], cells[RESULT], cells[PROOF],
-			cells[DETAIL]};
+	if (verify_parse_reference(cells[OLD_REFERENCE], &reference))
+		*POOL_ADD(&verification->pool, verification->runbook_results,
+		    verification->n_runbook_results) = (struct runbook_result){
+		    reference, cells[NEW_REFERENCE], cells[RESULT], cells[PROOF], cells[DETAIL]};
 }
 
 static int read_table(struct verification *verification, const char *path, struct error *err)
@@ -126,14 +126,14 @@ static int read_table(struct verification *verification, const char *path, struc
 	if (rc == 0)
 		verification->results =
 		    (struct input_file){path, verify_sha256(verification, &data)};
-	array_sort(
-	    verification->claims, verification->n_claims, sizeof(struct claim), compare_references);
+	array_sort(verification->runbook_results, verification->n_runbook_results,
+	    sizeof(struct runbook_result), compare_references);
 	decoded_done(&text);
 	bytes_done(&data);
 	return rc;
 }
 
-static const char *beside_plan(
+static const char *path_in_plan_directory(
     struct verification *verification, const char *name, const char *mode, const char *extension)
 {
 	const char *plan = verification->plan_file.path, *slash = strrchr(plan, '/');
@@ -145,7 +145,8 @@ static const char *beside_plan(
 /* Returns the ID of the cluster that migrate.sh created, or NULL if no ID was saved. */
 static const char *read_new_cluster(struct verification *verification, const char *mode)
 {
-	const char *path = beside_plan(verification, "destination", mode, "txt"), *id = "";
+	const char *path = path_in_plan_directory(verification, "destination", mode, "txt"),
+		   *id = "";
 	struct error ignored = ERROR_INIT;
 	struct bytes text = BYTES_INIT;
 
@@ -153,7 +154,7 @@ static const char *read_new_cluster(struct verification *verification, const cha
 		id = pool_format(&verification->pool, "%.*s",
 		    (int)strcspn(bytes_text(&text), " \r\n"), bytes_text(&text));
 	bytes_done(&text);
-	return is_plain_word(id) ? id : NULL;
+	return verify_is_plain_word(id) ? id : NULL;
 }
 
 /*
@@ -185,15 +186,16 @@ static const char *choose_mode(struct verification *verification)
 	if (has_name(request->lists, "lists-rehearsal") || verification->is_rehearsal ||
 	    (rehearsed && verify_find_lists(verification, rehearsed)))
 		return "rehearsal";
-	return file_exists(beside_plan(verification, "result", "real", "csv")) ? "real"
-									       : "rehearsal";
+	return file_exists(path_in_plan_directory(verification, "result", "real", "csv"))
+		   ? "real"
+		   : "rehearsal";
 }
 
 int verify_read_results(
     struct verification *verification, const char **new_cluster, struct error *err)
 {
 	const char *mode = choose_mode(verification);
-	const char *path = beside_plan(verification, "result", mode, "csv");
+	const char *path = path_in_plan_directory(verification, "result", mode, "csv");
 	struct error refusal = ERROR_INIT;
 
 	*new_cluster = read_new_cluster(verification, mode);

@@ -77,38 +77,38 @@ void verify_add_row(struct verification *verification, struct rows *rows, const 
 
 static enum key_category category_of(const struct row *row)
 {
-	if (row->end == END_MET || row->end == END_MET_BY_RUN)
+	if (row->state == STATE_VERIFIED || row->state == STATE_VERIFIED_BY_RUNBOOK)
 		return COUNTED_AS_VERIFIED;
-	if (row->end == END_LIMIT)
+	if (row->state == STATE_UNVERIFIABLE)
 		return COUNTED_AS_NOT_VERIFIED;
-	if (row->end == END_WAIVED && row->has_other_copy)
+	if (row->state == STATE_NOT_REQUIRED && row->has_other_copy)
 		return row->is_other_copy_verified ? COUNTED_AS_VERIFIED : COUNTED_AS_NOT_VERIFIED;
-	if (row->end == END_WAIVED)
+	if (row->state == STATE_NOT_REQUIRED)
 		return row->waiver == WAIVER_FINAL ? COUNTED_AS_UNMOVABLE : COUNTED_AS_EXCLUDED;
-	if (row->end == END_GAP && row->result == RESULT_UNPROVED && row->is_planned)
+	if (row->state == STATE_MISSING_DATA && row->result == RESULT_UNPROVED && row->is_planned)
 		return *row->new_reference != '\0' ? COUNTED_AS_NOT_VERIFIED : COUNTED_AS_UNKNOWN;
 	return COUNTED_AS_FAILED;
 }
 
-void verify_settle_key(struct verification *verification, struct row *row, enum end end)
+void verify_count_key(struct verification *verification, struct row *row, enum final_state state)
 {
 	const bool has_copy =
-	    row->has_other_copy ||
-	    (end != END_WAIVED && *row->new_reference != '\0' && row->result != RESULT_MISSING);
+	    row->has_other_copy || (state != STATE_NOT_REQUIRED && *row->new_reference != '\0' &&
+				       row->result != RESULT_MISSING);
 
-	row->end = end;
+	row->state = state;
 	row->is_only_on_source = !has_copy && !row->is_deleted &&
 				 category_of(row) != COUNTED_AS_UNKNOWN &&
 				 !is_in_place(&verification->plan);
-	verification->key_ends[end]++;
+	verification->key_states[state]++;
 	verification->key_outcomes[category_of(row)]++;
 	verification->keys_only_on_source += row->is_only_on_source;
 }
 
-void verify_settle_user(struct verification *verification, struct row *row, enum end end)
+void verify_count_user(struct verification *verification, struct row *row, enum final_state state)
 {
-	row->end = end;
-	verification->user_ends[end]++;
+	row->state = state;
+	verification->user_states[state]++;
 }
 
 void verify_free(struct verification *verification)

@@ -38,11 +38,12 @@ static void say_keys(struct bytes *out, const struct verification *verification)
 
 static void say_users(struct bytes *out, const struct verification *verification)
 {
-	const size_t *ends = verification->user_ends;
+	const size_t *states = verification->user_states;
 
-	say_count(out, ends[END_FAILED], "user is missing or different on the destination.",
+	say_count(out, states[STATE_FAILED], "user is missing or different on the destination.",
 	    "users are missing or different on the destination.");
-	say_count(out, ends[END_GAP], "user couldn't be verified.", "users couldn't be verified.");
+	say_count(out, states[STATE_MISSING_DATA], "user couldn't be verified.",
+	    "users couldn't be verified.");
 }
 
 static void say_findings(struct bytes *out, const struct verification *verification)

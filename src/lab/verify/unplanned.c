@@ -8,7 +8,7 @@ static struct row begin_extra_row(const struct key_record *key)
 	    .new_reference = "",
 	    .owner = key_value(key, FACT_OWNER),
 	    .result = RESULT_EXTRA,
-	    .end = END_NONE};
+	    .state = STATE_NONE};
 }
 
 /*
@@ -19,7 +19,7 @@ static bool may_be_transport_key(
     const struct verification *verification, const struct key_record *key)
 {
 	return verification->plan.has_attributes && plan_has_transport_label(key) &&
-	       !verify_was_there(verification, key);
+	       !verify_is_preexisting(verification, key);
 }
 
 static void add_transport_keys(struct verification *verification, const struct verify_side *side)
@@ -36,7 +36,7 @@ static void add_transport_keys(struct verification *verification, const struct v
 		reference = verify_reference(verification, key->reference);
 		*(side == &verification->source ? &row.old_reference : &row.new_reference) =
 		    reference;
-		row.end = END_FAILED;
+		row.state = STATE_FAILED;
 		row.has_finding = true;
 		row.detail = is_certain
 				 ? "This is a temporary wrapping key that migrate.sh created."
@@ -89,7 +89,7 @@ static bool may_be_old(const struct migration_plan *plan, const struct key_recor
 {
 	const struct planned_user *owner = verify_find_user(plan, key->owner);
 
-	return owner && owner->is_unlisted && !owner->is_waived && !is_of_kms_user(key);
+	return owner && owner->is_unlisted && !owner->is_waived && !verify_is_kms_user_key(key);
 }
 
 /*
@@ -109,27 +109,30 @@ static bool are_all_filtered(const struct verification *verification)
 static void judge_new_key(struct verification *verification, const struct key_record *key,
     struct row *row, bool is_filtered)
 {
-	const bool is_unseen = may_be_old(&verification->plan, key);
+	const bool lacks_attributes = may_be_old(&verification->plan, key);
 	const struct key_record *copy = take_from_clone(verification, key);
 
-	row->detail = is_unseen ? "This key is not in the plan, because the plan's inventory was "
-				  "missing the key list of its owner."
-				: "This key exists on the source, but is not in the plan.";
+	row->detail = lacks_attributes
+			  ? "This key is not in the plan, because the plan's inventory was "
+			    "missing the key list of its owner."
+			  : "This key exists on the source, but is not in the plan.";
 	if (copy)
 		compare_carried_key(verification, key, copy, row);
 	if (copy && row->n_differences == 0) {
-		verify_settle_key(verification, row,
-		    key_evidence(key).digits && !verification->is_on_one_hsm ? END_MET : END_LIMIT);
-	} else if (is_of_kms_user(key) && !is_clone(&verification->plan)) {
-		row->detail = KEY_STORE_STAYS;
+		verify_count_key(verification, row,
+		    key_evidence(key).digits && !verification->is_on_one_hsm ? STATE_VERIFIED
+									     : STATE_UNVERIFIABLE);
+	} else if (verify_is_kms_user_key(key) && !is_clone(&verification->plan)) {
+		row->detail = KEY_STORE_NOT_MIGRATED;
 		verify_waive_key(verification, row, WAIVER_FINAL);
 		return;
-	} else if (is_filtered || (verification->request.allows_new_keys && !is_unseen)) {
+	} else if (is_filtered || (verification->request.allows_new_keys && !lacks_attributes)) {
 		row->waiver = is_filtered ? WAIVER_FILTER : WAIVER_USER;
-		verify_settle_key(verification, row, END_WAIVED);
+		verify_count_key(verification, row, STATE_NOT_REQUIRED);
 	} else {
-		verify_settle_key(verification, row, is_unseen ? END_GAP : END_FAILED);
-		++*(is_unseen ? &verification->open_keys : &verification->new_keys);
+		verify_count_key(
+		    verification, row, lacks_attributes ? STATE_MISSING_DATA : STATE_FAILED);
+		++*(lacks_attributes ? &verification->undecided_keys : &verification->new_keys);
 	}
 	verify_explain_owner(verification, row);
 	verify_add_row(verification, &verification->keys, row);
@@ -172,7 +175,7 @@ static void add_extra_keys(struct verification *verification)
 		if (verification->destination.is_paired[i])
 			continue;
 		row.new_reference = verify_reference(verification, key->reference);
-		row.detail = verify_was_there(verification, key)
+		row.detail = verify_is_preexisting(verification, key)
 				 ? "The destination already had this key before the migration."
 				 : "This key exists only on the destination, and is not part of "
 				   "the migration.";

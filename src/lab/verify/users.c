@@ -21,7 +21,7 @@ static void add_difference(struct verification *verification, struct row *row, b
 {
 	verify_add_difference(verification, row, difference);
 	row->result = RESULT_DIFFERS;
-	row->end = fails ? END_FAILED : row->end;
+	row->state = fails ? STATE_FAILED : row->state;
 }
 
 /*
@@ -77,7 +77,7 @@ static void compare_account(struct verification *verification, const struct plan
 	const char *role = user_role_name(copy->role);
 
 	row->result = RESULT_SAME;
-	row->end = END_MET;
+	row->state = STATE_VERIFIED;
 	if (strcmp(role, user->role) != 0)
 		add_difference(
 		    verification, row, true, &(struct mismatch){"role", user->role, role});
@@ -94,7 +94,7 @@ static void compare_account(struct verification *verification, const struct plan
 			      "user with 'user change-password'.";
 }
 
-static bool must_arrive(const struct migration_plan *plan, const struct planned_user *user)
+static bool is_required_user(const struct migration_plan *plan, const struct planned_user *user)
 {
 	return !user->is_waived && (route_moves(user->route) || is_in_place(plan));
 }
@@ -122,7 +122,7 @@ static void judge_deleted_user(struct verification *verification, const struct p
 	row->is_planned = false;
 	row->result = remains ? RESULT_EXTRA : RESULT_MISSING;
 	row->waiver = WAIVER_FINAL;
-	row->end = END_WAIVED;
+	row->state = STATE_NOT_REQUIRED;
 	row->detail = "This user was deleted from the source after the plan was created.";
 	if (remains)
 		verify_warn(verification, TOPIC_USERS,
@@ -156,7 +156,7 @@ static void judge_left_user(const struct planned_user *user, bool is_there, stru
 	row->is_planned = false;
 	row->result = is_there ? RESULT_EXTRA : RESULT_MISSING;
 	row->waiver = find_waiver(user);
-	row->end = row->waiver == WAIVER_NONE ? END_GAP : END_WAIVED;
+	row->state = row->waiver == WAIVER_NONE ? STATE_MISSING_DATA : STATE_NOT_REQUIRED;
 	row->detail = reasons[row->waiver];
 }
 
@@ -193,20 +193,20 @@ static void check_planned_users(struct verification *verification)
 
 		if (was_deleted(verification, user)) {
 			judge_deleted_user(verification, user, copy, &row);
-		} else if (!must_arrive(plan, user)) {
+		} else if (!is_required_user(plan, user)) {
 			judge_left_user(user, copy != NULL, &row);
-			tally.excluded += !copy && row.end == END_WAIVED;
+			tally.excluded += !copy && row.state == STATE_NOT_REQUIRED;
 		} else if (copy) {
 			compare_account(verification, user, copy, &row);
 			compare_registrations(verification, user, copy, &row, &tally);
 		} else if (verify_shows(side, SHOWN_USERS)) {
 			row.result = RESULT_MISSING;
-			row.end = END_FAILED;
+			row.state = STATE_FAILED;
 		} else {
 			row.result = RESULT_UNPROVED;
 			row.detail = "The inventory doesn't include the destination's user list.";
 		}
-		verify_settle_user(verification, &row, row.end);
+		verify_count_user(verification, &row, row.state);
 		verify_add_row(verification, &verification->users, &row);
 	}
 	report(verification, &tally);
@@ -220,13 +220,13 @@ static void judge_new_user(
 	    verify_listed_user(&verification->destination, user->name);
 
 	row->detail = "This user exists on the source, but is not in the plan.";
-	row->end = END_WAIVED;
+	row->state = STATE_NOT_REQUIRED;
 	if (copy && copy->role == user->role && !copy->is_inconsistent) {
 		struct planned_user existing = {.route = ROUTE_EXISTS};
 		struct user_tally tally = {0};
 
 		SET_TEXT(existing.name, user->name);
-		row->end = END_MET;
+		row->state = STATE_VERIFIED;
 		verify_add_detail(verification, row, "The destination also has this user.");
 		if (copy->is_locked && !user->is_locked)
 			add_difference(
@@ -235,17 +235,17 @@ static void judge_new_user(
 	} else if (strcmp(user->name, KMS_USER) == 0 && !is_clone(&verification->plan)) {
 		row->waiver = WAIVER_FINAL;
 	} else {
-		row->end = END_FAILED;
+		row->state = STATE_FAILED;
 		if (!verification->request.allows_new_keys)
 			verify_add_detail(verification, row,
 			    "To migrate this user, create a new plan and run it. To exclude the "
 			    "user, pass --allow-new-keys.");
 	}
-	if (row->end == END_FAILED && verification->request.allows_new_keys) {
-		row->end = END_WAIVED;
+	if (row->state == STATE_FAILED && verification->request.allows_new_keys) {
+		row->state = STATE_NOT_REQUIRED;
 		row->waiver = WAIVER_USER;
 	}
-	verify_settle_user(verification, row, row->end);
+	verify_count_user(verification, row, row->state);
 }
 
 static bool is_known(const struct verification *verification, const struct verify_side *side,
@@ -265,7 +265,7 @@ static void add_extra_users(struct verification *verification, const struct veri
 		struct row row = {.name = user->name,
 		    .role = user_role_name(user->role),
 		    .result = RESULT_EXTRA,
-		    .end = END_NONE,
+		    .state = STATE_NONE,
 		    .detail = "This user exists only on the destination, and is not part of the "
 			      "migration."};
 

@@ -53,7 +53,7 @@ static void note_limits(struct verification *verification)
 			: "Key attributes were compared between the two clusters, but not with the "
 			  "plan. The plan was created by an earlier version of localhsm that "
 			  "didn't record attributes.");
-	if (verification->key_ends[END_LIMIT] > 0)
+	if (verification->key_states[STATE_UNVERIFIABLE] > 0)
 		verify_unchecked(verification,
 		    "The key material of some migrated keys wasn't compared, because the inventory "
 		    "shows neither a public key nor a key check value for them.");
@@ -66,7 +66,7 @@ static void note_limits(struct verification *verification)
 				"also doesn't test your applications.");
 }
 
-static int take_steps(struct verification *verification, struct error *err)
+static int run_steps(struct verification *verification, struct error *err)
 {
 	const char *new_cluster = NULL;
 	int rc = verify_read_plan(verification, err);
@@ -106,7 +106,7 @@ int verify_migration(
 	made->lists.path = request->lists;
 	made->source.name = "source";
 	made->destination.name = "destination";
-	rc = take_steps(made, err);
+	rc = run_steps(made, err);
 	if (rc == 0)
 		*verification = made;
 	else

@@ -31,7 +31,7 @@ static void add_losses(
 	}
 }
 
-static int compare_things(const struct movement_loss *x, const struct movement_loss *y)
+static int compare_losses(const struct movement_loss *x, const struct movement_loss *y)
 {
 	int order = COMPARE(x->copy, y->copy);
 
@@ -44,10 +44,10 @@ static int compare_things(const struct movement_loss *x, const struct movement_l
 	return order != 0 ? order : COMPARE(x->lack.reference, y->lack.reference);
 }
 
-static int by_thing(const void *a, const void *b)
+static int by_loss_and_hsm(const void *a, const void *b)
 {
 	const struct movement_loss *x = a, *y = b;
-	const int order = compare_things(x, y);
+	const int order = compare_losses(x, y);
 
 	return order != 0 ? order : strcmp(x->hsm_id, y->hsm_id);
 }
@@ -60,11 +60,12 @@ static void drop_repeats(struct movement *movement)
 {
 	size_t kept = 0;
 
-	array_sort(movement->losses, movement->n_losses, sizeof(*movement->losses), by_thing);
+	array_sort(
+	    movement->losses, movement->n_losses, sizeof(*movement->losses), by_loss_and_hsm);
 	for (size_t i = 0; i < movement->n_losses; i++) {
 		struct movement_loss loss = movement->losses[i];
 
-		if (kept > 0 && compare_things(&movement->losses[kept - 1], &loss) == 0)
+		if (kept > 0 && compare_losses(&movement->losses[kept - 1], &loss) == 0)
 			free(loss.lack.name);
 		else
 			movement->losses[kept++] = loss;
@@ -82,7 +83,7 @@ static bool is_in_place(
 	return false;
 }
 
-static bool spoils_migration(const struct movement *movement, const struct movement_loss *loss)
+static bool fails_migration(const struct movement *movement, const struct movement_loss *loss)
 {
 	if (loss->copy == COPY_MIGRATION)
 		return is_in_place(movement, loss->cluster_id, IN_PLACE_DONE);
@@ -115,7 +116,7 @@ int survey_find_losses(
 	drop_repeats(movement);
 	for (size_t i = 0; i < movement->n_losses; i++) {
 		movement->losses[i].affects_verdict =
-		    spoils_migration(movement, &movement->losses[i]);
+		    fails_migration(movement, &movement->losses[i]);
 		movement->n_lost += movement->losses[i].affects_verdict;
 	}
 	return rc;

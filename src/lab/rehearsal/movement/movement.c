@@ -93,7 +93,7 @@ static enum movement_verdict find_verdict(const struct movement *movement)
 		has[movement->sites[i].in_place] = true;
 		has_source |= movement->sites[i].is_source;
 	}
-	if (movement->n_undone > 0 && movement->counts[OUTCOME_DELETED] > 0)
+	if (movement->n_deleted_copies > 0 && movement->counts[OUTCOME_DELETED] > 0)
 		return VERDICT_KEYS_DELETED;
 	if (has_source || has[IN_PLACE_DONE]) {
 		if (movement->counts[OUTCOME_DELETED] > 0)
@@ -188,7 +188,7 @@ static int analyze(struct survey *survey, int64_t began, struct error *err)
 
 	if (rc == 0)
 		rc = survey_read_records(survey, began, err);
-	if (rc != 0 || !survey->has_beginning)
+	if (rc != 0 || !survey->has_initial_state)
 		return rc;
 	rc = read_notes(survey, err);
 	if (rc == 0)
@@ -200,7 +200,7 @@ static int analyze(struct survey *survey, int64_t began, struct error *err)
 	if (rc == 0)
 		survey_compare_clusters(survey);
 	if (rc == 0)
-		rc = survey_find_ways_back(survey, err);
+		rc = survey_find_rollbacks(survey, err);
 	if (rc == 0)
 		sum_up(survey->movement);
 	return rc;

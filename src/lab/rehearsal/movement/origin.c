@@ -44,10 +44,10 @@ static void add_occurrence(struct key_copy *copy, const struct occurrence *occur
 	copy->last = &occurrence->trace;
 	if (event == TRACE_CHANGED)
 		copy->changed = copy->last;
-	copy->is_old |= event == TRACE_HELD;
+	copy->is_preexisting |= event == TRACE_HELD;
 	copy->is_present |= event == TRACE_PRESENT;
 	copy->was_exported |= event == TRACE_EXPORTED;
-	copy->has_carried |= event == TRACE_CARRIED;
+	copy->was_wrapping_key |= event == TRACE_CARRIED;
 }
 
 static void make_copies(struct survey *survey)
@@ -65,7 +65,7 @@ static void make_copies(struct survey *survey)
 			    .first = &at->trace,
 			    .site = at->site,
 			    .order = order_of(at),
-			    .is_old =
+			    .is_preexisting =
 				survey->facts[at->site].twin && at->trace.event != TRACE_ADDED,
 			    .since = at->trace.event == TRACE_ADDED ? at->at : 0,
 			};
@@ -91,7 +91,7 @@ bool survey_is_copy(
  * Marks the originals among the keys that have the same material. A key is an original if it
  * existed before the rehearsal, or if it is in the first cluster that had the material.
  */
-static void find_owners(const struct survey *survey, const struct material *material)
+static void mark_originals(const struct survey *survey, const struct material *material)
 {
 	const struct key_copy *first[KEY_CLASSES] = {NULL};
 	bool is_in_cluster = false;
@@ -110,9 +110,9 @@ static void find_owners(const struct survey *survey, const struct material *mate
 		const struct key_copy *best = first[at->last->class];
 
 		if (is_in_kms(survey, at))
-			at->is_own = !is_in_cluster;
+			at->is_original = !is_in_cluster;
 		else
-			at->is_own = at->is_old || (best && at->site == best->site);
+			at->is_original = at->is_preexisting || (best && at->site == best->site);
 	}
 }
 
@@ -139,7 +139,7 @@ static const struct key_copy *find_origin(
 		bool was_restored = is_parent && copy->first->event != TRACE_ADDED;
 		unsigned rank = 1U + is_parent + 2U * at->was_exported + 4U * was_restored;
 
-		if (at->is_own && !at->is_transport && at->site != copy->site && rank > best &&
+		if (at->is_original && !at->is_transport && at->site != copy->site && rank > best &&
 		    (is_in_kms(survey, copy) || at->last->class == copy->last->class)) {
 			origin = at;
 			best = rank;
@@ -153,13 +153,13 @@ static void link_copies(struct survey *survey, const struct material *material)
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *copy = &material->copies[i], *origin;
 
-		if (copy->is_own || copy->is_old || copy->is_transport)
+		if (copy->is_original || copy->is_preexisting || copy->is_transport)
 			continue;
 		origin = find_origin(survey, material, copy);
 		if (origin && copy->is_present)
 			add_link(survey, origin->site, copy->site);
 		else if (origin)
-			survey->movement->n_undone++;
+			survey->movement->n_deleted_copies++;
 	}
 }
 
@@ -169,9 +169,9 @@ static void link_clones(struct survey *survey)
 	for (size_t i = 0; i < survey->movement->n_sites; i++) {
 		const struct site_facts *facts = &survey->facts[i];
 
-		if (facts->parent != NO_SITE && facts->has_contents && !facts->is_old &&
+		if (facts->parent != NO_SITE && facts->has_contents && !facts->is_preexisting &&
 		    !facts->twin &&
-		    (survey->facts[facts->parent].is_old ||
+		    (survey->facts[facts->parent].is_preexisting ||
 			survey->facts[facts->parent].created >= survey->began))
 			add_link(survey, facts->parent, i);
 	}
@@ -181,7 +181,7 @@ static void link_clones(struct survey *survey)
 struct traits {
 	const struct key_copy *home; /* The oldest of the keys. */
 	size_t n_public, n_private, n_present;
-	bool is_old, has_carried, can_carry, is_spread, is_in_kms;
+	bool is_preexisting, was_wrapping_key, can_wrap, is_on_several_sites, is_in_kms;
 };
 
 static struct traits find_traits(const struct survey *survey, const struct material *material)
@@ -195,11 +195,11 @@ static struct traits find_traits(const struct survey *survey, const struct mater
 		traits.n_public += at->last->class == KEY_CLASS_PUBLIC;
 		traits.n_private += at->last->class == KEY_CLASS_PRIVATE;
 		traits.n_present += at->is_present;
-		traits.is_old |= at->is_old;
-		traits.has_carried |= at->has_carried;
-		traits.can_carry |=
+		traits.is_preexisting |= at->is_preexisting;
+		traits.was_wrapping_key |= at->was_wrapping_key;
+		traits.can_wrap |=
 		    trace_flag(at->last, ATTR_WRAP) || trace_flag(at->last, ATTR_UNWRAP);
-		traits.is_spread |= at->site != material->copies->site;
+		traits.is_on_several_sites |= at->site != material->copies->site;
 		traits.is_in_kms |= is_in_kms(survey, at);
 	}
 	return traits;
@@ -213,9 +213,9 @@ static struct traits find_traits(const struct survey *survey, const struct mater
 static bool may_be_transport(const struct traits *traits)
 {
 	return !traits->is_in_kms &&
-	       (traits->has_carried ||
-		   (traits->can_carry && traits->n_public > 0 && traits->n_private <= 1) ||
-		   (traits->can_carry && !traits->is_old && traits->n_present == 0));
+	       (traits->was_wrapping_key ||
+		   (traits->can_wrap && traits->n_public > 0 && traits->n_private <= 1) ||
+		   (traits->can_wrap && !traits->is_preexisting && traits->n_present == 0));
 }
 
 /*
@@ -228,16 +228,16 @@ static bool is_transport(
 	const struct movement_site *sites = survey->movement->sites;
 	const struct movement_site *home = &sites[traits->home->site];
 
-	if (traits->is_old && home->is_source)
+	if (traits->is_preexisting && home->is_source)
 		return false;
-	if (traits->is_old)
+	if (traits->is_preexisting)
 		return sites[copy->site].is_source ||
 		       (copy->last->class == KEY_CLASS_PUBLIC && traits->n_private == 1);
-	if (traits->has_carried || traits->n_present == 0)
+	if (traits->was_wrapping_key || traits->n_present == 0)
 		return true;
-	if (traits->n_private == 0 && !traits->is_spread)
+	if (traits->n_private == 0 && !traits->is_on_several_sites)
 		return home->is_source;
-	return !home->is_source && (home->is_destination || traits->is_spread);
+	return !home->is_source && (home->is_destination || traits->is_on_several_sites);
 }
 
 static void mark_transport(const struct survey *survey, const struct material *material)
@@ -247,7 +247,7 @@ static void mark_transport(const struct survey *survey, const struct material *m
 	for (size_t i = 0; may_be_transport(&traits) && i < material->count; i++) {
 		struct key_copy *at = &material->copies[i];
 
-		at->is_transport = !at->is_old && is_transport(survey, &traits, at);
+		at->is_transport = !at->is_preexisting && is_transport(survey, &traits, at);
 	}
 }
 
@@ -255,12 +255,12 @@ static void mark_transport(const struct survey *survey, const struct material *m
  * Records the source and destination of each copied key. If 'possible_transport' is true, only
  * possible temporary wrapping keys are processed. Otherwise, only the other keys are processed.
  */
-static void link_materials(struct survey *survey, bool doubtful)
+static void link_materials(struct survey *survey, bool possible_transport)
 {
 	for (size_t i = 0; i < survey->n_materials; i++) {
 		const struct traits traits = find_traits(survey, &survey->materials[i]);
 
-		if (may_be_transport(&traits) == doubtful)
+		if (may_be_transport(&traits) == possible_transport)
 			link_copies(survey, &survey->materials[i]);
 	}
 }
@@ -277,7 +277,7 @@ int survey_find_origins(struct survey *survey, struct error *err)
 		return error_raise(err, ERR_MEMORY);
 	make_copies(survey);
 	for (size_t i = 0; i < survey->n_materials; i++)
-		find_owners(survey, &survey->materials[i]);
+		mark_originals(survey, &survey->materials[i]);
 	link_clones(survey);
 	link_materials(survey, false);
 	for (size_t i = 0; i < survey->n_materials; i++)

@@ -52,7 +52,7 @@ static struct movement_key *add_key(
  * Adds a key that originated in its cluster. If the key was deleted, it is also queued for the
  * search of backups.
  */
-static struct movement_key *add_own_key(
+static struct movement_key *add_original(
     struct survey *survey, const struct key_copy *copy, enum movement_outcome outcome)
 {
 	site_of(survey, copy)->n_keys++;
@@ -67,7 +67,7 @@ static enum movement_route find_route(
 {
 	const struct site_facts *to = &survey->facts[copy->site];
 
-	if (copy->is_old)
+	if (copy->is_preexisting)
 		return MOVED_EARLIER;
 	if (site_of(survey, copy)->is_kms)
 		return MOVED_TO_KMS;
@@ -95,7 +95,7 @@ static const struct key_copy *find_copy(const struct survey *survey,
 		unsigned rank;
 
 		if (at->site != site || !at->is_present || !survey_is_copy(survey, key, at) ||
-		    !survey_is_proved(key, at))
+		    !survey_is_confirmed_copy(key, at))
 			continue;
 		rank = 1U + (at->last->reference == key->last->reference) +
 		       2U * (strcmp(at->last->label, key->last->label) == 0) +
@@ -139,7 +139,7 @@ static void add_copies(
 		if (!copy)
 			continue;
 		add_copy(survey, key, copy, find_route(survey, key, copy));
-		if (!copy->is_old)
+		if (!copy->is_preexisting)
 			survey_compare_key(survey, key, copy);
 	}
 }
@@ -150,7 +150,7 @@ static bool exists_anywhere(
 	for (size_t i = 0; i < material->count; i++) {
 		if (material->copies[i].is_present &&
 		    survey_is_copy(survey, key, &material->copies[i]) &&
-		    survey_is_proved(key, &material->copies[i]))
+		    survey_is_confirmed_copy(key, &material->copies[i]))
 			return true;
 	}
 	return false;
@@ -207,8 +207,8 @@ static void add_unmoved(struct survey *survey, const struct material *material,
 		       "is the same key.";
 	else if (outcome == OUTCOME_DELETED && may_have_copy(survey, key, true))
 		note = "Another cluster has a key that might be the same key.";
-	add_own_key(survey, key, outcome)->note = note;
-	survey->movement->n_elsewhere += outcome == OUTCOME_LEFT && !key->is_present;
+	add_original(survey, key, outcome)->note = note;
+	survey->movement->n_deleted_from_source += outcome == OUTCOME_LEFT && !key->is_present;
 	count_flow(survey->movement, &flow);
 }
 
@@ -216,22 +216,22 @@ static void add_unmoved(struct survey *survey, const struct material *material,
  * Returns true if the key was imported from outside during the rehearsal. A key doesn't count if a
  * cluster generated or already had the same key pair.
  */
-static bool has_arrived(const struct material *material, const struct key_copy *key)
+static bool was_imported(const struct material *material, const struct key_copy *key)
 {
-	if (key->is_old || !key->is_present ||
+	if (key->is_preexisting || !key->is_present ||
 	    (key->first->event == TRACE_ADDED && trace_flag(key->first, ATTR_LOCAL)))
 		return false;
 	for (size_t i = 0; i < material->count; i++) {
 		const struct key_copy *at = &material->copies[i];
 
-		if (at->is_old ||
+		if (at->is_preexisting ||
 		    (at->first->event == TRACE_ADDED && trace_flag(at->first, ATTR_LOCAL)))
 			return false;
 	}
 	return true;
 }
 
-static void add_arrival(struct survey *survey, const struct key_copy *key)
+static void add_imported_key(struct survey *survey, const struct key_copy *key)
 {
 	const struct movement_flow flow = {
 	    NULL, site_of(survey, key), OUTCOME_ARRIVED, find_route(survey, key, key), 0};
@@ -246,7 +246,7 @@ static void add_arrival(struct survey *survey, const struct key_copy *key)
 	count_flow(survey->movement, &flow);
 }
 
-static void judge_own(
+static void judge_original(
     struct survey *survey, const struct material *material, const struct key_copy *key)
 {
 	const struct movement_site *site = site_of(survey, key);
@@ -254,15 +254,15 @@ static void judge_own(
 
 	add_copies(survey, material, key);
 	if (survey->n_moved > before) {
-		add_own_key(survey, key, OUTCOME_MOVED)->n_copies = survey->n_moved - before;
+		add_original(survey, key, OUTCOME_MOVED)->n_copies = survey->n_moved - before;
 	} else if (exists_anywhere(survey, material, key)) {
 		if (site->is_source)
 			add_unmoved(survey, material, key,
 			    may_have_copy(survey, key, false) ? OUTCOME_UNKNOWN : OUTCOME_LEFT);
-		else if (has_arrived(material, key))
-			add_arrival(survey, key);
+		else if (was_imported(material, key))
+			add_imported_key(survey, key);
 	} else if (!site->is_kms) {
-		if (key->is_old || site->is_source || site->in_place != IN_PLACE_NONE ||
+		if (key->is_preexisting || site->is_source || site->in_place != IN_PLACE_NONE ||
 		    site->is_deleted)
 			add_unmoved(survey, material, key, OUTCOME_DELETED);
 		else
@@ -279,8 +279,8 @@ static void judge(
 		add_key(survey, copy, OUTCOME_LEFT_OVER);
 	else if (copy->is_transport)
 		survey->movement->n_temporary++;
-	else if (copy->is_own)
-		judge_own(survey, material, copy);
+	else if (copy->is_original)
+		judge_original(survey, material, copy);
 }
 
 int survey_find_outcomes(struct survey *survey, struct error *err)

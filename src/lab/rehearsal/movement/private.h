@@ -34,7 +34,7 @@ struct site_facts {
 	 * comes from its latest backup.
 	 */
 	struct protections first, last;
-	bool is_old; /* True if the cluster had HSMs or a backup before the rehearsal. */
+	bool is_preexisting; /* True if the cluster had HSMs or a backup before the rehearsal. */
 	bool has_contents;
 	/* NULL unless the cluster is a local replica of a real cluster. */
 	const struct twin_record *twin;
@@ -67,8 +67,9 @@ struct key_copy {
 	const struct key_trace *changed;
 	size_t site, order;
 	int64_t since;
-	bool is_old, is_present, was_exported, has_carried;
-	bool is_own; /* True if the key wasn't copied from another cluster during the rehearsal. */
+	bool is_preexisting, is_present, was_exported, was_wrapping_key;
+	bool is_original; /* True if the key wasn't copied from another cluster during the
+			     rehearsal. */
 	bool is_transport;
 };
 
@@ -88,7 +89,7 @@ struct survey {
 	struct twin_facts twins;
 	struct site_facts *facts; /* This array is parallel to movement->sites. */
 	int64_t began; /* Start time of the rehearsal, on the store_monotonic_now() clock. */
-	bool has_beginning;
+	bool has_initial_state;
 	struct occurrence *occurrences;
 	size_t n_occurrences;
 	struct key_copy *copies;
@@ -170,7 +171,7 @@ MUST_CHECK int survey_identify(struct survey *survey, struct error *err);
  * For two keys with the same simulated material, returns false if the inventory doesn't confirm
  * that the real keys are also the same.
  */
-bool survey_is_proved(const struct key_copy *key, const struct key_copy *copy);
+bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy *copy);
 /*
  * Searches the site's inventory for a key that is the same as 'key' (MATCH_SAME) or might be the
  * same (MATCH_UNKNOWN). Returns NULL if there is none.
@@ -201,7 +202,7 @@ MUST_CHECK int survey_find_losses(
     struct survey *survey, const struct note_row *notes, size_t count, struct error *err);
 
 /* Determines how each cluster can be rolled back, and which backups contain its deleted keys. */
-MUST_CHECK int survey_find_ways_back(struct survey *survey, struct error *err);
+MUST_CHECK int survey_find_rollbacks(struct survey *survey, struct error *err);
 
 /* Initializes an empty analysis. The caller must call movement_done(), even after a failure. */
 MUST_CHECK int movement_init(struct movement *movement, struct estate *estate, struct error *err);

@@ -158,7 +158,7 @@ void survey_compare_key(
 	 * may have been set up in several steps.
 	 */
 	const struct versions versions = {
-	    key->is_old ? key->first : last, last, copy->last, key->listed};
+	    key->is_preexisting ? key->first : last, last, copy->last, key->listed};
 	bool is_in_kms = survey->movement->sites[copy->site].is_kms;
 	/*
 	 * KMS keys have no CloudHSM attributes or owners, so only the loss of a key quorum is

@@ -23,7 +23,7 @@ static void write_cluster(
 		bytes_append_u32(out, protections->quorum[i]);
 }
 
-static void write_beginning(const struct survey *survey, struct bytes *out)
+static void write_initial_state(const struct survey *survey, struct bytes *out)
 {
 	const struct movement *movement = survey->movement;
 	uint32_t count = 0;
@@ -51,7 +51,7 @@ int movement_begin(struct estate *estate, struct error *err)
 	if (rc == 0)
 		rc = store_trace_begin(estate->store, err);
 	if (rc == 0) {
-		write_beginning(movement.survey, &blob);
+		write_initial_state(movement.survey, &blob);
 		rc = store_trace_add(estate->store, &blob, err);
 	}
 	bytes_done(&blob);
@@ -89,7 +89,7 @@ static int read_cluster(struct survey *survey, struct bytes_reader *reader, stru
 		return rc;
 	survey->movement->sites[site].first_type = type;
 	survey->facts[site].first = protections;
-	survey->facts[site].is_old = true;
+	survey->facts[site].is_preexisting = true;
 	return 0;
 }
 
@@ -113,7 +113,7 @@ static int read_record(void *context, int64_t at, const struct bytes *blob, stru
 		 * The records are stale if the start times differ. That happens when an older
 		 * version of localhsm restarts recording without replacing these records.
 		 */
-		survey->has_beginning = (int64_t)bytes_read_u64(&reader) == reading->began;
+		survey->has_initial_state = (int64_t)bytes_read_u64(&reader) == reading->began;
 		survey->began = at;
 		for (uint32_t n = bytes_read_u32(&reader); rc == 0 && n > 0; n--)
 			rc = read_cluster(survey, &reader, err);

@@ -81,7 +81,7 @@ static void identify(struct survey *survey, struct key_copy *copy)
 	memcpy(record.fingerprint, trace->fingerprint, sizeof(record.fingerprint));
 	twin_find_origin(&survey->twins, trace->place, &record);
 	copy->listed = record.listed;
-	real = copy->is_old && key_is_from_lists(&record)
+	real = copy->is_preexisting && key_is_from_lists(&record)
 		   ? pool_array(&survey->movement->pool, 1, sizeof(*real))
 		   : NULL;
 	if (!real)
@@ -102,7 +102,7 @@ int survey_identify(struct survey *survey, struct error *err)
 	return pool_check(&survey->movement->pool, err);
 }
 
-bool survey_is_proved(const struct key_copy *key, const struct key_copy *copy)
+bool survey_is_confirmed_copy(const struct key_copy *key, const struct key_copy *copy)
 {
 	return key == copy || !key->record || !copy->record ||
 	       key_same_material(key->record, copy->record, NULL) == MATCH_SAME;

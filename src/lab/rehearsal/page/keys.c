@@ -302,7 +302,7 @@ static void put_outcome(struct page *page, const struct movement *movement,
 	    [OUTCOME_ARRIVED] = "Keys imported from an external source",
 	    [OUTCOME_LEFT_OVER] = "Temporary transport keys that were not deleted",
 	    [OUTCOME_UNKNOWN] = "Keys that might already be on a destination"};
-	bool is_well = outcome == OUTCOME_MOVED || outcome == OUTCOME_ARRIVED;
+	bool is_success = outcome == OUTCOME_MOVED || outcome == OUTCOME_ARRIVED;
 	size_t count = movement->counts[outcome];
 	const struct movement_key *keys;
 
@@ -313,7 +313,7 @@ static void put_outcome(struct page *page, const struct movement *movement,
 	for (size_t from = 0, to = 0; from < count; from = to) {
 		while (to < count && keys[to].site == keys[from].site)
 			to++;
-		put_site(page, &keys[from], to - from, shows_all || !is_well);
+		put_site(page, &keys[from], to - from, shows_all || !is_success);
 	}
 }
 

@@ -192,7 +192,7 @@ static bool is_long(const struct rehearsal *rehearsal)
 /* A group of commands that have the same name or the same error. */
 struct alike_commands {
 	const struct journal_command *first;
-	size_t count, n_refused, n_changes;
+	size_t count, n_failed, n_changes;
 };
 
 typedef bool same_fn(const struct journal_command *a, const struct journal_command *b);
@@ -266,7 +266,7 @@ static struct alike_commands *make_groups(
 		if (at == *count)
 			groups[(*count)++].first = command;
 		groups[at].count++;
-		groups[at].n_refused += command->status != 0;
+		groups[at].n_failed += command->status != 0;
 		groups[at].n_changes += command->n_changes;
 	}
 	return groups;
@@ -283,7 +283,7 @@ static void put_kind(struct page *page, const struct alike_commands *group)
 	bytes_done(&kind);
 	page_end_block(page, PAGE_CELL);
 	page_put(page, PAGE_CELL, "%zu", group->count);
-	page_put(page, PAGE_CELL, "%zu", group->n_refused);
+	page_put(page, PAGE_CELL, "%zu", group->n_failed);
 	page_put(page, PAGE_CELL, "%zu", group->n_changes);
 }
 
@@ -384,12 +384,12 @@ static void put_refusal(struct page *page, const struct journal_command *command
 
 static void put_refusals_by_kind(struct page *page, const struct rehearsal *rehearsal)
 {
-	size_t count = 0, shown = 0, rest = rehearsal->n_refused;
+	size_t count = 0, shown = 0, rest = rehearsal->n_failed;
 	struct alike_commands *groups = make_groups(&rehearsal->journal, is_same_refusal, &count);
 
 	page->block.failed = page->block.failed || !groups;
 	for (size_t i = 0; groups && i < count && shown < REFUSALS_MAX; i++) {
-		if (groups[i].n_refused == 0)
+		if (groups[i].n_failed == 0)
 			continue;
 		put_refusal(page, groups[i].first, groups[i].count);
 		rest -= groups[i].count;
@@ -406,12 +406,12 @@ static void put_refusals(struct page *page, const struct rehearsal *rehearsal)
 {
 	const struct journal_report *report = &rehearsal->journal;
 
-	if (rehearsal->n_refused == 0)
+	if (rehearsal->n_failed == 0)
 		return;
 	page_put(page, PAGE_HEADING, "%s",
 	    rehearsal->n_library_calls > 0 ? "Failed commands and library calls"
 					   : "Failed commands");
-	if (rehearsal->n_refused > REFUSALS_MAX && !rehearsal->options.shows_all) {
+	if (rehearsal->n_failed > REFUSALS_MAX && !rehearsal->options.shows_all) {
 		put_refusals_by_kind(page, rehearsal);
 		return;
 	}

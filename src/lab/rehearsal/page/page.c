@@ -12,7 +12,7 @@
 
 #define SPAN_MAX 32
 
-static void put_leniencies(struct page *page, const struct met_list *leniencies)
+static void put_leniencies(struct page *page, const struct guess_usages *leniencies)
 {
 	if (leniencies->count == 0)
 		return;
@@ -21,18 +21,18 @@ static void put_leniencies(struct page *page, const struct met_list *leniencies)
 	    "The rehearsal relied on the following behavior. To make localhsm as strict as "
 	    "AWS, run 'localhsm set strict on'.");
 	for (size_t i = 0; i < leniencies->count; i++) {
-		const struct met_guess *met = &leniencies->at[i];
+		const struct guess_usage *usage = &leniencies->at[i];
 
-		page_say(page, "%s", met->text);
+		page_say(page, "%s", usage->text);
 		/*
 		 * Older versions stored a phrase instead of a sentence, so add the missing period.
 		 */
-		if (met->leniency)
+		if (usage->leniency)
 			page_say(page, "%s %s",
-			    strcmp(met->text, met->leniency->what) == 0 ? "" : ".",
-			    met->leniency->aws);
-		if (met->count > 0)
-			page_say(page, " (%zu %s)", COUNTED(met->count, "command"));
+			    strcmp(usage->text, usage->leniency->what) == 0 ? "" : ".",
+			    usage->leniency->aws);
+		if (usage->count > 0)
+			page_say(page, " (%zu %s)", COUNTED(usage->count, "command"));
 		page_end_block(page, PAGE_ITEM);
 	}
 }
@@ -50,7 +50,7 @@ static void put_guesses(struct page *page, const struct rehearsal *rehearsal)
 	page_say(page, "The rehearsal relied on these unconfirmed assumptions about AWS:");
 	page_end_block(page, PAGE_PARAGRAPH);
 	for (size_t i = 0; i < rehearsal->guesses.count; i++) {
-		if (rehearsal->guesses.at[i].is_refusal) {
+		if (rehearsal->guesses.at[i].is_error_message) {
 			page_say(page, "AWS might word this error message differently: ");
 			page_quote(page, rehearsal->guesses.at[i].text);
 		} else {
@@ -79,9 +79,9 @@ static void put_subtitle(struct page *page, const struct rehearsal *rehearsal)
 	const size_t calls = rehearsal->n_library_calls;
 
 	page_say(page, "Simulated with localhsm since ");
-	say_time(page, report->began);
+	rehearsal_say_time(page, report->began);
 	page_say(page, ": %zu %s, %zu failed.", COUNTED(report->n_commands - calls, "command"),
-	    rehearsal->n_refused - calls);
+	    rehearsal->n_failed - calls);
 	if (calls > 0)
 		page_say(page, " %zu library %s failed.", COUNTED(calls, "call"));
 	if (!report->is_on)
@@ -151,12 +151,12 @@ void rehearsal_write_page(
 	rehearsal_put_loss_fact(&page, movement);
 	rehearsal_put_key_facts(&page, movement);
 	put_estimates(&page, rehearsal);
-	rehearsal_put_way_back(&page, movement, false);
+	rehearsal_put_rollback(&page, movement, false);
 	put_doubts(&page, rehearsal);
 	put_log_gap(&page, &rehearsal->gap);
 	page_break(&page);
 	rehearsal_put_flow(&page, movement, true);
-	rehearsal_put_way_back(&page, movement, true);
+	rehearsal_put_rollback(&page, movement, true);
 	rehearsal_put_losses(&page, movement);
 	rehearsal_put_keys(&page, movement, rehearsal->options.shows_all);
 	put_leniencies(&page, &rehearsal->leniencies);

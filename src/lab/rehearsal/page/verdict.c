@@ -70,7 +70,7 @@ static struct page *next_sentence(struct page *page)
 
 static void say_result(struct page *page, const struct movement *movement)
 {
-	const size_t source_only = movement->counts[OUTCOME_LEFT] - movement->n_elsewhere;
+	const size_t source_only = movement->counts[OUTCOME_LEFT] - movement->n_deleted_from_source;
 	const size_t unknown = movement->counts[OUTCOME_UNKNOWN];
 	const struct shortfall shortfall = find_shortfall(movement);
 
@@ -140,11 +140,12 @@ static void say_caveats(struct page *page, const struct movement *movement)
 		    leftover == 1 ? "%zu temporary transport key was not deleted."
 				  : "%zu temporary transport keys were not deleted.",
 		    leftover);
-	if (movement->n_undone > 0)
+	if (movement->n_deleted_copies > 0)
 		page_say(next_sentence(page),
-		    movement->n_undone == 1 ? "%zu copy of a key was created and later deleted."
-					    : "%zu copies of keys were created and later deleted.",
-		    movement->n_undone);
+		    movement->n_deleted_copies == 1
+			? "%zu copy of a key was created and later deleted."
+			: "%zu copies of keys were created and later deleted.",
+		    movement->n_deleted_copies);
 	if (movement->gaps > 0)
 		page_say(next_sentence(page),
 		    "The inventory is incomplete (data is missing for %zu %s), so the real cluster "
@@ -170,12 +171,13 @@ static void say_caveats(struct page *page, const struct movement *movement)
 static bool is_without_migration(const struct movement *movement)
 {
 	return movement->verdict == VERDICT_NO_MIGRATION && movement->n_keys == 0 &&
-	       movement->n_undone == 0 && movement->n_downgrades == 0 && movement->n_losses == 0;
+	       movement->n_deleted_copies == 0 && movement->n_downgrades == 0 &&
+	       movement->n_losses == 0;
 }
 
 static void write_failures(const struct rehearsal *rehearsal, struct bytes *out)
 {
-	const size_t calls = rehearsal->n_library_calls, commands = rehearsal->n_refused - calls;
+	const size_t calls = rehearsal->n_library_calls, commands = rehearsal->n_failed - calls;
 
 	if (commands > 0 && calls > 0)
 		bytes_append_format(out, "%zu %s and %zu library %s failed.",

@@ -2,38 +2,39 @@
 #include "lab/rehearsal/private.h"
 
 /* The maximum number of clusters whose rollback is described on the first page. */
-#define WAYS_MAX 2
+#define ROLLBACKS_MAX 2
 
 static void say_backups(struct page *page, const struct movement_site *site)
 {
-	const struct way_back *way = &site->way_back;
-	size_t lost = way->n_gone - way->n_in_backups;
+	const struct rollback *rollback = &site->rollback;
+	size_t lost = rollback->n_gone - rollback->n_in_backups;
 
 	if (site->is_deleted)
 		page_say(page, "%s was deleted.", site->id);
 	else
-		page_say(page, "Cluster %s no longer has %zu of its keys.", site->id, way->n_gone);
-	if (way->n_in_backups == 0) {
+		page_say(
+		    page, "Cluster %s no longer has %zu of its keys.", site->id, rollback->n_gone);
+	if (rollback->n_in_backups == 0) {
 		page_say(page, " No backup contains the deleted %s.", plural(lost, "key", "keys"));
 		return;
 	}
-	if (way->backup_until != 0) {
+	if (rollback->backup_until != 0) {
 		page_say(page,
 		    " To roll back, create a cluster from the backup %s before it expires at ",
-		    way->backup_id);
-		say_time(page, way->backup_until);
+		    rollback->backup_id);
+		rehearsal_say_time(page, rollback->backup_until);
 		page_say(page, ".");
 	} else {
 		page_say(page,
 		    " To roll back, create a cluster from the backup %s, which is kept until you "
 		    "delete it.",
-		    way->backup_id);
+		    rollback->backup_id);
 	}
-	if (way->presumes_contents)
+	if (rollback->presumes_contents)
 		page_say(page, " The inventory doesn't show which keys the real backup contains.");
-	if (way->presumes_retention)
+	if (rollback->presumes_retention)
 		page_say(page, " The expiration time assumes the default backup retention period.");
-	if (way->n_backups > 1)
+	if (rollback->n_backups > 1)
 		page_say(page, " Some of the deleted keys are not in that backup, so you must also "
 			       "restore other backups.");
 	if (lost > 0)
@@ -43,39 +44,39 @@ static void say_backups(struct page *page, const struct movement_site *site)
 		    lost);
 }
 
-static void say_way(struct page *page, const struct movement_site *site)
+static void say_recovery_method(struct page *page, const struct movement_site *site)
 {
-	switch (movement_way_back(site)) {
-	case WAY_ROLLED_BACK:
+	switch (movement_recovery_method(site)) {
+	case RECOVERY_ROLLED_BACK:
 		page_say(page, "Cluster %s was rolled back to HSM type %s.", site->id,
 		    hsm_type_name(site->type));
 		break;
-	case WAY_IN_PLACE:
+	case RECOVERY_IN_PLACE:
 		page_say(page,
 		    "You can roll back %s for 24 hours after its migration starts (in this "
 		    "rehearsal, until ",
 		    site->id);
-		say_time(page, site->way_back.rollback_until);
+		rehearsal_say_time(page, site->rollback.rollback_until);
 		page_say(page, "). A rollback discards all changes made since the migration.");
 		break;
-	case WAY_EXPIRED:
+	case RECOVERY_EXPIRED:
 		page_say(page,
 		    "Cluster %s can no longer be rolled back. A rollback requires the "
 		    "pre-migration backup and must start within 24 hours (in this rehearsal, by ",
 		    site->id);
-		say_time(page, site->way_back.rollback_until);
+		rehearsal_say_time(page, site->rollback.rollback_until);
 		page_say(page, ").");
 		break;
-	case WAY_SOURCE:
+	case RECOVERY_SOURCE:
 		page_say(page,
 		    "Point your clients back at %s. You can roll back at any time, as long as that "
 		    "cluster still has its keys. That cluster won't have any keys that you create "
 		    "on a destination.",
 		    site->id);
 		break;
-	case WAY_BACKUP:
-	case WAY_NONE:
-	case WAY_NOT_NEEDED:
+	case RECOVERY_BACKUP:
+	case RECOVERY_NONE:
+	case RECOVERY_NOT_NEEDED:
 		break;
 	}
 }
@@ -83,27 +84,27 @@ static void say_way(struct page *page, const struct movement_site *site)
 static void say_site(struct page *page, const struct movement_site *site)
 {
 	page_say(page, "%s", page->block.len > 0 ? " " : "");
-	say_way(page, site);
-	if (site->way_back.n_gone == 0)
+	say_recovery_method(page, site);
+	if (site->rollback.n_gone == 0)
 		return;
-	page_say(page, "%s", movement_way_back(site) < WAY_BACKUP ? " " : "");
+	page_say(page, "%s", movement_recovery_method(site) < RECOVERY_BACKUP ? " " : "");
 	say_backups(page, site);
-	if (site->is_source && !site->is_deleted && site->way_back.n_gone < site->n_keys)
+	if (site->is_source && !site->is_deleted && site->rollback.n_gone < site->n_keys)
 		page_say(page, " The cluster's other keys are still usable.");
 }
 
-void rehearsal_put_way_back(struct page *page, const struct movement *movement, bool in_details)
+void rehearsal_put_rollback(struct page *page, const struct movement *movement, bool in_details)
 {
 	size_t count = 0, shown = 0;
 
 	for (size_t i = 0; i < movement->n_sites; i++)
-		count += movement_way_back(&movement->sites[i]) != WAY_NOT_NEEDED;
-	if (count == 0 || (in_details && count <= WAYS_MAX))
+		count += movement_recovery_method(&movement->sites[i]) != RECOVERY_NOT_NEEDED;
+	if (count == 0 || (in_details && count <= ROLLBACKS_MAX))
 		return;
 	if (in_details)
 		page_put(page, PAGE_HEADING, "Rollback");
-	for (size_t i = 0; i < movement->n_sites && (in_details || shown < WAYS_MAX); i++) {
-		if (movement_way_back(&movement->sites[i]) == WAY_NOT_NEEDED)
+	for (size_t i = 0; i < movement->n_sites && (in_details || shown < ROLLBACKS_MAX); i++) {
+		if (movement_recovery_method(&movement->sites[i]) == RECOVERY_NOT_NEEDED)
 			continue;
 		say_site(page, &movement->sites[i]);
 		shown++;

@@ -62,8 +62,8 @@ static int search_backup(
 		rc = backup_has_key(&partition, gone->copy->last, &gone->is_backed_up, err);
 		if (rc != 0 || !gone->is_backed_up)
 			continue;
-		survey->movement->sites[site].way_back.n_in_backups++;
-		survey->movement->sites[site].way_back.presumes_contents |= is_presumed;
+		survey->movement->sites[site].rollback.n_in_backups++;
+		survey->movement->sites[site].rollback.presumes_contents |= is_presumed;
 		survey->movement->keys[gone->key].is_backup_presumed = is_presumed;
 		memcpy(survey->movement->keys[gone->key].backup_id, backup->backup_id,
 		    sizeof(backup->backup_id));
@@ -74,7 +74,7 @@ static int search_backup(
 static int search_backups(
     struct survey *survey, size_t site, const struct cluster_row *cluster, struct error *err)
 {
-	struct way_back *way = &survey->movement->sites[site].way_back;
+	struct rollback *rollback = &survey->movement->sites[site].rollback;
 	struct store *store = survey->estate->store;
 	/*
 	 * A cluster's last backup never expires. This applies only to a deleted cluster, because an
@@ -86,10 +86,10 @@ static int search_backups(
 	size_t count = 0;
 	int rc = store_backup_list_of(store, cluster->cluster_id, &rows, &count, err);
 
-	while (rc == 0 && count > 0 && way->n_in_backups < way->n_gone) {
+	while (rc == 0 && count > 0 && rollback->n_in_backups < rollback->n_gone) {
 		const struct backup_row *backup = &rows[--count];
 		int64_t end = store_shown(store, find_end(cluster, backup, is_final));
-		size_t before = way->n_in_backups;
+		size_t before = rollback->n_in_backups;
 
 		if (backup->partition == 0)
 			continue;
@@ -97,12 +97,12 @@ static int search_backups(
 		if (backup->partition != searched)
 			rc = search_backup(survey, site, backup, err);
 		searched = backup->partition;
-		way->n_backups += way->n_in_backups > before;
-		if (way->n_in_backups > before &&
-		    (way->backup_until == 0 || (end != 0 && end < way->backup_until))) {
-			memcpy(way->backup_id, backup->backup_id, sizeof(way->backup_id));
-			way->backup_until = end;
-			way->presumes_retention =
+		rollback->n_backups += rollback->n_in_backups > before;
+		if (rollback->n_in_backups > before &&
+		    (rollback->backup_until == 0 || (end != 0 && end < rollback->backup_until))) {
+			memcpy(rollback->backup_id, backup->backup_id, sizeof(rollback->backup_id));
+			rollback->backup_until = end;
+			rollback->presumes_retention =
 			    end != 0 &&
 			    !twin_record_shows(survey->facts[site].twin, SHOWN_RETENTION);
 		}
@@ -111,21 +111,21 @@ static int search_backups(
 	return rc;
 }
 
-static int find_rollback(
-    struct store *store, const struct cluster_row *cluster, struct way_back *way, struct error *err)
+static int find_in_place_rollback(struct store *store, const struct cluster_row *cluster,
+    struct rollback *rollback, struct error *err)
 {
 	struct backup_row backup;
 	bool found = false;
 	int rc = store_backup_get(store, cluster->rollback_backup, &backup, &found, err);
 
-	way->rollback_until = store_shown(store, cluster->rollback_until);
-	way->can_roll_back = rc == 0 && found && backup.partition != 0 &&
-			     cluster->state != CLUSTER_DELETED &&
-			     store_monotonic_now(store) < cluster->rollback_until;
+	rollback->rollback_until = store_shown(store, cluster->rollback_until);
+	rollback->can_roll_back = rc == 0 && found && backup.partition != 0 &&
+				  cluster->state != CLUSTER_DELETED &&
+				  store_monotonic_now(store) < cluster->rollback_until;
 	return rc;
 }
 
-static int find_way_back(struct survey *survey, size_t index, struct error *err)
+static int find_site_rollback(struct survey *survey, size_t index, struct error *err)
 {
 	struct movement_site *site = &survey->movement->sites[index];
 	struct cluster_row cluster;
@@ -135,21 +135,21 @@ static int find_way_back(struct survey *survey, size_t index, struct error *err)
 	if (rc != 0 || !found)
 		return rc;
 	if (site->in_place == IN_PLACE_DONE || site->in_place == IN_PLACE_RUNNING)
-		rc = find_rollback(survey->estate->store, &cluster, &site->way_back, err);
+		rc = find_in_place_rollback(survey->estate->store, &cluster, &site->rollback, err);
 	if (rc == 0)
 		rc = search_backups(survey, index, &cluster, err);
 	cluster_row_done(&cluster);
 	return rc;
 }
 
-int survey_find_ways_back(struct survey *survey, struct error *err)
+int survey_find_rollbacks(struct survey *survey, struct error *err)
 {
 	struct movement *movement = survey->movement;
 	int rc = 0;
 
 	for (size_t i = 0; i < survey->n_gone; i++)
-		movement->sites[survey->gone[i].copy->site].way_back.n_gone++;
+		movement->sites[survey->gone[i].copy->site].rollback.n_gone++;
 	for (size_t i = 0; rc == 0 && i < movement->n_sites; i++)
-		rc = find_way_back(survey, i, err);
+		rc = find_site_rollback(survey, i, err);
 	return rc;
 }
