@@ -1,6 +1,8 @@
 /* Matches the keys of two clusters by their key material. */
 #include "lab/compare/private.h"
 
+#include <assert.h>
+
 #define CLASS FACT(ATTR_CLASS)
 #define LABEL FACT(ATTR_LABEL)
 #define OWNER FACT(FACT_OWNER)
@@ -41,6 +43,7 @@ const struct key_record *compare_record_of(const struct merged_pair *pair, enum 
 {
 	const struct inventory *cluster = &pair->compare->sides[side].cluster;
 
+	assert(pair->merged[side] && cluster->keys);
 	return &cluster->keys[pair->merged[side] - cluster->merged_keys.keys];
 }
 

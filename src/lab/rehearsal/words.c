@@ -5,6 +5,8 @@
 #include "base/time.h"
 #include "lab/rehearsal/private.h"
 
+#include <assert.h>
+
 const struct words outcome_words[OUTCOMES] = {
     [OUTCOME_DELETED] = {"deleted", "Deleted"},
     [OUTCOME_LEFT] = {"left", "Not migrated"},
@@ -130,6 +132,7 @@ static void write_losses(const struct movement *movement, struct bytes *out)
 	const struct movement_loss *first = movement->losses;
 	const size_t others = movement->n_lost - 1;
 
+	assert(movement->n_lost > 0);
 	while (!first->affects_verdict)
 		first++;
 	bytes_append_text(out, " The migration ");

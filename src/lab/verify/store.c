@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "localhsm/digest.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -96,6 +97,7 @@ void verify_count_key(struct verification *verification, struct row *row, enum f
 	    row->has_other_copy || (state != STATE_NOT_REQUIRED && *row->new_reference != '\0' &&
 				       row->result != RESULT_MISSING);
 
+	assert(state != STATE_NONE);
 	row->state = state;
 	row->is_only_on_source = !has_copy && !row->is_deleted &&
 				 category_of(row) != COUNTED_AS_UNKNOWN &&
@@ -107,6 +109,7 @@ void verify_count_key(struct verification *verification, struct row *row, enum f
 
 void verify_count_user(struct verification *verification, struct row *row, enum final_state state)
 {
+	assert(state != STATE_NONE);
 	row->state = state;
 	verification->user_states[state]++;
 }

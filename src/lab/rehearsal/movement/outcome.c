@@ -2,6 +2,7 @@
 #include "base/error.h"
 #include "lab/rehearsal/movement/private.h"
 
+#include <assert.h>
 #include <string.h>
 
 static struct movement_site *site_of(const struct survey *survey, const struct key_copy *copy)
@@ -34,6 +35,7 @@ static struct movement_key *add_key(
 	struct movement *movement = survey->movement;
 	struct movement_key *key = &movement->keys[movement->n_keys++];
 
+	assert(movement->n_keys <= survey->n_copies);
 	*key = (struct movement_key){
 	    .outcome = outcome,
 	    .site = site_of(survey, copy),
