@@ -34,7 +34,7 @@ static const struct option_spec options[] = {
 	    .name = "source-cluster-id",
 	    .complete = complete_cluster_names,
 	    .type = OPTION_STRING,
-	    .help = "ID or name of the cluster to compare against",
+	    .help = "ID or name of the source cluster, which the destination should match",
 	    .flags = OPTION_NOT_EMPTY,
 	    .default_text = ONLY_CLUSTER,
 	},
@@ -64,12 +64,12 @@ static const struct option_spec options[] = {
 	},
     [OPT_CHECK] = {.name = "check",
 	.type = OPTION_FLAG,
-	.help = "Exit with status 1 unless the clusters match"},
+	.help = "Exit with status 1 if the clusters differ or can't be fully compared"},
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
 
 static const struct example examples[] = {
-    {"Show the users and keys that an older clone of a cluster is missing",
+    {"Find out which users and keys are missing from a cloned cluster",
 	"compare --source-cluster-id <SOURCE_CLUSTER_ID> --destination-cluster-id "
 	"<DESTINATION_CLUSTER_ID>"},
     {"Show what has changed in a cluster since a snapshot was saved",
@@ -187,59 +187,17 @@ const struct command command_compare = {
     .path = "compare",
     .summary = "Show what differs between two clusters",
     .description =
-	"Compares the users, registered signing keys, token keys, quorum values, trust anchors, "
-	"and mutual TLS enforcement of two clusters, on every HSM. The command doesn't log in or "
-	"write to the audit log, and it sees the keys of all users. Password hashes and key "
-	"material are compared but never shown. HSM types and cluster modes are not compared.\n\n"
-	"If the clusters are clones, keys are matched by key reference. Otherwise, keys are "
-	"matched by class and key material, so a wrapped or imported copy is matched with its "
-	"original. When several keys have the same material, those with the same type, label, and "
-	"owner are matched first. Wrapping changes a key's reference and its 'local', "
-	"'always-sensitive', and 'never-extractable' attributes, so these properties are ignored "
-	"unless the clusters are clones. Password hashes are compared only if the clusters are "
-	"clones. In the JSON output, 'paired-by' shows the matching method, and 'paired-keys' is "
-	"the number of matched keys.\n\n"
-	"Each difference has a 'kind' field and a 'name' field, and shows the value on each "
-	"cluster. The 'name' field identifies the user, key, service, or trust anchor. The "
-	"possible values of 'kind' are quorum-value, user-coverage, user, role, locked, password, "
-	"mfa, quorum, key, material, owner, attribute, sharee, key-quorum-value, key-coverage, "
-	"trust-anchor, and mtls. The 'member' field names the attribute, shared user, or key "
-	"quorum value that differs. For keys that are matched by material, 'name' is the key "
-	"reference on the source, and 'destination-key-reference' is the reference on the "
-	"destination.\n\n"
-	"For each difference, the output suggests the next cloudhsm-cli command to run, or "
-	"explains why no command can be suggested. Most suggested commands change the destination. "
-	"A command changes the source only to repair inconsistent HSMs or to unlock a user. Run "
-	"the command as an admin, or as the key's owner if the 'run-by' field shows an owner. If a "
-	"quorum value is 2 or more, the affected commands require approvals as usual, and 'user "
-	"replicate' is unavailable.\n\n"
-	"Run the commands in the order shown. If several differences have the same command, run it "
-	"once. Then compare again, until the clusters match or no more commands are suggested. "
-	"Some commands appear only after others have run: the source is repaired before the "
-	"destination, users are created before their keys, and admins are created before quorum "
-	"values are raised.\n\n"
-	"A command is suggested only if the HSMs would accept it and no HSM has an injected fault. "
-	"If a user or key on a clone can't be changed in place, the suggested command deletes it, "
-	"and the next comparison suggests replicating it from the source. On a cluster that is not "
-	"a clone, a key with the wrong type, owner, or quorum value must be migrated again; see "
-	"'localhsm plan'. No command deletes the last copy of a key unless you specify --delete. "
-	"Even with --delete, a key is never deleted if the source has the same key material under "
-	"a different key reference.\n\n"
-	"Some differences can't be fixed with a command. For example, if you set the same password "
-	"separately on each cluster, the password hashes differ, but the difference is harmless. "
-	"For a twin (a local replica of a cluster), only data collected from the original is "
-	"compared. Anything that can't be compared is reported with the kind 'unknown'. For "
-	"details, see localhsm-pairing(7).\n\n"
-	"With --source-snapshot, the source cluster is read from a snapshot, and no commands are "
-	"suggested. The snapshot can contain an earlier state of the destination. To compare a "
-	"simulated cluster with its twin, specify a snapshot that contains that cluster. Key "
-	"material, passwords, signing keys, and mutual TLS enforcement aren't copied to a twin, so "
-	"they aren't compared.\n\n"
-	"To print only the commands, pipe the JSON output to jq -r '.data.differences[].command // "
-	"empty'. The commands are quoted for 'cloudhsm-cli interactive', bash, and zsh. Labels "
-	"that contain line breaks or invisible characters use $'...' quoting, which dash and other "
-	"plain POSIX shells don't support.\n\n"
-	"Without --check, the exit status is 0 even if the clusters differ.",
+	"Compares two clusters. The comparison covers users, signing keys, token keys, quorum values, and mutual TLS settings. It reads every HSM directly, so no login is needed. Nothing is written to the audit log. Password hashes and key material are never shown. HSM types and cluster modes are not compared.\n\n"
+"If the clusters are clones, keys are matched by key reference. Otherwise, keys are matched by key material, and password hashes are ignored. If several keys have the same material, those with the same type, label, and owner are matched first. An unwrapped copy can't keep the 'local', 'always-sensitive', and 'never-extractable' attributes of its original. Those three attributes are therefore compared only for clones.\n\n"
+"For each difference, the output suggests a cloudhsm-cli command or explains why there is none. Most suggested commands change the destination. The exceptions are commands that repair inconsistent HSMs or unlock a user on the source. The output shows which user must run each suggested command. If a cluster uses quorum authentication, you might also need to get approvals.\n\n"
+"Run the suggested commands in the order shown. If the same command appears several times, run it only once. Then compare the clusters again, until no more commands are suggested. Some fixes take several rounds. For example, a user must exist before that user's keys can be copied.\n\n"
+"A command is suggested only if every HSM is working and would accept it. To fix a user or key on a clone, you might have to delete it and then replicate it from the source. No suggested command deletes the last copy of a key unless you specify --delete. Even with --delete, a key is never deleted if the source has the same key material under a different key reference.\n\n"
+"A twin is a local replica of a cluster. For a twin, only the data that was collected from the real cluster is compared. For details, see localhsm-pairing(7).\n\n"
+"With --source-snapshot, the source cluster is read from a snapshot, and no commands are suggested. Use this option to see how a cluster has changed since you saved the snapshot. You can also use it to check a twin against a snapshot of the cluster that the twin replicates. That check ignores key material, passwords, signing keys, and the mutual TLS enforcement level.\n\n"
+"In the JSON output, the 'name' field identifies the user, key, service, or trust anchor that differs. The 'source' and 'destination' fields contain the two values that were compared. The 'member' field gives more detail, such as the name of an attribute. The 'run-by' field names the key owner who must run the command. If keys are matched by material, 'destination-key-reference' identifies the key on the destination. The 'paired-keys' field is the number of matched keys, and 'paired-by' shows how they were matched.\n\n"
+"The 'kind' field contains the type of difference. The values 'user' and 'key' mean that a user or key exists on only one cluster. The values 'user-coverage' and 'key-coverage' mean that one cluster's HSMs are inconsistent. Differences in a user's settings have the type 'role', 'locked', 'password', 'mfa', or 'quorum' (the signing key). Differences in a key's properties have the type 'material', 'owner', 'attribute', 'sharee' (who the key is shared with), or 'key-quorum-value'. Differences in cluster settings have the type 'quorum-value', 'trust-anchor', or 'mtls'. The value 'unknown' means that data needed for the comparison is missing.\n\n"
+"To print only the commands, pipe the JSON output to jq -r '.data.differences[].command // empty'. You can paste the suggested commands into 'cloudhsm-cli interactive', bash, or zsh. Labels that contain line breaks or invisible characters use $'...' quoting, which dash and other plain POSIX shells don't support.\n\n"
+"Without --check, the exit status is 0 even if the clusters differ.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -31,7 +31,7 @@ static const struct option_spec options[] = {
 	{
 	    .name = "all",
 	    .type = OPTION_FLAG,
-	    .help = "List every command, and the old and new key references of each migrated key",
+	    .help = "Show the full command log and the details of every migrated key",
 	},
     [OPT_PRICE] =
 	{
@@ -123,38 +123,42 @@ const struct command command_report = {
     .path = "report",
     .summary = "Show which keys a rehearsal migrated, and what to confirm on AWS",
     .description =
-	"Reports on a rehearsal, which is a practice migration in the simulator. The report covers "
-	"everything that happened since the journal (the command history) was started. 'localhsm "
-	"twin' starts the journal. To start it yourself, run 'localhsm set journal on'.\n\n"
+	"Creates a report about a rehearsal, which is a practice migration in the simulator. The "
+	"report covers everything that happened since the journal (the command history) was "
+	"started. 'localhsm twin' starts the journal. To start it yourself, run 'localhsm set "
+	"journal on'.\n\n"
 	"The first page is a summary for a change review. It shows which keys were migrated, which "
-	"exist only on the source, and which were deleted. It also shows any security protections "
-	"that were weakened, the estimated time and cost on AWS, and how to roll back. The report "
-	"identifies keys by their key material, so it works with any program that you use to "
-	"migrate them.\n\n"
+	"exist only on the source, and which were deleted. It also shows any security settings "
+	"that were weakened, the estimated time and cost on AWS, and how to roll back. You can "
+	"migrate the keys with any program, because localhsm recognizes each copy by its key "
+	"material.\n\n"
 	"The rest of the report lists every key, the assumptions about AWS that the rehearsal "
-	"relied on, the failed commands, and the command log. A long log is summarized by command "
-	"unless you specify --all. The command counts and the log omit read-only localhsm commands "
-	"that have no AWS equivalent, such as 'localhsm status'. The JSON output includes every "
-	"command with its output, and sets the 'counted' field to false for the omitted "
-	"commands.\n\n"
+	"relied on, the failed commands, and the command log. If the command log is long, the "
+	"report shows only how often each command ran. To see the full log, specify --all. The "
+	"report omits read-only commands that have no AWS equivalent, such as 'localhsm status'. "
+	"In JSON format, the report includes every recorded command and its output. Commands that "
+	"the other formats omit have the 'counted' field set to false.\n\n"
 	"The report also lists each failed call to the PKCS #11, JCE, or OpenSSL library, with its "
-	"cause, its return code, and any suggested fix. In the JSON output, each failed call is "
-	"listed with the commands, and has the program name 'library'. If no keys were migrated, "
-	"the report's headline shows the number of failures instead of the number of keys. An "
+	"cause, its return code, and any suggested fix. In the JSON output, failed library calls "
+	"appear in the 'commands' array, with the 'program' field set to 'library'. If no keys "
+	"were migrated, the report begins with the number of failed commands and library calls. An "
 	"attempt to read a missing or sensitive key attribute is not counted as a failure.\n\n"
-	"When strict mode is on, localhsm copies the data of only one HSM to create a backup, add "
-	"an HSM, or migrate a cluster in place. If the cluster's HSMs were inconsistent, the "
-	"report lists the users, keys, and changes that the copied HSM was missing.\n\n"
+	"A backup, a new HSM, or an in-place migration gets its data from only one HSM in the "
+	"cluster. If that HSM is out of sync, users, keys, or settings can be lost. To simulate "
+	"such losses and list them in the report, run 'localhsm set strict on' before the "
+	"rehearsal.\n\n"
 	"A twin (a local replica of a real cluster) has dummy keys, so the key check values and "
 	"public keys in the log differ from the real ones. To determine whether the real "
-	"destination already had a copy of a key, the report compares the inventories of the "
-	"source and the destination. If the inventories don't have enough data, the key's outcome "
-	"is 'unknown'. The report warns you if dummy signing keys were used in the rehearsal, "
-	"because the real migration requires users to sign with their own private keys.\n\n"
-	"The time is an estimate. It assumes that AWS API operations run one after another, with "
-	"the durations that 'localhsm set lag realistic' simulates. All other requests are assumed "
-	"to take one second each, unless you specify --calls-per-second. The estimate doesn't "
-	"include manual steps.",
+	"destination already had a copy of a key, localhsm compares the key lists that you "
+	"collected from the two clusters. If those key lists don't contain enough data, the report "
+	"shows the key's status as 'unknown'. The report warns you if dummy signing keys were used "
+	"in the rehearsal, because the real migration requires users to sign with their own "
+	"private keys.\n\n"
+	"The report estimates how long the migration would take on AWS. The estimate assumes that "
+	"AWS API operations run one after another. Slow operations, such as creating an HSM, are "
+	"assumed to take their typical time on AWS. To simulate the same delays, run 'localhsm set "
+	"lag realistic'. All other requests are assumed to take one second each, unless you "
+	"specify --calls-per-second. The estimate doesn't include manual steps.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

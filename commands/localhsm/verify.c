@@ -26,7 +26,7 @@ static const struct option_spec options[] = {
 	.type = OPTION_PATH,
 	.metavar = "FILE",
 	.flags = OPTION_REQUIRED,
-	.help = "The plan.json file in the runbook directory"},
+	.help = "The plan.json file that 'localhsm plan --runbook' created"},
     INVENTORY_OPTIONS(OPT_INVENTORY, 1,
 	"The inventory of both clusters, saved by the 'collect' script after the "
 	"migration"),
@@ -42,12 +42,12 @@ static const struct option_spec options[] = {
 	.help = "The ID or name of the destination, if the plan creates a new cluster"},
     [OPT_ALLOW_NEW_KEYS] = {.name = "allow-new-keys",
 	.type = OPTION_FLAG,
-	.help = "Exclude keys and users that were added to the source after the plan was created"},
+	.help = "Don't fail if keys or users were added to the source after the plan was created"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
 static const struct example examples[] = {
-    {"Verify a migration with the inventory that migrate.sh saved",
+    {"Verify a migration after migrate.sh has finished",
 	"verify --plan runbook/plan.json --inventory runbook/lists-real"},
     {"Create an HTML report for an auditor",
 	"verify --plan runbook/plan.json --inventory runbook/lists-real --output html"},
@@ -95,21 +95,23 @@ const struct command command_verify = {
     .path = "verify",
     .summary = "Verify that a migration is complete",
     .description =
-	"Compares the destination of a migration with the source and the plan. The input is an "
-	"inventory: a directory that the collect script saves after the migration. This command "
-	"only reads files, so it doesn't log in or change anything. If the destination is AWS KMS, "
-	"run collect with --kms.\n\n"
-	"A migrated key is verified if every HSM of the destination has it, its attributes match, "
-	"and there is evidence that it has the same key material. The evidence is a public key, a "
-	"key check value, or a comparison that migrate.sh recorded in its results file. Users, "
-	"MFA, registered signing keys, quorum values, and trust anchors for mutual TLS are also "
-	"compared. If the destination has stricter security settings than the source but is still "
-	"usable, the output includes a note and verification doesn't fail.\n\n"
-	"The exit status is 0 if every key and user of the source was migrated, was excluded, or "
-	"can't be migrated. It is 1 if a key or user is missing, different, or unusable, or if the "
-	"inventory is incomplete or outdated. Even if verification passes, some keys may exist "
-	"only on the source, so check the key counts at the top of the output before you delete "
-	"the source cluster. For all rules, see localhsm-verification(7).",
+	"Checks that a migration's destination matches the source cluster and the migration plan "
+	"from 'localhsm plan'. The input is an inventory, which is a directory of files that "
+	"describe the clusters. migrate.sh saves an inventory when it finishes, or you can create "
+	"one with the 'collect' script. This command only reads files, so it doesn't log in or "
+	"change anything. If the destination is AWS KMS, run the 'collect' script with --kms.\n\n"
+	"To pass verification, a migrated key must exist on every HSM in the destination cluster. "
+	"The migrated key must also have the same attributes and key material as the source key. "
+	"Key material is compared by using public keys, key check values, or the results file from "
+	"migrate.sh. Users, MFA, registered signing keys, quorum values, and trust anchors for "
+	"mutual TLS are also compared. If the destination has stricter security settings than the "
+	"source but is still usable, the output includes a note and verification doesn't fail.\n\n"
+	"The exit status is 0 if all required keys and users were migrated. Keys and users that "
+	"you excluded are not required, and neither are keys that are impossible to migrate. The "
+	"exit status is 1 if a key or user is missing, different, or unusable, or if the inventory "
+	"is incomplete or outdated. Even if verification passes, some keys may exist only on the "
+	"source, so check the key counts at the top of the output before you delete the source "
+	"cluster. For all rules, see localhsm-verification(7).",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

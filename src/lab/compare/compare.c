@@ -87,8 +87,7 @@ static const char *ask_clusters(const struct compare *compare, const struct diff
 	if (!faulty)
 		return NULL;
 	return pool_format(&compare->found->pool,
-	    "The command must reach every HSM, but %s has an injected fault. Run 'localhsm fault "
-	    "list' to see the fault",
+	    "This difference can be fixed only while every HSM is working. A simulated failure is active on HSM %s. To see the failure, run 'localhsm fault list'",
 	    faulty->hsm_id);
 }
 
@@ -157,8 +156,7 @@ static const char *refuse_value(const struct compare *compare, unsigned value, b
 	if (value < QUORUM_MIN ||
 	    value <= (is_raised ? compare->approvers : count_approvers(compare)))
 		return NULL;
-	return "The destination doesn't have enough admins with registered signing keys to meet "
-	       "this quorum value. Have more admins register a signing key first";
+	return "The destination doesn't have enough admins with registered signing keys to meet this quorum value. First ask more admins to register a signing key";
 }
 
 static void compare_quorum_value(

@@ -51,7 +51,7 @@ static void refuse_copy(uint64_t reference, struct error *refusal)
 	key_reference_text(reference, name);
 	error_raisef(refusal, ERR_LAB,
 	    "This key has the same key material as key %s on the source, but a different key "
-	    "reference. Keep it, because it might be the original and applications might use it",
+	    "reference. Don't delete the destination's key, because applications might use it",
 	    name);
 }
 
@@ -258,13 +258,14 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 
 	if (pair->merged[side]->differs)
 		error_raisef(&refusal, ERR_LAB,
-		    "The key's attributes or shared users differ across the %s's HSMs. Set the "
-		    "attributes or share the key again while every HSM is available",
+		    "The %s cluster's HSMs have different attributes or sharing settings for this "
+		    "key. While every HSM is available, repeat the 'key set-attribute', 'key "
+		    "share', or 'key unshare' command that caused the difference",
 		    side == SIDE_SOURCE ? "source" : "destination");
 	else if (pair->compare->by_material)
 		error_raisef(&refusal, ERR_LAB,
-		    "Some HSMs are missing the key. The cluster automatically copies the key to "
-		    "each HSM on which the key's owner and shared users exist");
+		    "Some HSMs are missing the key. The cluster automatically copies the key to an "
+		    "HSM after all users of the key exist on that HSM");
 	else if (!pair->merged[1 - side] || !is_full(pair, 1 - side))
 		error_raisef(&refusal, ERR_LAB,
 		    "The key can't be replicated, because neither cluster has it on every HSM");
@@ -272,8 +273,8 @@ static int report_coverage(const struct merged_pair *pair, const char *name, enu
 		rc = compare_check_replication(pair->compare, side, other, false, &refusal, err);
 	if (refusal.code == ERR_KEY_EXISTS)
 		error_raisef(&refusal, ERR_LAB,
-		    "Fix the key's other differences first. Until then, the key can't be "
-		    "replicated");
+		    "The key can't be replicated while the two clusters have different versions of "
+		    "it. First fix the other differences that are listed for this key");
 	if (rc == 0 && !refusal.code)
 		count_copy(pair->compare, side, &other->view);
 	report(pair, &difference, FIX_KEY_REPLICATE, &refusal);
@@ -300,9 +301,10 @@ static void explain_no_replacement(const struct merged_pair *pair, struct key_ex
 	exchange->is_held = refusal->code != ERR_OK;
 	if (!exchange->is_held)
 		error_raisef(refusal, ERR_LAB,
-		    "This property can't be changed on an existing key. Keep the key on the "
-		    "destination. If the key on the source can still be exported, migrate it again "
-		    "with the correct owner, attributes, and quorum values");
+		    "This property can't be changed on an existing key. If the source key is still "
+		    "extractable, migrate it again with the correct owner, attributes, and quorum "
+		    "values. Don't delete the existing copy on the destination until you have a "
+		    "working replacement");
 }
 
 /*
@@ -337,8 +339,8 @@ static int check_replacement(const struct merged_pair *pair, const struct key_ob
 		rc = check_deletion(pair, source, &exchange->refusal, err);
 	if (exchange->refusal.code && is_full(pair, SIDE_SOURCE))
 		(void)error_raisef(&exchange->refusal, ERR_LAB,
-		    "This difference can't be fixed in place, and the key can't safely be "
-		    "replaced with a replica from the source. %s",
+		    "This difference can't be fixed by modifying the key. It also isn't safe to "
+		    "delete the key and copy it from the source again. %s",
 		    compare_reason(&exchange->refusal));
 	return rc;
 }

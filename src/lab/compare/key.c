@@ -138,8 +138,7 @@ static const char *explain_moved(const struct object_pair *pair, enum key_attrib
 		return "The source's key has an empty label, which cloudhsm-cli can't set";
 	if ((attribute == ATTR_DESTROYABLE || attribute == ATTR_MODIFIABLE) && !pair->is_dry &&
 	    pair->must_go && !key_view_flag(source, attribute))
-		return "Fix the key's other differences first, because they can no longer be fixed "
-		       "after this attribute is set to false";
+		return "Setting this attribute to false prevents further changes to the key. First fix the other differences that are listed for this key";
 	return NULL;
 }
 
@@ -243,8 +242,7 @@ static int unshare(struct object_pair *pair, struct key_difference *difference, 
 		difference->fix = FIX_KEY_UNSHARE;
 		return 0;
 	}
-	difference->reason = "Unsharing the key from this user would leave too few approvers to "
-			     "meet the key's quorum values. Share the key with another user first";
+	difference->reason = "If this user lost access, too few users would remain to approve operations with the key. Share the key with another user first";
 	return key_object_add_sharee(&pair->changed, difference->member, err);
 }
 

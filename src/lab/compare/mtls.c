@@ -73,9 +73,9 @@ static const char *explain_anchor(const struct anchor *anchor)
 {
 	if (anchor->hsms[SIDE_DESTINATION] == 0)
 		return "The destination doesn't trust this CA certificate, so it rejects mutual "
-		       "TLS client certificates issued by this CA. To add the trust anchor, save "
-		       "the certificate that 'cluster mtls list-trust-anchors' shows on the "
-		       "source, and run 'cluster mtls register-trust-anchor' on the destination";
+		       "TLS client certificates issued by this CA. To get the certificate, run "
+		       "'cluster mtls list-trust-anchors' on the source. Then add the certificate "
+		       "to the destination with 'cluster mtls register-trust-anchor'";
 	if (anchor->hsms[SIDE_SOURCE] == 0)
 		return "Only the destination trusts this CA certificate. Deregistering the trust "
 		       "anchor would lock out mutual TLS clients that use a certificate issued by "
@@ -110,10 +110,9 @@ static void compare_enforcement(struct compare *compare)
 	    .name = "enforcement",
 	    .source = mtls_level_name(source),
 	    .destination = mtls_level_name(destination),
-	    .reason =
-		"Enforcing mutual TLS locks out every client that has no trusted certificate. "
-		"Check the trust anchors and "
-		"your clients before you change the level with 'cluster mtls set-enforcement'",
+	    .reason = "Enforcing mutual TLS locks out every client that has no trusted "
+		      "certificate. Before you run 'cluster mtls set-enforcement', make sure that "
+		      "every client has a certificate from a trusted CA",
 	};
 
 	/*

@@ -29,11 +29,11 @@ static const struct heading {
     [DIFFERENCE_MATERIAL] = {"Key", "the key material differs"},
     [DIFFERENCE_OWNER] = {"Key", "the owners differ"},
     [DIFFERENCE_ATTRIBUTE] = {"Key", "an attribute differs"},
-    [DIFFERENCE_SHAREE] = {"Key", "shared with a user on only one cluster"},
+    [DIFFERENCE_SHAREE] = {"Key", "the sharing settings differ"},
     [DIFFERENCE_KEY_QUORUM_VALUE] = {"Key", "the quorum values differ"},
     [DIFFERENCE_KEY_COVERAGE] = {"Key", "inconsistent across a cluster's HSMs"},
-    [DIFFERENCE_TRUST_ANCHOR] = {"Trust anchor", "not registered on every HSM of both clusters"},
-    [DIFFERENCE_MTLS] = {"Mutual TLS", "the levels differ"},
+    [DIFFERENCE_TRUST_ANCHOR] = {"Trust anchor", "missing from at least one HSM"},
+    [DIFFERENCE_MTLS] = {"Mutual TLS", "the enforcement levels differ"},
 };
 
 static struct heading heading_of(const struct difference *difference)
@@ -70,8 +70,8 @@ struct compare_summary compare_summary(const struct comparison *comparison)
 
 	if (unknown > 0)
 		(void)snprintf(summary.text, sizeof(summary.text),
-		    "The clusters have %zu known %s. Another %zu %s couldn't be compared, because "
-		    "the inventory has too little data.",
+		    "The clusters have %zu known %s. Data is missing from the inventory, so %zu %s "
+		    "couldn't be compared.",
 		    COUNTED(known, "difference"), COUNTED(unknown, "item"));
 	else if (known > 0)
 		(void)snprintf(summary.text, sizeof(summary.text), "The clusters have %zu %s.",

@@ -17,10 +17,9 @@ static const char *explain_unreliable_key(const struct key_record *key)
 		return NULL;
 	if (key->listed->has_conflict)
 		return "The inventory files contain conflicting information about this key";
-	return key->listed->is_inconsistent
-		   ? "The key is inconsistent across the real cluster's HSMs, and the inventory "
-		     "doesn't show how it differs between them"
-		   : NULL;
+	return key->listed->is_inconsistent ? "The real cluster's HSMs disagree about this key. "
+					      "The inventory doesn't show what each HSM stores"
+					    : NULL;
 }
 
 /*
@@ -158,7 +157,8 @@ static bool find_possible_copy(const struct compare *compare, enum side side,
 	if (!other)
 		return false;
 	key_reference_text(other->reference, name);
-	error_raisef(reason, ERR_LAB, "Key %s on the %s might be the same key. %s", name,
+	error_raisef(reason, ERR_LAB,
+	    "This key might have the same key material as key %s on the %s cluster. %s", name,
 	    side == SIDE_SOURCE ? "source" : "destination", why);
 	return true;
 }

@@ -95,12 +95,13 @@ const char *compare_doubt_fix(const struct compare *compare, enum fix fix)
 	if (only_adds(fix))
 		return NULL;
 	if (lacks_facts(compare, SIDE_SOURCE) || lacks_facts(compare, SIDE_DESTINATION))
-		return "An earlier version of localhsm created the twin (local replica) without "
-		       "recording which values were assumed, so it isn't safe to change or delete "
-		       "anything. Create the twin again";
+		return "This local replica was created by an older version of localhsm, so it "
+		       "might not match the real cluster. A command that changes or deletes data "
+		       "could therefore be unsafe on the real cluster. To re-create the replica, "
+		       "run 'localhsm twin'";
 	if (compare_has_gaps(compare, SIDE_SOURCE) || compare_has_gaps(compare, SIDE_DESTINATION))
 		return "The inventory is missing data, so it isn't safe to change or delete "
-		       "anything. Collect a complete inventory, and create the twin again";
+		       "anything. Collect a complete inventory, and run 'localhsm twin' again";
 	if (presumes_clones(compare))
 		return "The inventory doesn't show whether the clusters are clones, so it isn't "
 		       "safe to change or delete anything";
@@ -120,11 +121,10 @@ const char *compare_doubt_user(const struct compare *compare, enum side side, co
 			     "this user too"
 			   : NULL;
 	if (user->is_disputed)
-		return "The user is inconsistent across the real cluster's HSMs, and the inventory "
-		       "doesn't show how the user differs between them";
+		return "The real cluster's HSMs have different settings for this user. The "
+		       "inventory doesn't show what each HSM stores";
 	return user->is_presumed ? "The inventory doesn't show the user's role, lock status, MFA "
-				   "status, or quorum "
-				   "registration"
+				   "status, or signing key status"
 				 : NULL;
 }
 
@@ -174,11 +174,12 @@ void compare_tell_gaps(struct compare *compare)
 		clones[i] = !old[i] && presumes_clones(compare);
 	}
 	report_unknown_property(compare, old, "facts",
-	    "An earlier version of localhsm created the twin (local replica) without recording "
-	    "which values came from the real cluster. Create the twin again");
+	    "This local replica was created by an older version of localhsm, so the comparison "
+	    "might not be accurate for the real cluster. To re-create the replica, run 'localhsm "
+	    "twin'");
 	report_unknown_property(compare, gaps, "lists",
 	    "The inventory is missing data, so the real cluster might have more users and keys. "
-	    "The output of 'localhsm twin' lists the missing data");
+	    "The output of 'localhsm twin' shows what is missing");
 	report_unknown_property(compare, clones, "clones",
 	    "localhsm assumes that the clusters are clones because they have a key in common. To "
 	    "confirm this, add the complete 'describe-clusters' output, including the cluster "

@@ -11,13 +11,10 @@ static const char *reason_of(const struct user_step *step, enum difference_kind 
 	if (step->reason)
 		return step->reason;
 	if (step->fix != FIX_NONE && kind != DIFFERENCE_PASSWORD)
-		return "Fix this user's other difference first, and then compare the clusters "
-		       "again";
+		return "First run the command that is suggested for this user. Then compare the clusters again";
 	switch ((int)kind) {
 	case DIFFERENCE_PASSWORD:
-		return "The stored password hashes differ, which is harmless if the user has the "
-		       "same password on both clusters. Copying the hash would require deleting "
-		       "and replicating the user, which isn't safe for this user";
+		return "The stored password hashes differ, which is harmless if the user has the same password on both clusters. To make the hashes match, you would have to delete the user and then run 'user replicate'. Don't delete this user, because you could lose keys or access to the cluster";
 	case DIFFERENCE_MFA:
 	case DIFFERENCE_QUORUM:
 		return "Only the user can register a signing key. An admin can deregister a "

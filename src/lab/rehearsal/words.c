@@ -4,6 +4,7 @@
  */
 #include "base/time.h"
 #include "lab/rehearsal/private.h"
+#include "lab/verdict.h"
 
 #include <assert.h>
 
@@ -21,7 +22,7 @@ const struct words route_words[MOVEMENT_ROUTES] = {
     [MOVED_BY_RESTORE] = {"restore", "restored from a backup"},
     [MOVED_BY_REPLICATE] = {"replicate", "replicated"},
     [MOVED_BY_WRAP] = {"wrap", "wrapped and unwrapped"},
-    [MOVED_BY_IMPORT] = {"pem", "copied by public key import"},
+    [MOVED_BY_IMPORT] = {"pem", "exported and imported as PEM"},
     [MOVED_TO_KMS] = {"kms", "imported into KMS"},
     [MOVED_EARLIER] = {"already-there", "already on the destination"},
     [MOVED_UNTRACED] = {"unknown", "copied by an unrecorded command"},
@@ -65,30 +66,15 @@ bool movement_has_twins(const struct movement *movement)
 	return false;
 }
 
-/*
- * Keep these sentences in sync with migrate.sh and 'localhsm verify', which report the same counts.
- */
 static void write_counts(const struct movement *movement, struct bytes *out)
 {
 	const size_t total = movement_total(movement), migrated = movement->counts[OUTCOME_MOVED];
 	const size_t source_only = movement->counts[OUTCOME_LEFT] - movement->n_deleted_from_source;
 
-	if (total == 0) {
+	if (total == 0)
 		bytes_append_text(out, "The source had no keys to migrate.");
-		return;
-	}
-	if (source_only > 0)
-		bytes_append_format(out,
-		    migrated == 1 || total == 1
-			? "%zu of %zu %s was migrated, and %zu %s only on the source."
-			: "%zu of %zu %s were migrated, and %zu %s only on the source.",
-		    migrated, COUNTED(total, "key"), source_only,
-		    plural(source_only, "exists", "exist"));
 	else
-		bytes_append_format(out,
-		    migrated == 1 || total == 1 ? "%zu of %zu %s was migrated."
-						: "%zu of %zu %s were migrated.",
-		    migrated, COUNTED(total, "key"));
+		verdict_append_key_counts(out, migrated, total, source_only);
 }
 
 static void write_result(const struct movement *movement, struct bytes *out)
@@ -140,8 +126,8 @@ static void write_losses(const struct movement *movement, struct bytes *out)
 	bytes_append_char(out, '.');
 	if (others > 0)
 		bytes_append_format(out,
-		    others == 1 ? " %zu other item or change was also lost."
-				: " %zu other items or changes were also lost.",
+		    others == 1 ? " The details below list %zu more loss."
+				: " The details below list %zu more losses.",
 		    others);
 }
 
@@ -170,7 +156,7 @@ void movement_headline(const struct movement *movement, struct bytes *out)
 	if (movement->n_lost > 0)
 		write_losses(movement, out);
 	if (movement->n_downgrades > 0)
-		bytes_append_text(out, " Some security protections were reduced.");
+		bytes_append_text(out, " Some security settings were weakened.");
 	if (movement->gaps > 0)
 		bytes_append_text(
 		    out, " The result is incomplete, because the inventory is missing data.");

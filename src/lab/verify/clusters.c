@@ -26,9 +26,10 @@ static enum identity identify(const struct verify_side *side)
 static void refuse_other_cluster(struct verification *verification, const struct verify_side *side)
 {
 	verify_fail(verification, TOPIC_LISTS,
-	    "The inventory and the plan have different certificates for %s. The inventory "
-	    "therefore comes from a different cluster, such as a local replica (twin). Run collect "
-	    "against the plan's %s cluster.",
+	    "The certificate of cluster %s in the inventory doesn't match the certificate in the "
+	    "migration plan. The inventory therefore comes from a different cluster, such as a "
+	    "local replica (twin). Run the 'collect' script against the %s cluster that the plan "
+	    "specifies.",
 	    side->id, side->name);
 }
 
@@ -69,9 +70,9 @@ void verify_find_source(struct verification *verification)
 		refuse_other_cluster(verification, source);
 	else if (!verification->knows_material && source->cluster)
 		verify_warn(verification, TOPIC_PLAN,
-		    "The inventory may come from a twin (a local replica with dummy keys). It has "
-		    "no certificate or key that proves that it comes from the real source cluster. "
-		    "Key material was therefore not compared with the plan.");
+		    "The inventory might come from a twin (a local replica with dummy keys). No "
+		    "certificate or key in the inventory identifies the real source cluster. The "
+		    "public keys and key check values in the plan were therefore ignored.");
 }
 
 static bool has_runbook_tag(const struct listed_cluster *cluster)
@@ -119,8 +120,9 @@ static void find_new_cluster(struct verification *verification, const char *save
 		side->id = find_only_other(verification, false);
 	if (!side->id)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The new cluster can't be identified in the inventory. Run collect against the "
-		    "new cluster with the same output directory, and pass its ID with "
+		    "The new cluster can't be identified in the inventory. Run the 'collect' "
+		    "script to add the new cluster to the same inventory directory. Then run "
+		    "'localhsm verify' again, and specify the new cluster with "
 		    "--destination-cluster-id.");
 }
 
@@ -138,8 +140,8 @@ static int check_given_id(const struct verification *verification, struct error 
 		    planned ? planned : "KMS");
 	if (!verify_is_plain_word(given) || strcmp(given, verification->source.id) == 0)
 		return error_raisef(err, ERR_VERIFY,
-		    "--destination-cluster-id must be the ID or name of the new cluster, which "
-		    "can't be the source cluster");
+		    "The value of --destination-cluster-id is invalid or refers to the source "
+		    "cluster. Specify the ID or name of the new cluster");
 	/*
 	 * An unknown cluster ID is reported later as missing data. An unknown name is probably a
 	 * typo, so reject it now.
@@ -172,7 +174,7 @@ static void check_hsm_count(struct verification *verification)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination has only one HSM, so its keys are not verified yet. By "
 		    "default, clients use only keys that are on at least two HSMs. Add an HSM, and "
-		    "then run collect again.");
+		    "then run the 'collect' script again.");
 	/* Only warn, because the user can choose fewer HSMs with 'migrate.sh --hsms'. */
 	else if (count < planned)
 		verify_warn(verification, TOPIC_CLUSTER,
@@ -191,8 +193,8 @@ static void check_destination(struct verification *verification)
 	    cluster->certificate_sha256[0] != '\0' &&
 	    strcmp(source->certificate_sha256, cluster->certificate_sha256) != 0)
 		verify_fail(verification, TOPIC_CLUSTER,
-		    "The plan requires a clone, but the destination is not a clone of the source, "
-		    "because their cluster certificates differ.");
+		    "The plan requires the destination to be a clone of the source. The two "
+		    "clusters have different certificates, so the destination is not a clone.");
 	compare_setting(
 	    verification, SHOWN_TYPE, "HSM type", side->hsm_type, hsm_type_name(cluster->type));
 	compare_setting(
@@ -201,7 +203,7 @@ static void check_destination(struct verification *verification)
 	if (cluster->lists.is_inactive)
 		verify_fail(verification, TOPIC_CLUSTER,
 		    "The destination cluster is not ACTIVE. Wait until it becomes ACTIVE, and then "
-		    "run collect again.");
+		    "run the 'collect' script again.");
 	if (verify_shows(side, SHOWN_HSMS))
 		check_hsm_count(verification);
 }

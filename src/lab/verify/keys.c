@@ -6,8 +6,8 @@
 #include <string.h>
 
 static const char kms_user_note[] =
-    "The inventory shows few details of this key, because its owner, " KMS_USER
-    ", can't log in while the KMS key store is connected.";
+    "The inventory doesn't include this key's attributes. Only the key's owner can list them. The "
+    "user " KMS_USER " can't log in while the KMS key store is connected.";
 
 #define DELETED_FROM_SOURCE "This key was deleted from the source after the plan was created."
 
@@ -119,7 +119,7 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 		if (stricter & FACT(fact))
 			verify_add_detail(verification, row,
 			    pool_format(&verification->pool,
-				"The key has more restrictions on the destination, where its '%s' "
+				"The copy is more restricted than the source key, because its '%s' "
 				"attribute is %s.",
 				key_fact_name(fact), key_value(copy, fact)));
 	}
@@ -128,10 +128,10 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 		verify_add_difference(
 		    verification, row, &(struct mismatch){"coverage", "full", "inconsistent"});
 		verify_add_detail(verification, row,
-		    "The key is not verified yet, because it isn't the same on every HSM of the "
-		    "destination. Wait until AWS has synchronized the key. If you changed its "
-		    "attributes or sharing, run that command again so that it reaches every HSM. "
-		    "Then run collect again.");
+		    "The key is not verified yet, because it isn't the same on every HSM in the "
+		    "destination cluster. Wait until AWS has synchronized the key. If you changed "
+		    "or shared the key, repeat the change so that it reaches every HSM. Then run "
+		    "the 'collect' script again.");
 	}
 }
 
@@ -177,16 +177,17 @@ static void judge_absent(
 	row->result = would_list_keys(side, row->owner) ? RESULT_MISSING : RESULT_UNPROVED;
 	if (row->result == RESULT_UNPROVED)
 		verify_add_detail(verification, row,
-		    "It isn't known whether the destination has this key, because the inventory "
-		    "doesn't list the owner's keys on that cluster.");
+		    "This key can't be verified, because the destination's inventory doesn't list "
+		    "the keys of its owner.");
 	else if (side->has_gaps)
 		verify_add_detail(verification, row,
 		    "The key isn't in the destination's inventory, but that inventory is "
 		    "incomplete.");
 	else if (key->lacks_attributes && is_clone(&verification->plan))
 		verify_add_detail(verification, row,
-		    "The plan's inventory didn't show this key's attributes, so migrate.sh didn't "
-		    "copy it. Have an admin copy it with 'key replicate'.");
+		    "migrate.sh didn't copy this key, because the key's attributes were unknown "
+		    "when the plan was created. Ask an admin to copy the key with 'key "
+		    "replicate'.");
 }
 
 static void add_clash(
@@ -199,8 +200,8 @@ static void add_clash(
 		pool_format(pool, "%zu", clash->actual)});
 	verify_add_detail(verification, row,
 	    pool_format(pool,
-		"When user %s searches the destination for this label, key %s also matches, so "
-		"applications may use the wrong key. Change the label of that other key.",
+		"On the destination, user %s can see another key (%s) that has the same label. "
+		"Applications might use the wrong key. Change the label of the other key.",
 		clash->user, verify_reference(verification, clash->other)));
 }
 
@@ -223,8 +224,8 @@ static void judge_copy(struct verification *verification, const struct planned_k
 	if (!verify_keeps_reference(&verification->plan, key) &&
 	    strstr(key->wanted.label, REPLACEMENT_CHARACTER)) {
 		verify_add_detail(verification, row,
-		    "The inventory may not show this key's exact label, because the label may not "
-		    "be valid UTF-8.");
+		    "This key's label might contain invalid UTF-8, which the inventory can't show "
+		    "exactly.");
 		tally->inexact_labels++;
 	}
 	if (!key_value(copy, ATTR_KEY_TYPE)) {
@@ -238,8 +239,8 @@ static void judge_copy(struct verification *verification, const struct planned_k
 		    "The inventory shows no key check value or public key for this key.");
 	else if (!key_evidence(&key->wanted).digits)
 		verify_add_detail(verification, row,
-		    "The original's key check value or public key isn't known, so it can't be "
-		    "compared with the copy's.");
+		    "The key material can't be compared, because no key check value or public key "
+		    "was recorded for the source key.");
 }
 
 /*
@@ -311,8 +312,9 @@ static enum final_state judge_by_runbook_result(struct verification *verificatio
 	    strcmp(runbook_result->new_reference, row->new_reference) == 0)
 		return STATE_VERIFIED_BY_RUNBOOK;
 	if (plan_has_compared(verification, key)) {
-		verify_add_detail(
-		    verification, row, "The plan found that both keys have the same key material.");
+		verify_add_detail(verification, row,
+		    "'localhsm plan' confirmed that the source key and its copy have the same key "
+		    "material.");
 		return STATE_VERIFIED_BY_RUNBOOK;
 	}
 	if (!runbook_result || strcmp(runbook_result->result, "left") == 0) {
@@ -403,8 +405,9 @@ static const char *reason_of(const struct planned_key *key)
 	if (key->reason)
 		return key->reason;
 	if (key->waiver == WAIVER_NONE)
-		return "The plan's inventory didn't show this key's attributes. Run collect with "
-		       "the password of the key's owner, and create a new plan.";
+		return "This key's attributes were unknown when the plan was created. Run the "
+		       "'collect' script with the password of the key's owner, and create a new "
+		       "plan.";
 	return key->waiver == WAIVER_USER
 		   ? "This key was excluded with --leave-key."
 		   : "This key was excluded, because it doesn't match the plan's filter.";
@@ -456,14 +459,14 @@ static void judge_waived_key(struct verification *verification, const struct pla
 	verify_add_detail(verification, row,
 	    row->has_other_copy
 		? "The plan doesn't require this key, but the destination has a copy."
-		: "The plan doesn't migrate this key. The destination has a similar key, but "
-		  "nothing shows that it is a copy.");
+		: "The plan doesn't migrate this key. The destination might have a copy of this "
+		  "key, but the match can't be confirmed.");
 	if (row->n_differences > 0 && key->waiver == WAIVER_FINAL) {
 		row->result = RESULT_DIFFERS;
 		verify_add_detail(verification, row,
-		    "Keep the copy, because the key can't be migrated again. Correct the "
-		    "differences on the destination, or exclude the key with 'localhsm plan "
-		    "--leave-key'.");
+		    "Don't delete the key from the destination, because there is no way to copy it "
+		    "from the source again. Correct the differences on the destination, or exclude "
+		    "the key with 'localhsm plan --leave-key'.");
 		verify_count_key(verification, row, STATE_FAILED);
 	} else {
 		row->result = row->n_differences > 0 ? RESULT_EXTRA : row->result;
@@ -497,7 +500,7 @@ static void judge_required_key(struct verification *verification, const struct p
 		row->result = RESULT_UNPROVED;
 		row->has_finding = true;
 		verify_add_detail(
-		    verification, row, "Only one HSM of the destination has this key.");
+		    verification, row, "Only one HSM in the destination cluster has this key.");
 	}
 	tally->inconsistent += key->on_source && key->on_source->is_inconsistent;
 	verify_count_key(verification, row, state);
@@ -530,8 +533,8 @@ static void report_unlisted_attributes(
 	}
 	verify_unchecked(
 	    verification, pool_format(&verification->pool,
-			      "These attributes weren't compared for some keys, because the "
-			      "destination's inventory doesn't show them: %s.",
+			      "The destination's inventory is missing some key attributes. The "
+			      "following attributes weren't compared for every key: %s.",
 			      pool_take(&verification->pool, &text)));
 }
 
@@ -539,10 +542,10 @@ static void report_uncompared_keys(struct verification *verification, const stru
 {
 	if (tally->uncompared > 0)
 		verify_fail(verification, TOPIC_RESULTS,
-		    "The key material of %zu %s hasn't been compared between the two clusters, "
-		    "because an inventory doesn't contain key material. Run migrate.sh to compare "
-		    "each copy with its original, or pass the results file of an earlier run with "
-		    "--results.",
+		    "The key material of %zu migrated %s hasn't been compared with the source. "
+		    "Inventory files never contain secret key material. To compare each copy with "
+		    "its original, run migrate.sh. If you already ran migrate.sh, specify its "
+		    "results file with --results.",
 		    COUNTED(tally->uncompared, "key"));
 	if (tally->failed_comparison + tally->unfinished > 0)
 		(tally->failed_comparison > 0 ? verify_fail : verify_warn)(verification,
@@ -585,11 +588,11 @@ static void report_unlisted_users(struct verification *verification)
 		if (user->is_unlisted && !user->is_waived &&
 		    (strcmp(user->name, KMS_USER) != 0 || !knows_key_store(plan)))
 			verify_fail(verification, TOPIC_PLAN,
-			    "The plan doesn't list the keys of user %s, so this command can't "
-			    "detect whether the in-place migration lost any of them. Create the "
-			    "plan again from a complete inventory that was collected before the "
-			    "migration, or exclude the user with --leave-user. Don't overwrite the "
-			    "old inventory.",
+			    "The plan doesn't list the keys of user %s. This command therefore "
+			    "can't detect whether that user lost keys in the in-place migration. "
+			    "Create the plan again from a complete inventory that was collected "
+			    "before the migration, or exclude the user with --leave-user. Keep "
+			    "your pre-migration inventory, because you can't collect it again.",
 			    user->name);
 	}
 }
@@ -617,28 +620,28 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "--filter option of 'localhsm plan'.");
 	if (verification->stricter_keys > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
-		    "The destination is stricter than the source: it has more restrictions on "
-		    "exporting, changing, or deleting %zu %s. Cryptographic operations are not "
-		    "affected.",
+		    "The destination has stricter attributes than the source for %zu %s. The notes "
+		    "about each key list the differences.",
 		    COUNTED(verification->stricter_keys, "key"));
 	report_unlisted_users(verification);
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,
-		    "The plan includes %zu %s whose state is inconsistent across the source's "
-		    "HSMs. Run 'localhsm check' on the source's inventory for details.",
+		    "The source's HSMs disagree about %zu %s in the plan. Run 'localhsm check' on "
+		    "the source's inventory for details.",
 		    COUNTED(tally->inconsistent, "key"));
 	if (tally->unlisted_keys > 0)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory has too little data to show whether the destination has %zu "
-		    "planned %s.",
+		    "The migration of %zu %s can't be verified, because the destination's "
+		    "inventory is incomplete.",
 		    COUNTED(tally->unlisted_keys, "key"));
 	report_uncompared_keys(verification, tally);
 	if (tally->inexact_labels > 0)
 		verify_warn(verification, TOPIC_PLAN,
 		    "The character U+FFFD appears in the label of %zu migrated %s. cloudhsm-cli "
 		    "prints that character in place of bytes that aren't valid UTF-8. If the "
-		    "original label has such bytes, applications won't find the copy until you set "
-		    "its label through PKCS #11.",
+		    "original label contains invalid UTF-8, the migrated key has a different "
+		    "label. In that case, correct the label through PKCS #11 so that applications "
+		    "can find the key.",
 		    COUNTED(tally->inexact_labels, "key"));
 	if (tally->unlisted_attributes != 0)
 		report_unlisted_attributes(verification, tally->unlisted_attributes);

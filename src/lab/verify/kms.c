@@ -46,7 +46,8 @@ static void take_key(struct verification *verification, const struct json *objec
 		!(bytes_from_base64(&spki, public_key, strlen(public_key)) &&
 		    verify_parse_public_key(&verification->pool, &spki, &key->facts))))
 		verify_fail(verification, TOPIC_LISTS,
-		    "The KMS key on line %zu of " KMS_LIST " can't be parsed. Run collect again.",
+		    "The KMS key on line %zu of " KMS_LIST
+		    " can't be parsed. Run the 'collect' script again.",
 		    json_line(object));
 	bytes_done(&spki);
 }
@@ -171,11 +172,11 @@ void verify_judge_kms_key(
 
 	row->result = verification->has_kms_list ? RESULT_MISSING : RESULT_UNPROVED;
 	if (!verification->has_kms_list)
-		row->detail = "The inventory doesn't include the list of KMS keys, so this key may "
-			      "be missing from KMS.";
+		row->detail = "This key can't be verified, because the inventory doesn't include "
+			      "the list of KMS keys.";
 	else if (!copy && verification->n_unreadable_kms_keys > 0)
-		row->detail = "This key may be one of the KMS keys that collect didn't have "
-			      "permission to describe.";
+		row->detail = "The 'collect' script didn't have permission to describe some KMS "
+			      "keys. This key might be one of those KMS keys.";
 	if (!copy)
 		return;
 	row->new_reference = copy->arn;
@@ -199,8 +200,8 @@ void verify_judge_kms_key(
 		row->detail = "The key material can't be compared, because KMS doesn't provide a "
 			      "key check value for secret keys.";
 	else if (!key_evidence(&key->wanted).digits)
-		row->detail = "The original's public key isn't known, so it can't be compared with "
-			      "the KMS key.";
+		row->detail = "The key material can't be compared, because no public key was "
+			      "recorded for the source key.";
 }
 
 void verify_add_extra_kms_keys(struct verification *verification)

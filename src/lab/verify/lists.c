@@ -159,7 +159,7 @@ static void check_key_store(struct verification *verification, const struct veri
 		verify_fail(verification, TOPIC_LISTS,
 		    "The inventory of the %s doesn't include the keys of " KMS_USER
 		    ", which only an admin can list. Add an admin to the credentials file, and run "
-		    "collect again.",
+		    "the 'collect' script again.",
 		    side->name);
 }
 
@@ -234,12 +234,13 @@ static void report_gaps(struct verification *verification)
 			    ends_sentence(note->reason) ? "" : ".")});
 	}
 	if (lacks_kms_user)
-		verify_unchecked(verification,
-		    "For the keys of " KMS_USER
-		    ", only the references and labels that an admin can see were compared.");
+		verify_unchecked(verification, "The attributes of keys that belong to " KMS_USER
+					       " weren't compared. The inventory shows only the "
+					       "key reference and label of each of those keys.");
 	if (lacks_other_user)
-		verify_unchecked(verification, "The keys of some users weren't fully listed. Those "
-					       "users were excluded or are not in the plan.");
+		verify_unchecked(verification,
+		    "The inventory is missing the key lists of some users. Verification doesn't "
+		    "require those lists, because the plan doesn't migrate those users.");
 }
 
 /*
@@ -288,19 +289,18 @@ static void check_age(struct verification *verification, const struct verify_sid
 		verification->lists.date = dated;
 	if (listed < planned)
 		verify_fail(verification, TOPIC_LISTS,
-		    "The inventory of the %s was collected at %s, so it predates the inventory "
-		    "that was used to create the plan. Run collect again.",
+		    "The inventory of the %s cluster is outdated. It was collected at %s, but the "
+		    "plan is based on newer data. Run the 'collect' script again.",
 		    side->name, time_format(listed, TIME_RFC3339, then));
 	else if (is_source_stale(verification, side))
 		verify_fail(verification, TOPIC_LISTS,
-		    "The source's inventory is the one that the plan was created from, so it "
-		    "doesn't show later changes. Run collect again.");
+		    "The source's inventory hasn't been updated since the plan was created, so it "
+		    "doesn't show recent changes. Run the 'collect' script again.");
 	else if (planned == 0)
 		verify_unchecked(verification,
 		    pool_format(&verification->pool,
 			"The inventory of the %s may be older than the plan. The dates can't be "
-			"compared, because the plan is undated or was created while the "
-			"simulator's clock was set ahead.",
+			"compared, because the plan has no reliable creation date.",
 			side->name));
 	else if (dated == 0)
 		verify_unchecked(verification,
@@ -318,16 +318,16 @@ static void check_hsms_reached(struct verification *verification, const struct v
 	const size_t reached = side->cluster->lists.n_serials, all = side->cluster->n_hsms;
 
 	if (reached == 0)
-		verify_unchecked(verification,
-		    pool_format(&verification->pool,
-			"The client may not have reached every HSM of the %s. This can't be "
-			"checked, because the inventory doesn't include the output of 'cluster "
-			"hsm-info'.",
-			side->name));
+		verify_unchecked(
+		    verification, pool_format(&verification->pool,
+				      "The inventory of the %s cluster might not cover every HSM. "
+				      "The number of reachable HSMs is unknown, because the "
+				      "inventory doesn't include the output of 'cluster hsm-info'.",
+				      side->name));
 	else if (reached < all)
 		verify_fail(verification, TOPIC_LISTS,
 		    "The inventory of the %s covers only %zu of its %zu HSMs. Make sure that the "
-		    "client can reach every HSM, and run collect again.",
+		    "client can reach every HSM, and run the 'collect' script again.",
 		    side->name, reached, all);
 }
 
@@ -341,8 +341,8 @@ static void check_side(struct verification *verification, const struct verify_si
 			verify_unchecked(verification,
 			    pool_format(&verification->pool,
 				"The inventory of the %s is missing the key lists of some users. "
-				"localhsm assumes that those users own no keys, because an admin's "
-				"key list shows no additional keys.",
+				"Every key that an admin listed belongs to another user, so "
+				"localhsm assumes that the users without key lists own no keys.",
 				side->name));
 	} else if (side->id) {
 		verify_fail(verification, TOPIC_LISTS,
@@ -367,9 +367,9 @@ static void check_hsms_differ(struct verification *verification)
 		if (strcmp(from->lists.serials[i], to->lists.serials[0]) != 0)
 			continue;
 		verify_fail(verification, TOPIC_LISTS,
-		    "The same HSM serial number appears for both the source and the destination, "
-		    "so one cluster was collected twice. Run collect again, and pass --cluster-id "
-		    "for each cluster.");
+		    "The source and destination inventories contain the same HSM serial number, so "
+		    "both describe the same cluster. Run the 'collect' script again, and pass "
+		    "--cluster-id for each cluster.");
 		return;
 	}
 }

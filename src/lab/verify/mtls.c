@@ -42,19 +42,19 @@ static void compare_anchors(struct verification *verification)
 
 	if (missing > 0 && (to->n_anchors > 0 || is_clone(&verification->plan)))
 		verify_fail(verification, TOPIC_MTLS,
-		    "The destination is missing %zu %s that the source has for mutual TLS, so it "
-		    "can't authenticate the source's clients. Register each missing certificate on "
-		    "the destination with 'cluster mtls register-trust-anchor'.",
+		    "The destination is missing %zu mutual TLS %s from the source. Clients of the "
+		    "source might be unable to connect to the destination. Register each missing "
+		    "certificate on the destination with 'cluster mtls register-trust-anchor'.",
 		    COUNTED(missing, "trust anchor"));
 	else if (missing > 0)
 		verify_warn(verification, TOPIC_MTLS,
-		    "The source has trust anchors for mutual TLS, which aren't migrated to an "
-		    "unrelated cluster. Register them on the destination with 'cluster mtls "
-		    "register-trust-anchor'.");
+		    "The source's mutual TLS trust anchors weren't migrated, because the "
+		    "destination is not a clone of the source. Register the trust anchors on the "
+		    "destination with 'cluster mtls register-trust-anchor'.");
 	if (added > 0)
 		verify_warn(verification, TOPIC_MTLS,
-		    "The destination has %zu %s for mutual TLS that the source doesn't have. Check "
-		    "that the destination should trust those clients.",
+		    "The destination has %zu mutual TLS %s that the source doesn't have. Make sure "
+		    "that you trust every CA that is registered on the destination.",
 		    COUNTED(added, "trust anchor"));
 }
 
@@ -90,8 +90,8 @@ void verify_check_mtls(struct verification *verification)
 	if (to->cluster && is_inconsistent(to->cluster))
 		verify_fail(verification, TOPIC_MTLS,
 		    "The destination's HSMs have different mutual TLS settings, so some of them "
-		    "may reject clients. Repeat the last 'cluster mtls' command on the "
-		    "destination.");
+		    "may reject clients. Repeat your most recent change to the destination's "
+		    "mutual TLS settings, so that it reaches every HSM.");
 	if (is_in_place(&verification->plan))
 		return;
 	if (verify_shows(from, SHOWN_ANCHORS) && verify_shows(to, SHOWN_ANCHORS))
@@ -102,10 +102,9 @@ void verify_check_mtls(struct verification *verification)
 	    !verify_shows(to, SHOWN_ANCHORS))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The source uses mutual TLS, but the inventory doesn't include the "
-		    "destination's trust anchors. Run collect again.");
+		    "destination's trust anchors. Run the 'collect' script again.");
 	else if (!verify_shows(from, SHOWN_ANCHORS | SHOWN_MTLS) ||
 		 !verify_shows(to, SHOWN_ANCHORS | SHOWN_MTLS))
-		verify_unchecked(verification,
-		    "The mutual TLS settings weren't fully compared, because the "
-		    "inventory doesn't include all of them for both clusters.");
+		verify_unchecked(verification, "Some mutual TLS settings weren't compared, because "
+					       "they are missing from the inventory.");
 }

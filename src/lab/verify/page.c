@@ -71,8 +71,9 @@ static void say_difference(struct page *page, const struct mismatch *difference)
 		    difference->name, actual, expected);
 	else if (strcmp(difference->name, "registered-approvers") == 0)
 		say_quoting(page,
-		    "The key requires %s approvals, but only %s of its users can approve. To "
-		    "approve, a user must have a registered signing key.",
+		    "Operations with this key require %s approvals, but the number of users who "
+		    "can approve them is %s. To approve, a user must have a registered signing "
+		    "key.",
 		    expected, actual);
 	else if (strcmp(difference->name, "keys-with-label") == 0)
 		say_quoting(page,
@@ -89,15 +90,15 @@ static void say_runbook_result(struct page *page, const struct row *row)
 
 	if (row->state == STATE_VERIFIED_BY_RUNBOOK &&
 	    strcmp(runbook_result->new_reference, row->new_reference) == 0)
-		say_sentences(
-		    page, "migrate.sh compared the copy's key material with the original's.");
+		say_sentences(page, "migrate.sh confirmed that the copy has the same key material "
+				    "as the source key.");
 	else if (strcmp(runbook_result->result, "moved") != 0)
-		say_quoting(page, "The results file of migrate.sh lists this key as '%s'.",
+		say_quoting(page, "The results file from migrate.sh lists this key as '%s'.",
 		    runbook_result->result);
 	else if (strcmp(runbook_result->new_reference, row->new_reference) != 0 ||
 		 row->result == RESULT_MISSING)
 		say_quoting(page,
-		    "According to its results file, migrate.sh migrated this key to %s.",
+		    "The results file from migrate.sh identifies the copy of this key as %s.",
 		    runbook_result->new_reference);
 	if (*runbook_result->detail != '\0' && row->state != STATE_VERIFIED_BY_RUNBOOK)
 		say_sentences(page, runbook_result->detail);
@@ -176,7 +177,7 @@ static void put_clusters(struct page *page, const struct verification *verificat
 	if (verification->plan.kind == DESTINATION_KMS)
 		page_say(page, "AWS KMS (%s)", to->region);
 	else if (is_in_place(&verification->plan))
-		page_say(page, "The same cluster, migrated in place");
+		page_say(page, "The source cluster (in-place migration)");
 	else
 		page_say(page, "%s (%s)%s", to->id ? to->id : "A new cluster", to->region,
 		    is_clone(&verification->plan) ? ", a clone of the source" : "");
@@ -186,7 +187,8 @@ static void put_clusters(struct page *page, const struct verification *verificat
 static void put_more(struct page *page, size_t count, size_t shown)
 {
 	if (count > shown)
-		page_put(page, PAGE_ITEM, "The sections below list %zu more.", count - shown);
+		page_put(page, PAGE_ITEM, "For the remaining items (%zu), see the sections below.",
+		    count - shown);
 }
 
 /*
@@ -279,15 +281,16 @@ static void put_scope(struct page *page, const struct verification *verification
 	page_put(page, PAGE_SUBHEADING, "What was checked");
 	if (verification->plan.kind == DESTINATION_KMS) {
 		page_put(page, PAGE_ITEM,
-		    "The state, key spec, key usage, expiration, and public key of each KMS key "
-		    "were compared with the plan.");
+		    "Each KMS key was compared with the plan. The comparison covered the state, "
+		    "key spec, key usage, expiration, and public key.");
 	} else {
 		page_put(page, PAGE_ITEM,
-		    "Keys were compared by their attributes, owners, shared users, and quorum "
-		    "values, and by their public keys or 24-bit key check values.");
+		    "Each key's attributes, owner, sharing settings, and quorum values were "
+		    "compared. Key material was compared by using public keys or 24-bit key check "
+		    "values.");
 		page_put(page, PAGE_ITEM,
-		    "Users were compared by role, MFA, and whether they have a registered signing "
-		    "key. The comparison passed for %zu of %zu %s.",
+		    "Each user's role, MFA status, and signing key status were compared. The "
+		    "comparison passed for %zu of %zu %s.",
 		    users[STATE_VERIFIED],
 		    COUNTED(users[STATE_VERIFIED] + users[STATE_NOT_REQUIRED] +
 				users[STATE_FAILED] + users[STATE_MISSING_DATA],

@@ -28,7 +28,8 @@ struct json;
 #define FILE_SIZE_MAX ((size_t)512 << 20)
 #define KMS_LIST "kms-keys.json"
 #define KEY_STORE_NOT_MIGRATED                                                                     \
-	"This key belongs to an AWS KMS custom key store, which can be migrated only to a clone."
+	"This key belongs to an AWS KMS custom key store. A custom key store can be moved only "   \
+	"to a clone of its current cluster."
 
 /*
  * One row of the results file that migrate.sh writes. The row identifies a key's copy, and records

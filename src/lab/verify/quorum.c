@@ -62,12 +62,13 @@ void verify_check_approvers(
 		    &(struct mismatch){"registered-approvers", pool_format(pool, "%u", required),
 			pool_format(pool, "%zu", approvers.registered)});
 		verify_add_detail(verification, row,
-		    "This key is unusable on the destination, because too few of its users can "
-		    "give the approvals that it requires.");
+		    "This key is unusable on the destination, because too few users can approve "
+		    "operations with the key.");
 		verify_add_detail(verification, row,
 		    advise(pool, &approvers,
-			"The key is shared with too few users to ever meet its quorum. If you "
-			"don't need the key, exclude it with 'localhsm plan --leave-key'."));
+			"The key's quorum value is higher than the number of users who have access "
+			"to the key. If you don't need the key, exclude it with 'localhsm plan "
+			"--leave-key'."));
 	}
 	bytes_done(&approvers.unregistered);
 }
@@ -82,11 +83,13 @@ static void check_admins(struct verification *verification, enum quorum_service 
 		add_approver(&approvers, &cluster->users[i], ROLE_ADMIN);
 	if (required >= QUORUM_MIN && approvers.registered < required)
 		verify_fail(verification, TOPIC_QUORUM,
-		    "The '%s' service is unusable on the destination. It requires %u approvals, "
-		    "but the number of admins with a registered signing key is %zu. %s",
+		    "Commands in the '%s' quorum service can't be approved on the destination. "
+		    "Those commands require %u approvals, but the number of admins with a "
+		    "registered signing key is %zu. %s",
 		    quorum_service_name(service), required, approvers.registered,
 		    advise(&verification->pool, &approvers,
-			"The destination has no other admin who could register a signing key."));
+			"Every admin on the destination has already registered a signing key, so "
+			"the cluster has too few admins."));
 	bytes_done(&approvers.unregistered);
 }
 
@@ -137,9 +140,9 @@ void verify_check_quorums(struct verification *verification)
 	if (has_quorum && to->cluster && !verify_shows(to, SHOWN_QUORUM))
 		verify_fail(verification, TOPIC_LISTS,
 		    "The source requires quorum approvals, but the inventory doesn't include the "
-		    "destination's quorum values. Run collect again.");
+		    "destination's quorum values. Run the 'collect' script again.");
 	else if (!is_compared)
-		verify_unchecked(verification,
-		    "The quorum values of services weren't compared, because the "
-		    "inventory doesn't include them for both clusters.");
+		verify_unchecked(
+		    verification, "The clusters' quorum values weren't compared, because the "
+				  "inventory is missing the values for at least one cluster.");
 }

@@ -204,7 +204,7 @@ int verify_read_results(
 	if (file_exists(path) && read_table(verification, path, &refusal) != 0)
 		verify_add_finding(verification,
 		    &(struct verify_finding){TOPIC_RESULTS, false,
-			"The results file of migrate.sh was ignored, because it can't be read.",
+			"The results file from migrate.sh couldn't be read, so it was ignored.",
 			pool_text(&verification->pool, refusal.text)});
 	return 0;
 }

@@ -2,6 +2,7 @@
  * Builds the headline and the counts at the top of the output. Keep the wording in sync with
  * scripts/migrate/runbook/summary.py, which prints the same counts.
  */
+#include "lab/verdict.h"
 #include "lab/verify/private.h"
 
 static void say_count(struct bytes *out, size_t count, const char *one, const char *several)
@@ -40,8 +41,9 @@ static void say_users(struct bytes *out, const struct verification *verification
 {
 	const size_t *states = verification->user_states;
 
-	say_count(out, states[STATE_FAILED], "user is missing or different on the destination.",
-	    "users are missing or different on the destination.");
+	say_count(out, states[STATE_FAILED],
+	    "user is missing from the destination or doesn't match the source.",
+	    "users are missing from the destination or don't match the source.");
 	say_count(out, states[STATE_MISSING_DATA], "user couldn't be verified.",
 	    "users couldn't be verified.");
 }
@@ -52,14 +54,14 @@ static void say_findings(struct bytes *out, const struct verification *verificat
 	    [TOPIC_LISTS] = "The inventory is incomplete, is outdated, or describes the wrong "
 			    "clusters.",
 	    [TOPIC_CLUSTER] = "The destination cluster doesn't meet the plan's requirements.",
-	    [TOPIC_TRANSPORT_KEY] = "The migration's temporary keys weren't all deleted.",
+	    [TOPIC_TRANSPORT_KEY] =
+		"Some temporary wrapping keys from the migration weren't deleted.",
 	    [TOPIC_NEW_KEYS] = "The source has keys that are not in the plan.",
 	    [TOPIC_QUORUM] = "A quorum value on the destination is lower than on the source, or "
 			     "can't be met.",
 	    [TOPIC_MTLS] = "The destination's mutual TLS settings don't match the source's.",
-	    [TOPIC_PLAN] = "The plan doesn't account for every key.",
-	    [TOPIC_RESULTS] =
-		"The key material of some copies hasn't been compared with the originals.",
+	    [TOPIC_PLAN] = "The plan doesn't specify how to migrate some keys.",
+	    [TOPIC_RESULTS] = "Some migrated keys haven't been checked for matching key material.",
 	};
 
 	for (enum topic topic = 0; topic < TOPICS; topic++) {
@@ -81,23 +83,18 @@ static const char *write_headline(struct verification *verification)
 {
 	const size_t *keys = verification->key_outcomes;
 	const size_t migrated = keys[COUNTED_AS_VERIFIED] + keys[COUNTED_AS_NOT_VERIFIED];
-	const size_t left = verification->keys_only_on_source;
-	struct pool *pool = &verification->pool;
-	const char *verb;
+	struct bytes text = BYTES_INIT;
 	size_t total = 0;
 
 	for (enum key_category category = 0; category < KEY_CATEGORIES; category++)
 		total += keys[category];
-	verb = migrated == 1 || total == 1 ? "was" : "were";
+	bytes_append_format(&text, "%s: ", describe_result(verification));
 	if (total == 0)
-		return pool_format(
-		    pool, "%s: the plan has no keys to migrate.", describe_result(verification));
-	if (left == 0)
-		return pool_format(pool, "%s: %zu of %zu %s %s migrated.",
-		    describe_result(verification), migrated, COUNTED(total, "key"), verb);
-	return pool_format(pool, "%s: %zu of %zu %s %s migrated, and %zu %s only on the source.",
-	    describe_result(verification), migrated, COUNTED(total, "key"), verb, left,
-	    plural(left, "exists", "exist"));
+		bytes_append_text(&text, "the plan has no keys to migrate.");
+	else
+		verdict_append_key_counts(
+		    &text, migrated, total, verification->keys_only_on_source);
+	return pool_take(&verification->pool, &text);
 }
 
 void verify_summarize(struct verification *verification)

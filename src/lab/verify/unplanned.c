@@ -38,20 +38,20 @@ static void add_transport_keys(struct verification *verification, const struct v
 		    reference;
 		row.state = STATE_FAILED;
 		row.has_finding = true;
-		row.detail = is_certain
-				 ? "This is a temporary wrapping key that migrate.sh created."
-				 : "This key may be a leftover temporary wrapping key, because it "
-				   "isn't in the plan and has a label that migrate.sh reserves for "
-				   "such keys.";
+		row.detail =
+		    is_certain
+			? "This is a temporary wrapping key that migrate.sh created."
+			: "This key might be left over from a migration. The key isn't in the "
+			  "plan, and migrate.sh reserves its label for temporary wrapping keys.";
 		verify_add_row(verification, &verification->keys, &row);
 		verify_fail(verification, TOPIC_TRANSPORT_KEY,
 		    "The temporary wrapping key %s of user %s still exists on %sthe %s. %s",
 		    reference, row.owner, key->is_inconsistent ? "some HSMs of " : "", side->name,
 		    is_certain
 			? "Run migrate.sh again to remove the temporary key, or delete it yourself."
-			: "The key's label is one that migrate.sh uses for temporary keys, but its "
-			  "ID suggests that migrate.sh didn't create it. If the key is yours, "
-			  "change its label.");
+			: "migrate.sh reserves this key's label for temporary keys. However, the "
+			  "key's 'id' attribute doesn't have the value that migrate.sh sets. If "
+			  "you created this key for another purpose, change its label.");
 	}
 }
 
@@ -76,7 +76,7 @@ static void compare_carried_key(struct verification *verification, const struct 
     const struct key_record *copy, struct row *row)
 {
 	row->new_reference = row->old_reference;
-	verify_add_detail(verification, row, "The clone also has this key.");
+	verify_add_detail(verification, row, "The destination also has this key.");
 	verify_compare_copy(verification, row, key, copy);
 	verify_check_approvers(verification, copy, row);
 }
@@ -112,10 +112,9 @@ static void judge_new_key(struct verification *verification, const struct key_re
 	const bool lacks_attributes = may_be_old(&verification->plan, key);
 	const struct key_record *copy = take_from_clone(verification, key);
 
-	row->detail = lacks_attributes
-			  ? "This key is not in the plan, because the plan's inventory was "
-			    "missing the key list of its owner."
-			  : "This key exists on the source, but is not in the plan.";
+	row->detail = lacks_attributes ? "This key is not in the plan, because the owner's keys "
+					 "couldn't be listed when the plan was created."
+				       : "This key exists on the source, but is not in the plan.";
 	if (copy)
 		compare_carried_key(verification, key, copy, row);
 	if (copy && row->n_differences == 0) {
@@ -156,13 +155,13 @@ static void add_new_keys(struct verification *verification)
 	if (verification->new_keys > 0)
 		verify_fail(verification, TOPIC_NEW_KEYS,
 		    "The source has %zu %s that the plan doesn't include. To migrate the new keys, "
-		    "create a new plan from a fresh inventory and run it. To exclude them, pass "
-		    "--allow-new-keys.",
+		    "create a new plan from a fresh inventory and run it. To pass verification "
+		    "without migrating the new keys, specify --allow-new-keys.",
 		    COUNTED(verification->new_keys, "key"));
 	if (allowed > 0)
 		verify_warn(verification, TOPIC_NEW_KEYS,
 		    "The source has %zu %s that the plan doesn't include. Because you specified "
-		    "--allow-new-keys, new keys are excluded from verification.",
+		    "--allow-new-keys, new keys don't cause verification to fail.",
 		    COUNTED(allowed, "key"));
 }
 

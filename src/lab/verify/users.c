@@ -143,14 +143,14 @@ static enum waiver find_waiver(const struct planned_user *user)
 static void judge_left_user(const struct planned_user *user, bool is_there, struct row *row)
 {
 	static const char *const reasons[WAIVERS] = {
-	    [WAIVER_NONE] = ("The plan couldn't choose a migration method for this user. Fix the "
-			     "problem that the plan reports, or exclude the user with 'localhsm "
-			     "plan --leave-user'. Then create a new plan and run it."),
-	    [WAIVER_FILTER] = ("This user was excluded, because the user neither owns nor shares a "
-			       "key that the plan migrates."),
+	    [WAIVER_NONE] = ("The plan has no migration method for this user. Fix the problem that "
+			     "the plan reports, or exclude the user with 'localhsm plan "
+			     "--leave-user'. Then create a new plan and run it."),
+	    [WAIVER_FILTER] = ("This user was excluded, because the user has no access to any of "
+			       "the migrated keys."),
 	    [WAIVER_USER] = "This user was excluded with --leave-user.",
-	    [WAIVER_FINAL] = ("This user belongs to an AWS KMS custom key store, which can be "
-			      "migrated only to a clone."),
+	    [WAIVER_FINAL] = ("AWS KMS uses this account for a custom key store. A custom key "
+			      "store can be moved only to a clone of its current cluster."),
 	};
 
 	row->is_planned = false;
@@ -164,16 +164,18 @@ static void report(struct verification *verification, const struct user_tally *t
 {
 	if (tally->unregistered > 0)
 		verify_warn(verification, TOPIC_USERS,
-		    "%zu %s must still enable MFA or register a signing key on the destination, "
-		    "because those settings aren't copied to a new user.",
+		    "%zu %s must still enable MFA or register a signing key on the destination. "
+		    "MFA settings and signing keys aren't copied when a user is re-created on "
+		    "another cluster.",
 		    COUNTED(tally->unregistered, "user"));
 	if (tally->stricter > 0)
 		verify_warn(verification, TOPIC_USERS,
-		    "The destination is stricter than the source: MFA or a signing key was added "
-		    "for %zu %s. No action is required.",
+		    "The destination has stricter user settings than the source. %zu %s enabled "
+		    "MFA or registered a signing key on the destination. No action is required.",
 		    COUNTED(tally->stricter, "user"));
 	if (tally->excluded > 0)
-		verify_warn(verification, TOPIC_USERS, "The plan leaves %zu %s only on the source.",
+		verify_warn(verification, TOPIC_USERS,
+		    "The plan doesn't migrate %zu %s from the source.",
 		    COUNTED(tally->excluded, "user"));
 }
 
@@ -238,8 +240,9 @@ static void judge_new_user(
 		row->state = STATE_FAILED;
 		if (!verification->request.allows_new_keys)
 			verify_add_detail(verification, row,
-			    "To migrate this user, create a new plan and run it. To exclude the "
-			    "user, pass --allow-new-keys.");
+			    "To migrate this user, create a new plan and run it. To pass "
+			    "verification without migrating this user, specify --allow-new-keys, "
+			    "which also applies to new users.");
 	}
 	if (row->state == STATE_FAILED && verification->request.allows_new_keys) {
 		row->state = STATE_NOT_REQUIRED;

@@ -47,9 +47,9 @@ static void note_limits(struct verification *verification)
 	if (!plan->has_attributes)
 		verify_unchecked(verification,
 		    plan->kind == DESTINATION_IN_PLACE
-			? "Only the labels, types, and owners of keys were compared, because the "
-			  "plan comes from an earlier version of localhsm that recorded nothing "
-			  "else."
+			? "Only the labels, types, and owners of keys were compared. The plan was "
+			  "created by an earlier version of localhsm that didn't record other "
+			  "attributes."
 			: "Key attributes were compared between the two clusters, but not with the "
 			  "plan. The plan was created by an earlier version of localhsm that "
 			  "didn't record attributes.");
@@ -61,9 +61,9 @@ static void note_limits(struct verification *verification)
 	    verification, plan->kind == DESTINATION_KMS
 			      ? "This command doesn't check KMS key policies, grants, or aliases, "
 				"and doesn't test your applications."
-			      : "An inventory doesn't show passwords, the public keys that users "
-				"registered, wrap templates, or certificate objects. This command "
-				"also doesn't test your applications.");
+			      : "Passwords, wrap templates, certificate objects, and the values of "
+				"signing keys weren't compared, because an inventory doesn't "
+				"contain them. This command doesn't test your applications.");
 }
 
 static int run_steps(struct verification *verification, struct error *err)

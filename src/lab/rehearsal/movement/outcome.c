@@ -205,10 +205,10 @@ static void add_unmoved(struct survey *survey, const struct material *material,
 	const char *note = explain(survey, material, key);
 
 	if (outcome == OUTCOME_UNKNOWN)
-		note = "A destination has a similar key, but the inventory doesn't show whether it "
-		       "is the same key.";
+		note = "The destination might already have a copy of this key. The inventory "
+		       "doesn't contain enough data to confirm the match.";
 	else if (outcome == OUTCOME_DELETED && may_have_copy(survey, key, true))
-		note = "Another cluster has a key that might be the same key.";
+		note = "Another cluster might have a copy of this key.";
 	add_original(survey, key, outcome)->note = note;
 	survey->movement->n_deleted_from_source += outcome == OUTCOME_LEFT && !key->is_present;
 	count_flow(survey->movement, &flow);

@@ -141,7 +141,7 @@ static void check_transport(struct survey *survey, const struct key_copy *key)
 	struct bytes detail = BYTES_INIT;
 
 	if (trace_flag(key->last, ATTR_TRUSTED))
-		bytes_append_text(&detail, "temporary transport key");
+		bytes_append_text(&detail, "temporary wrapping key");
 	add(survey, DOWNGRADE_TRUSTED, key->site, key->last, &detail);
 }
 

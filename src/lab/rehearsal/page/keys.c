@@ -162,7 +162,7 @@ static void put_key_fact(struct page *page, const struct movement *movement,
 	 */
 	memcpy(keys, keys_with(movement, outcome), count * sizeof(*keys));
 	array_sort(keys, count, sizeof(*keys), by_label);
-	page_say(page, "%zu %s%s: ", count, outcome == OUTCOME_LEFT_OVER ? "transport " : "",
+	page_say(page, "%zu %s%s: ", count, outcome == OUTCOME_LEFT_OVER ? "temporary " : "",
 	    plural(count, "key", "keys"));
 	say_labels(page, keys, count, room > LABEL_WIDTH_MAX ? room : LABEL_WIDTH_MAX);
 	page_fact(page, outcome_words[outcome].text);
@@ -200,12 +200,11 @@ static void put_protection_fact(struct page *page, const struct movement *moveme
 		page_say(page, ")");
 	}
 	if (movement->n_downgrades == 0 && movement->n_lost > 0)
-		page_say(page, "Security might be weaker, because some users, keys, or changes "
-			       "were lost");
+		page_say(
+		    page, "The migration lost some data, which might include security settings");
 	else if (movement->n_downgrades == 0)
 		page_say(page, movement->presumed
-				   ? "No security settings were weakened, as far as the inventory "
-				     "shows"
+				   ? "None of the security settings in the inventory were weakened"
 				   : "No security settings were weakened");
 	separator = ". The inventory doesn't show: ";
 	for (enum presumption what = 0; what < PRESUMPTIONS; what++) {
@@ -300,7 +299,7 @@ static void put_outcome(struct page *page, const struct movement *movement,
 	    [OUTCOME_LEFT] = "Keys that were not migrated",
 	    [OUTCOME_MOVED] = "Migrated keys",
 	    [OUTCOME_ARRIVED] = "Keys imported from an external source",
-	    [OUTCOME_LEFT_OVER] = "Temporary transport keys that were not deleted",
+	    [OUTCOME_LEFT_OVER] = "Temporary wrapping keys that were not deleted",
 	    [OUTCOME_UNKNOWN] = "Keys that might already be on a destination"};
 	bool is_success = outcome == OUTCOME_MOVED || outcome == OUTCOME_ARRIVED;
 	size_t count = movement->counts[outcome];

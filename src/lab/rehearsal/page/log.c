@@ -326,8 +326,7 @@ static void put_commands(struct page *page, const struct rehearsal *rehearsal)
 	}
 	if (has_luna_commands(report))
 		page_put(page, PAGE_NOTE,
-		    "This report doesn't track changes that are made on a Luna appliance with the "
-		    "lunash, ckdemo, cmu, or cloudhsm commands.");
+		    "This report doesn't track changes to CloudHSM Classic (Luna) appliances.");
 	if (movement_has_twins(&rehearsal->movement))
 		page_put(page, PAGE_NOTE,
 		    "The twin has dummy keys, so the key check values and public keys in these "

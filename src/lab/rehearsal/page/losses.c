@@ -41,7 +41,9 @@ void rehearsal_put_loss_fact(struct page *page, const struct movement *movement)
 
 	if (movement->n_losses == 0)
 		return;
-	page_say(page, "%s %s used the data of only one HSM. That HSM was missing ",
+	page_say(page,
+	    "%s %s copied its data from an HSM that was out of sync. The copied data didn't "
+	    "include ",
 	    copy_words[losses->copy].text, losses->cluster_id);
 	for (; named < movement->n_losses && named < NAMED_MAX; named++) {
 		if (!is_same_copy(losses, &losses[named]))
@@ -60,12 +62,12 @@ void rehearsal_put_losses(struct page *page, const struct movement *movement)
 {
 	if (movement->n_losses == 0)
 		return;
-	page_put(page, PAGE_HEADING, "Data lost because AWS copies only one HSM");
+	page_put(page, PAGE_HEADING, "Data lost because the HSMs were out of sync");
 	page_put(page, PAGE_PARAGRAPH,
-	    "To create a backup or a new HSM, AWS copies a single HSM of the cluster. This "
-	    "cluster's HSMs were inconsistent, so strict mode simulated the worst case and copied "
-	    "an HSM that was missing the items below. Run 'localhsm check' to see how to repair "
-	    "a cluster before you copy it.");
+	    "When AWS creates a backup or adds an HSM, it copies the data from only one HSM in the "
+	    "cluster. This cluster's HSMs contained different data. To simulate the worst case, "
+	    "localhsm chose an HSM that didn't have the following items. Run 'localhsm check' to "
+	    "see how to repair a cluster before you copy it.");
 	for (size_t i = 0; i < movement->n_losses; i++) {
 		const struct movement_loss *loss = &movement->losses[i];
 

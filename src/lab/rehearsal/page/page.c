@@ -16,10 +16,10 @@ static void put_leniencies(struct page *page, const struct guess_usages *lenienc
 {
 	if (leniencies->count == 0)
 		return;
-	page_put(page, PAGE_HEADING, "Behavior that AWS rejects or might reject");
+	page_put(page, PAGE_HEADING, "Operations that might fail on AWS");
 	page_put(page, PAGE_PARAGRAPH,
-	    "The rehearsal relied on the following behavior. To make localhsm as strict as "
-	    "AWS, run 'localhsm set strict on'.");
+	    "localhsm accepted the following operations, but AWS rejects them or might reject "
+	    "them. To make localhsm as strict as AWS, run 'localhsm set strict on'.");
 	for (size_t i = 0; i < leniencies->count; i++) {
 		const struct guess_usage *usage = &leniencies->at[i];
 
@@ -116,7 +116,7 @@ static void put_log_gap(struct page *page, const struct log_gap *gap)
 	if (!gap->exists)
 		return;
 	log_gap_describe(gap, "Session keys and read-only calls", &text);
-	page_say(page, "%s The journal still records every command.", bytes_text(&text));
+	page_say(page, "%s The command history in this report is not affected.", bytes_text(&text));
 	page_fact(page, "Logs");
 	bytes_done(&text);
 }

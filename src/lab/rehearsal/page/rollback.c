@@ -31,7 +31,7 @@ static void say_backups(struct page *page, const struct movement_site *site)
 		    rollback->backup_id);
 	}
 	if (rollback->presumes_contents)
-		page_say(page, " The inventory doesn't show which keys the real backup contains.");
+		page_say(page, " The inventory doesn't show which keys are in the backup on AWS.");
 	if (rollback->presumes_retention)
 		page_say(page, " The expiration time assumes the default backup retention period.");
 	if (rollback->n_backups > 1)
@@ -53,16 +53,17 @@ static void say_recovery_method(struct page *page, const struct movement_site *s
 		break;
 	case RECOVERY_IN_PLACE:
 		page_say(page,
-		    "You can roll back %s for 24 hours after its migration starts (in this "
-		    "rehearsal, until ",
+		    "You can roll back cluster %s within 24 hours after its migration starts (in "
+		    "this rehearsal, by ",
 		    site->id);
 		rehearsal_say_time(page, site->rollback.rollback_until);
 		page_say(page, "). A rollback discards all changes made since the migration.");
 		break;
 	case RECOVERY_EXPIRED:
 		page_say(page,
-		    "Cluster %s can no longer be rolled back. A rollback requires the "
-		    "pre-migration backup and must start within 24 hours (in this rehearsal, by ",
+		    "Cluster %s can no longer be rolled back. Either the pre-migration backup was "
+		    "deleted, or the 24-hour rollback period has ended (in this rehearsal, the "
+		    "deadline is ",
 		    site->id);
 		rehearsal_say_time(page, site->rollback.rollback_until);
 		page_say(page, ").");

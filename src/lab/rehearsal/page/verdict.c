@@ -93,27 +93,26 @@ static void say_result(struct page *page, const struct movement *movement)
 		    COUNTED(unknown, "key"));
 	if (shortfall.to)
 		page_say(next_sentence(page),
-		    "The destinations don't all have the same keys: destination %s has only %zu of "
-		    "the %zu keys from source %s.",
-		    shortfall.to->id, shortfall.has, shortfall.from->n_keys, shortfall.from->id);
+		    "Destination %s has only %zu of the %zu keys from source %s.", shortfall.to->id,
+		    shortfall.has, shortfall.from->n_keys, shortfall.from->id);
 }
 
 static void say_explanation(struct page *page, const struct movement *movement)
 {
 	switch (movement->verdict) {
 	case VERDICT_UNKNOWN:
-		page_say(page, "An earlier version of localhsm started this journal. Run 'localhsm "
-			       "set journal off' and "
+		page_say(page, "The command history was started by an older version of localhsm, "
+			       "which didn't record keys. Run 'localhsm set journal off' and "
 			       "'localhsm set journal on', and then repeat the rehearsal.");
 		break;
 	case VERDICT_NO_MIGRATION:
 		page_say(page, "%s",
 		    movement->counts[OUTCOME_ARRIVED] > 0
-			? "No keys were migrated from a cluster. The keys came from an external "
-			  "system, so this report can't tell whether all of that system's keys "
-			  "were imported."
-			: "The journal shows no migration: no key was copied to another cluster "
-			  "or to KMS, and no cluster changed its HSM type.");
+			? "The imported keys came from a system outside the simulator. This report "
+			  "can't tell whether that system has other keys that still need to be "
+			  "migrated."
+			: "The command history shows no migration: no key was copied to another "
+			  "cluster or to KMS, and no cluster changed its HSM type.");
 		break;
 	case VERDICT_ROLLED_BACK:
 		page_say(page, "The cluster has returned to its original HSM type.");
@@ -137,14 +136,14 @@ static void say_caveats(struct page *page, const struct movement *movement)
 
 	if (leftover > 0)
 		page_say(next_sentence(page),
-		    leftover == 1 ? "%zu temporary transport key was not deleted."
-				  : "%zu temporary transport keys were not deleted.",
+		    leftover == 1 ? "%zu temporary wrapping key was not deleted."
+				  : "%zu temporary wrapping keys were not deleted.",
 		    leftover);
 	if (movement->n_deleted_copies > 0)
 		page_say(next_sentence(page),
 		    movement->n_deleted_copies == 1
-			? "%zu copy of a key was created and later deleted."
-			: "%zu copies of keys were created and later deleted.",
+			? "%zu migrated key was later deleted from its destination."
+			: "%zu migrated keys were later deleted from their destinations.",
 		    movement->n_deleted_copies);
 	if (movement->gaps > 0)
 		page_say(next_sentence(page),
@@ -157,11 +156,10 @@ static void say_caveats(struct page *page, const struct movement *movement)
 					      "reproduce these inconsistencies. The real migration "
 					      "might lose those users or keys.");
 	if (movement->signed_with_twin_keys)
-		page_say(next_sentence(page), "The signatures in this rehearsal were created with "
-					      "dummy signing keys. In the real migration, users "
-					      "must sign with their own private keys to approve "
-					      "operations, log in with MFA, or register a signing "
-					      "key.");
+		page_say(next_sentence(page),
+		    "The signatures in this rehearsal were created with dummy signing keys. In the "
+		    "real migration, each user's own private key is required for quorum approvals, "
+		    "MFA logins, and signing key registration.");
 }
 
 /*
