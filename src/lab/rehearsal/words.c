@@ -126,8 +126,8 @@ static void write_losses(const struct movement *movement, struct bytes *out)
 	bytes_append_char(out, '.');
 	if (others > 0)
 		bytes_append_format(out,
-		    others == 1 ? " The details below list %zu more loss."
-				: " The details below list %zu more losses.",
+		    others == 1 ? " The full report lists %zu more loss."
+				: " The full report lists %zu more losses.",
 		    others);
 }
 

@@ -116,7 +116,7 @@ class Statements(LabTest):
         page = "localhsm", "report", "--output", "text"
         self.assertNotIn("doesn't track", self.estate.run(*page).stdout)
         self.estate.run("lunash", "hsm", "show", check=True)
-        self.assertIn("doesn't track changes that are made on a Luna", self.estate.run(*page).stdout)
+        self.assertIn("doesn't track changes to CloudHSM Classic", self.estate.run(*page).stdout)
 
     def test_a_bystander_changes_nothing(self):
         """What falls due is carried out by whichever command comes next."""

@@ -100,7 +100,7 @@ class Wrapping(Rehearsal):
         self.assertOutcome("keys-left", moved="old new", left="dropped fixed late brief",
                            left_over="t-pub t-pub t-priv")
         self.assertSays("2 of 6 keys were migrated, and 4 exist only on the source.", "not extractable",
-                        "3 temporary transport keys were not deleted.",
+                        "3 temporary wrapping keys were not deleted.",
                         f"Point your clients back at {self.source}")
 
         self.remove_transport()
@@ -122,7 +122,7 @@ class Wrapping(Rehearsal):
         self.assertIn('class="verdict good"', self.page("html"))
         self.delete(self.destination, "a")
         self.assertOutcome("no-migration")
-        self.assertSays("1 copy of a key was created and later deleted.")
+        self.assertSays("1 migrated key was later deleted from its destination.")
 
     def test_transport_key_from_before_does_not_reverse_the_flow(self):
         self.use("empty_strangers")
@@ -179,10 +179,10 @@ class Wrapping(Rehearsal):
             ("fips", None, f"migrated from {self.source}"),
             ("wrap-with-trusted", "strict", "wrap-with-trusted=false"),
             ("destroyable", "strict", "destroyable=true"), ("usage", "strict", "sign=true"),
-            ("sharees", "strict", "bob"), ("trusted", "t-pub", "temporary transport key"),
+            ("sharees", "strict", "bob"), ("trusted", "t-pub", "temporary wrapping key"),
             ("service-quorum", None, "user: from 2 to none"),
             *(("registration", None, name) for name in ("admin", "alice", "bob"))})
-        self.assertSays("Some security protections were reduced.", "no longer in FIPS mode (1 key)",
+        self.assertSays("Some security settings were weakened.", "no longer in FIPS mode (1 key)",
                         "quorum signing key not registered (3 users)", "requires quorum approval")
 
     def test_copy_is_weaker_than_a_guarded_key(self):

@@ -122,7 +122,7 @@ class Strict(CopyTest):
         migration = self.report()["migration"]
         self.assertEqual((migration["verdict"], migration["summary"]),
                          ("lost", "The source had no keys to migrate. The migration lost the user dave. "
-                                  "1 other item or change was also lost."))
+                                  "The full report lists 1 more loss."))
         self.modify("hsm1.medium")
         self.advance("2h")
         self.assertEqual([self.coverage(name) for name in ("carol", "dave")], ["full", None])

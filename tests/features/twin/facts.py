@@ -282,7 +282,7 @@ class Report(TwinTest):
         self.estate.ask("key", "delete", "--filter", "attr.label=gone", as_user=ALICE)
         self.assertEqual(self.report(), [("gone", "deleted")])
         self.assertTrue(self.migration["keys"][0]["backup-presumed"])
-        self.assertIn("doesn't show which keys the real backup contains", self.text)
+        self.assertIn("doesn't show which keys are in the backup on AWS", self.text)
         self.assertIn("inconsistent across the real cluster's HSMs", self.text)
 
 

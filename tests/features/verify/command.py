@@ -323,7 +323,7 @@ class VerifyTest(LabTest):
         self.assertEqual([(row["label"], row["new-reference"], row["result"], row["end"])
                           for row in self.data["keys"][-2:]],
                          [("restored", reference(50), "extra", "met"), ("new", "", "extra", "failed")])
-        self.assertFinding(0, "new-keys", "new keys are excluded", "--allow-new-keys")
+        self.assertFinding(0, "new-keys", "new keys don't cause", "--allow-new-keys")
         self.plan["users"][1]["unlisted"] = True
         self.assertFinding(1, "plan", "no migration method", "--allow-new-keys")
         self.migrate("cluster")
@@ -429,7 +429,7 @@ class VerifyTest(LabTest):
         for target, side in (("cluster", "source"), ("cluster", "destination"), ("kms", "source")):
             self.migrate(target)
             getattr(self, side).keys.append(make_key(901, "localhsm-migrate-alice"))
-            self.assertFinding(1, "transport-key", "If the key is yours")
+            self.assertFinding(1, "transport-key", "If you created this key")
             known = self.plan if side == "source" else self.plan[side]
             known["other-keys"].append({"key-reference": reference(901), "label": "localhsm-migrate-alice"})
             self.verify(0)
@@ -638,13 +638,13 @@ class VerifyTest(LabTest):
     def test_old_lists_and_those_of_other_clusters_fail(self):
         self.migrate("new-clone")
         self.source.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
-        self.assertFinding(1, "lists", "predates the inventory")
+        self.assertFinding(1, "lists", "is outdated")
         self.migrate("new-clone")
         self.destination.files[f"{OTHER}/hsm-info.json"] = self.source.lists()[f"{SOURCE}/hsm-info.json"]
-        self.assertFinding(1, "lists", "collected twice")
+        self.assertFinding(1, "lists", "describe the same cluster")
         self.migrate("cluster")
         self.destination.description["Certificates"] = lists.certificate("third")
-        self.assertFinding(1, "lists", "have different certificates")
+        self.assertFinding(1, "lists", "doesn't match the certificate")
 
     def test_lists_need_only_be_newer_than_those_of_the_plan(self):
         self.migrate("in-place")
@@ -652,7 +652,7 @@ class VerifyTest(LabTest):
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-03T00:00:00Z"}}
         self.verify(0)
         self.plan["source"]["lists-date"] = "2020-01-04T00:00:00Z"
-        self.assertFinding(1, "lists", "predates the inventory")
+        self.assertFinding(1, "lists", "is outdated")
         self.migrate("cluster")
         self.plan["destination"]["lists-date"] = "2020-01-02T00:00:00Z"
         self.destination.files[f"{OTHER}/origin.json"] = {"collect-origin": {"Date": "2020-01-02T00:00:00Z"}}
@@ -663,14 +663,14 @@ class VerifyTest(LabTest):
         self.plan["source"]["lists-date"] = "2020-01-02T00:00:00Z"
         for side, date in (self.source, "2020-01-02T00:00:00Z"), (self.destination, "2020-01-03T00:00:00Z"):
             side.files[f"{side.cluster}/origin.json"] = {"collect-origin": {"Date": date}}
-        self.assertFinding(1, "lists", "that the plan was created from")
+        self.assertFinding(1, "lists", "hasn't been updated")
 
     def test_a_plan_whose_estate_has_a_clock_that_is_ahead(self):
         self.migrate("in-place")
         self.plan["date"] = "2099-01-01T00:00:00Z"
         del self.plan["source"]["lists-date"]
         self.destination.files[f"{SOURCE}/origin.json"] = {"collect-origin": {"Date": "2020-01-01T00:00:00Z"}}
-        self.assertIn("clock was set ahead", " ".join(self.verify(0)["not-checked"]))
+        self.assertIn("no reliable creation date", " ".join(self.verify(0)["not-checked"]))
 
     def test_old_lists_among_the_new_do_not_hide_a_deletion(self):
         for label, index in (("orders", 0), ("signer", 10)):
@@ -689,7 +689,7 @@ class VerifyTest(LabTest):
         self.assertRegex(self.verify(0)["summary"], "^Verification of the rehearsal passed")
         self.assertEqual(self.row("orders")["result"], "same")
         self.plan["source"]["twin"] = False
-        self.assertFinding(1, "lists", "have different certificates")
+        self.assertFinding(1, "lists", "doesn't match the certificate")
 
     def test_without_a_certificate_the_other_keys_show_that_the_lists_are_real(self):
         self.migrate("in-place")

@@ -728,7 +728,7 @@ START_TEST(sharees_whom_a_quorum_needs_go_after_those_who_come)
 	put_key_in_source(&key);
 	compare();
 	expect_count(2);
-	expect_reason(0, "too few approvers");
+	expect_reason(0, "too few users");
 	expect(1, DIFFERENCE_SHAREE, KEY_1, "shared", "not shared", FIX_KEY_SHARE);
 	key_object_done(&key);
 }
