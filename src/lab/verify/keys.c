@@ -14,6 +14,8 @@ static const char kms_user_note[] =
 /* The key attributes that are preserved when a key is imported into KMS. */
 #define KMS_FACTS (KIND_FACTS | MATERIAL_FACTS | FACT(ATTR_CURVE) | FACT(ATTR_KEY_LENGTH_BYTES))
 
+/* The operations that 'localhsm check' can advise turning off on a wrapping key. */
+#define WRAPPING_KEY_USAGE (FACT(ATTR_WRAP) | FACT(ATTR_UNWRAP) | FACT(ATTR_DECRYPT))
 /* cloudhsm-cli prints U+FFFD in place of bytes that aren't valid UTF-8. */
 #define REPLACEMENT_CHARACTER "\xef\xbf\xbd"
 
@@ -116,14 +118,21 @@ void verify_compare_copy(struct verification *verification, struct row *row,
 
 	verify_add_differences(verification, row, ALL_FACTS & ~stricter, expected, copy);
 	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
-		if (stricter & FACT(fact))
+		if (stricter & WRAPPING_KEY_USAGE & FACT(fact))
+			verify_add_detail(verification, row,
+			    pool_format(&verification->pool,
+				"The '%s' attribute is turned off on the destination. 'localhsm "
+				"check' can recommend this change for wrapping keys.",
+				key_fact_name(fact)));
+		else if (stricter & FACT(fact))
 			verify_add_detail(verification, row,
 			    pool_format(&verification->pool,
 				"The copy is more restricted than the source key, because its '%s' "
 				"attribute is %s.",
 				key_fact_name(fact), key_value(copy, fact)));
 	}
-	verification->stricter_keys += stricter != 0;
+	verification->stricter_keys += (stricter & ~WRAPPING_KEY_USAGE) != 0;
+	verification->restricted_usage_keys += (stricter & WRAPPING_KEY_USAGE) != 0;
 	if (copy->is_inconsistent) {
 		verify_add_difference(
 		    verification, row, &(struct mismatch){"coverage", "full", "inconsistent"});
@@ -623,6 +632,12 @@ static void report(struct verification *verification, const struct tally *tally)
 		    "The destination has stricter attributes than the source for %zu %s. The notes "
 		    "about each key list the differences.",
 		    COUNTED(verification->stricter_keys, "key"));
+	if (verification->restricted_usage_keys > 0)
+		verify_warn(verification, TOPIC_CLUSTER,
+		    "Wrapping, unwrapping, or decryption is turned off for %zu %s on the "
+		    "destination. Before cutover, make sure that your applications don't need the "
+		    "disabled operations.",
+		    COUNTED(verification->restricted_usage_keys, "key"));
 	report_unlisted_users(verification);
 	if (tally->inconsistent > 0)
 		verify_warn(verification, TOPIC_CLUSTER,

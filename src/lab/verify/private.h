@@ -272,7 +272,7 @@ struct verification {
 	struct rows keys, left, users;
 	size_t key_states[FINAL_STATES], user_states[FINAL_STATES];
 	size_t key_outcomes[KEY_CATEGORIES], keys_only_on_source;
-	size_t undecided_keys, new_keys, stricter_keys;
+	size_t undecided_keys, new_keys, stricter_keys, restricted_usage_keys;
 	bool is_on_one_hsm; /* True if the destination has one HSM, and the source had more. */
 	struct verify_finding *findings;
 	size_t n_findings;
