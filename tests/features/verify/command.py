@@ -575,7 +575,7 @@ class VerifyTest(LabTest):
         self.assertRegex(self.row("shared")["detail"], "register': bob")
         self.migrate("new-cluster")
         self.destination.data = {"quorum-values": {"user": 2, "quorum": 2}}
-        self.assertFinding(1, "quorum", "'user' service is unusable")
+        self.assertFinding(1, "quorum", "'user' quorum service can't be approved")
 
     def test_trust_anchors_are_compared_by_value(self):
         def anchors(names, coverage="full"):
