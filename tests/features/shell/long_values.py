@@ -52,7 +52,7 @@ class LongValueTest(lab.LabTest):
             self.assertSays(self.estate.cli("key", "list", "--filter", f"attr.class={value}", as_user=ALICE),
                             "': attr.class must be secret-key, public-key or private-key")
             self.assertSays(self.estate.run("localhsm", "apply", value), "the limit is 255 bytes for a name")
-            self.assertSays(self.kms("list-keys", "--query", f"a a{value}"), "this is not understood: a")
+            self.assertSays(self.kms("list-keys", "--query", f"a a{value}"), "unexpected text in the query: a")
 
     def test_files(self):
         for value in VALUES:
