@@ -356,8 +356,8 @@ class DeclaredTest(LabTest):
 
     def test_no_json(self):
         estate = self.lab.estate("none")
-        for text, part in (("", "it is empty"), ("[]", "it must be an object"), ("{", "the end is missing"),
-                           ("{} {}", "line 1"), ('{"clusters": [], "clusters": []}', "is there twice"),
+        for text, part in (("", "the input is empty"), ("[]", "it must be an object"), ("{", "is never closed"),
+                           ("{} {}", "line 1"), ('{"clusters": [], "clusters": []}', "is already defined"),
                            ("[" * 100 + "]" * 100, "line 1"), (b'{"clusters": []}\0', "control character (0x00)"),
                            (b'{"\xff": 1}', "line 1"), (" " * (1024 * 1024 + 1), "too large")):
             with self.subTest(text=text[:20]):
