@@ -100,7 +100,8 @@ const char *key_value(const struct key_record *key, unsigned fact);
 uint64_t key_differences(const struct key_record *a, const struct key_record *b, uint64_t facts);
 /*
  * Returns the attributes in which a copy has more protection against export, change, or deletion
- * than the original. Applications can still use such a copy.
+ * than the original. Applications can still use such a copy. The result also includes operations
+ * that 'localhsm check' advises turning off on a wrapping key.
  */
 uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy);
 /* An order by these facts, in which unknown is a value of its own. */

@@ -115,9 +115,24 @@ def differences(expected: Mapping[str, Value], actual: Mapping[str, Value]) -> l
     return [name for name, value in expected.items() if value is not None and actual.get(name) != value]
 
 
+def optional_usage(copy: Key) -> list[str]:
+    """Returns the operations that a copy may lose, because "localhsm check" advises turning them off.
+
+    "localhsm verify" applies the same rules. A key must keep one purpose, and may lose "decrypt" only if it is trusted
+    or if the change can be undone. KMS relies on all attributes of its own keys.
+    """
+    is_for_wrapping = copy.has("unwrap" if copy.key_class == "private-key" else "wrap")
+    is_for_data = copy.has("encrypt" if copy.key_class == "public-key" else "decrypt")
+    rules = {"wrap": is_for_data,
+             "decrypt": is_for_wrapping and (copy.has("modifiable") or copy.has("trusted")),
+             "unwrap": (is_for_wrapping or is_for_data) and copy.has("trusted")}
+    return [name for name, is_optional in rules.items() if is_optional and copy.owner != "kmsuser"]
+
+
 def stricter_settings(expected: Key, copy: Key) -> list[str]:
+    accepted = {**STRICTER_VALUES, **dict.fromkeys(optional_usage(copy), False)}
     return [name for name in differences(expected.settings, copy.settings)
-            if name in STRICTER_VALUES and copy.settings[name] is STRICTER_VALUES[name]]
+            if name in accepted and copy.settings[name] is accepted[name]]
 
 
 def setting_differences(expected: Key, copy: Key) -> list[str]:

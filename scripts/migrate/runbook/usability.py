@@ -60,8 +60,8 @@ def check_keys(destination: Cluster, copies: Mapping[str, Key], carried: Iterabl
             continue
         stricter = stricter_settings(plan.keys[row.reference].key, copy)
         if stricter:
-            report.note("These keys have stricter attributes on the destination than on the source. Cryptographic "
-                        "operations are not affected.", f"{copy} ({listing(stricter)})")
+            report.note("These keys have stricter attributes on the destination than on the source. If an operation "
+                        "is turned off, make sure that your applications don't need it.", f"{copy} ({listing(stricter)})")
         if shortage_of(copy):
             results.fail(row, f"The key is unusable on the destination. {shortage_of(copy)}")
             report.fail("These keys are unusable on the destination until enough of their users have registered a "

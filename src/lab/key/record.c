@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/error.h"
 #include "base/pool.h"
+#include "localhsm/api-kms.h"
 #include "localhsm/key-numbers.h"
 
 #include <inttypes.h>
@@ -361,11 +362,36 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
 	return differing;
 }
 
+/*
+ * Returns the operations that a copy may lose, because 'localhsm check' advises turning them off. A
+ * key that can both wrap keys and protect data may keep just one of those purposes. A trusted key
+ * may also stop unwrapping. stricter_settings() in the migration script applies the same rules.
+ */
+static uint64_t optional_usage(const struct key_record *copy)
+{
+	const uint64_t flags = copy->flags & copy->known;
+	const bool is_for_wrapping =
+	    flags & FACT(copy->class == KEY_CLASS_PRIVATE ? ATTR_UNWRAP : ATTR_WRAP);
+	const bool is_for_data =
+	    flags & FACT(copy->class == KEY_CLASS_PUBLIC ? ATTR_ENCRYPT : ATTR_DECRYPT);
+	uint64_t optional = is_for_data ? FACT(ATTR_WRAP) : 0;
+
+	/* KMS chooses the attributes of its keys, and relies on them. */
+	if (strcmp(copy->owner, KMS_USER) == 0)
+		return 0;
+	/* If decryption can't be turned on again, existing ciphertexts could be lost forever. */
+	if (is_for_wrapping && (flags & (FACT(ATTR_MODIFIABLE) | FACT(ATTR_TRUSTED))))
+		optional |= FACT(ATTR_DECRYPT);
+	if ((is_for_wrapping || is_for_data) && (flags & FACT(ATTR_TRUSTED)))
+		optional |= FACT(ATTR_UNWRAP);
+	return optional;
+}
+
 uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy)
 {
 	const uint64_t if_true = FACT(ATTR_WRAP_WITH_TRUSTED);
-	const uint64_t if_false =
-	    FACT(ATTR_EXTRACTABLE) | FACT(ATTR_DESTROYABLE) | FACT(ATTR_MODIFIABLE);
+	const uint64_t if_false = FACT(ATTR_EXTRACTABLE) | FACT(ATTR_DESTROYABLE) |
+				  FACT(ATTR_MODIFIABLE) | optional_usage(copy);
 
 	return key_differences(original, copy, (copy->flags & if_true) | (~copy->flags & if_false));
 }

@@ -568,6 +568,21 @@ class VerifyTest(LabTest):
             self.assertEqual({each["topic"] for each in self.verify(0)["findings"] if "stricter" in each["text"]},
                              {"users", "quorum", "cluster"})
 
+    def test_only_a_wrapping_key_may_lose_an_operation(self):
+        for status, original, lost in (
+                (0, {"wrap": True}, ["wrap"]), (0, {"wrap": True}, ["decrypt"]),
+                (0, {"wrap": True, "unwrap": True, "trusted": True, "modifiable": False}, ["decrypt", "unwrap"]),
+                (1, {"wrap": False}, ["decrypt"]), (1, {"wrap": True}, ["wrap", "decrypt"]),
+                (1, {"wrap": True, "modifiable": False}, ["decrypt"]), (1, {"wrap": True, "unwrap": True}, ["unwrap"])):
+            with self.subTest(original=original, lost=lost):
+                self.migrate("new-clone")
+                planned, = (row for row in self.plan["keys"] if row["label"] == "orders")
+                for key in planned, self.source.keys[OLD["orders"]], self.copy_of("orders"):
+                    key["attributes"].update(original)
+                self.copy_of("orders")["attributes"].update(dict.fromkeys(lost, False))
+                notes = [each for each in self.verify(status)["findings"] if "is turned off" in each["text"]]
+                self.assertEqual(len(notes), 1 - status)
+
     def test_a_quorum_that_cannot_be_met_fails(self):
         self.migrate("new-cluster")
         self.destination.users[2]["quorum"] = []

@@ -62,8 +62,11 @@ def try_key(session, key, wrapping):
         results = (raw and is_signed_by(material, utils.encode_dss_signature(
             int.from_bytes(raw[:32], "big"), int.from_bytes(raw[32:], "big"))),)
     elif its_type == ck.AES:
-        results = run("Encrypt", AES_ECB), run("Decrypt", AES_ECB)
-        material = results[0] or results[1]
+        encrypted, decrypted = run("Encrypt", AES_ECB), run("Decrypt", AES_ECB)
+        wraps = attempt(session.wrap, ck.Mechanism(PADDED_WRAP), key, wrapping) is not None
+        # A key that can both decrypt and wrap is a security risk, so it is still usable if it keeps either operation.
+        results = encrypted, bool(decrypted) or wraps
+        material = encrypted or decrypted
     else:
         results = (run("Sign", SHA256_HMAC),)
         material = results[0]

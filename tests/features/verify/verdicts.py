@@ -88,6 +88,24 @@ class VerdictTest(lab.LabTest):
         verdict, = self.play(worlds.Story("clone", "plain", steps))[0]
         self.assertEqual((verdict.run, verdict.complete, verdict.harm), (0, True, []), verdict.output)
 
+    def test_a_key_may_lose_either_wrap_or_decrypt_as_check_advises(self):
+        def turn_off(label, name):
+            self.assertTrue(world.cli("destination", "alice",
+                                      f"key set-attribute --filter attr.label={label} --name {name} --value false"))
+
+        for route, name, harmful in ("cluster", "decrypt", ("dual", "wrap")), ("clone", "wrap", ("orders", "decrypt")):
+            world = self.make_world(worlds.Story(route, "plain", ()))
+            world.cli("source", "alice", f"key generate-symmetric {worlds.AES} wrap=true --label dual")
+            world.take_step("plan", "estate")
+            world.take_step("run")
+            turn_off("dual", name)
+            for step in ("run",), ("plan", "estate"), ("run",):
+                world.take_step(*step)
+            turn_off(*harmful)
+            world.take_step("verify")
+            self.assertEqual([(each.complete, bool(each.harm), faults_of(each)) for each in world.verdicts],
+                             [(True, False, [])] * 3 + [(False, True, [])], [each.output for each in world.verdicts])
+
     def test_the_verdicts_are_true(self):
         counts = collections.Counter()
         for seed in range(lab.SEED, lab.SEED + int(os.environ.get("LOCALHSM_TEST_ROUNDS", "10"))):
