@@ -146,8 +146,9 @@ static void append_success(const struct drill_view *view, struct bytes *out)
 		    result, n_stuck, COUNTED(drill->n_trials, "trial"));
 	} else {
 		bytes_append_format(out,
-		    "Drill %s: %zu %s ran, and the final result was always correct.", result,
-		    COUNTED(drill->n_trials, "trial"));
+		    "Drill %s: %zu %s ran. No trial had a wrong result, and no rerun of the "
+		    "command got stuck.",
+		    result, COUNTED(drill->n_trials, "trial"));
 	}
 }
 
