@@ -1,4 +1,4 @@
-# Judges clusters by one table of rules.
+# Builds the rules, repairs, and output formats of 'localhsm check'.
 
 sources = files(
   'checker.c',

@@ -1,4 +1,4 @@
-# Checks a client host, and says what repairs it.
+# Builds the checks of 'localhsm doctor', which diagnoses a host's client setup.
 
 sources = files(
   'access.c',

@@ -1,4 +1,4 @@
-# A whole estate at one moment, as JSON and as the status page.
+# Builds the code that reads a simulated account's status and renders it as JSON or HTML.
 
 sources = files(
   'json.c',

@@ -1,6 +1,6 @@
 /*
- * Keeps the served status page current. It asks every second, and gets 304 while the version holds.
- * A new document is merged into the one that is shown, so that focus, scrolling, open folds and typed text stay.
+ * Keeps the served status page up to date by polling every second. The server returns 304 if nothing has changed.
+ * Changes are merged into the current document, which preserves focus, scrolling, expanded sections, and typed text.
  */
 const live = document.getElementById('live');
 let version = live.dataset.version, seen = new Date(), turn = 0, timer;
