@@ -1,4 +1,7 @@
-/* check: what is wrong with the clusters of the estate, or with real ones by their lists. */
+/*
+ * Implements 'localhsm check', which reports problems in simulated clusters or in a saved inventory
+ * of real clusters.
+ */
 #include "lab/check-output.h"
 
 #include "commands/localhsm/commands.h"

@@ -1,4 +1,4 @@
-/* doctor: checks this host as a client would, and says what repairs it. */
+/* Implements 'localhsm doctor', which diagnoses this host's client setup and suggests repairs. */
 #include "lab/doctor.h"
 
 #include "base/plural.h"
@@ -166,7 +166,7 @@ static void put_finding(struct bytes *text, const struct doctor_finding *finding
 	bytes_append_format(text, "%s%s%s" SCREEN_PLAIN "  ", is_trouble ? "\n" : "",
 	    screen_colour(tones[finding->result]), result_names[finding->result]);
 	bytes_append_format(text, is_trouble ? "%s\n  " : "%-16s  ", finding->check);
-	/* What is ok should take one line, so a long path loses its directory. */
+	/* Shorten a long path to its file name, so that a successful check fits on one line. */
 	if (finding->result == DOCTOR_OK && path != strrchr(message, '/') &&
 	    strlen(message) > OK_MESSAGE_COLUMNS) {
 		visible_append(text, VISIBLE_LINE, message, (size_t)(path - message));
@@ -179,7 +179,9 @@ static void put_finding(struct bytes *text, const struct doctor_finding *finding
 	bytes_append_char(text, '\n');
 }
 
-/* The worst comes last, because the end stays in view. */
+/*
+ * Formats the results for a terminal. The most severe results come last, where they remain visible.
+ */
 static void show_screen(const struct diagnosis *diagnosis, const char *verdict, struct bytes *text)
 {
 	enum page_tone tone = PAGE_GOOD;

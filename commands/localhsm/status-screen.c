@@ -1,9 +1,10 @@
 /*
- * The status as one screen. Most tables are lists of the JSON answer.
+ * Formats the output of 'localhsm status' as text. Most tables are built from the JSON output.
  *
- * Scripts read the first lines, and the tables of clusters, appliances and subnets. So these keep
- * their columns and all their rows, and no other line begins with the id of a cluster or a subnet.
- * A terminal gets no column of addresses, and the trouble comes last, where it stays in view.
+ * Scripts parse the first lines and the tables of clusters, appliances, and subnets. Those tables
+ * must therefore keep their columns and all of their rows, and no other line may begin with a
+ * cluster ID or a subnet ID. On a terminal, the address column is omitted, and problems are printed
+ * last so that they remain visible.
  */
 #include "commands/localhsm/status-screen.h"
 
@@ -31,7 +32,7 @@ struct screen {
 	size_t list_max;
 };
 
-/* A pipe gets no marks. */
+/* Returns a formatting code if the output is a terminal, and an empty string otherwise. */
 static const char *mark(const char *text)
 {
 	return output_is_terminal() ? text : "";
@@ -43,7 +44,10 @@ static void put_fact(struct bytes *out, const char *name, const char *text)
 	visible_append_line(out, text);
 }
 
-/* Appends a word or a phrase to a line, or begins the next line with it. */
+/*
+ * Appends a word or phrase to the current line. If the output is redirected and the text doesn't
+ * fit, starts a new line first.
+ */
 static void put_wrapped(struct bytes *out, const char *text, size_t len, const char *indent)
 {
 	const char *line = strrchr(bytes_text(out), '\n');
@@ -100,7 +104,7 @@ static void finish_table(struct bytes *out, struct json *rows)
 	json_free(rows);
 }
 
-/* Shows the first rows of a list that is not empty. */
+/* Prints up to 'most' entries of a list as a table. Prints nothing if the list is empty. */
 static void put_list(
     const struct screen *screen, const char *title, const struct json *list, size_t most)
 {
@@ -135,7 +139,7 @@ static void put_no_clusters(struct bytes *out, const struct status_view *view)
 
 static void put_cluster_table(const struct screen *screen)
 {
-	/* The name is last, because it may have blanks. */
+	/* The name is the last column, because it can contain spaces. */
 	static const char *const columns[] = {
 	    "cluster-id", "hsm-type", "mode", "state", "hsms", "addresses", "name"};
 	const struct json *clusters = json_member(screen->answer, "clusters");
@@ -368,7 +372,7 @@ static void put_summary(const struct screen *screen, size_t critical, size_t war
 	bytes_append_text(out, "." SCREEN_PLAIN);
 }
 
-/* The end of a terminal's screen. */
+/* Prints all problems and a summary, which come last when the output is a terminal. */
 static void put_troubles(const struct screen *screen)
 {
 	const struct status *status = &screen->view->status;
@@ -393,7 +397,7 @@ static void put_troubles(const struct screen *screen)
 		put_summary(screen, counts[SEVERITY_CRITICAL], counts[SEVERITY_WARNING]);
 }
 
-/* The rest */
+/* KMS, the clock, and settings */
 
 static void put_kms(const struct screen *screen)
 {

@@ -1,4 +1,4 @@
-/* The status of an estate as one screen. */
+/* Formats the output of 'localhsm status' as text. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_STATUS_SCREEN_H
 #define LOCALHSM_COMMANDS_LOCALHSM_STATUS_SCREEN_H
 
@@ -8,10 +8,13 @@ struct bytes;
 struct share_view;
 struct status_view;
 
-/* How many entries of a list the screen shows, unless it shows all. */
+/* The number of entries shown for each list, unless --all is specified. */
 #define SCREEN_LIST_MAX 3
 
-/* Appends it for output_end, without a last line break. Without memory, out is marked as failed. */
+/*
+ * Appends the status text to 'out', without a final newline. If memory runs out, marks 'out' as
+ * failed.
+ */
 void status_screen(struct bytes *out, const struct status_view *view,
     const struct share_view *share, bool shows_all);
 

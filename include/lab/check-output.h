@@ -1,4 +1,7 @@
-/* What `localhsm check` makes of a report: the ignore file, the verdict, and the documents. */
+/*
+ * Turns the findings of 'localhsm check' into output. Call check_read_ignores() if the user has an
+ * ignore file, then check_conclude(), and then one of the check_write functions.
+ */
 #ifndef LOCALHSM_LAB_CHECK_OUTPUT_H
 #define LOCALHSM_LAB_CHECK_OUTPUT_H
 
@@ -10,23 +13,31 @@
 
 struct json_writer;
 
-/* A line of the ignore file. */
+/* One entry of the ignore file, in which the user lists the findings that are acceptable. */
 struct check_ignore {
 	size_t line;
 	enum rule_id rule;
-	enum severity most;                   /* that it accepts */
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": any */
-	char reference[KEY_REFERENCE_SIZE];   /* the subject as a key's; "" if it is no number */
+	enum severity most;                   /* The highest severity that this entry ignores. */
+	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the entry applies to all clusters. */
+	/*
+	 * If 'subject' is a number, this is that number formatted as a key reference. Otherwise, it
+	 * is empty.
+	 */
+	char reference[KEY_REFERENCE_SIZE];
 	const char *subject, *reason;
 	bool is_used;
 };
 
-/* A finding, an omission or an unused entry. What it lacks is NULL, but a cluster_id is "". */
+/*
+ * One row of output: a finding, a skipped rule, or an unused entry of the ignore file. Strings that
+ * don't apply to the row are NULL, except for 'cluster_id', which is empty.
+ */
 struct check_row {
 	const char *rule, *cluster_id, *subject, *reason;
 	const struct check_finding *finding;
-	size_t line;   /* of an entry */
-	bool is_stale; /* an entry whose rule was checked in full */
+	size_t line; /* The line number of an unused entry in the ignore file, or 0. */
+	/* True if an unused entry is safe to remove because its rule was fully checked. */
+	bool is_stale;
 };
 enum check_list {
 	CHECK_FOUND,
@@ -37,7 +48,10 @@ enum check_list {
 	CHECK_LISTS
 };
 
-/* It begins as zeros, and lives in its report's pool. */
+/*
+ * A report, split into lists for output. Initialize it to zero. All of its memory belongs to the
+ * report, so check_report_done() frees it.
+ */
 struct check_result {
 	struct check_report report;
 	struct check_ignore *ignores;
@@ -48,19 +62,25 @@ struct check_result {
 	const char *verdict; /* The summary of the result, in complete sentences. */
 };
 
-/* ERR_FILE_READ; ERR_LAB with the number of the line. */
+/*
+ * Reads the ignore file into 'result'. Fails with ERR_FILE_READ if the file can't be read, or with
+ * ERR_LAB and a line number if an entry is invalid.
+ */
 MUST_CHECK int check_read_ignores(const char *path, struct check_result *result, struct error *err);
-/* Fills in the rest. cluster_id is that of the request. fail_on SEVERITIES: it always passes. */
+/*
+ * Applies the ignore file to the report, and decides whether the check passed. 'cluster_id' is the
+ * only cluster that was checked, or NULL. If 'fail_on' is SEVERITIES, the check always passes.
+ */
 MUST_CHECK int check_conclude(
     struct check_result *result, const char *cluster_id, enum severity fail_on, struct error *err);
 
 void check_write_page(
     struct bytes *out, const struct check_result *result, struct page_medium medium);
-/* Writes the members that check_reply declares into an open object. */
+/* The schema of the JSON output. check_write_json() writes these fields into an open object. */
 extern const struct reply_node check_reply;
 void check_write_json(struct json_writer *out, const struct check_result *result);
 void check_write_csv(struct bytes *out, const struct check_result *result, bool for_terminal);
-/* Each cluster is a suite, and each rule a test. */
+/* Writes JUnit XML with one test suite for each cluster and one test case for each rule. */
 void check_write_junit(struct bytes *out, const struct check_result *result);
 
 #endif

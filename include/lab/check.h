@@ -1,8 +1,9 @@
 /*
- * What is wrong with a cluster, by one table of rules. The clusters are those of an estate, or real
- * ones as the lists of scripts/collect show them. Nothing is changed, and nobody logs in.
+ * Finds lockout risks and other problems in clusters by applying the rules in check-rules.def. The
+ * clusters are either simulated, or real clusters whose inventory was saved by scripts/collect. A
+ * check never logs in or changes a cluster.
  *
- * Subjects, labels and messages can hold the users' own text: escape them.
+ * Subjects, labels, and messages can contain text that users chose, so escape them in any output.
  */
 #ifndef LOCALHSM_LAB_CHECK_H
 #define LOCALHSM_LAB_CHECK_H
@@ -20,9 +21,9 @@ struct config;
 struct error;
 struct inventory;
 
-/* Critical means unusable now, or locked out. */
+/* A critical finding means that a resource is already unusable or that users are locked out. */
 enum severity { SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_CRITICAL, SEVERITIES };
-const char *severity_name(enum severity severity); /* "critical" */
+const char *severity_name(enum severity severity); /* Returns a name such as "critical". */
 
 enum rule_id {
 #define RULE(constant, ...) RULE_##constant,
@@ -41,88 +42,122 @@ struct check_finding {
 	enum rule_id rule;
 	enum severity severity;
 	char cluster_id[RESOURCE_ID_MAX + 1];
-	/* A username, a key's reference, a quorum service, or the id of a cluster or of an HSM. */
+	/*
+	 * The affected resource: a username, a key reference, a quorum service, or a resource ID.
+	 */
 	const char *name;
-	const char *label;   /* of a key; NULL for other subjects */
-	const char *subject; /* the name, and for a key with a label "NAME (LABEL)" */
-	const char *message; /* what is wrong, in whole sentences */
-	const char *advice;  /* the next step, and who may take it */
-	/* It is safe alone, and in any order with the others. NULL if there is no such repair. */
+	const char *label;   /* The key's label, or NULL if the resource isn't a key. */
+	const char *subject; /* The resource's name, followed by "(LABEL)" for a key. */
+	const char *message; /* A description of the problem, in complete sentences. */
+	const char *advice;  /* What the user should do next, in complete sentences. */
+	/*
+	 * The repair command, or NULL if there is no safe one. The command is safe to run on its
+	 * own, and in any order with the report's other commands.
+	 */
 	const char *command;
 	struct repair_terms terms;
-	bool is_final; /* only an earlier state of the cluster is free of it */
+	bool is_final; /* True if the only fix is to restore a backup or a snapshot. */
 };
 
-/* A rule that was applied to only a part of a cluster, or not at all. */
+/* Records that a rule was skipped for a cluster, or was applied only in part. */
 struct check_omission {
-	enum rule_id rule;                    /* RULE_COUNT: it concerns all rules */
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": it concerns no single cluster */
-	const char *reason;                   /* a sentence */
-	bool is_limit; /* this kind of input never shows it; otherwise it is a gap */
+	enum rule_id rule;                    /* The skipped rule, or RULE_COUNT for all rules. */
+	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if no single cluster is affected. */
+	const char *reason;                   /* Why the rule was skipped, in complete sentences. */
+	/*
+	 * True if this type of input never has the data. False if the data should have been there.
+	 */
+	bool is_limit;
 };
 
 struct checked_cluster {
 	char cluster_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
-	char name[4 * TAG_VALUE_MAX + 1]; /* its tag Name */
-	size_t hsms, users, keys;         /* that were checked */
-	int64_t listed_at; /* microseconds since 1970; 0: not from lists, or unknown */
-	bool adds_hsm;     /* One of its repair commands uses up an HSM of the Region's quota. */
+	char name[4 * TAG_VALUE_MAX + 1]; /* The value of the cluster's Name tag. */
+	size_t hsms, users, keys; /* The number of HSMs, users, and keys that were checked. */
+	/* When the inventory was collected, in microseconds since 1970, or 0 if unknown. */
+	int64_t listed_at;
+	/* True if a repair command adds an HSM, which counts toward the Region's quota. */
+	bool adds_hsm;
 };
 
-/* It begins as zeros. The caller calls check_report_done, also on failure. */
+/*
+ * The findings for one or more clusters. Initialize the report to zero, and free it with
+ * check_report_done(), even after a failure.
+ */
 struct check_report {
 	struct pool pool;
-	bool is_brief; /* set by a caller who needs only the names and labels of keys, and no texts
-			*/
+	/* Set this to omit the message and advice from findings about keys, which saves time. */
+	bool is_brief;
 	bool is_from_lists;
-	int64_t now; /* When the check ran. It is 0 if the caller uses only check_apply(). */
+	int64_t now; /* When the check ran, or 0 if the caller used only check_apply(). */
 	struct checked_cluster *clusters;
 	size_t n_clusters;
-	/* The worst first; then by rule, and in the order of the clusters. */
+	/*
+	 * The findings. check_sort() orders them by descending severity, then by rule and cluster.
+	 */
 	struct check_finding *findings;
 	size_t n_findings;
 	struct check_omission *omissions;
 	size_t n_omissions;
 };
 void check_report_done(struct check_report *report);
-/* The first finding of a rule, or NULL. name NULL: about any subject. */
+/*
+ * Returns the first finding for 'rule' about the resource 'name', or NULL if there is none. If
+ * 'name' is NULL, any resource matches.
+ */
 const struct check_finding *check_find(
     const struct check_report *report, enum rule_id rule, const char *name);
 
-/* The findings of one cluster, rule and severity. It begins as zeros. */
+/* A run of consecutive findings that have the same cluster, rule, and severity. */
 struct check_group {
 	const struct check_finding *first;
 	size_t count;
 };
-/* After the last group, it returns false and changes nothing. */
+/*
+ * Advances 'group' to the cluster's next group of findings in a sorted report. Initialize 'group'
+ * to zero before the first call. After the last group, returns false and leaves 'group' unchanged.
+ */
 bool check_next_group(
     const struct check_report *report, const char *cluster_id, struct check_group *group);
 
 struct check_request {
-	const char *cluster_id; /* NULL: all clusters, in all regions */
-	/* The configuration of this host's client, or NULL if it has none. */
+	const char *cluster_id; /* The cluster to check, or NULL for all clusters in all Regions. */
+	/* This host's client configuration, or NULL if the host has none. */
 	const struct config *config;
-	enum severity least; /* findings below it are left out */
+	enum severity least; /* Findings with a lower severity are omitted. */
 };
 
-/* In one transaction. ERR_LAB if there is no such cluster. */
+/*
+ * Checks simulated clusters in a single read transaction. Fails with ERR_LAB if the requested
+ * cluster doesn't exist.
+ */
 MUST_CHECK int check_estate(struct estate *estate, const struct check_request *request,
     struct check_report *report, struct error *err);
-/* now is in microseconds since 1970. ERR_FILE_READ; ERR_LAB if the lists lack the cluster. */
+/*
+ * Checks the real clusters whose inventory is saved in 'directory'. 'now' is in microseconds since
+ * 1970. Fails with ERR_FILE_READ if the inventory can't be read, or with ERR_LAB if it doesn't
+ * contain the requested cluster.
+ */
 MUST_CHECK int check_lists(const char *directory, int64_t now, const struct check_request *request,
     struct check_report *report, struct error *err);
 
 /* Records that this host's client configuration exists but could not be loaded. */
 void check_note_unreadable_config(struct check_report *report, const struct error *cause);
 
-/* The steps of those, for a tool that has read the cluster. */
+/*
+ * The remaining functions are the individual steps of a check, for callers that have already read a
+ * cluster. Call them in the order in which they are declared.
+ */
 
-/* Adds commands and advice to what the HSMs of an estate disagree on. In its transaction. */
+/*
+ * Stores repair advice and commands with each inconsistent user and key of a simulated cluster.
+ * Call this inside the transaction in which the cluster was read.
+ */
 MUST_CHECK int check_find_repairs(struct inventory *inventory, struct error *err);
-/* Adds the cluster, with the findings and omissions of all rules. */
+/* Applies every rule to one cluster, and adds the cluster and the results to the report. */
 MUST_CHECK int check_apply(const struct inventory *inventory, enum severity least,
     struct check_report *report, struct error *err);
-/* After the last cluster. */
+/* Sorts the report's findings. Call this after check_apply() has added the last cluster. */
 MUST_CHECK int check_sort(struct check_report *report, struct error *err);
 
 #endif

@@ -1,4 +1,7 @@
-/* Checks a client host as its programs and libraries would use it. It changes nothing. */
+/*
+ * Diagnoses a host's client setup by using it in the same way as the CloudHSM programs and
+ * libraries. The diagnosis never changes the setup.
+ */
 #ifndef LOCALHSM_LAB_DOCTOR_H
 #define LOCALHSM_LAB_DOCTOR_H
 
@@ -15,32 +18,39 @@
 
 #define DOCTOR_SDK_DIRECTORY "/opt/cloudhsm"
 
-/* What cloudhsm-cli makes of a pair of variables with credentials. */
+/* The credentials that cloudhsm-cli would read from a pair of environment variables. */
 struct doctor_login {
 	const char *role_variable, *pin_variable;
 	bool has_pin, names_admin;
 	struct error error;
-	enum user_role role; /* ROLE_NONE: the variables are not set, or there is an error */
+	enum user_role role; /* ROLE_NONE if the variables are unset or invalid. */
 	const char *username, *password;
 };
 
-/* What the program has found out about its host, and the ports for the rest. All borrowed. */
+/*
+ * Information about this host, and the callbacks that doctor_examine() uses to learn more. The
+ * caller retains ownership of all pointers.
+ */
 struct doctor_host {
 	struct home home;
-	struct error home_error; /* why the home has no paths */
-	bool is_own_client;      /* as home_is_own */
-	bool is_aws_client;      /* as home_has_real_sdk */
-	bool has_aws_sdk;        /* in DOCTOR_SDK_DIRECTORY */
-	char programs[PATH_MAX]; /* the directory of this program; "" if it is not known */
+	struct error home_error; /* Set if the directories in 'home' couldn't be determined. */
+	/* True if the client configuration is stored with the simulated account. */
+	bool is_own_client;
+	bool is_aws_client; /* True if the client configuration belongs to AWS's real Client SDK. */
+	bool has_aws_sdk; /* True if AWS's real Client SDK is installed in DOCTOR_SDK_DIRECTORY. */
+	char programs[PATH_MAX]; /* The directory that contains this program, or "" if unknown. */
 	struct doctor_login logins[2];
-	struct error profile_error; /* of the selected AWS profile */
-	struct error server_error; /* Why the HTTP server's library can't be loaded, if it can't. */
+	struct error profile_error; /* Set if the selected AWS profile couldn't be read. */
+	struct error server_error;  /* Set if the HTTP server's library couldn't be loaded. */
 
 	const struct ports *ports;
 	char *(*variable)(const char *name);
 	aws_each_line_fn *each_profile_line;
 	int (*complete)(const struct home *home, struct config *config, struct error *err);
-	/* Opens the estate if there is one. The caller of doctor_examine closes it. */
+	/*
+	 * Opens the estate (the simulated account) without creating it. The caller of
+	 * doctor_examine() must close it.
+	 */
 	int (*open_estate)(void *context, struct estate **estate, struct error *err);
 	void *context;
 };
@@ -48,25 +58,30 @@ struct doctor_host {
 enum doctor_result { DOCTOR_OK, DOCTOR_SKIPPED, DOCTOR_WARNING, DOCTOR_BROKEN, DOCTOR_RESULTS };
 
 struct doctor_finding {
-	const char *check; /* static */
+	const char *check; /* The name of the check, as a string constant. */
 	enum doctor_result result;
 	const char *message;
-	const char *command; /* for a shell; "" if there is nothing to repair */
+	const char *command; /* A shell command that repairs the problem, or "" if there is none. */
 };
 
 struct diagnosis {
 	struct pool pool;
-	struct doctor_finding *findings; /* in the order of the checks */
+	struct doctor_finding *findings; /* The results, in the order in which the checks ran. */
 	size_t n_findings;
 	size_t counts[DOCTOR_RESULTS];
-	bool has_estate; /* it can be read and written */
+	bool has_estate; /* True if the simulated account is readable and writable. */
 };
 
-/* The caller calls diagnosis_done, also after a failure. ERR_MEMORY. */
+/*
+ * Runs all checks, and fails only if memory runs out. Free the result with diagnosis_done(), even
+ * after a failure.
+ */
 MUST_CHECK int doctor_examine(
     const struct doctor_host *host, struct diagnosis *diagnosis, struct error *err);
 void diagnosis_done(struct diagnosis *diagnosis);
-/* Each check is a test. If memory runs out, out is marked as failed. */
+/*
+ * Writes JUnit XML with one test case for each finding. If memory runs out, marks 'out' as failed.
+ */
 void doctor_write_junit(struct bytes *out, const struct diagnosis *diagnosis, const char *verdict);
 
 #endif

@@ -1,7 +1,9 @@
 /*
- * Passes a client host from clusters that are gone to new ones. A configuration is stale if all its
- * clusters are gone and their CA files came from the lab. A user's own CA file, and a configuration
- * that names it, are never stale.
+ * Updates a host's client configuration files when new clusters replace clusters that no longer
+ * exist. Call renewal_begin() before you create the clusters, and renewal_finish() afterward.
+ *
+ * A configuration is stale if all of its clusters are gone and localhsm generated their CA files. A
+ * CA file that the user supplied is never stale, and neither is a configuration that refers to it.
  */
 #ifndef LOCALHSM_LAB_RENEWAL_H
 #define LOCALHSM_LAB_RENEWAL_H
@@ -14,21 +16,35 @@ struct error;
 struct lab;
 
 struct renewal {
-	bool is_own_host; /* no other estate uses it, so an unknown cluster is gone */
-	bool is_loaded;   /* the estate was just loaded, so a known id may be another cluster's */
-	unsigned stale;   /* set by renewal_begin: a bit for each library and old tool */
+	/*
+	 * True if only this simulated account uses the host's configuration, so that any unknown
+	 * cluster in the configuration must be gone.
+	 */
+	bool is_own_host;
+	/*
+	 * True if a snapshot was just loaded, so that a configured ID might now identify a
+	 * different cluster.
+	 */
+	bool is_loaded;
+	/*
+	 * A bit mask of the libraries and older tools whose configuration is stale, set by
+	 * renewal_begin().
+	 */
+	unsigned stale;
 };
 
 /*
- * Before clusters are added. Empties lab->config in memory if it is stale. If it has no cluster
- * then, finds the other stale configurations, and renames a stale customerCA.crt. lab->estate is
- * NULL if there is none yet. ERR_CONFIG_WRITE.
+ * Removes all clusters from lab->config, in memory only, if that configuration is stale. If
+ * lab->config then has no clusters, finds the other stale configurations and renames a stale
+ * customerCA.crt. lab->estate may be NULL. Fails with ERR_CONFIG_WRITE if the file can't be
+ * renamed.
  */
 MUST_CHECK int renewal_begin(const struct lab *lab, struct renewal *renewal, struct error *err);
 
 /*
- * Afterwards, while lab->config still locks the client host. Points the stale configurations to the
- * clusters that were saved, if any. Goes on after a failure, and returns the last error.
+ * Points each stale configuration at the clusters that are now saved in the cloudhsm-cli
+ * configuration. Call this while lab->config still holds the configuration lock. If an update
+ * fails, continues with the next configuration and returns the last error.
  */
 MUST_CHECK int renewal_finish(
     const struct lab *lab, const struct renewal *renewal, struct error *err);

@@ -1,4 +1,7 @@
-/* The status page of an estate: one HTML document that needs no other file, and holds no secret. */
+/*
+ * Renders the status page, a self-contained HTML document that describes the simulated account. The
+ * page contains no secrets.
+ */
 #ifndef LOCALHSM_LAB_STATUS_PAGE_H
 #define LOCALHSM_LAB_STATUS_PAGE_H
 
@@ -12,7 +15,9 @@ struct config;
 struct error;
 struct estate;
 
-/* The parameters in the address of a served page. Pages are counted from 1 there. */
+/*
+ * The names of the query parameters in the status page's URL. Page numbers in the URL start at 1.
+ */
 #define STATUS_PAGE_TOKEN "token"
 #define STATUS_PAGE_SEARCH "search"
 #define STATUS_PAGE_KEY_PAGE "keys"
@@ -21,30 +26,34 @@ struct estate;
 
 #define STATUS_PAGE_VERSION_SIZE 48
 
-/* What a served page has and a file has not: a search, pages, and a script that keeps it current.
+/*
+ * Settings for a page that is served over HTTP. Unlike a saved file, a served page supports search
+ * and pagination, and updates itself.
  */
 struct status_page_session {
-	const char *token;                    /* for its links */
-	const char *nonce;                    /* of the server's Content-Security-Policy */
-	const char *version;                  /* of status_page_version */
-	const char *search;                   /* NULL: none */
-	size_t gap_page, user_page, key_page; /* from 0 */
+	const char *token;   /* The access token to include in links. */
+	const char *nonce;   /* The nonce from the server's Content-Security-Policy header. */
+	const char *version; /* The value from status_page_version(). */
+	const char *search;  /* The search text, or NULL. */
+	/* Zero-based page numbers for the inconsistencies, the users, and the keys. */
+	size_t gap_page, user_page, key_page;
 };
 
 struct status_page_options {
-	const char *location;                      /* of the estate */
-	const struct config *config;               /* of the client host; may be NULL */
-	const struct status_page_session *session; /* NULL: a file */
-	bool shows_all;                            /* a file does not cut its lists */
+	const char *location;                      /* The directory of the simulated account. */
+	const struct config *config;               /* This host's client configuration, or NULL. */
+	const struct status_page_session *session; /* NULL if the page is saved to a file. */
+	bool shows_all; /* True to include all list entries in a saved file. */
 };
 
-/* Appends the document. Errors as status_read. */
+/* Appends the HTML document to 'out'. Fails with the same errors as status_read(). */
 MUST_CHECK int status_page_write(struct bytes *out, struct estate *estate,
     const struct status_page_options *options, struct error *err);
 
 /*
- * An HTTP entity tag that stays the same while the status page need not be drawn again; empty if
- * that is unknown. It reads no user and no key. Errors as estate_settle.
+ * Computes an HTTP entity tag that changes whenever the page must be rendered again. The tag is
+ * empty if changes can't be detected. This is fast, because it reads no users or keys. Fails with
+ * the same errors as estate_settle().
  */
 MUST_CHECK int status_page_version(
     struct estate *estate, char version[STATUS_PAGE_VERSION_SIZE], struct error *err);

@@ -1,8 +1,9 @@
 /*
- * A whole estate at one moment, in all regions: what `localhsm status` and its page show.
+ * Describes a consistent view of the estate (the simulated AWS account) in all Regions, for
+ * 'localhsm status' and the status page.
  *
- * It holds no secret. Names, labels and tags are the users' own text: escape them. Times are
- * microseconds since 1970 by the estate's clock. Text that is absent is "".
+ * The data contains no secrets. Names, labels, and tags are chosen by users, so escape them in any
+ * output. Times are microseconds since 1970 on the simulated clock. Missing strings are empty.
  */
 #ifndef LOCALHSM_LAB_STATUS_H
 #define LOCALHSM_LAB_STATUS_H
@@ -29,76 +30,103 @@ struct json_writer;
 struct status_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1], zone[32], address[16];
 	enum hsm_state state;
-	int64_t partition; /* 0: it has no contents */
+	int64_t partition; /* The ID of the HSM's stored contents, or 0 if it has none yet. */
 	bool has_fault[FAULT_KINDS];
-	uint32_t fault_amount[FAULT_KINDS]; /* see fault.h */
-	bool has_contents;                  /* false while it is being created: the counts are 0 */
-	uint64_t users, keys;               /* token keys; users without the appliance user */
-	uint64_t missing_users, missing_keys; /* that another ACTIVE HSM has; 0 unless ACTIVE */
+	/*
+	 * Each fault's delay in milliseconds, or the number of requests that it will still affect.
+	 */
+	uint32_t fault_amount[FAULT_KINDS];
+	/* False while the HSM is being created, in which case the counts are 0. */
+	bool has_contents;
+	/* These counts exclude the built-in appliance user and session keys. */
+	uint64_t users, keys;
+	/*
+	 * The numbers of users and keys that only other active HSMs have. Both are 0 unless this
+	 * HSM is active.
+	 */
+	uint64_t missing_users, missing_keys;
 };
 
-/* Whether clients can use a cluster, whatever its state says: the first that its findings show. */
+/*
+ * Summarizes whether clients can use a cluster, regardless of the state that AWS reports. If
+ * several problems apply, the one listed first here is used.
+ */
 enum status_health {
 	HEALTH_OK,
-	HEALTH_NOT_READY,    /* it is not initialized and activated yet, or is being deleted */
-	HEALTH_NO_HSM,       /* it has no ACTIVE HSM */
-	HEALTH_UNREACHABLE,  /* none of its HSMs answers */
-	HEALTH_IMPAIRED,     /* some HSM has a fault */
-	HEALTH_INCONSISTENT, /* its HSMs disagree on users, keys or policies */
-	HEALTH_ONE_HSM,      /* the client's key availability check refuses all keys */
-	HEALTH_LOCKED_OUT,   /* it has another critical finding */
+	HEALTH_NOT_READY,    /* The cluster isn't activated yet, or is being deleted. */
+	HEALTH_NO_HSM,       /* The cluster has no active HSM. */
+	HEALTH_UNREACHABLE,  /* No HSM responds. */
+	HEALTH_IMPAIRED,     /* An HSM has an injected fault. */
+	HEALTH_INCONSISTENT, /* Users, keys, or policies differ between HSMs. */
+	HEALTH_ONE_HSM,      /* The client needs two HSMs to use keys, but only one responds. */
+	HEALTH_LOCKED_OUT,   /* The cluster has some other critical finding. */
 };
-const char *status_health_name(enum status_health health); /* "ok", "no-hsm" */
-/* What that means for clients, as a sentence without a full stop. "" for HEALTH_OK. */
+const char *status_health_name(enum status_health health); /* Returns a name such as "no-hsm". */
+/*
+ * Returns a sentence, without a final period, that describes the effect on clients. Returns "" for
+ * HEALTH_OK.
+ */
 const char *status_health_text(enum status_health health);
 
 struct status_cluster {
 	char cluster_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
-	char name[4 * TAG_VALUE_MAX + 1]; /* its tag Name */
+	char name[4 * TAG_VALUE_MAX + 1]; /* The value of the cluster's Name tag. */
 	enum hsm_type type;
 	enum cluster_mode mode;
 	enum cluster_state state;
 	char state_message[301];
 	enum status_health health;
-	bool has_findings; /* 'localhsm check' reports a warning or a critical finding for it. */
+	bool has_findings; /* True if 'localhsm check' reports a warning or a critical finding. */
 	bool is_twin;
-	/* Of a clone: the backup that it was made from, and the cluster of that backup. */
+	/*
+	 * If the cluster was restored from a backup, these identify the backup and its original
+	 * cluster.
+	 */
 	char source_backup_id[RESOURCE_ID_MAX + 1], source_cluster_id[RESOURCE_ID_MAX + 1];
 	struct status_hsm *hsms;
 	size_t n_hsms;
-	bool has_contents;    /* false without an ACTIVE HSM: the counts are 0 */
-	uint64_t users, keys; /* that its ACTIVE HSMs hold together */
+	bool has_contents;    /* False if there is no active HSM, in which case the counts are 0. */
+	uint64_t users, keys; /* The numbers of distinct users and keys across all active HSMs. */
 	uint64_t inconsistent_users, inconsistent_keys, locked_users;
 	char first_locked_user[USERNAME_MAX + 1];
-	bool policies_differ;           /* its HSMs disagree on quorum values or on mutual TLS */
-	unsigned quorum[QUORUM_VALUES]; /* the highest on its HSMs; QUORUM_OFF without one */
+	/* True if quorum values or mutual TLS settings differ between HSMs. */
+	bool policies_differ;
+	/* For each service, the highest quorum value on any HSM, or QUORUM_OFF. */
+	unsigned quorum[QUORUM_VALUES];
 };
 
-/* A user or a key of a cluster. Bit i of a mask stands for cluster->hsms[i]. */
+/* A user or a key in a cluster. In the HSM masks, bit i represents cluster->hsms[i]. */
 struct status_item {
 	const struct status_cluster *cluster;
 	bool is_key;
-	char name[USERNAME_MAX + 1];  /* the username, or the key's reference: "0x…" */
-	char label[KEY_LABEL_SIZE];   /* of a key */
-	char owner[USERNAME_MAX + 1]; /* of a key */
-	const char *kind;             /* the user's role, or the key's type: "aes" */
-	const char *key_class;        /* "secret-key"; "" for a user */
-	bool is_locked, is_registered,
-	    has_mfa;                  /* of a user: locked on any HSM, the others on all */
-	uint64_t held_by, missing_on; /* ACTIVE HSMs */
-	bool differs;                 /* among the HSMs that have it */
-	/* If it is missing or differs: a line that repairs it, or NULL. */
+	char name[USERNAME_MAX + 1];  /* The username or the key reference. */
+	char label[KEY_LABEL_SIZE];   /* The key's label. Empty for a user. */
+	char owner[USERNAME_MAX + 1]; /* The key's owner. Empty for a user. */
+	const char *kind;             /* The user's role, or a key type such as "aes". */
+	const char *key_class;        /* A class such as "secret-key". Empty for a user. */
+	/*
+	 * 'is_locked' is true if the user is locked on any HSM. The other flags are true if the
+	 * user has a signing key or MFA, respectively, on all HSMs.
+	 */
+	bool is_locked, is_registered, has_mfa;
+	/* Masks of the active HSMs that do and don't have this item. */
+	uint64_t held_by, missing_on;
+	bool differs; /* True if the item's copies differ between HSMs. */
+	/* A command that repairs an inconsistent item, or NULL if there is none. */
 	const char *command;
-	bool needs_session; /* the line is not for a shell */
-	/* Who runs the command and what comes first, or why there is none. NULL if consistent. */
+	bool needs_session; /* True if 'command' must be entered in 'cloudhsm-cli interactive'. */
+	/*
+	 * Explains how to run the repair command, or why there is none. NULL if the item is
+	 * consistent.
+	 */
 	const char *advice;
 };
 
-/* One page of a list. */
+/* One page of a list of users or keys. */
 struct status_list {
 	struct status_item *items;
 	size_t count;
-	uint64_t total; /* that match the search, on all pages */
+	uint64_t total; /* The number of matching items on all pages. */
 };
 
 struct status_backup {
@@ -109,36 +137,41 @@ struct status_backup {
 	bool never_expires;
 };
 
-/* Something that the control plane has begun. Periodic work is not listed. */
+/* An AWS operation that is in progress, such as creating an HSM. Periodic work isn't included. */
 struct status_task {
 	char resource_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
-	const char *what; /* "HSM is being created" */
-	int64_t due;      /* when its next step ends */
+	const char *what; /* A description such as "HSM is being created". */
+	int64_t due;      /* When the operation's next step finishes. */
 };
 
-/* The active quorum tokens of one user, service and key. */
+/* Represents all active quorum tokens for one combination of user, service, and key. */
 struct status_token {
 	const struct status_cluster *cluster;
 	char username[USERNAME_MAX + 1];
 	enum quorum_service service;
-	uint64_t key_reference; /* of a key service; else 0 */
-	int64_t expires;        /* a token of Client SDK 3 can be used after that */
+	uint64_t key_reference; /* The key that the token applies to, or 0 for an admin service. */
+	int64_t expires; /* The expiration time. A Client SDK 3 token remains usable after it. */
 	bool is_sdk3;
-	unsigned approvals; /* Client SDK 3 only: other tokens collect theirs in a file */
+	/*
+	 * The number of approvals for a Client SDK 3 token. Other tokens store approvals in a file.
+	 */
+	unsigned approvals;
 };
 
-/* A change or a refusal in the audit logs of a cluster, or an API call that is not read-only. */
+/* A successful or rejected change from an HSM's audit log, or an API call that isn't read-only. */
 struct status_event {
 	int64_t at;
-	char source[RESOURCE_ID_MAX + 1];      /* the cluster's id, or the region of a call */
-	char what[64];                         /* "user created", "CreateHsm" */
-	char subject[64];                      /* a username, a key's reference, a resource's id */
-	char actor[64], label[KEY_LABEL_SIZE]; /* the label that the key has now */
-	unsigned hsms, missed; /* HSMs that logged it, and others that were there and did not */
-	char failure[96];      /* "" if it succeeded */
+	char source[RESOURCE_ID_MAX + 1]; /* The cluster ID, or the Region for an API call. */
+	char what[64];                    /* An action such as "user created" or "CreateHsm". */
+	char subject[64]; /* The affected username, key reference, or resource ID. */
+	/* The user who acted, and the affected key's current label. */
+	char actor[64], label[KEY_LABEL_SIZE];
+	/* The numbers of HSMs that logged the change, and that existed but didn't log it. */
+	unsigned hsms, missed;
+	char failure[96]; /* The error, or "" if the action succeeded. */
 };
 
-/* KMS in a region that has keys or key stores. */
+/* The KMS totals for a Region that has KMS keys or key stores. */
 struct status_kms {
 	char region[REGION_MAX + 1];
 	uint64_t keys, enabled_keys, aliases;
@@ -147,36 +180,37 @@ struct status_kms {
 struct status_key_store {
 	char key_store_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
 	char name[257], cluster_id[RESOURCE_ID_MAX + 1];
-	const char *state; /* "CONNECTED" */
-	char error[48];    /* "INVALID_CREDENTIALS" */
-	bool is_orphaned;  /* Its cluster has been deleted. */
+	const char *state; /* A connection state such as "CONNECTED". */
+	char error[48];    /* An error code such as "INVALID_CREDENTIALS", or "". */
+	bool is_orphaned;  /* True if the key store's cluster has been deleted. */
 };
 
 const char *status_appliance_state(const struct luna_appliance *appliance);
 
 struct status_appliance {
 	struct luna_appliance luna;
-	const char *state; /* "INITIALIZED", "UNREACHABLE" */
+	const char *state; /* A state such as "INITIALIZED" or "UNREACHABLE". */
 	struct luna_partition *partitions;
 	size_t n_partitions;
 };
 
 struct status {
 	struct pool pool;
-	int64_t now, clock_offset; /* the offset from the machine's clock */
-	const char **regions;      /* that have a cluster, a backup or anything of KMS */
+	/* The simulated time, and its offset from this machine's clock. */
+	int64_t now, clock_offset;
+	const char **regions; /* The Regions that have a cluster, a backup, or a KMS resource. */
 	size_t n_regions;
-	struct status_cluster *clusters; /* oldest first; none that is DELETED */
+	struct status_cluster *clusters; /* All clusters that aren't deleted, oldest first. */
 	size_t n_clusters;
-	struct check_report checks; /* their warnings and critical findings */
+	struct check_report checks; /* The warnings and critical findings for all clusters. */
 	struct status_list inconsistent, users, keys;
-	struct status_backup *backups; /* newest first; none that is DELETED */
+	struct status_backup *backups; /* All backups that aren't deleted, newest first. */
 	size_t n_backups;
-	struct status_task *tasks; /* the next one first */
+	struct status_task *tasks; /* Operations in progress, ordered by due time. */
 	size_t n_tasks;
 	struct status_token *tokens;
 	size_t n_tokens;
-	struct status_event *events; /* newest first */
+	struct status_event *events; /* Recent events, newest first. */
 	size_t n_events;
 	struct status_kms *kms;
 	size_t n_kms;
@@ -189,36 +223,39 @@ struct status {
 };
 
 struct status_range {
-	uint64_t offset, limit; /* with a limit of 0, only the total is found */
+	uint64_t offset, limit; /* If 'limit' is 0, items are counted but not returned. */
 };
 
 struct status_query {
 	/*
-	 * The pages have only items whose name, label or owner contains this text, in any case of
-	 * ASCII letters. NULL or "": all. The counts of clusters and HSMs do not depend on it.
+	 * Limits the lists to items whose name, label, or owner contains this text, ignoring ASCII
+	 * case. NULL or "" matches all items. The search doesn't affect the totals for clusters and
+	 * HSMs.
 	 */
 	const char *search;
 	struct status_range inconsistent, users, keys;
-	/* Users by name, then keys by label. Otherwise cluster by cluster, and keys by reference.
+	/*
+	 * If true, lists users by name and then keys by label. Otherwise, groups items by cluster
+	 * and sorts keys by reference.
 	 */
 	bool sorts_by_label;
-	size_t events;               /* how many at most */
-	const char *region;          /* the pages have only items of this region; NULL: of all */
-	const struct config *config; /* see struct check_request */
+	size_t events;               /* The maximum number of events to return. */
+	const char *region;          /* Limits the lists to one Region. NULL means all Regions. */
+	const struct config *config; /* This host's client configuration, or NULL. */
 };
 
 /*
- * Reads it in one transaction, and changes nothing except that what is due is settled. The caller
- * calls status_done, also on failure.
+ * Reads the status in one transaction. The only side effect is that simulated operations which are
+ * due are completed. Free the result with status_done(), even after a failure.
  */
 MUST_CHECK int status_read(struct estate *estate, const struct status_query *query,
     struct status *status, struct error *err);
 void status_done(struct status *status);
 
-/* One region, as `localhsm status` shows it. */
+/* The status of one Region, as shown by 'localhsm status'. */
 struct status_view {
 	const char *location, *region;
-	struct status status; /* its pages are those of the region */
+	struct status status; /* Its lists of users and keys are limited to 'region'. */
 	struct subnet_view *subnets;
 	size_t n_subnets;
 };
@@ -230,16 +267,19 @@ struct region_summary {
 };
 struct region_summary status_sum_up(const struct status *status, const char *region);
 
-/* Writes the members that status_reply declares into an open object, except those of sharing. */
+/*
+ * The schema of the JSON output. status_write_json() writes these fields into an open object,
+ * except for those that describe a shared account.
+ */
 extern const struct reply_node status_reply;
 void status_write_json(struct json_writer *out, const struct status_view *view);
-/* The same as an object, for json_free. NULL if memory runs out. */
+/* Returns the JSON output as an object, or NULL if memory runs out. Free it with json_free(). */
 struct json *status_json_tree(const struct status_view *view);
 
-/* For the answer of up: an element of the cluster's list of HSMs, and an appliance. */
+/* The JSON schemas of an HSM and a Luna appliance, which 'localhsm up' also prints. */
 extern const struct reply_node status_hsm_reply, status_appliance_reply;
 void status_write_cluster(struct json_writer *out, const struct cluster_view *cluster);
-/* Writes a whole object, into an open array. */
+/* Appends a JSON object that describes the Luna appliance to an open array. */
 MUST_CHECK int status_write_appliance(
     struct json_writer *out, struct store *store, uint64_t serial, struct error *err);
 

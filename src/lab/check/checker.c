@@ -1,4 +1,15 @@
-/* Applies the table of rules to a cluster, and collects the findings. */
+/*
+ * Applies the rules in check-rules.def to a cluster, and collects the findings in a report.
+ *
+ * Rules read only a struct inventory, so the same rule works for a simulated cluster and for the
+ * saved inventory of a real one. A rule first calls checker_require() to make sure that its data is
+ * available. For each problem, it calls finding_begin(), describes the problem with say(), and adds
+ * a fix with advise() or a function from repair.h. The finding is added to the report when the next
+ * finding begins or the rule returns.
+ *
+ * Missing data never counts as a pass. A rule that can't be fully applied must record that with
+ * checker_note_missing() or checker_note_limit().
+ */
 #include "lab/check/checker.h"
 
 #include "base/error.h"
@@ -31,7 +42,9 @@ const char *severity_name(enum severity severity)
 	return names[severity];
 }
 
-/* Their repairs cannot be undone, so they wait for all others. Each also waits for those before it.
+/*
+ * These rules offer repairs that can't be undone. They run after the other rules, in this order, so
+ * that they can withhold a repair until a key's other problems are fixed.
  */
 static const enum rule_id irreversible[] = {
     RULE_TRANSPORT_KEY, RULE_TRUSTED_KEY, RULE_EXTRACTABLE_KEY};
@@ -45,9 +58,12 @@ static bool is_irreversible(enum rule_id rule)
 	return false;
 }
 
-/* Findings */
+/* Recording findings */
 
-/* Thousands of findings may have the same sentences. */
+/*
+ * Copies 'text' into the pool, unless it equals the previous finding's text, 'last'. This saves
+ * memory when thousands of findings have the same message.
+ */
 static const char *keep_text(struct pool *pool, const struct bytes *text, const char *last)
 {
 	pool->failed |= bytes_failed(text);
@@ -148,7 +164,7 @@ const char *key_name(struct checker *checker, const struct key_record *key)
 	return pool_text(&checker->scratch, reference);
 }
 
-/* What was not checked */
+/* Recording rules that weren't checked */
 
 void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
     bool is_limit, const char *format, ...)
@@ -187,7 +203,7 @@ bool shows(struct checker *checker, unsigned facts)
 {
 	static const struct {
 		unsigned facts;
-		bool is_of_hsms; /* and not of the control plane */
+		bool is_of_hsms; /* True if the data comes from the HSMs, not from the AWS API. */
 		const char *list, *reason;
 	} answers[] = {
 	    {SHOWN_USERS, true, "users", "The inventory is missing the output of 'user list'."},
@@ -205,7 +221,10 @@ bool shows(struct checker *checker, unsigned facts)
 	const struct inventory *cluster = checker->cluster;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(answers); i++) {
-		/* One omission says that for all rules. */
+		/*
+		 * If the HSMs couldn't be read, note_scope() has already reported that for all
+		 * rules.
+		 */
 		if ((facts & answers[i].facts) && answers[i].is_of_hsms &&
 		    !(cluster->has_contents && is_in_service(cluster)))
 			return false;
@@ -254,7 +273,7 @@ void for_each_key(struct checker *checker, uint64_t attributes,
 	keys_not_checked(checker, unknown);
 }
 
-/* The report */
+/* Building the report */
 
 static void note_scope(struct checker *checker)
 {
@@ -285,7 +304,10 @@ static void apply_rule(struct checker *checker, enum rule_id rule)
 	end_finding(checker);
 }
 
-/* The last rule names the lists that the others have missed. */
+/*
+ * Applies every rule. The missing-list rule runs last, because it reports the data that the other
+ * rules found to be missing.
+ */
 static void apply_rules(struct checker *checker)
 {
 	for (enum rule_id rule = 0; rule < RULE_COUNT; rule++) {
@@ -353,7 +375,7 @@ static size_t rank_of(const struct check_finding *finding)
 	return (size_t)(SEVERITY_CRITICAL - finding->severity) * RULE_COUNT + finding->rule;
 }
 
-/* By counting, which keeps the order of clusters and subjects. */
+/* Uses a counting sort, which is stable, so findings of equal rank keep their order. */
 int check_sort(struct check_report *report, struct error *err)
 {
 	struct check_finding *sorted = calloc(report->n_findings + 1, sizeof(*sorted));

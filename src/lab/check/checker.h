@@ -1,4 +1,7 @@
-/* What a rule reports with. These functions do not fail: a lack of memory is noted in the pool. */
+/*
+ * Declares the functions that rules use to report findings. These functions never return an error.
+ * If memory runs out, they mark the memory pool as failed, and check_apply() reports the failure.
+ */
 #ifndef LOCALHSM_LAB_CHECK_CHECKER_H
 #define LOCALHSM_LAB_CHECK_CHECKER_H
 
@@ -11,109 +14,159 @@
 	"Register a newer trust anchor and use its CA to issue new client certificates. Then "     \
 	"deregister the old trust anchor."
 
-/* What all repairs of one cluster depend on. repair_prepare finds it. */
+/* The facts about a cluster that all repair commands depend on. repair_prepare() fills this in. */
 struct repair_context {
-	const char *obstacle;               /* to every change by cloudhsm-cli; or NULL */
-	bool has_faults;                    /* that defeat a change */
-	const struct inventory_user *admin; /* who logs in to all HSMs; or NULL */
-	bool is_any_admin_fit;              /* to run a command as that one does */
-	/* Without such an admin: one who can make another whole; or NULL. */
+	/*
+	 * Advice about a problem that blocks every cloudhsm-cli repair, or NULL if there is no such
+	 * problem.
+	 */
+	const char *obstacle;
+	bool has_faults; /* True if an injected fault would make a change fail. */
+	const struct inventory_user *admin; /* An admin who can log in to all HSMs, or NULL. */
+	/* True if every admin could run a repair command in the same way as 'admin'. */
+	bool is_any_admin_fit;
+	/*
+	 * If no admin can log in to all HSMs, 'helper' is an admin who can still repair the account
+	 * of the admin 'helped'. Both are NULL if there is no such pair.
+	 */
 	const struct inventory_user *helper, *patient;
-	uint64_t doomed; /* only the replacement of these HSMs ends a lock-out */
+	uint64_t doomed; /* A mask of the HSMs that must be replaced to end a lockout. */
 	bool is_replacement_safe;
-	struct spread *of_users; /* for each user the repair, once it is written */
+	struct spread *of_users; /* The cached repair for each user, filled in by repair_user(). */
 };
 
-/* A list that was not collected. */
+/* Data that a rule needs, but that is missing from the saved inventory. */
 struct missing_list {
 	const char *subject, *reason;
 };
 
-/* An RSA key. */
+/* An entry in the index that matches RSA public keys with their private keys. */
 struct key_half {
-	const char *modulus; /* first, for compare_texts */
+	/* This must be the first field, because compare_texts() sorts by it. */
+	const char *modulus;
 	const struct key_record *key;
 };
 
-/* The keys that one user can wrap other keys with. Each field is NULL if there is no such key. */
+/* The wrapping keys available to one user. Each field is NULL if the user has no such key. */
 struct wrapping_keys {
-	const struct key_record *trusted;   /* It can wrap keys that have 'wrap-with-trusted'. */
-	const struct key_record *untrusted; /* It is not certain to be able to. */
+	/* A key that can wrap keys that have 'wrap-with-trusted' set. */
+	const struct key_record *trusted;
+	/* A key that might be unable to wrap keys that have 'wrap-with-trusted' set. */
+	const struct key_record *untrusted;
 };
 
 struct checker {
 	const struct inventory *cluster;
-	struct check_report *report; /* NULL while only repairs are written */
-	struct pool *pool;           /* of the report, or else of the cluster */
+	/* NULL when check_find_repairs() is computing repairs without a report. */
+	struct check_report *report;
+	struct pool *pool; /* The report's pool, or the cluster's pool if there is no report. */
 	struct pool scratch;
 	struct repair_context repairs;
-	bool *has_finding;       /* for each key */
-	struct key_half *halves; /* by modulus, once has_halves is set */
+	bool *has_finding; /* For each key, true if a finding about it has already been reported. */
+	/* The RSA keys sorted by modulus. Valid only if 'has_rsa_index' is set. */
+	struct key_half *halves;
 	size_t n_halves;
 	bool has_halves;
-	/* One entry for each user, then one for public keys, which all users can use. */
+	/*
+	 * An array with one entry for each user, and a final entry for public keys, which all users
+	 * can use.
+	 */
 	struct wrapping_keys *wrapping_keys;
 	const char *orphaned_store; /* The ID of a key store that refers to this deleted cluster. */
 	struct missing_list *missing;
 	size_t n_missing;
 	enum rule_id rule;
 	enum severity least;
-	/* The finding that is being written. */
-	const char *name; /* NULL: there is none */
+	/* The remaining fields describe the finding that a rule is currently writing. */
+	const char *name; /* The affected resource, or NULL if no finding is in progress. */
 	const char *label;
 	char reference[KEY_REFERENCE_SIZE];
 	enum severity severity;
 	struct bytes message, advice, command;
 	struct repair_terms terms;
 	bool is_final;
-	bool is_wordless; /* it is about a key, in a brief report */
+	/* True if the finding's text is skipped because the caller asked for a brief report. */
+	bool is_wordless;
 };
-/* Frees what it holds, and notes a lack of memory in its pool. */
+/* Frees the checker's temporary memory, and copies any allocation failure to 'checker->pool'. */
 void checker_done(struct checker *checker);
 
 #define RULE(constant, function, ...) void rule_##function(struct checker *checker);
 #include "lab/check-rules.def"
 #undef RULE
 
-/* Begin a finding of the rule's usual severity. name NULL: it is about the cluster. */
+/*
+ * Ends the previous finding, and starts a new one with the current rule's usual severity. 'name' is
+ * the affected resource, or NULL for the cluster itself.
+ */
 void found(struct checker *checker, const char *name);
 void found_key(struct checker *checker, const struct key_record *key);
-/* Append to its texts. */
+/* say() appends text to the current finding's message, and advise() appends text to its advice. */
 #define say(checker, ...) append_words(checker, message, __VA_ARGS__)
 #define advise(checker, ...) append_words(checker, advice, __VA_ARGS__)
 #define append_words(checker, text, ...)                                                           \
 	((checker)->is_wordless ? (void)0 : bytes_append_format(&(checker)->text, __VA_ARGS__))
-/* "hsm-a, hsm-b", or "some HSMs" if the mask has none of them. */
+/*
+ * Returns the comma-separated IDs of the HSMs in 'mask', or "some HSMs" if their IDs are unknown.
+ * The string is valid until checker_done() is called.
+ */
 const char *hsm_names(struct checker *checker, uint64_t mask);
-/* "0x0000000000000107 (orders)". Both functions return text that lasts until checker_done(). */
+/*
+ * Returns a key's reference and label, such as "0x0000000000000107 (orders)". The string is valid
+ * until checker_done() is called.
+ */
 const char *key_name(struct checker *checker, const struct key_record *key);
 
-/* Reports a key store whose cluster no longer exists, and therefore has no inventory. */
+/* Reports a KMS key store whose cluster no longer exists. */
 void check_add_orphaned_store(
     struct check_report *report, const char *store_id, const char *cluster_id);
 
 void check_omit(struct check_report *report, enum rule_id rule, const char *cluster_id,
     bool is_limit, const char *format, ...) PRINTF_LIKE(5, 6);
-/* Says that the rule was not applied in full, for want of a list. Both texts must last. */
+/*
+ * Records that the current rule couldn't be fully applied because data is missing. 'subject' names
+ * the missing data. Both strings must remain valid until checker_done() is called.
+ */
 void not_checked(struct checker *checker, const char *list, const char *reason);
-/* Says that this kind of input never shows what the rule needs. */
+/* Records that the current rule needs data that this type of input never contains. */
 void cannot_check(struct checker *checker, const char *reason);
-/* Whether these enum shown_fact are facts. If not, the rule is reported as not checked. */
+/*
+ * Returns true if all of the data in 'facts', a mask of enum shown_fact values, is available.
+ * Otherwise, records that the current rule wasn't checked.
+ */
 bool shows(struct checker *checker, unsigned facts);
-/* Whether the owner and these attributes of the key are facts, or the HSMs disagree about them. */
+/*
+ * Returns true if the key's owner is known, and each of the given attributes is either known or
+ * known to differ between HSMs.
+ */
 bool key_is_shown(const struct key_record *key, uint64_t attributes);
-/* Whether only KMS could have listed it. */
+/*
+ * Returns true if a saved inventory is missing the key's details because only kmsuser could have
+ * listed them.
+ */
 bool key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key);
 void keys_not_checked(struct checker *checker, size_t count);
-/* Calls judge for each key that is shown so, and reports the others as not checked. */
+/*
+ * Calls examine() for each key whose owner and given attributes are known. Reports the remaining
+ * keys as not checked.
+ */
 void for_each_key(struct checker *checker, uint64_t attributes,
     void (*judge)(struct checker *checker, const struct key_record *key));
 
-/* lock-out.c: whether the lists show these facts, and each admin's lock and registration. */
+/*
+ * Works like checker_require(), but also requires the lock status and signing key status of every
+ * admin.
+ */
 bool shows_admins(struct checker *checker, unsigned facts);
-/* age.c: begins a finding if the certificate expires soon, and returns whether it did. */
+/*
+ * If a certificate has expired or expires within 90 days, starts a finding and returns true. 'what'
+ * describes the certificate, and is used as the subject of a sentence.
+ */
 bool found_expiry(struct checker *checker, const char *what, int64_t expires);
-/* mtls.c: the HSMs that enforce mutual TLS, and have no valid trust anchor. */
+/*
+ * Returns a mask of the HSMs that reject all clients because they enforce mutual TLS without a
+ * valid trust anchor.
+ */
 uint64_t closed_hsms(const struct inventory *cluster);
 
 #endif

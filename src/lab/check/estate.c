@@ -1,4 +1,4 @@
-/* Checks the clusters of an estate. */
+/* Runs the check on simulated clusters. */
 #include "lab/check/checker.h"
 
 #include "base/error.h"

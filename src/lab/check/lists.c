@@ -1,4 +1,4 @@
-/* Checks real clusters by their lists. */
+/* Runs the check on a saved inventory of real clusters. */
 #include "lab/check/checker.h"
 
 #include "base/error.h"
@@ -20,7 +20,7 @@ static int check_cluster(const struct lists *lists, const struct listed_cluster 
 	return rc;
 }
 
-/* Reports the clusters and key stores that don't belong to any checked cluster. */
+/* Reports the inventory's inactive clusters, and the key stores whose cluster wasn't checked. */
 static void report_left_out(struct check_report *report, const struct lists *lists)
 {
 	for (size_t i = 0; i < lists->n_idle; i++)

@@ -1,4 +1,4 @@
-/* Who can log in and approve on which HSMs, by the rules of logins and of approvals. */
+/* Determines which users can log in to each HSM of a cluster and approve quorum operations. */
 #include "lab/check/outlook.h"
 
 #include "base/guess.h"
@@ -10,7 +10,7 @@ bool is_in_service(const struct inventory *cluster)
 {
 	const enum cluster_state state = cluster->state;
 
-	/* The control plane learns of the activation some time after the HSMs. */
+	/* The AWS API reports ACTIVE only some time after the cluster has been activated. */
 	if (state == CLUSTER_INITIALIZED)
 		return cluster->n_users > 0 && cluster->users[0].role != ROLE_UNACTIVATED_ADMIN;
 	return state == CLUSTER_ACTIVE || state == CLUSTER_DEGRADED ||
@@ -115,7 +115,7 @@ uint64_t kms_admitted_on(const struct inventory *cluster)
 	return user->crypto_user_on & ~user->locked_on & ~cluster->kms_refused_on;
 }
 
-/* What repairs do to registrations */
+/* Effects of repairs on a user's MFA key and signing key */
 
 static bool newest_lacks(const struct inventory_user *user, uint64_t registered_on)
 {
@@ -128,7 +128,7 @@ bool repair_drops_mfa(const struct inventory_user *user)
 	return newest_lacks(user, user->mfa_on);
 }
 
-/* A registration that came with a second factor ends with the password. */
+/* A password change also removes a quorum signing key that was registered together with MFA. */
 bool repair_drops_quorum(const struct inventory_user *user)
 {
 	const bool gets_password =
@@ -138,16 +138,22 @@ bool repair_drops_quorum(const struct inventory_user *user)
 	       (gets_password && (user->mfa_on & user->quorum_on));
 }
 
-/* Approvals */
+/* Quorum approvals */
 
-/* One signature that an HSM refuses spoils the approval. */
+/*
+ * Returns true if every HSM in 'hsms' accepts the user's signature. All of them must, because a
+ * single rejected signature invalidates the whole quorum token.
+ */
 static bool signs_on(const struct inventory_user *user, enum user_role role, uint64_t hsms)
 {
 	return covers(role_on(user, role) & user->quorum_on, hsms) &&
 	       inventory_agree(user->same_key, hsms);
 }
 
-/* allowed_on: where the user would count after a registration. */
+/*
+ * Adds a user to the counts. 'allowed_on' is a mask of the HSMs on which the user is eligible to
+ * approve, such as those on which a key is shared with the user.
+ */
 static void add_approver(struct approvers *approvers, const struct inventory_user *user,
     enum user_role role, uint64_t hsms, uint64_t allowed_on)
 {
@@ -194,7 +200,10 @@ static struct approvers find_admins(const struct inventory *cluster, unsigned va
 	return approvers;
 }
 
-/* An HSM without a quorum does not look at the signatures. Returns the highest value. */
+/*
+ * Returns the highest quorum value for 'service' among 'hsms', and stores the HSMs that enforce a
+ * quorum in '*enforcing'. The other HSMs ignore the signatures.
+ */
 static unsigned find_guards(
     const struct inventory *cluster, enum quorum_service service, uint64_t hsms, uint64_t *guards)
 {

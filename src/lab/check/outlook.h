@@ -1,75 +1,116 @@
-/* What the users of a cluster can do on each of its HSMs. Masks are those of the inventory. */
+/*
+ * Determines which users can log in to a cluster's HSMs and approve quorum operations. Sets of HSMs
+ * are bit masks, in which bit i represents cluster->hsms[i].
+ */
 #ifndef LOCALHSM_LAB_CHECK_OUTLOOK_H
 #define LOCALHSM_LAB_CHECK_OUTLOOK_H
 
 #include "lab/inventory/inventory.h"
 
-/* The key availability check asks for so many. */
+/* The client's key availability check requires a key to exist on this many HSMs. */
 #define HSMS_FOR_KEYS 2
 
 bool is_in_service(const struct inventory *cluster);
 size_t count_hsms(uint64_t mask);
-/* The HSMs with contents that no fault keeps from answering. */
+/* Returns a mask of the active HSMs that respond to requests despite any injected faults. */
 uint64_t answering_hsms(const struct inventory *cluster);
-/* Those of them that admit this host's client. */
+/* Returns a mask of the responding HSMs that accept connections from this host's client. */
 uint64_t reached_hsms(const struct inventory *cluster);
-/* Whether they disagree about more than keys that are yet to be copied. */
+/*
+ * Returns true if users, keys, or policies differ between HSMs. A simulated key that is only
+ * waiting to be copied to the other HSMs doesn't count.
+ */
 bool hsms_disagree(const struct inventory *cluster);
 
-/* Logins. user may be NULL. */
-
-/* Whether all of these HSMs have the user in that role, and unlocked. */
+/*
+ * Returns true if the user has 'role' and is unlocked on every HSM in 'hsms'. 'user' may be NULL.
+ */
 bool is_welcome_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
-/* That, and one password and one second factor are sure to fit them all. */
+/*
+ * Returns true if the user has 'role' and is unlocked on every HSM in 'hsms', and the same password
+ * and MFA key are certain to work on all of them. 'user' may be NULL.
+ */
 bool logs_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 
-/* A user who is locked on one of these HSMs, and on none that the client reaches; or NULL. */
+/*
+ * Finds a user who is locked on an HSM in 'hsms', but not on any HSM that the client can reach.
+ * Making that HSM reachable would lock the user out. Returns NULL if there is no such user.
+ */
 const struct inventory_user *find_hidden_lock(const struct inventory *cluster, uint64_t hsms);
 
-/* The HSMs that have kmsuser unlocked, with the password of the key store. */
+/* Returns a mask of the HSMs on which kmsuser is unlocked and has the password that KMS knows. */
 uint64_t kms_admitted_on(const struct inventory *cluster);
 
-/* The users who may approve a request that some HSMs judge together. */
+/* Counts the users who could approve a quorum operation on a given set of HSMs. */
 struct approvers {
-	unsigned value;       /* how many must */
-	size_t ready, locked; /* they have one key on all of those HSMs */
-	size_t lasting;       /* they are ready, and stay so whatever is repaired */
-	size_t unregistered;  /* they can log in to register */
+	unsigned value; /* The number of approvals that the quorum requires. */
+	/*
+	 * The numbers of unlocked and locked users who have the same signing key on all of the
+	 * HSMs.
+	 */
+	size_t ready, locked;
+	size_t lasting; /* The number of ready users who can still approve after any repair. */
+	/* The number of users who could approve if they registered a signing key. */
+	size_t unregistered;
 	const struct inventory_user *first_locked, *first_unregistered, *first_absent;
 	bool is_presumed;
 };
-/* Whether the signatures that count are enough. */
+/* Returns true if the users who already have a signing key are enough to meet the quorum. */
 bool is_met(const struct approvers *approvers);
-/* Whether they are enough once all have registered who can. */
+/* Returns true if the quorum would be met after every eligible user registered a signing key. */
 bool can_be_met(const struct approvers *approvers);
-/* For a change that is to reach these HSMs. */
+/* Counts the admins who can approve an operation of 'service' on the HSMs in 'hsms'. */
 struct approvers service_approvers(
     const struct inventory *cluster, enum quorum_service service, uint64_t hsms);
-/* Whether some HSMs take the admin's signature, and others refuse the whole token for it. */
+/*
+ * Returns true if some HSMs would reject a quorum token that contains this admin's signature,
+ * because the admin's signing key is missing or different on those HSMs.
+ */
 bool spoils_approval(const struct inventory *cluster, enum quorum_service service,
     const struct inventory_user *user);
-/* As if all HSMs had that value. */
+/* Counts the admins who could approve an operation if every HSM had the quorum value 'value'. */
 struct approvers approvers_for_value(const struct inventory *cluster, unsigned value);
-/* A change of a key goes to all HSMs that have it. */
+/*
+ * Counts the users who can approve a change to the key. Every HSM that has the key must accept
+ * their approvals.
+ */
 struct approvers key_managers(const struct inventory *cluster, const struct key_record *key);
-/* One HSM serves a use: these are the approvers of the best one. */
+/*
+ * Counts the users who can approve a use of the key. A single HSM performs each operation, so this
+ * returns the counts for the HSM with the most approvers.
+ */
 struct approvers key_users(const struct inventory *cluster, const struct key_record *key);
 struct approvers key_users_on(
     const struct inventory *cluster, const struct key_record *key, uint64_t hsm);
-/* Whether an admin, with enough approvers, is sure to change users on all of these HSMs. */
+/*
+ * Returns true if an admin can log in to every HSM in 'hsms' and get enough approvals to manage
+ * users.
+ */
 bool can_manage_users(const struct inventory *cluster, uint64_t hsms);
 
-/* Whether a new password, as the repair of the user sets it, removes these registrations. */
+/*
+ * These functions return true if repairing the user's account would remove its MFA key or its
+ * quorum signing key, respectively.
+ */
 bool repair_drops_mfa(const struct inventory_user *user);
 bool repair_drops_quorum(const struct inventory_user *user);
-/* The service or the key whose quorum needs the user's registration, or NULL. */
+/*
+ * These functions return a service or a key whose quorum depends on this user's signing key, or
+ * NULL if there is none.
+ */
 const char *service_that_needs(const struct inventory *cluster, const struct inventory_user *user);
 const struct key_record *key_that_needs(
     const struct inventory *cluster, const struct inventory_user *user);
 
-/* Whether lists show it with the label that they also give a key whose labels differ. */
+/*
+ * Returns true if a saved inventory shows the key's label as "inconsistent". That might be the real
+ * label, or it might mean that the label differs between HSMs.
+ */
 bool has_doubtful_label(const struct inventory *cluster, const struct key_record *key);
-/* For lists, one that says nothing. */
+/*
+ * Returns a description of which HSMs have the key. A saved inventory doesn't record this, so for
+ * its keys the result shows the key on all HSMs.
+ */
 const struct spread *spread_of(const struct inventory *cluster, const struct key_record *key);
 
 #endif

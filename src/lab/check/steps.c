@@ -1,4 +1,7 @@
-/* Joins the steps of a repair command, and takes them apart again. */
+/*
+ * Joins the steps of a repair command into one shell command line, and splits such a line into
+ * steps.
+ */
 #include "lab/steps.h"
 
 #include "base/bytes.h"
@@ -22,7 +25,6 @@ struct bytes *steps_next(struct bytes *line)
 	return line;
 }
 
-/* base/quoted.c never writes a quote inside of quotes, also in $'...'. */
 void steps_finally(struct bytes *line, const char *undo)
 {
 	if (undo[0] != '\0')
@@ -36,6 +38,10 @@ static size_t joint_length(const char *text)
 	return starts_with(text, OR_ELSE) ? strlen(OR_ELSE) : 0;
 }
 
+/*
+ * Tracking single quotes is enough here, because base/quoted.c never writes a quote character
+ * inside a quoted string, even in the $'...' form.
+ */
 size_t steps_take(const char **rest)
 {
 	const char *step = *rest, *at = step;

@@ -1,4 +1,7 @@
-/* Finds the file or directory whose owner or mode keeps this user out. */
+/*
+ * Finds the file or directory whose permissions deny access to the current user, and suggests a
+ * repair.
+ */
 #include "lab/doctor/checks.h"
 
 #include <errno.h>
@@ -8,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Returns false if there is no directory above the path. */
+/* Truncates 'path' to its parent directory. Returns false if it has no parent. */
 static bool go_up(char *path)
 {
 	char *slash = strrchr(path, '/');
@@ -48,7 +51,10 @@ static bool is_mine(const char *path)
 	return stat(path, &status) == 0 && status.st_uid == geteuid();
 }
 
-/* Another user's file in this user's directory was left there by a command under sudo. */
+/*
+ * Returns true if the current user owns the parent directory of 'path'. If someone else owns a file
+ * in such a directory, a command that ran under sudo probably created it.
+ */
 static bool is_in_my_directory(const char *path)
 {
 	char parent[PATH_MAX];
@@ -79,7 +85,10 @@ bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_resul
 		doctor_step(doctor, "sudo", "chown", "-h");
 	else
 		doctor_step(doctor, "chmod");
-	/* A directory above the estate, such as the user's home, has other files, too. */
+	/*
+	 * Change permissions recursively only in localhsm's own directory. A parent directory, such
+	 * as the user's home, also contains unrelated files.
+	 */
 	if (strcmp(obstacle->path, doctor->host->home.estate) == 0)
 		doctor_words(doctor, "-R");
 	doctor_words(doctor, is_foreign ? user : "u+rwX", obstacle->path);

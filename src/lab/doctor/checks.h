@@ -1,4 +1,7 @@
-/* The checks of doctor. Each adds its findings, and changes nothing. */
+/*
+ * Declares the checks that 'localhsm doctor' runs. Each check only adds findings, and never changes
+ * the host.
+ */
 #ifndef LOCALHSM_LAB_DOCTOR_CHECKS_H
 #define LOCALHSM_LAB_DOCTOR_CHECKS_H
 
@@ -12,89 +15,126 @@ struct share_view;
 
 #define CONFIG_VARIABLE "CLOUDHSM_CONFIG_FILENAME"
 
-/* A program or library that has a configuration. */
+/* A program or library that has a client configuration file. */
 struct component {
-	const char *name; /* of its check, and in the name of its file */
-	const char *tool; /* which edits that file; NULL: none does, as with CONFIG_VARIABLE */
-	bool has_several; /* whether it can use several clusters */
+	/* The name of the component's check, which also appears in its file name. */
+	const char *name;
+	/* The program that edits the file, or NULL for the file in CONFIG_VARIABLE. */
+	const char *tool;
+	bool has_several; /* True if the component can use more than one cluster. */
 };
 
-/* A cluster of a configuration. */
+/* Identifies one cluster entry in a component's configuration file. */
 struct doctor_entry {
 	const struct component *component;
-	const struct config *config; /* NULL: the component has none yet */
+	const struct config *config; /* NULL if the component has no configuration yet. */
 	size_t index;
 };
 
-/* A cluster of the estate. */
+/* The simulated cluster that a configuration refers to, or should refer to. */
 struct doctor_target {
-	struct estate *estate; /* in its region; NULL: there is no such cluster */
+	/* A handle for the cluster's Region, or NULL if the cluster wasn't found. */
+	struct estate *estate;
 	struct cluster_view view;
 };
 
-/* estate.c: opens the estate if it can. */
+/*
+ * Checks that the estate (the simulated account) is usable. If it is, opens it as 'doctor->estate'.
+ */
 void doctor_check_estate(struct doctor *doctor);
-/* Reports an error of the estate that another check has met. */
+/*
+ * Reports an error that occurred while 'check' was reading the simulated account, and adds a repair
+ * command.
+ */
 void doctor_report_unreadable(struct doctor *doctor, const char *check, const struct error *error);
-/* database.c: after the attempt to open a shared estate. */
+/*
+ * Checks the PostgreSQL database of a shared simulated account. Call this after trying to open the
+ * account.
+ */
 void doctor_check_database(struct doctor *doctor, const struct share_view *view);
-/* component.c: the configurations of Client SDK 5, and the logs. */
+/* Checks the configuration file, connections, and log file of each Client SDK 5 component. */
 void doctor_check_components(struct doctor *doctor);
-/* sdk3.c */
 void doctor_check_sdk3(struct doctor *doctor);
-/* openssl.c */
 void doctor_check_openssl(struct doctor *doctor);
-/* credentials.c: after the components. */
+/*
+ * Checks the credentials in environment variables. Call this after doctor_check_components(), which
+ * reads each cluster's users.
+ */
 void doctor_check_credentials(struct doctor *doctor);
-/* environment.c */
 void doctor_check_server(struct doctor *doctor);
 void doctor_check_aws(struct doctor *doctor);
 
-/* cluster.c: connects as the component does. */
+/* Tries to connect to one configured cluster as the component would, and reports the result. */
 void doctor_check_entry(
     struct doctor *doctor, struct client *client, const struct doctor_entry *entry);
-/* Adds steps that clear the fault unreachable. Returns whether an HSM has it. */
+/*
+ * Adds a step that clears the 'unreachable' fault from each HSM that has it. Returns true if any
+ * HSM has that fault.
+ */
 bool repair_unreachable(struct doctor *doctor, const struct cluster_view *view);
 
-/* rules.c. The answer is valid until the next call. NULL: the error is reported. */
+/*
+ * Applies the rules of 'localhsm check' to the cluster. The result is valid until the next call. On
+ * failure, reports the error and returns NULL.
+ */
 struct known_cluster *doctor_ask_rules(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
-/* What does not depend on the component is reported once for each cluster. */
+/*
+ * Reports the findings from doctor_run_rules(). Findings that don't depend on the component are
+ * reported only once for each cluster.
+ */
 void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, struct known_cluster *known);
 
-/* access.c */
-
-/* What keeps this user from a file. */
+/* Describes why the current user can't access a file. */
 struct obstacle {
-	char path[PATH_MAX]; /* the file, or a directory above it */
-	int number;          /* errno */
+	char path[PATH_MAX]; /* The inaccessible file or parent directory. */
+	int number;          /* The errno value of the failure. */
 	bool needs_write;
 };
-/* mode is as for access(2). A missing file is no obstacle, unless it is to be made and cannot be.
+/*
+ * Returns true, and fills in 'obstacle', if the current user can't access 'path' with the given
+ * access(2) mode. A missing file counts only if a parent directory prevents looking it up or
+ * creating it.
  */
 bool obstacle_find(const char *path, int mode, struct obstacle *obstacle);
-/* Adds a finding. Returns whether it has a command: the file or its directory is this user's. */
+/*
+ * Reports a permission problem. If the current user owns the file or its directory, also adds a
+ * repair command and returns true.
+ */
 bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_result result,
     const struct obstacle *obstacle);
-/* Reports a file that cannot be read, if this user can change that. Returns whether it did. */
+/*
+ * If 'path' is unreadable and the current user can fix that, reports the problem and returns true.
+ */
 bool doctor_report_closed(struct doctor *doctor, const char *check, const char *path);
 
-/* repair.c: looks clusters up, and adds steps to the latest finding. */
+/* The remaining functions look up clusters, and add repair steps to the most recent finding. */
 
-/* By its id, or else by an address. The caller calls target_done in any case. */
+/*
+ * Finds the cluster that a configuration entry refers to, by its ID or by an HSM address. Always
+ * free 'target' with doctor_target_done().
+ */
 void target_find(
     struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target);
-/* The first cluster that a client can use. */
+/* Finds the first cluster, in any Region, that a client can use. */
 void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_target *target);
 void target_done(struct doctor_target *target);
-/* The standard file of the client host that has the cluster's CA, to be freed; or NULL. */
+/*
+ * Returns the path of a standard CA file on this host that contains the cluster's CA certificate,
+ * or NULL. The caller must free the path.
+ */
 char *target_ca_file(const struct doctor *doctor, const struct doctor_target *target);
 
-/* Gives the entry the addresses and the CA of a cluster. ca_file NULL: it is looked for. */
+/*
+ * Adds steps that configure 'entry' with the HSM addresses and CA certificate of the target
+ * cluster. If 'ca_file' is NULL, a suitable file is found or created.
+ */
 void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const char *ca_file);
-/* Replaces the entry with a cluster of the estate, or with a new one. */
+/*
+ * Adds steps that replace 'entry' with any usable cluster, or with a new cluster if there is none.
+ */
 void repair_with_any(struct doctor *doctor, const struct doctor_entry *entry);
 void repair_initialize(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);

@@ -1,4 +1,4 @@
-/* Connects to a configured cluster as a client does, and finds the cause if that fails. */
+/* Connects to a configured cluster as a client would, and diagnoses any failure. */
 #include "base/leniency.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/client.h"
@@ -11,7 +11,11 @@
 struct doctor_census {
 	size_t reachable;
 	bool is_slow;
-	bool answers, is_configured_unreachable; /* of HSMs at addresses of the configuration */
+	/*
+	 * These flags are true if an HSM at a configured address responds or is unreachable,
+	 * respectively.
+	 */
+	bool answers, is_configured_unreachable;
 };
 
 static bool has_fault(const struct doctor *doctor, const char *hsm_id, enum fault_kind kind)
@@ -68,7 +72,7 @@ bool repair_unreachable(struct doctor *doctor, const struct cluster_view *view)
 	return found;
 }
 
-/* A connection that fails */
+/* Diagnosing a failed connection */
 
 static void report_absent(struct doctor *doctor, const struct doctor_entry *entry)
 {
@@ -140,7 +144,7 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 	const char *check = entry->component->name, *id = target->view.cluster_id;
 	const struct doctor_census census = count_hsms(doctor, entry, &target->view);
 
-	/* The rules name these causes. */
+	/* Skip these cases, because the rules of 'localhsm check' already report them. */
 	if (census.reachable == 0 || !target->view.cluster_certificate ||
 	    target->view.state == CLUSTER_INITIALIZE_IN_PROGRESS)
 		return;
@@ -179,7 +183,7 @@ static void report_failure(struct doctor *doctor, const struct doctor_entry *ent
 	}
 }
 
-/* A connection that works */
+/* Using a successful connection */
 
 static void use_connection(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, struct connection *connection, struct known_cluster *known)
@@ -196,7 +200,10 @@ static void use_connection(struct doctor *doctor, const struct doctor_entry *ent
 		doctor_report_unreadable(doctor, "users", &error);
 }
 
-/* A connection that depends on a leniency */
+/*
+ * Records the leniencies that a connection relies on. A leniency is something that localhsm allows
+ * by default, but that AWS might reject.
+ */
 
 struct watch {
 	struct leniency_judge judge;
@@ -211,7 +218,10 @@ static bool note_leniency(void *context, enum leniency_id id)
 	return watch->judge.allows(watch->judge.context, id);
 }
 
-/* Returns whether that is why the connection has failed. */
+/*
+ * Reports configuration mistakes that localhsm tolerates outside strict mode. Returns true if
+ * strict mode rejected the connection because of one of them.
+ */
 static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct watch *watch)
 {
@@ -235,7 +245,10 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 		    "According to the simulated clock, the certificate of cluster %s or the CA "
 		    "certificate in %s has expired or is not yet valid. %s",
 		    target->view.cluster_id, ca_file, effect);
-		/* No call gives a cluster a new certificate. */
+		/*
+		 * A cluster's certificate can't be replaced, so the only repair is to turn off
+		 * strict mode.
+		 */
 		if (is_strict)
 			doctor_localhsm(doctor, "set", "strict", "off");
 	}

@@ -1,4 +1,4 @@
-/* The configuration and the log of each component of Client SDK 5. */
+/* Checks the configuration file and the log file of each Client SDK 5 component. */
 #include "base/leniency.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/client.h"
@@ -25,7 +25,9 @@ static void repair_log(struct doctor *doctor, const struct doctor_entry *entry)
 	if (!entry->component->tool) {
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
 	} else if (config_cluster_count(entry->config) > 1) {
-		/* The configure programs refuse to change such a file. */
+		/*
+		 * The configure tools can't change settings in a file that lists several clusters.
+		 */
 		doctor_append(doctor, "\"${EDITOR:-vi}\"");
 		doctor_words(doctor, config_path(entry->config));
 	} else {
@@ -85,7 +87,10 @@ static bool has_library(const struct doctor *doctor)
 	return false;
 }
 
-/* A host on which only a library is configured is not broken. */
+/*
+ * Reports a component that has no cluster configured. For cloudhsm-cli, this is only a warning if a
+ * library is configured, because the host might use only that library.
+ */
 static void report_unconfigured(
     struct doctor *doctor, const struct doctor_entry *entry, const char *path)
 {
@@ -130,7 +135,10 @@ static void report_unloaded(struct doctor *doctor, const struct doctor_entry *en
 	}
 }
 
-/* file NULL: the component's own. Returns whether all is well. */
+/*
+ * Checks a configuration file, or the component's default file if 'file' is NULL. Returns true if
+ * the first result is a success.
+ */
 static bool check_file(struct doctor *doctor, const struct component *component, const char *file)
 {
 	const struct home *home = &doctor->host->home;
@@ -161,7 +169,10 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 	return first < doctor->n_findings && doctor->findings[first].result == DOCTOR_OK;
 }
 
-/* A library without a file may not be in use, so what it would meet is not a finding. */
+/*
+ * Checks a library that has no configuration file and therefore falls back to the cloudhsm-cli
+ * configuration. The library might be unused, so the result is never worse than a warning.
+ */
 static void check_borrower(struct doctor *doctor, const struct component *library, bool cli_works)
 {
 	struct error error = ERROR_INIT;

@@ -1,6 +1,7 @@
 /*
- * Preset credentials that cannot work, as far as that shows without a login. A password may be in
- * the place of a role or a name, so only names of users who exist are reported.
+ * Finds problems with the credentials in environment variables, without logging in. A user might
+ * have put a password where the role or username belongs, so messages quote a username only if that
+ * user exists.
  */
 #include "base/utf8.h"
 #include "lab/doctor/checks.h"
@@ -10,12 +11,12 @@
 
 #define CHECK "credentials"
 
-/* From the best to the worst. */
+/* The predicted result of a login, ordered from best to worst. */
 enum outlook { WORKS, NOT_ASKED, UNRELIABLE, IS_LOCKED, HAS_MFA, HAS_OTHER_ROLE, IS_UNKNOWN };
 
 struct preset {
 	const char *variable, *partner;
-	bool has_role; /* partner is the variable of the role */
+	bool has_role; /* True if 'partner' names the environment variable that holds the role. */
 	enum user_role role;
 	const char *username, *password;
 };
@@ -43,7 +44,10 @@ static enum outlook outlook_in(const struct known_cluster *cluster, const char *
 	return cluster->users ? IS_UNKNOWN : NOT_ASKED;
 }
 
-/* The variables may be meant for any of the configured clusters, so the best one counts. */
+/*
+ * Checks one set of credentials. They might be meant for any configured cluster, so the best result
+ * among all clusters is reported.
+ */
 static void check_login(struct doctor *doctor, const struct preset *preset)
 {
 	static const char *const causes[] = {
@@ -104,7 +108,10 @@ static void check_pair(struct doctor *doctor, const struct doctor_login *login)
 					login->username, login->password});
 	if (rc == ERR_OK)
 		return;
-	/* The error quotes the value. */
+	/*
+	 * Don't print the original error, because it quotes the variable's value, which might be a
+	 * password.
+	 */
 	if (rc == ERR_CREDENTIALS_ROLE)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
 		    "%s must be set to admin or crypto-user", role_variable);
@@ -116,7 +123,7 @@ static void check_pair(struct doctor *doctor, const struct doctor_login *login)
 		doctor_step(doctor, "unset", role_variable, pin_variable);
 }
 
-/* The OpenSSL modules read it in the place of CLOUDHSM_PIN. */
+/* Checks the n3fips_password variable, which the OpenSSL modules read if CLOUDHSM_PIN isn't set. */
 static void check_old_pin(struct doctor *doctor, const char *pin)
 {
 	const size_t len = strcspn(pin, ":");

@@ -1,4 +1,7 @@
-/* What the variables and the server's catalogs mean for a shared estate. No value is reported. */
+/*
+ * Checks the PostgreSQL environment variables and tables of a simulated account that several hosts
+ * share. Messages never include the value of a variable.
+ */
 #include "lab/doctor/checks.h"
 #include "localhsm/share.h"
 

@@ -1,4 +1,7 @@
-/* Checks this host's software, and finds settings that lead to real AWS. It reports no secrets. */
+/*
+ * Checks this host's installed software, and warns about settings that could send requests to AWS.
+ * Messages never include secrets.
+ */
 #include "base/text.h"
 #include "lab/doctor/checks.h"
 
@@ -45,7 +48,8 @@ static void check_sdk(struct doctor *doctor)
 }
 
 struct profiles {
-	char name[PROFILE_SIZE]; /* of one with credentials; the selected one comes first */
+	/* The name of a profile that has credentials, preferably the selected profile. */
+	char name[PROFILE_SIZE];
 };
 
 static bool is_credential(const char *name, const char *value)

@@ -1,4 +1,6 @@
-/* Whether this user can find, open and change the estate. */
+/*
+ * Checks that the current user can find, open, and write to the estate (the simulated AWS account).
+ */
 #include "lab/doctor/checks.h"
 #include "localhsm/config.h"
 #include "localhsm/fault.h"
@@ -12,7 +14,10 @@
 #include <unistd.h>
 
 #define LOCAL_WAIT_MS 5000
-/* After a longer wait, a client ends the connection of a writer that has stalled. */
+/*
+ * Keep this wait short. A client that waits longer terminates the database connection of a stalled
+ * writer, and doctor must not do that.
+ */
 #define SHARED_WAIT_MS 1500
 
 static void repair_by_copy(struct doctor *doctor)
@@ -29,7 +34,10 @@ static void repair_by_group(struct doctor *doctor)
 	doctor_append(doctor, " set access --group \"$(id -gn)\"");
 }
 
-/* Returns whether all files that exist can be used. */
+/*
+ * Checks the permissions of the simulated account's files. Returns true if every existing file is
+ * accessible.
+ */
 static bool check_rights(struct doctor *doctor, bool is_shared)
 {
 	static const struct {
@@ -60,7 +68,10 @@ static bool check_rights(struct doctor *doctor, bool is_shared)
 	return true;
 }
 
-/* up leaves the clusters of a lost estate in a client host that is not the estate's own. */
+/*
+ * Adds steps that create a new simulated account. They first remove the old clusters from a client
+ * configuration that is stored elsewhere, because 'localhsm up' would leave them there.
+ */
 static void repair_by_new_estate(struct doctor *doctor)
 {
 	const struct home *home = &doctor->host->home;
@@ -113,7 +124,10 @@ static void repair_database(struct doctor *doctor, const struct error *error)
 		doctor_localhsm(doctor, "join");
 		doctor_append(doctor, " <INVITATION> --database <URL>");
 	} else {
-		/* The repair is on another machine, or is another version. The text says which. */
+		/*
+		 * This host can't fix the error with a command. The error message explains what to
+		 * do.
+		 */
 		doctor_localhsm(doctor, "doctor");
 	}
 }
@@ -166,7 +180,10 @@ void doctor_report_unreadable(struct doctor *doctor, const char *check, const st
 		repair_database(doctor, error);
 }
 
-/* The process that has a removed file of that name open, if this user may see it; else 0. */
+/*
+ * Returns the ID of a process that still has the deleted file 'name' open, or 0 if none is visible
+ * to the current user.
+ */
 static long holder_of_removed(const glob_t *links, const char *home, const char *name)
 {
 	for (size_t i = 0; i < links->gl_pathc; i++) {
@@ -180,7 +197,10 @@ static long holder_of_removed(const glob_t *links, const char *home, const char 
 	return 0;
 }
 
-/* One that has lost the database, too, belongs to an estate that was replaced. */
+/*
+ * Warns about a process that still uses deleted SQLite journal files, and returns true if there is
+ * one. If estate.db was deleted too, the whole account was replaced, so there is no risk.
+ */
 static bool report_removed_files(struct doctor *doctor)
 {
 	char *home = realpath(doctor->host->home.estate, NULL);

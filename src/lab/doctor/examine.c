@@ -1,4 +1,12 @@
-/* Runs the checks in their order, and counts their results. */
+/*
+ * Runs the checks of 'localhsm doctor', and counts their results.
+ *
+ * The order of the checks matters. The first check opens the estate (the simulated AWS account),
+ * and later checks skip their connection tests if that fails. The component checks read each
+ * cluster's users, which the credential check needs. A check adds a finding with doctor_report(),
+ * and then appends the steps of its repair command. No check logs in or changes the host's
+ * configuration.
+ */
 #include "lab/doctor.h"
 
 #include "base/leniency.h"
@@ -6,7 +14,10 @@
 
 #include <stdlib.h>
 
-/* As a client's judge, except that it writes no log. */
+/*
+ * Tolerates configuration mistakes unless strict mode is on, as a real client does, but without
+ * logging them.
+ */
 static bool allows(void *context, enum leniency_id id UNUSED)
 {
 	const struct doctor *doctor = context;

@@ -1,4 +1,4 @@
-/* Collects findings, and writes their commands so that they can be pasted into a shell. */
+/* Collects findings, and builds repair commands that users can paste into a shell. */
 #include "lab/doctor/findings.h"
 
 #include "base/error.h"

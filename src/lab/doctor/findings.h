@@ -1,4 +1,7 @@
-/* What doctor has found so far, and the commands that repair it. */
+/*
+ * Declares the state of a diagnosis, and the functions that add findings and build their repair
+ * commands.
+ */
 #ifndef LOCALHSM_LAB_DOCTOR_FINDINGS_H
 #define LOCALHSM_LAB_DOCTOR_FINDINGS_H
 
@@ -16,22 +19,29 @@ struct error;
 struct fault_view;
 struct user_view;
 
-/* The findings for one cluster. Components with the same client settings share them. */
+/*
+ * The result of 'localhsm check' for one cluster. Components with the same client settings share
+ * one result.
+ */
 struct known_cluster {
 	bool needs_two_hsms, is_reported;
 	const char *certificate; /* The path of the client's mutual TLS certificate, or "". */
 	struct check_report report;
-	struct user_view *users; /* NULL: it was not asked, because it is slow or does not answer */
+	/*
+	 * The cluster's users, or NULL if they weren't read because the cluster is slow or
+	 * unreachable.
+	 */
+	struct user_view *users;
 	size_t n_users;
 };
 
 struct doctor {
 	const struct doctor_host *host;
-	struct estate *estate; /* NULL if it cannot be used */
-	bool is_shared;        /* the estate is in a database */
+	struct estate *estate; /* The open simulated account, or NULL if it is unusable. */
+	bool is_shared;        /* True if the account is stored in PostgreSQL. */
 	struct doctor_finding *findings;
 	size_t n_findings;
-	struct bytes command; /* of the latest finding */
+	struct bytes command; /* The repair command being built for the most recent finding. */
 	struct pool pool;
 	struct fault_view *faults;
 	size_t n_faults;
@@ -39,39 +49,57 @@ struct doctor {
 	size_t n_clusters;
 };
 
-/* Adds a finding. The functions below append to the command of the latest one. */
+/* Adds a finding. The functions declared after this one append to that finding's repair command. */
 void doctor_report(struct doctor *doctor, const char *check, enum doctor_result result,
     const char *format, ...) PRINTF_LIKE(4, 5);
-/* Gives the latest finding its command. */
+/* Attaches the command that has been built so far to the most recent finding. */
 void doctor_end_finding(struct doctor *doctor);
-/* Text of ours that a shell is to interpret. */
+/*
+ * Appends raw shell syntax to the repair command. Never pass untrusted text, because it isn't
+ * quoted.
+ */
 void doctor_append(struct doctor *doctor, const char *text);
-/* Words, in quotes where they need them. */
+/* Appends words to the repair command, quoting them for the shell where necessary. */
 #define doctor_words(doctor, ...) quoted_append_words(doctor_command(doctor), __VA_ARGS__)
 struct bytes *doctor_command(struct doctor *doctor);
-/* Begins a step, which runs if those before it have succeeded, with words. */
+/* Starts a new step with the given words. The step runs only if the earlier steps succeed. */
 #define doctor_step(doctor, ...) steps_add(doctor_command(doctor), __VA_ARGS__)
-/* Begins a step with one of our programs. It has a path if PATH would lead to another one. */
+/*
+ * Starts a step that runs one of localhsm's programs. The step uses the program's full path if PATH
+ * would find a different program.
+ */
 void doctor_program(struct doctor *doctor, const char *name);
 #define doctor_localhsm(doctor, ...)                                                               \
 	(doctor_program(doctor, "localhsm"), doctor_words(doctor, __VA_ARGS__))
-/* The steps of a line for a shell. Our programs get a path as above. */
+/*
+ * Appends the steps of an existing shell command. As in doctor_program(), localhsm's programs get a
+ * full path if needed.
+ */
 void doctor_paste(struct doctor *doctor, const char *line);
-/* Begins a step that runs localhsm after a word such as env or sudo, with one more variable. */
+/*
+ * Starts a step of the form "RUNNER NAME=VALUE localhsm", where 'runner' is a command such as env
+ * or sudo.
+ */
 void doctor_localhsm_with(
     struct doctor *doctor, const char *runner, const char *name, const char *value);
 /* Adds a step that installs a system package, given its names on Debian and on RPM systems. */
 void doctor_install(struct doctor *doctor, const char *debian_name, const char *rpm_name);
-/* A step that sets a variable. */
+/* Adds a step that exports an environment variable. */
 void doctor_export(struct doctor *doctor, const char *name, const char *value);
-/* A step that renames a file or directory, and overwrites nothing. */
+/*
+ * Adds a step that renames a file or directory by appending ".broken", without overwriting
+ * anything.
+ */
 void doctor_move_away(struct doctor *doctor, const char *path);
 
-/* The value of a variable; NULL if it is not set or empty. */
+/* Returns the value of an environment variable, or NULL if it is unset or empty. */
 const char *doctor_variable(const struct doctor *doctor, const char *name);
-/* The file that PATH has for a program, after following links. */
+/*
+ * Searches PATH for a program. If it is found, stores its path, with symbolic links resolved, and
+ * returns true.
+ */
 bool doctor_find_program(const struct doctor *doctor, const char *name, char path[PATH_MAX]);
-/* Whether such a path is in the directory of this program. */
+/* Returns true if 'path' is in the same directory as the running program. */
 bool doctor_is_sibling(const struct doctor *doctor, const char *path);
 
 #endif

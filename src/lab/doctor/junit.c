@@ -1,11 +1,11 @@
-/* A diagnosis as JUnit XML. */
+/* Writes the results of 'localhsm doctor' as JUnit XML. */
 #include "lab/doctor.h"
 
 #include "lab/document/junit.h"
 
 #include <string.h>
 
-/* A check can have several findings, such as one for each cluster. */
+/* Appends a unique test name. A check can have several findings, so repeated names get a number. */
 static void append_name(struct bytes *out, const struct diagnosis *diagnosis, size_t at)
 {
 	const char *check = diagnosis->findings[at].check;

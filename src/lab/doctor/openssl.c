@@ -1,4 +1,4 @@
-/* Whether the OpenSSL of applications can read its configuration, and finds our modules. */
+/* Checks that OpenSSL can read its configuration file and find the CloudHSM provider and engine. */
 #include "base/array.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/openssl-config.h"
@@ -25,7 +25,11 @@ static const struct module_kind {
 struct config_reading {
 	struct doctor *doctor;
 	const char *path;
-	bool gives_file[ARRAY_LENGTH(kinds)]; /* of our module, so that no directory matters */
+	/*
+	 * For each module type, true if the configuration specifies the full path of the CloudHSM
+	 * module.
+	 */
+	bool gives_file[ARRAY_LENGTH(kinds)];
 };
 
 static const char *directory_of(const struct doctor *doctor, enum openssl_kind kind)
@@ -37,7 +41,10 @@ static const char *directory_of(const struct doctor *doctor, enum openssl_kind k
 	return dir ? dir : "";
 }
 
-/* name is a path, a file in the directory, or such a file without ".so". */
+/*
+ * Returns true if the module exists. 'name' is an absolute path, or the name of a file in 'dir'
+ * with or without the ".so" suffix.
+ */
 static bool has_module(const char *dir, const char *name)
 {
 	char path[PATH_MAX];
@@ -51,7 +58,10 @@ static bool has_module(const char *dir, const char *name)
 	return file_exists(path);
 }
 
-/* The directory for a kind under the prefix of this program: lib, lib64 or lib/<triplet>. */
+/*
+ * Finds the directory in which localhsm's OpenSSL module is installed. Searches lib, lib64, and the
+ * subdirectories of lib under this program's installation prefix.
+ */
 static bool find_installed(const struct doctor *doctor, enum openssl_kind kind, char dir[PATH_MAX])
 {
 	struct bytes pattern = BYTES_INIT;
@@ -80,8 +90,9 @@ static void repair_config(struct doctor *doctor, const char *path)
 }
 
 /*
- * Not OPENSSL_MODULES, which would hide OpenSSL's own modules. A section can be opened again, and
- * its last line counts.
+ * Adds a step that appends the provider's path to the OpenSSL configuration file. This works
+ * because a section can be reopened and its last setting wins. Setting OPENSSL_MODULES instead
+ * would hide OpenSSL's own modules.
  */
 static void repair_provider(
     struct doctor *doctor, const char *path, const char *section, const char *dir)
@@ -132,7 +143,9 @@ static void check_module(void *context, const struct openssl_module *module)
 	is_installed = is_ours && find_installed(doctor, module->kind, installed);
 	if (is_installed && module->kind == OPENSSL_KIND_PROVIDER)
 		repair_provider(doctor, reading->path, module->section, installed);
-	/* An engine's lines are carried out in order, so dynamic_path cannot be appended. */
+	/*
+	 * OpenSSL applies an engine's settings in order, so appending dynamic_path wouldn't work.
+	 */
 	else if (is_installed && has_module(installed, file))
 		doctor_export(doctor, kind->variable, installed);
 	else

@@ -1,4 +1,4 @@
-/* The commands that point a component to a cluster, and that make a cluster usable. */
+/* Builds the repair commands that point a component at a cluster, and that initialize a cluster. */
 #include "lab/doctor/checks.h"
 #include "lab/up.h"
 #include "localhsm/config.h"
@@ -116,7 +116,10 @@ static bool is_cli(const struct doctor_entry *entry)
 	return strcmp(entry->component->name, CONFIG_CLI) == 0;
 }
 
-/* join keeps the other settings. It also keeps a CA file that the user has chosen. */
+/*
+ * Returns true if 'localhsm join' can repair the entry. That command preserves other settings, but
+ * it doesn't replace a CA file that the user chose.
+ */
 static bool can_join(const struct doctor_entry *entry, const struct doctor_target *target)
 {
 	const struct config *config = entry->config;
@@ -130,7 +133,10 @@ static bool can_join(const struct doctor_entry *entry, const struct doctor_targe
 		   !file_exists(config_ca_file(config, entry->index)));
 }
 
-/* Only join writes the CA of a cluster to a file: it gets a client host of its own for that. */
+/*
+ * Adds a step that saves the cluster's CA certificate, and stores the file's name in 'path'. Only
+ * 'localhsm join' writes that file, so the step runs it with a separate configuration directory.
+ */
 static void fetch_ca(struct doctor *doctor, const struct doctor_target *target, struct bytes *path)
 {
 	bytes_append_format(path, "%s/ca-%s", doctor->host->home.client, target->view.cluster_id);
@@ -186,7 +192,7 @@ void repair_with_any(struct doctor *doctor, const struct doctor_entry *entry)
 			remove_entry(doctor, entry);
 		doctor_localhsm(doctor, "up");
 	} else if (entry->config) {
-		/* Without its file, a library uses the cluster that cloudhsm-cli gets. */
+		/* Without its own file, a library falls back to the cloudhsm-cli configuration. */
 		doctor_move_away(doctor, config_path(entry->config));
 	}
 	target_done(&target);
@@ -199,7 +205,10 @@ static const char *file_name(
 	return name;
 }
 
-/* The steps of AWS's guide, with a new CA in the working directory. */
+/*
+ * Adds the steps from AWS's guide for initializing a cluster, using a new CA in the working
+ * directory.
+ */
 void repair_initialize(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
 {

@@ -1,11 +1,14 @@
-/* Reports what the rules of `localhsm check` find in a configured cluster. */
+/*
+ * Runs the rules of 'localhsm check' on a configured cluster, and reports their findings as part of
+ * the diagnosis.
+ */
 #include "base/plural.h"
 #include "lab/doctor/checks.h"
 #include "localhsm/config.h"
 
 #include <string.h>
 
-/* More findings of one rule become one line. */
+/* If a rule has more findings than this, they are summarized in one line. */
 #define LINES_MAX 3
 
 struct known_cluster *doctor_ask_rules(
@@ -22,7 +25,9 @@ struct known_cluster *doctor_ask_rules(
 	struct known_cluster *known;
 	struct error error = ERROR_INIT;
 
-	/* The rules read every key, so components with the same settings share the result. */
+	/*
+	 * The rules read every key, so reuse an earlier result if the client settings are the same.
+	 */
 	for (size_t i = 0; i < doctor->n_clusters; i++) {
 		known = &doctor->clusters[i];
 		if (strcmp(known->report.clusters->cluster_id, request.cluster_id) != 0)
@@ -67,7 +72,7 @@ static const char *check_of(const struct check_finding *finding, const struct do
 		return entry->component->name;
 	if (rule == RULE_LOCKED_APPROVER && !finding->label)
 		return "users";
-	/* doctor has tried the connection of each component itself. */
+	/* Skip this rule, because doctor has already tested each component's connection. */
 	if (rule == RULE_MTLS_CLIENT)
 		return "";
 	if (names[rule])
@@ -75,7 +80,10 @@ static const char *check_of(const struct check_finding *finding, const struct do
 	return finding->label ? "keys" : "cluster";
 }
 
-/* A command was written for the configuration at hand, and cloudhsm-cli reads no library's. */
+/*
+ * Returns true if the finding's repair command is valid for this component. A command that logs in
+ * with cloudhsm-cli isn't valid for a library, which can have a different configuration.
+ */
 static bool has_command(const struct doctor_entry *entry, const struct check_finding *finding)
 {
 	return finding->command &&
@@ -99,7 +107,10 @@ static const char *explain_repair(
 		   : "";
 }
 
-/* A rule's command leaves out what this host needs. */
+/*
+ * Adds the repair command for a finding, including any steps that this host needs in addition to
+ * the rule's own command.
+ */
 static void repair(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct check_finding *finding)
 {
@@ -120,7 +131,7 @@ static void repair(struct doctor *doctor, const struct doctor_entry *entry,
 		repair_entry(doctor, entry, target, NULL);
 }
 
-/* Returns whether there is a finding. */
+/* Reports the findings that belong to the given check. Returns true if there were any. */
 static bool report(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct check_report *found, const char *check)
 {

@@ -1,4 +1,4 @@
-/* The two configuration files of Client SDK 3. */
+/* Checks the two configuration files of Client SDK 3. */
 #include "lab/doctor/checks.h"
 #include "localhsm/client.h"
 #include "localhsm/config-sdk3.h"
@@ -9,7 +9,10 @@
 
 #define CHECK "sdk3"
 
-/* configure keeps a CA file that the user has chosen, so it starts without the old file. */
+/*
+ * Adds steps that re-create the configuration. The old file is renamed first, because the configure
+ * tool would otherwise keep its CA file setting.
+ */
 static void repair(struct doctor *doctor, const char *path, const struct doctor_target *configured)
 {
 	const bool fits = configured && configured->estate &&
@@ -33,7 +36,10 @@ static void repair(struct doctor *doctor, const char *path, const struct doctor_
 	target_done(&other);
 }
 
-/* up points these files to each new cluster. Without an hsm1.medium one, they cannot be better. */
+/*
+ * Returns the severity of a connection error. An unsupported HSM type is only a warning if no
+ * hsm1.medium cluster exists, because 'localhsm up' points these files at every new cluster.
+ */
 static enum doctor_result result_of(struct doctor *doctor, int rc)
 {
 	struct doctor_target usable = {.estate = NULL};
@@ -47,7 +53,10 @@ static enum doctor_result result_of(struct doctor *doctor, int rc)
 	return result;
 }
 
-/* Returns whether the server can be used. connection_check_sdk3 would record a use. */
+/*
+ * Returns true if the configured HSM is usable, and reports the problem otherwise. This avoids
+ * connection_check_sdk3(), which would record that Client SDK 3 was used.
+ */
 static bool check_server(
     struct doctor *doctor, struct client *client, const struct doctor_entry *entry)
 {

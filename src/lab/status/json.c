@@ -1,4 +1,4 @@
-/* The status of an estate as JSON. */
+/* Writes the output of 'localhsm status' as JSON. */
 #include "lab/status.h"
 
 #include "lab/document/columns.h"
@@ -42,7 +42,9 @@ static bool status_is_strict(const struct status_view *view)
 
 /* Clusters */
 
-/* These two serve the views of the estate as well. */
+/*
+ * These two macros are also used for the output of 'localhsm up', which has different struct types.
+ */
 #define KIND_COLUMNS(X)                                                                            \
 	X(TEXT, "cluster-id", cluster->cluster_id)                                                 \
 	X(TEXT, "hsm-type", hsm_type_name(cluster->type))                                          \
@@ -121,7 +123,7 @@ JSON_ROW(put_item, ITEM_COLUMNS, const struct status_item *item)
 	X(LIST, "items", EACH(list->count), put_item, &list->items[i])
 JSON_ROW(put_inconsistent, INCONSISTENT_COLUMNS, const struct status_list *list)
 
-/* The other lists */
+/* Appliances, subnets, backups, and other resources */
 
 #define APPLIANCE_COLUMNS(X, IF)                                                                   \
 	X(NUMBER, "serial", row->luna.serial)                                                      \
@@ -175,7 +177,7 @@ JSON_ROW(put_key_store, KEY_STORE_COLUMNS, const struct status_key_store *store)
 	X(NUMBER, "kms-keys", summary.kms.keys)
 JSON_ROW(put_region, REGION_COLUMNS, const char *region, struct region_summary summary)
 
-/* The entries of a list of the status that are in the region of the view. */
+/* Iterates over the entries of a list that belong to the Region being shown. */
 #define EACH_SHOWN(list) EACH_IF(status->n_##list, status_shows(view, status->list[i].region))
 
 #define KMS_COLUMNS(X, IF)                                                                         \
@@ -186,7 +188,9 @@ JSON_ROW(put_region, REGION_COLUMNS, const char *region, struct region_summary s
 JSON_ROW(put_kms, KMS_COLUMNS, const struct status_view *view, const struct status *status,
     struct status_kms kms)
 
-/* Without the machine's time, two answers about an unchanged estate are equal. */
+/*
+ * Omit the time unless the simulated clock was moved, so that repeated runs print identical output.
+ */
 #define CLOCK_COLUMNS(X, IF)                                                                       \
 	IF(status->clock_offset != 0, TIME, "time", status->now)                                   \
 	X(DECIMAL, "seconds-ahead", status->clock_offset)
@@ -236,7 +240,7 @@ struct json *status_json_tree(const struct status_view *view)
 	return json_writer_take(&writer);
 }
 
-/* For the answer of up */
+/* Output that is shared with 'localhsm up' */
 
 const struct reply_node status_hsm_reply = OBJECT_NODE("", put_hsm_view_nodes);
 const struct reply_node status_appliance_reply = OBJECT_NODE("", put_appliance_nodes);

@@ -1,4 +1,7 @@
-/* A check as CSV. What was ignored or not checked has rows too, so that nothing is hidden. */
+/*
+ * Writes the result of a check as CSV. Ignored findings and skipped rules also get rows, so that
+ * the output hides nothing.
+ */
 #include "lab/check-output.h"
 
 #include "lab/document/csv.h"

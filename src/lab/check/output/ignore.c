@@ -1,4 +1,7 @@
-/* Reads the ignore file: RULE[:SEVERITY] [CLUSTER-ID/]SUBJECT REASON, one entry a line. */
+/*
+ * Parses the ignore file, in which each line has the form RULE[:SEVERITY] [CLUSTER-ID/]RESOURCE
+ * REASON.
+ */
 #include "lab/check-output.h"
 
 #include "base/encoding.h"
@@ -14,7 +17,7 @@
 #define FILE_MAX ((size_t)16 << 20)
 #define BLANKS " \t"
 
-/* name NULL: the entry accepts any. */
+/* Parses the entry's severity limit. If 'name' is NULL, the entry ignores every severity. */
 static int read_severity(const char *name, struct check_ignore *entry, struct error *err)
 {
 	for (entry->most = SEVERITY_ADVICE; entry->most < SEVERITY_CRITICAL; entry->most++) {
@@ -45,7 +48,7 @@ static int read_rule(char **at, struct check_ignore *entry, struct error *err)
 	    "There is no rule '%s'. Run 'man localhsm-check' for a list of the rules", name);
 }
 
-/* Returns what follows "CLUSTER-ID/". */
+/* Parses an optional "CLUSTER-ID/" prefix into 'entry', and returns the rest of the text. */
 static char *read_cluster(char *text, struct check_ignore *entry)
 {
 	const size_t start = strlen("cluster-");
@@ -60,7 +63,10 @@ static char *read_cluster(char *text, struct check_ignore *entry)
 	return text + len + 1;
 }
 
-/* Not as a shell splits words: the reason is prose, whose apostrophes open no quote. */
+/*
+ * Parses the resource and the reason. Shell quoting rules aren't used, because the reason is free
+ * text that can contain apostrophes.
+ */
 static int read_subject(char *at, struct check_ignore *entry, struct error *err)
 {
 	char *subject = read_cluster(at + strspn(at, BLANKS), entry), *end;
@@ -92,7 +98,7 @@ static int read_line(char *at, size_t line, struct check_result *result, struct 
 	struct check_ignore *entry;
 	int rc;
 
-	/* Text that was pasted from a web page has no-break spaces. */
+	/* Replace no-break spaces, which are common in text that was pasted from a web page. */
 	for (char *blank = at; *blank != '\0' && !strchr("\"'", *blank); blank++) {
 		if (starts_with(blank, "\xc2\xa0"))
 			memset(blank, ' ', 2);

@@ -1,4 +1,4 @@
-/* The result of a check as JSON. */
+/* Writes the result of a check as JSON. */
 #include "lab/check-output.h"
 
 #include "lab/document/columns.h"

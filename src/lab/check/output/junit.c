@@ -1,4 +1,4 @@
-/* A check as JUnit XML. */
+/* Writes the result of a check as JUnit XML. */
 #include "lab/check-output.h"
 
 #include "base/plural.h"
@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* A rule can find each key of a cluster. JSON and CSV have all findings. */
+/* The maximum number of findings listed in one test case. A rule can report thousands of keys. */
 #define LISTED_MAX 100
 
 static bool is_about(const struct check_row *row, const char *cluster_id, const char *rule)
@@ -40,7 +40,9 @@ static void append_row(struct bytes *out, enum check_list list, const struct che
 	}
 }
 
-/* Lists the rows of one test. Returns their number. */
+/*
+ * Appends the rows for one cluster and rule to the test case's details, and returns how many match.
+ */
 static size_t append_rows(struct junit *junit, const struct check_result *result,
     enum check_list list, const char *cluster_id, const char *rule)
 {
@@ -66,7 +68,10 @@ static bool fails(const struct check_result *result, const char *cluster_id, con
 	return false;
 }
 
-/* Findings below --fail-on pass, and are the test's output. */
+/*
+ * Adds the test case for one rule. Findings below the --fail-on severity appear in the test's
+ * output, but don't make it fail.
+ */
 static void add_rule(struct junit *junit, const struct check_result *result, const char *cluster_id,
     const struct rule *rule)
 {
@@ -92,7 +97,7 @@ static void add_rule(struct junit *junit, const struct check_result *result, con
 				     : JUNIT_PASSED);
 }
 
-/* What concerns all rules. */
+/* Adds a skipped test case for each piece of missing data that affects all rules. */
 static void add_general(
     struct junit *junit, const struct check_result *result, enum check_list list, const char *kind)
 {
@@ -110,7 +115,7 @@ static void add_general(
 	}
 }
 
-/* Adds a suite for each deleted cluster that a key store still refers to. */
+/* Adds a test suite for each deleted cluster that a KMS key store still refers to. */
 static void add_deleted_clusters(struct junit *junit, const struct check_result *result)
 {
 	for (size_t i = 0; i < result->report.n_findings; i++) {

@@ -1,4 +1,7 @@
-/* A check as text, Markdown or HTML: the findings by rule, what was left out, and the verdict. */
+/*
+ * Writes the result of a check as text, Markdown, or HTML. The output contains the findings grouped
+ * by rule, the rules that weren't checked, and a summary.
+ */
 #include "lab/check-output.h"
 
 #include "base/plural.h"
@@ -8,9 +11,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SHOWN                                                                                      \
-	3 /* subjects of a rule; text leaves the others out, and the other forms fold them         \
-	   */
+/*
+ * The number of findings shown for each rule. Text output omits the rest, and Markdown and HTML put
+ * them in a collapsed section.
+ */
+#define SHOWN 3
 
 static const enum page_tone tones[SEVERITIES] = {PAGE_NEUTRAL, PAGE_WARNING, PAGE_BAD};
 
@@ -36,7 +41,10 @@ static bool is_html(const struct page *page)
 	return page->form == PAGE_HTML;
 }
 
-/* Writes one part of a finding, such as its problem, under a label. NULL text writes nothing. */
+/*
+ * Writes one labeled part of a finding, such as the problem. Does nothing if 'text' is NULL or
+ * empty.
+ */
 static void put_part(struct page *page, enum page_block block, const char *label, const char *text)
 {
 	if (!text || *text == '\0')
@@ -62,7 +70,7 @@ static void say_subject(struct page *page, const struct check_row *row, bool has
 	}
 }
 
-/* Writes one finding, leaving out the sentences that were already written for its whole group. */
+/* Writes one finding. 'shared' holds any text that was already written once for the whole group. */
 static void put_finding(struct page *page, const struct check_row *row,
     const struct check_finding *shared, bool has_one_cluster)
 {
@@ -97,7 +105,10 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 	page_end_block(page, PAGE_ITEM);
 }
 
-/* Omissions with one reason share a line. Says the earlier rules of it, if this row is its last. */
+/*
+ * Combines skipped rules that have the same reason into one line. If rows[at] is the last such row,
+ * writes the names of the earlier rules and returns true. Otherwise, returns false.
+ */
 static bool begin_omission(struct page *page, const struct check_row *rows, size_t count, size_t at)
 {
 	for (size_t i = 0; rows[at].rule && i < count; i++) {
@@ -153,7 +164,7 @@ static void put_heading(
 	page_toned_heading(page, tones[severity], severity_name(severity));
 }
 
-/* Puts the first of the rows, and those that have its rule and severity. Returns their number. */
+/* Writes the leading rows that have the same rule and severity, and returns how many there are. */
 static size_t put_rule(
     struct page *page, const struct check_row *rows, size_t left, bool has_one_cluster)
 {
@@ -181,7 +192,10 @@ static size_t put_rule(
 	return count;
 }
 
-/* The worst come first, but last on a screen, where the end stays in view. */
+/*
+ * Writes the most severe findings first. On a terminal the order is reversed, because the end of
+ * the output is what remains visible.
+ */
 static void put_findings(struct page *page, const struct check_result *result)
 {
 	const struct check_row *found = result->rows[CHECK_FOUND];
@@ -219,7 +233,7 @@ void check_write_page(
 				  : "Cluster check (simulated account)",
 	    out);
 	page.width = page.is_screen ? page.width : SCREEN_COLUMNS;
-	/* A document is read from its top, and a terminal shows the end. */
+	/* Markdown and HTML start with the summary. Text output ends with it instead. */
 	if (page.form != PAGE_TEXT) {
 		page_put(&page, PAGE_NOTE, "%s", time_format(report->now, "%F %R UTC", date));
 		page_say(&page, "%s", result->verdict);

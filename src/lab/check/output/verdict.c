@@ -1,24 +1,29 @@
-/* Sets aside the findings that the ignore file names, and judges the others. */
+/* Applies the ignore file to the findings, and decides whether the check passed. */
 #include "lab/check-output.h"
 
 #include "base/array.h"
 #include "base/plural.h"
 #include "base/text.h"
 
-/* Entries are looked up in a sorted index, because a file may have one for each key. */
+/*
+ * An entry in the sorted index of the ignore file. The index keeps lookups fast when the file lists
+ * thousands of keys.
+ */
 struct spelling {
-	const char *text; /* first, for compare_texts */
+	const char *text; /* This must be the first field, because compare_texts() sorts by it. */
 	struct check_ignore *entry;
 };
 
-/* "" stands for any cluster. */
+/* Returns true if two cluster IDs match. An empty ID matches any cluster. */
 static bool overlap(const char *cluster_id, const char *other)
 {
 	return *cluster_id == '\0' || *other == '\0' || strcmp(cluster_id, other) == 0;
 }
 
-/* Marks each entry that matches as used. Returns the reason of the most specific one that accepts
- * the severity, or NULL. */
+/*
+ * Marks each ignore file entry that matches the finding as used. Returns the reason from the most
+ * specific entry that covers the finding's severity, or NULL if the finding isn't ignored.
+ */
 static const char *match(const struct check_finding *finding, struct spelling *index, size_t count)
 {
 	const char *const texts[] = {"*", finding->label, finding->name, finding->subject};
@@ -161,7 +166,10 @@ int check_conclude(
 			? entry->subject
 			: entry->cluster_id;
 
-		/* With cluster_id, an entry that names no cluster may be for another one. */
+		/*
+		 * If only one cluster was checked, an entry without a cluster ID might be needed
+		 * for another cluster, so don't mark it as stale.
+		 */
 		if (!entry->is_used && (!cluster_id || overlap(own, cluster_id)))
 			add(result, CHECK_UNUSED,
 			    (struct check_row){check_rules[entry->rule].name, entry->cluster_id,

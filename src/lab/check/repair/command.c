@@ -1,11 +1,14 @@
-/* Who can run a command of cloudhsm-cli, where, and with what before it. */
+/*
+ * Builds repair commands. This file decides which user can run a cloudhsm-cli command, whether it
+ * needs an interactive session, and which steps must come first.
+ */
 #include "lab/check/repair/repair.h"
 
 #include "base/error.h"
 
 #include <string.h>
 
-/* A token ends with its login, so a single command cannot use one. */
+/* A quorum token expires when its user logs out, so it works only in an interactive session. */
 #define NEEDS_APPROVAL                                                                             \
 	" The operation requires quorum approval, so enter the command in an interactive session " \
 	"and add --approval."
@@ -95,7 +98,7 @@ void repair_prepare(struct checker *checker)
 		context->obstacle = "First replace the HSMs that are causing the lockout.";
 }
 
-/* Who runs it */
+/* Choosing the user who runs a command */
 
 static bool must_wait(struct checker *checker, const char *obstacle)
 {
@@ -125,7 +128,11 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 		return must_wait(checker, checker->repairs.obstacle);
 	if (needs_session && checker->repairs.has_faults)
 		return must_wait(checker, CLEAR_FAULTS_FIRST);
-	/* After a join, the repairs of the client's only cluster would need --cluster-id. */
+	/*
+	 * Don't add a second cluster to the client's configuration automatically, because the
+	 * repair commands for the first cluster would then need --cluster-id. An interactive
+	 * session can't run 'localhsm join' either.
+	 */
 	if ((needs_session || checker->cluster->client_has_others) && must_join(checker->cluster))
 		return must_wait(checker, JOIN_FIRST);
 	advise(checker, " Run the command as %s.%s", who,
@@ -173,7 +180,10 @@ bool by_admin(struct checker *checker, enum quorum_service service)
 	return true;
 }
 
-/* The client must also find the key on enough HSMs, unless its deletion is being finished. */
+/*
+ * Returns advice about a problem that prevents the owner from changing the key, or NULL. The key
+ * must exist on enough HSMs, unless the repair finishes deleting it.
+ */
 static const char *find_key_obstacle(const struct inventory *cluster, const struct key_record *key,
     const struct inventory_user *owner)
 {
@@ -216,7 +226,7 @@ bool by_owner(struct checker *checker, const struct key_record *key, bool is_gua
 						       : NULL);
 }
 
-/* Steps */
+/* Adding steps to a command */
 
 bool begin_cli_step(struct checker *checker)
 {
@@ -239,7 +249,10 @@ void name_region(struct checker *checker)
 		quoted_append_words(&checker->command, "--region", checker->cluster->region);
 }
 
-/* Each of many keys can have this step, and only the value may need quotes. */
+/*
+ * This function can run for thousands of keys, so it saves time by quoting only the value. The
+ * other words never need quotes.
+ */
 void step_key(
     struct checker *checker, const struct key_record *key, const char *attribute, const char *value)
 {
@@ -260,7 +273,7 @@ void step_key(
 	name_cluster(checker);
 }
 
-/* Repairs that several findings share */
+/* Repairs that are shared by several findings */
 
 void repair_save(struct checker *checker, struct pool *pool, struct spread *spread)
 {

@@ -1,4 +1,4 @@
-/* Repairs by adding an HSM, or as the last resort by replacing some. */
+/* Builds the repair commands that add an HSM or, as a last resort, replace HSMs. */
 #include "lab/check/repair/repair.h"
 
 #include "base/plural.h"
@@ -6,7 +6,10 @@
 
 #include <string.h>
 
-/* Of what a replacement destroys. With more, the command is not printed. */
+/*
+ * The maximum number of users and keys that are listed when advising a replacement. No command is
+ * offered if the replacement would delete more than can be listed.
+ */
 #define NAMES_MAX 20
 
 void repair_by_waiting(struct checker *checker)
@@ -19,9 +22,12 @@ void repair_by_waiting(struct checker *checker)
 		step_localhsm(checker, "clock", "advance", "--by", "30m");
 }
 
-/* A new HSM */
+/* Adding an HSM */
 
-/* An HSM misses for good what changes while it is being created, so no other command may start. */
+/*
+ * Adds steps that wait until the new HSMs are active. An HSM permanently misses changes that are
+ * made while it is being created, so the next repair must not start earlier.
+ */
 static void await_new_hsms(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -59,7 +65,10 @@ static const char *choose_zone(const struct inventory *cluster)
 	return zone;
 }
 
-/* The first HSM is filled from the newest backup that is READY. */
+/*
+ * Returns the reason why adding an HSM is unsafe now, or NULL. If the cluster has no HSM, the new
+ * one is initialized from the newest READY backup.
+ */
 static const char *find_objection(const struct inventory *cluster)
 {
 	const struct inventory_backups *backups = &cluster->backups;
@@ -101,7 +110,7 @@ static bool fits_quotas(const struct inventory *cluster, uint64_t added)
 	       cluster->quotas.used_in_region + added <= cluster->quotas.per_region;
 }
 
-/* Returns true if the quotas allow one more HSM. Otherwise, it adds the reason to the advice. */
+/* Returns true if the quotas allow one more HSM. Otherwise, adds the reason to the advice. */
 static bool has_quota(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -172,7 +181,7 @@ void repair_by_new_hsm(struct checker *checker)
 		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
 }
 
-/* What goes with some HSMs */
+/* Determining what would be lost if HSMs were deleted */
 
 struct name_list {
 	struct bytes text;
@@ -180,9 +189,11 @@ struct name_list {
 };
 
 struct casualties {
-	struct name_list losses;    /* no other HSM has these */
-	struct name_list leftovers; /* the other HSMs have deleted these */
-	struct name_list effects;   /* complete sentences about what else would stop working */
+	struct name_list losses; /* Users, keys, and changes that no remaining HSM has. */
+	/* Users and keys that were already deleted from the remaining HSMs. */
+	struct name_list leftovers;
+	/* Complete sentences that describe what else would stop working. */
+	struct name_list effects;
 };
 
 /* Counts one more item, and returns true if the list is still short enough to show it. */
@@ -196,7 +207,10 @@ static size_t count_losses(const struct casualties *casualties)
 	return casualties->losses.count + casualties->effects.count;
 }
 
-/* Adds a phrase such as "user alice". The name is a key's reference and label if key isn't NULL. */
+/*
+ * Appends a phrase such as "user alice" to the list. If 'key' isn't NULL, the key's reference and
+ * label are used instead of 'name'.
+ */
 static void add_name(
     struct name_list *names, const char *what, const char *name, const struct key_record *key)
 {
@@ -210,7 +224,10 @@ static void add_name(
 		bytes_append_format(&names->text, " (%s)", key->label);
 }
 
-/* is_alike: each of the doomed HSMs has it as one of the survivors does. */
+/*
+ * Records what would happen to one user or key if only the HSMs in 'survivors' remained. 'is_alike'
+ * is true if every copy that would be deleted matches a copy on a remaining HSM.
+ */
 static void weigh(struct casualties *casualties, const struct spread *spread, uint64_t survivors,
     bool is_alike, const char *name, const struct key_record *key)
 {
@@ -266,7 +283,10 @@ static void weigh_policies(
 		    " If you delete those HSMs now, mutual TLS will no longer be enforced.");
 }
 
-/* What works only through the doomed HSMs, although the others have its last change. */
+/*
+ * Records the KMS logins, KMS keys, and key quorums that would stop working if only the HSMs in
+ * 'survivors' remained.
+ */
 static void weigh_uses(
     const struct inventory *cluster, uint64_t survivors, struct name_list *effects)
 {
@@ -300,7 +320,10 @@ static void weigh_uses(
 	}
 }
 
-/* The caller calls casualties_done. */
+/*
+ * Determines what would be lost if only the HSMs in 'survivors' remained. Free the result with
+ * impact_done().
+ */
 static struct casualties find_casualties(const struct inventory *cluster, uint64_t survivors)
 {
 	struct casualties casualties = {{BYTES_INIT, 0}, {BYTES_INIT, 0}, {BYTES_INIT, 0}};
@@ -331,9 +354,12 @@ static void casualties_done(struct checker *checker, struct casualties *casualti
 	bytes_done(&casualties->effects.text);
 }
 
-/* Which HSMs to replace */
+/* Choosing the HSMs to replace */
 
-/* Takes these survivors if they lose less than the best so far, or as little with fewer HSMs. */
+/*
+ * Chooses to keep the HSMs in 'survivors' if that loses less data than the best choice so far. In a
+ * tie, the choice that replaces fewer HSMs wins.
+ */
 static void consider(struct checker *checker, uint64_t survivors, size_t *fewest_losses)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -362,7 +388,10 @@ static void consider_if_manageable(
 		consider(checker, survivors, fewest_losses);
 }
 
-/* Whether users can be managed again after a registration, an own password, or a lower value. */
+/*
+ * Returns true if admins can regain control without replacing HSMs, for example by registering a
+ * signing key, resetting their own password, or lowering a quorum value.
+ */
 static bool has_milder_repair(const struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -394,7 +423,9 @@ static void find_survivors(struct checker *checker, size_t *fewest_losses)
 	}
 }
 
-/* With realistic lag, a deleted HSM still counts toward the quotas when its replacement is created.
+/*
+ * With realistic delays enabled, a deleted HSM still counts toward the quotas while its replacement
+ * is created.
  */
 static bool replacement_fits_quotas(const struct inventory *cluster, uint64_t doomed)
 {
@@ -413,7 +444,10 @@ void repair_find_doomed(struct checker *checker)
 		consider(checker, cluster->serving & ~closed_hsms(cluster), &fewest_losses);
 	else if (!has_milder_repair(checker))
 		find_survivors(checker, &fewest_losses);
-	/* The others must be there to stay, and no HSM may be on its way. */
+	/*
+	 * A replacement is safe only if the cluster is stable, with no injected faults and no HSM
+	 * being created or deleted.
+	 */
 	if (context->has_faults || cluster->state != CLUSTER_ACTIVE ||
 	    !replacement_fits_quotas(cluster, context->doomed) ||
 	    count_hsms(cluster->serving) < cluster->n_hsms ||
@@ -422,7 +456,7 @@ void repair_find_doomed(struct checker *checker)
 		context->is_replacement_safe = false;
 }
 
-/* The replacement */
+/* Replacing HSMs */
 
 static void replace_hsms(struct checker *checker, uint64_t doomed)
 {

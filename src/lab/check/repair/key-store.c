@@ -1,11 +1,14 @@
-/* Repairs the login of KMS: kmsuser's password, and the key store that must be told it. */
+/*
+ * Builds the repair that lets KMS log in again, by resetting the password for kmsuser and passing
+ * the new password to the key store.
+ */
 #include "lab/check/repair/repair.h"
 
 #include "localhsm/api-kms.h"
 
 #include <string.h>
 
-/* KMS replaces it when it connects, so nobody needs to know it. */
+/* The password can be random, because KMS replaces it as soon as the key store connects. */
 #define MAKE_PASSWORD "password=$(openssl rand -hex 16)"
 #define NEEDS_ADMIN                                                                                \
 	"(test \"$CLOUDHSM_ROLE\" = admin || ! echo Export CLOUDHSM_ROLE=admin first >&2)"
@@ -28,13 +31,16 @@ static void step_password(struct checker *checker, const char *command)
 	bytes_append_text(&checker->command, PASSWORD);
 }
 
-/* Run twice, the line fails only before it has disconnected the store. */
+/*
+ * Adds the steps that reset the password. If the command is run a second time and fails, it does so
+ * before it disconnects the key store.
+ */
 static void write_steps(struct checker *checker, const struct inventory_user *user, bool connects)
 {
 	const struct listed_key_store *store = checker->cluster->key_stores;
 	const bool is_disconnected = strcmp(store->state, "DISCONNECTED") == 0;
 
-	/* The store must stay connected unless an admin's login works. */
+	/* Verify that an admin can log in before disconnecting the key store. */
 	if (!is_disconnected) {
 		step_cli(checker, "quorum", "token-sign", "list");
 		bytes_append_text(steps_next(&checker->command), " " NEEDS_ADMIN);
@@ -56,7 +62,7 @@ static void write_steps(struct checker *checker, const struct inventory_user *us
 		    checker, "kms", "connect-custom-key-store", "--custom-key-store-id", store->id);
 }
 
-/* Why no single line can do it, or NULL. */
+/* Returns the reason why the repair can't be done in a single command, or NULL if it can. */
 static const char *find_objection(const struct checker *checker, const struct inventory_user *user)
 {
 	const struct inventory *cluster = checker->cluster;

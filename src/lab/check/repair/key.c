@@ -1,4 +1,4 @@
-/* Repairs a key by repeating the change that some HSMs missed. */
+/* Builds the repair for an inconsistent key, which repeats the change that some HSMs missed. */
 #include "lab/check/repair/repair.h"
 
 #include "base/array.h"
@@ -6,7 +6,10 @@
 
 #include <string.h>
 
-/* These change in one direction only, so all HSMs must get their final value. */
+/*
+ * These attributes can change in only one direction, so a repair must set the final value on all
+ * HSMs.
+ */
 #define ENDS_FALSE (ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE))
 #define ENDS_TRUE ATTRIBUTE(WRAP_WITH_TRUSTED)
 
@@ -32,7 +35,7 @@ static void advise_frozen(struct checker *checker, const struct spread *spread)
 	    hsm_names(checker, spread->is_deleted ? spread->held_by : outdated));
 }
 
-/* Missing keys */
+/* Keys that are missing from some HSMs */
 
 static bool is_used_by_kms(struct checker *checker, const struct key_record *key)
 {
@@ -46,7 +49,10 @@ static bool is_used_by_kms(struct checker *checker, const struct key_record *key
 	return user != NULL;
 }
 
-/* Some HSMs may have refused the deletion, because the key is not destroyable there. */
+/*
+ * Deletes the key from the HSMs that still have it. If 'destroyable' is false on one of those HSMs,
+ * the repair first sets it to true.
+ */
 static void finish_deletion(
     struct checker *checker, const struct key_record *key, const struct spread *spread)
 {
@@ -66,7 +72,10 @@ static void finish_deletion(
 	if (is_used_by_kms(checker, key))
 		return;
 	advise(checker, " Delete the key again.");
-	/* configure-cli changes only a configuration that has this cluster and no other. */
+	/*
+	 * configure-cli can disable the key availability check only if this is the only cluster in
+	 * the configuration.
+	 */
 	if (is_alone &&
 	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,
@@ -91,7 +100,10 @@ static void finish_deletion(
 		steps_finally(&checker->command, "configure-cli --enable-key-availability-check");
 }
 
-/* The first of the key's owner and sharees who is no crypto user on some of these HSMs, or NULL. */
+/*
+ * Returns the name of the key's owner or a shared user who is missing from an HSM in 'hsms', or
+ * NULL if they all exist.
+ */
 static const char *find_missing_user(
     const struct inventory *cluster, const struct key_record *key, uint64_t hsms)
 {
@@ -126,7 +138,7 @@ static void await_copy(
 	}
 }
 
-/* Keys that differ */
+/* Keys that differ between HSMs */
 
 static void set_attribute(struct checker *checker, const struct key_record *key,
     const struct key_view *model, enum key_attribute attribute)
@@ -151,7 +163,10 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 	bytes_done(&value);
 }
 
-/* Of the shares that the model has, or of those that it lacks. Returns how many differ. */
+/*
+ * Counts the users with whom the key is shared on only some HSMs. If 'are_shared' is true, counts
+ * those who have access on the HSM 'model'. Otherwise, counts those who don't.
+ */
 static size_t count_shares(const struct spread *spread, uint64_t model, bool are_shared)
 {
 	size_t count = 0;
@@ -187,14 +202,21 @@ static void set_shares(
 	}
 }
 
-/* A quorum needs its new users before it loses old ones; otherwise the limit of sharees counts. */
+/*
+ * Adds the steps that make every copy of the key match 'model'. If the key has a quorum, users are
+ * added before others are removed, so that the quorum can still be met. Otherwise, users are
+ * removed first, to stay within the limit on shared users.
+ */
 static void repeat_changes(struct checker *checker, const struct key_record *key,
     const struct key_view *model, uint64_t model_hsm)
 {
 	const bool has_quorum = key->manage_quorum >= QUORUM_MIN || key->use_quorum >= QUORUM_MIN;
 	const uint64_t attributes = differing(spread_of(checker->cluster, key));
 
-	/* An admin sets trusted, and the owner all else: one line cannot do both. */
+	/*
+	 * Only an admin can set 'trusted', and only the owner can set the other attributes, so a
+	 * single command can't do both.
+	 */
 	if (attributes & ATTRIBUTE(TRUSTED)) {
 		if (by_admin(checker, QUORUM_SERVICES))
 			set_attribute(checker, key, model, ATTR_TRUSTED);
@@ -212,7 +234,10 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 		set_attribute(checker, key, model, ATTR_MODIFIABLE);
 }
 
-/* Whether the key's quorum is met on some HSM, and would not be with the users of the model. */
+/*
+ * Returns true if the key's quorum can be met now, but couldn't be met if every HSM had the same
+ * shared users as the HSM 'model'.
+ */
 static bool ends_quorum(
     const struct inventory *cluster, const struct key_record *key, uint64_t model)
 {
@@ -224,7 +249,10 @@ static bool ends_quorum(
 	       then.lasting < then.value;
 }
 
-/* Advises and returns false unless it is clear, and safe, to make the key as the model has it. */
+/*
+ * Returns true if it is safe to make every copy of the key match the copy on the HSM 'model'.
+ * Otherwise, adds the reason to the advice.
+ */
 static bool can_even_out(struct checker *checker, const struct key_record *key, uint64_t model)
 {
 	const struct spread *spread = spread_of(checker->cluster, key);
@@ -232,7 +260,10 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 	const size_t shares =
 	    count_shares(spread, model, true) + count_shares(spread, model, false);
 	const size_t choices = shares + count_hsms(attributes & ~(ENDS_FALSE | ENDS_TRUE));
-	/* With more differences than the model has newer changes, it lacks an older one. */
+	/*
+	 * If there are more differences than recent changes, then the HSM with the newest copy has
+	 * itself missed an older change.
+	 */
 	const bool is_model_behind =
 	    spread->is_tangled && shares + count_hsms(attributes) > spread->n_missed;
 	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
@@ -263,7 +294,7 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 	return false;
 }
 
-/* Every HSM has the key. */
+/* Builds the repair for a key that exists on every HSM but differs between them. */
 static int even_out(struct checker *checker, const struct key_record *key,
     const struct spread *spread, struct error *err)
 {

@@ -1,4 +1,7 @@
-/* Repairs a quorum value by repeating the change that some HSMs missed. */
+/*
+ * Builds the repair for an inconsistent quorum value, which repeats the change that some HSMs
+ * missed.
+ */
 #include "lab/check/repair/repair.h"
 
 #include <string.h>
@@ -18,8 +21,10 @@ bool has_user_repairs(const struct checker *checker)
 		   strcmp(cluster->key_stores->state, "CONNECTED") != 0);
 }
 
-/* AWS refuses a value of the service user that is above that of the service quorum, unless that
- * is 1. */
+/*
+ * Returns true if AWS would allow the service's most recent quorum value to be set again. The value
+ * for the 'user' service can't exceed the value for the 'quorum' service, unless the latter is 1.
+ */
 static bool keeps_order(const struct inventory *cluster, enum quorum_service service)
 {
 	for (size_t i = 0; service != QUORUM_CLUSTER && i < cluster->n_hsms; i++) {
@@ -43,7 +48,7 @@ static size_t count_admins_on_all(const struct inventory *cluster)
 	return count;
 }
 
-/* Why the last value of a service cannot be set again now, or NULL. */
+/* Returns the reason why the service's most recent quorum value can't be set again now, or NULL. */
 static const char *find_objection(const struct checker *checker, enum quorum_service service)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -67,7 +72,10 @@ static const char *find_objection(const struct checker *checker, enum quorum_ser
 	return NULL;
 }
 
-/* Each value bears on the command for the next, so a check offers one. */
+/*
+ * Chooses the one service whose quorum value is repaired in this run. Changing one value can affect
+ * the approvals that the next change needs.
+ */
 static enum quorum_service choose_service(const struct checker *checker)
 {
 	enum quorum_service chosen = QUORUM_SERVICES;

@@ -1,7 +1,9 @@
 /*
- * Writes the advice and the command of the finding at hand. A command must work for the user whom
- * it names, and be safe in any order with all others of the check. Where it would not be, the
- * advice says what comes first, and the command waits for the next check.
+ * Declares the functions that add advice and a repair command to the current finding.
+ *
+ * A repair command must work for the user that it names, and must be safe to run in any order with
+ * the other commands in the report. If that isn't possible, the finding has no command, and its
+ * advice says what to fix first.
  */
 #ifndef LOCALHSM_LAB_CHECK_REPAIR_REPAIR_H
 #define LOCALHSM_LAB_CHECK_REPAIR_REPAIR_H
@@ -19,20 +21,25 @@
 #define JOIN_FIRST "First add the cluster to this host's configuration with 'localhsm join'."
 #define AWAIT_MIGRATION "First wait for the migration that is in progress to finish."
 
-/* command.c */
-
-/* Before any other of these functions. */
+/* Fills in 'checker->repairs'. Call this before any other function in this header. */
 void repair_prepare(struct checker *checker);
 /*
- * Each advises who runs the steps of cloudhsm-cli that follow, or else what is in the way. It
- * returns whether steps may follow. service QUORUM_SERVICES: no quorum guards them.
+ * These functions choose the user who runs the cloudhsm-cli steps that follow, and name that user
+ * in the advice. If something blocks the repair, they explain it and return false, and the caller
+ * must not add steps. Pass QUORUM_SERVICES as 'service' if the operation never requires a quorum.
  */
 bool by_admin(struct checker *checker, enum quorum_service service);
 bool by_owner(struct checker *checker, const struct key_record *key, bool is_guarded);
-/* The same for a user who is known to be able. approval may be NULL. */
+/*
+ * Works like repair_run_as_admin(), for a user who is known to be able to log in. 'approval' is the
+ * name of the quorum service that must approve the operation, or NULL.
+ */
 bool by_user(struct checker *checker, const struct inventory_user *user, const char *approval);
 
-/* Add a step to the command. These name the cluster; the control plane may be AWS's. */
+/*
+ * These macros append a step to the repair command. step_cli() adds --cluster-id if needed.
+ * step_api() calls the AWS CLI for a real cluster, and localhsm for a simulated one.
+ */
 #define step_cli(checker, ...)                                                                     \
 	(begin_cli_step(checker)                                                                   \
 		? (quoted_append_words(&(checker)->command, __VA_ARGS__), name_cluster(checker))   \
@@ -42,43 +49,68 @@ bool by_user(struct checker *checker, const struct inventory_user *user, const c
 	     __VA_ARGS__),                                                                         \
 	    name_region(checker))
 #define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
-/* Returns false if the step must wait: a token approves one line of a session. */
+/*
+ * Starts a cloudhsm-cli step. Returns false if the step must wait for the next check, because a
+ * repair that needs an interactive session can have only one step.
+ */
 bool begin_cli_step(struct checker *checker);
 void name_cluster(struct checker *checker);
 void name_region(struct checker *checker);
-/* Sets an attribute of a key. attribute NULL: deletes the key. */
+/*
+ * Adds a step that sets an attribute of the key. If 'attribute' is NULL, the step deletes the key.
+ */
 void step_key(struct checker *checker, const struct key_record *key, const char *attribute,
     const char *value);
-/* Moves what was written to the spread, and from it to the finding. */
+/*
+ * repair_save() moves the current advice and command into 'spread', and repair_load() copies them
+ * back into the current finding.
+ */
 void repair_save(struct checker *checker, struct pool *pool, struct spread *spread);
 void repair_load(struct checker *checker, const struct spread *spread);
 
-/* user.c: the one repair of a user who is locked or inconsistent. */
+/*
+ * Adds the repair for a locked or inconsistent user. The current finding must not have any advice
+ * yet.
+ */
 void repair_user(struct checker *checker, const struct inventory_user *user);
-/* Finds the helper and the patient. */
+/*
+ * If no admin can log in to all HSMs, looks for an admin who can still repair another admin's
+ * account.
+ */
 void repair_find_helper(struct checker *checker);
 
-/* key.c: of a key of an estate on which the HSMs disagree. */
+/* Adds the repair for the inconsistent key at 'index'. The cluster must be simulated. */
 MUST_CHECK int repair_key(struct checker *checker, size_t index, struct error *err);
 
-/* policy.c: of a quorum value on which the HSMs of an estate disagree. */
+/* Adds the repair for a quorum value that differs between the HSMs of a simulated cluster. */
 void repair_quorum_value(struct checker *checker, enum quorum_service service);
-/* Whether a user's repair may be offered, which a quorum that comes or goes would upset. */
+/*
+ * Returns true if the report might contain a repair command for a user. Turning a quorum on or off
+ * would make such a command fail.
+ */
 bool has_user_repairs(const struct checker *checker);
 
-/* hsm.c */
 void repair_by_waiting(struct checker *checker);
 void repair_by_new_hsm(struct checker *checker);
-/* Finds the doomed HSMs. */
+/*
+ * Chooses the HSMs that must be replaced to end a lockout, and decides whether replacing them is
+ * safe.
+ */
 void repair_find_doomed(struct checker *checker);
-/* For a lock-out that no admin can end. */
+/*
+ * Adds the advice for a lockout that no admin can fix, which is to replace HSMs or restore a
+ * backup.
+ */
 void repair_by_replacement(struct checker *checker);
 
-/* key-store.c */
-
-/* Whether the user is the one that the cluster's key store logs in as. */
+/*
+ * Returns true if the cluster has a KMS key store and 'username' is the user that KMS logs in as.
+ */
 bool is_held_by_kms(const struct inventory *cluster, const char *username);
-/* Gives that user a new password, and tells KMS. connects: also a store that is disconnected. */
+/*
+ * Adds the repair that resets the password for kmsuser and passes it to KMS. A key store that is
+ * already disconnected is connected afterward only if 'connects' is true.
+ */
 void repair_kms_login(struct checker *checker, bool connects);
 
 #endif

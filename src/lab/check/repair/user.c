@@ -1,4 +1,4 @@
-/* Repairs a user who is locked, or by repeating the change that some HSMs missed. */
+/* Builds the repair for a user who is locked, or whose account differs between HSMs. */
 #include "lab/check/repair/repair.h"
 
 #include "localhsm/api-kms.h"
@@ -9,7 +9,10 @@
 	step_cli(checker, "user", command, "--username", (user)->name, "--role",                   \
 	    user_role_name((user)->role))
 
-/* Says so if the user's registration is needed for a quorum that works. */
+/*
+ * Returns true, and explains why in the advice, if a working quorum depends on the user's signing
+ * key.
+ */
 static bool is_indispensable(struct checker *checker, const struct inventory_user *user)
 {
 	const char *service = service_that_needs(checker->cluster, user);
@@ -32,9 +35,12 @@ static bool is_indispensable(struct checker *checker, const struct inventory_use
 	return true;
 }
 
-/* An admin helps another, when none can log in to all HSMs */
+/* Repairs in which one admin restores another, because no admin can log in to all HSMs */
 
-/* The helper logs in where the patient is missing. */
+/*
+ * Returns true if the admin 'helper' can log in to the HSMs from which the admin 'helped' is
+ * missing.
+ */
 static bool can_create(const struct inventory_user *helper, const struct inventory_user *patient)
 {
 	const uint64_t missing_on = patient->spread.missing_on;
@@ -44,7 +50,10 @@ static bool can_create(const struct inventory_user *helper, const struct invento
 	       logs_in_on(helper, ROLE_ADMIN, missing_on | helper->spread.held_by);
 }
 
-/* The helper logs in while the HSMs that have locked it are out of reach. */
+/*
+ * Returns true if the admin 'helper' can unlock the admin 'helped'. The helper logs in while the
+ * HSMs on which the helper is locked are made unreachable.
+ */
 static bool can_unlock(const struct inventory *cluster, const struct inventory_user *helper,
     const struct inventory_user *patient)
 {
@@ -119,7 +128,7 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 	bytes_done(&undo);
 }
 
-/* A user whom some HSMs lack */
+/* Users who are missing from some HSMs */
 
 static const struct key_record *find_own_key(
     const struct inventory *cluster, const struct inventory_user *user)
@@ -173,9 +182,12 @@ static void repair_missing(struct checker *checker, const struct inventory_user 
 		advise(checker, " " NEXT_CHECK);
 }
 
-/* A user whom all HSMs have */
+/* Users who exist on all HSMs */
 
-/* Also ends the registrations that the user's newest state lacks. */
+/*
+ * Adds a step that changes the user's password. The step also removes an MFA key or signing key
+ * that the newest copy of the account doesn't have.
+ */
 static void step_password(struct checker *checker, const struct inventory_user *user)
 {
 	const uint64_t registered_on = user->quorum_on & ~user->mfa_on;
@@ -188,7 +200,10 @@ static void step_password(struct checker *checker, const struct inventory_user *
 		quoted_append_words(&checker->command, "--deregister-quorum", "true");
 }
 
-/* Without a quorum, and without another admin. A login reaches the HSMs that take its password. */
+/*
+ * Lets an admin reset their own password, which needs neither a quorum nor another admin. Each
+ * login reaches only the HSMs that accept its password, so the command might have to be repeated.
+ */
 static void repair_own_password(struct checker *checker, const struct inventory_user *user)
 {
 	advise(checker,
@@ -285,7 +300,7 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 		repair_present(checker, user);
 }
 
-/* Each key of a user can have a finding with this repair. */
+/* The repair is cached, because every key that the user owns can have a finding that needs it. */
 void repair_user(struct checker *checker, const struct inventory_user *user)
 {
 	struct spread *kept = &checker->repairs.of_users[user - checker->cluster->users];

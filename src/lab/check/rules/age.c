@@ -1,11 +1,14 @@
-/* Rules about hardware, algorithms and certificates whose time is over. */
+/*
+ * Implements the rules about deprecated HSM types, deprecated algorithms, and expiring
+ * certificates.
+ */
 #include "lab/check/checker.h"
 
 #include "base/time.h"
 #include "localhsm/hsm-rules.h"
 
 #define EXPIRY_NOTICE (90 * USEC_PER_DAY)
-#define SECRET_BYTES_MIN 14 /* 112 bits */
+#define SECRET_BYTES_MIN 14 /* The minimum secure key length is 112 bits. */
 
 void rule_old_hsm_type(struct checker *checker)
 {

@@ -1,15 +1,21 @@
-/* Rules about what makes applications take the wrong key. */
+/*
+ * Implements the rules about duplicate key labels and IDs, which can make an application use the
+ * wrong key.
+ */
 #include "lab/check/checker.h"
 
 #include "base/array.h"
 
 #include <string.h>
 
-/* A key as one user sees it. All users see a public key, so its user is "". */
+/*
+ * A key together with one user who can see it. Public keys are visible to all users, so their
+ * 'user' is empty.
+ */
 struct sight {
 	const struct key_record *key;
 	const char *user;
-	const char *name; /* its label or its id */
+	const char *name; /* The key's label or ID, depending on the rule. */
 };
 
 static int by_name_and_user(const void *a, const void *b)
@@ -28,7 +34,10 @@ struct sights {
 	size_t count;
 };
 
-/* Returns the number of keys of which too little is known. */
+/*
+ * Adds an entry for each combination of a key and a user who can see it. Returns the number of keys
+ * that were skipped because data is missing.
+ */
 static size_t list_sights(
     const struct inventory *cluster, enum key_attribute attribute, struct sights *sights)
 {
@@ -55,7 +64,7 @@ static size_t list_sights(
 	return unknown;
 }
 
-/* For each key: a user who sees several like it, and how many. */
+/* Records that a user can see 'count' keys with the same class and the same label or ID. */
 struct clash {
 	const char *user;
 	size_t count;

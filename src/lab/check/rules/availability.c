@@ -1,4 +1,4 @@
-/* Rules about whether clients can use a cluster now. */
+/* Implements the rules that check whether clients can currently use a cluster. */
 #include "lab/check/repair/repair.h"
 
 #include <string.h>
@@ -153,7 +153,7 @@ void rule_hsm_fault(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
 		const bool *has = cluster->hsms[i].faults.has;
 
-		/* Its other faults go with an HSM that is replaced. */
+		/* A tampered HSM is replaced automatically, so don't report its other faults. */
 		for (unsigned kind = 0; kind < FAULT_KINDS; kind++) {
 			if (has[FAULT_TAMPER] ? kind == FAULT_TAMPER : has[kind])
 				judge_fault(checker, &cluster->hsms[i], (enum fault_kind)kind);

@@ -1,9 +1,12 @@
-/* Rules about whether a cluster could be made again if its HSMs were gone. */
+/* Implements the rules that check whether a cluster could be restored from a backup. */
 #include "lab/check/repair/repair.h"
 
 #include "base/time.h"
 
-/* AWS makes a backup every day. One more day keeps a late one from being an alarm. */
+/*
+ * AWS creates a backup every day. Allow an extra day, so that a late backup doesn't cause a
+ * warning.
+ */
 #define BACKUP_AGE_MAX (2 * USEC_PER_DAY)
 #define WEEK (7 * USEC_PER_DAY)
 #define RETENTION_DAYS_MIN 30
@@ -48,7 +51,10 @@ static void report_deletion(struct checker *checker)
 	step_api(checker, "cloudhsmv2", "restore-backup", "--backup-id", deleted->backup_id);
 }
 
-/* Its contents exist only in backups. */
+/*
+ * Checks the backups of a cluster that has no HSMs, and whose users and keys therefore exist only
+ * in backups.
+ */
 static void judge_without_hsms(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -115,7 +121,7 @@ void rule_backup_age(struct checker *checker)
 	const int64_t now = cluster->lists.saved_at > 0 ? cluster->lists.saved_at : cluster->now;
 	char date[TIME_TEXT_SIZE];
 
-	/* A cluster without HSMs does not change, and gets no backups. */
+	/* Skip a cluster without HSMs, because it doesn't change and gets no new backups. */
 	if (!shows_backups(checker) || !shows(checker, SHOWN_HSMS) || !has_hsms(cluster) ||
 	    now - (newest > cluster->created ? newest : cluster->created) <= BACKUP_AGE_MAX)
 		return;

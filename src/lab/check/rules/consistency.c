@@ -1,4 +1,7 @@
-/* Rules about HSMs that disagree, and about users who cannot work. */
+/*
+ * Implements the rules about differences between HSMs, locked users, and keys that their owners
+ * can't use.
+ */
 #include "lab/check/repair/repair.h"
 
 static void say_missing(struct checker *checker, const struct spread *spread)
@@ -7,7 +10,9 @@ static void say_missing(struct checker *checker, const struct spread *spread)
 		say(checker, " It is missing on %s.", hsm_names(checker, spread->missing_on));
 }
 
-/* Takes the repair that check_find_repairs has found. */
+/*
+ * Adds the repair that check_find_repairs() stored for the key, or general advice if there is none.
+ */
 static void load_key_repair(struct checker *checker, const struct spread *spread)
 {
 	if (spread->advice)
@@ -131,7 +136,10 @@ void rule_inconsistent_key(struct checker *checker)
 	}
 }
 
-/* The most HSMs among these that are sure to take one password of the user. */
+/*
+ * Returns the size of the largest group of HSMs in 'hsms' on which the user certainly has the same
+ * password.
+ */
 static size_t count_one_login(const struct inventory_user *user, uint64_t hsms)
 {
 	size_t most = user->same_password ? 0 : count_hsms(hsms);
@@ -211,7 +219,10 @@ void rule_locked_user(struct checker *checker)
 	}
 }
 
-/* A lock on an HSM that does not answer, or that refuses the client, stops no login yet. */
+/*
+ * Returns true if the crypto user can log in. A lock on an HSM that the client can't reach doesn't
+ * block the login.
+ */
 static bool can_log_in(const struct inventory *cluster, const struct inventory_user *user)
 {
 	return user && user->crypto_user_on != 0 && !(user->locked_on & reached_hsms(cluster));

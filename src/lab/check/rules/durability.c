@@ -1,4 +1,7 @@
-/* Rules about losing keys with an HSM or a zone, and about running out of room. */
+/*
+ * Implements the rules about surviving the loss of an HSM or an Availability Zone, and about key
+ * and user limits.
+ */
 #include "lab/check/repair/repair.h"
 
 #include "localhsm/hsm-rules.h"
@@ -7,7 +10,9 @@
 
 #define FULL_PERCENT 90
 
-/* 0 if the rule does not apply. */
+/*
+ * Returns the number of active HSMs, or 0 if the cluster isn't in service or its HSMs are unknown.
+ */
 static size_t count_active(struct checker *checker)
 {
 	return is_in_service(checker->cluster) && shows(checker, SHOWN_HSMS)
@@ -98,7 +103,7 @@ void rule_user_capacity(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	/* The appliance user takes a place, too. */
+	/* Add one for AWS's built-in appliance user, which also counts toward the limit. */
 	if (shows(checker, SHOWN_USERS | SHOWN_TYPE))
 		(void)found_full(
 		    checker, cluster->n_users + 1, hsm_limits(cluster->type)->users, "users");

@@ -1,11 +1,11 @@
-/* Rules about whether KMS works through the key store of a cluster. */
+/* Implements the rules that check whether KMS can use a cluster as a custom key store. */
 #include "lab/check/repair/repair.h"
 
 #include "localhsm/api-kms.h"
 
 #include <string.h>
 
-/* The cluster's key store if it is in that state, and otherwise NULL. */
+/* Returns the cluster's KMS key store if its connection state is 'state', and NULL otherwise. */
 static const struct listed_key_store *find_store(struct checker *checker, const char *state)
 {
 	const struct listed_key_store *store = checker->cluster->key_stores;
@@ -18,10 +18,11 @@ static const struct listed_key_store *find_store(struct checker *checker, const 
 	return strcmp(store->state, state) == 0 ? store : NULL;
 }
 
-/* Where KMS cannot log in, and why. */
+/* Describes the HSMs that KMS can't log in to, and the main reason why. */
 struct refusal {
 	uint64_t hsms;
-	const char *cause; /* A complete sentence, or NULL if KMS can log in to every HSM. */
+	/* The reason as a complete sentence, or NULL if KMS can log in to every HSM. */
+	const char *cause;
 };
 
 static void add_cause(struct refusal *refusal, uint64_t hsms, const char *cause)
@@ -31,7 +32,10 @@ static void add_cause(struct refusal *refusal, uint64_t hsms, const char *cause)
 	refusal->hsms |= hsms;
 }
 
-/* A lock on one HSM that KMS reaches ends every login. */
+/*
+ * Finds the HSMs that KMS can't log in to. If kmsuser is locked on any HSM that KMS can reach, the
+ * login fails on all HSMs.
+ */
 static struct refusal find_refusal(const struct inventory *cluster)
 {
 	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
@@ -65,7 +69,10 @@ static bool awaits_hsms(struct checker *checker)
 	return !has_hsms(checker->cluster);
 }
 
-/* A connection changes the password of kmsuser, so it must reach every HSM. */
+/*
+ * Adds the steps that connect the key store. Connecting changes the password for kmsuser, so every
+ * HSM must be able to accept the change.
+ */
 static void connect_store(struct checker *checker, const struct listed_key_store *store)
 {
 	const char *obstacle =
@@ -95,7 +102,9 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 	}
 	advise(checker, "Connect the key store, unless someone disconnected it on purpose to log "
 			"in as kmsuser.");
-	/* Lists do not show whether KMS still has the password. */
+	/*
+	 * A saved inventory doesn't show whether KMS has the current password, so always reset it.
+	 */
 	if (find_refusal(cluster).cause || cluster->is_from_lists) {
 		advise(checker, " ");
 		repair_kms_login(checker, true);
@@ -119,7 +128,7 @@ void rule_key_store(struct checker *checker)
 		advise(checker, "Wait for the key store to finish connecting or disconnecting.");
 }
 
-/* By the ConnectionErrorCode. */
+/* Explains each ConnectionErrorCode that KMS can report. The last entry matches any other code. */
 static const struct failure {
 	const char *code, *cause;
 	bool needs_password, needs_network;
@@ -279,7 +288,10 @@ void rule_kms_key(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const uint64_t admitting = answering_hsms(cluster) & ~find_refusal(cluster).hsms;
-	/* If no HSM admits KMS, that is a finding of the key store. */
+	/*
+	 * If KMS can't log in to any HSM, the key-store-broken rule reports that, so don't also
+	 * report every key.
+	 */
 	const uint64_t reached = admitting != 0 ? admitting : answering_hsms(cluster);
 
 	if (cluster->is_from_lists && cluster->n_key_stores > 0)

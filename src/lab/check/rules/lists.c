@@ -1,4 +1,4 @@
-/* Rules about lists that lack what they should show. */
+/* Implements the rules about a saved inventory that is damaged, out of date, or incomplete. */
 #include "lab/check/checker.h"
 
 #include "base/time.h"
@@ -6,7 +6,10 @@
 
 #include <string.h>
 
-/* Of one cluster. A broken file can have a gap for each key. */
+/*
+ * The maximum number of problems reported for each cluster. A damaged file can cause one for every
+ * key.
+ */
 #define GAPS_NAMED_MAX 10
 #define AGE_MAX (30 * USEC_PER_DAY)
 
@@ -20,7 +23,7 @@ static bool is_gap(
 	return strcmp(note->cluster_id, cluster->cluster_id) == 0;
 }
 
-/* The finding is also a gap of all rules. */
+/* Finishes a finding about a damaged file, and records that the damage might affect every rule. */
 static void end_damage(struct checker *checker)
 {
 	advise(checker, "Fix the cause of the error, and then collect the inventory again.");
@@ -61,7 +64,10 @@ void rule_old_list(struct checker *checker)
 {
 	const struct inventory_lists *lists = &checker->cluster->lists;
 	const int64_t saved = lists->saved_at != 0 ? lists->saved_at : lists->modified;
-	/* The cluster's own time can't be used here, because it follows the newest backup. */
+	/*
+	 * Don't use cluster->now here, because that value can be derived from the newest backup in
+	 * the inventory.
+	 */
 	const int64_t age = checker->report->now - saved;
 	char date[TIME_TEXT_SIZE];
 

@@ -1,4 +1,4 @@
-/* Rules about losing the admins of a cluster, which AWS cannot undo. */
+/* Implements the rules about losing admin access to a cluster, which AWS can't restore. */
 #include "lab/check/repair/repair.h"
 
 bool shows_admins(struct checker *checker, unsigned facts)
@@ -18,7 +18,10 @@ bool shows_admins(struct checker *checker, unsigned facts)
 	return true;
 }
 
-/* Of the admins whom all HSMs have, unlocked. *last may be NULL. */
+/*
+ * Counts the admins who exist and are unlocked on all HSMs. If 'last' isn't NULL, it receives the
+ * last such admin.
+ */
 static size_t count_admins(const struct inventory *cluster, const struct inventory_user **last)
 {
 	size_t count = 0;
@@ -38,7 +41,10 @@ static uint64_t refused_on(const struct inventory *cluster, const struct invento
 	return cluster->serving & (admin->locked_on | ~admin->admin_on);
 }
 
-/* The admin whom the fewest HSMs, but some, lack or have locked; or NULL. */
+/*
+ * Among the admins who are locked or missing on some HSMs, returns the one with the fewest affected
+ * HSMs. Returns NULL if there is no such admin.
+ */
 static const struct inventory_user *find_refused_admin(const struct inventory *cluster)
 {
 	const struct inventory_user *best = NULL;

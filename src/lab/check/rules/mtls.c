@@ -1,4 +1,4 @@
-/* Rules about mutual TLS, which can shut out every client. */
+/* Implements the rules about mutual TLS, which can lock out every client if it is misconfigured. */
 #include "lab/check/repair/repair.h"
 
 #define INSTALL_CERTIFICATE                                                                        \
@@ -29,7 +29,10 @@ uint64_t closed_hsms(const struct inventory *cluster)
 	return closed;
 }
 
-/* An HSM that has no anchor, and does not enforce mutual TLS, admits every client. */
+/*
+ * Returns true if one valid trust anchor is registered on every HSM that verifies client
+ * certificates. An HSM with no trust anchors accepts all clients, unless it enforces mutual TLS.
+ */
 static bool has_common_anchor(const struct inventory *cluster)
 {
 	uint64_t asking = cluster->mtls_enforced_on;
@@ -114,7 +117,9 @@ void rule_mtls_client(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *locked = find_hidden_lock(cluster, cluster->client_refused_on);
 
-	/* If an HSM has no valid trust anchor, no certificate would help. mtls-anchor reports that.
+	/*
+	 * Skip HSMs without a valid trust anchor, because no client certificate would help. The
+	 * mtls-anchor rule reports them.
 	 */
 	if (lacks_certificate(checker) || !(cluster->client_refused_on & ~closed_hsms(cluster)))
 		return;
@@ -139,7 +144,9 @@ void rule_mtls_client(struct checker *checker)
 static void judge_client_certificate(
     struct checker *checker, const char *kind, int64_t expires, const char *advice)
 {
-	/* If an expired certificate matters, the HSMs reject the client and mtls-client reports it.
+	/*
+	 * Skip a certificate that has already expired. If the HSMs reject it, the mtls-client rule
+	 * reports that.
 	 */
 	if (expires <= checker->cluster->now || !found_expiry(checker,
 						    pool_format(&checker->scratch, "%s in %s", kind,

@@ -1,4 +1,4 @@
-/* Rules about what a single user, or a stolen password, can do. */
+/* Implements the rules that limit the damage from a single malicious user or a stolen password. */
 #include "lab/check/repair/repair.h"
 
 #include "base/array.h"
@@ -28,7 +28,10 @@ void rule_no_quorum(struct checker *checker)
 		    "a smaller group of admins, because the quorum value for the 'quorum' service "
 		    "is only %u.",
 		    value, quorum[QUORUM_QUORUM]);
-	/* With fewer approvers, a quorum is the greater risk. */
+	/*
+	 * Don't offer to set a quorum unless there is a spare approver, because losing one admin
+	 * would then cause a lockout.
+	 */
 	if (approvers_for_value(checker->cluster, value).lasting <= value) {
 		advise(checker,
 		    "Have at least %u admins register a signing key. Then set the quorum values "
@@ -38,7 +41,10 @@ void rule_no_quorum(struct checker *checker)
 	}
 	advise(checker, "Set the quorum values for the 'user' and 'quorum' services. Enough admins "
 			"have already registered a signing key.");
-	/* The other commands of admins are written for the quorum as it is. */
+	/*
+	 * Setting a quorum would break the report's other repair commands, which don't request
+	 * approval.
+	 */
 	if (has_user_repairs(checker) || hsms_disagree(checker->cluster)) {
 		advise(checker, " First fix the reported problems with users and inconsistent "
 				"HSMs. " NEXT_CHECK);
@@ -53,7 +59,7 @@ void rule_no_quorum(struct checker *checker)
 	}
 }
 
-/* If user management has no quorum, no-quorum reports the larger problem instead. */
+/* If user management has no quorum, the no-quorum rule reports that larger problem instead. */
 void rule_no_mtls_quorum(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -91,9 +97,12 @@ void rule_admin_mfa(struct checker *checker)
 	}
 }
 
-/* Keys */
+/* Rules about key attributes */
 
-/* An attacker can choose the HSM, so an attribute counts if any of them has it. */
+/*
+ * Returns true if the attribute is true on any HSM. One HSM is enough, because an attacker can
+ * choose which HSM to use.
+ */
 static bool may_have(
     const struct inventory *cluster, const struct key_record *key, enum key_attribute attribute)
 {
@@ -117,7 +126,10 @@ static bool is_exportable(const struct inventory *cluster, const struct key_reco
 	return key->class != KEY_CLASS_PUBLIC && may_have(cluster, key, ATTR_EXTRACTABLE);
 }
 
-/* The halves of RSA pairs, by their modulus. Only those can wrap. */
+/*
+ * Returns the modulus of an RSA key, which identifies its key pair, or NULL for other keys. RSA is
+ * the only asymmetric algorithm that can wrap keys.
+ */
 
 static const char *modulus_of(const struct key_record *key)
 {
@@ -141,7 +153,10 @@ static void index_halves(struct checker *checker)
 
 typedef bool half_test(const struct checker *checker, const struct key_record *half);
 
-/* A key of the other class with the same modulus that passes the test, or NULL. */
+/*
+ * Returns a key that forms an RSA key pair with 'key' and satisfies test(), or NULL if there is
+ * none.
+ */
 static const struct key_record *find_half(
     struct checker *checker, const struct key_record *key, half_test *test)
 {
@@ -182,10 +197,13 @@ static bool has_finding(const struct checker *checker, const struct key_record *
 	return checker->has_finding[key - checker->cluster->keys];
 }
 
-/* Returns whether steps of the owner may follow. */
+/*
+ * Adds 'advice' to the finding if the key is modifiable. Returns true if the caller may also add a
+ * repair command.
+ */
 static bool advise_change(struct checker *checker, const struct key_record *key, const char *advice)
 {
-	/* Each of many keys can have advice that nobody has asked for. */
+	/* Skip advice that won't be shown, because a cluster can have thousands of keys. */
 	if (checker->severity < checker->least || checker->report->is_brief)
 		return false;
 	if (may_lack(checker->cluster, key, ATTR_MODIFIABLE) &&
@@ -202,7 +220,10 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
 	return true;
 }
 
-/* For a step that cannot be undone. Later ones on the key wait for it. */
+/*
+ * Returns true if an irreversible repair may be offered for the key. The key and its paired key
+ * must have no other findings, and the owner must be able to run the command.
+ */
 static bool is_last_repair(struct checker *checker, const struct key_record *key, bool is_guarded)
 {
 	if (has_finding(checker, key) || find_half(checker, key, has_finding)) {
@@ -216,8 +237,9 @@ static bool is_last_repair(struct checker *checker, const struct key_record *key
 }
 
 /*
- * Returns true if the key will certainly be able to wrap keys that have 'wrap-with-trusted'. It is
- * unconfirmed that AWS allows this for RSA keys, and a transport key is about to be deleted.
+ * Returns true if the key is certain to remain able to wrap keys that have 'wrap-with-trusted' set.
+ * RSA keys don't qualify, because it is unconfirmed that AWS allows them to. Temporary migration
+ * keys don't qualify, because they will be deleted.
  */
 static bool is_lasting_trusted_key(const struct inventory *cluster, const struct key_record *key)
 {
@@ -259,8 +281,8 @@ static void find_wrapping_keys(struct checker *checker)
 }
 
 /*
- * Returns true if setting 'wrap-with-trusted' leaves the key exportable with every wrapping key
- * that its owner has. Otherwise, it adds the reason to the advice.
+ * Returns true if the owner could still export the key with all existing wrapping keys after
+ * 'wrap-with-trusted' is set. Otherwise, adds the reason to the advice.
  */
 static bool keeps_exports_working(struct checker *checker, const struct key_record *key)
 {
@@ -309,8 +331,8 @@ void rule_extractable_key(struct checker *checker)
 }
 
 /*
- * There is no command for this finding. Turning off either attribute breaks the applications that
- * rely on it, and the cluster doesn't show which of the two they use.
+ * Reports a key that can both wrap and decrypt. The finding has no repair command, because the
+ * cluster doesn't show which of the two operations applications rely on.
  */
 static void report_usage(struct checker *checker, const struct key_record *key,
     const struct key_record *half, bool trusted)
@@ -340,14 +362,20 @@ static void report_usage(struct checker *checker, const struct key_record *key,
 	    "turning off the wrong attribute would break key exports or decryption.");
 }
 
-/* The finding is about the half that its repair changes. */
+/*
+ * Checks whether a key or key pair can both wrap and decrypt. For a key pair, the finding names the
+ * private key if the public key is trusted, and the public key otherwise.
+ */
 static void judge_usage(struct checker *checker, const struct key_record *key)
 {
 	const bool wraps = may_have(checker->cluster, key, ATTR_WRAP);
 	const struct key_record *half = NULL;
 
 	if (wraps && decrypts(checker, key)) {
-		/* KMS chooses the attributes of its keys, and wraps nothing with them. */
+		/*
+		 * Skip untrusted keys that belong to KMS, because KMS sets their attributes and
+		 * never wraps with them.
+		 */
 		if (is_trusted(checker, key) || !is_held_by_kms(checker->cluster, key->owner))
 			report_usage(checker, key, NULL, is_trusted(checker, key));
 		return;

@@ -1,9 +1,11 @@
-/* Rules about quorums of services and keys that lack approvers. */
+/* Implements the rules about service quorums and key quorums that have too few approvers. */
 #include "lab/check/repair/repair.h"
 
 #include "base/plural.h"
 
-/* Which of the rules applies to a quorum, or RULE_COUNT. */
+/*
+ * Returns the rule that reports this quorum's problem, or RULE_COUNT if the quorum has no problem.
+ */
 static enum rule_id judge(const struct approvers *approvers, bool is_of_key)
 {
 	if (approvers->value < QUORUM_MIN || approvers->ready > approvers->value)
@@ -15,7 +17,10 @@ static enum rule_id judge(const struct approvers *approvers, bool is_of_key)
 	return is_of_key ? RULE_KEY_QUORUM_NO_SPARE : RULE_QUORUM_NO_SPARE;
 }
 
-/* Describes the approvers that a quorum has. The operation is the subject of the first sentence. */
+/*
+ * Describes a quorum's approvers in the finding's message. 'operation' is used as the subject of
+ * the first sentence.
+ */
 static void explain(
     struct checker *checker, const char *operation, const struct approvers *approvers)
 {
@@ -46,7 +51,7 @@ static void explain(
 		say(checker, " Some HSMs don't accept approvals from user %s.", absent->name);
 }
 
-/* Returns whether it has advised the use of a user who is there already. */
+/* Advises how an existing user can become an approver. Returns false if no existing user can. */
 static bool advise_existing(struct checker *checker, const struct approvers *approvers)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -94,7 +99,10 @@ static void advise_service(struct checker *checker, enum quorum_service service)
 				"Then add more admins.");
 }
 
-/* Lists show the highest value. An HSM that missed an approver may have missed the quorum too. */
+/*
+ * Lowers the finding to a warning if the quorum might still be met. A saved inventory shows only
+ * the highest quorum value, and an HSM that is missing an approver might not enforce the quorum.
+ */
 static void allow_for_unguarded_hsms(struct checker *checker, enum quorum_service service)
 {
 	const struct approvers best =

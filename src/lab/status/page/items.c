@@ -1,4 +1,7 @@
-/* Users and keys: those that are inconsistent, and all. A file has the first of each. */
+/*
+ * Renders the status page's lists of users, keys, and inconsistencies. A served page is paginated,
+ * and a saved file contains only the start of each list.
+ */
 #include "lab/status/page/private.h"
 
 #include "base/plural.h"
@@ -33,7 +36,7 @@ struct status_query status_page_query(const struct status_page_options *options)
 	    .events = EVENTS};
 }
 
-/* Search and pages */
+/* Search and pagination */
 
 static bool limit_page(size_t *number, const struct status_list *list, size_t size)
 {
@@ -83,7 +86,10 @@ static void append_parameter(struct bytes *out, const char *name, const char *va
 	bytes_append_text(out, "&amp;");
 }
 
-/* A link that leads nowhere stays, so that it keeps the focus. */
+/*
+ * Writes a pagination link. A disabled link stays in the document, so that it keeps the keyboard
+ * focus.
+ */
 static void put_link(
     struct bytes *out, const char *text, const struct status_page_session *to, bool leads)
 {
@@ -123,7 +129,10 @@ static void put_pager(struct page *page, const struct status_list *list,
 	bytes_append_text(out, "</nav>\n");
 }
 
-/* Says which part of the list follows. */
+/*
+ * Writes the number of search matches and the pagination links, or a note that the list is
+ * truncated.
+ */
 static void put_extent(struct page *page, const struct status_list *list,
     const struct status_page_session *session, enum list which)
 {
@@ -142,7 +151,7 @@ static void put_extent(struct page *page, const struct status_list *list,
 		    list->count, total);
 }
 
-/* The lists */
+/* Lists of users and keys */
 
 static void say_hsms(struct page *page, const struct status_cluster *cluster, uint64_t mask)
 {

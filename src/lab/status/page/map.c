@@ -1,7 +1,8 @@
 /*
- * The diagram: regions hold clusters, clusters hold HSMs, and an arrow leads from a cluster to each
- * clone. SVG does not wrap, so it is drawn for a wide and for a narrow screen, and the style shows
- * one. Each state has a symbol and words besides its colour.
+ * Draws the status page's diagram of Regions, clusters, and HSMs, with an arrow from each cluster
+ * to its clones. SVG can't reflow, so there is a wide version and a narrow version, and the style
+ * sheet shows one of them. For accessibility, each state has a symbol and text in addition to its
+ * color.
  */
 #include "lab/status/page/private.h"
 
@@ -21,7 +22,7 @@
 static const struct layout {
 	const char *name;
 	int width, columns;
-	int depth_max; /* clones of clones are not indented further */
+	int depth_max; /* The maximum indentation level for clones of clones. */
 	size_t name_max;
 } layouts[] = {{"wide", 870, 4, 4, 48}, {"narrow", 328, 1, 2, 22}};
 
@@ -29,14 +30,14 @@ struct map {
 	const struct status *status;
 	const struct layout *layout;
 	struct bytes svg;
-	int y; /* of what comes next */
+	int y; /* The vertical position of the next element. */
 };
 
 struct box {
 	int x, y, width, height;
 };
 
-/* What there is to say of an HSM besides its counts. */
+/* The lines of text that describe an HSM's problems, such as faults and missing keys. */
 struct notes {
 	char lines[NOTES_MAX][STATUS_PAGE_WORDS_SIZE + sizeof("missing ")];
 	int count;
@@ -52,7 +53,10 @@ static void put_box(struct map *map, const char *style, struct box box)
 	    style, box.x, box.y, box.width, box.height);
 }
 
-/* For our own words and ids. */
+/*
+ * Writes an SVG text element. The text is HTML-escaped, but the caller must replace control
+ * characters.
+ */
 PRINTF_LIKE(5, 6)
 static void put_text(struct map *map, const char *style, int x, int y, const char *format, ...)
 {
@@ -67,7 +71,10 @@ static void put_text(struct map *map, const char *style, int x, int y, const cha
 	bytes_append_text(&map->svg, "</text>\n");
 }
 
-/* A tick, a warning triangle, a cross or a clock, 12 units wide, on the baseline y. */
+/*
+ * Draws a check mark, a warning triangle, a cross, or a clock. The symbol is 12 units wide, and its
+ * baseline is 'y'.
+ */
 static void put_symbol(struct map *map, enum page_tone tone, int x, int y)
 {
 	static const char *const paths[] = {
@@ -138,7 +145,7 @@ static void put_hsm(struct map *map, const struct status_hsm *hsm, struct box bo
 	bytes_append_text(&map->svg, "</g>\n");
 }
 
-/* Puts the HSMs in rows within the box, and returns the height that they take. */
+/* Draws the HSMs in rows inside the box, and returns the total height of the rows. */
 static int put_hsms(struct map *map, const struct status_cluster *cluster, struct box within)
 {
 	const size_t columns = (size_t)map->layout->columns;
@@ -165,7 +172,10 @@ static int put_hsms(struct map *map, const struct status_cluster *cluster, struc
 
 /* Clusters */
 
-/* A long name is cut, and whole in the tooltip. The inner SVG clips letters that are wide. */
+/*
+ * Draws a cluster's name. A long name is truncated, but appears in full in the tooltip. The nested
+ * SVG element clips any wide characters that still overflow.
+ */
 static void put_name(struct map *map, const char *name, struct box box)
 {
 	struct bytes visible = BYTES_INIT;
@@ -187,7 +197,10 @@ static void put_name(struct map *map, const char *name, struct box box)
 	bytes_done(&visible);
 }
 
-/* Returns its height. The state stands to the right of the name, or below it on a narrow screen. */
+/*
+ * Draws a cluster's header and returns its height. The state appears to the right of the name, or
+ * below it in the narrow layout.
+ */
 static int put_cluster_head(struct map *map, const struct status_cluster *cluster, struct box box)
 {
 	const bool is_wide = map->layout->columns > 1, has_name = cluster->name[0] != '\0';
@@ -214,7 +227,10 @@ static int put_cluster_head(struct map *map, const struct status_cluster *cluste
 	return y + LINE + GAP - box.y;
 }
 
-/* Shapes cover those before them, but the size of a frame is known only after its contents. */
+/*
+ * Inserts a frame behind everything drawn since begin_frame(). SVG requires the frame to come
+ * before its contents, but its size is known only afterward.
+ */
 static void put_frame_around(
     struct map *map, struct bytes *before, const char *style, struct box box)
 {
@@ -251,9 +267,12 @@ static struct box put_cluster(struct map *map, const struct status_cluster *clus
 	return box;
 }
 
-/* Lineage */
+/* Clusters and their clones */
 
-/* NULL: it is no clone, or its source is gone. A source is older than its clones. */
+/*
+ * Returns the cluster that 'clone' was restored from, or NULL if there is none or it was deleted.
+ * Only older clusters need to be searched.
+ */
 static const struct status_cluster *source_of(
     const struct status *status, const struct status_cluster *clone)
 {
@@ -287,7 +306,7 @@ static void put_origin(struct map *map, const struct status_cluster *clone, int 
 	map->y += 7;
 }
 
-/* From the height from_y down to the name of the clone. */
+/* Draws an arrow from the vertical position 'from_y' down to the clone's name. */
 static void put_arrow(struct map *map, int from_y, struct box clone)
 {
 	bytes_append_format(&map->svg,
@@ -295,9 +314,11 @@ static void put_arrow(struct map *map, int from_y, struct box clone)
 	    clone.x - INDENT + 8, from_y, clone.y + 11, clone.x - 1);
 }
 
-/* A cluster, and below it its clones in the same region. source_bottom 0: the source is not above.
+/*
+ * Draws a cluster, followed by its clones in the same Region. 'source_bottom' is the bottom edge of
+ * the source cluster's box, or 0 if the source isn't drawn above this cluster.
  */
-// NOLINTNEXTLINE(misc-no-recursion): each clone is younger than its source
+// NOLINTNEXTLINE(misc-no-recursion): a clone is newer than its source, so the recursion ends.
 static void put_family(
     struct map *map, const struct status_cluster *cluster, int depth, int source_bottom)
 {

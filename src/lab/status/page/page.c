@@ -1,4 +1,7 @@
-/* The status page of an estate: the verdict, and the order of the other parts. */
+/*
+ * Renders the status page. This file writes the summary banner, and arranges the sections that the
+ * other files in this directory render.
+ */
 #include "lab/status/page/private.h"
 
 #include "base/error.h"
@@ -10,7 +13,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The clock, logins and the expiry of tokens change no revision. They are shown so much later. */
+/*
+ * The page is refreshed at least this often, because logins, expiring tokens, and the passage of
+ * time don't change the database revision.
+ */
 #define VERSION_LIFE (15 * USEC_PER_SEC)
 
 int status_page_version(
@@ -26,7 +32,7 @@ int status_page_version(
 	return rc;
 }
 
-/* The verdict */
+/* The summary banner */
 
 static enum page_tone tone_of(const struct status_cluster *cluster)
 {
@@ -67,7 +73,7 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 {
 	static const struct {
 		enum page_tone tone;
-		bool is_usable; /* The cluster's health is ok, although it might have warnings. */
+		bool is_usable; /* True if the cluster is usable, even if it has warnings. */
 		const char *of_one, *of_many;
 	} ranks[] = {{PAGE_BAD, false, "cannot be used", "cannot be used"},
 	    {PAGE_WARNING, false, "needs attention", "need attention"},
@@ -181,7 +187,7 @@ static void put_verdict(struct page *page, const struct status *status)
 	page_end_section(page);
 }
 
-/* The document */
+/* The HTML document */
 
 static void put_place_and_time(struct page *page, const struct status *status, const char *location)
 {
@@ -193,7 +199,10 @@ static void put_place_and_time(struct page *page, const struct status *status, c
 				      : "");
 }
 
-/* A twin has the ID and name of a real cluster, so a reader could mistake it for that cluster. */
+/*
+ * Writes a notice for each twin (a local replica of a real cluster). A twin has the real cluster's
+ * ID and name, so a reader could confuse the two.
+ */
 static void put_twins(struct page *page, const struct status *status)
 {
 	size_t count = 0;
@@ -273,7 +282,9 @@ int status_page_write(struct bytes *out, struct estate *estate,
 		session = *options->session;
 		shown.session = &session;
 	}
-	/* A list gets shorter while the user looks at its last page. */
+	/*
+	 * If a list has shrunk and the requested page no longer exists, show its last page instead.
+	 */
 	if (rc == 0 && options->session && status_page_limit_pages(&session, &status)) {
 		status_done(&status);
 		rc = read_status(estate, &shown, &status, err);

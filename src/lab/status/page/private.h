@@ -1,4 +1,4 @@
-/* The parts of the status page of an estate. */
+/* Declares the functions that render the sections of the status page. */
 #ifndef LOCALHSM_LAB_STATUS_PAGE_PRIVATE_H
 #define LOCALHSM_LAB_STATUS_PAGE_PRIVATE_H
 
@@ -6,39 +6,45 @@
 #include "lab/status-page.h"
 #include "lab/status.h"
 
-/* words.c */
+/* The size of the buffers that the following formatting functions write to. */
 
 #define STATUS_PAGE_WORDS_SIZE 64
-/* "16,666 keys". These return text. */
+/*
+ * These functions format a count such as "16,666 keys" or a number such as "16,666". Both return
+ * 'text'.
+ */
 const char *status_page_count(uint64_t count, const char *noun, char text[STATUS_PAGE_WORDS_SIZE]);
 const char *status_page_number(uint64_t number, char text[STATUS_PAGE_WORDS_SIZE]);
-/* "slow by 500 ms" */
+/* Formats a description of an injected fault, such as "slow by 500 ms", and returns 'text'. */
 const char *status_page_fault(
     const struct status_hsm *hsm, enum fault_kind kind, char text[STATUS_PAGE_WORDS_SIZE]);
 enum page_tone status_page_health_tone(enum status_health health);
-/* Adds the cluster's id to the block, and its name if it has one. */
+/* Appends the cluster's name, if it has one, and its ID to the current block of text. */
 void status_page_say_cluster(struct page *page, const struct status_cluster *cluster);
 
-/* map.c: regions, clusters, clones and HSMs. */
+/* Draws the diagram of Regions, clusters, and HSMs. */
 void status_page_map(struct page *page, const struct status *status);
 
-/* items.c: inconsistent users and keys, and all users and keys. session may be NULL. */
+/* Returns the query that selects the users, keys, and events to show on the page. */
 struct status_query status_page_query(const struct status_page_options *options);
-/* Turns back from pages that the lists do not have. Returns whether to read them again. */
+/*
+ * Moves any page number that is past the end of its list back to the last page. Returns true if a
+ * number changed, in which case the status must be read again.
+ */
 bool status_page_limit_pages(struct status_page_session *session, const struct status *status);
 void status_page_items(
     struct page *page, const struct status *status, const struct status_page_session *session);
 
-/* tables.c */
+/* Each of these functions renders one section, or nothing if the section would be empty. */
 void status_page_faults(struct page *page, const struct status *status);
 void status_page_tasks(struct page *page, const struct status *status);
 void status_page_tokens(struct page *page, const struct status *status);
 void status_page_events(struct page *page, const struct status *status);
 void status_page_appliances(struct page *page, const struct status *status);
-/* Backups, KMS and settings. */
+/* Renders the tables of backups, KMS resources, and settings. */
 void status_page_others(struct page *page, const struct status *status);
 
-/* status.css and status.js */
+/* The contents of status.css and status.js, which are embedded at build time. */
 extern const char status_page_style[], status_page_script[];
 
 #endif

@@ -1,4 +1,4 @@
-/* The tables of the status page. One that would be empty is left out. */
+/* Renders the tables of the status page. Empty tables are omitted. */
 #include "lab/status/page/private.h"
 
 #include "base/time.h"

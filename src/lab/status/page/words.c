@@ -1,4 +1,4 @@
-/* Words that several parts of the status page use. */
+/* Formats the numbers and phrases that several sections of the status page use. */
 #include "lab/status/page/private.h"
 
 #include "base/plural.h"

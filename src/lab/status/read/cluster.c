@@ -1,4 +1,4 @@
-/* The clusters of a status: their lineage, their HSMs, and the sums of their findings. */
+/* Reads each cluster's origin, HSMs, and health for the status output. */
 #include "lab/status/read/private.h"
 
 #include "store/rows/estate.h"
@@ -31,7 +31,7 @@ static int count_contents(
 		rc = store_user_count(store, partition, &users, err);
 	hsm->has_contents = true;
 	hsm->keys = keys.total;
-	/* One is the appliance user, unless the HSM has wiped itself. */
+	/* Don't count the built-in appliance user. A zeroized HSM has no users at all. */
 	hsm->users = users > 0 ? users - 1 : 0;
 	return rc;
 }
@@ -154,7 +154,7 @@ int status_add_clusters(struct collector *collector, struct error *err)
 	if (rc != 0)
 		return rc;
 	collector->has_one_cluster = count == 1;
-	/* Items and tokens point into the array, so it must not move. */
+	/* Allocate the whole array now, because items and tokens keep pointers into it. */
 	status->clusters = pool_array(&collector->status->pool, count, sizeof(*status->clusters));
 	if (!status->clusters) {
 		cluster_rows_free(rows, count);

@@ -1,4 +1,4 @@
-/* The backups of a status, and the work that the control plane has begun. */
+/* Reads the backups and the AWS operations in progress for the status output. */
 #include "lab/status/read/private.h"
 
 #include "store/rows/summary.h"
@@ -31,7 +31,10 @@ int status_add_backups(struct collector *collector, struct error *err)
 	return rc;
 }
 
-/* The other kinds are periodic, are a step of one of these, or belong to KMS. */
+/*
+ * Describes the task types that are shown. The remaining types are periodic, are steps of these
+ * tasks, or belong to KMS.
+ */
 static const char *const task_texts[TASK_KINDS + 1] = {
     [TASK_CLUSTER_CREATED] = "cluster is being created",
     [TASK_CLUSTER_INITIALIZED] = "cluster is being initialized",

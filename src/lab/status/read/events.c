@@ -1,4 +1,4 @@
-/* The latest changes and refusals, from the HSMs' audit logs and from the record of API calls. */
+/* Reads recent events from the HSMs' audit logs and from the log of API calls. */
 #include "lab/status/read/private.h"
 
 #include "base/time.h"
@@ -10,7 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Keeps the events in order of time, the newest first. The log's newest event is added first. */
+/*
+ * Inserts an event so that the list stays sorted, newest first. Events with equal times keep the
+ * order in which they were added.
+ */
 static void add_event(struct status *status, const struct status_event *event)
 {
 	size_t at = status->n_events;
@@ -22,9 +25,15 @@ static void add_event(struct status *status, const struct status_event *event)
 	}
 }
 
-/* A change has a row in the log of each HSM, of which a cluster has at most 28. */
+/*
+ * An upper bound on the audit rows for one change. Each HSM logs one row, and a cluster has at most
+ * 28 HSMs.
+ */
 #define ROWS_PER_CHANGE 32
-/* The rows have one time, except that cloudhsm_mgmt_util goes from HSM to HSM. */
+/*
+ * The maximum time between the audit rows for one change. The rows normally have the same time, but
+ * cloudhsm_mgmt_util updates one HSM at a time.
+ */
 #define CHANGE_SPAN USEC_PER_MINUTE
 
 static bool takes_one_hsm(const struct audit_row *row)
@@ -39,7 +48,10 @@ static uint64_t key_of(const struct audit_row *row)
 		   : 0;
 }
 
-/* One HSM makes a key and the others copy it: that is one change, too. */
+/*
+ * Returns true if two audit rows describe the same change on different HSMs. Creating a key on one
+ * HSM and copying it to the others counts as one change.
+ */
 static bool is_same_change(const struct audit_row *a, const struct audit_row *b)
 {
 	const uint64_t both = AUDIT_BIT(a->opcode) | AUDIT_BIT(b->opcode);
@@ -51,7 +63,10 @@ static bool is_same_change(const struct audit_row *a, const struct audit_row *b)
 	       strcmp(a->cluster_id, b->cluster_id) == 0 && strcmp(a->username, b->username) == 0;
 }
 
-/* Asks an HSM that the cluster has now for the key's label, and whether it missed the change. */
+/*
+ * Uses one of the cluster's current HSMs to look up the key's label. Also counts that HSM in
+ * 'event->missed' if it existed at the time but didn't log the change.
+ */
 static int ask_hsm(struct store *store, int64_t partition, const struct audit_row *rows,
     size_t count, struct status_event *event, struct error *err)
 {
@@ -73,7 +88,7 @@ static int ask_hsm(struct store *store, int64_t partition, const struct audit_ro
 	return rc;
 }
 
-/* The rows of one change, the newest first. */
+/* Adds the event for one change. 'rows' contains the change's audit rows, newest first. */
 static int add_change(
     struct collector *collector, const struct audit_row *rows, size_t count, struct error *err)
 {
@@ -113,7 +128,10 @@ static int add_change(
 	return rc;
 }
 
-/* Moves the rows of the first row's change up to it, and returns how many it has. */
+/*
+ * Moves all rows that describe the same change as rows[0] to the front, and returns how many there
+ * are.
+ */
 static size_t gather(struct audit_row *rows, size_t count)
 {
 	size_t n = 1;
@@ -153,7 +171,6 @@ static int add_audit_events(struct collector *collector, struct error *err)
 	return rc;
 }
 
-/* What the call has made, or else what it names. */
 static const char *actor_of(const struct json *identity)
 {
 	const struct json *role =
@@ -162,6 +179,10 @@ static const char *actor_of(const struct json *identity)
 	return json_text(role ? role : identity, "userName");
 }
 
+/*
+ * Returns the ID of the resource that an API call created, or else the resource named in its
+ * request.
+ */
 static const char *subject_of(const struct json *record)
 {
 	static const char *const made[][2] = {
@@ -185,7 +206,10 @@ static int add_call(struct status *status, const struct api_call_row *row, struc
 	struct json *record = json_parse_with_twins(row->record);
 	const char *subject;
 
-	/* The row's MAC has shown that it is JSON. */
+	/*
+	 * The record was authenticated when it was read, so parsing can fail only if memory runs
+	 * out.
+	 */
 	if (!record)
 		return error_raise(err, ERR_MEMORY);
 	SET_TEXT(event.source, row->region);
@@ -193,7 +217,7 @@ static int add_call(struct status *status, const struct api_call_row *row, struc
 	SET_TEXT(event.actor, actor_of(json_member(record, "userIdentity")));
 	SET_TEXT(event.failure, json_text(record, "errorCode"));
 	subject = subject_of(record);
-	/* Half of an id would mislead. */
+	/* Omit an ID that doesn't fit, because a truncated ID would be misleading. */
 	SET_TEXT(event.subject, strlen(subject) < sizeof(event.subject) ? subject : "");
 	json_free(record);
 	add_event(status, &event);

@@ -1,11 +1,11 @@
-/* The pages of users and keys. */
+/* Builds the searchable, paginated lists of users and keys for the status output. */
 #include "lab/status/read/private.h"
 
 #include "base/array.h"
 
 #include <string.h>
 
-/* Counts the item, and adds it with its spread unless only the total is wanted. */
+/* Counts the item, and adds it to the list unless the caller asked only for the total. */
 static void add_item(struct pool *pool, struct status_list *page, const struct status_range *range,
     const struct status_item *item, const struct spread *spread)
 {

@@ -1,4 +1,7 @@
-/* What the files that collect a status share. All of them run in its transaction. */
+/*
+ * Declares the functions that read the parts of the status. They all run inside the transaction
+ * that status_read() starts.
+ */
 #ifndef LOCALHSM_LAB_STATUS_READ_PRIVATE_H
 #define LOCALHSM_LAB_STATUS_READ_PRIVATE_H
 
@@ -12,22 +15,26 @@ struct collector {
 	struct store *store;
 	const struct status_query *query;
 	struct status *status;
-	bool has_one_cluster; /* the estate never had another */
+	/* True if the account has only one cluster, counting deleted clusters. */
+	bool has_one_cluster;
 };
 
-/* Each of these fills in its part of the status. */
+/* Each of these functions fills in one part of 'collector->status'. */
 MUST_CHECK int status_add_clusters(struct collector *collector, struct error *err);
 MUST_CHECK int status_add_backups(struct collector *collector, struct error *err);
 MUST_CHECK int status_add_tasks(struct collector *collector, struct error *err);
 MUST_CHECK int status_add_events(struct collector *collector, struct error *err);
 MUST_CHECK int status_add_kms(struct collector *collector, struct error *err);
 MUST_CHECK int status_add_appliances(struct collector *collector, struct error *err);
-/* These add those of one cluster. */
+/* These functions add the users, keys, and quorum tokens of one cluster. */
 void status_add_items(struct collector *collector, const struct status_cluster *cluster,
     const struct inventory *inventory);
 MUST_CHECK int status_add_tokens(struct collector *collector, const struct status_cluster *cluster,
     const struct inventory *inventory, struct error *err);
-/* After the last cluster: keeps only the range. */
+/*
+ * Optionally sorts the list, and then keeps only the items in 'range'. Call this after all clusters
+ * have been added.
+ */
 void status_cut_list(struct status_list *list, const struct status_range *range, bool sorts);
 
 #endif

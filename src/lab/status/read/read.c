@@ -1,4 +1,10 @@
-/* Collects the parts of a status in one transaction. */
+/*
+ * Reads the status of the estate (the simulated AWS account).
+ *
+ * status_read() reads all parts in one transaction, so they are consistent with each other. A
+ * cluster's health is derived from the rules of 'localhsm check', so the two commands always agree.
+ * The result is a copy, which remains valid until status_done() is called.
+ */
 #include "lab/status/read/private.h"
 
 #include <stdlib.h>
@@ -65,7 +71,10 @@ static int add_clock(struct collector *collector, struct error *err)
 int status_read(struct estate *estate, const struct status_query *query, struct status *status,
     struct error *err)
 {
-	/* Tasks and regions are found among the parts before them. The last checks the pool. */
+	/*
+	 * The order matters: key stores, events, tasks, and Regions refer to the parts that come
+	 * before them. add_regions() must be last, because it reports allocation failures.
+	 */
 	static int (*const parts[])(struct collector *, struct error *) = {add_clock,
 	    status_add_clusters, status_add_backups, status_add_kms, status_add_appliances,
 	    status_add_events, status_add_tasks, add_regions};

@@ -1,4 +1,4 @@
-/* KMS and the Luna appliances in a status. */
+/* Reads the KMS resources and the Luna appliances for the status output. */
 #include "lab/status/read/private.h"
 
 #include "kms/kms.h"

@@ -1,4 +1,4 @@
-/* The quorum tokens that the HSMs of a cluster hold. */
+/* Reads the quorum tokens that are stored on a cluster's HSMs. */
 #include "lab/status/read/private.h"
 
 #include "store/rows/held-token.h"
@@ -13,7 +13,10 @@ static bool is_same(const struct status_token *a, const struct status_token *b)
 	       strcmp(a->username, b->username) == 0;
 }
 
-/* token has the cluster and what only Client SDK 3 knows; the rest comes from the row. */
+/*
+ * Completes 'token' from the database row, and adds it unless an equivalent token is already
+ * listed. The caller sets the cluster and the Client SDK 3 fields.
+ */
 static void add_token(struct status *status, const struct partition *hsm,
     const struct token_row *row, struct status_token token)
 {
