@@ -64,21 +64,21 @@ static int open_estate(void *context, struct estate **estate, struct error *err)
 	return rc;
 }
 
-static void find_directories(struct host *host, struct doctor_host *patient)
+static void find_directories(struct host *host, struct doctor_host *info)
 {
 	char sdk[] = DOCTOR_SDK_DIRECTORY;
 
-	if (host_find(host, HOME_READ, &patient->home_error) == 0) {
-		patient->home = host->home;
-		patient->is_own_client = home_is_own(&host->home);
-		patient->is_aws_client = home_has_real_sdk(&host->home);
+	if (host_find(host, HOME_READ, &info->home_error) == 0) {
+		info->home = host->home;
+		info->is_own_client = home_is_own(&host->home);
+		info->is_aws_client = home_has_real_sdk(&host->home);
 	}
-	patient->has_aws_sdk = home_has_real_sdk(&(struct home){.client = sdk});
-	if (!host_program_directory(patient->programs))
-		patient->programs[0] = '\0';
+	info->has_aws_sdk = home_has_real_sdk(&(struct home){.client = sdk});
+	if (!host_program_directory(info->programs))
+		info->programs[0] = '\0';
 }
 
-static void take_login(struct doctor_login *login, struct credentials *credentials)
+static void read_login(struct doctor_login *login, struct credentials *credentials)
 {
 	const char *pin = getenv(login->pin_variable);
 
@@ -94,7 +94,7 @@ static void take_login(struct doctor_login *login, struct credentials *credentia
 
 static int examine(struct host *host, struct diagnosis *diagnosis, struct error *err)
 {
-	struct doctor_host patient = {
+	struct doctor_host info = {
 	    .logins = {{"CLOUDHSM_ROLE", "CLOUDHSM_PIN", .role = ROLE_NONE},
 		{"DESTINATION_CLOUDHSM_ROLE", "DESTINATION_CLOUDHSM_PIN", .role = ROLE_NONE}},
 	    .ports = &host->ports,
@@ -108,13 +108,13 @@ static int examine(struct host *host, struct diagnosis *diagnosis, struct error 
 	struct aws_settings settings = {.region = NULL};
 	int rc;
 
-	find_directories(host, &patient);
+	find_directories(host, &info);
 	for (size_t i = 0; i < ARRAY_LENGTH(credentials); i++)
-		take_login(&patient.logins[i], &credentials[i]);
-	if (aws_settings_read(NULL, &settings, &patient.profile_error) == 0)
+		read_login(&info.logins[i], &credentials[i]);
+	if (aws_settings_read(NULL, &settings, &info.profile_error) == 0)
 		aws_settings_done(&settings);
-	(void)server_check_library(&patient.server_error);
-	rc = doctor_examine(&patient, diagnosis, err);
+	(void)server_check_library(&info.server_error);
+	rc = doctor_examine(&info, diagnosis, err);
 	for (size_t i = 0; i < ARRAY_LENGTH(credentials); i++)
 		credentials_done(&credentials[i]);
 	if (!diagnosis->has_estate)

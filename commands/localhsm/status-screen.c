@@ -23,7 +23,7 @@
 #include <string.h>
 
 #define PIPE_COLUMNS 100
-#define POINTER "(see 'localhsm check')"
+#define SEE_CHECK "(see 'localhsm check')"
 
 struct screen {
 	struct bytes *out;
@@ -70,7 +70,7 @@ static void put_paragraph(struct bytes *out, const char *text)
 	}
 }
 
-static void put_rest(const struct screen *screen, uint64_t shown, uint64_t total)
+static void put_omitted_count(const struct screen *screen, uint64_t shown, uint64_t total)
 {
 	if (shown < total)
 		bytes_append_format(screen->out,
@@ -119,7 +119,7 @@ static void put_list(
 	for (size_t i = 0; row && i < most; i++, row = json_next(row))
 		add_row(screen->out, rows, json_copy(row));
 	finish_table(screen->out, rows);
-	put_rest(screen, most, count);
+	put_omitted_count(screen, most, count);
 }
 
 /* Clusters */
@@ -261,10 +261,10 @@ static void put_findings(struct bytes *out, const struct check_report *checks, c
 		bytes_append_text(out, and_more(group.count, 1).text);
 	}
 	if (group.first && !output_is_terminal())
-		put_wrapped(out, POINTER, strlen(POINTER), "  ");
+		put_wrapped(out, SEE_CHECK, strlen(SEE_CHECK), "  ");
 }
 
-static void put_trouble(
+static void put_problems(
     struct bytes *out, const struct check_report *checks, const struct status_cluster *cluster)
 {
 	if (cluster->health != HEALTH_OK)
@@ -289,7 +289,7 @@ static void put_cluster(
 		    *cluster->source_cluster_id ? cluster->source_cluster_id : "an unknown cluster",
 		    cluster->source_backup_id);
 	if (!output_is_terminal())
-		put_trouble(out, checks, cluster);
+		put_problems(out, checks, cluster);
 	if (*cluster->state_message && cluster->state != CLUSTER_ACTIVE)
 		put_paragraph(out, cluster->state_message);
 	if (cluster->n_hsms > 0)
@@ -333,7 +333,7 @@ static void put_inconsistent(const struct screen *screen)
 	bytes_append_format(screen->out, "\n\nInconsistent users and keys: %" PRIu64, page->total);
 	for (size_t i = 0; i < page->count; i++)
 		put_item(screen->out, &page->items[i]);
-	put_rest(screen, page->count, page->total);
+	put_omitted_count(screen, page->count, page->total);
 }
 
 /* Reports the Region's key stores whose cluster has been deleted, and returns their number. */
@@ -345,7 +345,7 @@ static size_t put_orphaned_stores(const struct screen *screen)
 	for (size_t i = 0; i < status->n_key_stores; i++) {
 		const struct status_key_store *store = &status->key_stores[i];
 
-		if (!store->is_orphaned || !status_shows(screen->view, store->region))
+		if (!store->is_orphaned || !status_view_has_region(screen->view, store->region))
 			continue;
 		bytes_append_format(screen->out, "%s\n%s! Critical%s: %s: %s",
 		    count++ == 0 ? "\n" : "", mark(screen_colour(PAGE_BAD)), mark(SCREEN_PLAIN),
@@ -359,11 +359,11 @@ static void put_summary(const struct screen *screen, size_t critical, size_t war
 	struct bytes *out = screen->out;
 
 	if (critical > 0)
-		bytes_append_format(out, "\n\n%s%s has %zu critical %s and %zu %s " POINTER,
+		bytes_append_format(out, "\n\n%s%s has %zu critical %s and %zu %s " SEE_CHECK,
 		    screen_colour(PAGE_BAD), screen->view->region, COUNTED(critical, "finding"),
 		    COUNTED(warnings, "warning"));
 	else if (warnings > 0)
-		bytes_append_format(out, "\n\n%s%s has %zu %s " POINTER,
+		bytes_append_format(out, "\n\n%s%s has %zu %s " SEE_CHECK,
 		    screen_colour(PAGE_WARNING), screen->view->region,
 		    COUNTED(warnings, "warning"));
 	else
@@ -373,7 +373,7 @@ static void put_summary(const struct screen *screen, size_t critical, size_t war
 }
 
 /* Prints all problems and a summary, which come last when the output is a terminal. */
-static void put_troubles(const struct screen *screen)
+static void put_all_problems(const struct screen *screen)
 {
 	const struct status *status = &screen->view->status;
 	size_t counts[SEVERITIES] = {0};
@@ -383,13 +383,13 @@ static void put_troubles(const struct screen *screen)
 		const struct status_cluster *cluster = &status->clusters[i];
 		struct check_group group = {NULL, 0};
 
-		if (!status_shows(screen->view, cluster->region))
+		if (!status_view_has_region(screen->view, cluster->region))
 			continue;
 		while (check_next_group(&status->checks, cluster->cluster_id, &group))
 			counts[group.first->severity] += group.count;
 		if (group.first)
 			bytes_append_format(screen->out, "\n\nFindings in %s", cluster->cluster_id);
-		put_trouble(screen->out, &status->checks, cluster);
+		put_problems(screen->out, &status->checks, cluster);
 	}
 	counts[SEVERITY_CRITICAL] += put_orphaned_stores(screen);
 	if (json_count(json_member(screen->answer, "clusters")) > 0 ||
@@ -435,7 +435,7 @@ static void put_offset(struct bytes *out, int64_t offset)
 	    out, offset < 0 ? " behind this machine's clock" : " ahead of this machine's clock");
 }
 
-static void put_lab(struct bytes *out, const struct status_view *view)
+static void put_region_and_settings(struct bytes *out, const struct status_view *view)
 {
 	const struct status *status = &view->status;
 	char text[TIME_TEXT_SIZE + 64];
@@ -481,7 +481,7 @@ void status_screen(struct bytes *out, const struct status_view *view,
 	put_head(&screen, share);
 	put_cluster_table(&screen);
 	for (size_t i = 0; i < view->status.n_clusters; i++) {
-		if (status_shows(view, view->status.clusters[i].region))
+		if (status_view_has_region(view, view->status.clusters[i].region))
 			put_cluster(out, &view->status.checks, &view->status.clusters[i]);
 	}
 	if (!output_is_terminal())
@@ -494,11 +494,11 @@ void status_screen(struct bytes *out, const struct status_view *view,
 		(void)put_orphaned_stores(&screen);
 	put_list(&screen, "Other Regions (use --region to show one)\n",
 	    json_member(answer, "other-regions"), SIZE_MAX);
-	put_lab(out, view);
+	put_region_and_settings(out, view);
 	if (json_member(answer, "appliances"))
 		put_list(&screen, "", json_member(answer, "appliances"), SIZE_MAX);
 	put_list(&screen, "", json_member(answer, "subnets"), SIZE_MAX);
 	if (output_is_terminal())
-		put_troubles(&screen);
+		put_all_problems(&screen);
 	json_free(answer);
 }

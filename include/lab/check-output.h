@@ -17,7 +17,7 @@ struct json_writer;
 struct check_ignore {
 	size_t line;
 	enum rule_id rule;
-	enum severity most;                   /* The highest severity that this entry ignores. */
+	enum severity max_severity;           /* The highest severity that this entry ignores. */
 	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the entry applies to all clusters. */
 	/*
 	 * If 'subject' is a number, this is that number formatted as a key reference. Otherwise, it

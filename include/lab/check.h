@@ -56,7 +56,7 @@ struct check_finding {
 	 */
 	const char *command;
 	struct repair_terms terms;
-	bool is_final; /* True if the only fix is to restore a backup or a snapshot. */
+	bool needs_restore; /* True if the only fix is to restore a backup or a snapshot. */
 };
 
 /* Records that a rule was skipped for a cluster, or was applied only in part. */
@@ -124,7 +124,7 @@ struct check_request {
 	const char *cluster_id; /* The cluster to check, or NULL for all clusters in all Regions. */
 	/* This host's client configuration, or NULL if the host has none. */
 	const struct config *config;
-	enum severity least; /* Findings with a lower severity are omitted. */
+	enum severity min_severity; /* Findings with a lower severity are omitted. */
 };
 
 /*
@@ -155,7 +155,7 @@ void check_note_unreadable_config(struct check_report *report, const struct erro
  */
 MUST_CHECK int check_find_repairs(struct inventory *inventory, struct error *err);
 /* Applies every rule to one cluster, and adds the cluster and the results to the report. */
-MUST_CHECK int check_apply(const struct inventory *inventory, enum severity least,
+MUST_CHECK int check_apply(const struct inventory *inventory, enum severity min_severity,
     struct check_report *report, struct error *err);
 /* Sorts the report's findings. Call this after check_apply() has added the last cluster. */
 MUST_CHECK int check_sort(struct check_report *report, struct error *err);

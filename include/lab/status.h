@@ -259,7 +259,7 @@ struct status_view {
 	struct subnet_view *subnets;
 	size_t n_subnets;
 };
-bool status_shows(const struct status_view *view, const char *region);
+bool status_view_has_region(const struct status_view *view, const char *region);
 
 struct region_summary {
 	size_t clusters, clusters_not_ok, backups;

@@ -64,7 +64,7 @@ static bool is_irreversible(enum rule_id rule)
  * Copies 'text' into the pool, unless it equals the previous finding's text, 'last'. This saves
  * memory when thousands of findings have the same message.
  */
-static const char *keep_text(struct pool *pool, const struct bytes *text, const char *last)
+static const char *intern_text(struct pool *pool, const struct bytes *text, const char *last)
 {
 	pool->failed |= bytes_failed(text);
 	if (last && strcmp(last, bytes_text(text)) == 0)
@@ -84,18 +84,18 @@ static void add_finding(struct checker *checker)
 
 	added->rule = checker->rule;
 	added->severity = checker->severity;
-	added->is_final = checker->is_final;
+	added->needs_restore = checker->needs_restore;
 	SET_TEXT(added->cluster_id, checker->cluster->cluster_id);
 	added->subject = added->name = pool_text(pool, checker->name);
 	added->label = pool_text(pool, checker->label);
 	if (added->label && added->label[0] != '\0' && !report->is_brief)
 		added->subject = pool_format(pool, "%s (%s)", added->name, added->label);
-	added->message = keep_text(pool, &checker->message, last->message);
-	added->advice = keep_text(pool, &checker->advice, last->advice);
+	added->message = intern_text(pool, &checker->message, last->message);
+	added->advice = intern_text(pool, &checker->advice, last->advice);
 	pool->failed |= bytes_failed(&checker->command);
 	if (checker->command.len == 0)
 		return;
-	added->command = keep_text(pool, &checker->command, last->command);
+	added->command = intern_text(pool, &checker->command, last->command);
 	added->terms = checker->terms;
 	added->terms.user = user && last->terms.user && strcmp(user, last->terms.user) == 0
 				? last->terms.user
@@ -104,10 +104,10 @@ static void add_finding(struct checker *checker)
 
 static void end_finding(struct checker *checker)
 {
-	if (checker->name && checker->severity >= checker->least)
+	if (checker->name && checker->severity >= checker->min_severity)
 		add_finding(checker);
 	checker->name = checker->label = NULL;
-	checker->is_final = checker->is_wordless = false;
+	checker->needs_restore = checker->omits_text = false;
 	bytes_clear(&checker->message);
 	bytes_clear(&checker->advice);
 	bytes_clear(&checker->command);
@@ -123,24 +123,24 @@ void checker_done(struct checker *checker)
 	bytes_done(&checker->command);
 }
 
-void found(struct checker *checker, const char *name)
+void finding_begin(struct checker *checker, const char *name)
 {
 	end_finding(checker);
 	checker->name = name ? name : checker->cluster->cluster_id;
 	checker->severity = check_rules[checker->rule].severity;
 }
 
-void found_key(struct checker *checker, const struct key_record *key)
+void finding_begin_key(struct checker *checker, const struct key_record *key)
 {
-	found(checker, checker->reference);
+	finding_begin(checker, checker->reference);
 	key_reference_text(key->reference, checker->reference);
 	checker->label = key->label;
-	checker->is_wordless = checker->report->is_brief;
+	checker->omits_text = checker->report->is_brief;
 	if (!is_irreversible(checker->rule))
 		checker->has_finding[key - checker->cluster->keys] = true;
 }
 
-const char *hsm_names(struct checker *checker, uint64_t mask)
+const char *checker_hsm_names(struct checker *checker, uint64_t mask)
 {
 	struct bytes text = BYTES_INIT;
 
@@ -154,7 +154,7 @@ const char *hsm_names(struct checker *checker, uint64_t mask)
 	return pool_take(&checker->scratch, &text);
 }
 
-const char *key_name(struct checker *checker, const struct key_record *key)
+const char *checker_key_name(struct checker *checker, const struct key_record *key)
 {
 	char reference[KEY_REFERENCE_SIZE];
 
@@ -181,31 +181,31 @@ void check_omit(struct check_report *report, enum rule_id rule, const char *clus
 	va_end(arguments);
 }
 
-void not_checked(struct checker *checker, const char *list, const char *reason)
+void checker_note_missing(struct checker *checker, const char *subject, const char *reason)
 {
 	check_omit(
 	    checker->report, checker->rule, checker->cluster->cluster_id, false, "%s", reason);
 	for (size_t i = 0; i < checker->n_missing; i++) {
-		if (strcmp(checker->missing[i].subject, list) == 0)
+		if (strcmp(checker->missing[i].subject, subject) == 0)
 			return;
 	}
 	*POOL_ADD(&checker->scratch, checker->missing, checker->n_missing) =
-	    (struct missing_list){list, reason};
+	    (struct missing_data){subject, reason};
 }
 
-void cannot_check(struct checker *checker, const char *reason)
+void checker_note_limit(struct checker *checker, const char *reason)
 {
 	check_omit(
 	    checker->report, checker->rule, checker->cluster->cluster_id, true, "%s", reason);
 }
 
-bool shows(struct checker *checker, unsigned facts)
+bool checker_require(struct checker *checker, unsigned facts)
 {
 	static const struct {
 		unsigned facts;
-		bool is_of_hsms; /* True if the data comes from the HSMs, not from the AWS API. */
-		const char *list, *reason;
-	} answers[] = {
+		bool is_from_hsms; /* True if the data comes from the HSMs, not from the AWS API. */
+		const char *subject, *reason;
+	} sources[] = {
 	    {SHOWN_USERS, true, "users", "The inventory is missing the output of 'user list'."},
 	    {SHOWN_QUORUM, true, "quorum-values",
 		"The inventory is missing the output of 'quorum token-sign list-quorum-values'."},
@@ -220,57 +220,57 @@ bool shows(struct checker *checker, unsigned facts)
 	};
 	const struct inventory *cluster = checker->cluster;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(answers); i++) {
+	for (size_t i = 0; i < ARRAY_LENGTH(sources); i++) {
 		/*
 		 * If the HSMs couldn't be read, note_scope() has already reported that for all
 		 * rules.
 		 */
-		if ((facts & answers[i].facts) && answers[i].is_of_hsms &&
-		    !(cluster->has_contents && is_in_service(cluster)))
+		if ((facts & sources[i].facts) && sources[i].is_from_hsms &&
+		    !(cluster->has_contents && check_is_in_service(cluster)))
 			return false;
-		if (facts & answers[i].facts & ~cluster->shown) {
-			not_checked(checker, answers[i].list, answers[i].reason);
+		if (facts & sources[i].facts & ~cluster->shown) {
+			checker_note_missing(checker, sources[i].subject, sources[i].reason);
 			return false;
 		}
 	}
 	return true;
 }
 
-bool key_is_shown(const struct key_record *key, uint64_t attributes)
+bool check_key_is_known(const struct key_record *key, uint64_t attributes)
 {
 	return key_knows(key, FACT(FACT_OWNER) | (attributes & ~key->disputed)) &&
 	       !key->has_conflict;
 }
 
-bool key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key)
+bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key)
 {
 	return cluster->is_from_lists && !key_knows(key, FACT(FACT_OWNER)) &&
 	       strcmp(cluster->lists.only_unlisted, KMS_USER) == 0;
 }
 
-void keys_not_checked(struct checker *checker, size_t count)
+void checker_note_unknown_keys(struct checker *checker, size_t count)
 {
 	if (count > 0)
-		not_checked(checker, "keys",
+		checker_note_missing(checker, "keys",
 		    pool_format(&checker->scratch,
 			"For %zu %s, the inventory doesn't show the owner or doesn't show all "
 			"attributes.",
 			COUNTED(count, "key")));
 }
 
-void for_each_key(struct checker *checker, uint64_t attributes,
-    void (*judge)(struct checker *checker, const struct key_record *key))
+void checker_for_each_key(struct checker *checker, uint64_t attributes,
+    void (*examine)(struct checker *checker, const struct key_record *key))
 {
 	const struct inventory *cluster = checker->cluster;
 	size_t unknown = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		if (key_is_shown(&cluster->keys[i], attributes))
-			judge(checker, &cluster->keys[i]);
+		if (check_key_is_known(&cluster->keys[i], attributes))
+			examine(checker, &cluster->keys[i]);
 		else
-			unknown += !key_is_hidden_by_kms(cluster, &cluster->keys[i]);
+			unknown += !check_key_is_hidden_by_kms(cluster, &cluster->keys[i]);
 	}
-	keys_not_checked(checker, unknown);
+	checker_note_unknown_keys(checker, unknown);
 }
 
 /* Building the report */
@@ -280,8 +280,8 @@ static void note_scope(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	checker->rule = RULE_COUNT;
-	if (!cluster->has_contents || !is_in_service(cluster))
-		not_checked(checker, cluster->cluster_id,
+	if (!cluster->has_contents || !check_is_in_service(cluster))
+		checker_note_missing(checker, cluster->cluster_id,
 		    cluster->is_from_lists
 			? "The inventory doesn't include this cluster's users, keys, or policies."
 			: "The users, keys, and policies can't be read while the cluster is in its "
@@ -291,10 +291,11 @@ static void note_scope(struct checker *checker)
 		    "Some HSMs didn't respond when the inventory was collected, so their users and "
 		    "keys weren't checked.");
 	if (cluster->is_twin)
-		cannot_check(checker, "This cluster is a twin (a local replica with dummy keys), "
-				      "so it doesn't have all the properties of the real cluster. "
-				      "To check the real cluster, run 'localhsm check --inventory "
-				      "DIR', where DIR contains that cluster's inventory.");
+		checker_note_limit(
+		    checker, "This cluster is a twin (a local replica with dummy keys), so it "
+			     "doesn't have all the properties of the real cluster. To check the "
+			     "real cluster, run 'localhsm check --inventory DIR', where DIR "
+			     "contains that cluster's inventory.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)
@@ -319,11 +320,13 @@ static void apply_rules(struct checker *checker)
 	apply_rule(checker, RULE_MISSING_LIST);
 }
 
-int check_apply(const struct inventory *inventory, enum severity least, struct check_report *report,
-    struct error *err)
+int check_apply(const struct inventory *inventory, enum severity min_severity,
+    struct check_report *report, struct error *err)
 {
-	struct checker checker = {
-	    .cluster = inventory, .report = report, .pool = &report->pool, .least = least};
+	struct checker checker = {.cluster = inventory,
+	    .report = report,
+	    .pool = &report->pool,
+	    .min_severity = min_severity};
 	struct checked_cluster *added =
 	    POOL_ADD(&report->pool, report->clusters, report->n_clusters);
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "lab/check.h"
-#include "lab/check/outlook.h"
+#include "lab/check/access.h"
 
 #define ATTRIBUTE(name) ATTRIBUTE_BIT(ATTR_##name)
 #define REPLACE_ANCHOR                                                                             \
@@ -24,24 +24,25 @@ struct repair_context {
 	bool has_faults; /* True if an injected fault would make a change fail. */
 	const struct inventory_user *admin; /* An admin who can log in to all HSMs, or NULL. */
 	/* True if every admin could run a repair command in the same way as 'admin'. */
-	bool is_any_admin_fit;
+	bool any_admin_works;
 	/*
 	 * If no admin can log in to all HSMs, 'helper' is an admin who can still repair the account
 	 * of the admin 'helped'. Both are NULL if there is no such pair.
 	 */
-	const struct inventory_user *helper, *patient;
-	uint64_t doomed; /* A mask of the HSMs that must be replaced to end a lockout. */
+	const struct inventory_user *helper, *helped;
+	uint64_t to_replace; /* A mask of the HSMs that must be replaced to end a lockout. */
 	bool is_replacement_safe;
-	struct spread *of_users; /* The cached repair for each user, filled in by repair_user(). */
+	struct spread
+	    *user_repairs; /* The cached repair for each user, filled in by repair_user(). */
 };
 
 /* Data that a rule needs, but that is missing from the saved inventory. */
-struct missing_list {
+struct missing_data {
 	const char *subject, *reason;
 };
 
 /* An entry in the index that matches RSA public keys with their private keys. */
-struct key_half {
+struct rsa_key {
 	/* This must be the first field, because compare_texts() sorts by it. */
 	const char *modulus;
 	const struct key_record *key;
@@ -64,19 +65,19 @@ struct checker {
 	struct repair_context repairs;
 	bool *has_finding; /* For each key, true if a finding about it has already been reported. */
 	/* The RSA keys sorted by modulus. Valid only if 'has_rsa_index' is set. */
-	struct key_half *halves;
-	size_t n_halves;
-	bool has_halves;
+	struct rsa_key *rsa_keys;
+	size_t n_rsa_keys;
+	bool has_rsa_index;
 	/*
 	 * An array with one entry for each user, and a final entry for public keys, which all users
 	 * can use.
 	 */
 	struct wrapping_keys *wrapping_keys;
 	const char *orphaned_store; /* The ID of a key store that refers to this deleted cluster. */
-	struct missing_list *missing;
+	struct missing_data *missing;
 	size_t n_missing;
 	enum rule_id rule;
-	enum severity least;
+	enum severity min_severity;
 	/* The remaining fields describe the finding that a rule is currently writing. */
 	const char *name; /* The affected resource, or NULL if no finding is in progress. */
 	const char *label;
@@ -84,9 +85,9 @@ struct checker {
 	enum severity severity;
 	struct bytes message, advice, command;
 	struct repair_terms terms;
-	bool is_final;
+	bool needs_restore;
 	/* True if the finding's text is skipped because the caller asked for a brief report. */
-	bool is_wordless;
+	bool omits_text;
 };
 /* Frees the checker's temporary memory, and copies any allocation failure to 'checker->pool'. */
 void checker_done(struct checker *checker);
@@ -99,23 +100,23 @@ void checker_done(struct checker *checker);
  * Ends the previous finding, and starts a new one with the current rule's usual severity. 'name' is
  * the affected resource, or NULL for the cluster itself.
  */
-void found(struct checker *checker, const char *name);
-void found_key(struct checker *checker, const struct key_record *key);
+void finding_begin(struct checker *checker, const char *name);
+void finding_begin_key(struct checker *checker, const struct key_record *key);
 /* say() appends text to the current finding's message, and advise() appends text to its advice. */
-#define say(checker, ...) append_words(checker, message, __VA_ARGS__)
-#define advise(checker, ...) append_words(checker, advice, __VA_ARGS__)
-#define append_words(checker, text, ...)                                                           \
-	((checker)->is_wordless ? (void)0 : bytes_append_format(&(checker)->text, __VA_ARGS__))
+#define say(checker, ...) append_to_finding(checker, message, __VA_ARGS__)
+#define advise(checker, ...) append_to_finding(checker, advice, __VA_ARGS__)
+#define append_to_finding(checker, text, ...)                                                      \
+	((checker)->omits_text ? (void)0 : bytes_append_format(&(checker)->text, __VA_ARGS__))
 /*
  * Returns the comma-separated IDs of the HSMs in 'mask', or "some HSMs" if their IDs are unknown.
  * The string is valid until checker_done() is called.
  */
-const char *hsm_names(struct checker *checker, uint64_t mask);
+const char *checker_hsm_names(struct checker *checker, uint64_t mask);
 /*
  * Returns a key's reference and label, such as "0x0000000000000107 (orders)". The string is valid
  * until checker_done() is called.
  */
-const char *key_name(struct checker *checker, const struct key_record *key);
+const char *checker_key_name(struct checker *checker, const struct key_record *key);
 
 /* Reports a KMS key store whose cluster no longer exists. */
 void check_add_orphaned_store(
@@ -127,46 +128,46 @@ void check_omit(struct check_report *report, enum rule_id rule, const char *clus
  * Records that the current rule couldn't be fully applied because data is missing. 'subject' names
  * the missing data. Both strings must remain valid until checker_done() is called.
  */
-void not_checked(struct checker *checker, const char *list, const char *reason);
+void checker_note_missing(struct checker *checker, const char *subject, const char *reason);
 /* Records that the current rule needs data that this type of input never contains. */
-void cannot_check(struct checker *checker, const char *reason);
+void checker_note_limit(struct checker *checker, const char *reason);
 /*
  * Returns true if all of the data in 'facts', a mask of enum shown_fact values, is available.
  * Otherwise, records that the current rule wasn't checked.
  */
-bool shows(struct checker *checker, unsigned facts);
+bool checker_require(struct checker *checker, unsigned facts);
 /*
  * Returns true if the key's owner is known, and each of the given attributes is either known or
  * known to differ between HSMs.
  */
-bool key_is_shown(const struct key_record *key, uint64_t attributes);
+bool check_key_is_known(const struct key_record *key, uint64_t attributes);
 /*
  * Returns true if a saved inventory is missing the key's details because only kmsuser could have
  * listed them.
  */
-bool key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key);
-void keys_not_checked(struct checker *checker, size_t count);
+bool check_key_is_hidden_by_kms(const struct inventory *cluster, const struct key_record *key);
+void checker_note_unknown_keys(struct checker *checker, size_t count);
 /*
  * Calls examine() for each key whose owner and given attributes are known. Reports the remaining
  * keys as not checked.
  */
-void for_each_key(struct checker *checker, uint64_t attributes,
-    void (*judge)(struct checker *checker, const struct key_record *key));
+void checker_for_each_key(struct checker *checker, uint64_t attributes,
+    void (*examine)(struct checker *checker, const struct key_record *key));
 
 /*
  * Works like checker_require(), but also requires the lock status and signing key status of every
  * admin.
  */
-bool shows_admins(struct checker *checker, unsigned facts);
+bool checker_require_admins(struct checker *checker, unsigned facts);
 /*
  * If a certificate has expired or expires within 90 days, starts a finding and returns true. 'what'
  * describes the certificate, and is used as the subject of a sentence.
  */
-bool found_expiry(struct checker *checker, const char *what, int64_t expires);
+bool finding_begin_if_expiring(struct checker *checker, const char *what, int64_t expires);
 /*
  * Returns a mask of the HSMs that reject all clients because they enforce mutual TLS without a
  * valid trust anchor.
  */
-uint64_t closed_hsms(const struct inventory *cluster);
+uint64_t check_closed_hsms(const struct inventory *cluster);
 
 #endif

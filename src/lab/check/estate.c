@@ -18,7 +18,7 @@ static int check_cluster(struct estate *estate, const struct cluster_row *row, b
 	if (rc == 0)
 		rc = check_find_repairs(&inventory, err);
 	if (rc == 0)
-		rc = check_apply(&inventory, request->least, report, err);
+		rc = check_apply(&inventory, request->min_severity, report, err);
 	inventory_done(&inventory);
 	pool_done(&pool);
 	return rc;

@@ -7,7 +7,7 @@
 #include <string.h>
 
 static int check_cluster(const struct lists *lists, const struct listed_cluster *cluster,
-    enum severity least, struct check_report *report, struct error *err)
+    enum severity min_severity, struct check_report *report, struct error *err)
 {
 	struct pool pool = {0};
 	struct inventory inventory;
@@ -15,7 +15,7 @@ static int check_cluster(const struct lists *lists, const struct listed_cluster 
 
 	inventory.lists.is_first = report->n_clusters == 0;
 	if (rc == 0)
-		rc = check_apply(&inventory, least, report, err);
+		rc = check_apply(&inventory, min_severity, report, err);
 	pool_done(&pool);
 	return rc;
 }
@@ -56,7 +56,8 @@ int check_lists(const char *directory, int64_t now, const struct check_request *
 	report->now = now;
 	for (size_t i = 0; rc == 0 && i < lists.n_clusters; i++) {
 		if (!id || strcmp(lists.clusters[i].cluster_id, id) == 0)
-			rc = check_cluster(&lists, &lists.clusters[i], request->least, report, err);
+			rc = check_cluster(
+			    &lists, &lists.clusters[i], request->min_severity, report, err);
 	}
 	if (rc == 0 && !id)
 		report_left_out(report, &lists);

@@ -1,10 +1,10 @@
 # Builds the rules, repairs, and output formats of 'localhsm check'.
 
 sources = files(
+  'access.c',
   'checker.c',
   'estate.c',
   'lists.c',
-  'outlook.c',
   'output/csv.c',
   'output/ignore.c',
   'output/json.c',

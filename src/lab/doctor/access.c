@@ -22,7 +22,7 @@ static bool go_up(char *path)
 	return true;
 }
 
-bool obstacle_find(const char *path, int mode, struct obstacle *obstacle)
+bool doctor_find_obstacle(const char *path, int mode, struct obstacle *obstacle)
 {
 	bool is_above = false;
 	struct stat status;
@@ -69,7 +69,7 @@ static bool can_repair(const struct obstacle *obstacle)
 	       (is_mine(obstacle->path) || is_in_my_directory(obstacle->path));
 }
 
-bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_result result,
+bool doctor_report_obstacle(struct doctor *doctor, const char *check, enum doctor_result result,
     const struct obstacle *obstacle)
 {
 	const bool is_foreign = obstacle->number == EACCES && !is_mine(obstacle->path);
@@ -95,10 +95,11 @@ bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_resul
 	return true;
 }
 
-bool doctor_report_closed(struct doctor *doctor, const char *check, const char *path)
+bool doctor_report_no_access(struct doctor *doctor, const char *check, const char *path)
 {
 	struct obstacle obstacle = {.number = 0};
 
-	return path[0] == '/' && obstacle_find(path, R_OK, &obstacle) && can_repair(&obstacle) &&
-	       obstacle_report(doctor, check, DOCTOR_BROKEN, &obstacle);
+	return path[0] == '/' && doctor_find_obstacle(path, R_OK, &obstacle) &&
+	       can_repair(&obstacle) &&
+	       doctor_report_obstacle(doctor, check, DOCTOR_BROKEN, &obstacle);
 }

@@ -21,7 +21,7 @@ struct component {
 	const char *name;
 	/* The program that edits the file, or NULL for the file in CONFIG_VARIABLE. */
 	const char *tool;
-	bool has_several; /* True if the component can use more than one cluster. */
+	bool allows_several_clusters; /* True if the component can use more than one cluster. */
 };
 
 /* Identifies one cluster entry in a component's configuration file. */
@@ -71,13 +71,13 @@ void doctor_check_entry(
  * Adds a step that clears the 'unreachable' fault from each HSM that has it. Returns true if any
  * HSM has that fault.
  */
-bool repair_unreachable(struct doctor *doctor, const struct cluster_view *view);
+bool doctor_repair_unreachable(struct doctor *doctor, const struct cluster_view *view);
 
 /*
  * Applies the rules of 'localhsm check' to the cluster. The result is valid until the next call. On
  * failure, reports the error and returns NULL.
  */
-struct known_cluster *doctor_ask_rules(
+struct known_cluster *doctor_run_rules(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
 /*
  * Reports the findings from doctor_run_rules(). Findings that don't depend on the component are
@@ -97,17 +97,17 @@ struct obstacle {
  * access(2) mode. A missing file counts only if a parent directory prevents looking it up or
  * creating it.
  */
-bool obstacle_find(const char *path, int mode, struct obstacle *obstacle);
+bool doctor_find_obstacle(const char *path, int mode, struct obstacle *obstacle);
 /*
  * Reports a permission problem. If the current user owns the file or its directory, also adds a
  * repair command and returns true.
  */
-bool obstacle_report(struct doctor *doctor, const char *check, enum doctor_result result,
+bool doctor_report_obstacle(struct doctor *doctor, const char *check, enum doctor_result result,
     const struct obstacle *obstacle);
 /*
  * If 'path' is unreadable and the current user can fix that, reports the problem and returns true.
  */
-bool doctor_report_closed(struct doctor *doctor, const char *check, const char *path);
+bool doctor_report_no_access(struct doctor *doctor, const char *check, const char *path);
 
 /* The remaining functions look up clusters, and add repair steps to the most recent finding. */
 
@@ -115,28 +115,29 @@ bool doctor_report_closed(struct doctor *doctor, const char *check, const char *
  * Finds the cluster that a configuration entry refers to, by its ID or by an HSM address. Always
  * free 'target' with doctor_target_done().
  */
-void target_find(
+void doctor_target_find(
     struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target);
 /* Finds the first cluster, in any Region, that a client can use. */
-void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_target *target);
-void target_done(struct doctor_target *target);
+void doctor_target_find_usable(
+    struct doctor *doctor, bool needs_hsm1, struct doctor_target *target);
+void doctor_target_done(struct doctor_target *target);
 /*
  * Returns the path of a standard CA file on this host that contains the cluster's CA certificate,
  * or NULL. The caller must free the path.
  */
-char *target_ca_file(const struct doctor *doctor, const struct doctor_target *target);
+char *doctor_target_ca_file(const struct doctor *doctor, const struct doctor_target *target);
 
 /*
  * Adds steps that configure 'entry' with the HSM addresses and CA certificate of the target
  * cluster. If 'ca_file' is NULL, a suitable file is found or created.
  */
-void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
+void doctor_repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const char *ca_file);
 /*
  * Adds steps that replace 'entry' with any usable cluster, or with a new cluster if there is none.
  */
-void repair_with_any(struct doctor *doctor, const struct doctor_entry *entry);
-void repair_initialize(
+void doctor_repair_with_any_cluster(struct doctor *doctor, const struct doctor_entry *entry);
+void doctor_repair_uninitialized(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target);
 
 #endif

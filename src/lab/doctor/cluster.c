@@ -8,14 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct doctor_census {
+struct hsm_summary {
 	size_t reachable;
 	bool is_slow;
 	/*
 	 * These flags are true if an HSM at a configured address responds or is unreachable,
 	 * respectively.
 	 */
-	bool answers, is_configured_unreachable;
+	bool is_configured_reachable, is_configured_unreachable;
 };
 
 static bool has_fault(const struct doctor *doctor, const char *hsm_id, enum fault_kind kind)
@@ -39,26 +39,26 @@ static bool is_configured(const struct doctor_entry *entry, const struct hsm_vie
 	return false;
 }
 
-static struct doctor_census count_hsms(
+static struct hsm_summary summarize_hsms(
     const struct doctor *doctor, const struct doctor_entry *entry, const struct cluster_view *view)
 {
-	struct doctor_census census = {0};
+	struct hsm_summary summary = {0};
 
 	for (size_t i = 0; i < view->n_hsms; i++) {
 		const struct hsm_view *hsm = &view->hsms[i];
-		const bool is_away = has_fault(doctor, hsm->hsm_id, FAULT_UNREACHABLE);
+		const bool is_unreachable = has_fault(doctor, hsm->hsm_id, FAULT_UNREACHABLE);
 
 		if (hsm->state != HSM_ACTIVE)
 			continue;
-		census.is_slow |= has_fault(doctor, hsm->hsm_id, FAULT_SLOW);
-		census.reachable += !is_away;
-		census.is_configured_unreachable |= is_away && is_configured(entry, hsm);
-		census.answers |= !is_away && is_configured(entry, hsm);
+		summary.is_slow |= has_fault(doctor, hsm->hsm_id, FAULT_SLOW);
+		summary.reachable += !is_unreachable;
+		summary.is_configured_unreachable |= is_unreachable && is_configured(entry, hsm);
+		summary.is_configured_reachable |= !is_unreachable && is_configured(entry, hsm);
 	}
-	return census;
+	return summary;
 }
 
-bool repair_unreachable(struct doctor *doctor, const struct cluster_view *view)
+bool doctor_repair_unreachable(struct doctor *doctor, const struct cluster_view *view)
 {
 	bool found = false;
 
@@ -82,7 +82,7 @@ static void report_absent(struct doctor *doctor, const struct doctor_entry *entr
 	    "%s refers to %s %s, which is not in the estate (your simulated AWS account)",
 	    config_path(entry->config), id[0] != '\0' ? "cluster" : "the HSM address",
 	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
-	repair_with_any(doctor, entry);
+	doctor_repair_with_any_cluster(doctor, entry);
 }
 
 static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
@@ -91,7 +91,7 @@ static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
 	const char *check = entry->component->name;
 	const char *path = config_ca_file(entry->config, entry->index);
 
-	if (doctor_report_closed(doctor, check, path))
+	if (doctor_report_no_access(doctor, check, path))
 		return;
 	if (error->code == ERR_CERTIFICATE)
 		doctor_report(doctor, check, DOCTOR_BROKEN,
@@ -101,7 +101,7 @@ static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The CA certificate for cluster %s can't be loaded: %s",
 		    target->view.cluster_id, error->text);
-	repair_entry(doctor, entry, target, NULL);
+	doctor_repair_entry(doctor, entry, target, NULL);
 }
 
 static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
@@ -113,8 +113,8 @@ static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
 	const char *certificate = config_mtls_certificate(entry->config, entry->index, &has_key);
 	const char *key = config_mtls_key(entry->config, entry->index, &has_key);
 
-	if (doctor_report_closed(doctor, component->name, certificate) ||
-	    doctor_report_closed(doctor, component->name, key))
+	if (doctor_report_no_access(doctor, component->name, certificate) ||
+	    doctor_report_no_access(doctor, component->name, key))
 		return;
 	if (error->code != ERR_HSM_DISCONNECTED)
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
@@ -133,7 +133,7 @@ static void report_mtls(struct doctor *doctor, const struct doctor_entry *entry,
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
 		return;
 	}
-	repair_entry(doctor, entry, target, config_ca_file(entry->config, entry->index));
+	doctor_repair_entry(doctor, entry, target, config_ca_file(entry->config, entry->index));
 	doctor_append(
 	    doctor, " --client-cert-hsm-tls-file <CERTIFICATE> --client-key-hsm-tls-file <KEY>");
 }
@@ -142,23 +142,23 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
     const struct doctor_target *target, const struct error *error)
 {
 	const char *check = entry->component->name, *id = target->view.cluster_id;
-	const struct doctor_census census = count_hsms(doctor, entry, &target->view);
+	const struct hsm_summary summary = summarize_hsms(doctor, entry, &target->view);
 
 	/* Skip these cases, because the rules of 'localhsm check' already report them. */
-	if (census.reachable == 0 || !target->view.cluster_certificate ||
+	if (summary.reachable == 0 || !target->view.cluster_certificate ||
 	    target->view.state == CLUSTER_INITIALIZE_IN_PROGRESS)
 		return;
-	if (!census.answers && census.is_configured_unreachable) {
+	if (!summary.is_configured_reachable && summary.is_configured_unreachable) {
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The 'unreachable' fault was injected into every configured HSM of cluster %s",
 		    id);
-		repair_unreachable(doctor, &target->view);
-	} else if (!census.answers) {
+		doctor_repair_unreachable(doctor, &target->view);
+	} else if (!summary.is_configured_reachable) {
 		doctor_report(doctor, check, DOCTOR_BROKEN,
 		    "The HSM addresses in %s are stale. None of them belongs to an active HSM in "
 		    "cluster %s",
 		    config_path(entry->config), id);
-		repair_entry(doctor, entry, target, NULL);
+		doctor_repair_entry(doctor, entry, target, NULL);
 	} else {
 		report_mtls(doctor, entry, target, error);
 	}
@@ -177,7 +177,8 @@ static void report_failure(struct doctor *doctor, const struct doctor_entry *ent
 		report_mtls(doctor, entry, target, error);
 	} else if (code == ERR_CONFIG_HOSTNAME) {
 		doctor_report(doctor, entry->component->name, DOCTOR_BROKEN, "%s", error->text);
-		repair_entry(doctor, entry, target, config_ca_file(entry->config, entry->index));
+		doctor_repair_entry(
+		    doctor, entry, target, config_ca_file(entry->config, entry->index));
 	} else {
 		doctor_report_unreadable(doctor, entry->component->name, error);
 	}
@@ -188,14 +189,14 @@ static void report_failure(struct doctor *doctor, const struct doctor_entry *ent
 static void use_connection(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, struct connection *connection, struct known_cluster *known)
 {
-	const struct doctor_census census = count_hsms(doctor, entry, &target->view);
+	const struct hsm_summary summary = summarize_hsms(doctor, entry, &target->view);
 	struct error error = ERROR_INIT;
 
 	if (!check_find(&known->report, RULE_KEY_AVAILABILITY, NULL))
 		doctor_report(doctor, entry->component->name, DOCTOR_OK,
-		    "Connected to %zu of %zu HSMs in %s using %s", census.reachable,
+		    "Connected to %zu of %zu HSMs in %s using %s", summary.reachable,
 		    target->view.n_hsms, target->view.cluster_id, config_path(entry->config));
-	if (!known->users && !census.is_slow &&
+	if (!known->users && !summary.is_slow &&
 	    user_list(connection, &known->users, &known->n_users, &error) != 0)
 		doctor_report_unreadable(doctor, "users", &error);
 }
@@ -205,17 +206,17 @@ static void use_connection(struct doctor *doctor, const struct doctor_entry *ent
  * by default, but that AWS might reject.
  */
 
-struct watch {
+struct leniency_recorder {
 	struct leniency_judge judge;
-	bool met[LENIENCY_COUNT];
+	bool used[LENIENCY_COUNT];
 };
 
 static bool note_leniency(void *context, enum leniency_id id)
 {
-	struct watch *watch = context;
+	struct leniency_recorder *recorder = context;
 
-	watch->met[id] = true;
-	return watch->judge.allows(watch->judge.context, id);
+	recorder->used[id] = true;
+	return recorder->judge.allows(recorder->judge.context, id);
 }
 
 /*
@@ -223,7 +224,7 @@ static bool note_leniency(void *context, enum leniency_id id)
  * strict mode rejected the connection because of one of them.
  */
 static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *entry,
-    const struct doctor_target *target, const struct watch *watch)
+    const struct doctor_target *target, const struct leniency_recorder *recorder)
 {
 	const char *check = entry->component->name;
 	const char *ca_file = config_ca_file(entry->config, entry->index);
@@ -234,13 +235,13 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 		      : "localhsm allows this configuration by default, but not in strict mode, "
 			"and it might not work on AWS";
 
-	if (watch->met[LENIENCY_WRONG_PORT]) {
+	if (recorder->used[LENIENCY_WRONG_PORT]) {
 		doctor_report(doctor, check, result,
 		    "%s specifies a port other than 2223 for cluster %s. %s",
 		    config_path(entry->config), target->view.cluster_id, effect);
-		repair_entry(doctor, entry, target, ca_file);
+		doctor_repair_entry(doctor, entry, target, ca_file);
 	}
-	if (watch->met[LENIENCY_CERTIFICATE_TIME]) {
+	if (recorder->used[LENIENCY_CERTIFICATE_TIME]) {
 		doctor_report(doctor, check, result,
 		    "According to the simulated clock, the certificate of cluster %s or the CA "
 		    "certificate in %s has expired or is not yet valid. %s",
@@ -252,18 +253,18 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 		if (is_strict)
 			doctor_localhsm(doctor, "set", "strict", "off");
 	}
-	if (watch->met[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]) {
+	if (recorder->used[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]) {
 		doctor_report(doctor, check, result,
 		    "The CA file %s contains the certificate of cluster %s, not a CA certificate. "
 		    "The file must instead contain the certificate of the CA that signed the "
 		    "cluster certificate. You passed that CA certificate to initialize-cluster as "
 		    "the trust anchor. %s",
 		    ca_file, target->view.cluster_id, effect);
-		repair_entry(doctor, entry, target, NULL);
+		doctor_repair_entry(doctor, entry, target, NULL);
 	}
 	return is_strict &&
-	       (watch->met[LENIENCY_WRONG_PORT] || watch->met[LENIENCY_CERTIFICATE_TIME] ||
-		   watch->met[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]);
+	       (recorder->used[LENIENCY_WRONG_PORT] || recorder->used[LENIENCY_CERTIFICATE_TIME] ||
+		   recorder->used[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]);
 }
 
 void doctor_check_entry(
@@ -274,16 +275,16 @@ void doctor_check_entry(
 	struct error error = ERROR_INIT;
 	struct known_cluster *known;
 	struct doctor_target target;
-	struct watch watch = {0};
+	struct leniency_recorder recorder = {0};
 	bool is_explained;
 	int rc;
 
-	watch.judge = leniency_set_judge((struct leniency_judge){note_leniency, &watch});
+	recorder.judge = leniency_set_judge((struct leniency_judge){note_leniency, &recorder});
 	rc = client_connect(client, id[0] != '\0' ? id : NULL, &connection, &error);
-	leniency_set_judge(watch.judge);
-	target_find(doctor, entry, &target);
-	known = target.estate ? doctor_ask_rules(doctor, entry, &target) : NULL;
-	is_explained = target.estate && report_leniencies(doctor, entry, &target, &watch);
+	leniency_set_judge(recorder.judge);
+	doctor_target_find(doctor, entry, &target);
+	known = target.estate ? doctor_run_rules(doctor, entry, &target) : NULL;
+	is_explained = target.estate && report_leniencies(doctor, entry, &target, &recorder);
 	if (!target.estate && (rc == ERR_ESTATE_ALTERED || rc == ERR_ESTATE_DAMAGED))
 		doctor_report_unreadable(doctor, entry->component->name, &error);
 	else if (!target.estate)
@@ -294,5 +295,5 @@ void doctor_check_entry(
 		use_connection(doctor, entry, &target, connection, known);
 	if (known)
 		doctor_report_rules(doctor, entry, &target, known);
-	target_done(&target);
+	doctor_target_done(&target);
 }

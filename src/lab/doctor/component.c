@@ -16,7 +16,7 @@ static const struct component libraries[] = {
     {CONFIG_DYN, "configure-" CONFIG_DYN, false},
     {CONFIG_OPENSSL_PROVIDER, "configure-" CONFIG_OPENSSL_PROVIDER, false},
 };
-static const struct component named = {"config-variable", NULL, true};
+static const struct component config_variable = {"config-variable", NULL, true};
 
 static void repair_log(struct doctor *doctor, const struct doctor_entry *entry)
 {
@@ -46,12 +46,12 @@ static void check_log(struct doctor *doctor, const struct doctor_entry *entry)
 	char *other = client_log_file(entry->config, now, true);
 	struct obstacle obstacle = {.number = 0}, second = obstacle;
 
-	if (!file || !obstacle_find(file, W_OK, &obstacle))
+	if (!file || !doctor_find_obstacle(file, W_OK, &obstacle))
 		doctor_report(doctor, "log", DOCTOR_OK, "Logs are written to %s",
 		    file ? file : "standard error");
-	else if (other && !obstacle_find(other, W_OK, &second))
+	else if (other && !doctor_find_obstacle(other, W_OK, &second))
 		doctor_report(doctor, "log", DOCTOR_OK, "Logs are written to %s", other);
-	else if (!obstacle_report(doctor, "log", DOCTOR_WARNING, &obstacle))
+	else if (!doctor_report_obstacle(doctor, "log", DOCTOR_WARNING, &obstacle))
 		repair_log(doctor, entry);
 	free(file);
 	free(other);
@@ -108,7 +108,7 @@ static void report_unconfigured(
 		? "No cluster is configured, because %s still contains only placeholder values"
 		: "No cluster is configured, because %s does not exist",
 	    path);
-	repair_with_any(doctor, entry);
+	doctor_repair_with_any_cluster(doctor, entry);
 }
 
 static void report_unloaded(struct doctor *doctor, const struct doctor_entry *entry,
@@ -116,7 +116,7 @@ static void report_unloaded(struct doctor *doctor, const struct doctor_entry *en
 {
 	const char *check = entry->component->name;
 
-	if (doctor_report_closed(doctor, check, path))
+	if (doctor_report_no_access(doctor, check, path))
 		return;
 	if (entry->component->tool && error->code == ERR_CONFIG_MISSING && !file_exists(path)) {
 		report_unconfigured(doctor, entry, path);
@@ -127,11 +127,11 @@ static void report_unloaded(struct doctor *doctor, const struct doctor_entry *en
 	if (!entry->component->tool) {
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
 	} else if (error->code == ERR_CONFIG_INVALID) {
-		doctor_move_away(doctor, path);
-		repair_with_any(doctor, entry);
+		doctor_rename_broken(doctor, path);
+		doctor_repair_with_any_cluster(doctor, entry);
 	} else {
 		doctor_export(doctor, "LOCALHSM_CLIENT", doctor->host->home.own);
-		repair_with_any(doctor, &(struct doctor_entry){&cli});
+		doctor_repair_with_any_cluster(doctor, &(struct doctor_entry){&cli});
 	}
 }
 
@@ -157,10 +157,10 @@ static bool check_file(struct doctor *doctor, const struct component *component,
 		report_unloaded(doctor, &entry, file ? file : own, &error);
 	} else if (config_is_template(config)) {
 		report_unconfigured(doctor, &entry, config_path(config));
-	} else if (config_cluster_count(config) > 1 && !component->has_several) {
+	} else if (config_cluster_count(config) > 1 && !component->allows_several_clusters) {
 		doctor_report(doctor, component->name, DOCTOR_BROKEN,
 		    "%s lists several clusters, but this library supports only one", own);
-		repair_with_any(doctor, &entry);
+		doctor_repair_with_any_cluster(doctor, &entry);
 	} else {
 		check_clusters(doctor, entry);
 		check_log(doctor, &entry);
@@ -173,7 +173,8 @@ static bool check_file(struct doctor *doctor, const struct component *component,
  * Checks a library that has no configuration file and therefore falls back to the cloudhsm-cli
  * configuration. The library might be unused, so the result is never worse than a warning.
  */
-static void check_borrower(struct doctor *doctor, const struct component *library, bool cli_works)
+static void check_library_without_file(
+    struct doctor *doctor, const struct component *library, bool cli_works)
 {
 	struct error error = ERROR_INIT;
 	struct config *config = NULL;
@@ -187,8 +188,8 @@ static void check_borrower(struct doctor *doctor, const struct component *librar
 		doctor_report(doctor, library->name, DOCTOR_WARNING,
 		    "This library has no configuration file of its own, and strict mode doesn't "
 		    "let it use the cloudhsm-cli configuration");
-		repair_with_any(doctor, &(struct doctor_entry){library});
-	} else if (config_cluster_count(config) > 1 && !library->has_several) {
+		doctor_repair_with_any_cluster(doctor, &(struct doctor_entry){library});
+	} else if (config_cluster_count(config) > 1 && !library->allows_several_clusters) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
 		    "This library supports only one cluster, but the cloudhsm-cli configuration "
 		    "lists several. Before you use the library, select a cluster with %s",
@@ -223,7 +224,7 @@ void doctor_check_components(struct doctor *doctor)
 	} else if (file) {
 		const bool cli_reads_it = leniency_allows(LENIENCY_CONFIG_VARIABLE);
 
-		check_file(doctor, &named, file);
+		check_file(doctor, &config_variable, file);
 		if (!cli_reads_it)
 			check_file(doctor, &cli, NULL);
 		skip_all(doctor, cli_reads_it,
@@ -235,7 +236,7 @@ void doctor_check_components(struct doctor *doctor)
 			if (config_exists_for(libraries[i].name, home->client))
 				check_file(doctor, &libraries[i], NULL);
 			else
-				check_borrower(doctor, &libraries[i], cli_works);
+				check_library_without_file(doctor, &libraries[i], cli_works);
 		}
 	}
 }

@@ -12,16 +12,24 @@
 #define CHECK "credentials"
 
 /* The predicted result of a login, ordered from best to worst. */
-enum outlook { WORKS, NOT_ASKED, UNRELIABLE, IS_LOCKED, HAS_MFA, HAS_OTHER_ROLE, IS_UNKNOWN };
+enum login_result {
+	LOGIN_WORKS,
+	LOGIN_NOT_CHECKED,
+	LOGIN_UNRELIABLE,
+	LOGIN_LOCKED,
+	LOGIN_NEEDS_MFA,
+	LOGIN_WRONG_ROLE,
+	LOGIN_UNKNOWN_USER
+};
 
-struct preset {
+struct login_variables {
 	const char *variable, *partner;
 	bool has_role; /* True if 'partner' names the environment variable that holds the role. */
 	enum user_role role;
 	const char *username, *password;
 };
 
-static enum outlook outlook_in(const struct known_cluster *cluster, const char *name,
+static enum login_result predict_login(const struct known_cluster *cluster, const char *name,
     enum user_role role, const struct user_view **found)
 {
 	for (size_t i = 0; i < cluster->n_users; i++) {
@@ -31,71 +39,73 @@ static enum outlook outlook_in(const struct known_cluster *cluster, const char *
 			continue;
 		if (user->role != role && user->role != ROLE_INCONSISTENT &&
 		    !(user->role == ROLE_UNACTIVATED_ADMIN && role == ROLE_ADMIN))
-			return HAS_OTHER_ROLE;
+			return LOGIN_WRONG_ROLE;
 		if (user->mfa == STRATEGY_ENABLED)
-			return HAS_MFA;
+			return LOGIN_NEEDS_MFA;
 		if (user->locked != USER_UNLOCKED)
-			return IS_LOCKED;
+			return LOGIN_LOCKED;
 		return check_find(&cluster->report, RULE_INCONSISTENT_PASSWORD, name) ||
 			       check_find(&cluster->report, RULE_INCONSISTENT_USER, name)
-			   ? UNRELIABLE
-			   : WORKS;
+			   ? LOGIN_UNRELIABLE
+			   : LOGIN_WORKS;
 	}
-	return cluster->users ? IS_UNKNOWN : NOT_ASKED;
+	return cluster->users ? LOGIN_UNKNOWN_USER : LOGIN_NOT_CHECKED;
 }
 
 /*
  * Checks one set of credentials. They might be meant for any configured cluster, so the best result
  * among all clusters is reported.
  */
-static void check_login(struct doctor *doctor, const struct preset *preset)
+static void check_login(struct doctor *doctor, const struct login_variables *login)
 {
 	static const char *const causes[] = {
-	    [UNRELIABLE] = "A login might fail, because this user's account or password is not the "
-			   "same on all HSMs",
-	    [IS_LOCKED] = "This user is locked and can't log in",
-	    [HAS_MFA] = "This user has MFA enabled, so credentials in environment variables aren't "
-			"enough to log in",
-	    [HAS_OTHER_ROLE] =
+	    [LOGIN_UNRELIABLE] = "A login might fail, because this user's account or password is "
+				 "not the same on all HSMs",
+	    [LOGIN_LOCKED] = "This user is locked and can't log in",
+	    [LOGIN_NEEDS_MFA] = "This user has MFA enabled, so credentials in environment "
+				"variables aren't enough to log in",
+	    [LOGIN_WRONG_ROLE] =
 		"A login would fail, because this user doesn't have the required role"};
-	const size_t characters = utf8_count(preset->password, strlen(preset->password));
-	enum outlook best = doctor->n_clusters > 0 ? IS_UNKNOWN : NOT_ASKED;
+	const size_t characters = utf8_count(login->password, strlen(login->password));
+	enum login_result best = doctor->n_clusters > 0 ? LOGIN_UNKNOWN_USER : LOGIN_NOT_CHECKED;
 	const struct user_view *user = NULL, *found = NULL;
 	char name[USERNAME_MAX + 1];
 
-	if (user_name_normalise(preset->username, name, NULL) != 0)
+	if (user_name_normalise(login->username, name, NULL) != 0)
 		name[0] = '\0';
 	for (size_t i = 0; i < doctor->n_clusters; i++) {
-		const enum outlook outlook =
-		    outlook_in(&doctor->clusters[i], name, preset->role, &found);
+		const enum login_result result =
+		    predict_login(&doctor->clusters[i], name, login->role, &found);
 
-		user = outlook < best ? found : user;
-		best = outlook < best ? outlook : best;
+		user = result < best ? found : user;
+		best = result < best ? result : best;
 	}
-	if (best == IS_UNKNOWN) {
+	if (best == LOGIN_UNKNOWN_USER) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "The username in %s doesn't exist in any configured cluster", preset->variable);
+		    "The username in %s doesn't exist in any configured cluster", login->variable);
 	} else if (characters < HSM_PASSWORD_MIN || characters > PASSWORD_MAX) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
 		    "The password for the user in %s is too short or too long to be valid",
-		    preset->variable);
+		    login->variable);
 	} else if (user && causes[best]) {
-		doctor_report(doctor, CHECK, best == UNRELIABLE ? DOCTOR_WARNING : DOCTOR_BROKEN,
-		    "%s specifies the %s %s. %s", preset->variable, user_role_name(user->role),
+		doctor_report(doctor, CHECK,
+		    best == LOGIN_UNRELIABLE ? DOCTOR_WARNING : DOCTOR_BROKEN,
+		    "%s specifies the %s %s. %s", login->variable, user_role_name(user->role),
 		    user->username, causes[best]);
 	} else {
-		if (best == NOT_ASKED)
+		if (best == LOGIN_NOT_CHECKED)
 			doctor_report(doctor, CHECK, DOCTOR_SKIPPED,
 			    "The username in %s wasn't verified, because a cluster is slow or "
 			    "unreachable",
-			    preset->variable);
+			    login->variable);
 		return;
 	}
-	if (user && best == HAS_OTHER_ROLE && preset->has_role && user->role != ROLE_APPLIANCE_USER)
+	if (user && best == LOGIN_WRONG_ROLE && login->has_role &&
+	    user->role != ROLE_APPLIANCE_USER)
 		doctor_export(
-		    doctor, preset->partner, preset->role == ROLE_ADMIN ? "crypto-user" : "admin");
+		    doctor, login->partner, login->role == ROLE_ADMIN ? "crypto-user" : "admin");
 	else
-		doctor_step(doctor, "unset", preset->variable, preset->partner);
+		doctor_step(doctor, "unset", login->variable, login->partner);
 }
 
 static void check_pair(struct doctor *doctor, const struct doctor_login *login)
@@ -104,8 +114,8 @@ static void check_pair(struct doctor *doctor, const struct doctor_login *login)
 	const enum error_code rc = login->error.code;
 
 	if (login->role != ROLE_NONE)
-		check_login(doctor, &(struct preset){pin_variable, role_variable, true, login->role,
-					login->username, login->password});
+		check_login(doctor, &(struct login_variables){pin_variable, role_variable, true,
+					login->role, login->username, login->password});
 	if (rc == ERR_OK)
 		return;
 	/*
@@ -131,7 +141,7 @@ static void check_old_pin(struct doctor *doctor, const char *pin)
 
 	if (len <= USERNAME_MAX)
 		memcpy(name, pin, len);
-	check_login(doctor, &(struct preset){"n3fips_password", "CLOUDHSM_PIN", false,
+	check_login(doctor, &(struct login_variables){"n3fips_password", "CLOUDHSM_PIN", false,
 				ROLE_CRYPTO_USER, name, pin + len + (pin[len] == ':')});
 }
 
@@ -147,7 +157,7 @@ void doctor_check_credentials(struct doctor *doctor)
 	for (size_t i = 0; i < ARRAY_LENGTH(doctor->host->logins); i++)
 		check_pair(doctor, &doctor->host->logins[i]);
 	if (user && password) {
-		check_login(doctor, &(struct preset){"HSM_USER", "HSM_PASSWORD", false,
+		check_login(doctor, &(struct login_variables){"HSM_USER", "HSM_PASSWORD", false,
 					ROLE_CRYPTO_USER, user, password});
 	} else if (user || password) {
 		doctor_report(doctor, CHECK, DOCTOR_WARNING,
@@ -157,6 +167,6 @@ void doctor_check_credentials(struct doctor *doctor)
 	}
 	if (doctor->n_findings == before)
 		doctor_report(doctor, CHECK, DOCTOR_OK,
-		    "No problems were found in the credential environment variables "
-		    "(passwords weren't tested)");
+		    "No problems were found in the credential environment variables (passwords "
+		    "weren't tested)");
 }

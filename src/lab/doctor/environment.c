@@ -29,7 +29,7 @@ static void check_sdk(struct doctor *doctor)
 		    home->client);
 		doctor_export(doctor, "LOCALHSM_CLIENT", home->own);
 	} else if (doctor_find_program(doctor, "cloudhsm-cli", found) &&
-		   !doctor_is_sibling(doctor, found)) {
+		   !doctor_is_our_program(doctor, found)) {
 		doctor_report(doctor, "aws-sdk", DOCTOR_WARNING,
 		    "The first cloudhsm-cli on your PATH is %s. It isn't part of this localhsm "
 		    "installation, so it might connect to a real cluster",

@@ -38,7 +38,7 @@ static void repair_by_group(struct doctor *doctor)
  * Checks the permissions of the simulated account's files. Returns true if every existing file is
  * accessible.
  */
-static bool check_rights(struct doctor *doctor, bool is_shared)
+static bool check_permissions(struct doctor *doctor, bool is_shared)
 {
 	static const struct {
 		const char *name;
@@ -52,9 +52,10 @@ static bool check_rights(struct doctor *doctor, bool is_shared)
 
 	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {
 		(void)snprintf(path, sizeof(path), "%s%s%s", home, i > 0 ? "/" : "", files[i].name);
-		if (!obstacle_find(path, files[i].mode & (is_shared ? ~W_OK : ~0), &obstacle))
+		if (!doctor_find_obstacle(
+			path, files[i].mode & (is_shared ? ~W_OK : ~0), &obstacle))
 			continue;
-		if (obstacle_report(doctor, "rights", DOCTOR_BROKEN, &obstacle))
+		if (doctor_report_obstacle(doctor, "rights", DOCTOR_BROKEN, &obstacle))
 			return false;
 		if (obstacle.number == EROFS && file_exists(home))
 			repair_by_copy(doctor);
@@ -147,7 +148,7 @@ static void report_lost(
 		doctor_append(doctor, " <FILE>");
 		return;
 	}
-	doctor_move_away(doctor, doctor->host->home.estate);
+	doctor_rename_broken(doctor, doctor->host->home.estate);
 	if (is_shared) {
 		doctor_localhsm(doctor, "join");
 		doctor_append(doctor, " <INVITATION>");
@@ -184,7 +185,7 @@ void doctor_report_unreadable(struct doctor *doctor, const char *check, const st
  * Returns the ID of a process that still has the deleted file 'name' open, or 0 if none is visible
  * to the current user.
  */
-static long holder_of_removed(const glob_t *links, const char *home, const char *name)
+static long find_process_with_deleted_file(const glob_t *links, const char *home, const char *name)
 {
 	for (size_t i = 0; i < links->gl_pathc; i++) {
 		char target[PATH_MAX] = "";
@@ -208,10 +209,11 @@ static bool report_removed_files(struct doctor *doctor)
 	long process = 0;
 
 	if (home && glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &links) == 0 &&
-	    holder_of_removed(&links, home, "/estate.db (deleted)") == 0) {
-		process = holder_of_removed(&links, home, "/estate.db-shm (deleted)");
+	    find_process_with_deleted_file(&links, home, "/estate.db (deleted)") == 0) {
+		process = find_process_with_deleted_file(&links, home, "/estate.db-shm (deleted)");
 		if (process == 0)
-			process = holder_of_removed(&links, home, "/estate.db-wal (deleted)");
+			process = find_process_with_deleted_file(
+			    &links, home, "/estate.db-wal (deleted)");
 	}
 	globfree(&links);
 	free(home);
@@ -266,7 +268,7 @@ void doctor_check_estate(struct doctor *doctor)
 	if (share_describe(doctor->host->home.estate, &view, &error) != 0)
 		view.is_shared = error.code != ERR_MEMORY && error.code != ERR_HOME_UNUSABLE;
 	doctor->is_shared = view.is_shared;
-	if (check_rights(doctor, view.is_shared))
+	if (check_permissions(doctor, view.is_shared))
 		open_estate(doctor, &view, &error);
 	else
 		doctor_report(doctor, "estate", DOCTOR_SKIPPED,

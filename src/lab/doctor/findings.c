@@ -58,7 +58,7 @@ bool doctor_find_program(const struct doctor *doctor, const char *name, char pat
 	return path_search(doctor->host->variable("PATH"), name, found) && realpath(found, path);
 }
 
-bool doctor_is_sibling(const struct doctor *doctor, const char *path)
+bool doctor_is_our_program(const struct doctor *doctor, const char *path)
 {
 	const size_t len = strlen(doctor->host->programs);
 
@@ -70,7 +70,7 @@ static void append_program(struct doctor *doctor, const char *name)
 	char found[PATH_MAX], *path = NULL;
 
 	if (doctor->host->programs[0] != '\0' &&
-	    !(doctor_find_program(doctor, name, found) && doctor_is_sibling(doctor, found)))
+	    !(doctor_find_program(doctor, name, found) && doctor_is_our_program(doctor, found)))
 		path = path_join(doctor->host->programs, name);
 	quoted_append_word(doctor_command(doctor), path ? path : name);
 	free(path);
@@ -82,7 +82,7 @@ void doctor_program(struct doctor *doctor, const char *name)
 	append_program(doctor, name);
 }
 
-void doctor_paste(struct doctor *doctor, const char *line)
+void doctor_add_steps(struct doctor *doctor, const char *line)
 {
 	static const char *const programs[] = {"localhsm", "cloudhsm-cli", "configure-cli"};
 	struct bytes *command = steps_next(doctor_command(doctor));
@@ -131,7 +131,7 @@ void doctor_export(struct doctor *doctor, const char *name, const char *value)
 	assign(doctor, "export", name, value);
 }
 
-void doctor_move_away(struct doctor *doctor, const char *path)
+void doctor_rename_broken(struct doctor *doctor, const char *path)
 {
 	struct bytes target = BYTES_INIT;
 	int len = (int)strlen(path);

@@ -75,7 +75,7 @@ void doctor_program(struct doctor *doctor, const char *name);
  * Appends the steps of an existing shell command. As in doctor_program(), localhsm's programs get a
  * full path if needed.
  */
-void doctor_paste(struct doctor *doctor, const char *line);
+void doctor_add_steps(struct doctor *doctor, const char *line);
 /*
  * Starts a step of the form "RUNNER NAME=VALUE localhsm", where 'runner' is a command such as env
  * or sudo.
@@ -90,7 +90,7 @@ void doctor_export(struct doctor *doctor, const char *name, const char *value);
  * Adds a step that renames a file or directory by appending ".broken", without overwriting
  * anything.
  */
-void doctor_move_away(struct doctor *doctor, const char *path);
+void doctor_rename_broken(struct doctor *doctor, const char *path);
 
 /* Returns the value of an environment variable, or NULL if it is unset or empty. */
 const char *doctor_variable(const struct doctor *doctor, const char *name);
@@ -100,6 +100,6 @@ const char *doctor_variable(const struct doctor *doctor, const char *name);
  */
 bool doctor_find_program(const struct doctor *doctor, const char *name, char path[PATH_MAX]);
 /* Returns true if 'path' is in the same directory as the running program. */
-bool doctor_is_sibling(const struct doctor *doctor, const char *path);
+bool doctor_is_our_program(const struct doctor *doctor, const char *path);
 
 #endif

@@ -29,7 +29,7 @@ struct config_reading {
 	 * For each module type, true if the configuration specifies the full path of the CloudHSM
 	 * module.
 	 */
-	bool gives_file[ARRAY_LENGTH(kinds)];
+	bool has_module_path[ARRAY_LENGTH(kinds)];
 };
 
 static const char *directory_of(const struct doctor *doctor, enum openssl_kind kind)
@@ -132,7 +132,7 @@ static void check_module(void *context, const struct openssl_module *module)
 		doctor_words(doctor, reading->path);
 	}
 	if (is_ours && !module->is_ignored && file[0] == '/' && file_exists(file))
-		reading->gives_file[module->kind] = true;
+		reading->has_module_path[module->kind] = true;
 	if (module->is_ignored || has_module(dir, file))
 		return;
 	doctor_report(doctor, CONFIG_CHECK, is_ours ? DOCTOR_BROKEN : DOCTOR_WARNING,
@@ -189,7 +189,7 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
 		    "OpenSSL can find the CloudHSM %s in %s", kind->noun, dir);
 	} else if (doctor_variable(doctor, kind->variable) &&
-		   !(reading->gives_file[id] && file_exists(dir))) {
+		   !(reading->has_module_path[id] && file_exists(dir))) {
 		if (file_exists(dir))
 			doctor_report(doctor, PATH_CHECK, DOCTOR_WARNING,
 			    "%s is set to the directory %s, which doesn't contain cloudhsm.so",
@@ -199,7 +199,7 @@ static void check_directory(const struct config_reading *reading, enum openssl_k
 			    "%s is set to the directory %s, which does not exist", kind->variable,
 			    dir);
 		doctor_step(doctor, "unset", kind->variable);
-	} else if (reading->gives_file[id]) {
+	} else if (reading->has_module_path[id]) {
 		doctor_report(doctor, PATH_CHECK, DOCTOR_OK,
 		    "The configuration file %s specifies the path to the CloudHSM %s",
 		    reading->path, kind->noun);

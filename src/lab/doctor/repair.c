@@ -31,7 +31,7 @@ static void target_describe(
 	free(token);
 }
 
-void target_find(
+void doctor_target_find(
     struct doctor *doctor, const struct doctor_entry *entry, struct doctor_target *target)
 {
 	const struct lab lab = {.estate = doctor->estate};
@@ -48,9 +48,9 @@ struct target_search {
 	char cluster_id[RESOURCE_ID_MAX + 1];
 };
 
-static int note_usable(void *taker, const struct cluster_view *cluster, struct error *err UNUSED)
+static int note_usable(void *context, const struct cluster_view *cluster, struct error *err UNUSED)
 {
-	struct target_search *search = taker;
+	struct target_search *search = context;
 
 	if (search->cluster_id[0] == '\0' && lab_can_enter(cluster) &&
 	    (!search->needs_hsm1 || cluster->type == HSM_TYPE_HSM1_MEDIUM))
@@ -58,7 +58,7 @@ static int note_usable(void *taker, const struct cluster_view *cluster, struct e
 	return 0;
 }
 
-void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_target *target)
+void doctor_target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_target *target)
 {
 	struct target_search search = {needs_hsm1, ""};
 	struct error ignored = ERROR_INIT;
@@ -72,13 +72,13 @@ void target_find_usable(struct doctor *doctor, bool needs_hsm1, struct doctor_ta
 	target_describe(doctor, search.cluster_id, target);
 }
 
-void target_done(struct doctor_target *target)
+void doctor_target_done(struct doctor_target *target)
 {
 	if (target->estate)
 		cluster_view_done(&target->view);
 }
 
-char *target_ca_file(const struct doctor *doctor, const struct doctor_target *target)
+char *doctor_target_ca_file(const struct doctor *doctor, const struct doctor_target *target)
 {
 	const char *id = target->view.cluster_id;
 	struct error ignored = ERROR_INIT;
@@ -107,7 +107,7 @@ static void remove_entry(struct doctor *doctor, const struct doctor_entry *entry
 
 static bool is_one_of_several(const struct doctor_entry *entry)
 {
-	return entry->config && entry->component->has_several &&
+	return entry->config && entry->component->allows_several_clusters &&
 	       config_cluster_count(entry->config) > 1;
 }
 
@@ -145,7 +145,7 @@ static void fetch_ca(struct doctor *doctor, const struct doctor_target *target, 
 	bytes_append_text(path, "/" CONFIG_CA_FILE);
 }
 
-void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
+void doctor_repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const char *ca_file)
 {
 	struct bytes fetched = BYTES_INIT;
@@ -160,7 +160,7 @@ void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
 		return;
 	}
 	if (!ca_file)
-		ca_file = found = target_ca_file(doctor, target);
+		ca_file = found = doctor_target_ca_file(doctor, target);
 	if (!ca_file)
 		fetch_ca(doctor, target, &fetched);
 	if (is_one_of_several(entry))
@@ -175,27 +175,27 @@ void repair_entry(struct doctor *doctor, const struct doctor_entry *entry,
 	free(found);
 }
 
-void repair_with_any(struct doctor *doctor, const struct doctor_entry *entry)
+void doctor_repair_with_any_cluster(struct doctor *doctor, const struct doctor_entry *entry)
 {
 	struct doctor_target target = {.estate = NULL};
 
 	if (doctor->estate)
-		target_find_usable(doctor, false, &target);
+		doctor_target_find_usable(doctor, false, &target);
 	if (!entry->component->tool) {
 		doctor_step(doctor, "unset", CONFIG_VARIABLE);
 	} else if (is_one_of_several(entry)) {
 		remove_entry(doctor, entry);
 	} else if (target.estate) {
-		repair_entry(doctor, entry, &target, NULL);
+		doctor_repair_entry(doctor, entry, &target, NULL);
 	} else if (is_cli(entry)) {
 		if (entry->config && config_cluster_id(entry->config, 0)[0] != '\0')
 			remove_entry(doctor, entry);
 		doctor_localhsm(doctor, "up");
 	} else if (entry->config) {
 		/* Without its own file, a library falls back to the cloudhsm-cli configuration. */
-		doctor_move_away(doctor, config_path(entry->config));
+		doctor_rename_broken(doctor, config_path(entry->config));
 	}
-	target_done(&target);
+	doctor_target_done(&target);
 }
 
 static const char *file_name(
@@ -209,7 +209,7 @@ static const char *file_name(
  * Adds the steps from AWS's guide for initializing a cluster, using a new CA in the working
  * directory.
  */
-void repair_initialize(
+void doctor_repair_uninitialized(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
 {
 	char filter[NAME_SIZE], csr[NAME_SIZE], key[NAME_SIZE], ca[NAME_SIZE], crt[NAME_SIZE];
@@ -229,5 +229,5 @@ void repair_initialize(
 	name_cluster(doctor, target);
 	doctor_words(doctor, "--signed-cert", file_name(crt, ".crt", "file://", target),
 	    "--trust-anchor", file_name(key, "-ca.crt", "file://", target));
-	repair_entry(doctor, entry, target, ca);
+	doctor_repair_entry(doctor, entry, target, ca);
 }

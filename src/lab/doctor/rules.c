@@ -11,7 +11,7 @@
 /* If a rule has more findings than this, they are summarized in one line. */
 #define LINES_MAX 3
 
-struct known_cluster *doctor_ask_rules(
+struct known_cluster *doctor_run_rules(
     struct doctor *doctor, const struct doctor_entry *entry, const struct doctor_target *target)
 {
 	const struct check_request request = {
@@ -49,8 +49,8 @@ struct known_cluster *doctor_ask_rules(
 	return NULL;
 }
 
-static const char *check_of(const struct check_finding *finding, const struct doctor_entry *entry,
-    const struct doctor_target *target)
+static const char *check_name_for(const struct check_finding *finding,
+    const struct doctor_entry *entry, const struct doctor_target *target)
 {
 	static const char *const names[RULE_COUNT] = {[RULE_HSM_FAULT] = "faults",
 	    [RULE_ADMINS_LOCKED] = "users",
@@ -101,7 +101,7 @@ static const char *explain_repair(
 	if (needs_session(entry, finding))
 		return pool_format(
 		    &doctor->pool, " After you log in, enter this command: %s", finding->command);
-	return finding->is_final && !has_command(entry, finding)
+	return finding->needs_restore && !has_command(entry, finding)
 		   ? " Loading a snapshot replaces your entire simulated AWS account, so you lose "
 		     "all changes made since the snapshot."
 		   : "";
@@ -118,21 +118,21 @@ static void repair(struct doctor *doctor, const struct doctor_entry *entry,
 
 	if (finding->rule == RULE_NOT_READY && view->state == CLUSTER_UNINITIALIZED &&
 	    !finding->command)
-		repair_initialize(doctor, entry, target);
+		doctor_repair_uninitialized(doctor, entry, target);
 	else if (needs_session(entry, finding))
-		doctor_paste(doctor, "cloudhsm-cli interactive");
+		doctor_add_steps(doctor, "cloudhsm-cli interactive");
 	else if (has_command(entry, finding))
-		doctor_paste(doctor, finding->command);
-	else if (finding->is_final)
-		doctor_paste(doctor, "localhsm snapshot load --replace <FILE>");
+		doctor_add_steps(doctor, finding->command);
+	else if (finding->needs_restore)
+		doctor_add_steps(doctor, "localhsm snapshot load --replace <FILE>");
 	else
 		doctor_localhsm(doctor, "check", "--cluster-id", view->cluster_id);
 	if (finding->rule == RULE_NO_HSM && finding->command && view->cluster_certificate)
-		repair_entry(doctor, entry, target, NULL);
+		doctor_repair_entry(doctor, entry, target, NULL);
 }
 
 /* Reports the findings that belong to the given check. Returns true if there were any. */
-static bool report(struct doctor *doctor, const struct doctor_entry *entry,
+static bool report_findings(struct doctor *doctor, const struct doctor_entry *entry,
     const struct doctor_target *target, const struct check_report *found, const char *check)
 {
 	const char *id = target->view.cluster_id;
@@ -143,7 +143,7 @@ static bool report(struct doctor *doctor, const struct doctor_entry *entry,
 		const enum doctor_result result =
 		    first->severity == SEVERITY_CRITICAL ? DOCTOR_BROKEN : DOCTOR_WARNING;
 
-		if (strcmp(check_of(first, entry, target), check) != 0)
+		if (strcmp(check_name_for(first, entry, target), check) != 0)
 			continue;
 		if (group.count > LINES_MAX) {
 			doctor_report(doctor, check, result, "%s: %s: %s%s", id,
@@ -168,20 +168,20 @@ void doctor_report_rules(struct doctor *doctor, const struct doctor_entry *entry
 	const char *id = target->view.cluster_id;
 	const struct check_report *found = &known->report;
 
-	report(doctor, entry, target, found, entry->component->name);
+	report_findings(doctor, entry, target, found, entry->component->name);
 	if (known->is_reported)
 		return;
 	known->is_reported = true;
-	if (!report(doctor, entry, target, found, "faults"))
+	if (!report_findings(doctor, entry, target, found, "faults"))
 		doctor_report(
 		    doctor, "faults", DOCTOR_OK, "The HSMs in %s have no injected faults", id);
-	if (!report(doctor, entry, target, found, "users"))
+	if (!report_findings(doctor, entry, target, found, "users"))
 		doctor_report(doctor, "users",
 		    found->clusters->users > 0 ? DOCTOR_OK : DOCTOR_SKIPPED,
 		    found->clusters->users > 0
 			? "%s is activated, and no users are locked"
 			: "The users in %s weren't checked because the cluster isn't available",
 		    id);
-	report(doctor, entry, target, found, "keys");
-	report(doctor, entry, target, found, "cluster");
+	report_findings(doctor, entry, target, found, "keys");
+	report_findings(doctor, entry, target, found, "cluster");
 }

@@ -23,17 +23,17 @@ static void repair(struct doctor *doctor, const char *path, const struct doctor_
 	char *ca_file;
 
 	if (!fits)
-		target_find_usable(doctor, true, &other);
-	doctor_move_away(doctor, path);
+		doctor_target_find_usable(doctor, true, &other);
+	doctor_rename_broken(doctor, path);
 	if (!target->estate)
 		return;
-	ca_file = target_ca_file(doctor, target);
+	ca_file = doctor_target_ca_file(doctor, target);
 	if (!ca_file)
 		doctor_localhsm(doctor, "join", "--cluster-id", target->view.cluster_id);
 	doctor_program(doctor, "configure");
 	doctor_words(doctor, "-a", target->view.hsms[0].eni_ip);
 	free(ca_file);
-	target_done(&other);
+	doctor_target_done(&other);
 }
 
 /*
@@ -47,9 +47,9 @@ static enum doctor_result result_of(struct doctor *doctor, int rc)
 
 	if (rc != ERR_SDK3_HSM_TYPE)
 		return DOCTOR_BROKEN;
-	target_find_usable(doctor, true, &usable);
+	doctor_target_find_usable(doctor, true, &usable);
 	result = usable.estate ? DOCTOR_BROKEN : DOCTOR_WARNING;
-	target_done(&usable);
+	doctor_target_done(&usable);
 	return result;
 }
 
@@ -71,9 +71,9 @@ static bool check_server(
 	if (rc == 0 && !connection_has_hsm1(connection))
 		rc = error_raise(&error, ERR_SDK3_HSM_TYPE);
 	hsm_disconnect(connection);
-	if (rc == 0 || doctor_report_closed(doctor, CHECK, ca_file))
+	if (rc == 0 || doctor_report_no_access(doctor, CHECK, ca_file))
 		return rc == 0;
-	target_find(doctor, entry, &target);
+	doctor_target_find(doctor, entry, &target);
 	if (rc == ERR_CERTIFICATE)
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
 		    "%s: The CA certificate in %s can't be used to verify the HSM at %s", path,
@@ -87,9 +87,9 @@ static bool check_server(
 	else
 		doctor_report(doctor, CHECK, result_of(doctor, rc), "%s: %s", path, error.text);
 	if (rc != ERR_HSM_DISCONNECTED || !target.estate ||
-	    !repair_unreachable(doctor, &target.view))
+	    !doctor_repair_unreachable(doctor, &target.view))
 		repair(doctor, path, &target);
-	target_done(&target);
+	doctor_target_done(&target);
 	return false;
 }
 
@@ -106,7 +106,7 @@ static void check_file(struct doctor *doctor, const char *path, bool is_client)
 		rc = host->complete(&host->home, config, &error);
 	if (rc == 0)
 		rc = client_new(estate_store(doctor->estate), config, host->ports, &client, &error);
-	if (rc != 0 && !doctor_report_closed(doctor, CHECK, path)) {
+	if (rc != 0 && !doctor_report_no_access(doctor, CHECK, path)) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN, "%s", error_fact(&error).text);
 		repair(doctor, path, NULL);
 	}

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-bool status_shows(const struct status_view *view, const char *region)
+bool status_view_has_region(const struct status_view *view, const char *region)
 {
 	return strcmp(view->region, region) == 0;
 }
@@ -178,7 +178,8 @@ JSON_ROW(put_key_store, KEY_STORE_COLUMNS, const struct status_key_store *store)
 JSON_ROW(put_region, REGION_COLUMNS, const char *region, struct region_summary summary)
 
 /* Iterates over the entries of a list that belong to the Region being shown. */
-#define EACH_SHOWN(list) EACH_IF(status->n_##list, status_shows(view, status->list[i].region))
+#define EACH_SHOWN(list)                                                                           \
+	EACH_IF(status->n_##list, status_view_has_region(view, status->list[i].region))
 
 #define KMS_COLUMNS(X, IF)                                                                         \
 	X(NUMBER, "keys", kms.keys)                                                                \
@@ -209,12 +210,13 @@ JSON_ROW(put_clock, CLOCK_COLUMNS, const struct status *status)
 	X(LIST, "backups", EACH_SHOWN(backups), put_backup, &status->backups[i])                   \
 	X(LIST, "in-progress", EACH_SHOWN(tasks), put_task, &status->tasks[i])                     \
 	X(LIST, "quorum-tokens",                                                                   \
-	    EACH_IF(status->n_tokens, status_shows(view, status->tokens[i].cluster->region)),      \
+	    EACH_IF(status->n_tokens,                                                              \
+		status_view_has_region(view, status->tokens[i].cluster->region)),                  \
 	    put_token, &status->tokens[i])                                                         \
 	X(OBJECT, "kms", put_kms, view, status, status_sum_up(status, view->region).kms)           \
 	X(LIST, "other-regions",                                                                   \
-	    EACH_IF(status->n_regions, !status_shows(view, status->regions[i])), put_region,       \
-	    status->regions[i], status_sum_up(status, status->regions[i]))                         \
+	    EACH_IF(status->n_regions, !status_view_has_region(view, status->regions[i])),         \
+	    put_region, status->regions[i], status_sum_up(status, status->regions[i]))             \
 	X(OBJECT, "clock", put_clock, status)                                                      \
 	X(MAP, "settings", EACH(status->n_settings), status->settings[i].name,                     \
 	    status->settings[i].value)                                                             \

@@ -20,8 +20,9 @@
 /* Parses the entry's severity limit. If 'name' is NULL, the entry ignores every severity. */
 static int read_severity(const char *name, struct check_ignore *entry, struct error *err)
 {
-	for (entry->most = SEVERITY_ADVICE; entry->most < SEVERITY_CRITICAL; entry->most++) {
-		if (name && strcmp(name, severity_name(entry->most)) == 0)
+	for (entry->max_severity = SEVERITY_ADVICE; entry->max_severity < SEVERITY_CRITICAL;
+	     entry->max_severity++) {
+		if (name && strcmp(name, severity_name(entry->max_severity)) == 0)
 			return 0;
 	}
 	if (!name || strcmp(name, severity_name(SEVERITY_CRITICAL)) == 0)

@@ -98,7 +98,7 @@ static void add_rule(struct junit *junit, const struct check_result *result, con
 }
 
 /* Adds a skipped test case for each piece of missing data that affects all rules. */
-static void add_general(
+static void add_general_omissions(
     struct junit *junit, const struct check_result *result, enum check_list list, const char *kind)
 {
 	size_t number = 0;
@@ -142,7 +142,7 @@ void check_write_junit(struct bytes *out, const struct check_result *result)
 	}
 	add_deleted_clusters(&junit, result);
 	junit_suite(&junit, "not-checked");
-	add_general(&junit, result, CHECK_OMITTED, "gap");
-	add_general(&junit, result, CHECK_LIMITS, "limit");
+	add_general_omissions(&junit, result, CHECK_OMITTED, "gap");
+	add_general_omissions(&junit, result, CHECK_LIMITS, "limit");
 	junit_end(&junit, result->has_passed, result->verdict, out);
 }

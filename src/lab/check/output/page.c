@@ -15,7 +15,7 @@
  * The number of findings shown for each rule. Text output omits the rest, and Markdown and HTML put
  * them in a collapsed section.
  */
-#define SHOWN 3
+#define SHOWN_FINDINGS_MAX 3
 
 static const enum page_tone tones[SEVERITIES] = {PAGE_NEUTRAL, PAGE_WARNING, PAGE_BAD};
 
@@ -127,7 +127,8 @@ static bool begin_omission(struct page *page, const struct check_row *rows, size
 static void put_rows(struct page *page, const struct check_row *rows, size_t count,
     const struct check_finding *shared, bool has_one_cluster)
 {
-	const size_t shown = count > SHOWN + 1 && rows->finding ? SHOWN : count;
+	const size_t shown =
+	    count > SHOWN_FINDINGS_MAX + 1 && rows->finding ? SHOWN_FINDINGS_MAX : count;
 
 	for (size_t i = 0; i < count; i++) {
 		if (i == shown)

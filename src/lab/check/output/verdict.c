@@ -9,13 +9,13 @@
  * An entry in the sorted index of the ignore file. The index keeps lookups fast when the file lists
  * thousands of keys.
  */
-struct spelling {
+struct ignore_index_entry {
 	const char *text; /* This must be the first field, because compare_texts() sorts by it. */
 	struct check_ignore *entry;
 };
 
 /* Returns true if two cluster IDs match. An empty ID matches any cluster. */
-static bool overlap(const char *cluster_id, const char *other)
+static bool cluster_ids_match(const char *cluster_id, const char *other)
 {
 	return *cluster_id == '\0' || *other == '\0' || strcmp(cluster_id, other) == 0;
 }
@@ -24,37 +24,38 @@ static bool overlap(const char *cluster_id, const char *other)
  * Marks each ignore file entry that matches the finding as used. Returns the reason from the most
  * specific entry that covers the finding's severity, or NULL if the finding isn't ignored.
  */
-static const char *match(const struct check_finding *finding, struct spelling *index, size_t count)
+static const char *find_ignore_reason(
+    const struct check_finding *finding, struct ignore_index_entry *index, size_t count)
 {
 	const char *const texts[] = {"*", finding->label, finding->name, finding->subject};
 	const char *reason = NULL;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
-		const struct spelling *at =
+		const struct ignore_index_entry *at =
 		    index + (texts[i] ? array_lower_bound(
 					    &texts[i], index, count, sizeof(*index), compare_texts)
 				      : count);
 
 		for (; at < index + count && strcmp(at->text, texts[i]) == 0; at++) {
 			if (at->entry->rule != finding->rule ||
-			    !overlap(at->entry->cluster_id, finding->cluster_id))
+			    !cluster_ids_match(at->entry->cluster_id, finding->cluster_id))
 				continue;
 			at->entry->is_used = true;
-			if (finding->severity <= at->entry->most)
+			if (finding->severity <= at->entry->max_severity)
 				reason = at->entry->reason;
 		}
 	}
 	return reason;
 }
 
-static void add(struct check_result *result, enum check_list list, struct check_row row)
+static void add_row(struct check_result *result, enum check_list list, struct check_row row)
 {
 	*POOL_ADD(&result->report.pool, result->rows[list], result->n_rows[list]) = row;
 }
 
 static void add_findings(struct check_result *result)
 {
-	struct spelling *index =
+	struct ignore_index_entry *index =
 	    pool_array(&result->report.pool, 2 * result->n_ignores, sizeof(*index));
 	size_t count = 0;
 
@@ -63,17 +64,17 @@ static void add_findings(struct check_result *result)
 	for (size_t i = 0; i < result->n_ignores; i++) {
 		struct check_ignore *entry = &result->ignores[i];
 
-		index[count++] = (struct spelling){entry->subject, entry};
+		index[count++] = (struct ignore_index_entry){entry->subject, entry};
 		if (entry->reference[0] != '\0')
-			index[count++] = (struct spelling){entry->reference, entry};
+			index[count++] = (struct ignore_index_entry){entry->reference, entry};
 	}
 	array_sort(index, count, sizeof(*index), compare_texts);
 	for (size_t i = 0; i < result->report.n_findings; i++) {
 		const struct check_finding *finding = &result->report.findings[i];
-		const char *reason = match(finding, index, count);
+		const char *reason = find_ignore_reason(finding, index, count);
 
 		result->counts[finding->severity] += !reason;
-		add(result, reason ? CHECK_IGNORED : CHECK_FOUND,
+		add_row(result, reason ? CHECK_IGNORED : CHECK_FOUND,
 		    (struct check_row){check_rules[finding->rule].name, finding->cluster_id,
 			finding->subject, reason, .finding = finding});
 	}
@@ -85,7 +86,7 @@ static bool was_checked(const struct check_report *report, const struct check_ig
 		const struct check_omission *omission = &report->omissions[i];
 
 		if ((omission->rule == entry->rule || omission->rule == RULE_COUNT) &&
-		    overlap(omission->cluster_id, entry->cluster_id))
+		    cluster_ids_match(omission->cluster_id, entry->cluster_id))
 			return false;
 	}
 	return report->n_clusters > 0;
@@ -114,7 +115,7 @@ static void append_counts(struct bytes *out, const size_t counts[SEVERITIES])
 	}
 }
 
-static void judge(struct check_result *result, enum severity fail_on)
+static void write_verdict(struct check_result *result, enum severity fail_on)
 {
 	const struct check_row *worst = result->rows[CHECK_FOUND];
 	const size_t ignored = result->n_rows[CHECK_IGNORED];
@@ -148,13 +149,13 @@ int check_conclude(
 
 	add_findings(result);
 	if (report->n_clusters == 0)
-		add(result, CHECK_OMITTED,
+		add_row(result, CHECK_OMITTED,
 		    (struct check_row){
 			.cluster_id = "", .reason = "There are no clusters to check."});
 	for (size_t i = 0; i < report->n_omissions; i++) {
 		const struct check_omission *omission = &report->omissions[i];
 
-		add(result, omission->is_limit ? CHECK_LIMITS : CHECK_OMITTED,
+		add_row(result, omission->is_limit ? CHECK_LIMITS : CHECK_OMITTED,
 		    (struct check_row){
 			omission->rule == RULE_COUNT ? NULL : check_rules[omission->rule].name,
 			omission->cluster_id, .reason = omission->reason});
@@ -170,12 +171,12 @@ int check_conclude(
 		 * If only one cluster was checked, an entry without a cluster ID might be needed
 		 * for another cluster, so don't mark it as stale.
 		 */
-		if (!entry->is_used && (!cluster_id || overlap(own, cluster_id)))
-			add(result, CHECK_UNUSED,
+		if (!entry->is_used && (!cluster_id || cluster_ids_match(own, cluster_id)))
+			add_row(result, CHECK_UNUSED,
 			    (struct check_row){check_rules[entry->rule].name, entry->cluster_id,
 				entry->subject, entry->reason, NULL, entry->line,
 				(!cluster_id || *own != '\0') && was_checked(report, entry)});
 	}
-	judge(result, fail_on);
+	write_verdict(result, fail_on);
 	return pool_check(&report->pool, err);
 }

@@ -12,15 +12,15 @@
 #define NEEDS_APPROVAL                                                                             \
 	" The operation requires quorum approval, so enter the command in an interactive session " \
 	"and add --approval."
-#define NEEDS_FACTOR " The login requires MFA, so enter the command in an interactive session."
+#define NEEDS_MFA " The login requires MFA, so enter the command in an interactive session."
 
-static bool defeats_changes(const struct inventory_hsm *hsm)
+static bool has_blocking_fault(const struct inventory_hsm *hsm)
 {
-	bool defeats = !faults_allow_changes(&hsm->faults);
+	bool blocks = !faults_allow_changes(&hsm->faults);
 
 	for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++)
-		defeats |= fault_kind_is_counted(kind) && hsm->faults.has[kind];
-	return defeats && hsm->state == HSM_ACTIVE;
+		blocks |= fault_kind_is_counted(kind) && hsm->faults.has[kind];
+	return blocks && hsm->state == HSM_ACTIVE;
 }
 
 static bool has_expired(const struct inventory *cluster, int64_t expires)
@@ -45,7 +45,7 @@ static const char *find_obstacle(const struct checker *checker)
 	if (inventory_is_partly_listed(cluster))
 		return "First make sure that all HSMs are reachable, so that none of them misses "
 		       "the change.";
-	if (find_hidden_lock(cluster, ~answering_hsms(cluster)))
+	if (access_find_hidden_lock(cluster, ~access_responding_hsms(cluster)))
 		return CLEAR_FAULTS_FIRST;
 	if (cluster->client_refused_on != 0)
 		return "First fix the mutual TLS problem that is causing an HSM to reject this "
@@ -68,17 +68,18 @@ static void find_admin(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
-		if (logs_in_on(user, ROLE_ADMIN, cluster->serving) &&
+		if (access_can_log_in_on(user, ROLE_ADMIN, cluster->serving) &&
 		    (!context->admin || (context->admin->mfa_on != 0 && user->mfa_on == 0)))
 			context->admin = user;
 	}
-	context->is_any_admin_fit = context->admin != NULL;
+	context->any_admin_works = context->admin != NULL;
 	for (size_t i = 0; context->admin && i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
-		if (user->admin_on != 0 && (!logs_in_on(user, ROLE_ADMIN, cluster->serving) ||
-					       (user->mfa_on != 0 && context->admin->mfa_on == 0)))
-			context->is_any_admin_fit = false;
+		if (user->admin_on != 0 &&
+		    (!access_can_log_in_on(user, ROLE_ADMIN, cluster->serving) ||
+			(user->mfa_on != 0 && context->admin->mfa_on == 0)))
+			context->any_admin_works = false;
 	}
 }
 
@@ -87,31 +88,32 @@ void repair_prepare(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	struct repair_context *context = &checker->repairs;
 
-	context->of_users = pool_array(&checker->scratch, cluster->n_users, sizeof(struct spread));
+	context->user_repairs =
+	    pool_array(&checker->scratch, cluster->n_users, sizeof(struct spread));
 	for (size_t i = 0; i < cluster->n_hsms; i++)
-		context->has_faults |= defeats_changes(&cluster->hsms[i]);
+		context->has_faults |= has_blocking_fault(&cluster->hsms[i]);
 	context->obstacle = find_obstacle(checker);
 	find_admin(checker);
 	repair_find_helper(checker);
-	repair_find_doomed(checker);
+	repair_choose_replacement(checker);
 	if (context->is_replacement_safe)
 		context->obstacle = "First replace the HSMs that are causing the lockout.";
 }
 
 /* Choosing the user who runs a command */
 
-static bool must_wait(struct checker *checker, const char *obstacle)
+static bool defer_repair(struct checker *checker, const char *obstacle)
 {
 	advise(checker, " %s " NEXT_CHECK, obstacle);
 	return false;
 }
 
-static void clear_the_way(struct checker *checker)
+static void add_preparation_steps(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
 	for (size_t i = 0; checker->repairs.has_faults && i < cluster->n_hsms; i++) {
-		if (defeats_changes(&cluster->hsms[i]))
+		if (has_blocking_fault(&cluster->hsms[i]))
 			step_localhsm(
 			    checker, "fault", "clear", "--hsm-id", cluster->hsms[i].hsm_id);
 	}
@@ -125,53 +127,54 @@ static bool run_as(struct checker *checker, const struct inventory_user *user, c
 	const bool needs_session = approval || user->mfa_on != 0;
 
 	if (checker->repairs.obstacle)
-		return must_wait(checker, checker->repairs.obstacle);
+		return defer_repair(checker, checker->repairs.obstacle);
 	if (needs_session && checker->repairs.has_faults)
-		return must_wait(checker, CLEAR_FAULTS_FIRST);
+		return defer_repair(checker, CLEAR_FAULTS_FIRST);
 	/*
 	 * Don't add a second cluster to the client's configuration automatically, because the
 	 * repair commands for the first cluster would then need --cluster-id. An interactive
 	 * session can't run 'localhsm join' either.
 	 */
 	if ((needs_session || checker->cluster->client_has_others) && must_join(checker->cluster))
-		return must_wait(checker, JOIN_FIRST);
+		return defer_repair(checker, JOIN_FIRST);
 	advise(checker, " Run the command as %s.%s", who,
 	    approval        ? NEEDS_APPROVAL
-	    : needs_session ? NEEDS_FACTOR
+	    : needs_session ? NEEDS_MFA
 			    : "");
 	if (checker->cluster->lists.are_of_sdk3)
 		advise(checker, " The command requires a Client SDK 5 installation that is "
 				"configured for this cluster.");
 	checker->terms = (struct repair_terms){user->name, approval, needs_session};
-	clear_the_way(checker);
+	add_preparation_steps(checker);
 	return true;
 }
 
-bool by_user(struct checker *checker, const struct inventory_user *user, const char *approval)
+bool repair_run_as_user(
+    struct checker *checker, const struct inventory_user *user, const char *approval)
 {
 	return run_as(checker, user, user->name, approval);
 }
 
-bool by_admin(struct checker *checker, enum quorum_service service)
+bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 {
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *admin = checker->repairs.admin;
 	struct approvers approvers = {.value = QUORUM_OFF};
 
 	if (service < QUORUM_VALUES)
-		approvers = service_approvers(cluster, service, cluster->serving);
+		approvers = approvers_for_service(cluster, service, cluster->serving);
 	if (!admin)
-		return must_wait(
+		return defer_repair(
 		    checker, "First make sure that at least one admin can log in to all HSMs.");
-	if (!is_met(&approvers))
-		return must_wait(checker,
-		    "This change requires quorum approval, but too few admins can approve "
-		    "it. First resolve the quorum-unmet finding.");
-	if (!run_as(checker, admin, checker->repairs.is_any_admin_fit ? "an admin" : admin->name,
+	if (!approvers_suffice(&approvers))
+		return defer_repair(
+		    checker, "This change requires quorum approval, but too few admins can approve "
+			     "it. First resolve the quorum-unmet finding.");
+	if (!run_as(checker, admin, checker->repairs.any_admin_works ? "an admin" : admin->name,
 		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
 		return false;
 	for (size_t i = 0; checker->terms.approval && i < cluster->n_users; i++) {
-		if (spoils_approval(cluster, service, &cluster->users[i]))
+		if (access_invalidates_token(cluster, service, &cluster->users[i]))
 			advise(checker,
 			    " User %s must not approve the change, because some HSMs would reject "
 			    "that user's signature.",
@@ -187,27 +190,27 @@ bool by_admin(struct checker *checker, enum quorum_service service)
 static const char *find_key_obstacle(const struct inventory *cluster, const struct key_record *key,
     const struct inventory_user *owner)
 {
-	const struct spread *spread = spread_of(cluster, key);
+	const struct spread *spread = check_key_spread(cluster, key);
 	const uint64_t holders =
 	    cluster->is_from_lists ? inventory_hsms(cluster, HSM_ACTIVE) : spread->held_by;
 
-	if (!logs_in_on(owner, ROLE_CRYPTO_USER, spread->held_by) || owner->is_locked ||
+	if (!access_can_log_in_on(owner, ROLE_CRYPTO_USER, spread->held_by) || owner->is_locked ||
 	    (owner->spread.differs && !spread->is_deleted) || repair_drops_mfa(owner))
 		return "First fix the problems that are reported for the key's owner.";
-	if (count_hsms(holders) == 1 && !cluster->client.takes_one_hsm && !spread->is_deleted)
+	if (check_count_hsms(holders) == 1 && !cluster->client.takes_one_hsm && !spread->is_deleted)
 		return "First make sure that the key exists on at least two HSMs, because the "
 		       "client's key availability check requires two copies.";
 	return NULL;
 }
 
-bool by_owner(struct checker *checker, const struct key_record *key, bool is_guarded)
+bool repair_run_as_owner(struct checker *checker, const struct key_record *key, bool needs_quorum)
 {
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *owner = inventory_user(cluster, key->owner);
 	const char *obstacle = find_key_obstacle(cluster, key, owner);
-	const struct approvers managers = key_managers(cluster, key);
+	const struct approvers managers = approvers_for_key_management(cluster, key);
 
-	if (is_held_by_kms(cluster, key->owner)) {
+	if (check_is_kms_user(cluster, key->owner)) {
 		advise(checker,
 		    " No repair command is shown, because only KMS knows the password for kmsuser. "
 		    "Disconnect the key store, and set a new password for kmsuser. Log in as "
@@ -216,19 +219,20 @@ bool by_owner(struct checker *checker, const struct key_record *key, bool is_gua
 		return false;
 	}
 	if (obstacle)
-		return must_wait(checker, obstacle);
-	if (is_guarded && !is_met(&managers))
-		return must_wait(checker,
-		    "This change requires quorum approval, but too few of the key's users "
-		    "can approve it. First resolve this key's key-quorum-unmet finding.");
-	return by_user(checker, owner,
-	    is_guarded && managers.value >= QUORUM_MIN ? quorum_service_name(QUORUM_KEY_MANAGEMENT)
-						       : NULL);
+		return defer_repair(checker, obstacle);
+	if (needs_quorum && !approvers_suffice(&managers))
+		return defer_repair(
+		    checker, "This change requires quorum approval, but too few of the key's users "
+			     "can approve it. First resolve this key's key-quorum-unmet finding.");
+	return repair_run_as_user(checker, owner,
+	    needs_quorum && managers.value >= QUORUM_MIN
+		? quorum_service_name(QUORUM_KEY_MANAGEMENT)
+		: NULL);
 }
 
 /* Adding steps to a command */
 
-bool begin_cli_step(struct checker *checker)
+bool repair_begin_cli_step(struct checker *checker)
 {
 	if (!checker->terms.needs_session)
 		steps_add(&checker->command, "cloudhsm-cli");
@@ -237,13 +241,13 @@ bool begin_cli_step(struct checker *checker)
 	return !checker->terms.needs_session || checker->command.len == 0;
 }
 
-void name_cluster(struct checker *checker)
+void repair_add_cluster_option(struct checker *checker)
 {
 	if (checker->cluster->option_id)
 		quoted_append_words(&checker->command, "--cluster-id", checker->cluster->option_id);
 }
 
-void name_region(struct checker *checker)
+void repair_add_region_option(struct checker *checker)
 {
 	if (checker->cluster->region[0] != '\0')
 		quoted_append_words(&checker->command, "--region", checker->cluster->region);
@@ -253,13 +257,13 @@ void name_region(struct checker *checker)
  * This function can run for thousands of keys, so it saves time by quoting only the value. The
  * other words never need quotes.
  */
-void step_key(
+void repair_add_key_step(
     struct checker *checker, const struct key_record *key, const char *attribute, const char *value)
 {
 	struct bytes *line = &checker->command;
 	char reference[KEY_REFERENCE_SIZE];
 
-	if (!begin_cli_step(checker))
+	if (!repair_begin_cli_step(checker))
 		return;
 	bytes_append_text(line, line->len > 0 ? " key " : "key ");
 	bytes_append_text(line, attribute ? "set-attribute" : "delete");
@@ -270,7 +274,7 @@ void step_key(
 		bytes_append_text(line, attribute);
 		quoted_append_option(line, "--value", value);
 	}
-	name_cluster(checker);
+	repair_add_cluster_option(checker);
 }
 
 /* Repairs that are shared by several findings */

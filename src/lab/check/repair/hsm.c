@@ -40,7 +40,7 @@ static void await_new_hsms(struct checker *checker)
 	(void)snprintf(filter, sizeof(filter), "clusterIds=%s", cluster->cluster_id);
 	steps_add(&checker->command, "while", "aws", "cloudhsmv2", "describe-clusters", "--filters",
 	    filter);
-	name_region(checker);
+	repair_add_region_option(checker);
 	bytes_append_text(&checker->command, " | grep -q CREATE_IN_PROGRESS; do sleep 20; done");
 }
 
@@ -69,10 +69,10 @@ static const char *choose_zone(const struct inventory *cluster)
  * Returns the reason why adding an HSM is unsafe now, or NULL. If the cluster has no HSM, the new
  * one is initialized from the newest READY backup.
  */
-static const char *find_objection(const struct inventory *cluster)
+static const char *find_blocker(const struct inventory *cluster)
 {
 	const struct inventory_backups *backups = &cluster->backups;
-	const bool needs_backup = is_in_service(cluster) && cluster->shows_backups &&
+	const bool needs_backup = check_is_in_service(cluster) && cluster->shows_backups &&
 				  inventory_hsms(cluster, HSM_ACTIVE) == 0 &&
 				  !backups->has_unfinished;
 
@@ -86,7 +86,7 @@ static const char *find_objection(const struct inventory *cluster)
 	    backups->source.backup_id[0] == '\0')
 		return "You can't add an HSM now, because there is no backup to initialize it "
 		       "from.";
-	if (hsms_disagree(cluster))
+	if (check_hsms_disagree(cluster))
 		return "First fix the inconsistencies between the HSMs, or the new HSM might be "
 		       "cloned from an outdated HSM. " NEXT_CHECK;
 	return NULL;
@@ -156,7 +156,7 @@ static bool has_quota(struct checker *checker)
 void repair_by_new_hsm(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const char *zone = choose_zone(cluster), *objection = find_objection(cluster);
+	const char *zone = choose_zone(cluster), *blocker = find_blocker(cluster);
 
 	if ((inventory_hsms(cluster, HSM_CREATE_IN_PROGRESS) |
 		inventory_hsms(cluster, HSM_DEGRADED)) != 0) {
@@ -168,16 +168,16 @@ void repair_by_new_hsm(struct checker *checker)
 	advise(checker, "Add an HSM to the cluster.");
 	if (cluster->is_from_lists)
 		advise(checker, " AWS bills each HSM by the hour.");
-	if (objection)
-		advise(checker, " %s", objection);
-	if (objection || !zone || !has_quota(checker))
+	if (blocker)
+		advise(checker, " %s", blocker);
+	if (blocker || !zone || !has_quota(checker))
 		return;
-	if (checker->report && !checker->pool->failed && checker->severity >= checker->least)
+	if (checker->report && !checker->pool->failed && checker->severity >= checker->min_severity)
 		checker->report->clusters[checker->report->n_clusters - 1].adds_hsm = true;
 	step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
 	    "--availability-zone", zone);
 	await_new_hsms(checker);
-	if (cluster->n_hsms == 0 && is_in_service(cluster) && cluster->client.is_known)
+	if (cluster->n_hsms == 0 && check_is_in_service(cluster) && cluster->client.is_known)
 		step_localhsm(checker, "join", "--cluster-id", cluster->cluster_id);
 }
 
@@ -188,7 +188,7 @@ struct name_list {
 	size_t count;
 };
 
-struct casualties {
+struct impact {
 	struct name_list losses; /* Users, keys, and changes that no remaining HSM has. */
 	/* Users and keys that were already deleted from the remaining HSMs. */
 	struct name_list leftovers;
@@ -202,9 +202,9 @@ static bool count_item(struct name_list *list)
 	return list->count++ < NAMES_MAX;
 }
 
-static size_t count_losses(const struct casualties *casualties)
+static size_t count_losses(const struct impact *impact)
 {
-	return casualties->losses.count + casualties->effects.count;
+	return impact->losses.count + impact->effects.count;
 }
 
 /*
@@ -228,25 +228,24 @@ static void add_name(
  * Records what would happen to one user or key if only the HSMs in 'survivors' remained. 'is_alike'
  * is true if every copy that would be deleted matches a copy on a remaining HSM.
  */
-static void weigh(struct casualties *casualties, const struct spread *spread, uint64_t survivors,
+static void assess_item(struct impact *impact, const struct spread *spread, uint64_t survivors,
     bool is_alike, const char *name, const struct key_record *key)
 {
 	if (!(spread->held_by & survivors))
-		add_name(spread->is_deleted ? &casualties->leftovers : &casualties->losses,
+		add_name(spread->is_deleted ? &impact->leftovers : &impact->losses,
 		    key ? "key" : "user", name, key);
 	else if (spread->is_deleted && !(spread->missing_on & survivors))
-		add_name(&casualties->losses, key ? "the deletion of key" : "the deletion of user",
+		add_name(&impact->losses, key ? "the deletion of key" : "the deletion of user",
 		    name, key);
 	else if (!is_alike && (spread->is_tangled || !(spread->newest_on & survivors)))
-		add_name(
-		    &casualties->losses, key ? "a change to key" : "a change to user", name, key);
+		add_name(&impact->losses, key ? "a change to key" : "a change to user", name, key);
 }
 
-static bool survives_alike(const struct inventory_user *user, uint64_t survivors)
+static bool has_matching_survivor(const struct inventory_user *user, uint64_t survivors)
 {
-	for (uint64_t doomed = user->spread.held_by & ~survivors;
-	     user->same_password && doomed != 0; doomed &= doomed - 1) {
-		const int hsm = __builtin_ctzll(doomed);
+	for (uint64_t to_replace = user->spread.held_by & ~survivors;
+	     user->same_password && to_replace != 0; to_replace &= to_replace - 1) {
+		const int hsm = __builtin_ctzll(to_replace);
 		const uint64_t mfa = (user->mfa_on >> hsm) & 1U ? user->mfa_on : ~user->mfa_on;
 		const uint64_t quorum =
 		    (user->quorum_on >> hsm) & 1U ? user->quorum_on : ~user->quorum_on;
@@ -257,7 +256,7 @@ static bool survives_alike(const struct inventory_user *user, uint64_t survivors
 	return true;
 }
 
-static void weigh_policies(
+static void assess_policies(
     const struct inventory *cluster, uint64_t survivors, struct name_list *effects)
 {
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
@@ -287,10 +286,10 @@ static void weigh_policies(
  * Records the KMS logins, KMS keys, and key quorums that would stop working if only the HSMs in
  * 'survivors' remained.
  */
-static void weigh_uses(
+static void assess_dependents(
     const struct inventory *cluster, uint64_t survivors, struct name_list *effects)
 {
-	const uint64_t with_kms = kms_admitted_on(cluster);
+	const uint64_t with_kms = access_kms_hsms(cluster);
 
 	if (with_kms != 0 && !(with_kms & survivors) && count_item(effects))
 		bytes_append_text(&effects->text, " If you delete those HSMs now, KMS will no "
@@ -298,21 +297,22 @@ static void weigh_uses(
 	for (size_t i = 0; i < cluster->n_kms_keys; i++) {
 		const struct key_record *key = inventory_key(cluster, cluster->kms_keys[i].handle);
 
-		if (key && !(spread_of(cluster, key)->held_by & survivors) && count_item(effects))
+		if (key && !(check_key_spread(cluster, key)->held_by & survivors) &&
+		    count_item(effects))
 			bytes_append_format(&effects->text,
 			    " If you delete those HSMs now, KMS key %s will lose its key material.",
 			    cluster->kms_keys[i].id);
 	}
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct key_record *key = &cluster->keys[i];
-		const struct spread *spread = spread_of(cluster, key);
-		const struct approvers users = key_users(cluster, key);
+		const struct spread *spread = check_key_spread(cluster, key);
+		const struct approvers users = approvers_for_key_usage(cluster, key);
 		const struct approvers left =
-		    key_users_on(cluster, key, spread->held_by & survivors);
+		    approvers_for_key_usage_on(cluster, key, spread->held_by & survivors);
 		char reference[KEY_REFERENCE_SIZE];
 
-		if (!spread->is_deleted && (spread->held_by & survivors) && is_met(&users) &&
-		    !is_met(&left) && count_item(effects))
+		if (!spread->is_deleted && (spread->held_by & survivors) &&
+		    approvers_suffice(&users) && !approvers_suffice(&left) && count_item(effects))
 			bytes_append_format(&effects->text,
 			    " If you delete those HSMs now, too few users will remain to meet the "
 			    "quorum for key %s.",
@@ -324,34 +324,34 @@ static void weigh_uses(
  * Determines what would be lost if only the HSMs in 'survivors' remained. Free the result with
  * impact_done().
  */
-static struct casualties find_casualties(const struct inventory *cluster, uint64_t survivors)
+static struct impact assess_impact(const struct inventory *cluster, uint64_t survivors)
 {
-	struct casualties casualties = {{BYTES_INIT, 0}, {BYTES_INIT, 0}, {BYTES_INIT, 0}};
+	struct impact impact = {{BYTES_INIT, 0}, {BYTES_INIT, 0}, {BYTES_INIT, 0}};
 
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
-		weigh(&casualties, &user->spread, survivors, survives_alike(user, survivors),
-		    user->name, NULL);
+		assess_item(&impact, &user->spread, survivors,
+		    has_matching_survivor(user, survivors), user->name, NULL);
 	}
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		const struct spread *spread = spread_of(cluster, &cluster->keys[i]);
+		const struct spread *spread = check_key_spread(cluster, &cluster->keys[i]);
 
-		weigh(&casualties, spread, survivors, !spread->differs, "", &cluster->keys[i]);
+		assess_item(&impact, spread, survivors, !spread->differs, "", &cluster->keys[i]);
 	}
-	weigh_policies(cluster, survivors, &casualties.effects);
-	weigh_uses(cluster, survivors, &casualties.effects);
-	return casualties;
+	assess_policies(cluster, survivors, &impact.effects);
+	assess_dependents(cluster, survivors, &impact.effects);
+	return impact;
 }
 
-static void casualties_done(struct checker *checker, struct casualties *casualties)
+static void impact_done(struct checker *checker, struct impact *impact)
 {
-	checker->pool->failed |= bytes_failed(&casualties->losses.text) ||
-				 bytes_failed(&casualties->leftovers.text) ||
-				 bytes_failed(&casualties->effects.text);
-	bytes_done(&casualties->losses.text);
-	bytes_done(&casualties->leftovers.text);
-	bytes_done(&casualties->effects.text);
+	checker->pool->failed |= bytes_failed(&impact->losses.text) ||
+				 bytes_failed(&impact->leftovers.text) ||
+				 bytes_failed(&impact->effects.text);
+	bytes_done(&impact->losses.text);
+	bytes_done(&impact->leftovers.text);
+	bytes_done(&impact->effects.text);
 }
 
 /* Choosing the HSMs to replace */
@@ -360,32 +360,32 @@ static void casualties_done(struct checker *checker, struct casualties *casualti
  * Chooses to keep the HSMs in 'survivors' if that loses less data than the best choice so far. In a
  * tie, the choice that replaces fewer HSMs wins.
  */
-static void consider(struct checker *checker, uint64_t survivors, size_t *fewest_losses)
+static void consider_survivors(struct checker *checker, uint64_t survivors, size_t *fewest_losses)
 {
 	const struct inventory *cluster = checker->cluster;
 	struct repair_context *context = &checker->repairs;
-	const uint64_t doomed = cluster->serving & ~survivors;
-	struct casualties casualties;
+	const uint64_t to_replace = cluster->serving & ~survivors;
+	struct impact impact;
 
-	if (survivors == 0 || doomed == 0 || doomed == context->doomed)
+	if (survivors == 0 || to_replace == 0 || to_replace == context->to_replace)
 		return;
-	casualties = find_casualties(cluster, survivors);
-	if (count_losses(&casualties) < *fewest_losses ||
-	    (count_losses(&casualties) == *fewest_losses &&
-		count_hsms(doomed) < count_hsms(context->doomed))) {
-		*fewest_losses = count_losses(&casualties);
-		context->doomed = doomed;
+	impact = assess_impact(cluster, survivors);
+	if (count_losses(&impact) < *fewest_losses ||
+	    (count_losses(&impact) == *fewest_losses &&
+		check_count_hsms(to_replace) < check_count_hsms(context->to_replace))) {
+		*fewest_losses = count_losses(&impact);
+		context->to_replace = to_replace;
 		context->is_replacement_safe =
-		    count_losses(&casualties) == 0 && casualties.leftovers.count <= NAMES_MAX;
+		    count_losses(&impact) == 0 && impact.leftovers.count <= NAMES_MAX;
 	}
-	casualties_done(checker, &casualties);
+	impact_done(checker, &impact);
 }
 
 static void consider_if_manageable(
     struct checker *checker, uint64_t survivors, size_t *fewest_losses)
 {
-	if (survivors != 0 && can_manage_users(checker->cluster, survivors))
-		consider(checker, survivors, fewest_losses);
+	if (survivors != 0 && access_can_manage_users(checker->cluster, survivors))
+		consider_survivors(checker, survivors, fewest_losses);
 }
 
 /*
@@ -395,12 +395,14 @@ static void consider_if_manageable(
 static bool has_milder_repair(const struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct approvers users = service_approvers(cluster, QUORUM_USER, cluster->serving);
-	const struct approvers values = service_approvers(cluster, QUORUM_QUORUM, cluster->serving);
+	const struct approvers users =
+	    approvers_for_service(cluster, QUORUM_USER, cluster->serving);
+	const struct approvers values =
+	    approvers_for_service(cluster, QUORUM_QUORUM, cluster->serving);
 
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		if (is_welcome_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
-			return can_be_met(&users) || can_be_met(&values);
+		if (access_is_unlocked_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
+			return approvers_could_suffice(&users) || approvers_could_suffice(&values);
 	}
 	return checker->repairs.helper != NULL;
 }
@@ -416,7 +418,7 @@ static void find_survivors(struct checker *checker, size_t *fewest_losses)
 		uint64_t survivors = hsms & -hsms;
 
 		for (uint64_t more = cluster->serving; more != 0; more &= more - 1) {
-			if (can_manage_users(cluster, survivors | (more & -more)))
+			if (access_can_manage_users(cluster, survivors | (more & -more)))
 				survivors |= more & -more;
 		}
 		consider_if_manageable(checker, survivors, fewest_losses);
@@ -427,21 +429,22 @@ static void find_survivors(struct checker *checker, size_t *fewest_losses)
  * With realistic delays enabled, a deleted HSM still counts toward the quotas while its replacement
  * is created.
  */
-static bool replacement_fits_quotas(const struct inventory *cluster, uint64_t doomed)
+static bool replacement_fits_quotas(const struct inventory *cluster, uint64_t to_replace)
 {
-	return fits_quotas(cluster, cluster->has_lag ? count_hsms(doomed) : 0);
+	return fits_quotas(cluster, cluster->has_lag ? check_count_hsms(to_replace) : 0);
 }
 
-void repair_find_doomed(struct checker *checker)
+void repair_choose_replacement(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	struct repair_context *context = &checker->repairs;
 	size_t fewest_losses = SIZE_MAX;
 
-	if (cluster->is_from_lists || !cluster->has_contents || !is_in_service(cluster))
+	if (cluster->is_from_lists || !cluster->has_contents || !check_is_in_service(cluster))
 		return;
-	if (closed_hsms(cluster) != 0)
-		consider(checker, cluster->serving & ~closed_hsms(cluster), &fewest_losses);
+	if (check_closed_hsms(cluster) != 0)
+		consider_survivors(
+		    checker, cluster->serving & ~check_closed_hsms(cluster), &fewest_losses);
 	else if (!has_milder_repair(checker))
 		find_survivors(checker, &fewest_losses);
 	/*
@@ -449,29 +452,29 @@ void repair_find_doomed(struct checker *checker)
 	 * being created or deleted.
 	 */
 	if (context->has_faults || cluster->state != CLUSTER_ACTIVE ||
-	    !replacement_fits_quotas(cluster, context->doomed) ||
-	    count_hsms(cluster->serving) < cluster->n_hsms ||
-	    (closed_hsms(cluster) != 0 &&
-		!can_manage_users(cluster, cluster->serving & ~context->doomed)))
+	    !replacement_fits_quotas(cluster, context->to_replace) ||
+	    check_count_hsms(cluster->serving) < cluster->n_hsms ||
+	    (check_closed_hsms(cluster) != 0 &&
+		!access_can_manage_users(cluster, cluster->serving & ~context->to_replace)))
 		context->is_replacement_safe = false;
 }
 
 /* Replacing HSMs */
 
-static void replace_hsms(struct checker *checker, uint64_t doomed)
+static void replace_hsms(struct checker *checker, uint64_t to_replace)
 {
 	const struct inventory *cluster = checker->cluster;
-	const uint64_t survivors = cluster->serving & ~doomed;
+	const uint64_t survivors = cluster->serving & ~to_replace;
 	const bool loses_client = cluster->client.is_known && !(cluster->client_knows & survivors);
 
 	if (loses_client && cluster->client.is_by_address)
 		steps_add(&checker->command, "configure-cli", "-a",
 		    cluster->hsms[__builtin_ctzll(survivors)].address);
-	for (uint64_t hsms = doomed; hsms != 0; hsms &= hsms - 1)
+	for (uint64_t hsms = to_replace; hsms != 0; hsms &= hsms - 1)
 		step_api(checker, "cloudhsmv2", "delete-hsm", "--cluster-id", cluster->cluster_id,
 		    "--hsm-id", cluster->hsms[__builtin_ctzll(hsms)].hsm_id);
 	/* Add the replacements after the deletions, so that none is cloned from a bad HSM. */
-	for (uint64_t hsms = doomed; hsms != 0; hsms &= hsms - 1)
+	for (uint64_t hsms = to_replace; hsms != 0; hsms &= hsms - 1)
 		step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
 		    "--availability-zone", cluster->hsms[__builtin_ctzll(hsms)].zone);
 	await_new_hsms(checker);
@@ -489,7 +492,7 @@ static void advise_names(struct checker *checker, const char *lead, const struct
 
 static void advise_for_lists(struct checker *checker)
 {
-	if (!hsms_disagree(checker->cluster)) {
+	if (!check_hsms_disagree(checker->cluster)) {
 		advise(checker, EARLIER_BACKUP);
 		return;
 	}
@@ -507,51 +510,52 @@ static void advise_for_lists(struct checker *checker)
 void repair_by_replacement(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const uint64_t doomed = checker->repairs.doomed, survivors = cluster->serving & ~doomed;
-	struct casualties casualties;
+	const uint64_t to_replace = checker->repairs.to_replace,
+		       survivors = cluster->serving & ~to_replace;
+	struct impact impact;
 
 	if (cluster->is_from_lists) {
 		advise_for_lists(checker);
 		return;
 	}
-	if (doomed == 0) {
-		checker->is_final = true;
+	if (to_replace == 0) {
+		checker->needs_restore = true;
 		advise(
 		    checker, EARLIER_BACKUP " In localhsm, you can also load an earlier snapshot.");
 		return;
 	}
-	casualties = find_casualties(cluster, survivors);
+	impact = assess_impact(cluster, survivors);
 	advise(checker,
 	    "The other HSMs still work. Delete the HSMs that are causing the problem (%s), and "
 	    "create replacements only after the deletion has finished.",
-	    hsm_names(checker, doomed));
-	advise_names(checker,
-	    "If you delete those HSMs now, you will lose the following:", &casualties.losses);
-	advise(checker, "%s", bytes_text(&casualties.effects.text));
-	if (casualties.effects.count > NAMES_MAX)
+	    checker_hsm_names(checker, to_replace));
+	advise_names(
+	    checker, "If you delete those HSMs now, you will lose the following:", &impact.losses);
+	advise(checker, "%s", bytes_text(&impact.effects.text));
+	if (impact.effects.count > NAMES_MAX)
 		advise(checker,
 		    " Deleting those HSMs would also cause %zu more %s, not listed here.",
-		    COUNTED(casualties.effects.count - NAMES_MAX, "problem"));
+		    COUNTED(impact.effects.count - NAMES_MAX, "problem"));
 	advise_names(checker,
 	    "Those HSMs missed the deletion of the following users or keys, which will be removed "
 	    "along with the HSMs:",
-	    &casualties.leftovers);
-	if (count_losses(&casualties) + casualties.leftovers.count == 0)
+	    &impact.leftovers);
+	if (count_losses(&impact) + impact.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");
-	if (count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
+	if (check_count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
 		advise(checker, " Only one HSM will remain until a replacement is ACTIVE. During "
 				"that time, clients can't use any key, because their key "
 				"availability check requires two HSMs by default.");
 	if (checker->repairs.is_replacement_safe)
-		replace_hsms(checker, doomed);
-	else if (count_losses(&casualties) > 0)
+		replace_hsms(checker, to_replace);
+	else if (count_losses(&impact) > 0)
 		advise(checker, " No repair command is shown, because deleting those HSMs would "
 				"destroy data or settings that the other HSMs don't have.");
-	else if (!replacement_fits_quotas(cluster, doomed))
+	else if (!replacement_fits_quotas(cluster, to_replace))
 		advise(checker, " No repair command is shown, because the replacements would "
 				"exceed the HSM quota. Raise the quota first.");
 	else
 		advise(checker, " No repair command is shown until the other problems with the "
 				"HSMs are fixed.");
-	casualties_done(checker, &casualties);
+	impact_done(checker, &impact);
 }

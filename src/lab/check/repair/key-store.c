@@ -18,7 +18,7 @@
 	"Then disconnect the key store, set a new password for kmsuser on all HSMs, pass the "     \
 	"password to 'kms update-custom-key-store', and connect the key store again."
 
-bool is_held_by_kms(const struct inventory *cluster, const char *username)
+bool check_is_kms_user(const struct inventory *cluster, const char *username)
 {
 	return cluster->n_key_stores > 0 && strcmp(username, KMS_USER) == 0;
 }
@@ -63,7 +63,7 @@ static void write_steps(struct checker *checker, const struct inventory_user *us
 }
 
 /* Returns the reason why the repair can't be done in a single command, or NULL if it can. */
-static const char *find_objection(const struct checker *checker, const struct inventory_user *user)
+static const char *find_blocker(const struct checker *checker, const struct inventory_user *user)
 {
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *admin = checker->repairs.admin;
@@ -94,10 +94,10 @@ static const char *find_objection(const struct checker *checker, const struct in
 void repair_kms_login(struct checker *checker, bool connects)
 {
 	const struct inventory_user *user = inventory_user(checker->cluster, KMS_USER);
-	const char *objection = find_objection(checker, user);
+	const char *blocker = find_blocker(checker, user);
 
-	if (objection) {
-		advise(checker, "%s " BY_HAND, objection);
+	if (blocker) {
+		advise(checker, "%s " BY_HAND, blocker);
 		return;
 	}
 	advise(checker,
@@ -106,6 +106,6 @@ void repair_kms_login(struct checker *checker, bool connects)
 	if (checker->cluster->is_from_lists)
 		advise(checker, " If a step fails because the key store is still disconnecting, "
 				"collect the inventory and run the check again.");
-	if (by_admin(checker, QUORUM_USER))
+	if (repair_run_as_admin(checker, QUORUM_USER))
 		write_steps(checker, user, connects);
 }

@@ -13,18 +13,24 @@
 #define ENDS_FALSE (ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE))
 #define ENDS_TRUE ATTRIBUTE(WRAP_WITH_TRUSTED)
 
-static uint64_t differing(const struct spread *spread)
+static uint64_t differing_attributes(const struct spread *spread)
 {
 	return spread->variance ? spread->variance->attributes : 0;
 }
 
-static bool is_off_somewhere(
-    const struct key_record *key, const struct spread *spread, enum key_attribute attribute)
+static size_t count_attributes(uint64_t attributes)
 {
-	return !key_flag(key, attribute) || (differing(spread) & ATTRIBUTE_BIT(attribute));
+	return (size_t)__builtin_popcountll(attributes);
 }
 
-static void advise_frozen(struct checker *checker, const struct spread *spread)
+static bool is_false_on_any_hsm(
+    const struct key_record *key, const struct spread *spread, enum key_attribute attribute)
+{
+	return !key_flag(key, attribute) ||
+	       (differing_attributes(spread) & ATTRIBUTE_BIT(attribute));
+}
+
+static void advise_unmodifiable(struct checker *checker, const struct spread *spread)
 {
 	const uint64_t outdated = spread->newest_on != 0 ? spread->held_by & ~spread->newest_on : 0;
 
@@ -32,7 +38,7 @@ static void advise_frozen(struct checker *checker, const struct spread *spread)
 	    "There is no safe repair, because the key is not modifiable on some HSMs. Replacing %s "
 	    "would remove the inconsistency, but would also destroy any users and keys that exist "
 	    "only on the replaced HSMs.",
-	    hsm_names(checker, spread->is_deleted ? spread->held_by : outdated));
+	    checker_hsm_names(checker, spread->is_deleted ? spread->held_by : outdated));
 }
 
 /* Keys that are missing from some HSMs */
@@ -58,17 +64,18 @@ static void finish_deletion(
 {
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *owner = inventory_user(cluster, key->owner);
-	const bool is_protected = is_off_somewhere(key, spread, ATTR_DESTROYABLE);
-	const bool is_alone = count_hsms(spread->held_by) == 1 && !cluster->client.takes_one_hsm;
+	const bool is_protected = is_false_on_any_hsm(key, spread, ATTR_DESTROYABLE);
+	const bool is_only_copy =
+	    check_count_hsms(spread->held_by) == 1 && !cluster->client.takes_one_hsm;
 	const bool needs_session =
 	    (owner && owner->mfa_on != 0) || (is_protected && key->manage_quorum >= QUORUM_MIN);
 
-	if (is_protected && is_off_somewhere(key, spread, ATTR_MODIFIABLE)) {
-		advise_frozen(checker, spread);
+	if (is_protected && is_false_on_any_hsm(key, spread, ATTR_MODIFIABLE)) {
+		advise_unmodifiable(checker, spread);
 		return;
 	}
 	advise(checker, "Key %s was deleted, but some HSMs missed the deletion.",
-	    key_name(checker, key));
+	    checker_key_name(checker, key));
 	if (is_used_by_kms(checker, key))
 		return;
 	advise(checker, " Delete the key again.");
@@ -76,7 +83,7 @@ static void finish_deletion(
 	 * configure-cli can disable the key availability check only if this is the only cluster in
 	 * the configuration.
 	 */
-	if (is_alone &&
+	if (is_only_copy &&
 	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,
 		    " To do that, log in as user %s from a client that is configured with only "
@@ -86,17 +93,17 @@ static void finish_deletion(
 		    key->owner);
 		return;
 	}
-	if (!by_owner(checker, key, is_protected))
+	if (!repair_run_as_owner(checker, key, is_protected))
 		return;
 	if (owner && owner->spread.missing_on != 0)
 		advise(checker, " The login can fail if the client first tries an HSM on which the "
 				"key's owner is missing. If that happens, run the command again.");
-	if (is_alone)
+	if (is_only_copy)
 		steps_add(&checker->command, "configure-cli", "--disable-key-availability-check");
 	if (is_protected)
-		step_key(checker, key, key_attribute_name(ATTR_DESTROYABLE), "true");
-	step_key(checker, key, NULL, NULL);
-	if (is_alone)
+		repair_add_key_step(checker, key, key_attribute_name(ATTR_DESTROYABLE), "true");
+	repair_add_key_step(checker, key, NULL, NULL);
+	if (is_only_copy)
 		steps_finally(&checker->command, "configure-cli --enable-key-availability-check");
 }
 
@@ -159,7 +166,8 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 		advise(checker, " The key's label has characters that you can't type in an "
 				"interactive session, so choose a different label.");
 	else
-		step_key(checker, key, key_attribute_name(attribute), bytes_text(&value));
+		repair_add_key_step(
+		    checker, key, key_attribute_name(attribute), bytes_text(&value));
 	bytes_done(&value);
 }
 
@@ -182,7 +190,7 @@ static size_t count_shares(const struct spread *spread, uint64_t model, bool are
 static void set_shares(
     struct checker *checker, const struct key_record *key, uint64_t model, bool are_shared)
 {
-	const struct spread *spread = spread_of(checker->cluster, key);
+	const struct spread *spread = check_key_spread(checker->cluster, key);
 	char filter[sizeof("key-reference=") + KEY_REFERENCE_SIZE] = "key-reference=";
 
 	key_reference_text(key->reference, filter + strlen(filter));
@@ -211,18 +219,18 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
     const struct key_view *model, uint64_t model_hsm)
 {
 	const bool has_quorum = key->manage_quorum >= QUORUM_MIN || key->use_quorum >= QUORUM_MIN;
-	const uint64_t attributes = differing(spread_of(checker->cluster, key));
+	const uint64_t attributes = differing_attributes(check_key_spread(checker->cluster, key));
 
 	/*
 	 * Only an admin can set 'trusted', and only the owner can set the other attributes, so a
 	 * single command can't do both.
 	 */
 	if (attributes & ATTRIBUTE(TRUSTED)) {
-		if (by_admin(checker, QUORUM_SERVICES))
+		if (repair_run_as_admin(checker, QUORUM_SERVICES))
 			set_attribute(checker, key, model, ATTR_TRUSTED);
 		return;
 	}
-	if (!by_owner(checker, key, true))
+	if (!repair_run_as_owner(checker, key, true))
 		return;
 	set_shares(checker, key, model_hsm, has_quorum);
 	set_shares(checker, key, model_hsm, !has_quorum);
@@ -238,34 +246,35 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
  * Returns true if the key's quorum can be met now, but couldn't be met if every HSM had the same
  * shared users as the HSM 'model'.
  */
-static bool ends_quorum(
+static bool breaks_quorum(
     const struct inventory *cluster, const struct key_record *key, uint64_t model)
 {
-	const struct spread *spread = spread_of(cluster, key);
-	const struct approvers now = key_users(cluster, key);
-	const struct approvers then = key_users_on(cluster, key, model);
+	const struct spread *spread = check_key_spread(cluster, key);
+	const struct approvers now = approvers_for_key_usage(cluster, key);
+	const struct approvers then = approvers_for_key_usage_on(cluster, key, model);
 
-	return count_shares(spread, model, false) > 0 && is_met(&now) && now.value >= QUORUM_MIN &&
-	       then.lasting < then.value;
+	return count_shares(spread, model, false) > 0 && approvers_suffice(&now) &&
+	       now.value >= QUORUM_MIN && then.ready_after_repairs < then.value;
 }
 
 /*
  * Returns true if it is safe to make every copy of the key match the copy on the HSM 'model'.
  * Otherwise, adds the reason to the advice.
  */
-static bool can_even_out(struct checker *checker, const struct key_record *key, uint64_t model)
+static bool can_make_consistent(
+    struct checker *checker, const struct key_record *key, uint64_t model)
 {
-	const struct spread *spread = spread_of(checker->cluster, key);
-	const uint64_t attributes = differing(spread);
+	const struct spread *spread = check_key_spread(checker->cluster, key);
+	const uint64_t attributes = differing_attributes(spread);
 	const size_t shares =
 	    count_shares(spread, model, true) + count_shares(spread, model, false);
-	const size_t choices = shares + count_hsms(attributes & ~(ENDS_FALSE | ENDS_TRUE));
+	const size_t choices = shares + count_attributes(attributes & ~(ENDS_FALSE | ENDS_TRUE));
 	/*
 	 * If there are more differences than recent changes, then the HSM with the newest copy has
 	 * itself missed an older change.
 	 */
 	const bool is_model_behind =
-	    spread->is_tangled && shares + count_hsms(attributes) > spread->n_missed;
+	    spread->is_tangled && shares + count_attributes(attributes) > spread->n_missed;
 	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
 
 	if (user)
@@ -276,15 +285,15 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 				"different keys on different HSMs. Either delete the key, or "
 				"replace the HSM that has the wrong key.");
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
-		 is_off_somewhere(key, spread, ATTR_MODIFIABLE))
-		advise_frozen(checker, spread);
+		 is_false_on_any_hsm(key, spread, ATTR_MODIFIABLE))
+		advise_unmodifiable(checker, spread);
 	else if (choices > 0 && (spread->newest_on == 0 || is_model_behind))
 		advise(checker,
 		    "No repair command is shown, because the audit logs don't show which HSM has "
 		    "the correct version. Ask user %s to run 'key list --verbose' and set each "
 		    "inconsistent value again.",
 		    key->owner);
-	else if (ends_quorum(checker->cluster, key, model))
+	else if (breaks_quorum(checker->cluster, key, model))
 		advise(checker,
 		    "The key was unshared from a user, but some HSMs missed the change. No repair "
 		    "command is shown, because the key's quorum still depends on that user. First "
@@ -295,7 +304,7 @@ static bool can_even_out(struct checker *checker, const struct key_record *key, 
 }
 
 /* Builds the repair for a key that exists on every HSM but differs between them. */
-static int even_out(struct checker *checker, const struct key_record *key,
+static int make_consistent(struct checker *checker, const struct key_record *key,
     const struct spread *spread, struct error *err)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -305,7 +314,7 @@ static int even_out(struct checker *checker, const struct key_record *key,
 	size_t partition = 0;
 	int rc;
 
-	if (!can_even_out(checker, key, UINT64_C(1) << hsm))
+	if (!can_make_consistent(checker, key, UINT64_C(1) << hsm))
 		return 0;
 	while (cluster->places[partition] != hsm)
 		partition++;
@@ -324,10 +333,10 @@ static int even_out(struct checker *checker, const struct key_record *key,
 int repair_key(struct checker *checker, size_t index, struct error *err)
 {
 	const struct key_record *key = &checker->cluster->keys[index];
-	const struct spread *spread = spread_of(checker->cluster, key);
+	const struct spread *spread = check_key_spread(checker->cluster, key);
 
 	if (spread->missing_on == 0)
-		return even_out(checker, key, spread, err);
+		return make_consistent(checker, key, spread, err);
 	if (spread->is_deleted)
 		finish_deletion(checker, key, spread);
 	else

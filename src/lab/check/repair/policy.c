@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-bool has_user_repairs(const struct checker *checker)
+bool repair_may_change_users(const struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
@@ -25,15 +25,15 @@ bool has_user_repairs(const struct checker *checker)
  * Returns true if AWS would allow the service's most recent quorum value to be set again. The value
  * for the 'user' service can't exceed the value for the 'quorum' service, unless the latter is 1.
  */
-static bool keeps_order(const struct inventory *cluster, enum quorum_service service)
+static bool respects_quorum_order(const struct inventory *cluster, enum quorum_service service)
 {
 	for (size_t i = 0; service != QUORUM_CLUSTER && i < cluster->n_hsms; i++) {
 		const unsigned *own = cluster->hsms[i].quorum,
 			       value = cluster->last_quorum[service];
 		const unsigned user = service == QUORUM_USER ? value : own[QUORUM_USER];
-		const unsigned guard = service == QUORUM_QUORUM ? value : own[QUORUM_QUORUM];
+		const unsigned limit = service == QUORUM_QUORUM ? value : own[QUORUM_QUORUM];
 
-		if (guard >= QUORUM_MIN && user > guard)
+		if (limit >= QUORUM_MIN && user > limit)
 			return false;
 	}
 	return true;
@@ -49,25 +49,26 @@ static size_t count_admins_on_all(const struct inventory *cluster)
 }
 
 /* Returns the reason why the service's most recent quorum value can't be set again now, or NULL. */
-static const char *find_objection(const struct checker *checker, enum quorum_service service)
+static const char *find_blocker(const struct checker *checker, enum quorum_service service)
 {
 	const struct inventory *cluster = checker->cluster;
 	const unsigned value = cluster->last_quorum[service];
-	const struct approvers now = service_approvers(cluster, service, cluster->serving);
+	const struct approvers now = approvers_for_service(cluster, service, cluster->serving);
 	const struct approvers then = approvers_for_value(cluster, value);
 
 	if (value == 0)
 		return "No repair command is shown, because the audit logs don't show which value "
 		       "was set last.";
 	if (value >= QUORUM_MIN && (count_admins_on_all(cluster) < value ||
-				       (then.lasting < value && (is_met(&now) || !is_met(&then)))))
+				       (then.ready_after_repairs < value &&
+					   (approvers_suffice(&now) || !approvers_suffice(&then)))))
 		return "No repair command is shown until enough admins have registered a signing "
 		       "key on all HSMs.";
-	if (cluster->is_strict && !keeps_order(cluster, service))
+	if (cluster->is_strict && !respects_quorum_order(cluster, service))
 		return "No repair command is shown, because the quorum value for the 'user' "
 		       "service can't exceed the value for the 'quorum' service.";
-	if (service == QUORUM_USER && value < QUORUM_MIN && has_user_repairs(checker) &&
-	    can_manage_users(cluster, cluster->serving))
+	if (service == QUORUM_USER && value < QUORUM_MIN && repair_may_change_users(checker) &&
+	    access_can_manage_users(cluster, cluster->serving))
 		return "First fix the problems that are reported for users. " NEXT_CHECK;
 	return NULL;
 }
@@ -81,9 +82,9 @@ static enum quorum_service choose_service(const struct checker *checker)
 	enum quorum_service chosen = QUORUM_SERVICES;
 
 	for (enum quorum_service each = 0; each < QUORUM_VALUES; each++) {
-		if (checker->cluster->quorum_lower_on[each] == 0 || find_objection(checker, each))
+		if (checker->cluster->quorum_lower_on[each] == 0 || find_blocker(checker, each))
 			continue;
-		if (keeps_order(checker->cluster, each))
+		if (respects_quorum_order(checker->cluster, each))
 			return each;
 		chosen = chosen == QUORUM_SERVICES ? each : chosen;
 	}
@@ -92,7 +93,7 @@ static enum quorum_service choose_service(const struct checker *checker)
 
 void repair_quorum_value(struct checker *checker, enum quorum_service service)
 {
-	const char *objection = find_objection(checker, service);
+	const char *blocker = find_blocker(checker, service);
 	const unsigned last = checker->cluster->last_quorum[service];
 	char value[sizeof("4294967295")];
 
@@ -104,12 +105,12 @@ void repair_quorum_value(struct checker *checker, enum quorum_service service)
 		    "Set the quorum value again to %s, which is the value that was set most "
 		    "recently.",
 		    value);
-	if (objection)
-		advise(checker, " %s", objection);
+	if (blocker)
+		advise(checker, " %s", blocker);
 	else if (choose_service(checker) != service)
 		advise(checker, " First repair the quorum value for the '%s' service. " NEXT_CHECK,
 		    quorum_service_name(choose_service(checker)));
-	else if (by_admin(checker, QUORUM_QUORUM))
+	else if (repair_run_as_admin(checker, QUORUM_QUORUM))
 		step_cli(checker, "quorum", "token-sign", "set-quorum-value", "--service",
 		    quorum_service_name(service), "--value", value);
 }

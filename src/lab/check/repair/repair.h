@@ -28,39 +28,40 @@ void repair_prepare(struct checker *checker);
  * in the advice. If something blocks the repair, they explain it and return false, and the caller
  * must not add steps. Pass QUORUM_SERVICES as 'service' if the operation never requires a quorum.
  */
-bool by_admin(struct checker *checker, enum quorum_service service);
-bool by_owner(struct checker *checker, const struct key_record *key, bool is_guarded);
+bool repair_run_as_admin(struct checker *checker, enum quorum_service service);
+bool repair_run_as_owner(struct checker *checker, const struct key_record *key, bool needs_quorum);
 /*
  * Works like repair_run_as_admin(), for a user who is known to be able to log in. 'approval' is the
  * name of the quorum service that must approve the operation, or NULL.
  */
-bool by_user(struct checker *checker, const struct inventory_user *user, const char *approval);
+bool repair_run_as_user(
+    struct checker *checker, const struct inventory_user *user, const char *approval);
 
 /*
  * These macros append a step to the repair command. step_cli() adds --cluster-id if needed.
  * step_api() calls the AWS CLI for a real cluster, and localhsm for a simulated one.
  */
 #define step_cli(checker, ...)                                                                     \
-	(begin_cli_step(checker)                                                                   \
-		? (quoted_append_words(&(checker)->command, __VA_ARGS__), name_cluster(checker))   \
-		: (void)0)
+	(repair_begin_cli_step(checker) ? (quoted_append_words(&(checker)->command, __VA_ARGS__),  \
+					      repair_add_cluster_option(checker))                  \
+					: (void)0)
 #define step_api(checker, ...)                                                                     \
 	(steps_add(&(checker)->command, (checker)->cluster->is_from_lists ? "aws" : "localhsm",    \
 	     __VA_ARGS__),                                                                         \
-	    name_region(checker))
+	    repair_add_region_option(checker))
 #define step_localhsm(checker, ...) steps_add(&(checker)->command, "localhsm", __VA_ARGS__)
 /*
  * Starts a cloudhsm-cli step. Returns false if the step must wait for the next check, because a
  * repair that needs an interactive session can have only one step.
  */
-bool begin_cli_step(struct checker *checker);
-void name_cluster(struct checker *checker);
-void name_region(struct checker *checker);
+bool repair_begin_cli_step(struct checker *checker);
+void repair_add_cluster_option(struct checker *checker);
+void repair_add_region_option(struct checker *checker);
 /*
  * Adds a step that sets an attribute of the key. If 'attribute' is NULL, the step deletes the key.
  */
-void step_key(struct checker *checker, const struct key_record *key, const char *attribute,
-    const char *value);
+void repair_add_key_step(struct checker *checker, const struct key_record *key,
+    const char *attribute, const char *value);
 /*
  * repair_save() moves the current advice and command into 'spread', and repair_load() copies them
  * back into the current finding.
@@ -88,7 +89,7 @@ void repair_quorum_value(struct checker *checker, enum quorum_service service);
  * Returns true if the report might contain a repair command for a user. Turning a quorum on or off
  * would make such a command fail.
  */
-bool has_user_repairs(const struct checker *checker);
+bool repair_may_change_users(const struct checker *checker);
 
 void repair_by_waiting(struct checker *checker);
 void repair_by_new_hsm(struct checker *checker);
@@ -96,7 +97,7 @@ void repair_by_new_hsm(struct checker *checker);
  * Chooses the HSMs that must be replaced to end a lockout, and decides whether replacing them is
  * safe.
  */
-void repair_find_doomed(struct checker *checker);
+void repair_choose_replacement(struct checker *checker);
 /*
  * Adds the advice for a lockout that no admin can fix, which is to replace HSMs or restore a
  * backup.
@@ -106,7 +107,7 @@ void repair_by_replacement(struct checker *checker);
 /*
  * Returns true if the cluster has a KMS key store and 'username' is the user that KMS logs in as.
  */
-bool is_held_by_kms(const struct inventory *cluster, const char *username);
+bool check_is_kms_user(const struct inventory *cluster, const char *username);
 /*
  * Adds the repair that resets the password for kmsuser and passes it to KMS. A key store that is
  * already disconnected is connected afterward only if 'connects' is true.

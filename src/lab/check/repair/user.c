@@ -13,10 +13,11 @@
  * Returns true, and explains why in the advice, if a working quorum depends on the user's signing
  * key.
  */
-static bool is_indispensable(struct checker *checker, const struct inventory_user *user)
+static bool is_needed_for_quorum(struct checker *checker, const struct inventory_user *user)
 {
-	const char *service = service_that_needs(checker->cluster, user);
-	const struct key_record *key = service ? NULL : key_that_needs(checker->cluster, user);
+	const char *service = access_dependent_service(checker->cluster, user);
+	const struct key_record *key =
+	    service ? NULL : access_dependent_key(checker->cluster, user);
 
 	if (!service && !key)
 		return false;
@@ -31,7 +32,7 @@ static bool is_indispensable(struct checker *checker, const struct inventory_use
 		    " No repair command is shown, because the repair would remove the signing key "
 		    "of user %s, and the quorum for key %s depends on that user. First share the "
 		    "key with another user who has registered a signing key.",
-		    user->name, key_name(checker, key));
+		    user->name, checker_key_name(checker, key));
 	return true;
 }
 
@@ -41,13 +42,13 @@ static bool is_indispensable(struct checker *checker, const struct inventory_use
  * Returns true if the admin 'helper' can log in to the HSMs from which the admin 'helped' is
  * missing.
  */
-static bool can_create(const struct inventory_user *helper, const struct inventory_user *patient)
+static bool can_create(const struct inventory_user *helper, const struct inventory_user *helped)
 {
-	const uint64_t missing_on = patient->spread.missing_on;
+	const uint64_t missing_on = helped->spread.missing_on;
 
-	return missing_on != 0 && !patient->spread.is_deleted && !helper->is_locked &&
-	       logs_in_on(patient, ROLE_ADMIN, patient->spread.held_by) &&
-	       logs_in_on(helper, ROLE_ADMIN, missing_on | helper->spread.held_by);
+	return missing_on != 0 && !helped->spread.is_deleted && !helper->is_locked &&
+	       access_can_log_in_on(helped, ROLE_ADMIN, helped->spread.held_by) &&
+	       access_can_log_in_on(helper, ROLE_ADMIN, missing_on | helper->spread.held_by);
 }
 
 /*
@@ -55,12 +56,12 @@ static bool can_create(const struct inventory_user *helper, const struct invento
  * HSMs on which the helper is locked are made unreachable.
  */
 static bool can_unlock(const struct inventory *cluster, const struct inventory_user *helper,
-    const struct inventory_user *patient)
+    const struct inventory_user *helped)
 {
-	return helper->is_locked && patient->is_locked && helper->mfa_on == 0 &&
-	       patient->admin_on == cluster->serving && patient->mfa_on == 0 &&
-	       !(helper->locked_on & patient->locked_on) &&
-	       logs_in_on(helper, ROLE_ADMIN, cluster->serving & ~helper->locked_on);
+	return helper->is_locked && helped->is_locked && helper->mfa_on == 0 &&
+	       helped->admin_on == cluster->serving && helped->mfa_on == 0 &&
+	       !(helper->locked_on & helped->locked_on) &&
+	       access_can_log_in_on(helper, ROLE_ADMIN, cluster->serving & ~helper->locked_on);
 }
 
 void repair_find_helper(struct checker *checker)
@@ -70,19 +71,19 @@ void repair_find_helper(struct checker *checker)
 	if (cluster->is_from_lists || cluster->quorum[QUORUM_USER] >= QUORUM_MIN)
 		return;
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		if (is_welcome_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
+		if (access_is_unlocked_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
 			return;
 	}
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *helper = &cluster->users[i];
 
 		for (size_t j = 0; helper->role == ROLE_ADMIN && j < cluster->n_users; j++) {
-			const struct inventory_user *patient = &cluster->users[j];
+			const struct inventory_user *helped = &cluster->users[j];
 
-			if (!can_create(helper, patient) && !can_unlock(cluster, helper, patient))
+			if (!can_create(helper, helped) && !can_unlock(cluster, helper, helped))
 				continue;
 			checker->repairs.helper = helper;
-			checker->repairs.patient = patient;
+			checker->repairs.helped = helped;
 			return;
 		}
 	}
@@ -118,7 +119,7 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 		    helper->name, user->name);
 	advise(
 	    checker, " When you are prompted, enter the current password for user %s.", user->name);
-	if (!by_user(checker, helper, NULL))
+	if (!repair_run_as_user(checker, helper, NULL))
 		return;
 	set_faults(checker, "set", helper->locked_on, &checker->command);
 	step_user(checker, helper->is_locked ? "change-password" : "create", user);
@@ -135,8 +136,8 @@ static const struct key_record *find_own_key(
 {
 	const struct key_record *own = NULL;
 
-	for (size_t i = 0; i < cluster->n_keys && (!own || spread_of(cluster, own)->is_deleted);
-	     i++) {
+	for (size_t i = 0;
+	     i < cluster->n_keys && (!own || check_key_spread(cluster, own)->is_deleted); i++) {
 		if (strcmp(cluster->keys[i].owner, user->name) == 0)
 			own = &cluster->keys[i];
 	}
@@ -149,16 +150,16 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 
 	advise(checker, "User %s was deleted, but some HSMs missed the deletion.", user->name);
 	if (key) {
-		advise(
-		    checker, " On those HSMs, the user still owns key %s.", key_name(checker, key));
-		advise(checker, spread_of(checker->cluster, key)->is_deleted
+		advise(checker, " On those HSMs, the user still owns key %s.",
+		    checker_key_name(checker, key));
+		advise(checker, check_key_spread(checker->cluster, key)->is_deleted
 				    ? " First finish deleting that key. " NEXT_CHECK
 				    : " If you need the user's keys, create the user again. "
 				      "Otherwise, ask the user to delete the keys.");
 		return;
 	}
 	advise(checker, " Delete the user again.");
-	if (!is_indispensable(checker, user) && by_admin(checker, QUORUM_USER))
+	if (!is_needed_for_quorum(checker, user) && repair_run_as_admin(checker, QUORUM_USER))
 		step_user(checker, "delete", user);
 }
 
@@ -175,7 +176,7 @@ static void repair_missing(struct checker *checker, const struct inventory_user 
 		return;
 	}
 	advise(checker, "Create the user again, using the user's current password.");
-	if (!by_admin(checker, QUORUM_USER))
+	if (!repair_run_as_admin(checker, QUORUM_USER))
 		return;
 	step_user(checker, "create", user);
 	if (user->spread.differs || user->is_locked || (user->mfa_on | user->quorum_on) != 0)
@@ -212,9 +213,9 @@ static void repair_own_password(struct checker *checker, const struct inventory_
 	    "password, and then once more with the new password. Set the same new password each "
 	    "time. Each rejected login counts toward locking the account.",
 	    user->name);
-	if (repair_drops_quorum(user) && is_indispensable(checker, user))
+	if (repair_drops_quorum(user) && is_needed_for_quorum(checker, user))
 		return;
-	if (by_user(checker, user, NULL))
+	if (repair_run_as_user(checker, user, NULL))
 		step_password(checker, user);
 }
 
@@ -234,11 +235,12 @@ static void repair_password(struct checker *checker, const struct inventory_user
 	if (user->mfa_on != 0 && checker->cluster->is_from_lists)
 		advise(checker, " If AWS rejects the change, turn off MFA for the user first, as "
 				"the AWS CloudHSM User Guide describes.");
-	if (!(drops_quorum && is_indispensable(checker, user)) && by_admin(checker, QUORUM_USER))
+	if (!(drops_quorum && is_needed_for_quorum(checker, user)) &&
+	    repair_run_as_admin(checker, QUORUM_USER))
 		step_password(checker, user);
 }
 
-static bool misses_mfa(const struct inventory_user *user)
+static bool has_inconsistent_mfa(const struct inventory_user *user)
 {
 	return user->mfa_on != 0 && !repair_drops_mfa(user) &&
 	       (user->mfa_on != user->spread.held_by ||
@@ -252,10 +254,10 @@ static void repair_present(struct checker *checker, const struct inventory_user 
 				    repair_drops_quorum(user) ||
 				    !inventory_agree(user->same_password, cluster->serving);
 
-	if (needs_password && !can_manage_users(cluster, cluster->serving) &&
-	    is_welcome_on(user, ROLE_ADMIN, cluster->serving))
+	if (needs_password && !access_can_manage_users(cluster, cluster->serving) &&
+	    access_is_unlocked_on(user, ROLE_ADMIN, cluster->serving))
 		repair_own_password(checker, user);
-	else if (misses_mfa(user))
+	else if (has_inconsistent_mfa(user))
 		advise(checker,
 		    "As an admin, run 'user change-mfa token-sign' again for user %s. The user "
 		    "must sign the new MFA tokens.",
@@ -286,9 +288,9 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 				"user again with the correct role.");
 	else if (user->is_disputed && !cluster->is_from_lists)
 		advise(checker, ASK_THE_HSMS);
-	else if (user == checker->repairs.patient)
+	else if (user == checker->repairs.helped)
 		repair_by_helper(checker, user);
-	else if (is_held_by_kms(cluster, user->name))
+	else if (check_is_kms_user(cluster, user->name))
 		repair_kms_login(checker, false);
 	else if (strcmp(user->name, KMS_USER) == 0 && !inventory_shows(cluster, SHOWN_KEY_STORES))
 		advise(checker, "No repair command is shown, because a KMS key store might depend "
@@ -303,7 +305,7 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 /* The repair is cached, because every key that the user owns can have a finding that needs it. */
 void repair_user(struct checker *checker, const struct inventory_user *user)
 {
-	struct spread *kept = &checker->repairs.of_users[user - checker->cluster->users];
+	struct spread *kept = &checker->repairs.user_repairs[user - checker->cluster->users];
 
 	if (!kept->advice) {
 		write_repair(checker, user);

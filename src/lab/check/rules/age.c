@@ -12,9 +12,9 @@
 
 void rule_old_hsm_type(struct checker *checker)
 {
-	if (!shows(checker, SHOWN_TYPE) || checker->cluster->type != HSM_TYPE_HSM1_MEDIUM)
+	if (!checker_require(checker, SHOWN_TYPE) || checker->cluster->type != HSM_TYPE_HSM1_MEDIUM)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The cluster uses the hsm1.medium HSM type, which AWS has deprecated.");
 	advise(checker,
 	    cluster_state_is_migrating(checker->cluster->state)
@@ -22,7 +22,7 @@ void rule_old_hsm_type(struct checker *checker)
 		: "Migrate the cluster to hsm2m.medium. Run 'localhsm plan' to see the steps.");
 }
 
-static void judge_algorithm(struct checker *checker, const struct key_record *key)
+static void examine_algorithm(struct checker *checker, const struct key_record *key)
 {
 	const uint64_t bits = key->spec.size * (key->class == KEY_CLASS_SECRET ? 8 : 1);
 	const bool is_short =
@@ -32,7 +32,7 @@ static void judge_algorithm(struct checker *checker, const struct key_record *ke
 
 	if (!is_short && key->spec.type != KEY_DES3 && key->spec.type != KEY_DSA)
 		return;
-	found_key(checker, key);
+	finding_begin_key(checker, key);
 	if (key->spec.type == KEY_GENERIC_SECRET)
 		checker->severity = SEVERITY_ADVICE;
 	if (is_short)
@@ -52,28 +52,28 @@ static void judge_algorithm(struct checker *checker, const struct key_record *ke
 
 void rule_retired_algorithm(struct checker *checker)
 {
-	for_each_key(checker, ATTRIBUTE(KEY_TYPE), judge_algorithm);
+	checker_for_each_key(checker, ATTRIBUTE(KEY_TYPE), examine_algorithm);
 }
 
-bool found_expiry(struct checker *checker, const char *what, int64_t expires)
+bool finding_begin_if_expiring(struct checker *checker, const char *what, int64_t expires)
 {
 	char date[TIME_TEXT_SIZE];
 
 	if (expires == 0)
-		not_checked(checker, "certificates",
+		checker_note_missing(checker, "certificates",
 		    pool_format(&checker->scratch,
 			"%s is missing from the inventory or can't be parsed.", what));
 	if (expires == 0 || expires > checker->cluster->now + EXPIRY_NOTICE)
 		return false;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "%s %s on %s.", what, expires <= checker->cluster->now ? "expired" : "expires",
 	    time_format(expires, "%Y-%m-%d", date));
 	return true;
 }
 
-static void judge_certificate(struct checker *checker, const char *what, int64_t expires)
+static void examine_certificate(struct checker *checker, const char *what, int64_t expires)
 {
-	if (!found_expiry(checker, what, expires))
+	if (!finding_begin_if_expiring(checker, what, expires))
 		return;
 	if (checker->cluster->is_strict && expires <= checker->cluster->now) {
 		checker->severity = SEVERITY_CRITICAL;
@@ -89,19 +89,20 @@ void rule_certificate_expiry(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (!is_in_service(cluster))
+	if (!check_is_in_service(cluster))
 		return;
-	judge_certificate(checker, "The cluster certificate", cluster->certificate_expires);
+	examine_certificate(checker, "The cluster certificate", cluster->certificate_expires);
 	if (cluster->is_from_lists)
-		cannot_check(checker, "An inventory doesn't include the certificates of the CA "
-				      "that signed the cluster certificate.");
+		checker_note_limit(checker, "An inventory doesn't include the certificates of the "
+					    "CA that signed the cluster certificate.");
 	else
-		judge_certificate(checker, "A root or intermediate certificate of the cluster's CA",
-		    cluster->ca_expires);
-	if (!shows(checker, SHOWN_ANCHORS))
+		examine_certificate(checker,
+		    "A root or intermediate certificate of the cluster's CA", cluster->ca_expires);
+	if (!checker_require(checker, SHOWN_ANCHORS))
 		return;
 	for (size_t i = 0; cluster->mtls_level == MTLS_NONE && i < cluster->n_anchors; i++) {
-		if (found_expiry(checker, "A mutual TLS trust anchor", cluster->anchors[i].expires))
+		if (finding_begin_if_expiring(
+			checker, "A mutual TLS trust anchor", cluster->anchors[i].expires))
 			advise(checker, REPLACE_ANCHOR);
 	}
 }

@@ -20,7 +20,9 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 {
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *locked =
-	    kind == FAULT_UNREACHABLE ? find_hidden_lock(cluster, ~answering_hsms(cluster)) : NULL;
+	    kind == FAULT_UNREACHABLE
+		? access_find_hidden_lock(cluster, ~access_responding_hsms(cluster))
+		: NULL;
 
 	advise(checker, "Clear the injected fault.");
 	if (locked) {
@@ -28,7 +30,7 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 		    " No repair command is shown, because user %s is locked on an unreachable HSM "
 		    "(%s). After you run 'localhsm fault clear', the client will reach that HSM "
 		    "again, so that user won't be able to log in. " NEXT_CHECK,
-		    locked->name, hsm_names(checker, locked->locked_on));
+		    locked->name, checker_hsm_names(checker, locked->locked_on));
 		return;
 	}
 	for (; hsms != 0; hsms &= hsms - 1)
@@ -45,10 +47,10 @@ void rule_not_ready(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (is_in_service(cluster) && cluster->state != CLUSTER_INITIALIZED)
+	if (check_is_in_service(cluster) && cluster->state != CLUSTER_INITIALIZED)
 		return;
-	found(checker, NULL);
-	if (is_in_service(cluster)) {
+	finding_begin(checker, NULL);
+	if (check_is_in_service(cluster)) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker, "The cluster has been activated, but its state is still INITIALIZED.");
 		repair_by_waiting(checker);
@@ -77,10 +79,10 @@ void rule_no_hsm(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (!(is_in_service(cluster) || cluster->state == CLUSTER_INITIALIZED) ||
-	    !shows(checker, SHOWN_HSMS) || inventory_hsms(cluster, HSM_ACTIVE) != 0)
+	if (!(check_is_in_service(cluster) || cluster->state == CLUSTER_INITIALIZED) ||
+	    !checker_require(checker, SHOWN_HSMS) || inventory_hsms(cluster, HSM_ACTIVE) != 0)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The cluster has no active HSM, so clients can't connect.");
 	repair_by_new_hsm(checker);
 }
@@ -90,22 +92,22 @@ void rule_unreachable(struct checker *checker)
 	const uint64_t active = inventory_hsms(checker->cluster, HSM_ACTIVE);
 
 	if (checker->cluster->is_from_lists && !checker->cluster->has_contents)
-		not_checked(checker, checker->cluster->cluster_id,
+		checker_note_missing(checker, checker->cluster->cluster_id,
 		    "The inventory doesn't show whether any HSM in the cluster is reachable.");
 	if (active == 0 || unreachable_hsms(checker->cluster) != active)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker,
 	    "The 'unreachable' fault was injected into every HSM, so clients can't connect.");
 	repair_unreachable(checker);
 }
 
-static void judge_fault(
+static void examine_fault(
     struct checker *checker, const struct inventory_hsm *hsm, enum fault_kind kind)
 {
 	const bool never_ends = fault_kind_is_counted(kind) && hsm->faults.amount[kind] == 0;
 
-	found(checker, hsm->hsm_id);
+	finding_begin(checker, hsm->hsm_id);
 	if (never_ends)
 		checker->severity = SEVERITY_CRITICAL;
 	say(checker, "The '%s' fault is set on HSM %s.", fault_kind_name(kind), hsm->hsm_id);
@@ -120,15 +122,15 @@ static void judge_fault(
 	repair_fault(checker, UINT64_C(1) << (hsm - checker->cluster->hsms), kind);
 }
 
-static void judge_listed_hsms(struct checker *checker)
+static void examine_listed_hsms(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const size_t active = count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
+	const size_t active = check_count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
 
-	cannot_check(checker,
+	checker_note_limit(checker,
 	    "An inventory doesn't show whether an HSM is slow, rejects changes, or loses changes.");
 	if (inventory_is_partly_listed(cluster)) {
-		found(checker, NULL);
+		finding_begin(checker, NULL);
 		say(checker,
 		    "The client that collected the inventory reached only %zu of %zu HSMs.",
 		    cluster->lists.n_serials, active);
@@ -138,7 +140,7 @@ static void judge_listed_hsms(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
 		if (cluster->hsms[i].state != HSM_DEGRADED)
 			continue;
-		found(checker, cluster->hsms[i].hsm_id);
+		finding_begin(checker, cluster->hsms[i].hsm_id);
 		say(checker, "HSM %s is DEGRADED.", cluster->hsms[i].hsm_id);
 		advise(checker, UNLESS_REPLACED);
 	}
@@ -149,14 +151,14 @@ void rule_hsm_fault(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	if (cluster->is_from_lists)
-		judge_listed_hsms(checker);
+		examine_listed_hsms(checker);
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
 		const bool *has = cluster->hsms[i].faults.has;
 
 		/* A tampered HSM is replaced automatically, so don't report its other faults. */
 		for (unsigned kind = 0; kind < FAULT_KINDS; kind++) {
 			if (has[FAULT_TAMPER] ? kind == FAULT_TAMPER : has[kind])
-				judge_fault(checker, &cluster->hsms[i], (enum fault_kind)kind);
+				examine_fault(checker, &cluster->hsms[i], (enum fault_kind)kind);
 		}
 	}
 }
@@ -176,7 +178,7 @@ void rule_degraded(struct checker *checker)
 
 	if (cluster->state != CLUSTER_DEGRADED)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The cluster is DEGRADED");
 	say_cause(checker, cluster->state_message);
 	for (size_t i = 0; i < cluster->n_hsms; i++) {
@@ -202,28 +204,28 @@ void rule_key_availability(struct checker *checker)
 	const uint64_t active = inventory_hsms(cluster, HSM_ACTIVE);
 	const size_t answering = cluster->lists.n_serials > 0
 				     ? cluster->lists.n_serials
-				     : count_hsms(active & ~unreachable_hsms(cluster));
+				     : check_count_hsms(active & ~unreachable_hsms(cluster));
 
-	if (!is_in_service(cluster) || cluster->client.takes_one_hsm ||
-	    answering != HSMS_FOR_KEYS - 1 || !shows(checker, SHOWN_HSMS))
+	if (!check_is_in_service(cluster) || cluster->client.takes_one_hsm ||
+	    answering != HSMS_FOR_KEYS - 1 || !checker_require(checker, SHOWN_HSMS))
 		return;
 	if (cluster->is_from_lists) {
-		cannot_check(checker,
+		checker_note_limit(checker,
 		    "With only one HSM, a client can't use any key unless its key availability "
 		    "check is disabled. An inventory doesn't show that client setting.");
 		return;
 	}
 	if (!cluster->client.is_known) {
-		cannot_check(checker,
-		    "With only one HSM, a client can't use any key unless its key "
-		    "availability check is disabled. That client setting wasn't verified, "
-		    "because the cluster isn't in this host's client configuration.");
+		checker_note_limit(
+		    checker, "With only one HSM, a client can't use any key unless its key "
+			     "availability check is disabled. That client setting wasn't verified, "
+			     "because the cluster isn't in this host's client configuration.");
 		return;
 	}
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "Only one HSM is reachable, but this host's client requires two because its "
 		     "key availability check is enabled. The client can't create or use keys.");
-	if (count_hsms(active) >= HSMS_FOR_KEYS)
+	if (check_count_hsms(active) >= HSMS_FOR_KEYS)
 		repair_unreachable(checker);
 	else
 		repair_by_new_hsm(checker);

@@ -18,18 +18,18 @@ static bool exists(const struct listed_backup *backup)
 	return backup->backup_id[0] != '\0';
 }
 
-static bool shows_backups(struct checker *checker)
+static bool require_backups(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
 	if (cluster->backups.has_undated)
-		not_checked(checker, "backups",
+		checker_note_missing(checker, "backups",
 		    "The CreateTimestamp field of a backup in the inventory is missing or can't be "
 		    "parsed.");
 	else if (!cluster->shows_backups)
-		not_checked(checker, "backups",
+		checker_note_missing(checker, "backups",
 		    "The inventory is missing the output of 'aws cloudhsmv2 describe-backups'.");
-	return cluster->shows_backups && is_in_service(cluster);
+	return cluster->shows_backups && check_is_in_service(cluster);
 }
 
 static bool has_hsms(const struct inventory *cluster)
@@ -55,7 +55,7 @@ static void report_deletion(struct checker *checker)
  * Checks the backups of a cluster that has no HSMs, and whose users and keys therefore exist only
  * in backups.
  */
-static void judge_without_hsms(struct checker *checker)
+static void examine_without_hsms(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_backups *backups = &cluster->backups;
@@ -67,7 +67,7 @@ static void judge_without_hsms(struct checker *checker)
 
 	if (has_backup && !loses_newest && !loses_source)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	if (!has_backup)
 		checker->severity = SEVERITY_CRITICAL;
 	say(checker, has_backup
@@ -96,15 +96,16 @@ void rule_no_backup(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_backups *backups = &cluster->backups;
 
-	if (!shows_backups(checker) || !shows(checker, SHOWN_HSMS) || backups->has_unfinished)
+	if (!require_backups(checker) || !checker_require(checker, SHOWN_HSMS) ||
+	    backups->has_unfinished)
 		return;
 	if (!has_hsms(cluster)) {
-		judge_without_hsms(checker);
+		examine_without_hsms(checker);
 		return;
 	}
 	if (exists(&backups->own) || exists(&backups->source))
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The cluster has no backup%s. If its HSMs fail, you could lose all its keys.",
 	    exists(&backups->copy) ? " in its own Region" : "");
 	advise(checker, NEXT_BACKUP);
@@ -122,16 +123,17 @@ void rule_backup_age(struct checker *checker)
 	char date[TIME_TEXT_SIZE];
 
 	/* Skip a cluster without HSMs, because it doesn't change and gets no new backups. */
-	if (!shows_backups(checker) || !shows(checker, SHOWN_HSMS) || !has_hsms(cluster) ||
+	if (!require_backups(checker) || !checker_require(checker, SHOWN_HSMS) ||
+	    !has_hsms(cluster) ||
 	    now - (newest > cluster->created ? newest : cluster->created) <= BACKUP_AGE_MAX)
 		return;
 	if (cluster->is_from_lists && cluster->lists.saved_at == 0) {
-		not_checked(checker, "origin",
+		checker_note_missing(checker, "origin",
 		    "The age of the backups can't be determined, because the inventory doesn't "
 		    "record when it was collected.");
 		return;
 	}
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	if (newest > 0)
 		say(checker,
 		    "The newest backup was created on %s, so it doesn't include any later changes.",
@@ -146,10 +148,10 @@ void rule_backup_retention(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (!is_in_service(cluster) || !shows(checker, SHOWN_RETENTION) ||
+	if (!check_is_in_service(cluster) || !checker_require(checker, SHOWN_RETENTION) ||
 	    cluster->retention_days >= RETENTION_DAYS_MIN)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker,
 	    "Backups are kept for only %u days, so the backup that you need might be gone by the "
 	    "time you notice a problem.",
@@ -167,15 +169,15 @@ void rule_backup_copy(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (exists(&cluster->backups.copy) || !shows_backups(checker))
+	if (exists(&cluster->backups.copy) || !require_backups(checker))
 		return;
 	if (cluster->is_from_lists) {
-		not_checked(checker, "backup-copies",
+		checker_note_missing(checker, "backup-copies",
 		    "The inventory doesn't show any backup copies, but a copy might exist in a "
 		    "Region that the inventory doesn't cover.");
 		return;
 	}
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "None of the cluster's backups has been copied to another Region.");
 	advise(checker,
 	    "Use copy-backup-to-region to copy %s to a Region where you are allowed to store your "
@@ -189,9 +191,9 @@ void rule_backup_copy_age(struct checker *checker)
 	const struct listed_backup *copy = &checker->cluster->backups.copy;
 	char date[TIME_TEXT_SIZE];
 
-	if (!shows_backups(checker) || !exists(copy) || own->created - copy->created <= WEEK)
+	if (!require_backups(checker) || !exists(copy) || own->created - copy->created <= WEEK)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker,
 	    "The newest backup copy in another Region is from %s, so it doesn't include any later "
 	    "changes.",

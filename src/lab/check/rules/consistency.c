@@ -7,7 +7,8 @@
 static void say_missing(struct checker *checker, const struct spread *spread)
 {
 	if (spread->missing_on != 0)
-		say(checker, " It is missing on %s.", hsm_names(checker, spread->missing_on));
+		say(checker, " It is missing on %s.",
+		    checker_hsm_names(checker, spread->missing_on));
 }
 
 /*
@@ -26,7 +27,7 @@ static void say_lock(struct checker *checker, const char *role, const struct inv
 {
 	if (user->lock_differs)
 		say(checker, "%s %s is locked on %s.", role, user->name,
-		    hsm_names(checker, user->locked_on));
+		    checker_hsm_names(checker, user->locked_on));
 	else
 		say(checker, "%s %s is locked.", role, user->name);
 }
@@ -35,13 +36,13 @@ void rule_inconsistent_user(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	(void)shows(checker, SHOWN_USERS);
+	(void)checker_require(checker, SHOWN_USERS);
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
 		if (!user->is_inconsistent)
 			continue;
-		found(checker, user->name);
+		finding_begin(checker, user->name);
 		if (user->role == ROLE_INCONSISTENT)
 			say(checker, "User %s has different roles on different HSMs.", user->name);
 		else if (user->lock_differs)
@@ -58,14 +59,14 @@ void rule_inconsistent_password(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	if (cluster->is_from_lists && cluster->has_contents)
-		cannot_check(checker,
+		checker_note_limit(checker,
 		    "An inventory doesn't show whether passwords are the same on all HSMs.");
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
 		if (!user->password_differs)
 			continue;
-		found(checker, user->name);
+		finding_begin(checker, user->name);
 		say(checker,
 		    "Some HSMs missed a password change for user %s, so logins might fail.",
 		    user->name);
@@ -73,42 +74,42 @@ void rule_inconsistent_password(struct checker *checker)
 	}
 }
 
-static void judge_quorum_value(struct checker *checker, enum quorum_service service)
+static void examine_quorum_value(struct checker *checker, enum quorum_service service)
 {
 	const struct inventory *cluster = checker->cluster;
 
 	if (cluster->quorum_lower_on[service] == 0)
 		return;
-	found(checker, quorum_service_name(service));
+	finding_begin(checker, quorum_service_name(service));
 	say(checker, "The quorum value for the '%s' service is %u on some HSMs, but lower on %s.",
 	    quorum_service_name(service), cluster->quorum[service],
-	    hsm_names(checker, cluster->quorum_lower_on[service]));
+	    checker_hsm_names(checker, cluster->quorum_lower_on[service]));
 	repair_quorum_value(checker, service);
 }
 
 void rule_inconsistent_policy(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	bool has_torn_anchor = false;
+	bool anchors_differ = false;
 
 	if (cluster->is_from_lists && cluster->has_contents)
-		cannot_check(checker,
+		checker_note_limit(checker,
 		    "An inventory doesn't show whether quorum values are the same on all HSMs.");
 	for (unsigned service = 0; service < QUORUM_VALUES; service++)
-		judge_quorum_value(checker, (enum quorum_service)service);
+		examine_quorum_value(checker, (enum quorum_service)service);
 	for (size_t i = 0; i < cluster->n_anchors; i++)
-		has_torn_anchor |= cluster->anchors[i].is_inconsistent;
-	if (has_torn_anchor) {
-		found(checker, "trust-anchors");
+		anchors_differ |= cluster->anchors[i].is_inconsistent;
+	if (anchors_differ) {
+		finding_begin(checker, "trust-anchors");
 		say(checker, "The HSMs have different mutual TLS trust anchors.");
 		advise(checker, "Run 'cluster mtls list-trust-anchors' to find the inconsistent "
 				"trust anchor. Then, as an admin, register or deregister it again "
 				"while all HSMs are reachable.");
 	}
 	if (cluster->mtls_level == MTLS_INCONSISTENT) {
-		found(checker, "mtls-enforcement");
+		finding_begin(checker, "mtls-enforcement");
 		say(checker, "Mutual TLS is enforced only on %s.",
-		    hsm_names(checker, cluster->mtls_enforced_on));
+		    checker_hsm_names(checker, cluster->mtls_enforced_on));
 		advise(checker, "Log in as the user named 'admin' from a client that has a mutual "
 				"TLS certificate, and run 'cluster mtls set-enforcement' again.");
 	}
@@ -117,22 +118,23 @@ void rule_inconsistent_policy(struct checker *checker)
 void rule_inconsistent_key(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	size_t doubts = 0;
+	size_t n_ambiguous = 0;
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		if (has_doubtful_label(cluster, &cluster->keys[i]) && doubts++ == 0)
-			cannot_check(checker, "A key in the inventory has the label "
-					      "'inconsistent'. That might be its real label, or it "
-					      "might mean that the label differs between HSMs.");
+		if (check_has_ambiguous_label(cluster, &cluster->keys[i]) && n_ambiguous++ == 0)
+			checker_note_limit(
+			    checker, "A key in the inventory has the label 'inconsistent'. That "
+				     "might be its real label, or it might mean that the label "
+				     "differs between HSMs.");
 		if (!cluster->keys[i].is_inconsistent)
 			continue;
-		found_key(checker, &cluster->keys[i]);
+		finding_begin_key(checker, &cluster->keys[i]);
 		say(checker, "The key is not the same on all HSMs.");
-		say_missing(checker, spread_of(cluster, &cluster->keys[i]));
+		say_missing(checker, check_key_spread(cluster, &cluster->keys[i]));
 		if (cluster->is_from_lists && cluster->keys[i].disputed != 0)
 			advise(checker, ASK_THE_HSMS);
 		else
-			load_key_repair(checker, spread_of(cluster, &cluster->keys[i]));
+			load_key_repair(checker, check_key_spread(cluster, &cluster->keys[i]));
 	}
 }
 
@@ -140,32 +142,35 @@ void rule_inconsistent_key(struct checker *checker)
  * Returns the size of the largest group of HSMs in 'hsms' on which the user certainly has the same
  * password.
  */
-static size_t count_one_login(const struct inventory_user *user, uint64_t hsms)
+static size_t count_hsms_with_same_password(const struct inventory_user *user, uint64_t hsms)
 {
-	size_t most = user->same_password ? 0 : count_hsms(hsms);
+	size_t most = user->same_password ? 0 : check_count_hsms(hsms);
 
 	for (uint64_t rest = hsms; user->same_password && rest != 0; rest &= rest - 1) {
-		const size_t count = count_hsms(hsms & user->same_password[__builtin_ctzll(rest)]);
+		const size_t count =
+		    check_count_hsms(hsms & user->same_password[__builtin_ctzll(rest)]);
 
 		most = count > most ? count : most;
 	}
 	return most;
 }
 
-static void judge_reach(struct checker *checker, const struct key_record *key, uint64_t reached)
+static void examine_key_access(
+    struct checker *checker, const struct key_record *key, uint64_t reached)
 {
 	const struct inventory *cluster = checker->cluster;
 	const size_t needed =
 	    cluster->client.is_known && !cluster->client.takes_one_hsm ? HSMS_FOR_KEYS : 1;
-	const struct spread *spread = spread_of(cluster, key);
+	const struct spread *spread = check_key_spread(cluster, key);
 	const struct inventory_user *owner = inventory_user(cluster, key->owner);
 	const uint64_t usable_on = owner ? reached & spread->held_by & owner->crypto_user_on : 0;
 
-	if (!owner || spread->is_deleted || count_hsms(reached) < needed ||
-	    count_one_login(owner, usable_on) >= needed || is_held_by_kms(cluster, key->owner))
+	if (!owner || spread->is_deleted || check_count_hsms(reached) < needed ||
+	    count_hsms_with_same_password(owner, usable_on) >= needed ||
+	    check_is_kms_user(cluster, key->owner))
 		return;
-	found_key(checker, key);
-	if (count_hsms(usable_on) >= needed) {
+	finding_begin_key(checker, key);
+	if (check_count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
 		    "The client can use the key only if the key's owner can log in to at least two "
@@ -188,18 +193,18 @@ static void judge_reach(struct checker *checker, const struct key_record *key, u
 void rule_key_unusable(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const uint64_t reached = reached_hsms(cluster);
-	bool is_whole;
+	const uint64_t reached = access_reachable_hsms(cluster);
+	bool all_hsms_usable;
 
 	if (cluster->is_from_lists && cluster->has_contents)
-		cannot_check(checker,
+		checker_note_limit(checker,
 		    "An inventory doesn't show how many HSMs have a copy of an inconsistent key.");
 	if (cluster->is_from_lists)
 		return;
-	is_whole = reached == cluster->serving && !hsms_disagree(cluster);
+	all_hsms_usable = reached == cluster->serving && !check_hsms_disagree(cluster);
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		if (!is_whole || cluster->keys[i].is_inconsistent)
-			judge_reach(checker, &cluster->keys[i], reached);
+		if (!all_hsms_usable || cluster->keys[i].is_inconsistent)
+			examine_key_access(checker, &cluster->keys[i], reached);
 	}
 }
 
@@ -207,13 +212,13 @@ void rule_locked_user(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	(void)shows(checker, SHOWN_USERS);
+	(void)checker_require(checker, SHOWN_USERS);
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
 		if (!user->is_locked || user->role == ROLE_INCONSISTENT)
 			continue;
-		found(checker, user->name);
+		finding_begin(checker, user->name);
 		say_lock(checker, user->role == ROLE_ADMIN ? "Admin" : "Crypto user", user);
 		repair_user(checker, user);
 	}
@@ -225,10 +230,11 @@ void rule_locked_user(struct checker *checker)
  */
 static bool can_log_in(const struct inventory *cluster, const struct inventory_user *user)
 {
-	return user && user->crypto_user_on != 0 && !(user->locked_on & reached_hsms(cluster));
+	return user && user->crypto_user_on != 0 &&
+	       !(user->locked_on & access_reachable_hsms(cluster));
 }
 
-static void judge_owner(struct checker *checker, const struct key_record *key)
+static void examine_owner(struct checker *checker, const struct key_record *key)
 {
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *owner = inventory_user(cluster, key->owner);
@@ -239,8 +245,8 @@ static void judge_owner(struct checker *checker, const struct key_record *key)
 	for (size_t i = 0; i <= key->n_sharees; i++)
 		is_usable |= can_log_in(
 		    cluster, i == 0 ? owner : inventory_user(cluster, key->sharees[i - 1]));
-	found_key(checker, key);
-	if (!is_usable && !spread_of(cluster, key)->is_deleted)
+	finding_begin_key(checker, key);
+	if (!is_usable && !check_key_spread(cluster, key)->is_deleted)
 		checker->severity = SEVERITY_CRITICAL;
 	say(checker, is_usable ? "Nobody can manage the key, because its owner can't log in. "
 			       : "Nobody can use the key, because its owner can't log in. ");
@@ -259,6 +265,6 @@ static void judge_owner(struct checker *checker, const struct key_record *key)
 
 void rule_key_owner(struct checker *checker)
 {
-	if (shows(checker, SHOWN_USERS))
-		for_each_key(checker, ATTRIBUTE(CLASS), judge_owner);
+	if (checker_require(checker, SHOWN_USERS))
+		checker_for_each_key(checker, ATTRIBUTE(CLASS), examine_owner);
 }

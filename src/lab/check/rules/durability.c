@@ -15,8 +15,8 @@
  */
 static size_t count_active(struct checker *checker)
 {
-	return is_in_service(checker->cluster) && shows(checker, SHOWN_HSMS)
-		   ? count_hsms(inventory_hsms(checker->cluster, HSM_ACTIVE))
+	return check_is_in_service(checker->cluster) && checker_require(checker, SHOWN_HSMS)
+		   ? check_count_hsms(inventory_hsms(checker->cluster, HSM_ACTIVE))
 		   : 0;
 }
 
@@ -24,7 +24,7 @@ void rule_one_hsm(struct checker *checker)
 {
 	if (count_active(checker) != 1)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The cluster has only one HSM. If that HSM fails, you lose all changes made "
 		     "since the last backup.");
 	repair_by_new_hsm(checker);
@@ -34,7 +34,7 @@ void rule_two_hsms(struct checker *checker)
 {
 	if (count_active(checker) != 2)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The cluster has only two HSMs. If one fails, no key can be used until AWS "
 		     "replaces it, because clients require two HSMs by default. If you disable "
 		     "this key availability check, the client keeps working, but any keys that it "
@@ -53,7 +53,7 @@ void rule_one_zone(struct checker *checker)
 		if (cluster->hsms[i].state != HSM_ACTIVE)
 			continue;
 		if (cluster->hsms[i].zone[0] == '\0') {
-			not_checked(checker, "clusters",
+			checker_note_missing(checker, "clusters",
 			    "The inventory doesn't show the Availability Zone of every HSM.");
 			return;
 		}
@@ -61,7 +61,7 @@ void rule_one_zone(struct checker *checker)
 			return;
 		zone = cluster->hsms[i].zone;
 	}
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker,
 	    "All HSMs are in Availability Zone %s, so an outage in that zone would make the "
 	    "cluster unavailable.",
@@ -74,13 +74,14 @@ void rule_one_zone(struct checker *checker)
 		repair_by_new_hsm(checker);
 }
 
-static bool found_full(struct checker *checker, uint64_t count, uint64_t room, const char *what)
+static bool report_if_nearly_full(
+    struct checker *checker, uint64_t count, uint64_t limit, const char *what)
 {
-	if (count * 100 < room * FULL_PERCENT)
+	if (count * 100 < limit * FULL_PERCENT)
 		return false;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The cluster has %zu %s, and the limit is %zu.", (size_t)count, what,
-	    (size_t)room);
+	    (size_t)limit);
 	advise(
 	    checker, "Delete the %s that you no longer need, or use an additional cluster.", what);
 	return true;
@@ -94,9 +95,10 @@ void rule_key_capacity(struct checker *checker)
 
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		asymmetric += cluster->keys[i].class != KEY_CLASS_SECRET;
-	if (cluster->has_contents && shows(checker, SHOWN_TYPE) &&
-	    !found_full(checker, cluster->n_keys, limits->keys, "keys"))
-		(void)found_full(checker, asymmetric, limits->asymmetric_keys, "asymmetric keys");
+	if (cluster->has_contents && checker_require(checker, SHOWN_TYPE) &&
+	    !report_if_nearly_full(checker, cluster->n_keys, limits->keys, "keys"))
+		(void)report_if_nearly_full(
+		    checker, asymmetric, limits->asymmetric_keys, "asymmetric keys");
 }
 
 void rule_user_capacity(struct checker *checker)
@@ -104,7 +106,7 @@ void rule_user_capacity(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	/* Add one for AWS's built-in appliance user, which also counts toward the limit. */
-	if (shows(checker, SHOWN_USERS | SHOWN_TYPE))
-		(void)found_full(
+	if (checker_require(checker, SHOWN_USERS | SHOWN_TYPE))
+		(void)report_if_nearly_full(
 		    checker, cluster->n_users + 1, hsm_limits(cluster->type)->users, "users");
 }

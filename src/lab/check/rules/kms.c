@@ -10,58 +10,59 @@ static const struct listed_key_store *find_store(struct checker *checker, const 
 {
 	const struct listed_key_store *store = checker->cluster->key_stores;
 
-	if (!shows(checker, SHOWN_KEY_STORES) || !store)
+	if (!checker_require(checker, SHOWN_KEY_STORES) || !store)
 		return NULL;
 	if (store->state[0] == '\0')
-		not_checked(checker, "key-stores",
+		checker_note_missing(checker, "key-stores",
 		    "The inventory doesn't show the connection state of the key store.");
 	return strcmp(store->state, state) == 0 ? store : NULL;
 }
 
 /* Describes the HSMs that KMS can't log in to, and the main reason why. */
-struct refusal {
+struct login_failure {
 	uint64_t hsms;
 	/* The reason as a complete sentence, or NULL if KMS can log in to every HSM. */
 	const char *cause;
 };
 
-static void add_cause(struct refusal *refusal, uint64_t hsms, const char *cause)
+static void add_cause(struct login_failure *login_failure, uint64_t hsms, const char *cause)
 {
-	if (hsms != 0 && count_hsms(hsms) >= count_hsms(refusal->hsms))
-		refusal->cause = cause;
-	refusal->hsms |= hsms;
+	if (hsms != 0 && check_count_hsms(hsms) >= check_count_hsms(login_failure->hsms))
+		login_failure->cause = cause;
+	login_failure->hsms |= hsms;
 }
 
 /*
  * Finds the HSMs that KMS can't log in to. If kmsuser is locked on any HSM that KMS can reach, the
  * login fails on all HSMs.
  */
-static struct refusal find_refusal(const struct inventory *cluster)
+static struct login_failure find_login_failure(const struct inventory *cluster)
 {
 	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
-	const uint64_t reached = answering_hsms(cluster) & ~cluster->mtls_enforced_on;
-	struct refusal refusal = {0, NULL};
+	const uint64_t reached = access_responding_hsms(cluster) & ~cluster->mtls_enforced_on;
+	struct login_failure login_failure = {0, NULL};
 
 	if (!cluster->has_contents || !inventory_shows(cluster, SHOWN_USERS))
-		return refusal;
-	add_cause(&refusal, cluster->serving & ~(user ? user->crypto_user_on : 0),
+		return login_failure;
+	add_cause(&login_failure, cluster->serving & ~(user ? user->crypto_user_on : 0),
 	    "There is no crypto user named kmsuser.");
-	add_cause(&refusal, cluster->kms_refused_on, "KMS has the wrong password for kmsuser.");
-	add_cause(&refusal, user ? user->mfa_on : 0, "User kmsuser has MFA enabled.");
-	add_cause(&refusal, user ? user->locked_on : 0, "User kmsuser is locked.");
+	add_cause(
+	    &login_failure, cluster->kms_refused_on, "KMS has the wrong password for kmsuser.");
+	add_cause(&login_failure, user ? user->mfa_on : 0, "User kmsuser has MFA enabled.");
+	add_cause(&login_failure, user ? user->locked_on : 0, "User kmsuser is locked.");
 	if (user && (user->locked_on & reached))
-		add_cause(&refusal, cluster->serving, "User kmsuser is locked.");
-	add_cause(&refusal, cluster->mtls_enforced_on, "Mutual TLS is enforced.");
-	return refusal;
+		add_cause(&login_failure, cluster->serving, "User kmsuser is locked.");
+	add_cause(&login_failure, cluster->mtls_enforced_on, "Mutual TLS is enforced.");
+	return login_failure;
 }
 
 static bool has_hsms(const struct inventory *cluster)
 {
 	return inventory_hsms(cluster, HSM_ACTIVE) != 0 &&
-	       (cluster->is_from_lists || answering_hsms(cluster) != 0);
+	       (cluster->is_from_lists || access_responding_hsms(cluster) != 0);
 }
 
-static bool awaits_hsms(struct checker *checker)
+static bool advise_if_no_hsm(struct checker *checker)
 {
 	if (!has_hsms(checker->cluster))
 		advise(
@@ -93,7 +94,7 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *user = inventory_user(cluster, KMS_USER);
 
-	if (awaits_hsms(checker))
+	if (advise_if_no_hsm(checker))
 		return;
 	if (user && (user->is_locked || user->is_inconsistent || user->password_differs)) {
 		advise(
@@ -105,7 +106,7 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 	/*
 	 * A saved inventory doesn't show whether KMS has the current password, so always reset it.
 	 */
-	if (find_refusal(cluster).cause || cluster->is_from_lists) {
+	if (find_login_failure(cluster).cause || cluster->is_from_lists) {
 		advise(checker, " ");
 		repair_kms_login(checker, true);
 	} else {
@@ -120,7 +121,7 @@ void rule_key_store(struct checker *checker)
 	if (find_store(checker, "CONNECTED") || !store || store->state[0] == '\0' ||
 	    strcmp(store->state, "FAILED") == 0)
 		return;
-	found(checker, store->id);
+	finding_begin(checker, store->id);
 	say(checker, "The key store is %s, so KMS can't use its keys.", store->state);
 	if (strcmp(store->state, "DISCONNECTED") == 0)
 		repair_disconnected(checker, store);
@@ -155,17 +156,17 @@ static void report_failure(struct checker *checker, const struct listed_key_stor
 
 	while (failure->code && strcmp(failure->code, store->error) != 0)
 		failure++;
-	found(checker, store->id);
+	finding_begin(checker, store->id);
 	say(checker, "The key store failed to connect, so KMS can't use its keys. %s",
 	    failure->cause);
 	if (store->error[0] != '\0')
 		say(checker, " The error code is %s.", store->error);
-	if (awaits_hsms(checker))
+	if (advise_if_no_hsm(checker))
 		return;
 	if (failure->needs_network) {
 		advise(checker, "Disconnect the key store, fix the cause of the failure, and then "
 				"reconnect the key store.");
-	} else if (find_refusal(cluster).cause || (user && user->password_differs) ||
+	} else if (find_login_failure(cluster).cause || (user && user->password_differs) ||
 		   (failure->needs_password && cluster->is_from_lists)) {
 		repair_kms_login(checker, true);
 	} else {
@@ -175,34 +176,34 @@ static void report_failure(struct checker *checker, const struct listed_key_stor
 	}
 }
 
-static void judge_connection(struct checker *checker, const struct listed_key_store *store)
+static void examine_connection(struct checker *checker, const struct listed_key_store *store)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct refusal refusal = find_refusal(cluster);
+	const struct login_failure login_failure = find_login_failure(cluster);
 
 	if (cluster->is_from_lists)
-		cannot_check(checker,
+		checker_note_limit(checker,
 		    "An inventory doesn't show whether KMS has the current password for kmsuser.");
 	if (inventory_shows(cluster, SHOWN_HSMS) && !has_hsms(cluster)) {
-		found(checker, store->id);
+		finding_begin(checker, store->id);
 		say(checker, "The key store is CONNECTED, but no HSM is reachable, so KMS can't "
 			     "use its keys.");
-		(void)awaits_hsms(checker);
+		(void)advise_if_no_hsm(checker);
 	}
-	if (!refusal.cause || !has_hsms(cluster))
+	if (!login_failure.cause || !has_hsms(cluster))
 		return;
-	found(checker, store->id);
-	if (answering_hsms(cluster) & ~refusal.hsms) {
+	finding_begin(checker, store->id);
+	if (access_responding_hsms(cluster) & ~login_failure.hsms) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
 		    "The key store is CONNECTED, but some KMS requests might fail because KMS "
 		    "can't log in to every HSM. The login fails on %s. %s",
-		    hsm_names(checker, refusal.hsms), refusal.cause);
+		    checker_hsm_names(checker, login_failure.hsms), login_failure.cause);
 	} else {
 		say(checker,
 		    "The key store is CONNECTED, but KMS can't log in to the cluster, so it can't "
 		    "use the keys in this key store. %s",
-		    refusal.cause);
+		    login_failure.cause);
 	}
 	repair_kms_login(checker, true);
 }
@@ -212,7 +213,7 @@ void rule_key_store_broken(struct checker *checker)
 	const struct listed_key_store *store = checker->cluster->key_stores;
 
 	if (find_store(checker, "CONNECTED"))
-		judge_connection(checker, store);
+		examine_connection(checker, store);
 	else if (store && strcmp(store->state, "FAILED") == 0)
 		report_failure(checker, store);
 }
@@ -221,7 +222,7 @@ void rule_key_store_orphaned(struct checker *checker)
 {
 	if (!checker->orphaned_store)
 		return;
-	found(checker, checker->orphaned_store);
+	finding_begin(checker, checker->orphaned_store);
 	say(checker,
 	    "The key store uses cluster %s, which no longer exists, so KMS can't use its keys.",
 	    checker->cluster->cluster_id);
@@ -233,13 +234,13 @@ void rule_key_store_orphaned(struct checker *checker)
 
 /* KMS keys */
 
-static void judge_kms_key(
+static void examine_kms_key(
     struct checker *checker, const struct inventory_kms_key *kms_key, uint64_t reached)
 {
 	const uint64_t uses = ATTRIBUTE(ENCRYPT) | ATTRIBUTE(DECRYPT);
 	const struct inventory *cluster = checker->cluster;
 	const struct key_record *key = inventory_key(cluster, kms_key->handle);
-	const struct spread *spread = key ? spread_of(cluster, key) : NULL;
+	const struct spread *spread = key ? check_key_spread(cluster, key) : NULL;
 	const uint64_t varying =
 	    spread && spread->variance ? spread->variance->attributes & uses : 0;
 	char reference[KEY_REFERENCE_SIZE];
@@ -247,7 +248,7 @@ static void judge_kms_key(
 	if (spread && !spread->is_deleted && (key->flags & ~varying & uses) == uses &&
 	    (spread->held_by & reached))
 		return;
-	found(checker, kms_key->id);
+	finding_begin(checker, kms_key->id);
 	key_reference_text(kms_key->handle, reference);
 	if (!spread) {
 		say(checker,
@@ -280,24 +281,25 @@ static void judge_kms_key(
 		    "attribute set to false on at least one HSM.",
 		    reference);
 		advise(checker, "Set both attributes to true again.");
-		(void)by_owner(checker, key, true);
+		(void)repair_run_as_owner(checker, key, true);
 	}
 }
 
 void rule_kms_key(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const uint64_t admitting = answering_hsms(cluster) & ~find_refusal(cluster).hsms;
+	const uint64_t admitting =
+	    access_responding_hsms(cluster) & ~find_login_failure(cluster).hsms;
 	/*
 	 * If KMS can't log in to any HSM, the key-store-broken rule reports that, so don't also
 	 * report every key.
 	 */
-	const uint64_t reached = admitting != 0 ? admitting : answering_hsms(cluster);
+	const uint64_t reached = admitting != 0 ? admitting : access_responding_hsms(cluster);
 
 	if (cluster->is_from_lists && cluster->n_key_stores > 0)
-		cannot_check(
+		checker_note_limit(
 		    checker, "An inventory doesn't show which HSM key backs each KMS key.");
 	for (size_t i = 0; cluster->has_contents && has_hsms(cluster) && i < cluster->n_kms_keys;
 	     i++)
-		judge_kms_key(checker, &cluster->kms_keys[i], reached);
+		examine_kms_key(checker, &cluster->kms_keys[i], reached);
 }

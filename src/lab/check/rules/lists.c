@@ -24,7 +24,7 @@ static bool is_gap(
 }
 
 /* Finishes a finding about a damaged file, and records that the damage might affect every rule. */
-static void end_damage(struct checker *checker)
+static void finish_damage_finding(struct checker *checker)
 {
 	advise(checker, "Fix the cause of the error, and then collect the inventory again.");
 	check_omit(checker->report, RULE_COUNT, checker->cluster->cluster_id, false,
@@ -42,21 +42,21 @@ void rule_damaged_list(struct checker *checker)
 
 		if (!is_gap(cluster, note, GAP_DAMAGED) || count++ >= GAPS_NAMED_MAX)
 			continue;
-		found(checker, note->what);
+		finding_begin(checker, note->what);
 		say(checker, "%s: %s%s", note->what, note->reason,
 		    len > 0 && note->reason[len - 1] == '.' ? "" : ".");
-		end_damage(checker);
+		finish_damage_finding(checker);
 	}
 	if (count > GAPS_NAMED_MAX) {
-		found(checker, NULL);
+		finding_begin(checker, NULL);
 		say(checker, "The inventory has %zu more problems that aren't shown here.",
 		    count - GAPS_NAMED_MAX);
-		end_damage(checker);
+		finish_damage_finding(checker);
 	}
 	if (count == 0 && cluster->lists.lacks_users) {
-		found(checker, "users");
+		finding_begin(checker, "users");
 		say(checker, "The output of 'user list' is empty or missing.");
-		end_damage(checker);
+		finish_damage_finding(checker);
 	}
 }
 
@@ -76,12 +76,12 @@ void rule_old_list(struct checker *checker)
 		return;
 	if (saved == 0 || age <= AGE_MAX) {
 		if (lists->saved_at == 0)
-			cannot_check(checker,
-			    "The inventory doesn't record when it was collected, so its "
-			    "age was estimated from the modification times of its files.");
+			checker_note_limit(
+			    checker, "The inventory doesn't record when it was collected, so its "
+				     "age was estimated from the modification times of its files.");
 		return;
 	}
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker,
 	    "The inventory was saved on %s, %d days ago. The cluster might have changed since "
 	    "then.",
@@ -100,21 +100,21 @@ static void note_unlisted_users(struct checker *checker)
 		if (!user->is_unlisted)
 			continue;
 		if (strcmp(user->name, KMS_USER) == 0)
-			cannot_check(checker,
+			checker_note_limit(checker,
 			    "An inventory can't include the keys of kmsuser, because only KMS "
 			    "knows that user's password while a key store is connected.");
 		else
-			not_checked(checker, user->name,
+			checker_note_missing(checker, user->name,
 			    pool_format(&checker->scratch,
 				"The inventory is missing the 'key list --verbose' output for user "
 				"%s.",
 				user->name));
 	}
 	if (cluster->lists.relies_on_admin)
-		cannot_check(checker,
-		    "The inventory has no 'key list' output for some users. localhsm "
-		    "assumes that these users own no keys, because all the keys in the "
-		    "admin's 'key list' output belong to other users.");
+		checker_note_limit(
+		    checker, "The inventory has no 'key list' output for some users. localhsm "
+			     "assumes that these users own no keys, because all the keys in the "
+			     "admin's 'key list' output belong to other users.");
 	checker->rule = RULE_MISSING_LIST;
 }
 
@@ -126,7 +126,7 @@ void rule_missing_list(struct checker *checker)
 	for (size_t i = 0; i < checker->n_missing; i++) {
 		const char *subject = checker->missing[i].subject;
 
-		found(checker, subject);
+		finding_begin(checker, subject);
 		say(checker, "%s", checker->missing[i].reason);
 		if (inventory_user(checker->cluster, subject) || strcmp(subject, "keys") == 0)
 			advise(checker, "Run the collect script again, with the password of every "

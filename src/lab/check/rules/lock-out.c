@@ -1,15 +1,15 @@
 /* Implements the rules about losing admin access to a cluster, which AWS can't restore. */
 #include "lab/check/repair/repair.h"
 
-bool shows_admins(struct checker *checker, unsigned facts)
+bool checker_require_admins(struct checker *checker, unsigned facts)
 {
-	if (!shows(checker, SHOWN_USERS | facts))
+	if (!checker_require(checker, SHOWN_USERS | facts))
 		return false;
 	for (size_t i = 0; i < checker->cluster->n_users; i++) {
 		const struct inventory_user *user = &checker->cluster->users[i];
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
-			not_checked(checker, "users",
+			checker_note_missing(checker, "users",
 			    "The inventory is missing the lock status or the signing key status of "
 			    "at least one admin.");
 			return false;
@@ -27,7 +27,7 @@ static size_t count_admins(const struct inventory *cluster, const struct invento
 	size_t count = 0;
 
 	for (size_t i = 0; i < cluster->n_users; i++) {
-		if (!is_welcome_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
+		if (!access_is_unlocked_on(&cluster->users[i], ROLE_ADMIN, cluster->serving))
 			continue;
 		count++;
 		if (last)
@@ -54,8 +54,8 @@ static const struct inventory_user *find_refused_admin(const struct inventory *c
 
 		if (user->admin_on != 0 && !user->spread.is_deleted &&
 		    refused_on(cluster, user) != 0 &&
-		    (!best || count_hsms(refused_on(cluster, user)) <
-				  count_hsms(refused_on(cluster, best))))
+		    (!best || check_count_hsms(refused_on(cluster, user)) <
+				  check_count_hsms(refused_on(cluster, best))))
 			best = user;
 	}
 	return best;
@@ -67,19 +67,19 @@ void rule_admins_locked(struct checker *checker)
 	const struct inventory_user *admin = find_refused_admin(cluster);
 	bool is_any_missing = false;
 
-	if (!shows_admins(checker, 0) || count_admins(cluster, NULL) > 0)
+	if (!checker_require_admins(checker, 0) || count_admins(cluster, NULL) > 0)
 		return;
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_any_missing |= cluster->users[i].admin_on != 0 && !cluster->users[i].is_locked;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, is_any_missing ? "Every admin is locked or missing on at least one HSM, so "
 				      "nobody can manage users on all HSMs."
 				    : "Every admin is locked, so nobody can manage users.");
 	if (admin && refused_on(cluster, admin) != cluster->serving)
 		say(checker, " User %s is locked or missing only on %s.", admin->name,
-		    hsm_names(checker, refused_on(cluster, admin)));
-	if (checker->repairs.patient)
-		repair_user(checker, checker->repairs.patient);
+		    checker_hsm_names(checker, refused_on(cluster, admin)));
+	if (checker->repairs.helped)
+		repair_user(checker, checker->repairs.helped);
 	else
 		repair_by_replacement(checker);
 }
@@ -89,11 +89,11 @@ void rule_admin_password(struct checker *checker)
 	const struct inventory_user *admin = NULL;
 
 	if (checker->cluster->is_from_lists && checker->cluster->has_contents)
-		cannot_check(checker,
+		checker_note_limit(checker,
 		    "An inventory doesn't show whether passwords are the same on all HSMs.");
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker,
 	    "Every admin who isn't locked has had a password change that didn't reach all HSMs. If "
 	    "the HSMs now have different passwords, nobody can manage users on all HSMs.");
@@ -109,7 +109,7 @@ static void repair_by_new_admin(struct checker *checker)
 		(void)snprintf(name, sizeof(name), "admin%u", number++);
 	while (inventory_user(checker->cluster, name));
 	advise(checker, "Create a second admin account for another person.");
-	if (by_admin(checker, QUORUM_USER))
+	if (repair_run_as_admin(checker, QUORUM_USER))
 		step_cli(checker, "user", "create", "--username", name, "--role", "admin");
 }
 
@@ -118,9 +118,9 @@ void rule_one_admin(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *other = find_refused_admin(cluster), *only = NULL;
 
-	if (!shows_admins(checker, 0) || count_admins(cluster, &only) != 1 || !only)
+	if (!checker_require_admins(checker, 0) || count_admins(cluster, &only) != 1 || !only)
 		return;
-	found(checker, only->name);
+	finding_begin(checker, only->name);
 	if (!other)
 		say(checker, "User %s is the only admin.", only->name);
 	else if (other->is_locked)

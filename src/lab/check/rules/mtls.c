@@ -18,7 +18,7 @@ static uint64_t holders_of(const struct inventory *cluster, const struct invento
 									       : LISTED_HSMS;
 }
 
-uint64_t closed_hsms(const struct inventory *cluster)
+uint64_t check_closed_hsms(const struct inventory *cluster)
 {
 	uint64_t closed = cluster->mtls_enforced_on;
 
@@ -35,13 +35,13 @@ uint64_t closed_hsms(const struct inventory *cluster)
  */
 static bool has_common_anchor(const struct inventory *cluster)
 {
-	uint64_t asking = cluster->mtls_enforced_on;
+	uint64_t verifying = cluster->mtls_enforced_on;
 
 	for (size_t i = 0; i < cluster->n_anchors; i++)
-		asking |= holders_of(cluster, &cluster->anchors[i]);
+		verifying |= holders_of(cluster, &cluster->anchors[i]);
 	for (size_t i = 0; i < cluster->n_anchors; i++) {
 		if (is_valid(cluster, &cluster->anchors[i]) &&
-		    !(asking & ~holders_of(cluster, &cluster->anchors[i])))
+		    !(verifying & ~holders_of(cluster, &cluster->anchors[i])))
 			return true;
 	}
 	return false;
@@ -50,9 +50,9 @@ static bool has_common_anchor(const struct inventory *cluster)
 static void report_lock_out(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const uint64_t closed = closed_hsms(cluster);
+	const uint64_t closed = check_closed_hsms(cluster);
 
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	checker->severity = SEVERITY_CRITICAL;
 	say(checker, "Mutual TLS is enforced, but there is no valid trust anchor that all HSMs "
 		     "have in common.");
@@ -60,7 +60,7 @@ static void report_lock_out(struct checker *checker)
 		advise(checker, "You can't register a new trust anchor, because no client can "
 				"connect. " EARLIER_BACKUP);
 	} else if (closed != 0 && !cluster->is_from_lists) {
-		say(checker, " No client can connect to %s.", hsm_names(checker, closed));
+		say(checker, " No client can connect to %s.", checker_hsm_names(checker, closed));
 		repair_by_replacement(checker);
 	} else {
 		advise(checker,
@@ -72,7 +72,8 @@ void rule_mtls_anchor(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (!shows(checker, SHOWN_MTLS | SHOWN_ANCHORS) || cluster->mtls_level == MTLS_NONE)
+	if (!checker_require(checker, SHOWN_MTLS | SHOWN_ANCHORS) ||
+	    cluster->mtls_level == MTLS_NONE)
 		return;
 	if (!has_common_anchor(cluster)) {
 		report_lock_out(checker);
@@ -82,15 +83,16 @@ void rule_mtls_anchor(struct checker *checker)
 		const struct inventory_anchor *anchor = &cluster->anchors[i];
 
 		if (anchor->is_inconsistent) {
-			found(checker, NULL);
+			finding_begin(checker, NULL);
 			say(checker,
 			    "Mutual TLS is enforced, but a trust anchor is missing on %s. Clients "
 			    "that depend on this trust anchor can't connect to an HSM that doesn't "
 			    "have it.",
-			    hsm_names(checker, cluster->serving & ~anchor->held_by));
+			    checker_hsm_names(checker, cluster->serving & ~anchor->held_by));
 			advise(checker, "As an admin, register the trust anchor again while all "
 					"HSMs are reachable.");
-		} else if (found_expiry(checker, "A trust anchor that clients need for mutual TLS",
+		} else if (finding_begin_if_expiring(checker,
+			       "A trust anchor that clients need for mutual TLS",
 			       anchor->expires)) {
 			advise(checker, REPLACE_ANCHOR);
 		}
@@ -104,7 +106,7 @@ static bool lacks_certificate(struct checker *checker)
 	    &checker->cluster->client_certificate;
 
 	if (certificate->is_unreadable)
-		not_checked(checker, "certificates",
+		checker_note_missing(checker, "certificates",
 		    pool_format(&checker->scratch,
 			"This host's client certificate file, %s, can't be read. Run 'localhsm "
 			"doctor' for details.",
@@ -115,22 +117,24 @@ static bool lacks_certificate(struct checker *checker)
 void rule_mtls_client(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct inventory_user *locked = find_hidden_lock(cluster, cluster->client_refused_on);
+	const struct inventory_user *locked =
+	    access_find_hidden_lock(cluster, cluster->client_refused_on);
 
 	/*
 	 * Skip HSMs without a valid trust anchor, because no client certificate would help. The
 	 * mtls-anchor rule reports them.
 	 */
-	if (lacks_certificate(checker) || !(cluster->client_refused_on & ~closed_hsms(cluster)))
+	if (lacks_certificate(checker) ||
+	    !(cluster->client_refused_on & ~check_closed_hsms(cluster)))
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker,
 	    cluster->client.has_certificate
 		? "At least one HSM (%s) rejects this host's client, because the client "
 		  "certificate has expired or doesn't chain to a registered trust anchor."
 		: "At least one HSM (%s) rejects this host's client, because mutual TLS is "
 		  "enforced and the client has no certificate.",
-	    hsm_names(checker, cluster->client_refused_on));
+	    checker_hsm_names(checker, cluster->client_refused_on));
 	advise(checker, "Issue a valid client certificate from a CA that is registered as a trust "
 			"anchor on all HSMs. " INSTALL_CERTIFICATE);
 	if (locked)
@@ -138,17 +142,17 @@ void rule_mtls_client(struct checker *checker)
 		    " User %s is locked on an HSM that the client can't currently reach (%s). "
 		    "After you install the certificate, the client will reach that HSM again, so "
 		    "the user won't be able to log in.",
-		    locked->name, hsm_names(checker, locked->locked_on));
+		    locked->name, checker_hsm_names(checker, locked->locked_on));
 }
 
-static void judge_client_certificate(
+static void examine_client_certificate(
     struct checker *checker, const char *kind, int64_t expires, const char *advice)
 {
 	/*
 	 * Skip a certificate that has already expired. If the HSMs reject it, the mtls-client rule
 	 * reports that.
 	 */
-	if (expires <= checker->cluster->now || !found_expiry(checker,
+	if (expires <= checker->cluster->now || !finding_begin_if_expiring(checker,
 						    pool_format(&checker->scratch, "%s in %s", kind,
 							checker->cluster->client_certificate.path),
 						    expires))
@@ -165,11 +169,11 @@ void rule_mtls_client_expiry(struct checker *checker)
 	if (cluster->n_anchors == 0 || lacks_certificate(checker))
 		return;
 	if (cluster->is_from_lists)
-		cannot_check(checker,
+		checker_note_limit(checker,
 		    "An inventory doesn't include the mutual TLS certificates of your clients.");
-	judge_client_certificate(checker, "The client certificate",
+	examine_client_certificate(checker, "The client certificate",
 	    cluster->client_certificate.expires, "Issue a new client certificate.");
-	judge_client_certificate(checker, "An intermediate or root CA certificate",
+	examine_client_certificate(checker, "An intermediate or root CA certificate",
 	    cluster->client_certificate.ca_expires,
 	    "Renew the CA certificate, and create a new certificate chain for the client.");
 }

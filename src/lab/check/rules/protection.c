@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define FOR_GOOD "This change can't be undone."
+#define IRREVERSIBLE "This change can't be undone."
 
 void rule_no_quorum(struct checker *checker)
 {
@@ -15,10 +15,10 @@ void rule_no_quorum(struct checker *checker)
 	const unsigned value = quorum[QUORUM_USER] > QUORUM_MIN ? quorum[QUORUM_USER] : QUORUM_MIN;
 	const char digit[] = {(char)('0' + value), '\0'};
 
-	if (!shows(checker, SHOWN_USERS | SHOWN_QUORUM) ||
+	if (!checker_require(checker, SHOWN_USERS | SHOWN_QUORUM) ||
 	    (quorum[QUORUM_USER] >= QUORUM_MIN && quorum[QUORUM_QUORUM] >= quorum[QUORUM_USER]))
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	if (quorum[QUORUM_USER] < QUORUM_MIN)
 		say(checker, "Any admin can create users and reset any user's password without "
 			     "another admin's approval.");
@@ -32,7 +32,7 @@ void rule_no_quorum(struct checker *checker)
 	 * Don't offer to set a quorum unless there is a spare approver, because losing one admin
 	 * would then cause a lockout.
 	 */
-	if (approvers_for_value(checker->cluster, value).lasting <= value) {
+	if (approvers_for_value(checker->cluster, value).ready_after_repairs <= value) {
 		advise(checker,
 		    "Have at least %u admins register a signing key. Then set the quorum values "
 		    "for the 'user' and 'quorum' services.",
@@ -45,12 +45,12 @@ void rule_no_quorum(struct checker *checker)
 	 * Setting a quorum would break the report's other repair commands, which don't request
 	 * approval.
 	 */
-	if (has_user_repairs(checker) || hsms_disagree(checker->cluster)) {
+	if (repair_may_change_users(checker) || check_hsms_disagree(checker->cluster)) {
 		advise(checker, " First fix the reported problems with users and inconsistent "
 				"HSMs. " NEXT_CHECK);
 		return;
 	}
-	if (!by_admin(checker, QUORUM_QUORUM))
+	if (!repair_run_as_admin(checker, QUORUM_QUORUM))
 		return;
 	for (enum quorum_service service = QUORUM_USER; service <= QUORUM_QUORUM; service++) {
 		if (quorum[service] < value)
@@ -65,11 +65,11 @@ void rule_no_mtls_quorum(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 
 	if (cluster->quorum[QUORUM_USER] < QUORUM_MIN ||
-	    !shows(checker, SHOWN_QUORUM | SHOWN_TYPE) ||
+	    !checker_require(checker, SHOWN_QUORUM | SHOWN_TYPE) ||
 	    !hsm_type_has_quorum(cluster->type, QUORUM_CLUSTER) ||
 	    cluster->quorum[QUORUM_CLUSTER] >= QUORUM_MIN)
 		return;
-	found(checker, NULL);
+	finding_begin(checker, NULL);
 	say(checker, "The 'cluster' service has no quorum, so one admin can change the mutual TLS "
 		     "settings without another admin's approval.");
 	advise(checker, "Set a quorum value for the 'cluster' service with 'quorum token-sign "
@@ -79,16 +79,16 @@ void rule_no_mtls_quorum(struct checker *checker)
 
 void rule_admin_mfa(struct checker *checker)
 {
-	if (!shows(checker, SHOWN_USERS))
+	if (!checker_require(checker, SHOWN_USERS))
 		return;
 	for (size_t i = 0; i < checker->cluster->n_users; i++) {
 		const struct inventory_user *user = &checker->cluster->users[i];
 
 		if (user->role == ROLE_ADMIN && user->is_presumed) {
-			not_checked(checker, "users",
+			checker_note_missing(checker, "users",
 			    "The inventory doesn't show whether every admin uses MFA.");
 		} else if (user->role == ROLE_ADMIN && !user->mfa) {
-			found(checker, user->name);
+			finding_begin(checker, user->name);
 			say(checker, "This admin can log in with only a password.");
 			advise(checker,
 			    "Enable MFA with 'user change-mfa token-sign'. After that, scripts can "
@@ -103,19 +103,19 @@ void rule_admin_mfa(struct checker *checker)
  * Returns true if the attribute is true on any HSM. One HSM is enough, because an attacker can
  * choose which HSM to use.
  */
-static bool may_have(
+static bool may_be_true(
     const struct inventory *cluster, const struct key_record *key, enum key_attribute attribute)
 {
-	const struct key_variance *variance = spread_of(cluster, key)->variance;
+	const struct key_variance *variance = check_key_spread(cluster, key)->variance;
 
 	return ((key->flags | key->disputed | (variance ? variance->attributes : 0)) &
 		   ATTRIBUTE_BIT(attribute)) != 0;
 }
 
-static bool may_lack(
+static bool may_be_false(
     const struct inventory *cluster, const struct key_record *key, enum key_attribute attribute)
 {
-	const struct key_variance *variance = spread_of(cluster, key)->variance;
+	const struct key_variance *variance = check_key_spread(cluster, key)->variance;
 
 	return ((~key->flags | key->disputed | (variance ? variance->attributes : 0)) &
 		   ATTRIBUTE_BIT(attribute)) != 0;
@@ -123,7 +123,7 @@ static bool may_lack(
 
 static bool is_exportable(const struct inventory *cluster, const struct key_record *key)
 {
-	return key->class != KEY_CLASS_PUBLIC && may_have(cluster, key, ATTR_EXTRACTABLE);
+	return key->class != KEY_CLASS_PUBLIC && may_be_true(cluster, key, ATTR_EXTRACTABLE);
 }
 
 /*
@@ -137,59 +137,61 @@ static const char *modulus_of(const struct key_record *key)
 								       : NULL;
 }
 
-static void index_halves(struct checker *checker)
+static void index_rsa_keys(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	checker->has_halves = true;
+	checker->has_rsa_index = true;
 	for (size_t i = 0; i < cluster->n_keys; i++) {
-		const struct key_half half = {modulus_of(&cluster->keys[i]), &cluster->keys[i]};
+		const struct rsa_key entry = {modulus_of(&cluster->keys[i]), &cluster->keys[i]};
 
-		if (half.modulus)
-			*POOL_ADD(&checker->scratch, checker->halves, checker->n_halves) = half;
+		if (entry.modulus)
+			*POOL_ADD(&checker->scratch, checker->rsa_keys, checker->n_rsa_keys) =
+			    entry;
 	}
-	array_sort(checker->halves, checker->n_halves, sizeof(*checker->halves), compare_texts);
+	array_sort(
+	    checker->rsa_keys, checker->n_rsa_keys, sizeof(*checker->rsa_keys), compare_texts);
 }
 
-typedef bool half_test(const struct checker *checker, const struct key_record *half);
+typedef bool key_predicate(const struct checker *checker, const struct key_record *paired);
 
 /*
  * Returns a key that forms an RSA key pair with 'key' and satisfies test(), or NULL if there is
  * none.
  */
-static const struct key_record *find_half(
-    struct checker *checker, const struct key_record *key, half_test *test)
+static const struct key_record *find_paired_key(
+    struct checker *checker, const struct key_record *key, key_predicate *test)
 {
 	const char *modulus = modulus_of(key);
 
 	if (!modulus)
 		return NULL;
-	if (!checker->has_halves)
-		index_halves(checker);
-	for (size_t i = array_lower_bound(&modulus, checker->halves, checker->n_halves,
-		 sizeof(*checker->halves), compare_texts);
-	     i < checker->n_halves && strcmp(checker->halves[i].modulus, modulus) == 0; i++) {
-		const struct key_record *half = checker->halves[i].key;
+	if (!checker->has_rsa_index)
+		index_rsa_keys(checker);
+	for (size_t i = array_lower_bound(&modulus, checker->rsa_keys, checker->n_rsa_keys,
+		 sizeof(*checker->rsa_keys), compare_texts);
+	     i < checker->n_rsa_keys && strcmp(checker->rsa_keys[i].modulus, modulus) == 0; i++) {
+		const struct key_record *paired = checker->rsa_keys[i].key;
 
-		if (half->class != key->class && test(checker, half))
-			return half;
+		if (paired->class != key->class && test(checker, paired))
+			return paired;
 	}
 	return NULL;
 }
 
 static bool is_trusted(const struct checker *checker, const struct key_record *key)
 {
-	return may_have(checker->cluster, key, ATTR_TRUSTED);
+	return may_be_true(checker->cluster, key, ATTR_TRUSTED);
 }
 
 static bool wraps_as_trusted(const struct checker *checker, const struct key_record *key)
 {
-	return is_trusted(checker, key) && may_have(checker->cluster, key, ATTR_WRAP);
+	return is_trusted(checker, key) && may_be_true(checker->cluster, key, ATTR_WRAP);
 }
 
 static bool decrypts(const struct checker *checker, const struct key_record *key)
 {
-	return may_have(checker->cluster, key, ATTR_DECRYPT);
+	return may_be_true(checker->cluster, key, ATTR_DECRYPT);
 }
 
 static bool has_finding(const struct checker *checker, const struct key_record *key)
@@ -204,16 +206,16 @@ static bool has_finding(const struct checker *checker, const struct key_record *
 static bool advise_change(struct checker *checker, const struct key_record *key, const char *advice)
 {
 	/* Skip advice that won't be shown, because a cluster can have thousands of keys. */
-	if (checker->severity < checker->least || checker->report->is_brief)
+	if (checker->severity < checker->min_severity || checker->report->is_brief)
 		return false;
-	if (may_lack(checker->cluster, key, ATTR_MODIFIABLE) &&
+	if (may_be_false(checker->cluster, key, ATTR_MODIFIABLE) &&
 	    key_knows(key, ATTRIBUTE(MODIFIABLE))) {
 		advise(checker, "The key's attributes can't be changed because it is not "
 				"modifiable. To fix the problem, replace the key.");
 		return false;
 	}
 	bytes_append_text(&checker->advice, advice);
-	if (key->is_inconsistent || has_doubtful_label(checker->cluster, key)) {
+	if (key->is_inconsistent || check_has_ambiguous_label(checker->cluster, key)) {
 		advise(checker, " First make the key consistent across all HSMs. " NEXT_CHECK);
 		return false;
 	}
@@ -224,15 +226,17 @@ static bool advise_change(struct checker *checker, const struct key_record *key,
  * Returns true if an irreversible repair may be offered for the key. The key and its paired key
  * must have no other findings, and the owner must be able to run the command.
  */
-static bool is_last_repair(struct checker *checker, const struct key_record *key, bool is_guarded)
+static bool allows_irreversible_repair(
+    struct checker *checker, const struct key_record *key, bool needs_quorum)
 {
-	if (has_finding(checker, key) || find_half(checker, key, has_finding)) {
+	if (has_finding(checker, key) || find_paired_key(checker, key, has_finding)) {
 		advise(checker,
 		    " First fix the other problems that are reported for this %s. " NEXT_CHECK,
 		    key->class == KEY_CLASS_SECRET ? "key" : "key pair");
 		return false;
 	}
-	checker->has_finding[key - checker->cluster->keys] = by_owner(checker, key, is_guarded);
+	checker->has_finding[key - checker->cluster->keys] =
+	    repair_run_as_owner(checker, key, needs_quorum);
 	return has_finding(checker, key);
 }
 
@@ -245,7 +249,7 @@ static bool is_lasting_trusted_key(const struct inventory *cluster, const struct
 {
 	return key->spec.type == KEY_AES &&
 	       key_knows(key, ATTRIBUTE(TRUSTED) | ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) &&
-	       !may_lack(cluster, key, ATTR_TRUSTED) && !key->is_inconsistent &&
+	       !may_be_false(cluster, key, ATTR_TRUSTED) && !key->is_inconsistent &&
 	       !plan_is_transport_key(key);
 }
 
@@ -266,7 +270,7 @@ static void find_wrapping_keys(struct checker *checker)
 		const struct key_record *key = &cluster->keys[i];
 
 		if (!key_is_described(key) ||
-		    (key_knows(key, ATTRIBUTE(WRAP)) && !may_have(cluster, key, ATTR_WRAP)))
+		    (key_knows(key, ATTRIBUTE(WRAP)) && !may_be_true(cluster, key, ATTR_WRAP)))
 			continue;
 		if (key->class == KEY_CLASS_PUBLIC)
 			add_wrapping_key(checker, key, cluster->n_users);
@@ -299,7 +303,7 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 		advise(checker,
 		    " No repair command is shown, because the change could break exports that use "
 		    "wrapping key %s.",
-		    key_name(checker, keys.untrusted));
+		    checker_key_name(checker, keys.untrusted));
 	else if (!keys.trusted || keys.trusted == key)
 		advise(checker, " No repair command is shown, because the owner has no trusted AES "
 				"key to wrap this key with. Setting the attribute would leave the "
@@ -307,27 +311,27 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 	return !keys.untrusted && keys.trusted && keys.trusted != key;
 }
 
-static void judge_extractable(struct checker *checker, const struct key_record *key)
+static void examine_extractable(struct checker *checker, const struct key_record *key)
 {
 	if (!is_exportable(checker->cluster, key) ||
-	    !may_lack(checker->cluster, key, ATTR_WRAP_WITH_TRUSTED))
+	    !may_be_false(checker->cluster, key, ATTR_WRAP_WITH_TRUSTED))
 		return;
-	found_key(checker, key);
+	finding_begin_key(checker, key);
 	say(checker, "The owner can export this key from the cluster by wrapping it with any key, "
 		     "including a key that isn't trusted.");
 	if (advise_change(checker, key,
 		"Set the key's 'wrap-with-trusted' attribute to true, unless you need to export "
-		"the key with untrusted or temporary wrapping keys. " FOR_GOOD) &&
-	    keeps_exports_working(checker, key) && is_last_repair(checker, key, true))
-		step_key(checker, key, "wrap-with-trusted", "true");
+		"the key with untrusted or temporary wrapping keys. " IRREVERSIBLE) &&
+	    keeps_exports_working(checker, key) && allows_irreversible_repair(checker, key, true))
+		repair_add_key_step(checker, key, "wrap-with-trusted", "true");
 }
 
 void rule_extractable_key(struct checker *checker)
 {
 	find_wrapping_keys(checker);
-	for_each_key(checker,
+	checker_for_each_key(checker,
 	    ATTRIBUTE(CLASS) | ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(WRAP_WITH_TRUSTED),
-	    judge_extractable);
+	    examine_extractable);
 }
 
 /*
@@ -335,24 +339,24 @@ void rule_extractable_key(struct checker *checker)
  * cluster doesn't show which of the two operations applications rely on.
  */
 static void report_usage(struct checker *checker, const struct key_record *key,
-    const struct key_record *half, bool trusted)
+    const struct key_record *paired, bool trusted)
 {
-	found_key(checker, key);
+	finding_begin_key(checker, key);
 	if (trusted)
 		checker->severity = SEVERITY_WARNING;
-	if (!half)
+	if (!paired)
 		say(checker, "A user can reveal another key's plaintext by wrapping it with this "
 			     "key and then decrypting the result.");
 	else if (trusted)
 		say(checker,
 		    "A user can reveal another key's plaintext by wrapping it with public key %s "
 		    "and then decrypting the result with this private key.",
-		    key_name(checker, half));
+		    checker_key_name(checker, paired));
 	else
 		say(checker,
 		    "A user can reveal another key's plaintext by wrapping it with this public key "
 		    "and then decrypting the result with private key %s.",
-		    key_name(checker, half));
+		    checker_key_name(checker, paired));
 	if (trusted)
 		say(checker, " The wrapping key is trusted, so 'wrap-with-trusted' doesn't prevent "
 			     "this attack.");
@@ -366,39 +370,39 @@ static void report_usage(struct checker *checker, const struct key_record *key,
  * Checks whether a key or key pair can both wrap and decrypt. For a key pair, the finding names the
  * private key if the public key is trusted, and the public key otherwise.
  */
-static void judge_usage(struct checker *checker, const struct key_record *key)
+static void examine_usage(struct checker *checker, const struct key_record *key)
 {
-	const bool wraps = may_have(checker->cluster, key, ATTR_WRAP);
-	const struct key_record *half = NULL;
+	const bool wraps = may_be_true(checker->cluster, key, ATTR_WRAP);
+	const struct key_record *paired = NULL;
 
 	if (wraps && decrypts(checker, key)) {
 		/*
 		 * Skip untrusted keys that belong to KMS, because KMS sets their attributes and
 		 * never wraps with them.
 		 */
-		if (is_trusted(checker, key) || !is_held_by_kms(checker->cluster, key->owner))
+		if (is_trusted(checker, key) || !check_is_kms_user(checker->cluster, key->owner))
 			report_usage(checker, key, NULL, is_trusted(checker, key));
 		return;
 	}
 	if (key->class == KEY_CLASS_PRIVATE && decrypts(checker, key))
-		half = find_half(checker, key, wraps_as_trusted);
+		paired = find_paired_key(checker, key, wraps_as_trusted);
 	else if (key->class == KEY_CLASS_PUBLIC && wraps && !is_trusted(checker, key))
-		half = find_half(checker, key, decrypts);
-	if (half)
-		report_usage(checker, key, half, key->class == KEY_CLASS_PRIVATE);
+		paired = find_paired_key(checker, key, decrypts);
+	if (paired)
+		report_usage(checker, key, paired, key->class == KEY_CLASS_PRIVATE);
 }
 
 void rule_wrap_and_decrypt(struct checker *checker)
 {
-	for_each_key(
-	    checker, ATTRIBUTE(WRAP) | ATTRIBUTE(DECRYPT) | ATTRIBUTE(TRUSTED), judge_usage);
+	checker_for_each_key(
+	    checker, ATTRIBUTE(WRAP) | ATTRIBUTE(DECRYPT) | ATTRIBUTE(TRUSTED), examine_usage);
 }
 
 /* Returns true for a trusted key, and for the private key that belongs to a trusted public key. */
 static bool guards_trusted_exports(struct checker *checker, const struct key_record *key)
 {
 	return is_trusted(checker, key) ||
-	       (key->class == KEY_CLASS_PRIVATE && find_half(checker, key, is_trusted));
+	       (key->class == KEY_CLASS_PRIVATE && find_paired_key(checker, key, is_trusted));
 }
 
 static void say_trusted(struct checker *checker, const struct key_record *key)
@@ -408,15 +412,15 @@ static void say_trusted(struct checker *checker, const struct key_record *key)
 			 : "This private key is paired with a trusted public key.");
 }
 
-static void judge_trusted(struct checker *checker, const struct key_record *key)
+static void examine_trusted(struct checker *checker, const struct key_record *key)
 {
 	const struct inventory *cluster = checker->cluster;
-	const bool is_modifiable = may_have(cluster, key, ATTR_MODIFIABLE);
+	const bool is_modifiable = may_be_true(cluster, key, ATTR_MODIFIABLE);
 	const bool can_export = is_exportable(cluster, key);
 
 	if (!(can_export || is_modifiable) || !guards_trusted_exports(checker, key))
 		return;
-	found_key(checker, key);
+	finding_begin_key(checker, key);
 	say_trusted(checker, key);
 	if (can_export)
 		say(checker, " The owner can export this key. Anyone who has the exported copy can "
@@ -425,10 +429,10 @@ static void judge_trusted(struct checker *checker, const struct key_record *key)
 		say(checker,
 		    " The owner can change this key's attributes without an admin's approval.");
 	if (!can_export) {
-		if (advise_change(
-			checker, key, "Set the key's 'modifiable' attribute to false. " FOR_GOOD) &&
-		    is_last_repair(checker, key, true))
-			step_key(checker, key, "modifiable", "false");
+		if (advise_change(checker, key,
+			"Set the key's 'modifiable' attribute to false. " IRREVERSIBLE) &&
+		    allows_irreversible_repair(checker, key, true))
+			repair_add_key_step(checker, key, "modifiable", "false");
 	} else if (key_attribute_can_become(cluster->type, key->spec.type,
 		       &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
 		(void)advise_change(checker, key,
@@ -445,30 +449,31 @@ static void judge_trusted(struct checker *checker, const struct key_record *key)
 
 void rule_trusted_key(struct checker *checker)
 {
-	for_each_key(checker,
+	checker_for_each_key(checker,
 	    ATTRIBUTE(CLASS) | ATTRIBUTE(TRUSTED) | ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE),
-	    judge_trusted);
+	    examine_trusted);
 }
 
 static bool is_trusted_unwrapping_key(struct checker *checker, const struct key_record *key)
 {
-	return key->class != KEY_CLASS_PUBLIC && may_have(checker->cluster, key, ATTR_UNWRAP) &&
+	return key->class != KEY_CLASS_PUBLIC && may_be_true(checker->cluster, key, ATTR_UNWRAP) &&
 	       guards_trusted_exports(checker, key);
 }
 
-static void judge_unwrap(struct checker *checker, const struct key_record *key)
+static void examine_unwrap(struct checker *checker, const struct key_record *key)
 {
 	if (!is_trusted_unwrapping_key(checker, key) || key_flag(key, ATTR_UNWRAP_TEMPLATE))
 		return;
 	if (key_is_from_lists(key)) {
-		cannot_check(checker, pool_format(&checker->scratch,
-					  "Trusted key %s can unwrap keys, but an inventory "
-					  "doesn't show whether it has an unwrap template. Check "
-					  "its CKA_UNWRAP_TEMPLATE attribute with PKCS #11.",
-					  key_name(checker, key)));
+		checker_note_limit(
+		    checker, pool_format(&checker->scratch,
+				 "Trusted key %s can unwrap keys, but an inventory doesn't show "
+				 "whether it has an unwrap template. Check its CKA_UNWRAP_TEMPLATE "
+				 "attribute with PKCS #11.",
+				 checker_key_name(checker, key)));
 		return;
 	}
-	found_key(checker, key);
+	finding_begin_key(checker, key);
 	say_trusted(checker, key);
 	say(checker, " This key can unwrap other keys, but has no unwrap template. A user can "
 		     "therefore bypass 'wrap-with-trusted' by wrapping a protected key and then "
@@ -480,29 +485,29 @@ static void judge_unwrap(struct checker *checker, const struct key_record *key)
 
 void rule_trusted_unwrap(struct checker *checker)
 {
-	for_each_key(
-	    checker, ATTRIBUTE(CLASS) | ATTRIBUTE(TRUSTED) | ATTRIBUTE(UNWRAP), judge_unwrap);
+	checker_for_each_key(
+	    checker, ATTRIBUTE(CLASS) | ATTRIBUTE(TRUSTED) | ATTRIBUTE(UNWRAP), examine_unwrap);
 }
 
-static void judge_transport(struct checker *checker, const struct key_record *key)
+static void examine_transport(struct checker *checker, const struct key_record *key)
 {
 	if (!key_knows(key, ATTRIBUTE(LABEL) | ATTRIBUTE(ID)) || !plan_is_transport_key(key))
 		return;
-	found_key(checker, key);
+	finding_begin_key(checker, key);
 	say(checker, "The key's label and ID show that a migration script created it as a "
 		     "temporary wrapping key.");
-	if (may_lack(checker->cluster, key, ATTR_DESTROYABLE)) {
+	if (may_be_false(checker->cluster, key, ATTR_DESTROYABLE)) {
 		advise(checker,
 		    "The key can't be deleted while its 'destroyable' attribute is false.");
 		return;
 	}
 	advise(checker, "Delete key %s, unless the migration is still in progress.",
-	    key_name(checker, key));
-	if (is_last_repair(checker, key, false))
-		step_key(checker, key, NULL, NULL);
+	    checker_key_name(checker, key));
+	if (allows_irreversible_repair(checker, key, false))
+		repair_add_key_step(checker, key, NULL, NULL);
 }
 
 void rule_transport_key(struct checker *checker)
 {
-	for_each_key(checker, ATTRIBUTE(LABEL) | ATTRIBUTE(ID), judge_transport);
+	checker_for_each_key(checker, ATTRIBUTE(LABEL) | ATTRIBUTE(ID), examine_transport);
 }

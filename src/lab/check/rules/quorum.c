@@ -6,11 +6,11 @@
 /*
  * Returns the rule that reports this quorum's problem, or RULE_COUNT if the quorum has no problem.
  */
-static enum rule_id judge(const struct approvers *approvers, bool is_of_key)
+static enum rule_id classify_quorum(const struct approvers *approvers, bool is_of_key)
 {
 	if (approvers->value < QUORUM_MIN || approvers->ready > approvers->value)
 		return RULE_COUNT;
-	if (!is_met(approvers))
+	if (!approvers_suffice(approvers))
 		return is_of_key ? RULE_KEY_QUORUM_UNMET : RULE_QUORUM_UNMET;
 	if (approvers->ready < approvers->value)
 		return RULE_LOCKED_APPROVER;
@@ -21,13 +21,14 @@ static enum rule_id judge(const struct approvers *approvers, bool is_of_key)
  * Describes a quorum's approvers in the finding's message. 'operation' is used as the subject of
  * the first sentence.
  */
-static void explain(
+static void describe_approvers(
     struct checker *checker, const char *operation, const struct approvers *approvers)
 {
 	const struct inventory_user *unregistered = approvers->first_unregistered;
 	const struct inventory_user *locked = approvers->first_locked,
 				    *absent = approvers->first_absent;
-	const size_t count = approvers->ready + (is_met(approvers) ? 0 : approvers->locked);
+	const size_t count =
+	    approvers->ready + (approvers_suffice(approvers) ? 0 : approvers->locked);
 
 	if (count == 0)
 		say(checker, "%s requires %u approvals, but nobody is able to approve.", operation,
@@ -57,11 +58,11 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_user *locked = approvers->first_locked,
 				    *absent = approvers->first_absent;
-	const bool can_repair = can_manage_users(cluster, cluster->serving);
+	const bool can_repair = access_can_manage_users(cluster, cluster->serving);
 
 	if (locked && checker->rule == RULE_LOCKED_APPROVER)
 		repair_user(checker, locked);
-	else if (approvers->first_unregistered && can_be_met(approvers))
+	else if (approvers->first_unregistered && approvers_could_suffice(approvers))
 		advise(checker,
 		    "Ask %s to register a signing key with 'user change-quorum token-sign "
 		    "register'.",
@@ -81,15 +82,17 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 static void advise_service(struct checker *checker, enum quorum_service service)
 {
 	const struct inventory *cluster = checker->cluster;
-	const struct approvers values = service_approvers(cluster, QUORUM_QUORUM, cluster->serving);
-	const struct approvers own = service_approvers(cluster, service, cluster->serving);
+	const struct approvers values =
+	    approvers_for_service(cluster, QUORUM_QUORUM, cluster->serving);
+	const struct approvers own = approvers_for_service(cluster, service, cluster->serving);
 
-	if (can_manage_users(cluster, cluster->serving) || is_met(&own))
+	if (access_can_manage_users(cluster, cluster->serving) || approvers_suffice(&own))
 		advise(
 		    checker, "Create another admin, and have that admin register a signing key.");
-	else if (checker->repairs.doomed != 0 || (service == QUORUM_USER && !can_be_met(&values)))
+	else if (checker->repairs.to_replace != 0 ||
+		 (service == QUORUM_USER && !approvers_could_suffice(&values)))
 		repair_by_replacement(checker);
-	else if (can_be_met(&values))
+	else if (approvers_could_suffice(&values))
 		advise(checker,
 		    "Lower the quorum value for the '%s' service with 'quorum token-sign "
 		    "set-quorum-value'. Add more admins before you raise the value again.",
@@ -103,70 +106,72 @@ static void advise_service(struct checker *checker, enum quorum_service service)
  * Lowers the finding to a warning if the quorum might still be met. A saved inventory shows only
  * the highest quorum value, and an HSM that is missing an approver might not enforce the quorum.
  */
-static void allow_for_unguarded_hsms(struct checker *checker, enum quorum_service service)
+static void downgrade_if_uncertain(struct checker *checker, enum quorum_service service)
 {
 	const struct approvers best =
-	    service_approvers(checker->cluster, service, SOME_LISTED_HSMS);
+	    approvers_for_service(checker->cluster, service, SOME_LISTED_HSMS);
 
-	if (!is_met(&best))
+	if (!approvers_suffice(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
 	say(checker, " The quorum can't be met on the HSMs that are missing an approver's account "
 		     "or signing key. If those HSMs enforce the quorum, they will reject every "
 		     "operation that requires it.");
-	cannot_check(checker, "An inventory doesn't show which HSMs enforce a quorum.");
+	checker_note_limit(checker, "An inventory doesn't show which HSMs enforce a quorum.");
 }
 
 void rule_service_quorum(struct checker *checker)
 {
 	const struct inventory *cluster = checker->cluster;
 
-	if (!shows_admins(checker, SHOWN_QUORUM))
+	if (!checker_require_admins(checker, SHOWN_QUORUM))
 		return;
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {
 		const struct approvers approvers =
-		    service_approvers(cluster, service, cluster->serving);
+		    approvers_for_service(cluster, service, cluster->serving);
 
-		if (judge(&approvers, false) != checker->rule)
+		if (classify_quorum(&approvers, false) != checker->rule)
 			continue;
-		found(checker, quorum_service_name(service));
-		explain(checker,
+		finding_begin(checker, quorum_service_name(service));
+		describe_approvers(checker,
 		    pool_format(
 			&checker->scratch, "The '%s' quorum service", quorum_service_name(service)),
 		    &approvers);
 		if (checker->rule == RULE_QUORUM_UNMET && cluster->is_from_lists)
-			allow_for_unguarded_hsms(checker, service);
+			downgrade_if_uncertain(checker, service);
 		if (!advise_existing(checker, &approvers))
 			advise_service(checker, service);
 	}
 }
 
-static int weight_of(enum rule_id rule)
+static int priority_of(enum rule_id rule)
 {
 	if (rule == RULE_KEY_QUORUM_UNMET || rule == RULE_LOCKED_APPROVER)
 		return rule == RULE_KEY_QUORUM_UNMET ? 3 : 2;
 	return rule != RULE_COUNT;
 }
 
-static void judge_key(struct checker *checker, const struct key_record *key)
+static void examine_key(struct checker *checker, const struct key_record *key)
 {
 	struct approvers users, managers;
 	const struct approvers *worse;
 
 	if ((key->use_quorum < QUORUM_MIN && key->manage_quorum < QUORUM_MIN) ||
-	    spread_of(checker->cluster, key)->is_deleted)
+	    check_key_spread(checker->cluster, key)->is_deleted)
 		return;
-	users = key_users(checker->cluster, key);
-	managers = key_managers(checker->cluster, key);
-	worse =
-	    weight_of(judge(&managers, true)) > weight_of(judge(&users, true)) ? &managers : &users;
-	if (worse->is_presumed || judge(worse, true) != checker->rule)
+	users = approvers_for_key_usage(checker->cluster, key);
+	managers = approvers_for_key_management(checker->cluster, key);
+	worse = priority_of(classify_quorum(&managers, true)) >
+			priority_of(classify_quorum(&users, true))
+		    ? &managers
+		    : &users;
+	if (worse->is_presumed || classify_quorum(worse, true) != checker->rule)
 		return;
-	found_key(checker, key);
-	explain(checker, worse == &users ? "Using the key" : "Managing the key", worse);
+	finding_begin_key(checker, key);
+	describe_approvers(checker, worse == &users ? "Using the key" : "Managing the key", worse);
 	if (advise_existing(checker, worse))
 		return;
-	if (can_be_met(&managers))
+	if (approvers_could_suffice(&managers))
 		advise(checker,
 		    "Ask user %s to share the key with another crypto user who has registered a "
 		    "signing key.",
@@ -181,7 +186,7 @@ void rule_key_quorum(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	bool is_known = true;
 
-	if (!shows(checker, SHOWN_USERS))
+	if (!checker_require(checker, SHOWN_USERS))
 		return;
 	for (size_t i = 0; i < cluster->n_keys; i++)
 		is_known &=
@@ -189,10 +194,10 @@ void rule_key_quorum(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)
-		not_checked(checker, "keys",
+		checker_note_missing(checker, "keys",
 		    "The inventory doesn't show all of the data that this rule needs: each key's "
 		    "quorum values, and which users have registered a signing key.");
-	for_each_key(checker, 0, judge_key);
+	checker_for_each_key(checker, 0, examine_key);
 }
 
 void rule_locked_approver(struct checker *checker)

@@ -8,12 +8,12 @@
 
 #include <ctype.h>
 
-#define GAPS_PER_PAGE 10
+#define INCONSISTENCIES_PER_PAGE 10
 #define ROWS_PER_PAGE 15
 #define ITEMS_PER_FILE 200
 #define EVENTS 12
 
-enum list { LIST_GAPS, LIST_USERS, LIST_KEYS };
+enum list { LIST_INCONSISTENT, LIST_USERS, LIST_KEYS };
 
 static const char *const nouns[] = {"gap", "user", "key"};
 
@@ -29,7 +29,8 @@ struct status_query status_page_query(const struct status_page_options *options)
 		    .sorts_by_label = true,
 		    .events = EVENTS};
 	return (struct status_query){.search = session->search,
-	    .inconsistent = {(uint64_t)session->gap_page * GAPS_PER_PAGE, GAPS_PER_PAGE},
+	    .inconsistent = {(uint64_t)session->gap_page * INCONSISTENCIES_PER_PAGE,
+		INCONSISTENCIES_PER_PAGE},
 	    .users = {(uint64_t)session->user_page * ROWS_PER_PAGE, ROWS_PER_PAGE},
 	    .sorts_by_label = true,
 	    .keys = {(uint64_t)session->key_page * ROWS_PER_PAGE, ROWS_PER_PAGE},
@@ -48,10 +49,11 @@ static bool limit_page(size_t *number, const struct status_list *list, size_t si
 
 bool status_page_limit_pages(struct status_page_session *session, const struct status *status)
 {
-	bool has_turned = limit_page(&session->key_page, &status->keys, ROWS_PER_PAGE);
+	bool has_changed = limit_page(&session->key_page, &status->keys, ROWS_PER_PAGE);
 
-	has_turned |= limit_page(&session->user_page, &status->users, ROWS_PER_PAGE);
-	return limit_page(&session->gap_page, &status->inconsistent, GAPS_PER_PAGE) || has_turned;
+	has_changed |= limit_page(&session->user_page, &status->users, ROWS_PER_PAGE);
+	return limit_page(&session->gap_page, &status->inconsistent, INCONSISTENCIES_PER_PAGE) ||
+	       has_changed;
 }
 
 static bool is_searching(const struct status_page_session *session)
@@ -91,9 +93,9 @@ static void append_parameter(struct bytes *out, const char *name, const char *va
  * focus.
  */
 static void put_link(
-    struct bytes *out, const char *text, const struct status_page_session *to, bool leads)
+    struct bytes *out, const char *text, const struct status_page_session *to, bool is_enabled)
 {
-	if (!leads) {
+	if (!is_enabled) {
 		bytes_append_format(out, "<a tabindex=\"-1\" aria-disabled=\"true\">%s</a>", text);
 		return;
 	}
@@ -113,14 +115,15 @@ static void put_pager(struct page *page, const struct status_list *list,
 	struct status_page_session to = *session;
 	size_t *const numbers[] = {&to.gap_page, &to.user_page, &to.key_page},
 		      *number = numbers[which];
-	const size_t size = which == LIST_GAPS ? GAPS_PER_PAGE : ROWS_PER_PAGE, now = *number;
+	const size_t size = which == LIST_INCONSISTENT ? INCONSISTENCIES_PER_PAGE : ROWS_PER_PAGE,
+		     now = *number;
 	const size_t pages = (size_t)((list->total + size - 1) / size);
 	struct bytes *out = page_raw(page);
 
 	if (pages <= 1)
 		return;
 	bytes_append_format(out, "<nav id=\"%s-pages\" aria-label=\"Pages of %ss\">", nouns[which],
-	    which == LIST_GAPS ? "inconsistent users and key" : nouns[which]);
+	    which == LIST_INCONSISTENT ? "inconsistent users and key" : nouns[which]);
 	*number = now - 1;
 	put_link(out, "Previous", &to, now > 0);
 	bytes_append_format(out, "<span>Page %zu of %zu</span>", now + 1, pages);
@@ -161,7 +164,7 @@ static void say_hsms(struct page *page, const struct status_cluster *cluster, ui
 	}
 }
 
-static void put_gap(struct page *page, const struct status_item *item)
+static void put_inconsistency(struct page *page, const struct status_item *item)
 {
 	page_say(page, "%s ", item->is_key ? "Key" : "User");
 	page_quote(page, item->is_key && item->label[0] != '\0' ? item->label : item->name);
@@ -228,7 +231,7 @@ static void put_users(struct page *page, const struct status_list *users)
 	page_end_table(page);
 }
 
-static void put_gap_section(
+static void put_inconsistent_section(
     struct page *page, const struct status *status, const struct status_page_session *session)
 {
 	char users[STATUS_PAGE_WORDS_SIZE], keys[STATUS_PAGE_WORDS_SIZE];
@@ -248,9 +251,9 @@ static void put_gap_section(
 	    n_users > 0 ? status_page_count(n_users, "user", users) : "",
 	    n_users > 0 && n_keys > 0 ? " and " : "",
 	    n_keys > 0 ? status_page_count(n_keys, "key", keys) : "");
-	put_extent(page, &status->inconsistent, session, LIST_GAPS);
+	put_extent(page, &status->inconsistent, session, LIST_INCONSISTENT);
 	for (size_t i = 0; i < status->inconsistent.count; i++)
-		put_gap(page, &status->inconsistent.items[i]);
+		put_inconsistency(page, &status->inconsistent.items[i]);
 	page_end_section(page);
 }
 
@@ -290,7 +293,7 @@ void status_page_items(
 	page_put(page, PAGE_HEADING, "Users and keys");
 	if (session)
 		put_search(page, session);
-	put_gap_section(page, status, session);
+	put_inconsistent_section(page, status, session);
 	put_section(page, status, session, LIST_USERS);
 	put_section(page, status, session, LIST_KEYS);
 	page_end_section(page);

@@ -204,7 +204,8 @@ static void put_name(struct map *map, const char *name, struct box box)
 static int put_cluster_head(struct map *map, const struct status_cluster *cluster, struct box box)
 {
 	const bool is_wide = map->layout->columns > 1, has_name = cluster->name[0] != '\0';
-	const bool is_well = cluster->health == HEALTH_OK || cluster->health == HEALTH_NOT_READY;
+	const bool omits_health =
+	    cluster->health == HEALTH_OK || cluster->health == HEALTH_NOT_READY;
 	const int left = box.x + GAP, top = box.y + 22;
 	const int x = is_wide ? box.x + box.width - GAP : left, y = is_wide ? top : top + 2 * LINE;
 	char users[STATUS_PAGE_WORDS_SIZE], keys[STATUS_PAGE_WORDS_SIZE];
@@ -216,7 +217,7 @@ static int put_cluster_head(struct map *map, const struct status_cluster *cluste
 	put_text(map, "dim", left, top + LINE, "%s%s%s%s", has_name ? cluster->cluster_id : "",
 	    has_name ? " · " : "", hsm_type_name(cluster->type), cluster->is_twin ? " · twin" : "");
 	put_text(map, "state side", x, y, "%s%s%s", cluster_state_name(cluster->state),
-	    is_well ? "" : ", ", is_well ? "" : status_health_name(cluster->health));
+	    omits_health ? "" : ", ", omits_health ? "" : status_health_name(cluster->health));
 	if (cluster->has_contents)
 		put_text(map, "dim side", x, y + LINE, "%s · %s · %s",
 		    cluster_mode_name(cluster->mode),
@@ -319,7 +320,7 @@ static void put_arrow(struct map *map, int from_y, struct box clone)
  * the source cluster's box, or 0 if the source isn't drawn above this cluster.
  */
 // NOLINTNEXTLINE(misc-no-recursion): a clone is newer than its source, so the recursion ends.
-static void put_family(
+static void put_cluster_and_clones(
     struct map *map, const struct status_cluster *cluster, int depth, int source_bottom)
 {
 	const struct status *status = map->status;
@@ -337,9 +338,9 @@ static void put_family(
 		if (source_of(status, at) != cluster || strcmp(at->region, cluster->region) != 0)
 			continue;
 		if (depth < map->layout->depth_max)
-			put_family(map, at, depth + 1, box.y + box.height);
+			put_cluster_and_clones(map, at, depth + 1, box.y + box.height);
 		else
-			put_family(map, at, depth, 0);
+			put_cluster_and_clones(map, at, depth, 0);
 	}
 }
 
@@ -375,7 +376,8 @@ static void put_region(struct map *map, const char *region)
 
 		if (strcmp(cluster->region, region) == 0 &&
 		    (!source || strcmp(source->region, region) != 0))
-			put_family(map, cluster, cluster->source_backup_id[0] != '\0', 0);
+			put_cluster_and_clones(
+			    map, cluster, cluster->source_backup_id[0] != '\0', 0);
 	}
 	put_frame_around(
 	    map, &before, "region", (struct box){1, top, map->layout->width - 2, map->y - top});

@@ -17,7 +17,7 @@
  * The page is refreshed at least this often, because logins, expiring tokens, and the passage of
  * time don't change the database revision.
  */
-#define VERSION_LIFE (15 * USEC_PER_SEC)
+#define REFRESH_INTERVAL (15 * USEC_PER_SEC)
 
 int status_page_version(
     struct estate *estate, char version[STATUS_PAGE_VERSION_SIZE], struct error *err)
@@ -28,7 +28,7 @@ int status_page_version(
 	version[0] = '\0';
 	if (rc == 0 && revision.is_known)
 		(void)snprintf(version, STATUS_PAGE_VERSION_SIZE, "\"%" PRIu64 "-%" PRId64 "\"",
-		    revision.number, estate_now(estate) / VERSION_LIFE);
+		    revision.number, estate_now(estate) / REFRESH_INTERVAL);
 	return rc;
 }
 
@@ -46,7 +46,7 @@ static bool is_out_of_use(const struct luna_appliance *luna)
 	return !luna->is_reachable || !luna->is_initialized;
 }
 
-static size_t count_other_troubles(const struct status *status)
+static size_t count_other_problems(const struct status *status)
 {
 	size_t count = 0;
 
@@ -74,7 +74,7 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 	static const struct {
 		enum page_tone tone;
 		bool is_usable; /* True if the cluster is usable, even if it has warnings. */
-		const char *of_one, *of_many;
+		const char *singular, *plural_form;
 	} ranks[] = {{PAGE_BAD, false, "cannot be used", "cannot be used"},
 	    {PAGE_WARNING, false, "needs attention", "need attention"},
 	    {PAGE_NEUTRAL, false, "is not ready", "are not ready"},
@@ -104,7 +104,8 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 			page_say(page, "All %zu clusters", all);
 		else
 			page_say(page, "%zu of %zu clusters", count, all);
-		page_say(page, " %s.", plural(count, ranks[rank].of_one, ranks[rank].of_many));
+		page_say(
+		    page, " %s.", plural(count, ranks[rank].singular, ranks[rank].plural_form));
 		if (others == 1)
 			page_say(page, " One other cluster has less serious problems.");
 		else if (others > 1)
@@ -115,7 +116,7 @@ static enum page_tone say_headline(struct page *page, const struct status *statu
 	return PAGE_NEUTRAL;
 }
 
-static void put_cluster_troubles(
+static void put_cluster_problems(
     struct page *page, const struct status *status, const struct status_cluster *cluster)
 {
 	struct check_group group = {NULL, 0};
@@ -141,7 +142,7 @@ static void put_cluster_troubles(
 	page_put(page, PAGE_ITEM, ".");
 }
 
-static void put_other_troubles(struct page *page, const struct status *status)
+static void put_other_problems(struct page *page, const struct status *status)
 {
 	for (size_t i = 0; i < status->n_key_stores; i++) {
 		const struct status_key_store *store = &status->key_stores[i];
@@ -170,7 +171,7 @@ static void put_verdict(struct page *page, const struct status *status)
 
 	page_section(page, "verdict");
 	tone = say_headline(page, status);
-	if (count_other_troubles(status) > 0) {
+	if (count_other_problems(status) > 0) {
 		page_say(page, " A KMS key store or a Luna appliance needs attention.");
 		tone = tone == PAGE_BAD ? PAGE_BAD : PAGE_WARNING;
 	}
@@ -181,15 +182,16 @@ static void put_verdict(struct page *page, const struct status *status)
 		page_put(page, PAGE_PARAGRAPH, ".");
 	}
 	for (size_t i = 0; i < status->n_clusters; i++)
-		put_cluster_troubles(page, status, &status->clusters[i]);
-	put_other_troubles(page, status);
+		put_cluster_problems(page, status, &status->clusters[i]);
+	put_other_problems(page, status);
 	page_end_banner(page);
 	page_end_section(page);
 }
 
 /* The HTML document */
 
-static void put_place_and_time(struct page *page, const struct status *status, const char *location)
+static void put_location_and_time(
+    struct page *page, const struct status *status, const char *location)
 {
 	char now[TIME_TEXT_SIZE];
 
@@ -252,7 +254,7 @@ static void put_document(struct bytes *out, const struct status *status, const c
 		bytes_append_text(out, "\"></p>\n");
 	}
 	bytes_append_text(out, "<main>\n");
-	put_place_and_time(&page, status, location);
+	put_location_and_time(&page, status, location);
 	put_parts(&page, status, session);
 	bytes_append_text(page_raw(&page), "</main>\n");
 	if (session)

@@ -36,7 +36,7 @@ static void add_event(struct status *status, const struct status_event *event)
  */
 #define CHANGE_SPAN USEC_PER_MINUTE
 
-static bool takes_one_hsm(const struct audit_row *row)
+static bool is_single_hsm_event(const struct audit_row *row)
 {
 	return row->response != AUDIT_SUCCESS || row->opcode == AUDIT_WRAP_KEY;
 }
@@ -56,7 +56,7 @@ static bool is_same_change(const struct audit_row *a, const struct audit_row *b)
 {
 	const uint64_t both = AUDIT_BIT(a->opcode) | AUDIT_BIT(b->opcode);
 
-	return llabs(a->at - b->at) <= (takes_one_hsm(a) ? 0 : CHANGE_SPAN) &&
+	return llabs(a->at - b->at) <= (is_single_hsm_event(a) ? 0 : CHANGE_SPAN) &&
 	       a->response == b->response && a->partition != b->partition &&
 	       (a->opcode == b->opcode || (both & ~AUDIT_KEY_ARRIVALS) == 0) &&
 	       a->secret_handle == b->secret_handle && a->public_handle == b->public_handle &&
@@ -67,12 +67,12 @@ static bool is_same_change(const struct audit_row *a, const struct audit_row *b)
  * Uses one of the cluster's current HSMs to look up the key's label. Also counts that HSM in
  * 'event->missed' if it existed at the time but didn't log the change.
  */
-static int ask_hsm(struct store *store, int64_t partition, const struct audit_row *rows,
-    size_t count, struct status_event *event, struct error *err)
+static int add_details_from_hsm(struct store *store, int64_t partition,
+    const struct audit_row *rows, size_t count, struct status_event *event, struct error *err)
 {
 	struct audit_row earlier;
 	struct key_row key;
-	bool has_it = takes_one_hsm(rows), found = false;
+	bool has_it = is_single_hsm_event(rows), found = false;
 	int rc = key_of(rows) != 0 && event->label[0] == '\0'
 		     ? store_key_get(store, partition, key_of(rows), &key, &found, err)
 		     : 0;
@@ -120,7 +120,7 @@ static int add_change(
 		for (size_t j = 0; rc == 0 && j < cluster->n_hsms &&
 				   strcmp(cluster->cluster_id, event.source) == 0;
 		     j++)
-			rc = ask_hsm(
+			rc = add_details_from_hsm(
 			    collector->store, cluster->hsms[j].partition, rows, count, &event, err);
 	}
 	if (rc == 0)
@@ -132,7 +132,7 @@ static int add_change(
  * Moves all rows that describe the same change as rows[0] to the front, and returns how many there
  * are.
  */
-static size_t gather(struct audit_row *rows, size_t count)
+static size_t gather_change(struct audit_row *rows, size_t count)
 {
 	size_t n = 1;
 
@@ -164,7 +164,7 @@ static int add_audit_events(struct collector *collector, struct error *err)
 	    collector->store, changes, most * ROWS_PER_CHANGE, &rows, &count, err);
 	for (size_t at = 0, n; rc == 0 && at < count && collector->status->n_events < most;
 	     at += n) {
-		n = gather(rows + at, count - at);
+		n = gather_change(rows + at, count - at);
 		rc = add_change(collector, rows + at, n, err);
 	}
 	free(rows);
@@ -185,7 +185,7 @@ static const char *actor_of(const struct json *identity)
  */
 static const char *subject_of(const struct json *record)
 {
-	static const char *const made[][2] = {
+	static const char *const created[][2] = {
 	    {"hsm", "hsmId"}, {"cluster", "clusterId"}, {"keyMetadata", "keyId"}};
 	static const char *const names[] = {"hsmId", "backupId", "clusterId", "resourceId",
 	    "aliasName", "keyId", "customKeyStoreId"};
@@ -193,8 +193,8 @@ static const char *subject_of(const struct json *record)
 	const struct json *response = json_member(record, "responseElements");
 	const char *subject = "";
 
-	for (size_t i = 0; !*subject && i < ARRAY_LENGTH(made); i++)
-		subject = json_text(json_member(response, made[i][0]), made[i][1]);
+	for (size_t i = 0; !*subject && i < ARRAY_LENGTH(created); i++)
+		subject = json_text(json_member(response, created[i][0]), created[i][1]);
 	for (size_t i = 0; !*subject && i < ARRAY_LENGTH(names); i++)
 		subject = json_text(request, names[i]);
 	return subject;

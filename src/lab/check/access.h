@@ -2,44 +2,45 @@
  * Determines which users can log in to a cluster's HSMs and approve quorum operations. Sets of HSMs
  * are bit masks, in which bit i represents cluster->hsms[i].
  */
-#ifndef LOCALHSM_LAB_CHECK_OUTLOOK_H
-#define LOCALHSM_LAB_CHECK_OUTLOOK_H
+#ifndef LOCALHSM_LAB_CHECK_ACCESS_H
+#define LOCALHSM_LAB_CHECK_ACCESS_H
 
 #include "lab/inventory/inventory.h"
 
 /* The client's key availability check requires a key to exist on this many HSMs. */
 #define HSMS_FOR_KEYS 2
 
-bool is_in_service(const struct inventory *cluster);
-size_t count_hsms(uint64_t mask);
+bool check_is_in_service(const struct inventory *cluster);
+size_t check_count_hsms(uint64_t mask);
 /* Returns a mask of the active HSMs that respond to requests despite any injected faults. */
-uint64_t answering_hsms(const struct inventory *cluster);
+uint64_t access_responding_hsms(const struct inventory *cluster);
 /* Returns a mask of the responding HSMs that accept connections from this host's client. */
-uint64_t reached_hsms(const struct inventory *cluster);
+uint64_t access_reachable_hsms(const struct inventory *cluster);
 /*
  * Returns true if users, keys, or policies differ between HSMs. A simulated key that is only
  * waiting to be copied to the other HSMs doesn't count.
  */
-bool hsms_disagree(const struct inventory *cluster);
+bool check_hsms_disagree(const struct inventory *cluster);
 
 /*
  * Returns true if the user has 'role' and is unlocked on every HSM in 'hsms'. 'user' may be NULL.
  */
-bool is_welcome_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
+bool access_is_unlocked_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 /*
  * Returns true if the user has 'role' and is unlocked on every HSM in 'hsms', and the same password
  * and MFA key are certain to work on all of them. 'user' may be NULL.
  */
-bool logs_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
+bool access_can_log_in_on(const struct inventory_user *user, enum user_role role, uint64_t hsms);
 
 /*
  * Finds a user who is locked on an HSM in 'hsms', but not on any HSM that the client can reach.
  * Making that HSM reachable would lock the user out. Returns NULL if there is no such user.
  */
-const struct inventory_user *find_hidden_lock(const struct inventory *cluster, uint64_t hsms);
+const struct inventory_user *access_find_hidden_lock(
+    const struct inventory *cluster, uint64_t hsms);
 
 /* Returns a mask of the HSMs on which kmsuser is unlocked and has the password that KMS knows. */
-uint64_t kms_admitted_on(const struct inventory *cluster);
+uint64_t access_kms_hsms(const struct inventory *cluster);
 
 /* Counts the users who could approve a quorum operation on a given set of HSMs. */
 struct approvers {
@@ -49,24 +50,25 @@ struct approvers {
 	 * HSMs.
 	 */
 	size_t ready, locked;
-	size_t lasting; /* The number of ready users who can still approve after any repair. */
+	size_t ready_after_repairs; /* The number of ready users who can still approve after any
+				       repair. */
 	/* The number of users who could approve if they registered a signing key. */
 	size_t unregistered;
 	const struct inventory_user *first_locked, *first_unregistered, *first_absent;
 	bool is_presumed;
 };
 /* Returns true if the users who already have a signing key are enough to meet the quorum. */
-bool is_met(const struct approvers *approvers);
+bool approvers_suffice(const struct approvers *approvers);
 /* Returns true if the quorum would be met after every eligible user registered a signing key. */
-bool can_be_met(const struct approvers *approvers);
+bool approvers_could_suffice(const struct approvers *approvers);
 /* Counts the admins who can approve an operation of 'service' on the HSMs in 'hsms'. */
-struct approvers service_approvers(
+struct approvers approvers_for_service(
     const struct inventory *cluster, enum quorum_service service, uint64_t hsms);
 /*
  * Returns true if some HSMs would reject a quorum token that contains this admin's signature,
  * because the admin's signing key is missing or different on those HSMs.
  */
-bool spoils_approval(const struct inventory *cluster, enum quorum_service service,
+bool access_invalidates_token(const struct inventory *cluster, enum quorum_service service,
     const struct inventory_user *user);
 /* Counts the admins who could approve an operation if every HSM had the quorum value 'value'. */
 struct approvers approvers_for_value(const struct inventory *cluster, unsigned value);
@@ -74,19 +76,21 @@ struct approvers approvers_for_value(const struct inventory *cluster, unsigned v
  * Counts the users who can approve a change to the key. Every HSM that has the key must accept
  * their approvals.
  */
-struct approvers key_managers(const struct inventory *cluster, const struct key_record *key);
+struct approvers approvers_for_key_management(
+    const struct inventory *cluster, const struct key_record *key);
 /*
  * Counts the users who can approve a use of the key. A single HSM performs each operation, so this
  * returns the counts for the HSM with the most approvers.
  */
-struct approvers key_users(const struct inventory *cluster, const struct key_record *key);
-struct approvers key_users_on(
+struct approvers approvers_for_key_usage(
+    const struct inventory *cluster, const struct key_record *key);
+struct approvers approvers_for_key_usage_on(
     const struct inventory *cluster, const struct key_record *key, uint64_t hsm);
 /*
  * Returns true if an admin can log in to every HSM in 'hsms' and get enough approvals to manage
  * users.
  */
-bool can_manage_users(const struct inventory *cluster, uint64_t hsms);
+bool access_can_manage_users(const struct inventory *cluster, uint64_t hsms);
 
 /*
  * These functions return true if repairing the user's account would remove its MFA key or its
@@ -98,19 +102,21 @@ bool repair_drops_quorum(const struct inventory_user *user);
  * These functions return a service or a key whose quorum depends on this user's signing key, or
  * NULL if there is none.
  */
-const char *service_that_needs(const struct inventory *cluster, const struct inventory_user *user);
-const struct key_record *key_that_needs(
+const char *access_dependent_service(
+    const struct inventory *cluster, const struct inventory_user *user);
+const struct key_record *access_dependent_key(
     const struct inventory *cluster, const struct inventory_user *user);
 
 /*
  * Returns true if a saved inventory shows the key's label as "inconsistent". That might be the real
  * label, or it might mean that the label differs between HSMs.
  */
-bool has_doubtful_label(const struct inventory *cluster, const struct key_record *key);
+bool check_has_ambiguous_label(const struct inventory *cluster, const struct key_record *key);
 /*
  * Returns a description of which HSMs have the key. A saved inventory doesn't record this, so for
  * its keys the result shows the key on all HSMs.
  */
-const struct spread *spread_of(const struct inventory *cluster, const struct key_record *key);
+const struct spread *check_key_spread(
+    const struct inventory *cluster, const struct key_record *key);
 
 #endif
