@@ -21,8 +21,8 @@
 enum option { OPT_INVENTORY, OPT_LISTS, OPT_CLUSTER_ID, OPT_FAIL_ON, OPT_IGNORE, OPT_OUTPUT };
 
 static const struct option_choice thresholds[] = {
-    [SEVERITY_ADVICE] = {"advice", "Fail for any finding"},
-    [SEVERITY_WARNING] = {"warning", "Fail for warnings and critical findings"},
+    [SEVERITY_ADVICE] = {"advice", "Fail on any finding"},
+    [SEVERITY_WARNING] = {"warning", "Fail on warnings and critical findings"},
     [SEVERITY_CRITICAL] = {"critical",
 	"Fail only if a resource is already unusable or users are locked out"},
     [SEVERITIES] = {"never", "Report the findings, but never fail"},
@@ -32,7 +32,7 @@ static const struct option_choice formats[] = {FORMATS_PAGE, FORMAT_CSV, FORMAT_
 
 static const struct option_spec options[] = {
     INVENTORY_OPTIONS(OPT_INVENTORY, 0,
-	"Check the inventory that is saved in this directory, instead of your simulated clusters"),
+	"Check real clusters, using the directory of files that the 'collect' script saved"),
     [OPT_CLUSTER_ID] = {.name = "cluster-id",
 	.type = OPTION_STRING,
 	.metavar = "ID",
@@ -48,8 +48,8 @@ static const struct option_spec options[] = {
     [OPT_IGNORE] = {.name = "ignore",
 	.type = OPTION_PATH,
 	.metavar = "FILE",
-	.help = "A file of findings to ignore, with one RULE[:SEVERITY] RESOURCE REASON entry per "
-		"line"},
+	.help = "A file that lists findings to ignore. Each line has the format RULE[:SEVERITY] "
+		"RESOURCE REASON"},
     [OPT_OUTPUT] = OUTPUT_OPTION(formats),
 };
 
@@ -142,38 +142,41 @@ const struct command command_check = {
     .summary = "Check clusters for lockout risks and other problems",
     .description =
 	"Checks clusters for problems that can lock you out, cause you to lose keys, or break "
-	"applications. By default, it checks every cluster in the estate (your simulated AWS "
-	"account). With --inventory, it checks an inventory of real clusters that you saved with "
-	"the collect script. The command doesn't log in or change anything. The rules are listed "
-	"in localhsm-check(1).\n\nEach finding has a severity: critical, warning, or advice. The "
-	"exit status is 1 if there is a critical finding, or if there are no clusters to check. "
-	"Use --fail-on to fail for less severe findings too. On a terminal, the most severe "
-	"findings are printed last, just above the summary. Text output shows only the first few "
-	"affected resources for each rule, and the other formats show all of them.\n\nA finding "
-	"includes a repair command only if the command is safe to run both on its own and together "
-	"with the other repair commands, in any order. Otherwise, the finding explains what to fix "
-	"first or why there is no safe command. Run the check again after each round of repairs. "
-	"An irreversible repair command is shown only after you have fixed the other problems with "
-	"the same resource.\n\nRun repair commands in a shell on this host, or on the host where "
-	"you collected the inventory. In JSON output, the 'run-as' field names the user to run the "
-	"command as. Export that user's credentials in CLOUDHSM_ROLE and CLOUDHSM_PIN first. If a "
-	"repair requires 'cloudhsm-cli interactive', the 'session-command' field contains the line "
-	"to enter in the session. If a repair requires quorum approval, the 'approval' field names "
-	"the quorum service to generate the token for.\n\nA damaged inventory is reported as a "
-	"warning, and so is an inventory that is more than 30 days old. An incomplete inventory "
-	"produces a finding with the severity 'advice'. In JSON output, the 'not-checked' field "
-	"lists the rules that were skipped because data is missing. The 'limits' field lists "
-	"information that an inventory never contains, such as passwords. These entries don't "
-	"cause the check to fail.\n\nEach line of an ignore file contains a rule name, a resource, "
-	"and your reason for accepting the finding. Lines that begin with # are comments. To "
-	"ignore findings only up to a certain severity, write the rule as RULE:SEVERITY. To "
-	"specify the resource, use the name that is shown in the finding, a key reference, or a "
-	"key label. Use * to match all resources. Other wildcards aren't supported. Put the "
+	"applications. By default, the command checks all of your simulated clusters. To check "
+	"real clusters, first run localhsm's 'collect' script to save an inventory of their users, "
+	"keys, and settings. Then pass the inventory directory to --inventory. The command doesn't "
+	"log in or change anything. The rules are listed in localhsm-check(1).\n\nEach finding has "
+	"a severity: critical, warning, or advice. The exit status is 1 if there is a critical "
+	"finding, or if there are no clusters to check. To make less severe findings fail the "
+	"check too, use --fail-on. On a terminal, the most severe findings are printed last, just "
+	"above the summary. Text output shows only the first few affected resources for each rule, "
+	"and the other formats show all of them.\n\nA finding includes a repair command only if "
+	"that command is safe. You can run any of the repair commands, in any order. If there is "
+	"no safe command, the finding explains why or tells you what to fix first. Run the check "
+	"again after each round of repairs. An irreversible repair command is shown only after you "
+	"have fixed the other problems with the same resource.\n\nFor a simulated cluster, run the "
+	"repair commands in a shell on this host. For a real cluster, run them on the host where "
+	"you collected the inventory. In JSON output, the 'run-as' field names the HSM user who "
+	"must run the repair command. Export that user's credentials in CLOUDHSM_ROLE and "
+	"CLOUDHSM_PIN first. If a repair requires 'cloudhsm-cli interactive', the "
+	"'session-command' field contains the line to enter in the session. If a repair requires "
+	"quorum approval, pass the value of the 'approval' field to 'quorum token-sign generate' "
+	"as the --service option.\n\nA damaged inventory is reported as a warning, and so is an "
+	"inventory that is more than 30 days old. An incomplete inventory produces a finding with "
+	"the severity 'advice'. In JSON output, the 'not-checked' field lists the rules that were "
+	"skipped because data is missing. Some rules need information that localhsm can't access, "
+	"such as the passwords on a real cluster. The 'limits' field lists those rules. A skipped "
+	"rule doesn't cause the check to fail.\n\nTo accept a finding, list it in a file and pass "
+	"that file to --ignore. Each line of the file contains a rule name, a resource, and your "
+	"reason for accepting the finding. Lines that begin with # are comments. If you write the "
+	"rule as RULE:SEVERITY, findings with a higher severity aren't ignored. Write the resource "
+	"name as it appears in the finding. For a key, you can also use just the key reference or "
+	"the label. Use * to match all resources. Other wildcards aren't supported. Put the "
 	"resource in quotes if it contains spaces. To limit an entry to one cluster, write the "
 	"resource as CLUSTER-ID/RESOURCE. Ignored findings are still shown in the output, together "
 	"with your reasons. Entries that don't match any finding are reported, but they don't "
-	"cause the check to fail. Such an entry is marked as stale, which means that you can "
-	"remove it, unless it could match a resource that wasn't checked.",
+	"cause the check to fail. You can safely remove an entry that is marked as stale. An entry "
+	"isn't marked as stale if it might match a resource that wasn't checked.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

@@ -282,8 +282,8 @@ static void put_cluster(
 {
 	put_headline(out, cluster);
 	if (cluster->is_twin)
-		bytes_append_text(
-		    out, "\n  This is a twin: a local replica of a real cluster, with dummy keys");
+		bytes_append_text(out, "\n  This is a local replica (twin) of a real cluster, and "
+				       "has only dummy keys");
 	if (*cluster->source_backup_id)
 		bytes_append_format(out, "\n  Clone of %s, restored from %s",
 		    *cluster->source_cluster_id ? cluster->source_cluster_id : "an unknown cluster",

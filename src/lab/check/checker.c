@@ -253,8 +253,7 @@ void checker_note_unknown_keys(struct checker *checker, size_t count)
 	if (count > 0)
 		checker_note_missing(checker, "keys",
 		    pool_format(&checker->scratch,
-			"For %zu %s, the inventory doesn't show the owner or doesn't show all "
-			"attributes.",
+			"The inventory is missing the owner or some attributes of %zu %s.",
 			COUNTED(count, "key")));
 }
 
@@ -291,11 +290,11 @@ static void note_scope(struct checker *checker)
 		    "Some HSMs didn't respond when the inventory was collected, so their users and "
 		    "keys weren't checked.");
 	if (cluster->is_twin)
-		checker_note_limit(
-		    checker, "This cluster is a twin (a local replica with dummy keys), so it "
-			     "doesn't have all the properties of the real cluster. To check the "
-			     "real cluster, run 'localhsm check --inventory DIR', where DIR "
-			     "contains that cluster's inventory.");
+		checker_note_limit(checker,
+		    "This cluster is a local replica (twin) of a real cluster, and has "
+		    "only dummy keys. The real cluster might have problems that the "
+		    "replica doesn't have. To check the real cluster, pass its inventory "
+		    "directory to 'localhsm check --inventory DIR'.");
 }
 
 static void apply_rule(struct checker *checker, enum rule_id rule)

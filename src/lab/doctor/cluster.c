@@ -79,7 +79,7 @@ static void report_absent(struct doctor *doctor, const struct doctor_entry *entr
 	const char *id = config_cluster_id(entry->config, entry->index);
 
 	doctor_report(doctor, entry->component->name, DOCTOR_BROKEN,
-	    "%s refers to %s %s, which is not in the estate (your simulated AWS account)",
+	    "%s refers to %s %s, which doesn't exist in your simulated AWS account",
 	    config_path(entry->config), id[0] != '\0' ? "cluster" : "the HSM address",
 	    id[0] != '\0' ? id : config_server(entry->config, entry->index, 0));
 	doctor_repair_with_any_cluster(doctor, entry);
@@ -95,7 +95,7 @@ static void report_ca(struct doctor *doctor, const struct doctor_entry *entry,
 		return;
 	if (error->code == ERR_CERTIFICATE)
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "The CA certificate in %s did not issue the certificate of cluster %s", path,
+		    "The file %s doesn't contain the correct CA certificate for cluster %s", path,
 		    target->view.cluster_id);
 	else
 		doctor_report(doctor, check, DOCTOR_BROKEN,
@@ -150,7 +150,8 @@ static void report_disconnected(struct doctor *doctor, const struct doctor_entry
 		return;
 	if (!summary.is_configured_reachable && summary.is_configured_unreachable) {
 		doctor_report(doctor, check, DOCTOR_BROKEN,
-		    "The 'unreachable' fault was injected into every configured HSM of cluster %s",
+		    "The client can't connect to cluster %s, because the 'unreachable' fault was "
+		    "injected into every HSM in the client's configuration",
 		    id);
 		doctor_repair_unreachable(doctor, &target->view);
 	} else if (!summary.is_configured_reachable) {
@@ -232,8 +233,8 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 	const enum doctor_result result = is_strict ? DOCTOR_BROKEN : DOCTOR_WARNING;
 	const char *effect =
 	    is_strict ? "The client can't connect, because strict mode rejects this configuration"
-		      : "localhsm allows this configuration by default, but not in strict mode, "
-			"and it might not work on AWS";
+		      : "This configuration might not work on AWS. localhsm accepts it only while "
+			"strict mode is off";
 
 	if (recorder->used[LENIENCY_WRONG_PORT]) {
 		doctor_report(doctor, check, result,
@@ -243,8 +244,8 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 	}
 	if (recorder->used[LENIENCY_CERTIFICATE_TIME]) {
 		doctor_report(doctor, check, result,
-		    "According to the simulated clock, the certificate of cluster %s or the CA "
-		    "certificate in %s has expired or is not yet valid. %s",
+		    "A certificate isn't valid at the current simulated time. Check the validity "
+		    "dates of the certificate for cluster %s and the CA certificate in %s. %s",
 		    target->view.cluster_id, ca_file, effect);
 		/*
 		 * A cluster's certificate can't be replaced, so the only repair is to turn off
@@ -256,9 +257,8 @@ static bool report_leniencies(struct doctor *doctor, const struct doctor_entry *
 	if (recorder->used[LENIENCY_CLUSTER_CERTIFICATE_AS_CA]) {
 		doctor_report(doctor, check, result,
 		    "The CA file %s contains the certificate of cluster %s, not a CA certificate. "
-		    "The file must instead contain the certificate of the CA that signed the "
-		    "cluster certificate. You passed that CA certificate to initialize-cluster as "
-		    "the trust anchor. %s",
+		    "Replace the file with the CA certificate that you passed to "
+		    "initialize-cluster as the trust anchor. %s",
 		    ca_file, target->view.cluster_id, effect);
 		doctor_repair_entry(doctor, entry, target, NULL);
 	}

@@ -63,8 +63,8 @@ static void check_clusters(struct doctor *doctor, struct doctor_entry entry)
 
 	if (!doctor->estate) {
 		doctor_report(doctor, entry.component->name, DOCTOR_SKIPPED,
-		    "%s is valid, but the connection wasn't tested because there is no usable "
-		    "estate (simulated AWS account)",
+		    "The file %s is valid. The connection wasn't tested, because localhsm couldn't "
+		    "load your simulated clusters",
 		    config_path(entry.config));
 		return;
 	}
@@ -98,8 +98,8 @@ static void report_unconfigured(
 
 	if (is_cli && !doctor->estate) {
 		doctor_report(doctor, cli.name, DOCTOR_SKIPPED,
-		    "The connection wasn't tested because there is no usable estate (simulated AWS "
-		    "account)");
+		    "The connection wasn't tested, because localhsm couldn't load your simulated "
+		    "clusters");
 		return;
 	}
 	doctor_report(doctor, entry->component->name,
@@ -182,12 +182,12 @@ static void check_library_without_file(
 
 	if (!cli_works) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,
-		    "This library wasn't checked, because it uses the cloudhsm-cli configuration, "
-		    "which has a problem");
+		    "This library uses the cloudhsm-cli configuration. Fix the problem that is "
+		    "reported for cloudhsm-cli, and then run 'localhsm doctor' again");
 	} else if (rc != 0) {
 		doctor_report(doctor, library->name, DOCTOR_WARNING,
-		    "This library has no configuration file of its own, and strict mode doesn't "
-		    "let it use the cloudhsm-cli configuration");
+		    "This library has no configuration file. When localhsm is in strict mode, each "
+		    "library needs its own configuration file");
 		doctor_repair_with_any_cluster(doctor, &(struct doctor_entry){library});
 	} else if (config_cluster_count(config) > 1 && !library->allows_several_clusters) {
 		doctor_report(doctor, library->name, DOCTOR_SKIPPED,

@@ -85,8 +85,9 @@ static void check_login(struct doctor *doctor, const struct login_variables *log
 		    "The username in %s doesn't exist in any configured cluster", login->variable);
 	} else if (characters < HSM_PASSWORD_MIN || characters > PASSWORD_MAX) {
 		doctor_report(doctor, CHECK, DOCTOR_BROKEN,
-		    "The password for the user in %s is too short or too long to be valid",
-		    login->variable);
+		    "The password that goes with %s is invalid. A password must be %d to %d "
+		    "characters long",
+		    login->variable, HSM_PASSWORD_MIN, PASSWORD_MAX);
 	} else if (user && causes[best]) {
 		doctor_report(doctor, CHECK,
 		    best == LOGIN_UNRELIABLE ? DOCTOR_WARNING : DOCTOR_BROKEN,
@@ -95,8 +96,8 @@ static void check_login(struct doctor *doctor, const struct login_variables *log
 	} else {
 		if (best == LOGIN_NOT_CHECKED)
 			doctor_report(doctor, CHECK, DOCTOR_SKIPPED,
-			    "The username in %s wasn't verified, because a cluster is slow or "
-			    "unreachable",
+			    "The username in %s wasn't verified, because localhsm couldn't list "
+			    "the users in a cluster",
 			    login->variable);
 		return;
 	}

@@ -26,7 +26,8 @@ static void check_variables(struct doctor *doctor, const struct share_view *view
 	}
 	if (view->ignored[0] != '\0')
 		doctor_report(doctor, "database-address", DOCTOR_OK,
-		    "The database connection ignores the current value of %s", view->ignored);
+		    "localhsm doesn't use the current value of %s to connect to the database",
+		    view->ignored);
 }
 
 void doctor_check_database(struct doctor *doctor, const struct share_view *view)
@@ -40,15 +41,16 @@ void doctor_check_database(struct doctor *doctor, const struct share_view *view)
 		doctor_report_unreadable(doctor, "database-tables", &error);
 	if (lacks_identity) {
 		doctor_report(doctor, "database-tables", DOCTOR_WARNING,
-		    "Some tables have no replica identity, so PostgreSQL would reject changes to "
-		    "them if you enabled logical replication");
+		    "Some of localhsm's database tables aren't set up for PostgreSQL logical "
+		    "replication, because they have no replica identity. If you enable logical "
+		    "replication, updates to those tables will fail");
 		doctor_localhsm(doctor, "upgrade");
 	}
 	if (has_other_owner) {
 		doctor_report(doctor, "database-tables", DOCTOR_WARNING,
-		    "Some tables don't belong to the database role that owns the schema, so other "
-		    "members of that role can't use them. Run the repair command as the role that "
-		    "owns these tables");
+		    "Some of localhsm's database tables have a different owner than the schema. "
+		    "Users who get their access from the schema owner's role can't use those "
+		    "tables. Run the repair command as the tables' current owner");
 		doctor_localhsm(doctor, "upgrade");
 	}
 }

@@ -110,7 +110,8 @@ void doctor_check_server(struct doctor *doctor)
 		return;
 	}
 	doctor_report(doctor, "http-server", DOCTOR_WARNING,
-	    "'localhsm serve' and 'localhsm run' can't provide the AWS API on this host. %s",
+	    "'localhsm serve' and 'localhsm run' can't start a local AWS API endpoint on this "
+	    "host. %s",
 	    error->text);
 	doctor_install(doctor, "libmicrohttpd12", "libmicrohttpd");
 }

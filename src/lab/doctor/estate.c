@@ -138,11 +138,14 @@ static void report_lost(
 {
 	const bool needs_snapshot = is_shared && error->code != ERR_ESTATE_KEY;
 
-	doctor_report(doctor, check, DOCTOR_BROKEN, "%s%s", error_fact(error).text,
-	    is_shared ? ""
-		      : ". If you have a copy or a snapshot of the estate (your simulated AWS "
-			"account), restore it. Otherwise, run the repair command, which moves the "
-			"old files aside and creates a new estate");
+	if (is_shared)
+		doctor_report(doctor, check, DOCTOR_BROKEN, "%s", error_fact(error).text);
+	else
+		doctor_report(doctor, check, DOCTOR_BROKEN,
+		    "%s. If you have a copy or a snapshot of your simulated AWS account, restore "
+		    "it. Otherwise, run the repair command to create a new account. That command "
+		    "keeps the old directory, and adds '.broken' to its name",
+		    error_fact(error).text);
 	if (needs_snapshot) {
 		doctor_localhsm(doctor, "snapshot", "load", "--replace");
 		doctor_append(doctor, " <FILE>");
@@ -221,8 +224,8 @@ static bool report_removed_files(struct doctor *doctor)
 		return false;
 	doctor_report(doctor, "estate", DOCTOR_WARNING,
 	    "The database file estate.db-shm or estate.db-wal was deleted while process %ld had it "
-	    "open. Restart that process. If it uses an earlier version of localhsm and keeps "
-	    "running, it can corrupt the database",
+	    "open. Restart that process. A process that runs an old release of localhsm could "
+	    "otherwise corrupt the database",
 	    process);
 	bytes_append_format(doctor_command(doctor), "kill %ld", process);
 	return true;
@@ -244,8 +247,8 @@ static void open_estate(struct doctor *doctor, const struct share_view *view, st
 		doctor->estate = NULL;
 	} else if (view->is_shared) {
 		doctor_report(doctor, "database", DOCTOR_OK,
-		    "The shared estate '%s' in %s is readable and writable, and its schema is up "
-		    "to date",
+		    "The simulated account '%s' in database %s is readable and writable. The "
+		    "database schema is up to date",
 		    view->name, view->server);
 	} else if (!report_removed_files(doctor)) {
 		doctor_report(
@@ -272,8 +275,8 @@ void doctor_check_estate(struct doctor *doctor)
 		open_estate(doctor, &view, &error);
 	else
 		doctor_report(doctor, "estate", DOCTOR_SKIPPED,
-		    "The estate (your simulated AWS account) wasn't opened, because you don't have "
-		    "permission to access its files");
+		    "localhsm couldn't load your simulated clusters, because you don't have "
+		    "permission to access their files");
 	if (view.is_shared)
 		doctor_check_database(doctor, &view);
 }

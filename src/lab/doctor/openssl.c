@@ -223,7 +223,8 @@ void doctor_check_openssl(struct doctor *doctor)
 		doctor->pool.failed = true;
 	else if (path[0] == '\0')
 		doctor_report(doctor, CONFIG_CHECK, DOCTOR_SKIPPED,
-		    "OpenSSL doesn't read a configuration file, because OPENSSL_CONF is empty");
+		    "OpenSSL won't read any configuration file, because OPENSSL_CONF is set to an "
+		    "empty string");
 	else
 		check_config(&reading);
 	check_directory(&reading, OPENSSL_KIND_PROVIDER);

@@ -130,8 +130,8 @@ void doctor_check_sdk3(struct doctor *doctor)
 		doctor_report(doctor, CHECK, DOCTOR_SKIPPED, "%s",
 		    doctor->estate ? "The configuration directory wasn't checked, because it "
 				     "belongs to AWS's Client SDK"
-				   : "The connection wasn't tested because there is no usable "
-				     "estate (simulated AWS account)");
+				   : "The connection wasn't tested, because localhsm couldn't load "
+				     "your simulated clusters");
 		return;
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(files); i++) {

@@ -178,7 +178,8 @@ class CommandTest(lab.LabTest):
         for entry, words in ((b"one-admn * why", "Did you mean 'one-admin'"), (b"xyzzy * why", "man localhsm-check"),
                              (b"one-admin:bad * why", "no severity 'bad'"),
                              (b"one-admin", "has no resource"), (b"one-admin * ", "has no reason"),
-                             (b"one-admin 'a b why", "closing quote"), (b"one-admin \xe4 why", "not valid UTF-8")):
+                             (b"one-admin 'a b why", "missing its closing quote"),
+                             (b"one-admin 'a b'why", "Add a space"), (b"one-admin \xe4 why", "not valid UTF-8")):
             with self.subTest(entry=entry):
                 self.assertRefused(self.check(ignore=b"# first\r\n\r\n" + entry), re.compile(", line 3: .*" + words))
         self.assertRefused(self.check(ignore=b"one-admin * a\0b"), re.compile("NUL byte"))

@@ -214,7 +214,7 @@ def type_once(estate, known, finding, password):
             return False
         if "approval" not in finding:
             return bool(session.ask(command))
-        barred = set(re.findall(r"(\w+) must not approve", finding["message"]))
+        barred = set(re.findall(r"Don't ask user (\w+) to approve", finding["message"]))
         if role_of(name) == "admin":
             return bool(session.approved(command, finding["approval"], sorted(set(known.of_role("admin")) - barred)))
         reference = finding["key-reference"]

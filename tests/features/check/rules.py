@@ -111,7 +111,7 @@ class Case(lab.LabTest):
         """Runs its command as the user whom it names: in bash on a terminal, or in a session if it says so."""
         name = finding.get("run-as")
         self.assertEqual(bool(re.search(f"command as (an admin|{name})\\.", finding["message"])), bool(name), finding)
-        self.assertEqual("interactive session and add --approval" in finding["message"], bool(approval), finding)
+        self.assertEqual("quorum token file with --approval" in finding["message"], bool(approval), finding)
         self.assertEqual(finding.get("approval"), approval[0] if approval else None)
         if approval:
             password = f" --password {PASSWORD}" if "password" in finding["command"] else ""
@@ -213,7 +213,7 @@ class Rules(Case):
         with Away(self.estate, *others):
             lock(self.estate, "dave")
         self.localhsm(f"fault set --hsm-id {hsm} --kind unreachable")
-        self.finds("hsm-fault", "warning", hsm, says=f"dave is locked on an unreachable HSM ({hsm})")
+        self.finds("hsm-fault", "warning", hsm, says=f"({hsm}) has locked the account of user dave")
         self.assertEqual([each for each in check(self.estate)["findings"] if "fault" in each.get("command", "")], [])
 
     def test_degraded(self):
@@ -274,7 +274,7 @@ class Rules(Case):
         with Away(self.estate, first):
             lock(self.estate, "admin")
         self.listed("admins-locked")
-        self.repair(self.finds("admins-locked", "critical", says=f"only on {second}"))
+        self.repair(self.finds("admins-locked", "critical", says=f"every HSM except {second}"))
         self.do("admin", create("carol"))
         self.assertEqual(len(hsms(self.estate)), 2)
 
@@ -288,7 +288,7 @@ class Rules(Case):
         self.waits("admins-locked", "critical", says="(payroll). No repair command is shown")
         collect(self.estate, "alice")
         listed, = self.of("admins-locked", report=check(self.estate, "--lists", "lists"))
-        self.assertRegex(listed["message"], "First try the procedure in AWS's guide.*No repair command is shown")
+        self.assertRegex(listed["message"], "First try AWS's procedure.*No repair command is shown")
         self.repair(self.finds("inconsistent-key", "warning", "payroll"))
         self.repair(self.finds("admins-locked", "critical", says=f"({first}), and create replacements"))
         self.do("alice", "key set-attribute --filter attr.label=payroll --name encrypt --value true")
@@ -337,8 +337,8 @@ class Rules(Case):
             for service in "user", "quorum":
                 self.approved("admin", SET_QUORUM.format(service, 2), "quorum", "admin officer1 officer2")
             self.approved("admin", delete.format(2), "user", "admin officer1")
-        self.waits("inconsistent-policy", "warning", "user", says="again to 2")
-        self.repair(self.finds("quorum-unmet", "critical", "user", says="along with the HSMs: user officer2"))
+        self.waits("inconsistent-policy", "warning", "user", says="value to 2 on all HSMs")
+        self.repair(self.finds("quorum-unmet", "critical", "user", says="of the following: user officer2"))
         self.approved("admin", delete.format(1), "user", "admin officer1")
         self.waits("quorum-unmet", "critical", "user", says="backup")
 
@@ -384,7 +384,7 @@ class Rules(Case):
             users.mfa("officer2", "admin")
         self.do("admin", SET_QUORUM.format("cluster", 3))
         self.estate.session(*[login("officer2", "Wrong-Passw0rd")] * 18, env={"LOCALHSM_GUESS": "MFA_BEFORE_PASSWORD"})
-        self.waits("locked-user", "warning", "officer2", says="officer2, and the quorum for the 'cluster' service")
+        self.waits("locked-user", "warning", "officer2", says="officer2. The quorum for the 'cluster' service")
         self.do("admin", SET_QUORUM.format("cluster", 2))
         self.repair(self.finds("locked-user", "warning", "officer2", says="must register a quorum signing key again"))
 
@@ -435,7 +435,7 @@ class Rules(Case):
         away = hsms(self.estate)[1]
         with Away(self.estate, away):
             self.estate.session(login("admin"), SECOND_ANCHOR)
-        self.finds("mtls-anchor", "warning", says=f"missing on {away}")
+        self.finds("mtls-anchor", "warning", says=f"missing from {away}")
         self.listed("mtls-anchor", "admin")
         self.estate.session(login("admin"), SECOND_ANCHOR)
         self.quiet("mtls-anchor")
@@ -469,7 +469,7 @@ class Rules(Case):
         self.localhsm("clock advance --by 1826d")
         self.assertEqual(self.estate.cli("user", "list").status, 1)
         self.waits("mtls-client", "critical", says="client certificate has expired")
-        self.waits("one-admin", "warning", says="First fix the mutual TLS")
+        self.waits("one-admin", "warning", says="rejecting mutual TLS connections")
 
     def test_mtls_client_expiry(self):
         self.on("mtls")
@@ -500,7 +500,7 @@ class Rules(Case):
         self.estate.shell("""cd "$LOCALHSM_CLIENT/etc"
             jq 'del(.clusters[].cluster | .client_cert_hsm_tls_path, .client_key_hsm_tls_path)' cloudhsm-cli.cfg >new
             mv new cloudhsm-cli.cfg""")
-        self.finds("mtls-client", "critical", says=f"locked on an HSM that the client can't currently reach ({hsm})")
+        self.finds("mtls-client", "critical", says=f"can't currently reach ({hsm}) has locked")
 
     # Consistency
 
@@ -511,8 +511,8 @@ class Rules(Case):
             self.estate.session(login("admin"), create("erin"), "user delete --username dave --role crypto-user")
             lock(self.estate, "bob")
         self.listed("inconsistent-user")
-        self.repair(self.finds("inconsistent-user", "warning", "erin", says=f"missing on {away}"))
-        self.repair(self.finds("inconsistent-user", "warning", "dave", says="deletion"))
+        self.repair(self.finds("inconsistent-user", "warning", "erin", says=f"missing from {away}"))
+        self.repair(self.finds("inconsistent-user", "warning", "dave", says="was deleted"))
         self.repair(self.finds("inconsistent-user", "warning", "bob", says="lock"))
 
     def test_inconsistent_password(self):
@@ -533,7 +533,7 @@ class Rules(Case):
         self.repair(self.finds("inconsistent-policy", "warning", "user", says=away))
         with Away(self.estate, away):
             self.do("admin", SET_QUORUM.format("user", 1))
-        self.repair(self.finds("inconsistent-policy", "warning", "user", says="again to 1"))
+        self.repair(self.finds("inconsistent-policy", "warning", "user", says="value to 1 on all HSMs"))
         self.do_away("mtls", SECOND_ANCHOR, ENFORCE)
         self.finds("inconsistent-policy", "warning", "trust-anchors")
         self.finds("inconsistent-policy", "warning", "mtls-enforcement")
@@ -558,7 +558,7 @@ class Rules(Case):
         for away, name in zip(hsms(self.estate), ("encrypt", "derive")):
             with Away(self.estate, away):
                 self.do("alice", f"key set-attribute --filter attr.label=key --name {name} --value true")
-        self.waits("inconsistent-key", "warning", says="don't show which HSM has the correct version")
+        self.waits("inconsistent-key", "warning", says="which copy of the key is correct")
 
     def test_key_unusable(self):
         self.on("hsm2m")
@@ -655,7 +655,7 @@ class Rules(Case):
         newest, *older = self.backups()
         self.localhsm(f"cloudhsmv2 delete-backup --backup-id {newest}")
         self.finds("no-backup", "warning", says=newest)
-        self.waits("no-hsm", "critical", says="First restore the newest backup")
+        self.waits("no-hsm", "critical", says="First cancel the deletion")
         for backup in older:
             self.localhsm(f"cloudhsmv2 delete-backup --backup-id {backup}")
         self.listed("no-backup")
@@ -744,7 +744,7 @@ class Rules(Case):
         self.assertEqual(check(self.estate)["counts"]["warning"], 0)
         self.on("three")
         self.do("admin", SET_QUORUM.format("user", 2))
-        self.repair(self.finds("no-quorum", "advice", says="can be lowered"))
+        self.repair(self.finds("no-quorum", "advice", says="A smaller group of admins"))
 
     def test_no_mtls_quorum(self):
         self.on("three")
@@ -823,7 +823,7 @@ class Rules(Case):
         self.do("admin", trust("wrapping"))
         self.listed("wrap-and-decrypt", "alice")
         self.waits("trusted-key", "advice", "wrapping", says="reported for this key pair")
-        self.waits("wrap-and-decrypt", "warning", says="(wrapping) and then decrypting")
+        self.waits("wrap-and-decrypt", "warning", says="(wrapping). A user can therefore")
         self.waits("trusted-unwrap", "advice", "unwrapping", says="paired with a trusted public key")
         for attribute in "decrypt", "unwrap":
             self.turn_off("unwrapping", attribute)
@@ -1192,7 +1192,7 @@ class Whole(Case):
         with recipes.Registering(self.estate) as users:
             recipes.make_user_keys(self.estate, "admin")
             users.mfa("admin", "admin")
-        finding = self.finds("one-admin", "warning", says="MFA, so enter the command in an interactive session")
+        finding = self.finds("one-admin", "warning", says="requires MFA, so enter the command in")
         line = "user create --username admin2 --role admin"
         self.assertEqual((finding["session-command"], finding["command"]), (line, f"cloudhsm-cli {line}"))
         self.assertIn(f"cloudhsm-cli {line}", self.estate.run("localhsm", "check", "--output", "csv").stdout)
@@ -1205,7 +1205,7 @@ class Whole(Case):
         self.estate.lab_command("fault", "set", "--hsm-id", hsms(self.estate)[1], "--kind", "lost-write")
         self.do("alice", "key delete --filter attr.label=old")
         os.remove(self.estate.config_path())
-        self.waits("inconsistent-key", "warning", says="a client that is configured with only this cluster")
+        self.waits("inconsistent-key", "warning", says="lists this cluster and no others")
 
     def test_users_of_each_hsm_in_lists_of_client_sdk_3(self):
         away = hsms(self.on("sdk3"))[1]

@@ -133,7 +133,7 @@ class StatusTest(LabTest):
         with self.missed_by(self.hsms[1]):
             self.estate.ask("user", "change-password", "--username", "admin", "--role", "admin", "--password",
                             "Other-passw0rd", as_user=ADMIN)
-        self.assertIn("once with each old password", self.status()["inconsistent"]["items"][0]["advice"])
+        self.assertIn("once for each old password", self.status()["inconsistent"]["items"][0]["advice"])
         self.estate.lab_command("cloudhsmv2", "delete-hsm", "--cluster-id", self.cluster, "--hsm-id", self.hsms[1])
         self.assertEqual(self.status()["clusters"][0]["health"], "one-hsm")
         self.assertIn("The cluster cannot be used.", self.page())
@@ -209,8 +209,8 @@ class StatusTest(LabTest):
         self.assertNotIn('id="twins"', self.page())
         self.estate = self.lab.estate("listed")
         self.estate.run("localhsm", "twin", "lists", "--password", PASSWORD)
-        self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.* is a twin')
-        self.assertIn("This is a twin", self.screen("--region", "eu-west-1"))
+        self.assertRegex(self.page(), r'id="twins">\s*<p>.*cluster-abcdefghijk.* is a local replica')
+        self.assertIn("This is a local replica (twin)", self.screen("--region", "eu-west-1"))
 
     def test_a_locked_user_is_named(self):
         self.estate.session(*["login --username bob --role crypto-user --password wrong-passw0rd"] * 11)

@@ -212,7 +212,7 @@ class Leniencies(LabTest):
                               ("CERTIFICATE_TIME", "localhsm clock set --time 2001-01-01")):
             with self.subTest(mistake):
                 estate, refusal = self.estate("hsm2m", "off"), f"Strict mode rejects this. {LENIENCIES[name].what}"
-                self.assertWorks(estate, f"{mistake}; p11 --list-objects; localhsm doctor | grep 'not in strict mode'")
+                self.assertWorks(estate, f"{mistake}; p11 --list-objects; localhsm doctor | grep 'strict mode is off'")
                 estate.lab_command("set", "strict", "on")
                 self.assertFails(estate, "p11 --list-objects", "CKR_")
                 self.assertIn(refusal, logs(estate))

@@ -75,10 +75,11 @@ static int read_subject(char *at, struct check_ignore *entry, struct error *err)
 	uint64_t number;
 
 	end = is_quoted ? strchr(subject + 1, *subject) : subject + strcspn(subject, BLANKS);
-	if (!end || !strchr(BLANKS, end[is_quoted]))
-		return error_raisef(err, ERR_LAB,
-		    "The resource name is missing its closing quote, or there is no space after "
-		    "that quote");
+	if (!end)
+		return error_raisef(err, ERR_LAB, "The resource name is missing its closing quote");
+	if (!strchr(BLANKS, end[is_quoted]))
+		return error_raisef(
+		    err, ERR_LAB, "Add a space after the closing quote of the resource name");
 	entry->reason = *end == '\0' ? end : end + 1 + strspn(end + 1, BLANKS "#");
 	*end = '\0';
 	entry->subject = read_cluster(subject + is_quoted, entry);

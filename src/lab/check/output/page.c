@@ -98,8 +98,8 @@ static void put_remark(struct page *page, const struct check_row *row, bool has_
 	page_say(page, "%s%s", row->rule ? row->rule : "all rules", row->subject ? " " : "");
 	say_subject(page, row, has_one_cluster && row->line == 0);
 	if (row->line > 0 && !row->is_stale)
-		page_say(page, " (you might still need this ignore file entry, because it could "
-			       "match a resource that wasn't checked)");
+		page_say(page, " (keep this entry for now, because it might match a resource that "
+			       "wasn't checked)");
 	page_say(page, ": ");
 	page_say_visible(page, row->reason ? row->reason : "");
 	page_end_block(page, PAGE_ITEM);
@@ -217,8 +217,8 @@ void check_write_page(
 {
 	static const char *const headings[] = {NULL, "Ignored findings",
 	    "Not checked because data is missing",
-	    "Not checked because localhsm has no way to get the required data",
-	    "Ignore file entries that don't match any finding"};
+	    "Not checked because localhsm can't access the required data",
+	    "Unused entries in the ignore file"};
 	const struct check_report *report = &result->report;
 	const struct check_row *found = result->rows[CHECK_FOUND];
 	enum page_tone tone = found ? tones[found->finding->severity] : PAGE_NEUTRAL;

@@ -10,9 +10,10 @@
 
 /* A quorum token expires when its user logs out, so it works only in an interactive session. */
 #define NEEDS_APPROVAL                                                                             \
-	" The operation requires quorum approval, so enter the command in an interactive session " \
-	"and add --approval."
-#define NEEDS_MFA " The login requires MFA, so enter the command in an interactive session."
+	" This operation requires quorum approval. Enter the command in a 'cloudhsm-cli "          \
+	"interactive' session, and pass the signed quorum token file with --approval."
+#define NEEDS_MFA                                                                                  \
+	" Logging in requires MFA, so enter the command in a 'cloudhsm-cli interactive' session."
 
 static bool has_blocking_fault(const struct inventory_hsm *hsm)
 {
@@ -48,15 +49,15 @@ static const char *find_obstacle(const struct checker *checker)
 	if (access_find_hidden_lock(cluster, ~access_responding_hsms(cluster)))
 		return CLEAR_FAULTS_FIRST;
 	if (cluster->client_refused_on != 0)
-		return "First fix the mutual TLS problem that is causing an HSM to reject this "
-		       "host's client.";
+		return "An HSM is rejecting mutual TLS connections from this host. Fix that "
+		       "problem first.";
 	if (must_join(cluster) && cluster->mtls_level != MTLS_NONE)
 		return "First add the cluster and a mutual TLS certificate to this host's client "
 		       "configuration.";
 	if (cluster->is_strict && (has_expired(cluster, cluster->certificate_expires) ||
 				      has_expired(cluster, cluster->ca_expires)))
-		return "A certificate has expired, so clients can't connect in strict mode. First "
-		       "turn off strict mode with 'localhsm set strict off'.";
+		return "Clients can't connect, because a certificate has expired. To make localhsm "
+		       "accept expired certificates, first run 'localhsm set strict off'.";
 	return NULL;
 }
 
@@ -97,7 +98,7 @@ void repair_prepare(struct checker *checker)
 	repair_find_helper(checker);
 	repair_choose_replacement(checker);
 	if (context->is_replacement_safe)
-		context->obstacle = "First replace the HSMs that are causing the lockout.";
+		context->obstacle = "First replace the HSMs that admins can no longer access.";
 }
 
 /* Choosing the user who runs a command */
@@ -167,17 +168,17 @@ bool repair_run_as_admin(struct checker *checker, enum quorum_service service)
 		return defer_repair(
 		    checker, "First make sure that at least one admin can log in to all HSMs.");
 	if (!approvers_suffice(&approvers))
-		return defer_repair(
-		    checker, "This change requires quorum approval, but too few admins can approve "
-			     "it. First resolve the quorum-unmet finding.");
+		return defer_repair(checker,
+		    "This change requires quorum approval, but too few admins can approve "
+		    "it. First fix the problem that the 'quorum-unmet' rule reports.");
 	if (!run_as(checker, admin, checker->repairs.any_admin_works ? "an admin" : admin->name,
 		approvers.value >= QUORUM_MIN ? quorum_service_name(service) : NULL))
 		return false;
 	for (size_t i = 0; checker->terms.approval && i < cluster->n_users; i++) {
 		if (access_invalidates_token(cluster, service, &cluster->users[i]))
 			advise(checker,
-			    " User %s must not approve the change, because some HSMs would reject "
-			    "that user's signature.",
+			    " Don't ask user %s to approve the change, because some HSMs would "
+			    "reject that user's signature.",
 			    cluster->users[i].name);
 	}
 	return true;
@@ -196,10 +197,10 @@ static const char *find_key_obstacle(const struct inventory *cluster, const stru
 
 	if (!access_can_log_in_on(owner, ROLE_CRYPTO_USER, spread->held_by) || owner->is_locked ||
 	    (owner->spread.differs && !spread->is_deleted) || repair_drops_mfa(owner))
-		return "First fix the problems that are reported for the key's owner.";
+		return "First fix the reported problems with the key owner's account.";
 	if (check_count_hsms(holders) == 1 && !cluster->client.takes_one_hsm && !spread->is_deleted)
-		return "First make sure that the key exists on at least two HSMs, because the "
-		       "client's key availability check requires two copies.";
+		return "By default, the client can use a key only if two HSMs have it. First make "
+		       "sure that this key exists on at least two HSMs.";
 	return NULL;
 }
 
@@ -211,19 +212,20 @@ bool repair_run_as_owner(struct checker *checker, const struct key_record *key, 
 	const struct approvers managers = approvers_for_key_management(cluster, key);
 
 	if (check_is_kms_user(cluster, key->owner)) {
-		advise(checker,
-		    " No repair command is shown, because only KMS knows the password for kmsuser. "
-		    "Disconnect the key store, and set a new password for kmsuser. Log in as "
-		    "kmsuser to repair the key. Then pass the new password to 'kms "
-		    "update-custom-key-store', and reconnect the key store.");
+		advise(checker, " No repair command is shown, because you must log in as kmsuser "
+				"and only KMS knows the password. Disconnect the key store, and "
+				"set a new password for kmsuser. Log in with the new password, and "
+				"make the change to the key. Then pass the new password to 'kms "
+				"update-custom-key-store', and reconnect the key store.");
 		return false;
 	}
 	if (obstacle)
 		return defer_repair(checker, obstacle);
 	if (needs_quorum && !approvers_suffice(&managers))
-		return defer_repair(
-		    checker, "This change requires quorum approval, but too few of the key's users "
-			     "can approve it. First resolve this key's key-quorum-unmet finding.");
+		return defer_repair(checker,
+		    "Changing this key requires quorum approval, but too few users can "
+		    "approve the change. First fix the problem that the "
+		    "'key-quorum-unmet' rule reports for this key.");
 	return repair_run_as_user(checker, owner,
 	    needs_quorum && managers.value >= QUORUM_MIN
 		? quorum_service_name(QUORUM_KEY_MANAGEMENT)

@@ -79,16 +79,16 @@ static const char *find_blocker(const struct inventory *cluster)
 	if (cluster_state_is_migrating(cluster->state))
 		return AWAIT_MIGRATION;
 	if (needs_backup && backups->deleted.created > backups->own.created)
-		return "First restore the newest backup with restore-backup, because it is "
-		       "scheduled for deletion. Otherwise, the new HSM won't receive the keys in "
-		       "that backup. " NEXT_CHECK;
+		return "The newest backup is scheduled for deletion, so a new HSM wouldn't receive "
+		       "the keys in that backup. First cancel the deletion by calling "
+		       "restore-backup. " NEXT_CHECK;
 	if (needs_backup && backups->own.backup_id[0] == '\0' &&
 	    backups->source.backup_id[0] == '\0')
-		return "You can't add an HSM now, because there is no backup to initialize it "
-		       "from.";
+		return "You can't add an HSM now, because the cluster has no backup to load onto "
+		       "the new HSM.";
 	if (check_hsms_disagree(cluster))
-		return "First fix the inconsistencies between the HSMs, or the new HSM might be "
-		       "cloned from an outdated HSM. " NEXT_CHECK;
+		return "First fix the inconsistencies between the existing HSMs. Otherwise, the "
+		       "new HSM might start with out-of-date users or keys. " NEXT_CHECK;
 	return NULL;
 }
 
@@ -127,8 +127,8 @@ static bool has_quota(struct checker *checker)
 		    COUNTED(quotas->per_cluster, "HSM"));
 	else if (fits)
 		advise(checker,
-		    " No repair command is shown, because the repair commands for other clusters "
-		    "already add enough HSMs to reach this Region's quota of %zu %s.",
+		    " No repair command is shown, because this Region has a quota of %zu %s. The "
+		    "HSMs that this report recommends for other clusters would use up that quota.",
 		    COUNTED(quotas->per_region, "HSM"));
 	else if (cluster->is_from_lists)
 		advise(checker,
@@ -267,8 +267,8 @@ static void assess_policies(
 								   cluster->last_quorum[service];
 		if (!survives && count_item(effects))
 			bytes_append_format(&effects->text,
-			    " If you delete those HSMs now, the quorum value for the '%s' service "
-			    "will revert to an older setting.",
+			    " If you delete those HSMs now, you will lose the latest change to the "
+			    "quorum value for the '%s' service.",
 			    quorum_service_name(service));
 	}
 	for (size_t i = 0; i < cluster->n_anchors; i++) {
@@ -497,14 +497,14 @@ static void advise_for_lists(struct checker *checker)
 		return;
 	}
 	advise(checker,
-	    "First try the procedure in AWS's guide \"Client SDK 5 user contains inconsistent "
-	    "values\". In that procedure, you log in as the affected admin and repeat the repair "
-	    "until 'user list' shows no inconsistencies. The procedure might not work for an admin "
-	    "who is locked or missing on some HSMs. This hasn't been confirmed on AWS (see the "
-	    "assumptions PARTIAL_LOCK and SELF_REPAIR in localhsm-fidelity(7)). If the procedure "
-	    "fails, use the audit logs to identify the outdated HSMs, and replace them. No repair "
-	    "command is shown, because those HSMs might have the only copy of an inconsistent user "
-	    "or key.");
+	    "First try AWS's procedure for repairing inconsistent users (AWS CloudHSM User Guide, "
+	    "\"Client SDK 5 user contains inconsistent values\"). Log in as the affected admin, "
+	    "and repeat the procedure until 'user list' shows no inconsistencies. The procedure "
+	    "might fail if some HSMs have locked the admin's account or don't have the account. "
+	    "How AWS behaves in those cases is unconfirmed. For details, search for PARTIAL_LOCK "
+	    "and SELF_REPAIR in the localhsm-fidelity(7) man page. If the procedure fails, use the "
+	    "audit logs to find the HSMs that are out of sync, and replace them. No repair command "
+	    "is shown, because replacing an HSM could destroy the only copy of a user or key.");
 }
 
 void repair_by_replacement(struct checker *checker)
@@ -520,32 +520,32 @@ void repair_by_replacement(struct checker *checker)
 	}
 	if (to_replace == 0) {
 		checker->needs_restore = true;
-		advise(
-		    checker, EARLIER_BACKUP " In localhsm, you can also load an earlier snapshot.");
+		advise(checker, EARLIER_BACKUP " If you saved a localhsm snapshot before the "
+					       "lockout, you can load that snapshot instead.");
 		return;
 	}
 	impact = assess_impact(cluster, survivors);
 	advise(checker,
-	    "The other HSMs still work. Delete the HSMs that are causing the problem (%s), and "
-	    "create replacements only after the deletion has finished.",
+	    "The other HSMs still work. Delete the affected HSMs (%s), and create replacements "
+	    "only after the deletion has finished.",
 	    checker_hsm_names(checker, to_replace));
 	advise_names(
 	    checker, "If you delete those HSMs now, you will lose the following:", &impact.losses);
 	advise(checker, "%s", bytes_text(&impact.effects.text));
 	if (impact.effects.count > NAMES_MAX)
 		advise(checker,
-		    " Deleting those HSMs would also cause %zu more %s, not listed here.",
+		    " This list omits %zu other %s that deleting those HSMs would cause.",
 		    COUNTED(impact.effects.count - NAMES_MAX, "problem"));
 	advise_names(checker,
-	    "Those HSMs missed the deletion of the following users or keys, which will be removed "
-	    "along with the HSMs:",
+	    "Some users or keys were already deleted from the other HSMs. Deleting the affected "
+	    "HSMs removes the last copies of the following:",
 	    &impact.leftovers);
 	if (count_losses(&impact) + impact.leftovers.count == 0)
 		advise(checker, " No users or keys will be lost.");
 	if (check_count_hsms(survivors) < HSMS_FOR_KEYS && cluster->n_keys > 0)
-		advise(checker, " Only one HSM will remain until a replacement is ACTIVE. During "
-				"that time, clients can't use any key, because their key "
-				"availability check requires two HSMs by default.");
+		advise(checker,
+		    " Only one HSM will remain until a replacement is ACTIVE. During that time, "
+		    "clients can't use any keys, because they require two HSMs by default.");
 	if (checker->repairs.is_replacement_safe)
 		replace_hsms(checker, to_replace);
 	else if (count_losses(&impact) > 0)
@@ -555,7 +555,8 @@ void repair_by_replacement(struct checker *checker)
 		advise(checker, " No repair command is shown, because the replacements would "
 				"exceed the HSM quota. Raise the quota first.");
 	else
-		advise(checker, " No repair command is shown until the other problems with the "
-				"HSMs are fixed.");
+		advise(checker,
+		    " No repair command is shown, because it isn't safe to replace HSMs yet. First "
+		    "fix the other problems that are reported for this cluster.");
 	impact_done(checker, &impact);
 }

@@ -15,8 +15,8 @@
 #define PASSWORD " \"$password\""
 
 #define BY_HAND                                                                                    \
-	"Then disconnect the key store, set a new password for kmsuser on all HSMs, pass the "     \
-	"password to 'kms update-custom-key-store', and connect the key store again."
+	"Then disconnect the key store, and set a new password for kmsuser on all HSMs. Finally, " \
+	"pass the new password to 'kms update-custom-key-store', and reconnect the key store."
 
 bool check_is_kms_user(const struct inventory *cluster, const char *username)
 {
@@ -76,12 +76,12 @@ static const char *find_blocker(const struct checker *checker, const struct inve
 		return "KMS requires kmsuser to be a crypto user without MFA. First correct that "
 		       "user's role or MFA setting.";
 	if (user && user->spread.is_deleted)
-		return "User kmsuser was deleted, but some HSMs missed the deletion. To keep using "
-		       "the key store, first re-create the user.";
+		return "User kmsuser was deleted from some HSMs, but still exists on others. To "
+		       "keep using the key store, first re-create the user.";
 	if (user && user->quorum_on != 0 && user->is_inconsistent)
-		return "User kmsuser has a quorum signing key and is inconsistent across HSMs. "
-		       "First make sure that the same signing key is registered for this user on "
-		       "every HSM.";
+		return "The kmsuser account differs between HSMs. A new password won't fix a "
+		       "difference in the account's quorum signing key. First make sure that the "
+		       "same signing key is registered for this user on every HSM.";
 	if (strcmp(state, "CONNECTED") != 0 && strcmp(state, "FAILED") != 0 &&
 	    strcmp(state, "DISCONNECTED") != 0)
 		return "First wait for the key store to finish connecting or disconnecting.";

@@ -35,9 +35,9 @@ static void advise_unmodifiable(struct checker *checker, const struct spread *sp
 	const uint64_t outdated = spread->newest_on != 0 ? spread->held_by & ~spread->newest_on : 0;
 
 	advise(checker,
-	    "There is no safe repair, because the key is not modifiable on some HSMs. Replacing %s "
-	    "would remove the inconsistency, but would also destroy any users and keys that exist "
-	    "only on the replaced HSMs.",
+	    "The key can't be repaired, because its 'modifiable' attribute is false on some HSMs. "
+	    "You can remove the inconsistency by replacing %s. However, any users and keys that "
+	    "exist only on the replaced HSMs would be lost.",
 	    checker_hsm_names(checker, spread->is_deleted ? spread->held_by : outdated));
 }
 
@@ -50,7 +50,8 @@ static bool is_used_by_kms(struct checker *checker, const struct key_record *key
 	    cluster->n_kms_keys, sizeof(*cluster->kms_keys), compare_references);
 
 	if (user)
-		advise(checker, " There is no safe repair, because KMS key %s depends on this key.",
+		advise(checker,
+		    " Don't delete the remaining copies, because KMS key %s depends on this key.",
 		    user->id);
 	return user != NULL;
 }
@@ -74,7 +75,7 @@ static void finish_deletion(
 		advise_unmodifiable(checker, spread);
 		return;
 	}
-	advise(checker, "Key %s was deleted, but some HSMs missed the deletion.",
+	advise(checker, "Key %s was deleted from some HSMs, but still exists on others.",
 	    checker_key_name(checker, key));
 	if (is_used_by_kms(checker, key))
 		return;
@@ -86,18 +87,18 @@ static void finish_deletion(
 	if (is_only_copy &&
 	    (needs_session || cluster->client_has_others || !cluster->client.is_known)) {
 		advise(checker,
-		    " To do that, log in as user %s from a client that is configured with only "
-		    "this cluster. Before you log in, run 'configure-cli "
-		    "--disable-key-availability-check' on that client, because only one HSM still "
-		    "has the key.",
+		    " Use a client whose configuration lists this cluster and no others. Only one "
+		    "HSM still has the key, so run 'configure-cli "
+		    "--disable-key-availability-check' on that client. Then log in as user %s to "
+		    "delete the key.",
 		    key->owner);
 		return;
 	}
 	if (!repair_run_as_owner(checker, key, is_protected))
 		return;
 	if (owner && owner->spread.missing_on != 0)
-		advise(checker, " The login can fail if the client first tries an HSM on which the "
-				"key's owner is missing. If that happens, run the command again.");
+		advise(checker, " Some HSMs don't have the key owner's account, so logging in "
+				"might fail. If the login fails, run the command again.");
 	if (is_only_copy)
 		steps_add(&checker->command, "configure-cli", "--disable-key-availability-check");
 	if (is_protected)
@@ -132,11 +133,11 @@ static void await_copy(
 
 	if (user) {
 		advise(checker,
-		    "First repair user %s, who is missing on some HSMs. The cluster will then copy "
-		    "the key automatically.",
+		    "The account for user %s is missing from some HSMs. Fix that account first. "
+		    "The cluster will then copy the key automatically.",
 		    user);
 	} else if (state != CLUSTER_ACTIVE && state != CLUSTER_DEGRADED) {
-		advise(checker, "The cluster will copy the key to the other HSMs when it returns "
+		advise(checker, "The key will be copied to the other HSMs when the cluster returns "
 				"to the ACTIVE state.");
 	} else {
 		advise(checker, "The cluster will copy the key to the other HSMs within 5 minutes. "
@@ -163,8 +164,9 @@ static void set_attribute(struct checker *checker, const struct key_record *key,
 	}
 	checker->pool->failed |= bytes_failed(&value);
 	if (checker->terms.needs_session && !quoted_is_printable(bytes_text(&value)))
-		advise(checker, " The key's label has characters that you can't type in an "
-				"interactive session, so choose a different label.");
+		advise(checker,
+		    " The key's label has characters that you can't type in an interactive "
+		    "session. Rename the key with 'key set-attribute' instead.");
 	else
 		repair_add_key_step(
 		    checker, key, key_attribute_name(attribute), bytes_text(&value));
@@ -202,8 +204,8 @@ static void set_shares(
 			continue;
 		if (key->manage_quorum >= QUORUM_MIN)
 			advise(checker,
-			    " User %s must not approve the change, because some HSMs would reject "
-			    "that user's signature.",
+			    " Don't ask user %s to approve the change, because some HSMs would "
+			    "reject that user's signature.",
 			    share->user);
 		step_cli(checker, "key", are_shared ? "share" : "unshare", "--filter", filter,
 		    "--username", share->user, "--role", user_role_name(ROLE_CRYPTO_USER));
@@ -278,26 +280,30 @@ static bool can_make_consistent(
 	const char *user = find_missing_user(checker->cluster, key, spread->held_by);
 
 	if (user)
-		advise(checker, "First repair user %s, who is missing on some HSMs. " NEXT_CHECK,
+		advise(checker,
+		    "The account for user %s is missing from some HSMs. Fix that account "
+		    "first. " NEXT_CHECK,
 		    user);
 	else if (attributes == 0 && shares == 0)
-		advise(checker, "There is no safe repair, because this key reference identifies "
-				"different keys on different HSMs. Either delete the key, or "
-				"replace the HSM that has the wrong key.");
+		advise(checker,
+		    "No repair command is shown, because the HSMs store different keys under the "
+		    "same key reference. If you need one of these keys, replace the HSMs that have "
+		    "a different key. If you need none of the keys, delete them.");
 	else if ((attributes & ~ATTRIBUTE(MODIFIABLE)) &&
 		 is_false_on_any_hsm(key, spread, ATTR_MODIFIABLE))
 		advise_unmodifiable(checker, spread);
 	else if (choices > 0 && (spread->newest_on == 0 || is_model_behind))
 		advise(checker,
-		    "No repair command is shown, because the audit logs don't show which HSM has "
-		    "the correct version. Ask user %s to run 'key list --verbose' and set each "
-		    "inconsistent value again.",
+		    "No repair command is shown, because the audit logs don't reveal which copy of "
+		    "the key is correct. Ask user %s to find the inconsistent attributes with 'key "
+		    "list --verbose'. That user must then set each of those attributes to its "
+		    "intended value.",
 		    key->owner);
 	else if (breaks_quorum(checker->cluster, key, model))
-		advise(checker,
-		    "The key was unshared from a user, but some HSMs missed the change. No repair "
-		    "command is shown, because the key's quorum still depends on that user. First "
-		    "share the key with another user who can approve quorum requests.");
+		advise(checker, "A user's access to the key was removed on some HSMs, but not on "
+				"others. No repair command is shown, because the key's quorum "
+				"can't be met without that user's approval. First share the key "
+				"with another user who can approve quorum requests.");
 	else
 		return true;
 	return false;
@@ -322,8 +328,8 @@ static int make_consistent(struct checker *checker, const struct key_record *key
 	if (rc != 0)
 		return rc;
 	advise(checker,
-	    "Some HSMs missed a change to the key. Repeat the change so that the key on every HSM "
-	    "matches the copy on HSM %s.",
+	    "A change to the key was applied to some HSMs, but not to others. Update the key so "
+	    "that every copy matches the copy on HSM %s.",
 	    cluster->hsms[hsm].hsm_id);
 	repeat_changes(checker, key, &model.view, UINT64_C(1) << hsm);
 	key_object_done(&model);

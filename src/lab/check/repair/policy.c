@@ -62,14 +62,16 @@ static const char *find_blocker(const struct checker *checker, enum quorum_servi
 	if (value >= QUORUM_MIN && (count_admins_on_all(cluster) < value ||
 				       (then.ready_after_repairs < value &&
 					   (approvers_suffice(&now) || !approvers_suffice(&then)))))
-		return "No repair command is shown until enough admins have registered a signing "
-		       "key on all HSMs.";
+		return "No repair command is shown, because too few admins could approve "
+		       "operations with that quorum value. First ask more admins to register a "
+		       "signing key.";
 	if (cluster->is_strict && !respects_quorum_order(cluster, service))
-		return "No repair command is shown, because the quorum value for the 'user' "
-		       "service can't exceed the value for the 'quorum' service.";
+		return "No repair command is shown, because AWS would reject that quorum value. "
+		       "Managing users can't require more approvals than changing quorum values "
+		       "does.";
 	if (service == QUORUM_USER && value < QUORUM_MIN && repair_may_change_users(checker) &&
 	    access_can_manage_users(cluster, cluster->serving))
-		return "First fix the problems that are reported for users. " NEXT_CHECK;
+		return "First fix the reported problems with user accounts. " NEXT_CHECK;
 	return NULL;
 }
 
@@ -102,13 +104,13 @@ void repair_quorum_value(struct checker *checker, enum quorum_service service)
 		advise(checker, "Set the quorum value again while all HSMs are reachable.");
 	else
 		advise(checker,
-		    "Set the quorum value again to %s, which is the value that was set most "
-		    "recently.",
+		    "Set the quorum value to %s on all HSMs, because that is the most recent "
+		    "setting.",
 		    value);
 	if (blocker)
 		advise(checker, " %s", blocker);
 	else if (choose_service(checker) != service)
-		advise(checker, " First repair the quorum value for the '%s' service. " NEXT_CHECK,
+		advise(checker, " First correct the quorum value for the '%s' service. " NEXT_CHECK,
 		    quorum_service_name(choose_service(checker)));
 	else if (repair_run_as_admin(checker, QUORUM_QUORUM))
 		step_cli(checker, "quorum", "token-sign", "set-quorum-value", "--service",

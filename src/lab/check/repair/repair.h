@@ -12,8 +12,8 @@
 
 #define NEXT_CHECK "Then run 'localhsm check' again to see the next step."
 #define ASK_THE_HSMS                                                                               \
-	"An inventory doesn't show which HSM has the correct version. Repeat the most recent "     \
-	"change while all HSMs are reachable."
+	"The inventory can't show which HSMs are up to date. Repeat the most recent change while " \
+	"all HSMs are reachable."
 #define EARLIER_BACKUP                                                                             \
 	"AWS can't restore your access. To recover, create a new cluster from a backup that was "  \
 	"made before the lockout."

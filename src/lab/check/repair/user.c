@@ -24,14 +24,15 @@ static bool is_needed_for_quorum(struct checker *checker, const struct inventory
 	if (service)
 		advise(checker,
 		    " No repair command is shown, because the repair would remove the signing key "
-		    "of user %s, and the quorum for the '%s' service depends on that user. First "
-		    "have another admin register a signing key.",
+		    "of user %s. The quorum for the '%s' service can't be met without that user's "
+		    "approval. First ask another admin to register a signing key.",
 		    user->name, service);
 	else
 		advise(checker,
 		    " No repair command is shown, because the repair would remove the signing key "
-		    "of user %s, and the quorum for key %s depends on that user. First share the "
-		    "key with another user who has registered a signing key.",
+		    "of user %s. The quorum for key %s can't be met without that user's approval. "
+		    "First add an approver by sharing the quorum-protected key with another user. "
+		    "That user must have registered a signing key.",
 		    user->name, checker_key_name(checker, key));
 	return true;
 }
@@ -107,15 +108,15 @@ static void repair_by_helper(struct checker *checker, const struct inventory_use
 
 	if (helper->is_locked)
 		advise(checker,
-		    "Admin %s can unlock user %s. However, admin %s is locked on other HSMs, and "
-		    "can log in only while you make those HSMs unreachable with 'localhsm fault "
-		    "set'.",
+		    "Admin %s can unlock user %s. However, some HSMs have locked the account of "
+		    "admin %s. To let that admin log in, temporarily disconnect those HSMs with "
+		    "'localhsm fault set'.",
 		    helper->name, user->name, helper->name);
 	else
 		advise(checker,
-		    "Admin %s can create user %s on the HSMs where that user is missing. The login "
-		    "can fail if the client first tries an HSM that doesn't have the admin's "
-		    "account. If that happens, run the command again.",
+		    "Admin %s can create user %s on the HSMs that don't have that user. Logging in "
+		    "might fail if some HSMs don't have the admin's own account. If the login "
+		    "fails, run the command again.",
 		    helper->name, user->name);
 	advise(
 	    checker, " When you are prompted, enter the current password for user %s.", user->name);
@@ -148,14 +149,17 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 {
 	const struct key_record *key = find_own_key(checker->cluster, user);
 
-	advise(checker, "User %s was deleted, but some HSMs missed the deletion.", user->name);
+	advise(
+	    checker, "User %s was deleted from some HSMs, but still exists on others.", user->name);
 	if (key) {
 		advise(checker, " On those HSMs, the user still owns key %s.",
 		    checker_key_name(checker, key));
-		advise(checker, check_key_spread(checker->cluster, key)->is_deleted
-				    ? " First finish deleting that key. " NEXT_CHECK
-				    : " If you need the user's keys, create the user again. "
-				      "Otherwise, ask the user to delete the keys.");
+		advise(checker,
+		    check_key_spread(checker->cluster, key)->is_deleted
+			? " That key was already deleted from the other HSMs, so delete its "
+			  "remaining copies first. " NEXT_CHECK
+			: " If you need the user's keys, create the user again. If you don't need "
+			  "the keys, log in to the user's remaining account and delete them.");
 		return;
 	}
 	advise(checker, " Delete the user again.");
@@ -166,16 +170,17 @@ static void finish_deletion(struct checker *checker, const struct inventory_user
 static void repair_missing(struct checker *checker, const struct inventory_user *user)
 {
 	if (checker->cluster->is_from_lists) {
-		advise(checker, "An inventory doesn't show whether this user was only partially "
-				"created or only partially deleted. As an admin, run 'user create' "
-				"again to keep the user, or 'user delete' to remove the user.");
+		advise(checker, "The inventory can't show whether someone meant to create this "
+				"user or to delete it. To keep the user, run 'user create' again "
+				"as an admin. To remove the user, run 'user delete' instead.");
 		return;
 	}
 	if (user->spread.is_deleted) {
 		finish_deletion(checker, user);
 		return;
 	}
-	advise(checker, "Create the user again, using the user's current password.");
+	advise(checker, "Run 'user create' again to add the account to the HSMs that don't have "
+			"it. Enter the same password that the account has on the other HSMs.");
 	if (!repair_run_as_admin(checker, QUORUM_USER))
 		return;
 	step_user(checker, "create", user);
@@ -208,10 +213,12 @@ static void step_password(struct checker *checker, const struct inventory_user *
 static void repair_own_password(struct checker *checker, const struct inventory_user *user)
 {
 	advise(checker,
-	    "Set the password for user %s again so that it is the same on all HSMs. If the HSMs "
-	    "have different passwords, run the command several times. Log in once with each old "
-	    "password, and then once more with the new password. Set the same new password each "
-	    "time. Each rejected login counts toward locking the account.",
+	    "Set the password for user %s again so that it is the same on all HSMs. If the user's "
+	    "password differs between HSMs, each run of the command updates only the HSMs that "
+	    "accept your login. Run the command once for each old password, and use that old "
+	    "password to log in. Then run the command one last time, logging in with the new "
+	    "password. Set the same new password each time. Each rejected login counts toward "
+	    "locking the account.",
 	    user->name);
 	if (repair_drops_quorum(user) && is_needed_for_quorum(checker, user))
 		return;
@@ -227,11 +234,12 @@ static void repair_password(struct checker *checker, const struct inventory_user
 		advise(checker, "Set a new password to unlock user %s.", user->name);
 	else
 		advise(checker,
-		    "Set the password for user %s again, because some HSMs missed the last change.",
+		    "Set the password for user %s again, because the last change to the account "
+		    "didn't reach all HSMs.",
 		    user->name);
 	if (drops_quorum && user->mfa_on != 0 && !repair_drops_mfa(user))
-		advise(checker,
-		    " MFA remains enabled, but the user must register a quorum signing key again.");
+		advise(checker, " After the password change, the user must register a quorum "
+				"signing key again. MFA remains enabled for the user.");
 	if (user->mfa_on != 0 && checker->cluster->is_from_lists)
 		advise(checker, " If AWS rejects the change, turn off MFA for the user first, as "
 				"the AWS CloudHSM User Guide describes.");
@@ -259,14 +267,14 @@ static void repair_present(struct checker *checker, const struct inventory_user 
 		repair_own_password(checker, user);
 	else if (has_inconsistent_mfa(user))
 		advise(checker,
-		    "As an admin, run 'user change-mfa token-sign' again for user %s. The user "
-		    "must sign the new MFA tokens.",
+		    "As an admin, run 'user change-mfa token-sign' again for user %s. That command "
+		    "writes a token file, which the user must sign with their MFA private key.",
 		    user->name);
 	else if (needs_password)
 		repair_password(checker, user);
 	else if (inventory_is_partly_listed(cluster))
 		advise(checker,
-		    "Every user appears inconsistent to a client that can't reach all HSMs. Make "
+		    "If a client can't reach all HSMs, it reports every user as inconsistent. Make "
 		    "sure that all HSMs are reachable, and then collect the inventory again.");
 	else
 		advise(checker,
@@ -280,9 +288,9 @@ static void write_repair(struct checker *checker, const struct inventory_user *u
 	const struct inventory *cluster = checker->cluster;
 
 	if (user->spread.held_by & ~(user->admin_on | user->crypto_user_on) & ~LISTED_HSMS)
-		advise(checker,
-		    "One HSM wasn't updated when the cluster was activated. Delete that HSM before "
-		    "you add another one, because a new HSM might be cloned from it.");
+		advise(checker, "When the cluster was activated, one HSM didn't receive the "
+				"admin's new password. Delete that HSM before you add another one, "
+				"because a new HSM might be cloned from it.");
 	else if (user->role == ROLE_INCONSISTENT)
 		advise(checker, "Delete the account that has the wrong role, and then create the "
 				"user again with the correct role.");

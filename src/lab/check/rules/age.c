@@ -77,12 +77,13 @@ static void examine_certificate(struct checker *checker, const char *what, int64
 		return;
 	if (checker->cluster->is_strict && expires <= checker->cluster->now) {
 		checker->severity = SEVERITY_CRITICAL;
-		say(checker, " Clients can't connect, because localhsm's strict mode is on, and "
-			     "strict mode rejects expired certificates.");
+		say(checker, " Clients can't connect, because localhsm is in strict mode and "
+			     "rejects expired certificates.");
 	}
 	advise(checker,
-	    "You can't replace a cluster's certificate, and clones inherit it. Migrate the keys to "
-	    "a new cluster that is not a clone. Run 'localhsm plan' to see the steps.");
+	    "You can't replace a cluster's certificate. A cluster that you restore from a "
+	    "backup has the same certificate as the original. Create a new, empty cluster "
+	    "instead, and migrate your keys to it. Run 'localhsm plan' to see the steps.");
 }
 
 void rule_certificate_expiry(struct checker *checker)
@@ -93,8 +94,8 @@ void rule_certificate_expiry(struct checker *checker)
 		return;
 	examine_certificate(checker, "The cluster certificate", cluster->certificate_expires);
 	if (cluster->is_from_lists)
-		checker_note_limit(checker, "An inventory doesn't include the certificates of the "
-					    "CA that signed the cluster certificate.");
+		checker_note_limit(
+		    checker, "The inventory doesn't include the cluster's CA certificates.");
 	else
 		examine_certificate(checker,
 		    "A root or intermediate certificate of the cluster's CA", cluster->ca_expires);

@@ -105,19 +105,19 @@ void rule_duplicates(struct checker *checker)
 		finding_begin_key(checker, key);
 		if (duplicates[i].user[0] != '\0')
 			say(checker,
-			    "User %s has access to %zu %s keys with the same '%s' attribute, so a "
+			    "User %s has access to %zu %s keys that have the same '%s' value, so a "
 			    "search might return the wrong key.",
 			    duplicates[i].user, duplicates[i].count,
 			    key->class == KEY_CLASS_SECRET ? "secret" : "private",
 			    key_attribute_name(attribute));
 		else
 			say(checker,
-			    "All users have access to %zu public keys with the same '%s' "
-			    "attribute, so a search might return the wrong key.",
+			    "All users have access to %zu public keys that have the same '%s' "
+			    "value, so a search might return the wrong key.",
 			    duplicates[i].count, key_attribute_name(attribute));
 		advise(checker,
-		    "Decide which key your applications need, and ask the owners of the other keys "
-		    "to change the '%s' attribute of those keys.",
+		    "Decide which of these keys your applications need. Then give each of the "
+		    "other keys a unique '%s' value. Only a key's owner can make that change.",
 		    key_attribute_name(attribute));
 	}
 	checker_note_unknown_keys(checker, unknown);

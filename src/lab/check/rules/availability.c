@@ -27,10 +27,11 @@ static void repair_fault(struct checker *checker, uint64_t hsms, enum fault_kind
 	advise(checker, "Clear the injected fault.");
 	if (locked) {
 		advise(checker,
-		    " No repair command is shown, because user %s is locked on an unreachable HSM "
-		    "(%s). After you run 'localhsm fault clear', the client will reach that HSM "
-		    "again, so that user won't be able to log in. " NEXT_CHECK,
-		    locked->name, checker_hsm_names(checker, locked->locked_on));
+		    " No repair command is shown, because clearing the fault would lock out a "
+		    "user. An unreachable HSM (%s) has locked the account of user %s. A user can't "
+		    "log in if any reachable HSM has locked the account. When you are ready to "
+		    "unlock that user, run 'localhsm fault clear'. " NEXT_CHECK,
+		    checker_hsm_names(checker, locked->locked_on), locked->name);
 		return;
 	}
 	for (; hsms != 0; hsms &= hsms - 1)
@@ -110,12 +111,12 @@ static void examine_fault(
 	finding_begin(checker, hsm->hsm_id);
 	if (never_ends)
 		checker->severity = SEVERITY_CRITICAL;
-	say(checker, "The '%s' fault is set on HSM %s.", fault_kind_name(kind), hsm->hsm_id);
+	say(checker, "The '%s' fault was injected into HSM %s.", fault_kind_name(kind),
+	    hsm->hsm_id);
 	if (never_ends)
-		say(checker, " The HSM will keep failing requests until you clear the fault.");
+		say(checker, " Requests to the HSM will keep failing until you clear the fault.");
 	if (kind == FAULT_TAMPER) {
-		advise(checker,
-		    "The HSM has erased its contents and is being replaced automatically. ");
+		advise(checker, "The HSM was zeroized and is being replaced automatically. ");
 		repair_by_waiting(checker);
 		return;
 	}
@@ -127,8 +128,8 @@ static void examine_listed_hsms(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const size_t active = check_count_hsms(inventory_hsms(cluster, HSM_ACTIVE));
 
-	checker_note_limit(checker,
-	    "An inventory doesn't show whether an HSM is slow, rejects changes, or loses changes.");
+	checker_note_limit(
+	    checker, "The inventory can't show whether an HSM is slow or fails to save changes.");
 	if (inventory_is_partly_listed(cluster)) {
 		finding_begin(checker, NULL);
 		say(checker,
@@ -211,20 +212,21 @@ void rule_key_availability(struct checker *checker)
 		return;
 	if (cluster->is_from_lists) {
 		checker_note_limit(checker,
-		    "With only one HSM, a client can't use any key unless its key availability "
-		    "check is disabled. An inventory doesn't show that client setting.");
+		    "Only one HSM is available. Clients must disable the key availability check to "
+		    "use keys on a single HSM. The inventory can't show that client setting.");
 		return;
 	}
 	if (!cluster->client.is_known) {
-		checker_note_limit(
-		    checker, "With only one HSM, a client can't use any key unless its key "
-			     "availability check is disabled. That client setting wasn't verified, "
-			     "because the cluster isn't in this host's client configuration.");
+		checker_note_limit(checker,
+		    "Only one HSM is available. Clients must disable the key availability "
+		    "check to use keys on a single HSM. That setting wasn't verified, "
+		    "because the cluster isn't in this host's client configuration.");
 		return;
 	}
 	finding_begin(checker, NULL);
-	say(checker, "Only one HSM is reachable, but this host's client requires two because its "
-		     "key availability check is enabled. The client can't create or use keys.");
+	say(checker,
+	    "Only one HSM is reachable, so the client on this host can't create or use keys. The "
+	    "client requires two HSMs unless you disable the key availability check.");
 	if (check_count_hsms(active) >= HSMS_FOR_KEYS)
 		repair_unreachable(checker);
 	else

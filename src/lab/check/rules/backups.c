@@ -46,7 +46,8 @@ static void report_deletion(struct checker *checker)
 {
 	const struct listed_backup *deleted = &checker->cluster->backups.deleted;
 
-	say(checker, " Its newest backup, %s, is scheduled for deletion.", deleted->backup_id);
+	say(checker, " The cluster's newest backup, %s, is scheduled for deletion.",
+	    deleted->backup_id);
 	advise(checker, "Restore the backup before AWS deletes it permanently.");
 	step_api(checker, "cloudhsmv2", "restore-backup", "--backup-id", deleted->backup_id);
 }
@@ -72,12 +73,11 @@ static void examine_without_hsms(struct checker *checker)
 		checker->severity = SEVERITY_CRITICAL;
 	say(checker, has_backup
 			 ? "The cluster has no HSM, so its users and keys exist only in backups."
-			 : "The cluster has no HSM, and no usable backup to restore its users and "
-			   "keys from.");
+			 : "The cluster has neither an HSM nor a usable backup.");
 	if (loses_newest) {
 		report_deletion(checker);
 	} else if (loses_source) {
-		say(checker, " The backup that the cluster was created from expires on %s.",
+		say(checker, " The cluster's source backup expires on %s.",
 		    day_of(backups->source_expires, date));
 		advise(checker, "Add an HSM before the backup expires.");
 	} else if (exists(&backups->copy)) {
@@ -173,8 +173,8 @@ void rule_backup_copy(struct checker *checker)
 		return;
 	if (cluster->is_from_lists) {
 		checker_note_missing(checker, "backup-copies",
-		    "The inventory doesn't show any backup copies, but a copy might exist in a "
-		    "Region that the inventory doesn't cover.");
+		    "The inventory doesn't show a backup in any other Region. However, a backup "
+		    "might exist in a Region that the inventory doesn't cover.");
 		return;
 	}
 	finding_begin(checker, NULL);

@@ -4,10 +4,10 @@
  */
 #include "lab/check/repair/repair.h"
 
-static void say_missing(struct checker *checker, const struct spread *spread)
+static void say_missing(struct checker *checker, const char *noun, const struct spread *spread)
 {
 	if (spread->missing_on != 0)
-		say(checker, " It is missing on %s.",
+		say(checker, " The %s is missing from %s.", noun,
 		    checker_hsm_names(checker, spread->missing_on));
 }
 
@@ -46,10 +46,12 @@ void rule_inconsistent_user(struct checker *checker)
 		if (user->role == ROLE_INCONSISTENT)
 			say(checker, "User %s has different roles on different HSMs.", user->name);
 		else if (user->lock_differs)
-			say(checker, "User %s is locked on only some HSMs.", user->name);
+			say(checker,
+			    "Some HSMs have locked the account of user %s, but others haven't.",
+			    user->name);
 		else
 			say(checker, "The account for user %s differs between HSMs.", user->name);
-		say_missing(checker, &user->spread);
+		say_missing(checker, "account", &user->spread);
 		repair_user(checker, user);
 	}
 }
@@ -60,7 +62,7 @@ void rule_inconsistent_password(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->has_contents)
 		checker_note_limit(checker,
-		    "An inventory doesn't show whether passwords are the same on all HSMs.");
+		    "The inventory can't show whether passwords are the same on all HSMs.");
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct inventory_user *user = &cluster->users[i];
 
@@ -68,7 +70,7 @@ void rule_inconsistent_password(struct checker *checker)
 			continue;
 		finding_begin(checker, user->name);
 		say(checker,
-		    "Some HSMs missed a password change for user %s, so logins might fail.",
+		    "A password change for user %s didn't reach all HSMs, so logins might fail.",
 		    user->name);
 		repair_user(checker, user);
 	}
@@ -94,7 +96,7 @@ void rule_inconsistent_policy(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->has_contents)
 		checker_note_limit(checker,
-		    "An inventory doesn't show whether quorum values are the same on all HSMs.");
+		    "The inventory can't show whether quorum values are the same on all HSMs.");
 	for (unsigned service = 0; service < QUORUM_VALUES; service++)
 		examine_quorum_value(checker, (enum quorum_service)service);
 	for (size_t i = 0; i < cluster->n_anchors; i++)
@@ -108,7 +110,7 @@ void rule_inconsistent_policy(struct checker *checker)
 	}
 	if (cluster->mtls_level == MTLS_INCONSISTENT) {
 		finding_begin(checker, "mtls-enforcement");
-		say(checker, "Mutual TLS is enforced only on %s.",
+		say(checker, "Mutual TLS is enforced on %s, but not on the other HSMs.",
 		    checker_hsm_names(checker, cluster->mtls_enforced_on));
 		advise(checker, "Log in as the user named 'admin' from a client that has a mutual "
 				"TLS certificate, and run 'cluster mtls set-enforcement' again.");
@@ -122,15 +124,15 @@ void rule_inconsistent_key(struct checker *checker)
 
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		if (check_has_ambiguous_label(cluster, &cluster->keys[i]) && n_ambiguous++ == 0)
-			checker_note_limit(
-			    checker, "A key in the inventory has the label 'inconsistent'. That "
-				     "might be its real label, or it might mean that the label "
-				     "differs between HSMs.");
+			checker_note_limit(checker,
+			    "A key in the inventory has the label 'inconsistent'. That "
+			    "might be its real label, or it might mean that the label "
+			    "differs between HSMs.");
 		if (!cluster->keys[i].is_inconsistent)
 			continue;
 		finding_begin_key(checker, &cluster->keys[i]);
 		say(checker, "The key is not the same on all HSMs.");
-		say_missing(checker, check_key_spread(cluster, &cluster->keys[i]));
+		say_missing(checker, "key", check_key_spread(cluster, &cluster->keys[i]));
 		if (cluster->is_from_lists && cluster->keys[i].disputed != 0)
 			advise(checker, ASK_THE_HSMS);
 		else
@@ -173,17 +175,16 @@ static void examine_key_access(
 	if (check_count_hsms(usable_on) >= needed) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "The client can use the key only if the key's owner can log in to at least two "
-		    "HSMs that store it. Those logins might fail, because the password for user %s "
-		    "might differ between those HSMs.",
+		    "To use this key, its owner must log in to at least two HSMs that have the "
+		    "key. The owner, user %s, might have a different password on each of those "
+		    "HSMs.",
 		    key->owner);
 		repair_user(checker, owner);
 		return;
 	}
-	say(checker, usable_on != 0
-			 ? "Only one reachable HSM has both the key and its owner's account, but "
-			   "the client's key availability check requires two such HSMs."
-			 : "No reachable HSM has both the key and its owner's account.");
+	say(checker, usable_on != 0 ? "Only one reachable HSM has both the key and the owner's "
+				      "account. By default, the client needs two HSMs to use a key."
+				    : "No reachable HSM has both the key and its owner's account.");
 	if (spread->missing_on != 0)
 		load_key_repair(checker, spread);
 	else
@@ -198,7 +199,7 @@ void rule_key_unusable(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->has_contents)
 		checker_note_limit(checker,
-		    "An inventory doesn't show how many HSMs have a copy of an inconsistent key.");
+		    "The inventory can't show how many HSMs have a copy of an inconsistent key.");
 	if (cluster->is_from_lists)
 		return;
 	all_hsms_usable = reached == cluster->serving && !check_hsms_disagree(cluster);
@@ -258,8 +259,9 @@ static void examine_owner(struct checker *checker, const struct key_record *key)
 	}
 	say_lock(checker, "User", owner);
 	if (owner->lock_differs)
-		say(checker, " localhsm assumes that a user who is locked on one HSM can't log in "
-			     "at all (see PARTIAL_LOCK in localhsm-fidelity(7)).");
+		say(checker, " localhsm assumes that a user can't log in if even one HSM has "
+			     "locked the account. For details, search for PARTIAL_LOCK in the "
+			     "localhsm-fidelity(7) man page.");
 	repair_user(checker, owner);
 }
 

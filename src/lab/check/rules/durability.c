@@ -35,10 +35,11 @@ void rule_two_hsms(struct checker *checker)
 	if (count_active(checker) != 2)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "The cluster has only two HSMs. If one fails, no key can be used until AWS "
-		     "replaces it, because clients require two HSMs by default. If you disable "
-		     "this key availability check, the client keeps working, but any keys that it "
-		     "creates are stored on only one HSM.");
+	say(checker,
+	    "The cluster has only two HSMs. If one fails, no key can be used until AWS replaces "
+	    "the failed HSM. The reason is that clients require two HSMs by default. You can "
+	    "remove that requirement by disabling the key availability check. However, keys that "
+	    "you create during an outage would then exist on only one HSM.");
 	repair_by_new_hsm(checker);
 }
 

@@ -97,12 +97,11 @@ static void repair_disconnected(struct checker *checker, const struct listed_key
 	if (advise_if_no_hsm(checker))
 		return;
 	if (user && (user->is_locked || user->is_inconsistent || user->password_differs)) {
-		advise(
-		    checker, "First fix the problems that are reported for kmsuser. " NEXT_CHECK);
+		advise(checker,
+		    "First fix the reported problems with the kmsuser account. " NEXT_CHECK);
 		return;
 	}
-	advise(checker, "Connect the key store, unless someone disconnected it on purpose to log "
-			"in as kmsuser.");
+	advise(checker, "Reconnect the key store, unless it was disconnected for maintenance.");
 	/*
 	 * A saved inventory doesn't show whether KMS has the current password, so always reset it.
 	 */
@@ -137,7 +136,8 @@ static const struct failure {
     {"INVALID_CREDENTIALS", "KMS has the wrong password for kmsuser.", true},
     {"USER_LOCKED_OUT", "User kmsuser was locked.", true},
     {"USER_NOT_FOUND", "KMS couldn't find a crypto user named kmsuser.", true},
-    {"USER_LOGGED_IN", "Someone else was logged in as kmsuser."},
+    {"USER_LOGGED_IN",
+	"When KMS tried to connect, another client was already logged in as kmsuser."},
     {"INSUFFICIENT_CLOUDHSM_HSMS", "The cluster had no reachable HSM."},
     {"INTERNAL_ERROR", "An internal error occurred in KMS."},
     {"CLUSTER_NOT_FOUND", "KMS couldn't find the cluster.", false, true},
@@ -183,11 +183,11 @@ static void examine_connection(struct checker *checker, const struct listed_key_
 
 	if (cluster->is_from_lists)
 		checker_note_limit(checker,
-		    "An inventory doesn't show whether KMS has the current password for kmsuser.");
+		    "The inventory can't show whether KMS has the current password for kmsuser.");
 	if (inventory_shows(cluster, SHOWN_HSMS) && !has_hsms(cluster)) {
 		finding_begin(checker, store->id);
-		say(checker, "The key store is CONNECTED, but no HSM is reachable, so KMS can't "
-			     "use its keys.");
+		say(checker, "The key store is CONNECTED, but no HSM is reachable. The KMS keys in "
+			     "this key store are therefore unusable.");
 		(void)advise_if_no_hsm(checker);
 	}
 	if (!login_failure.cause || !has_hsms(cluster))
@@ -196,13 +196,13 @@ static void examine_connection(struct checker *checker, const struct listed_key_
 	if (access_responding_hsms(cluster) & ~login_failure.hsms) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "The key store is CONNECTED, but some KMS requests might fail because KMS "
-		    "can't log in to every HSM. The login fails on %s. %s",
+		    "The key store is CONNECTED, but KMS can't log in to %s. Some KMS requests "
+		    "might fail as a result. %s",
 		    checker_hsm_names(checker, login_failure.hsms), login_failure.cause);
 	} else {
 		say(checker,
-		    "The key store is CONNECTED, but KMS can't log in to the cluster, so it can't "
-		    "use the keys in this key store. %s",
+		    "The key store is CONNECTED, but KMS can't log in to the cluster. The KMS keys "
+		    "in this key store are therefore unusable. %s",
 		    login_failure.cause);
 	}
 	repair_kms_login(checker, true);
@@ -224,12 +224,13 @@ void rule_key_store_orphaned(struct checker *checker)
 		return;
 	finding_begin(checker, checker->orphaned_store);
 	say(checker,
-	    "The key store uses cluster %s, which no longer exists, so KMS can't use its keys.",
+	    "The key store uses cluster %s, which no longer exists. The KMS keys in this key store "
+	    "are therefore unusable.",
 	    checker->cluster->cluster_id);
-	advise(checker,
-	    "Restore a backup of the deleted cluster to a new cluster before the backups expire, "
-	    "unless you have already done so. Then disconnect the key store, associate it with the "
-	    "new cluster by using 'kms update-custom-key-store', and connect it again.");
+	advise(checker, "If you haven't already, create a new cluster from a backup of the deleted "
+			"cluster. Do this soon, because backups expire. Then disconnect the key "
+			"store, and associate it with the new cluster by using 'kms "
+			"update-custom-key-store'. Finally, reconnect the key store.");
 }
 
 /* KMS keys */
@@ -263,16 +264,17 @@ static void examine_kms_key(
 		    "HSM key %s, which backs this KMS key, exists only on HSMs that KMS can't "
 		    "reach or log in to.",
 		    reference);
-		advise(checker, "Restore KMS's access to those HSMs. Don't delete them, because "
-				"they have the only copies of the key.");
+		advise(checker,
+		    "Fix the reported problems that prevent KMS from using those HSMs. Don't "
+		    "delete the HSMs, because they have the only copies of the key.");
 	} else if (spread->is_deleted) {
 		checker->severity = SEVERITY_WARNING;
 		say(checker,
-		    "HSM key %s, which backs this KMS key, was deleted. It still exists only on "
-		    "the HSMs that missed the deletion.",
+		    "HSM key %s, which backs this KMS key, was deleted from some HSMs. The other "
+		    "HSMs still have a copy of the key.",
 		    reference);
-		advise(checker,
-		    "Keep those HSMs until you have re-encrypted your data with another KMS key.");
+		advise(checker, "Keep the HSMs that have the key until you have re-encrypted your "
+				"data with another KMS key.");
 	} else {
 		if (((key->flags | varying) & uses) == uses)
 			checker->severity = SEVERITY_WARNING;
@@ -298,7 +300,7 @@ void rule_kms_key(struct checker *checker)
 
 	if (cluster->is_from_lists && cluster->n_key_stores > 0)
 		checker_note_limit(
-		    checker, "An inventory doesn't show which HSM key backs each KMS key.");
+		    checker, "The inventory can't show which HSM key backs each KMS key.");
 	for (size_t i = 0; cluster->has_contents && has_hsms(cluster) && i < cluster->n_kms_keys;
 	     i++)
 		examine_kms_key(checker, &cluster->kms_keys[i], reached);

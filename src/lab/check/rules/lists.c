@@ -76,9 +76,9 @@ void rule_old_list(struct checker *checker)
 		return;
 	if (saved == 0 || age <= AGE_MAX) {
 		if (lists->saved_at == 0)
-			checker_note_limit(
-			    checker, "The inventory doesn't record when it was collected, so its "
-				     "age was estimated from the modification times of its files.");
+			checker_note_limit(checker,
+			    "The inventory doesn't record when it was collected, so its "
+			    "age was estimated from the modification times of its files.");
 		return;
 	}
 	finding_begin(checker, NULL);
@@ -101,8 +101,8 @@ static void note_unlisted_users(struct checker *checker)
 			continue;
 		if (strcmp(user->name, KMS_USER) == 0)
 			checker_note_limit(checker,
-			    "An inventory can't include the keys of kmsuser, because only KMS "
-			    "knows that user's password while a key store is connected.");
+			    "The inventory doesn't include the keys of kmsuser. While a key store "
+			    "is connected, only KMS knows that user's password.");
 		else
 			checker_note_missing(checker, user->name,
 			    pool_format(&checker->scratch,
@@ -111,10 +111,10 @@ static void note_unlisted_users(struct checker *checker)
 				user->name));
 	}
 	if (cluster->lists.relies_on_admin)
-		checker_note_limit(
-		    checker, "The inventory has no 'key list' output for some users. localhsm "
-			     "assumes that these users own no keys, because all the keys in the "
-			     "admin's 'key list' output belong to other users.");
+		checker_note_limit(checker,
+		    "The inventory has no 'key list' output for some users. Every key "
+		    "that the admin listed belongs to someone else, so localhsm assumes "
+		    "that these users own no keys.");
 	checker->rule = RULE_MISSING_LIST;
 }
 
@@ -129,17 +129,17 @@ void rule_missing_list(struct checker *checker)
 		finding_begin(checker, subject);
 		say(checker, "%s", checker->missing[i].reason);
 		if (inventory_user(checker->cluster, subject) || strcmp(subject, "keys") == 0)
-			advise(checker, "Run the collect script again, with the password of every "
-					"crypto user in its credentials file.");
+			advise(checker, "Add every crypto user's password to the credentials file. "
+					"Then run the 'collect' script again.");
 		else if (strcmp(subject, "backup-copies") == 0)
 			advise(checker,
-			    "If you copy backups to another Region, run the collect script again "
+			    "If you copy backups to another Region, run the 'collect' script again "
 			    "with an additional --region option for that Region.");
 		else if (strcmp(subject, checker->cluster->cluster_id) == 0)
-			advise(checker, "Run the collect script for this cluster, using the "
-					"--cluster-id option.");
+			advise(checker, "Run the 'collect' script again, and specify this cluster "
+					"with --cluster-id.");
 		else
-			advise(checker, "Run the collect script with credentials that are allowed "
-					"to read the missing data.");
+			advise(checker, "Run the 'collect' script with credentials that are "
+					"allowed to read the missing data.");
 	}
 }

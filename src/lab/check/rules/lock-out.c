@@ -72,12 +72,12 @@ void rule_admins_locked(struct checker *checker)
 	for (size_t i = 0; i < cluster->n_users; i++)
 		is_any_missing |= cluster->users[i].admin_on != 0 && !cluster->users[i].is_locked;
 	finding_begin(checker, NULL);
-	say(checker, is_any_missing ? "Every admin is locked or missing on at least one HSM, so "
-				      "nobody can manage users on all HSMs."
+	say(checker, is_any_missing ? "No admin has an unlocked account on every HSM, so you can't "
+				      "make cluster-wide changes to users."
 				    : "Every admin is locked, so nobody can manage users.");
 	if (admin && refused_on(cluster, admin) != cluster->serving)
-		say(checker, " User %s is locked or missing only on %s.", admin->name,
-		    checker_hsm_names(checker, refused_on(cluster, admin)));
+		say(checker, " Admin %s has an unlocked account on every HSM except %s.",
+		    admin->name, checker_hsm_names(checker, refused_on(cluster, admin)));
 	if (checker->repairs.helped)
 		repair_user(checker, checker->repairs.helped);
 	else
@@ -90,13 +90,13 @@ void rule_admin_password(struct checker *checker)
 
 	if (checker->cluster->is_from_lists && checker->cluster->has_contents)
 		checker_note_limit(checker,
-		    "An inventory doesn't show whether passwords are the same on all HSMs.");
+		    "The inventory can't show whether passwords are the same on all HSMs.");
 	if (count_admins(checker->cluster, &admin) == 0 || checker->repairs.admin)
 		return;
 	finding_begin(checker, NULL);
-	say(checker,
-	    "Every admin who isn't locked has had a password change that didn't reach all HSMs. If "
-	    "the HSMs now have different passwords, nobody can manage users on all HSMs.");
+	say(checker, "Each unlocked admin might have different passwords on different HSMs, "
+		     "because some password changes didn't reach every HSM. If the passwords do "
+		     "differ, you can't make cluster-wide changes to users.");
 	repair_user(checker, admin);
 }
 

@@ -54,8 +54,7 @@ static void report_lock_out(struct checker *checker)
 
 	finding_begin(checker, NULL);
 	checker->severity = SEVERITY_CRITICAL;
-	say(checker, "Mutual TLS is enforced, but there is no valid trust anchor that all HSMs "
-		     "have in common.");
+	say(checker, "Mutual TLS is enforced, but the HSMs don't share a valid trust anchor.");
 	if (closed == cluster->serving) {
 		advise(checker, "You can't register a new trust anchor, because no client can "
 				"connect. " EARLIER_BACKUP);
@@ -85,9 +84,9 @@ void rule_mtls_anchor(struct checker *checker)
 		if (anchor->is_inconsistent) {
 			finding_begin(checker, NULL);
 			say(checker,
-			    "Mutual TLS is enforced, but a trust anchor is missing on %s. Clients "
-			    "that depend on this trust anchor can't connect to an HSM that doesn't "
-			    "have it.",
+			    "Mutual TLS is enforced, but a trust anchor is missing from %s. A "
+			    "client that relies on this trust anchor can connect only to the HSMs "
+			    "that have it.",
 			    checker_hsm_names(checker, cluster->serving & ~anchor->held_by));
 			advise(checker, "As an admin, register the trust anchor again while all "
 					"HSMs are reachable.");
@@ -139,9 +138,9 @@ void rule_mtls_client(struct checker *checker)
 			"anchor on all HSMs. " INSTALL_CERTIFICATE);
 	if (locked)
 		advise(checker,
-		    " User %s is locked on an HSM that the client can't currently reach (%s). "
-		    "After you install the certificate, the client will reach that HSM again, so "
-		    "the user won't be able to log in.",
+		    " Installing the certificate will lock out user %s. An HSM that the client "
+		    "can't currently reach (%s) has locked that user's account. A user can't log "
+		    "in if any reachable HSM has locked the account.",
 		    locked->name, checker_hsm_names(checker, locked->locked_on));
 }
 
@@ -170,7 +169,7 @@ void rule_mtls_client_expiry(struct checker *checker)
 		return;
 	if (cluster->is_from_lists)
 		checker_note_limit(checker,
-		    "An inventory doesn't include the mutual TLS certificates of your clients.");
+		    "The inventory doesn't include the mutual TLS certificates of your clients.");
 	examine_client_certificate(checker, "The client certificate",
 	    cluster->client_certificate.expires, "Issue a new client certificate.");
 	examine_client_certificate(checker, "An intermediate or root CA certificate",

@@ -24,9 +24,9 @@ void rule_no_quorum(struct checker *checker)
 			     "another admin's approval.");
 	else
 		say(checker,
-		    "Managing users requires %u approvals, but that requirement can be lowered by "
-		    "a smaller group of admins, because the quorum value for the 'quorum' service "
-		    "is only %u.",
+		    "Managing users requires %u approvals, but changing a quorum value requires "
+		    "only %u. A smaller group of admins can therefore lower the number of "
+		    "approvals.",
 		    value, quorum[QUORUM_QUORUM]);
 	/*
 	 * Don't offer to set a quorum unless there is a spare approver, because losing one admin
@@ -34,7 +34,7 @@ void rule_no_quorum(struct checker *checker)
 	 */
 	if (approvers_for_value(checker->cluster, value).ready_after_repairs <= value) {
 		advise(checker,
-		    "Have at least %u admins register a signing key. Then set the quorum values "
+		    "Ask at least %u admins to register a signing key. Then set the quorum values "
 		    "for the 'user' and 'quorum' services.",
 		    value + 1);
 		return;
@@ -46,8 +46,8 @@ void rule_no_quorum(struct checker *checker)
 	 * approval.
 	 */
 	if (repair_may_change_users(checker) || check_hsms_disagree(checker->cluster)) {
-		advise(checker, " First fix the reported problems with users and inconsistent "
-				"HSMs. " NEXT_CHECK);
+		advise(checker, " First fix any reported problems with user accounts, and any "
+				"inconsistencies between the HSMs. " NEXT_CHECK);
 		return;
 	}
 	if (!repair_run_as_admin(checker, QUORUM_QUORUM))
@@ -70,8 +70,8 @@ void rule_no_mtls_quorum(struct checker *checker)
 	    cluster->quorum[QUORUM_CLUSTER] >= QUORUM_MIN)
 		return;
 	finding_begin(checker, NULL);
-	say(checker, "The 'cluster' service has no quorum, so one admin can change the mutual TLS "
-		     "settings without another admin's approval.");
+	say(checker, "A single admin can change the mutual TLS settings, because no quorum is "
+		     "configured for the 'cluster' service.");
 	advise(checker, "Set a quorum value for the 'cluster' service with 'quorum token-sign "
 			"set-quorum-value'. Choose a value that is lower than the number of admins "
 			"who have registered a signing key.");
@@ -301,13 +301,13 @@ static bool keeps_exports_working(struct checker *checker, const struct key_reco
 	}
 	if (keys.untrusted)
 		advise(checker,
-		    " No repair command is shown, because the change could break exports that use "
-		    "wrapping key %s.",
+		    " No repair command is shown, because setting 'wrap-with-trusted' could "
+		    "prevent the owner from wrapping this key with key %s.",
 		    checker_key_name(checker, keys.untrusted));
 	else if (!keys.trusted || keys.trusted == key)
 		advise(checker, " No repair command is shown, because the owner has no trusted AES "
-				"key to wrap this key with. Setting the attribute would leave the "
-				"owner unable to export the key.");
+				"key to wrap this key with. If you set 'wrap-with-trusted' to true "
+				"now, the owner could no longer export the key.");
 	return !keys.untrusted && keys.trusted && keys.trusted != key;
 }
 
@@ -345,25 +345,25 @@ static void report_usage(struct checker *checker, const struct key_record *key,
 	if (trusted)
 		checker->severity = SEVERITY_WARNING;
 	if (!paired)
-		say(checker, "A user can reveal another key's plaintext by wrapping it with this "
-			     "key and then decrypting the result.");
+		say(checker, "A user can wrap a sensitive key with this key, and then decrypt the "
+			     "result. That reveals the sensitive key in plaintext.");
 	else if (trusted)
 		say(checker,
-		    "A user can reveal another key's plaintext by wrapping it with public key %s "
-		    "and then decrypting the result with this private key.",
+		    "This private key can decrypt any key that is wrapped with public key %s. A "
+		    "user can therefore obtain other keys in plaintext.",
 		    checker_key_name(checker, paired));
 	else
 		say(checker,
-		    "A user can reveal another key's plaintext by wrapping it with this public key "
-		    "and then decrypting the result with private key %s.",
+		    "Private key %s can decrypt any key that is wrapped with this public key. A "
+		    "user can therefore obtain other keys in plaintext.",
 		    checker_key_name(checker, paired));
 	if (trusted)
 		say(checker, " The wrapping key is trusted, so 'wrap-with-trusted' doesn't prevent "
 			     "this attack.");
 	(void)advise_change(checker, key,
-	    "Find out whether your applications need 'wrap' or 'decrypt', and set the other "
-	    "attribute to false with 'key set-attribute'. No repair command is shown, because "
-	    "turning off the wrong attribute would break key exports or decryption.");
+	    "Find out which of the 'wrap' and 'decrypt' attributes your applications need. Set the "
+	    "unneeded attribute to false with 'key set-attribute'. No repair command is shown, "
+	    "because turning off the wrong attribute would break key exports or decryption.");
 }
 
 /*
@@ -423,8 +423,8 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 	finding_begin_key(checker, key);
 	say_trusted(checker, key);
 	if (can_export)
-		say(checker, " The owner can export this key. Anyone who has the exported copy can "
-			     "unwrap the protected keys outside the cluster.");
+		say(checker, " The owner can export this key. Anyone who obtains this key can "
+			     "decrypt wrapped keys outside the cluster.");
 	if (is_modifiable)
 		say(checker,
 		    " The owner can change this key's attributes without an admin's approval.");
@@ -437,8 +437,9 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 		       &(struct attribute_value){.attribute = ATTR_EXTRACTABLE})) {
 		(void)advise_change(checker, key,
 		    "If you will never need to export this key, set its 'extractable' attribute to "
-		    "false with 'key set-attribute'. No repair command is shown, because after "
-		    "this change you can never wrap the key to export or migrate it.");
+		    "false with 'key set-attribute'. No repair command is shown, because this "
+		    "change is permanent. Once a key is non-extractable, you can never wrap the "
+		    "key to export or migrate it.");
 	} else {
 		advise(checker,
 		    "On %s HSMs, you can't make an existing key non-extractable. To fix the "
@@ -467,7 +468,7 @@ static void examine_unwrap(struct checker *checker, const struct key_record *key
 	if (key_is_from_lists(key)) {
 		checker_note_limit(
 		    checker, pool_format(&checker->scratch,
-				 "Trusted key %s can unwrap keys, but an inventory doesn't show "
+				 "Trusted key %s can unwrap keys, but the inventory can't show "
 				 "whether it has an unwrap template. Check its CKA_UNWRAP_TEMPLATE "
 				 "attribute with PKCS #11.",
 				 checker_key_name(checker, key)));
@@ -475,9 +476,9 @@ static void examine_unwrap(struct checker *checker, const struct key_record *key
 	}
 	finding_begin_key(checker, key);
 	say_trusted(checker, key);
-	say(checker, " This key can unwrap other keys, but has no unwrap template. A user can "
-		     "therefore bypass 'wrap-with-trusted' by wrapping a protected key and then "
-		     "unwrapping an unprotected copy.");
+	say(checker, " This key can unwrap other keys, but has no unwrap template. Without a "
+		     "template, a user can wrap a key and then unwrap it with 'wrap-with-trusted' "
+		     "set to false. The new copy can then be exported with any wrapping key.");
 	advise(checker, "Use PKCS #11 to create a replacement key whose CKA_UNWRAP_TEMPLATE sets "
 			"CKA_WRAP_WITH_TRUSTED to true. Alternatively, if you never need to unwrap "
 			"with this key, set its 'unwrap' attribute to false.");

@@ -31,13 +31,14 @@ static void describe_approvers(
 	    approvers->ready + (approvers_suffice(approvers) ? 0 : approvers->locked);
 
 	if (count == 0)
-		say(checker, "%s requires %u approvals, but nobody is able to approve.", operation,
-		    approvers->value);
+		say(checker, "%s requires %u approvals, but there are no eligible approvers.",
+		    operation, approvers->value);
 	else
-		say(checker, "%s requires %u approvals, and only %zu %s can approve.", operation,
-		    approvers->value, COUNTED(count, "user"));
+		say(checker, "%s requires %u approvals, and only %zu %s can approve requests.",
+		    operation, approvers->value, COUNTED(count, "user"));
 	if (checker->rule == RULE_QUORUM_NO_SPARE || checker->rule == RULE_KEY_QUORUM_NO_SPARE)
-		say(checker, " If you lose one approver, the quorum can no longer be met.");
+		say(checker,
+		    " If one approver becomes unavailable, the quorum can no longer be met.");
 	if (locked)
 		say(checker, " User %s is locked.", locked->name);
 	if (checker->rule == RULE_LOCKED_APPROVER)
@@ -74,7 +75,9 @@ static bool advise_existing(struct checker *checker, const struct approvers *app
 			? ""
 			: " That user must then register a signing key.");
 	else if (absent && !absent->spread.is_deleted && can_repair)
-		advise(checker, "Repair user %s so that the account is the same on all HSMs.",
+		advise(checker,
+		    "Fix the reported inconsistencies, so that all HSMs accept approvals from user "
+		    "%s.",
 		    absent->name);
 	return checker->advice.len > 0;
 }
@@ -88,7 +91,7 @@ static void advise_service(struct checker *checker, enum quorum_service service)
 
 	if (access_can_manage_users(cluster, cluster->serving) || approvers_suffice(&own))
 		advise(
-		    checker, "Create another admin, and have that admin register a signing key.");
+		    checker, "Create another admin, and ask that admin to register a signing key.");
 	else if (checker->repairs.to_replace != 0 ||
 		 (service == QUORUM_USER && !approvers_could_suffice(&values)))
 		repair_by_replacement(checker);
@@ -114,10 +117,11 @@ static void downgrade_if_uncertain(struct checker *checker, enum quorum_service 
 	if (!approvers_suffice(&best))
 		return;
 	checker->severity = SEVERITY_WARNING;
-	say(checker, " The quorum can't be met on the HSMs that are missing an approver's account "
-		     "or signing key. If those HSMs enforce the quorum, they will reject every "
-		     "operation that requires it.");
-	checker_note_limit(checker, "An inventory doesn't show which HSMs enforce a quorum.");
+	say(checker, " Some HSMs are missing an approver's account or signing key. Each HSM stores "
+		     "its own quorum value, so those HSMs might not require approvals at all. Any "
+		     "of those HSMs that does require approvals will reject the operation.");
+	checker_note_limit(
+	    checker, "The inventory can't show the quorum value of each individual HSM.");
 }
 
 void rule_service_quorum(struct checker *checker)
@@ -177,8 +181,9 @@ static void examine_key(struct checker *checker, const struct key_record *key)
 		    "signing key.",
 		    key->owner);
 	else
-		advise(checker, "You can't add approvers, because sharing the key also requires a "
-				"quorum, and too few users can approve it. " EARLIER_BACKUP);
+		advise(checker, "To add an approver, you would have to share the key with another "
+				"user. However, sharing the key also requires more approvals than "
+				"you can get. " EARLIER_BACKUP);
 }
 
 void rule_key_quorum(struct checker *checker)
@@ -195,8 +200,8 @@ void rule_key_quorum(struct checker *checker)
 		is_known &= !cluster->users[i].is_presumed;
 	if (!is_known)
 		checker_note_missing(checker, "keys",
-		    "The inventory doesn't show all of the data that this rule needs: each key's "
-		    "quorum values, and which users have registered a signing key.");
+		    "The inventory is missing a key's quorum values or a user's signing key "
+		    "status.");
 	checker_for_each_key(checker, 0, examine_key);
 }
 

@@ -46,16 +46,21 @@ static bool is_out_of_use(const struct luna_appliance *luna)
 	return !luna->is_reachable || !luna->is_initialized;
 }
 
-static size_t count_other_problems(const struct status *status)
+/* Adds a sentence for each type of resource that needs attention. Returns true if there is any. */
+static bool say_other_problems(struct page *page, const struct status *status)
 {
-	size_t count = 0;
+	bool has_bad_store = false, has_bad_appliance = false;
 
 	for (size_t i = 0; i < status->n_key_stores; i++)
-		count +=
+		has_bad_store |=
 		    status->key_stores[i].error[0] != '\0' || status->key_stores[i].is_orphaned;
 	for (size_t i = 0; i < status->n_appliances; i++)
-		count += is_out_of_use(&status->appliances[i].luna);
-	return count;
+		has_bad_appliance |= is_out_of_use(&status->appliances[i].luna);
+	if (has_bad_store)
+		page_say(page, " A KMS key store needs attention.");
+	if (has_bad_appliance)
+		page_say(page, " A CloudHSM Classic (Luna) appliance needs attention.");
+	return has_bad_store || has_bad_appliance;
 }
 
 static bool has_findings(const struct status *status, const struct status_cluster *cluster)
@@ -171,10 +176,8 @@ static void put_verdict(struct page *page, const struct status *status)
 
 	page_section(page, "verdict");
 	tone = say_headline(page, status);
-	if (count_other_problems(status) > 0) {
-		page_say(page, " A KMS key store or a Luna appliance needs attention.");
+	if (say_other_problems(page, status))
 		tone = tone == PAGE_BAD ? PAGE_BAD : PAGE_WARNING;
-	}
 	page_banner(page, tone);
 	if (status->n_clusters == 0) {
 		page_say(page, "To create a cluster, run ");
@@ -216,8 +219,8 @@ static void put_twins(struct page *page, const struct status *status)
 			page_section(page, "twins");
 		status_page_say_cluster(page, &status->clusters[i]);
 		page_put(page, PAGE_PARAGRAPH,
-		    " is a twin: a local replica of a real cluster, with dummy keys. This page "
-		    "doesn't show the state of the real cluster.");
+		    " is a local replica (twin) of a real cluster, and has only dummy keys. This "
+		    "page doesn't show the state of the real cluster.");
 	}
 	if (count > 0)
 		page_end_section(page);

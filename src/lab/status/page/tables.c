@@ -55,8 +55,8 @@ static void put_fault(struct page *page, const struct status_hsm *hsm, enum faul
 	page_put(page, PAGE_ITEM, "%s: %s", hsm->hsm_id, status_page_fault(hsm, kind, text));
 	if (kind == FAULT_TAMPER)
 		page_put(page, PAGE_DETAIL,
-		    "The HSM has erased its contents and will be replaced within 15 minutes. To "
-		    "skip the wait, advance the simulated clock.");
+		    "The HSM was zeroized and will be replaced within 15 minutes. To skip the "
+		    "wait, advance the simulated clock.");
 	page_quote(page, bytes_text(&command));
 	page_end_block(page, PAGE_DETAIL);
 	page->out->failed = page->out->failed || command.failed;
@@ -123,7 +123,7 @@ void status_page_tokens(struct page *page, const struct status *status)
 		if (token->is_sdk3) {
 			page_put(page, PAGE_CELL, "%u", token->approvals);
 			page_put(page, PAGE_CELL,
-			    "Expires when the HSM needs space for new quorum tokens");
+			    "This token is kept until the HSM needs space for new tokens");
 		} else {
 			page_put(page, PAGE_CELL, "Approvals are stored in the quorum token file");
 			put_time(page, token->expires);

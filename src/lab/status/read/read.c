@@ -24,7 +24,8 @@ static const struct {
 	"Some users, keys, or policies are not the same on all HSMs"},
     [HEALTH_ONE_HSM] = {"one-hsm",
 	"The client can't create or use keys, because fewer than two HSMs are available"},
-    [HEALTH_LOCKED_OUT] = {"locked-out", "A critical problem is locking out some clients or users"},
+    [HEALTH_LOCKED_OUT] = {"locked-out",
+	"Some users or applications can't use this cluster because of a critical problem"},
 };
 
 const char *status_health_name(enum status_health health)

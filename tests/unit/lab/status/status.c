@@ -122,8 +122,8 @@ START_TEST(a_missing_key_is_awaited_unless_it_was_deleted)
 	succeed(key_delete(connection, KEY_HANDLE(handle), &err));
 	lose_writes(NULL);
 	/* The command needs a client of the cluster, and this host has none. */
-	after(inconsistent_item()->advice, "missed the deletion");
-	after(inconsistent_item()->advice, "To do that, log in as");
+	after(inconsistent_item()->advice, "still exists on others");
+	after(inconsistent_item()->advice, "Then log in as");
 }
 END_TEST
 
