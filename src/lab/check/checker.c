@@ -17,6 +17,7 @@
 #include "lab/check/repair/repair.h"
 #include "localhsm/api-kms.h"
 
+#include <assert.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -125,6 +126,7 @@ void checker_done(struct checker *checker)
 
 void finding_begin(struct checker *checker, const char *name)
 {
+	assert(checker->report && checker->rule < RULE_COUNT);
 	end_finding(checker);
 	checker->name = name ? name : checker->cluster->cluster_id;
 	checker->severity = check_rules[checker->rule].severity;
@@ -132,6 +134,8 @@ void finding_begin(struct checker *checker, const char *name)
 
 void finding_begin_key(struct checker *checker, const struct key_record *key)
 {
+	assert(key >= checker->cluster->keys &&
+	       key < checker->cluster->keys + checker->cluster->n_keys);
 	finding_begin(checker, checker->reference);
 	key_reference_text(key->reference, checker->reference);
 	checker->label = key->label;

@@ -6,6 +6,7 @@
 #include "base/quoted.h"
 #include "base/text.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,6 +37,7 @@ void doctor_report(
 
 struct bytes *doctor_command(struct doctor *doctor)
 {
+	assert(doctor->n_findings > 0 || doctor->pool.failed);
 	return &doctor->command;
 }
 

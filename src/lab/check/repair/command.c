@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* A quorum token expires when its user logs out, so it works only in an interactive session. */
@@ -303,6 +304,7 @@ int check_find_repairs(struct inventory *inventory, struct error *err)
 	struct checker checker = {.cluster = inventory, .pool = inventory->pool};
 	int rc;
 
+	assert(!inventory->is_from_lists);
 	repair_prepare(&checker);
 	rc = pool_check(&checker.scratch, err);
 	for (size_t i = 0; rc == 0 && i < inventory->n_users; i++) {

@@ -3,6 +3,7 @@
 
 #include "localhsm/api-kms.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define step_user(checker, command, user)                                                          \
@@ -315,6 +316,8 @@ void repair_user(struct checker *checker, const struct inventory_user *user)
 {
 	struct spread *kept = &checker->repairs.user_repairs[user - checker->cluster->users];
 
+	/* Any earlier advice would be cached as part of this repair. */
+	assert(checker->advice.len == 0 && checker->command.len == 0);
 	if (!kept->advice) {
 		write_repair(checker, user);
 		repair_save(checker, &checker->scratch, kept);
