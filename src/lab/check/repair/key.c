@@ -234,6 +234,9 @@ static void repeat_changes(struct checker *checker, const struct key_record *key
 	}
 	if (!repair_run_as_owner(checker, key, true))
 		return;
+	if (attributes & (ENDS_FALSE | ENDS_TRUE))
+		advise(checker,
+		    " This repair permanently restricts how the key can be exported or changed.");
 	set_shares(checker, key, model_hsm, has_quorum);
 	set_shares(checker, key, model_hsm, !has_quorum);
 	for (enum key_attribute i = 0; i < ATTR_COUNT; i++) {
