@@ -32,8 +32,8 @@ struct repair_context {
 	const struct inventory_user *helper, *helped;
 	uint64_t to_replace; /* A mask of the HSMs that must be replaced to end a lockout. */
 	bool is_replacement_safe;
-	struct spread
-	    *user_repairs; /* The cached repair for each user, filled in by repair_user(). */
+	/* The cached repair for each user, filled in by repair_user(). */
+	struct spread *user_repairs;
 };
 
 /* Data that a rule needs, but that is missing from the saved inventory. */
