@@ -74,7 +74,7 @@ class SurroundingsTest(SharedTest):
                     {"PGSERVICE": "app", "PGSERVICEFILE": host.path("services")}):
             with self.subTest(env):
                 host.ask("key", "list", as_user=ALICE, env=env)
-                self.assertIn(f"ok: The database connection ignores the current value of {min(env)}",
+                self.assertIn(f"ok: localhsm doesn't use the current value of {min(env)}",
                               self.findings(host, env))
                 other = self.team.host()
                 joined = other.run("localhsm", "join", self.team.invitation, env=env)
@@ -254,7 +254,7 @@ class SurroundingsTest(SharedTest):
         self.team.join(self.address("guest")).lab_command("status")
         self.assertEqual(self.sql(f"SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = '{schema}'"), "lab")
         self.sql(f"ALTER TABLE {schema}.key OWNER TO ann")
-        self.assertIn("other members of that role can't use them", self.findings(bob))
+        self.assertIn("a different owner than the schema", self.findings(bob))
         ann.lab_command("upgrade")
         self.assertEqual(len(keys_of(bob)), 1)
         bob.lab_command("destroy", "--yes", "--name", self.team.name)
