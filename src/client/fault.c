@@ -90,7 +90,8 @@ static int lose_answer(struct connection *connection, struct error *err)
 	if (!guess_holds(GUESS_LOST_ANSWER) && client_logout(connection, &failure) != 0)
 		connection_forget_login(connection);
 	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::request",
-	    "The HSMs made the change, and the fault lost-answer dropped their answer");
+	    "The HSMs applied the change, but the injected 'lost-answer' fault dropped their "
+	    "response");
 	return error_raise(err, ERR_ANSWER_LOST);
 }
 
@@ -107,7 +108,8 @@ int connection_receive_answer(struct connection *connection, struct error *err)
 	 */
 	if (trigger_fault(connection, FAULT_LOST_ANSWER, &is_lost, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
-		    "The lost answer was not counted: %s", failure.text);
+		    "Cannot update the remaining count of the 'lost-answer' fault: %s",
+		    failure.text);
 	else if (!is_lost)
 		return 0;
 	return lose_answer(connection, err);
@@ -120,7 +122,7 @@ void connection_count_refusal(struct connection *connection)
 
 	if (trigger_fault(connection, FAULT_REFUSES, &is_triggered, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::request",
-		    "The refusal was not counted: %s", failure.text);
+		    "Cannot update the remaining count of the 'refuses' fault: %s", failure.text);
 }
 
 void connection_add_trial_fault(

@@ -61,7 +61,8 @@ static void record_sdk3_use(const struct connection *connection)
 
 	if (topology_record_use(client->store, connection->cluster_id, CLIENT_SDK3, &failure) != 0)
 		ports_log(client->ports, LOG_LEVEL_WARN, "client",
-		    "A migration of %s will not know that Client SDK 3 has connected: %s",
+		    "Cannot record that Client SDK 3 connected to %s, so an in-place migration "
+		    "won't detect this client: %s",
 		    connection->cluster_id, failure.text);
 }
 
@@ -76,7 +77,8 @@ void connection_record_use(const struct connection *connection)
 	if (topology_record_use(client->store, connection->cluster_id, CLIENT_ANY_SDK, &failure) !=
 	    0)
 		ports_log(client->ports, LOG_LEVEL_DEBUG, "client",
-		    "A migration of %s will not know that a client has connected: %s",
+		    "Cannot record that a client connected to %s, so an in-place migration won't "
+		    "detect this client: %s",
 		    connection->cluster_id, failure.text);
 }
 

@@ -65,7 +65,8 @@ static int open_link(struct store *store, const struct topology_cluster *cluster
 		       link->partition.row.mode != cluster->mode ||
 		       memcmp(link->partition.row.lineage, cluster->lineage,
 			   sizeof(cluster->lineage)) != 0))
-		rc = error_raise(err, ERR_ESTATE_ALTERED, "an HSM holds what is not its cluster's");
+		rc = error_raise(err, ERR_ESTATE_ALTERED,
+		    "the contents of an HSM belong to a different cluster");
 	return rc;
 }
 

@@ -83,8 +83,9 @@ static int read_file(const char *path, struct secret *data, struct error *err)
 
 	if (is_transient(path))
 		return error_raisef(err, ERR_CONFIG_OPTION,
-		    "%s: It is a pipe or a device. The configuration keeps the path of the file, "
-		    "which later commands read: write it to a file that stays, and name that",
+		    "%s is a pipe or a device. The configuration stores only the path, and later "
+		    "commands read the file again. Save the data to a regular file, and specify "
+		    "that file",
 		    path);
 	rc = file_read_secret(path, FILE_MAX, data, &cause);
 	if (rc == ERR_FILE_READ)
@@ -151,12 +152,12 @@ int pem_read_key(const char *path, enum key_class class, enum key_type *type, st
 	int rc = read_key(path, class, &key, der, err);
 
 	if (rc == 0 && key.reference != 0) {
-		rc = error_raise(err, ERR_PEM_INVALID, path, "it holds only the handle of a key");
+		rc = error_raise(err, ERR_PEM_INVALID, path, "the file contains only a key handle");
 		error_advise(err, "To export the actual private key, use exportPrivateKey.");
 	} else if (rc == 0 && !key.is_supported) {
 		rc = error_raise(err, ERR_KEY_SIZE,
-		    "HSMs take RSA keys of 2048 to 4096 bits, DSA keys of 2048 bits, and EC keys "
-		    "on the curves that they generate");
+		    "HSMs accept only 2048-bit to 4096-bit RSA keys, 2048-bit DSA keys, and EC "
+		    "keys on supported curves");
 	}
 	if (rc == 0)
 		*type = key.type;

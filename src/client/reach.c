@@ -8,13 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Generated migration scripts search for "refused the login", so keep that wording. */
 static const char *const reasons[] = {
     [MISS_AWAY] = "cannot be reached",
     [MISS_JOINING] = "is still joining the cluster",
-    [MISS_SECOND_FACTOR] = "has not been given the second factor",
+    [MISS_SECOND_FACTOR] = "requires a new MFA login",
     [MISS_LOGIN] = "refused the login",
     [MISS_USER] = "does not have the user",
-    [MISS_REFUSED] = "refused it",
+    [MISS_REFUSED] = "refused the change",
 };
 
 #define BIT(miss) (1U << (miss))
@@ -69,8 +70,8 @@ static void add_absent_hsms(const struct connection *connection, struct report *
 }
 
 /*
- * Appends the steps that the user should take, such as "When every HSM is reachable, log in again,
- * and run the command again."
+ * Appends the steps that the user should take, such as "Once every HSM can be reached, log in
+ * again, and run the command again."
  */
 static void advise_steps(
     const struct connection *connection, unsigned misses, enum remedy remedy, struct bytes *text)
@@ -82,7 +83,7 @@ static void advise_steps(
 	    misses & (BIT(MISS_SECOND_FACTOR) | BIT(MISS_LOGIN)) || (needs_wait && uses_mfa);
 
 	if (!needs_login && !again) {
-		bytes_append_text(text, " Later commands log in there by themselves.");
+		bytes_append_text(text, " Later commands log in to those HSMs automatically.");
 		return;
 	}
 	if (needs_wait)
@@ -90,9 +91,9 @@ static void advise_steps(
 	else if (misses & (BIT(MISS_LOGIN) | BIT(MISS_USER)))
 		bytes_append_text(text, " Then ");
 	else if (misses & BIT(MISS_REFUSED))
-		bytes_append_text(text, " The other HSMs keep it. Remove the cause, and ");
+		bytes_append_text(text, " The other HSMs applied the change. Fix the cause, and ");
 	else
-		bytes_append_text(text, " To reach it, ");
+		bytes_append_text(text, " To reach every HSM, ");
 	if (needs_login)
 		bytes_append_format(text, "log in again%s%s",
 		    uses_mfa ? " with 'login mfa-token-sign'" : "", again ? ", and " : "");
@@ -100,7 +101,7 @@ static void advise_steps(
 		bytes_append_text(text, "run the command again");
 	/* The original quorum token was consumed on all HSMs. */
 	if (remedy == REMEDY_APPROVE_AGAIN)
-		bytes_append_text(text, ", with a new token that is approved as this one was");
+		bytes_append_text(text, " with a new approved quorum token");
 	bytes_append_text(text, ".");
 }
 
@@ -111,23 +112,24 @@ static void advise(
 		const struct hsm_link *link = &connection->links[i];
 
 		if (link->session.role == ROLE_NONE && !link->wants_factor)
-			bytes_append_format(text, " Ask %s admin to repair %s on %s with %s.",
+			bytes_append_format(text, " Ask %s admin to repair user %s on %s with %s.",
 			    ADMIN_FOR(connection->role), connection->username, link->hsm.hsm_id,
 			    link->lacks_self ? "'user create' and the same password, unless the "
 					       "user is being deleted"
 					     : "'user change-password'");
 	}
 	if (misses & BIT(MISS_USER))
-		bytes_append_text(text, " 'user create' puts the user there.");
+		bytes_append_text(text, " Run 'user create' to add the missing user.");
 	if (remedy == REMEDY_REPLACE)
-		bytes_append_text(text, " Delete those HSMs, which hold no user or key yet, and "
-					"create others in their place.");
+		bytes_append_text(text, " Delete those HSMs, and create new ones. They don't "
+					"contain any users or keys yet.");
 	else if (remedy == REMEDY_KEYS_FOLLOW && (misses & BIT(MISS_REFUSED)))
-		bytes_append_text(text, " The other HSMs keep the key, and the service copies it "
-					"if it can. Check 'key list' before you make it again.");
+		bytes_append_text(
+		    text, " The other HSMs stored the key, and the cluster will try to synchronize "
+			  "it. Run 'key list' before you create the key again.");
 	else if (remedy == REMEDY_KEYS_FOLLOW)
-		bytes_append_text(text, " Token keys get there by themselves within minutes, if "
-					"their users are there.");
+		bytes_append_text(text, " Token keys are copied to those HSMs automatically within "
+					"a few minutes, if the keys' users exist on them.");
 	else
 		advise_steps(connection, misses, remedy, text);
 }
@@ -217,7 +219,8 @@ void connection_report_login(struct connection *connection)
 	is_transient = !report.misses && !connection->second_factor;
 	add_absent_hsms(connection, &report);
 	if (report.misses) {
-		warn(connection, "Not every HSM took the login", &report, REMEDY_LOGIN, NULL);
+		warn(connection, "The login did not succeed on every HSM", &report, REMEDY_LOGIN,
+		    NULL);
 		connection->warning_is_transient = is_transient;
 	}
 	bytes_done(&report.hsms);

@@ -40,7 +40,7 @@ static void write_refusals(struct connection *connection)
 
 	if (partition_write_refusals(connection->client->store, &failure) != 0)
 		ports_log(connection->client->ports, LOG_LEVEL_ERROR, "client::quorum",
-		    "The refused approval is not in the audit log: %s", failure.text);
+		    "Cannot write the rejected quorum approval to the audit log: %s", failure.text);
 }
 
 void connection_end_read(struct connection *connection)

@@ -46,7 +46,7 @@ int estate_set_account(struct estate *estate, const char *account, struct error 
 
 	if (!account_is_valid(account))
 		return error_raisef(err, ERR_LAB,
-		    "account-id cannot be %s: it is 12 digits, such as " ESTATE_ACCOUNT,
+		    "Invalid account ID %s. Specify 12 digits, such as " ESTATE_ACCOUNT,
 		    account[0] != '\0' ? account : "''");
 	rc = store_begin(estate->store, STORE_FLUSH, err);
 	if (rc != 0)
@@ -70,13 +70,13 @@ static int check_caller(const char *text, const char *account, struct error *err
 
 	if (!arn_parse(text, &arn) || !identity_read(text, region_at(0), account, &identity))
 		return error_raisef(err, ERR_LAB,
-		    "caller cannot be %s: it is the ARN of a user, a role, a session or the root, "
-		    "such as arn:aws:iam::%s:role/deploy",
+		    "Invalid caller %s. Specify the ARN of an IAM user, a role, a role session, or "
+		    "the root user, such as arn:aws:iam::%s:role/deploy",
 		    text[0] != '\0' ? text : "''", account);
 	if (strcmp(arn.account, account) != 0)
 		return error_raisef(err, ERR_LAB,
-		    "The caller must be in the estate's account, %s. To change that, first run "
-		    "'localhsm set account-id --id %s'",
+		    "The caller must belong to the simulated account, %s. To change the account "
+		    "ID, run 'localhsm set account-id --id %s' first",
 		    account, arn.account);
 	return 0;
 }

@@ -31,8 +31,8 @@ static int move_to(struct estate *estate, int64_t now, int64_t to, struct error 
 {
 	if (to < ESTATE_CLOCK_MIN || to > ESTATE_CLOCK_MAX)
 		return error_raisef(err, ERR_LAB, "%s",
-		    "The clock cannot stand there: it goes from 2000-01-01T00:00:00Z to "
-		    "2999-12-31T23:59:59Z");
+		    "The time is out of range. The simulated clock must be between "
+		    "2000-01-01T00:00:00Z and 2999-12-31T23:59:59Z");
 	return move_by(estate, to - now, err);
 }
 

@@ -26,7 +26,7 @@ int estate_new_id(
 	if (rc != 0)
 		return rc;
 	if (len + ID_CHARACTERS > RESOURCE_ID_MAX)
-		return error_raise(err, ERR_INTERNAL, "the prefix of an id is too long");
+		return error_raise(err, ERR_INTERNAL, "the prefix of an ID is too long");
 	memcpy(id, prefix, len);
 	for (size_t i = 0; i < ID_CHARACTERS; i++)
 		id[len + i] = alphabet[chance[i] & 31U];
@@ -44,7 +44,7 @@ int estate_new_ec2_id(struct estate *estate, const char *prefix, char id[32], st
 	if (rc != 0)
 		return rc;
 	if (len + EC2_DIGITS >= 32)
-		return error_raise(err, ERR_INTERNAL, "the prefix of an id is too long");
+		return error_raise(err, ERR_INTERNAL, "the prefix of an ID is too long");
 	memcpy(id, prefix, len);
 	for (size_t i = 0; i < EC2_DIGITS; i++)
 		id[len + i] = digits[chance[i] & 15U];

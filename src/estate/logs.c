@@ -61,9 +61,10 @@ void log_gap_describe(const struct log_gap *gap, const char *left_out, struct by
 
 	if (gap->until == 0)
 		bytes_append_format(
-		    out, "%s are not logged, because the setting logs is 'changes'.", left_out);
+		    out, "%s are not logged, because the 'logs' setting is 'changes'.", left_out);
 	else
 		bytes_append_format(out,
-		    "%s were not logged while the setting logs was 'changes', last at %s.",
+		    "%s were not logged while the 'logs' setting was 'changes'. Full logging "
+		    "resumed at %s.",
 		    left_out, time_format(gap->until, TIME_RFC3339, until));
 }

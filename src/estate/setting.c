@@ -50,7 +50,7 @@ static int refuse_name(const char *name, struct error *err)
 
 	for (size_t i = 0; i < ARRAY_LENGTH(settings); i++)
 		bytes_append_format(&names, "%s%s", i == 0 ? "" : ", ", settings[i].name);
-	rc = error_raisef(err, ERR_LAB, "There is no setting %s: settings are %s", name,
+	rc = error_raisef(err, ERR_LAB, "There is no setting %s. The settings are %s", name,
 	    bytes_failed(&names) ? "" : bytes_text(&names));
 	bytes_done(&names);
 	return rc;
@@ -73,14 +73,15 @@ static int check_value(const struct setting *setting, const char *value, struct 
 	if (setting->words[0]) {
 		if (strcmp(value, setting->words[0]) == 0 || strcmp(value, setting->words[1]) == 0)
 			return 0;
-		return error_raisef(err, ERR_LAB, "%s cannot be %s: it is %s or %s", setting->name,
-		    value, setting->words[0], setting->words[1]);
+		return error_raisef(err, ERR_LAB,
+		    "The '%s' setting can't be '%s'. Specify '%s' or '%s'", setting->name, value,
+		    setting->words[0], setting->words[1]);
 	}
 	if (number >= setting->min && number <= setting->max)
 		return 0;
 	return error_raisef(err, ERR_LAB,
-	    "%s cannot be %s: it is a number from %" PRIu64 " to %" PRIu64, setting->name, value,
-	    setting->min, setting->max);
+	    "The '%s' setting can't be '%s'. Specify a number from %" PRIu64 " to %" PRIu64,
+	    setting->name, value, setting->min, setting->max);
 }
 
 int estate_set(struct estate *estate, const char *name, const char *value, struct error *err)

@@ -87,7 +87,8 @@ static int give_up(struct estate *estate, const struct task_row *task, const str
 	int rc = store_part_undo(estate->store, err);
 
 	ports_log(store_ports(estate->store), LOG_LEVEL_ERROR, "estate::task",
-	    "What fell due for %s was not carried out: %s", task->resource_id, reason->text);
+	    "A scheduled task for %s failed and won't be retried: %s", task->resource_id,
+	    reason->text);
 	return rc == 0 ? store_task_remove(estate->store, task->id, err) : rc;
 }
 

@@ -70,7 +70,7 @@ int partition_admit(
 	if (!chain)
 		return partition->row.mtls_level == MTLS_CLUSTER
 			   ? error_raisef(err, ERR_CERTIFICATE_INVALID,
-				 "the HSM takes no client without a certificate")
+				 "the HSM requires a client certificate")
 			   : 0;
 	rc = store_anchor_list(partition->store, partition->row.id, &anchors, &count, err);
 	if (!rc && !count && !guess_holds(GUESS_MTLS_WITHOUT_ANCHOR))
@@ -78,7 +78,9 @@ int partition_admit(
 	if (!rc && count)
 		rc = check_under_any(chain, anchors, count, &now, err);
 	else if (!rc && partition->row.mtls_level == MTLS_CLUSTER)
-		rc = error_raisef(err, ERR_CERTIFICATE_INVALID, "the HSM has no trust anchor left");
+		rc = error_raisef(err, ERR_CERTIFICATE_INVALID,
+		    "the HSM requires a client certificate, but has no trust anchor to verify it "
+		    "with");
 	*mtls = !rc && count;
 	anchor_rows_free(anchors, count);
 	return rc;

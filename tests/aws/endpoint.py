@@ -305,10 +305,10 @@ class LogsTest(EndpointTest):
             data = self.data(*view)
             self.assertEqual(("changes", None), (data["logs"], data.get("logs-until")))
         for view in views[0], views[1], ["report", "--output", "text"]:
-            self.assertIn("not logged, because the setting logs is 'changes'", self.shown(*view))
+            self.assertIn("not logged, because the 'logs' setting is 'changes'", self.shown(*view))
         self.data("set", "logs", "full")
         until, = {self.data(*view)["logs-until"] for view in views}
-        self.assertIn(f"while the setting logs was 'changes', last at {until}", self.shown(*views[0]))
+        self.assertIn(f"setting was 'changes'. Full logging resumed at {until}", self.shown(*views[0]))
         # What begins later is complete.
         self.pass_time("2d")
         self.data("set", "logs", "full")

@@ -118,7 +118,7 @@ class CmuTest(lab.LabTest):
                 ("= token;", "= token", "';' after it"),
                 ("Approvals = 2", "Approvals = 21", "from 1 to 20"),
                 ("Approvals = 2", "Approvals = 3", "'Approver Type' must come next"),
-                ("Approvals = 2", "Approvals = 1", "the file goes on"),
+                ("Approvals = 2", "Approvals = 1", "extra text at the end"),
                 ("= admin;", "= a b;", "not a user name"),
                 ("admin.sig", "none.sig", "none.sig: No such file"),
                 ("Type = 2", "Type = 1", "RET_MXN_AUTH_FAILED"),

@@ -181,7 +181,7 @@ class SnapshotTest(LabTest):
 
     def test_a_digest_that_was_mended(self):
         whole = bytearray(self.estate.read(FILE))
-        for at, text in ((30, "key in it does not belong"), (70, "no whole estate")):
+        for at, text in ((30, "key doesn't match its database"), (70, "incomplete or damaged")):
             with self.subTest(at=at):
                 changed = bytearray(whole)
                 changed[at] ^= 1
@@ -207,7 +207,7 @@ class SnapshotTest(LabTest):
             with self.subTest(file=name):
                 result = self.load(name, "--replace", timeout=60)
                 self.assertUnchanged(result)
-                self.assertIn("it is no snapshot", result.data)
+                self.assertIn("it is not a localhsm snapshot", result.data)
 
     def test_a_session_is_told(self):
         with lab.LiveSession(self.estate) as session:

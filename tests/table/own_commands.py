@@ -114,7 +114,8 @@ class OwnCommandsTest(LabTest):
 
             with self.subTest(command=command.path, option=option["name"]):
                 self.assertRefused(ask("green"),
-                                   "There is no cluster green in this estate: localhsm status shows the clusters")
+                                   "There is no cluster green in this estate. Run 'localhsm status' to list the "
+                                   "clusters")
                 result = ask("blue")
                 self.assertEqual(result.status, int(command.path == "approve"), str(result))
                 self.assertNotIn("There is no cluster", result.stdout)

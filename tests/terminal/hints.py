@@ -316,7 +316,7 @@ class HintTest(LabTest):
                          AES + " --share-crypto-users carol --manage-key-quorum-value 2 --use-key-quorum-value 2",
                          "quorum token-sign generate --service key-management --filter attr.label=k --token token"):
                 session.must(line)
-            self.assertIn("bob does not own the key", self.hint_for(session, change, owner, bob))
+            self.assertIn("bob is neither the key's owner", self.hint_for(session, change, owner, bob))
             self.assertIn("not registered a signing key: carol.", self.hint_for(session, change, owner))
 
     def test_each_hint_with_a_command_has_a_case(self):

@@ -286,7 +286,10 @@ static void log_once(const struct connection *connection, const char *cause)
 		return;
 	absences->logged[absences->n_logged++] = hash;
 	ports_log(connection->client->ports, LOG_LEVEL_WARN, "client::key", KEY_NOT_FOUND "%s%s",
-	    cause, absences->n_logged == LOGGED_MAX ? " Further causes are not logged." : "");
+	    cause,
+	    absences->n_logged == LOGGED_MAX
+		? " Later failed searches on this connection won't be logged."
+		: "");
 }
 
 /*

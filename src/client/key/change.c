@@ -272,8 +272,9 @@ static int delete_before(struct connection *connection, struct fan_out *fan_out,
 	int rc = select_before(connection, fan_out, err);
 
 	if (!rc && connection->n_absent == 1 && connection_checks_availability(connection))
-		fan_out->meanwhile = "If that is the only HSM that still has the key, disable the "
-				     "key availability check first.";
+		fan_out->meanwhile =
+		    "If only that HSM still has the key, disable the key availability check "
+		    "before you delete the key again.";
 	return rc;
 }
 

@@ -171,7 +171,8 @@ struct hsm_link *serving_holder(
 	link = holder_of(connection, &both);
 	if (a->differs || b->differs)
 		ports_log(ports, LOG_LEVEL_WARN, "client::key",
-		    "The HSMs disagree about key 0x%016" PRIx64 ". This request goes to %s",
+		    "The HSMs have different versions of key 0x%016" PRIx64
+		    ". This request goes to %s",
 		    a->differs ? a->handle : b->handle, link->hsm.hsm_id);
 	return link;
 }
@@ -194,9 +195,10 @@ int check_usable(struct connection *connection, const struct selected_key *key, 
 		return refuse_too_few(connection, err);
 	rc = error_raise(err, ERR_KEY_AVAILABILITY);
 	error_advise(err,
-	    "Key 0x%016" PRIx64 " is available only on %s. On the other HSMs, the key is "
-	    "missing, it isn't shared with you, or you aren't logged in. A missing key is "
-	    "copied automatically within a few minutes.",
+	    "Key 0x%016" PRIx64
+	    " is available only on %s. If the other HSMs are missing the key, it is copied to "
+	    "them within a few minutes. Otherwise, the key isn't shared with you on those HSMs, "
+	    "or you aren't logged in to them.",
 	    key->handle, holder_of(connection, &all)->hsm.hsm_id);
 	return rc;
 }

@@ -107,7 +107,8 @@ static int generate_service(struct connection *connection, struct generation *ge
 	/* Only an admin is limited to one token for a service, and can delete it. */
 	if (generation->service < QUORUM_VALUES)
 		fan_out.meanwhile =
-		    "Delete this token first, with 'quorum token-sign delete --scope user'.";
+		    "Before you do, delete the current token with 'quorum token-sign delete "
+		    "--scope user'.";
 	rc = connection_fan_out(connection, &fan_out, err);
 	if (rc)
 		return rc;
@@ -295,8 +296,9 @@ static void warn_of_lower(struct connection *connection, const struct quorum_val
 	struct bytes text = BYTES_INIT;
 	const char *separator = "";
 
-	bytes_append_text(&text, "The HSMs disagree about quorum values, of which the highest are "
-				 "shown. Fewer approvals are enough on ");
+	bytes_append_text(&text,
+	    "The HSMs have different quorum values, and the output shows the highest ones. Fewer "
+	    "approvals are required on ");
 	for (size_t i = 0; i < connection->n_links; i++) {
 		const unsigned *own = connection->links[i].partition.row.quorum;
 		bool lower = false;
@@ -308,8 +310,9 @@ static void warn_of_lower(struct connection *connection, const struct quorum_val
 		bytes_append_format(&text, "%s%s", separator, connection->links[i].hsm.hsm_id);
 		separator = ", ";
 	}
-	bytes_append_text(
-	    &text, ". An admin sets the values again with 'quorum token-sign set-quorum-value'.");
+	bytes_append_text(&text,
+	    ". To fix this, have an admin set the values again with 'quorum token-sign "
+	    "set-quorum-value'.");
 	connection_warn(connection, &text);
 }
 
@@ -361,7 +364,8 @@ int quorum_set_value(struct connection *connection, enum quorum_service service,
 
 	if (value >= QUORUM_MIN)
 		fan_out.meanwhile =
-		    "Until then, one admin alone may do there what takes several elsewhere.";
+		    "Until then, a single admin might be able to bypass the quorum on the HSMs "
+		    "that missed the change.";
 
 	return connection_fan_out(connection, &fan_out, err);
 }

@@ -65,7 +65,7 @@ bool token_take_digest(const struct json *value, void *place)
 	return good;
 }
 
-#define NO_TOKEN "it is not a token of version 2.0"
+#define NO_TOKEN "it is not a version 2.0 token file"
 static const char *const versions[] = {TOKEN_FILE_VERSION, NULL};
 static const struct json_field version_field = {
     "version", JSON_STRING, JSON_REQUIRED, JSON_NOWHERE, .words = versions, .reason = NO_TOKEN};
@@ -112,7 +112,7 @@ struct signer {
 	const char *username;
 	const struct json *role, *signature;
 };
-#define NO_SIGNER "a signature lacks its username or signature"
+#define NO_SIGNER "an entry in 'signatures' is missing its 'username' or 'signature' field"
 static const struct json_field signer_fields[] = {
     {"username", JSON_STRING, JSON_REQUIRED, offsetof(struct signer, username),
 	.reason = NO_SIGNER},
@@ -125,7 +125,8 @@ static const struct json_field signer_fields[] = {
 static int read_signature(const char *path, const struct json *object,
     struct approval_signature *signature, struct error *err)
 {
-	const struct part part = {path, "a signature is no object", object, err};
+	const struct part part = {
+	    path, "an entry in 'signatures' is not a JSON object", object, err};
 	struct error ignored = ERROR_INIT;
 	struct signer signer = {NULL};
 	int rc = read_part(part, signer_fields, ARRAY_LENGTH(signer_fields), &signer);
@@ -133,7 +134,7 @@ static int read_signature(const char *path, const struct json *object,
 	if (rc)
 		return rc;
 	if (!signer.role && !leniency_allows(LENIENCY_SIGNER_ROLE))
-		return refuse(path, "a signature lacks its role", err);
+		return refuse(path, "an entry in 'signatures' is missing its 'role' field", err);
 	if (user_name_normalise(signer.username, signature->username, &ignored) != 0)
 		signature->username[0] = '\0';
 	signature->role = ROLE_NONE;
@@ -159,9 +160,7 @@ static int read_signatures(
 		return error_raise(err, ERR_QUORUM_NO_SIGNATURES);
 	if (json_count(list) > SIGNATURES_MAX)
 		return refuse(path,
-		    "it has more signatures than an HSM has users: the limit is " DIGITS_OF(
-			SIGNATURES_MAX),
-		    err);
+		    "it has too many signatures. The limit is " DIGITS_OF(SIGNATURES_MAX), err);
 	approval->signatures = calloc(json_count(list), sizeof(*approval->signatures));
 	if (!approval->signatures)
 		return error_raise(err, ERR_MEMORY);
@@ -175,7 +174,7 @@ struct clear {
 	unsigned char token[CRYPTO_SHA256_LEN];
 	const struct json *service, *key_reference;
 };
-#define OTHER_TOKEN "its token is not the SHA-256 of its approval_data"
+#define OTHER_TOKEN "'token' is not the SHA-256 hash of 'approval_data'"
 static const struct json_field clear_fields[] = {
     {"token", JSON_STRING, JSON_REQUIRED, offsetof(struct clear, token), .take = token_take_digest,
 	.reason = OTHER_TOKEN},
@@ -208,7 +207,7 @@ static bool take_records(const struct json *value, void *place)
 
 static const struct json_field records_field = {"approval_data", JSON_STRING, JSON_REQUIRED,
     offsetof(struct quorum_approval, data), .take = take_records,
-    .reason = "its approval_data is not that of a service token"};
+    .reason = "'approval_data' is missing or is not a valid quorum token"};
 
 static int read_records(
     const char *path, const struct json *root, struct quorum_approval *approval, struct error *err)
@@ -229,7 +228,7 @@ static int read_records(
 	for (size_t at = 0; at < approval->data.len; at += TOKEN_RECORD_LEN) {
 		if (!agrees(&clear, approval->data.data + at))
 			return refuse(path,
-			    "its service or key_reference is not that of its approval_data", err);
+			    "'service' or 'key_reference' doesn't match 'approval_data'", err);
 	}
 	return 0;
 }
@@ -265,14 +264,14 @@ void quorum_approval_free(struct quorum_approval *approval)
 
 /* Proofs */
 
-#define NO_DIGEST "a token in it has no unsigned value of 32 bytes"
+#define NO_DIGEST "each token must have an 'unsigned' field with 32 bytes in base64"
 static const struct json_field proof_fields[] = {
     {"unsigned", JSON_STRING, JSON_REQUIRED, offsetof(struct token_proof, digest),
 	.take = token_take_digest, .reason = NO_DIGEST},
     {"signed", JSON_STRING, JSON_REQUIRED, offsetof(struct token_proof, signature),
-	.take = token_take_base64, .reason = "a token in it has no signed value in base64"},
+	.take = token_take_base64, .reason = "each token must have a 'signed' field in base64"},
     {"approval_data", JSON_STRING, 0, offsetof(struct token_proof, data), .take = token_take_base64,
-	.reason = "a token in it has no approval_data in base64"},
+	.reason = "a token's 'approval_data' field is not valid base64"},
 };
 
 static int read_proof(
@@ -286,7 +285,9 @@ static int read_proof(
 		return rc;
 	rc = crypto_sha256(proof->data.data, proof->data.len, digest, err);
 	if (!rc && memcmp(digest, proof->digest, sizeof(digest)) != 0)
-		rc = refuse(path, "an unsigned value is not the SHA-256 of its approval_data", err);
+		rc = refuse(path,
+		    "a token's 'unsigned' field is not the SHA-256 hash of its 'approval_data'",
+		    err);
 	return rc;
 }
 
@@ -300,7 +301,7 @@ static bool any_signed(const struct token_proofs *proofs)
 }
 
 static const struct json_field tokens_field = {"tokens", JSON_ARRAY, JSON_REQUIRED, 0, .min = 1,
-    .max = CLUSTER_HSMS_MAX, .reason = "it has no list of tokens to sign"};
+    .max = CLUSTER_HSMS_MAX, .reason = "the 'tokens' array is missing, empty, or too long"};
 
 static int read_tokens(
     const char *path, const struct json *root, struct token_proofs *proofs, struct error *err)

@@ -130,7 +130,8 @@ static int read_approval(struct reader *reader, struct quorum_approval *approval
 		rc = read_approver(reader, &approval->signatures[approval->n_signatures++]);
 	skip_comments(reader);
 	if (rc == 0 && *reader->at)
-		rc = refuse(reader, "Number of Approvals", "is reached, but the file goes on");
+		rc = refuse(reader, "Number of Approvals",
+		    "is less than the number of approvers, or the file has extra text at the end");
 	return rc;
 }
 

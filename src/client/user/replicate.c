@@ -159,8 +159,9 @@ static void warn_of_passwords(struct connection *source, const char *name)
 	struct bytes text = BYTES_INIT;
 
 	bytes_append_format(&text,
-	    "The HSMs of the source may have different passwords for %s. The copy has that of %s. "
-	    "To be sure of the password, run 'user change-password' on both clusters.",
+	    "The source cluster's HSMs might have different passwords for user %s. The password "
+	    "was copied from %s. To make the passwords consistent, run 'user change-password' on "
+	    "both clusters.",
 	    name, source->links[0].hsm.hsm_id);
 	connection_warn(source, &text);
 }

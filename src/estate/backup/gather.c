@@ -83,8 +83,8 @@ static int merge(struct estate *estate, const char *cluster_id, struct partition
 		rc = partition_gather(members, count, &copy, &left_out, err);
 	if (rc == 0 && left_out.len)
 		ports_log(store_ports(estate->store), LOG_LEVEL_WARN, "estate",
-		    "The HSMs of %s disagree about users: what a backup or a new HSM "
-		    "holds of them is not what every HSM does: %s",
+		    "The HSMs in %s have inconsistent users. In a backup or on a new HSM, these "
+		    "users might be missing or outdated: %s",
 		    cluster_id, bytes_text(&left_out));
 	bytes_done(&left_out);
 	if (rc != 0)

@@ -23,7 +23,7 @@
 
 static const char *const subjects[COPY_KINDS] = {
     [COPY_MIGRATION] = "A migrated HSM",
-    [COPY_ROLLBACK] = "A rolled back HSM",
+    [COPY_ROLLBACK] = "A rolled-back HSM",
     [COPY_CLONE] = "The first HSM",
     [COPY_NEW_HSM] = "A new HSM",
     [COPY_BACKUP] = "A backup",
@@ -54,7 +54,8 @@ static int parse_lack(const char **at, struct lacks *lacks, struct error *err)
 	const size_t len = strtoul(rest, &rest, 10);
 
 	if (kind >= LACK_KINDS || *rest++ != ' ' || strnlen(rest, len) < len || rest[len] != '\n')
-		return error_raise(err, ERR_ESTATE_ALTERED, "the record of what a backup lacks");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "the record of a backup's missing data is invalid");
 	*at = rest + len + 1;
 	return lacks_add(lacks, (enum lack_kind)kind, reference, rest, len)
 		   ? 0
@@ -68,7 +69,8 @@ int origin_parse(const char *text, struct backup_origin *origin, struct error *e
 
 	*origin = (struct backup_origin){.hsm_id = ""};
 	if (len > RESOURCE_ID_MAX || text[len] != '\n')
-		return error_raise(err, ERR_ESTATE_ALTERED, "the record of what a backup lacks");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "the record of a backup's missing data is invalid");
 	memcpy(origin->hsm_id, text, len);
 	for (text += len + 1; rc == 0 && *text != '\0';)
 		rc = parse_lack(&text, &origin->lacks, err);
@@ -79,7 +81,7 @@ static void write_lacks(const struct backup_origin *origin, struct bytes *out)
 {
 	const struct lacks *lacks = &origin->lacks;
 
-	bytes_append_format(out, "is a copy of %s, and lacks", origin->hsm_id);
+	bytes_append_format(out, "is a copy of %s, and is missing", origin->hsm_id);
 	for (size_t i = 0; i < lacks->count && i < LOGGED_MAX; i++) {
 		bytes_append_text(out, i > 0 ? ", " : " ");
 		lack_write(&lacks->items[i], LACK_AS_OBJECT, out);
@@ -110,13 +112,14 @@ static void log_copy(struct estate *estate, enum copy_kind kind, const char *clu
 	}
 	bytes_append_format(&warning, "%s of %s ", subjects[kind], cluster_id);
 	if (is_merge(origin))
-		bytes_append_text(&warning,
-		    "is a merge of HSMs that disagreed, because its backup was made outside strict "
-		    "mode. On AWS, it may be a copy of one HSM");
+		bytes_append_text(
+		    &warning, "contains merged data from inconsistent HSMs, because strict mode "
+			      "was off when the backup was created. AWS might copy only one HSM");
 	else
 		write_lacks(origin, &warning);
 	if (!is_merge(origin) && !is_strict)
-		bytes_append_text(&warning, ". Its backup was made in strict mode");
+		bytes_append_text(
+		    &warning, ". The backup was created in strict mode, which copies only one HSM");
 	if (!bytes_failed(&warning))
 		logger->log(logger->context, kind, bytes_text(&warning));
 	bytes_done(&warning);

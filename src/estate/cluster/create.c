@@ -87,7 +87,8 @@ static int choose_mode(const struct create_cluster_request *request, enum hsm_ty
 		    err, ERR_API_INVALID_REQUEST, "Mode is a required argument for this hsm type.");
 	*mode = CLUSTER_MODE_FIPS;
 	if (request->mode && !cluster_mode_from_name(request->mode, mode))
-		return error_raise(err, ERR_INTERNAL, "a mode of the API has no name");
+		return error_raise(
+		    err, ERR_INTERNAL, "a cluster mode that passed validation is unknown");
 	if (!hsm_type_has_mode(type, *mode))
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "Mode %s is not supported for HsmType %s.", cluster_mode_name(*mode),

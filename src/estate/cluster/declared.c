@@ -120,12 +120,14 @@ static int add_subnet(struct estate *estate, struct declared_subnets *list,
 	int rc;
 
 	if (same && strcmp(same->vpc_id, subnet->vpc_id) != 0)
-		return error_raisef(err, ERR_LAB, "%s is in %s, which cannot be changed",
+		return error_raisef(err, ERR_LAB,
+		    "Subnet %s is already in VPC %s, and can't be moved to another VPC",
 		    same->subnet_id, same->vpc_id);
 	if (sibling && network_region_of_zone(sibling->zone, region) &&
 	    !estate_is_zone_of(subnet->zone, region))
 		return error_raisef(err, ERR_LAB,
-		    "%s is in %s, and has no subnets in another region", subnet->vpc_id, region);
+		    "VPC %s is in Region %s, so it can't have subnets in another Region",
+		    subnet->vpc_id, region);
 	rc = estate_place_subnet(estate, subnet->subnet_id, subnet->zone, err);
 	*is_new = !same;
 	if (rc != 0 || same)
@@ -166,8 +168,8 @@ static int set_group(struct declared_subnets *list, const char *vpc_id, const ch
 			memcpy(before, subnet->group, sizeof(subnet->group));
 			(void)snprintf(subnet->group, sizeof(subnet->group), "%s", group);
 		} else if (strcmp(subnet->group, group) == 0) {
-			return error_raisef(
-			    err, ERR_LAB, "%s is the group of %s", group, subnet->vpc_id);
+			return error_raisef(err, ERR_LAB,
+			    "Security group %s already belongs to VPC %s", group, subnet->vpc_id);
 		}
 	}
 	return 0;

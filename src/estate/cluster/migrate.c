@@ -175,7 +175,8 @@ static int warn_of_idle(struct estate *estate, const struct cluster_row *cluster
 
 	if (rc == 0 && is_idle && leniency_check(LENIENCY_IDLE_MIGRATION, &refusal) != 0)
 		ports_log(store_ports(estate->store), LOG_LEVEL_WARN, "estate",
-		    "The migration of %s will be reverted. Connect a client, and migrate again",
+		    "The migration of %s will be rolled back, because no client has connected in "
+		    "the last 7 days. Connect a client, and start the migration again",
 		    cluster->cluster_id);
 	return rc;
 }

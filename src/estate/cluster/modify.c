@@ -68,9 +68,9 @@ static int check_users(struct estate *estate, const struct cluster_row *cluster,
 		rc = estate_find_left_out(estate, cluster, hsm.partition, &names, err);
 	if (rc == 0 && names.len > 0)
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "The HSMs of cluster '%s' disagree about users, and a migration would lose "
-		    "what some of them know: %.199s. Repair them first: 'user create' brings a "
-		    "user to every HSM, 'user change-password' makes them the same.",
+		    "The HSMs of cluster '%s' have inconsistent users. A migration would lose "
+		    "changes to these users: %.199s. First, run 'user create' for each missing "
+		    "user, or 'user change-password' if the passwords differ.",
 		    cluster->cluster_id, bytes_text(&names));
 	bytes_done(&names);
 	return rc;
@@ -210,8 +210,8 @@ static int foresee_migration(struct estate *estate, const struct cluster_row *cl
 	    estate, cluster->cluster_id, store_monotonic_now(estate->store), &obstacle, err);
 	if (rc == 0 && obstacle)
 		(void)error_raisef(refusal, ERR_LAB,
-		    "The migration of cluster '%s' would be reverted: %s.", cluster->cluster_id,
-		    obstacle);
+		    "The migration of cluster '%s' would be rolled back because %s.",
+		    cluster->cluster_id, obstacle);
 	return rc;
 }
 

@@ -22,7 +22,7 @@ bool cluster_name_is_plain(const char *name)
 int cluster_refuse_unknown(const char *cluster_id, struct error *err)
 {
 	return error_raisef(err, ERR_LAB,
-	    "There is no cluster %s in this estate: localhsm status shows the clusters",
+	    "There is no cluster %s in this estate. Run 'localhsm status' to list the clusters",
 	    cluster_id);
 }
 
@@ -87,8 +87,8 @@ int cluster_search_end(struct cluster_search *search, struct cluster_choice *cho
 		rc = error_raise(err, ERR_MEMORY);
 	} else if (count > 1) {
 		rc = error_raisef(err, ERR_USAGE,
-		    "%zu clusters have the name %s, so give the id of one: %s", count, search->word,
-		    bytes_text(&search->ids));
+		    "%zu clusters have the name %s. Specify one of these cluster IDs instead: %s",
+		    count, search->word, bytes_text(&search->ids));
 	} else if (count == 1) {
 		(void)snprintf(choice->id, sizeof(choice->id), "%s", bytes_text(&search->ids));
 		*cluster_id = choice->id;

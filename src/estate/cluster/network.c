@@ -25,8 +25,8 @@ int estate_check_region(const char *region, struct error *err)
 	if (estate_is_region(region))
 		return 0;
 	error_raisef(err, ERR_LAB,
-	    "There is no region %s: regions are those of AWS CloudHSM, such as %s and %s. Name one "
-	    "with --region",
+	    "There is no region %s. Use --region to specify a Region that supports AWS CloudHSM, "
+	    "such as %s or %s",
 	    region[0] != '\0' ? region : "''", region_at(0), region_at(9));
 	return error_classify(err, ERR_LAB, CAUSE_REGION_UNKNOWN, 0);
 }

@@ -158,8 +158,8 @@ int estate_place_subnet(
 		    region, (unsigned)(zone[strlen(region)] - 'a'), SUBNET_RANGE_UNKNOWN);
 	if (strcmp(row.zone, zone) != 0)
 		rc = error_raisef(err, ERR_LAB,
-		    "%s is in %s, which cannot be changed. Declare a subnet before a cluster uses "
-		    "it",
+		    "Subnet %s is already in Availability Zone %s, and can't be moved. To choose a "
+		    "subnet's zone, declare the subnet before a cluster uses it",
 		    subnet_id, row.zone);
 	else if (!find(rows, count, subnet_id))
 		rc = store_subnet_put(estate->store, subnet_id, zone, row.cidr, err);

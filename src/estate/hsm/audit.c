@@ -50,8 +50,9 @@ static int refuse(const char *cluster_id, const char *hsm_id, struct error *err)
 {
 	if (!hsm_id)
 		return cluster_refuse_unknown(cluster_id, err);
-	return error_raisef(
-	    err, ERR_LAB, "There is no audit log of an HSM %s in a cluster %s", hsm_id, cluster_id);
+	return error_raisef(err, ERR_LAB,
+	    "There is no audit log for HSM %s in cluster %s. Check both IDs with 'localhsm status'",
+	    hsm_id, cluster_id);
 }
 
 int estate_audit_log(struct estate *estate, const char *cluster_id, const char *hsm_id,

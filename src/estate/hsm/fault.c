@@ -19,7 +19,8 @@ static int find_hsm(
 	if (rc != 0 || found)
 		return rc;
 	return error_raisef(err, ERR_LAB,
-	    "There is no HSM %s in this estate: localhsm status --region shows those of a region",
+	    "There is no HSM %s in this estate. Run 'localhsm status --region REGION' to list the "
+	    "HSMs in a Region",
 	    hsm_id);
 }
 
@@ -49,7 +50,8 @@ static int add_to_all(struct estate *estate, const struct fault_request *request
 	if (rc != 0 || count > 0)
 		return rc;
 	return error_raisef(err, ERR_LAB,
-	    "There is no HSM in %s: localhsm status --region shows those of a region",
+	    "There is no HSM in %s. Run 'localhsm status --region REGION' to list the HSMs in a "
+	    "Region",
 	    request->cluster_id ? request->cluster_id : "this estate");
 }
 
@@ -167,8 +169,8 @@ static int check_and_clear(
 	*cleared = 0;
 	if (request->kind == FAULT_TAMPER)
 		return error_raisef(err, ERR_LAB,
-		    "What an HSM has wiped does not come back: one that was tampered with is "
-		    "replaced");
+		    "A tamper fault can't be cleared, because the HSM has erased its users and "
+		    "keys. The HSM is replaced automatically");
 	rc = store_begin(estate->store, STORE_FLUSH, err);
 	if (rc != 0)
 		return rc;

@@ -139,8 +139,8 @@ int estate_hsm_tampered(struct estate *estate, const char *hsm_id, struct error 
 		return rc;
 	if (hsm.state != HSM_ACTIVE)
 		return error_raisef(err, ERR_LAB,
-		    "HSM %s is in state %s: only one that is ACTIVE can be tampered with", hsm_id,
-		    hsm_state_name(hsm.state));
+		    "HSM %s is in state %s. You can inject a tamper fault only into an ACTIVE HSM",
+		    hsm_id, hsm_state_name(hsm.state));
 	if (hsm.partition)
 		rc = partition_zeroise(estate->store, hsm.partition, err);
 	hsm.state = HSM_DEGRADED;

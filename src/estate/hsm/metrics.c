@@ -31,14 +31,15 @@ enum metric {
 static const struct {
 	const char *name, *help;
 } metrics[METRICS] = {
-    [METRIC_UNHEALTHY] = {"HsmUnhealthy", "The HSM does not work properly"},
+    [METRIC_UNHEALTHY] = {"HsmUnhealthy",
+	"1 if the HSM is degraded or unreachable, and 0 otherwise"},
     [METRIC_TEMPERATURE] = {"HsmTemperature", "Not simulated"},
     [METRIC_SESSION_KEYS] = {"HsmKeysSessionOccupied", "Session keys in use"},
     [METRIC_TOKEN_KEYS] = {"HsmKeysTokenOccupied", "Token keys in use"},
     [METRIC_TLS] = {"HsmSslCtxsOccupied", "Encrypted channels to the HSM"},
     [METRIC_SESSIONS] = {"HsmSessionCount", "Open connections to the HSM"},
-    [METRIC_USERS] = {"HsmUsersAvailable", "Users that can still be created"},
-    [METRIC_USERS_MAX] = {"HsmUsersMax", "Users that the HSM can have"},
+    [METRIC_USERS] = {"HsmUsersAvailable", "Number of users that can still be created"},
+    [METRIC_USERS_MAX] = {"HsmUsersMax", "Maximum number of users on the HSM"},
     [METRIC_INPUT] = {"InterfaceEth2OctetsInput", "Not simulated"},
     [METRIC_OUTPUT] = {"InterfaceEth2OctetsOutput", "Not simulated"},
 };
@@ -81,7 +82,8 @@ static void print(const struct hsm_metrics *rows, size_t count, bool reserves, s
 		bytes_append_format(text, "# TYPE %s gauge\n# HELP %s %s%s.\n", metrics[i].name,
 		    metrics[i].name, metrics[i].help,
 		    reserves && i == METRIC_SESSION_KEYS
-			? ", and room that logins have reserved for more (logs is set to changes)"
+			? ", including capacity that sessions have reserved because 'logs' is set "
+			  "to 'changes'"
 			: "");
 		for (size_t j = 0; j < count; j++)
 			bytes_append_format(text,

@@ -84,7 +84,8 @@ static bool split_call(struct journal_change *change)
 int journal_read_note(struct note_row *row, struct journal_event *event, struct error *err)
 {
 	if (row->kind >= CHANGES)
-		return error_raise(err, ERR_ESTATE_ALTERED, "a change is none that we know");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "the journal contains an unknown type of change");
 	event->entry = row->entry;
 	event->group = JOURNAL_GROUP_NOTE;
 	event->change.what = changes[row->kind].name;

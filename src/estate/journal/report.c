@@ -56,7 +56,8 @@ static int read_beginning(struct estate *estate, struct beginning *beginning, st
 		return rc;
 	if (!text)
 		return error_raisef(err, ERR_LAB,
-		    "There is no journal: run 'localhsm set journal on' before the rehearsal");
+		    "There is no journal of commands to report on. Run 'localhsm set journal on' "
+		    "before the commands that you want to record");
 	beginning->at = strtoll(text, &rest, 10);
 	beginning->audit = strtoll(rest, &rest, 10);
 	rc = census_parse(rest + (*rest == '\n'), &beginning->census, err);

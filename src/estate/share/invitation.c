@@ -42,15 +42,15 @@ void invitation_done(struct invitation *invitation)
 static int refuse(const struct reading *reading, const char *why)
 {
 	return error_raisef(reading->err, ERR_JOIN,
-	    "Cannot use %s: %s. 'localhsm share --invitation FILE' writes an invitation on any "
-	    "host that has the estate",
+	    "Cannot use %s: %s. To create an invitation file, run 'localhsm share --invitation "
+	    "FILE' on a host that already uses the shared estate",
 	    reading->path, why);
 }
 
 static int refuse_field(const struct reading *reading, const char *name)
 {
 	return error_raisef(reading->err, ERR_JOIN,
-	    "Cannot use %s: its member \"%s\" is missing or damaged. Copy the invitation again",
+	    "Cannot use %s: the \"%s\" field is missing or invalid. Copy the invitation file again",
 	    reading->path, name);
 }
 
@@ -66,7 +66,7 @@ static int check_version(const struct reading *reading, const struct json *root)
 	uint64_t version = 0;
 
 	if (!member)
-		return refuse(reading, "it is not an invitation of localhsm");
+		return refuse(reading, "it is not a localhsm invitation file");
 	if (!json_uint(member, &version) || version == 0)
 		return refuse_field(reading, VERSION_MEMBER);
 	if (version == INVITATION_VERSION)
@@ -108,7 +108,7 @@ static int parse(struct reading *reading, const struct secret *text, struct invi
 		return refuse(reading, "it is empty");
 	root = json_parse(text->data, text->len, ignored, sizeof(ignored));
 	if (!root)
-		return refuse(reading, "it is not JSON, or it is cut off");
+		return refuse(reading, "it is truncated or is not valid JSON");
 	rc = check_version(reading, root);
 	if (rc == 0)
 		rc = json_read_object(&reader, root, fields, ARRAY_LENGTH(fields), &values);
@@ -167,6 +167,6 @@ int invitation_print(const struct invitation *invitation, struct bytes *text, st
 		return error_raise(err, ERR_MEMORY);
 	if (text->len > INVITATION_MAX)
 		return error_raise(err, ERR_DATABASE_ADDRESS,
-		    "is too long: an invitation has at most 65536 bytes");
+		    "is too long, because an invitation file is limited to 65536 bytes");
 	return 0;
 }

@@ -71,14 +71,14 @@ static int explain_join_error(const struct share_view *view, struct error *err)
 {
 	if (err->code == ERR_ESTATE_KEY)
 		return error_raisef(err, ERR_JOIN,
-		    "The invitation's key does not open the estate '%s' in the database %s. If the "
-		    "estate was destroyed and shared again, ask for a new invitation",
+		    "The key in the invitation can't decrypt the estate '%s' in the database %s. "
+		    "If the estate was destroyed and shared again, ask for a new invitation",
 		    view->name, view->server);
 	if (err->code == ERR_DATABASE_NO_ESTATE)
 		return error_raisef(err, ERR_JOIN,
-		    "The database %s has no estate '%s' that this role may use. Check the address "
-		    "and the rights of the role. If the estate was destroyed, ask for a new "
-		    "invitation",
+		    "The database %s has no estate '%s' that this role may use. Check the database "
+		    "address and the database role's privileges. If the estate was destroyed, ask "
+		    "for a new invitation",
 		    view->server, view->name);
 	return (int)err->code;
 }

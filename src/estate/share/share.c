@@ -46,9 +46,9 @@ static int check_same_address(
 	    (!request->name || strcmp(request->name, view->name) == 0))
 		return 0;
 	return error_raisef(err, ERR_SHARE,
-	    "The estate is shared already, as '%s' in the database %s. To write its invitation, "
-	    "give only --invitation. To move it, save a snapshot, run 'localhsm leave', load the "
-	    "snapshot and share it",
+	    "The estate is already shared as '%s' in the database %s. To write an invitation file, "
+	    "specify only --invitation. To move the estate, save a snapshot and run 'localhsm "
+	    "leave'. Then load the snapshot, and run 'localhsm share' again",
 	    view->name, view->server);
 }
 
@@ -58,8 +58,8 @@ static int use_requested_address(struct sharing *sharing, struct error *err)
 	struct store_address *address = &sharing->invitation.address;
 
 	if (!request->database)
-		return error_raise(
-		    err, ERR_INTERNAL, "a local estate is shared without an address");
+		return error_raise(err, ERR_INTERNAL,
+		    "no database address was specified for sharing a local estate");
 	if (secret_copy(&address->database, request->database) != 0 ||
 	    store_address_keep_variables(address, err) != 0)
 		return error_raise(err, ERR_MEMORY);
@@ -201,8 +201,8 @@ static int draft_invitation(struct sharing *sharing, struct error *err)
 	sharing->overwrites = request->replace || invitation_is_at(&sharing->invitation, path);
 	if (!sharing->overwrites && file_exists(path))
 		return error_raisef(err, ERR_SHARE,
-		    "There is a file %s already, and it is not this invitation. Choose another "
-		    "path, or add --replace",
+		    "The file %s already exists and has different contents. Choose another path, "
+		    "or add --replace to overwrite it",
 		    path);
 	return file_draft_make(path, sharing->text.data, sharing->text.len, INVITATION_MODE,
 	    request->owner, &sharing->draft, err);
@@ -218,8 +218,8 @@ static int commit_invitation(struct sharing *sharing, struct error *err)
 	sharing->draft = NULL;
 	if (rc != 0)
 		return error_raisef(err, ERR_SHARE,
-		    "The estate is shared, but its invitation was not written: %s. Run 'localhsm "
-		    "share --invitation FILE'",
+		    "The estate is now shared, but the invitation file couldn't be written: %s. To "
+		    "write it, run 'localhsm share --invitation FILE'",
 		    cause.text);
 	/*
 	 * The invitation contains secrets, so remove any permissions that a group-shared directory

@@ -83,8 +83,8 @@ int snapshot_write(const char *path, bool replace, const struct file_owner *owne
 
 	if (image->len >= SNAPSHOT_MAX - SNAPSHOT_HEAD_MAX)
 		return error_raise(err, ERR_LAB,
-		    "The estate is larger than the 2 GiB that a snapshot can hold. Copy its "
-		    "directory instead, while nobody works on it");
+		    "The estate exceeds the 2 GiB limit for snapshots. Instead, stop all programs "
+		    "that use the estate, and copy its directory");
 	rc = file_draft_begin(path, 0600, owner, &writing.draft, err);
 	if (rc != 0)
 		return rc;
@@ -105,8 +105,7 @@ int snapshot_save(struct estate *estate, const char *path, bool replace,
 
 	if (!replace && file_exists(path))
 		return error_raisef(err, ERR_LAB,
-		    "There is a file %s already. With --replace the snapshot takes its place",
-		    path);
+		    "The file %s already exists. Add --replace to overwrite it", path);
 	rc = store_image_open(estate->store, &image, err);
 	if (rc != 0)
 		return rc;
@@ -146,16 +145,15 @@ static int read_magic(
 	size_t len;
 
 	if (file->len < sizeof(magic) - 1 || memcmp(text, magic, sizeof(magic) - 1) != 0)
-		return refuse(path, "it is no snapshot of localhsm", err);
+		return refuse(path, "it is not a localhsm snapshot", err);
 	len = strspn(version, "0123456789");
 	if (len == 0 || len > 9 || version[len] != '\n')
 		return refuse(
-		    path, "it is no snapshot of localhsm, or its first line is damaged", err);
+		    path, "it is not a localhsm snapshot, or its first line is damaged", err);
 	if (len != sizeof(SNAPSHOT_VERSION) - 1 || memcmp(version, SNAPSHOT_VERSION, len) != 0)
 		return error_raisef(err, ERR_LAB,
-		    "Cannot load %s: it is a snapshot of version %.*s, and this version of "
-		    "localhsm "
-		    "reads version %s",
+		    "Cannot load %s: the snapshot has format version %.*s, but this release of "
+		    "localhsm supports only version %s",
 		    path, (int)len, version, SNAPSHOT_VERSION);
 	*behind = sizeof(magic) + len;
 	return 0;
@@ -188,8 +186,8 @@ static int check_digest(const char *path, const struct source *file, struct erro
 	crypto_digest_done(&digest);
 	if (rc != 0 || memcmp(computed, stored, sizeof(stored)) == 0)
 		return rc;
-	return refuse(
-	    path, "it was changed or damaged after it was saved (its digest is another)", err);
+	return refuse(path,
+	    "its checksum doesn't match, so it was changed or damaged after it was saved", err);
 }
 
 static int read_head(
@@ -211,10 +209,9 @@ static int read_head(
 	left = reader.failed ? 0 : snapshot->file.len - reader.at;
 	if (reader.failed || left < CRYPTO_SHA256_LEN ||
 	    left - CRYPTO_SHA256_LEN < snapshot->image_len)
-		return refuse(path, "it is cut off, or a length in it is damaged", err);
+		return refuse(path, "it is truncated, or its header is damaged", err);
 	if (left - CRYPTO_SHA256_LEN > snapshot->image_len)
-		return refuse(
-		    path, "there is something behind its end, or a length in it is damaged", err);
+		return refuse(path, "it has extra data at the end, or its header is damaged", err);
 	return secret_set(&snapshot->key, key, key_len) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
@@ -239,10 +236,11 @@ static const struct {
 	const char *why;
 } causes[] = {
     {ERR_ESTATE_NEWER, "it was saved by a newer version of localhsm. Use that version"},
-    {ERR_ESTATE_KEY, "the key in it does not belong to the estate in it"},
-    {ERR_ESTATE_MISSING, "what is in it is no whole estate"},
-    {ERR_ESTATE_DAMAGED, "what is in it is no whole estate"},
-    {ERR_ESTATE_ALTERED, "the estate in it had been altered from outside before it was saved"},
+    {ERR_ESTATE_KEY, "the snapshot's encryption key doesn't match its database"},
+    {ERR_ESTATE_MISSING, "the snapshot's database is incomplete or damaged"},
+    {ERR_ESTATE_DAMAGED, "the snapshot's database is incomplete or damaged"},
+    {ERR_ESTATE_ALTERED,
+	"the estate had been altered from outside localhsm before the snapshot was saved"},
 };
 
 /* What the machine lacks, such as space, is told as it is. */

@@ -33,7 +33,8 @@ static int read_condition(
 	condition->number = bytes_read_u64(reader);
 	data = bytes_read_blob(reader, &len);
 	if (reader->failed || condition->attribute >= ATTR_COUNT || len >= KEY_LABEL_SIZE)
-		return error_raise(err, ERR_ESTATE_ALTERED, "the template of a wrapping key");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "the template of a wrapping key is invalid");
 	memcpy(text, len > 0 ? (const char *)data : "", len);
 	text[len] = '\0';
 	bytes_append(&condition->binary, text, len);

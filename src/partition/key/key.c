@@ -59,7 +59,8 @@ int partition_key_check_row(const struct key_row *row, const unsigned char linea
 	    memcmp(lineage, key->lineage, sizeof(key->lineage)) == 0 &&
 	    sharees_agree(view, row->sharees))
 		return 0;
-	return error_raise(err, ERR_ESTATE_ALTERED, "a row of table key");
+	return error_raise(
+	    err, ERR_ESTATE_ALTERED, "a row in the 'key' table doesn't match its key");
 }
 
 int partition_token_key_load(

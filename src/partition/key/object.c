@@ -313,7 +313,7 @@ int key_object_read(const struct secret *plain, struct key_object *key, struct e
 	if (has_room && bytes_reader_at_end(&in))
 		return 0;
 	key_object_done(key);
-	return has_room ? error_raise(err, ERR_ESTATE_ALTERED, "the contents of a key")
+	return has_room ? error_raise(err, ERR_ESTATE_ALTERED, "the contents of a key are invalid")
 			: error_raise(err, ERR_MEMORY);
 }
 

@@ -121,7 +121,8 @@ int key_trace_read(struct bytes_reader *reader, struct key_trace *trace, struct 
 	trace->sharees = trace_read_text(reader);
 	if (reader->failed || len != FINGERPRINT_LEN || trace->type >= KEY_TYPES ||
 	    trace->class >= KEY_CLASSES)
-		return error_raise(err, ERR_ESTATE_ALTERED, "a record of the journal");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "a key record in the journal is invalid");
 	memcpy(trace->fingerprint, fingerprint, len);
 	if (!trace->place || !trace->label || !trace->owner || !trace->sharees)
 		return error_raise(err, ERR_MEMORY);

@@ -10,7 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REGISTER " A user registers with '{cli}user change-quorum token-sign register{cluster}'."
+#define REGISTER                                                                                   \
+	" To register a key, the user must run "                                                   \
+	"'{cli}user change-quorum token-sign register{cluster}'."
 
 bool approval_holds_record(const struct quorum_approval *approval, const struct token_row *token)
 {
@@ -152,7 +154,9 @@ static int check_signature(const struct partition *partition, const struct key_o
 	if (rc != 0 || may_approve(&user, key))
 		return rc;
 	return refuse_signer(user.name,
-	    key ? "does not own the key, and it is not shared with that user." : "is not an admin.", err);
+	    key ? "is neither the key's owner nor a user that the key is shared with."
+		: "is not an admin.",
+	    err);
 }
 
 static bool signed_before(const struct quorum_approval *approval, size_t index)

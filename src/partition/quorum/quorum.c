@@ -98,7 +98,7 @@ int partition_quorum_set_value(struct partition *partition, const struct partiti
 	int rc = partition_permit(partition, session, request.permission, err);
 
 	if (rc == 0 && service >= QUORUM_VALUES)
-		rc = error_raise(err, ERR_INTERNAL, "a quorum service without a value");
+		rc = error_raise(err, ERR_INTERNAL, "the quorum service has no value to set");
 	if (rc == 0)
 		rc = check_service(partition, service, err);
 	if (rc == 0)
@@ -250,7 +250,8 @@ int partition_token_permit(const struct partition *partition,
 		return rc != 0 ? rc : check_service(partition, service, err);
 	}
 	if (service == QUORUM_REGISTRATION)
-		return error_raise(err, ERR_INTERNAL, "a token that no HSM keeps");
+		return error_raise(
+		    err, ERR_INTERNAL, "an HSM was asked to store a registration token");
 	rc = partition_key_load(partition, session, handle, &key, err);
 	if (rc != 0)
 		return rc;

@@ -109,7 +109,7 @@ class FaultTest(LabTest):
         self.assertRefused(self.estate.cli(*CREATE_CAROL, as_user=ADMIN),
                            "Communication with the device was lost during the execution of the function")
         self.assertIsNotNone(self.user("carol"))
-        self.assertIn("The lost answer was not counted", self.estate.log())
+        self.assertIn("count of the 'lost-answer' fault", self.estate.log())
 
     def test_session_keys_go_with_their_session(self):
         made = self.estate.session(

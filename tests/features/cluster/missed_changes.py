@@ -11,7 +11,7 @@ from lab import ADMIN, ALICE, PASSWORD, LabTest
 from signing import USER_ROLE, Member, hsm_ids
 
 CHANGED = "Warning: The change did not reach every HSM: "
-ENTERED = "Warning: Not every HSM took the login: "
+ENTERED = "Warning: The login did not succeed on every HSM: "
 AES = ("key", "generate-symmetric", "aes", "--key-length-bytes", "16", "--label")
 
 
@@ -85,7 +85,7 @@ class WarningTest(Lacking):
             alice.enter()
             for _ in range(2):
                 self.lose(self.second)
-                self.expect(alice.watch(line)[1], CHANGED, self.second, "by themselves")
+                self.expect(alice.watch(line)[1], CHANGED, self.second, "automatically")
                 self.assertEqual([alice.watch(line)[1] for _ in range(3)], [""] * 3)
                 self.find()
                 self.assertEqual(alice.watch(line)[1], "")
@@ -113,7 +113,7 @@ class WarningTest(Lacking):
             line = " ".join(create("carol"))
             self.expect(officer.watch(line)[1], CHANGED, f"{third} is still joining", "login mfa-token-sign")
             self.advance("600s")
-            self.expect(officer.watch("user list")[1], ENTERED, f"{third} has not been given the second factor")
+            self.expect(officer.watch("user list")[1], ENTERED, f"{third} requires a new MFA login")
             self.assertEqual(officer.watch("user list")[1], "")
             for _ in range(2):
                 officer.watch("user delete --username carol --role crypto-user")
@@ -140,10 +140,10 @@ class WarningTest(Lacking):
         with Member(self.estate, "officer") as officer:
             officer.enter().register()
         result = self.estate.cli(*value, "2", as_user=ADMIN, check=True)
-        self.expect(result.stderr, CHANGED, third, "one admin alone")
+        self.expect(result.stderr, CHANGED, third, "a single admin")
         self.advance("600s")
         listed = self.estate.cli("quorum", "token-sign", "list-quorum-values", check=True)
-        self.expect(listed.stderr, "Warning: The HSMs disagree about quorum values", f"enough on {third}.")
+        self.expect(listed.stderr, "Warning: The HSMs have different quorum values", f"required on {third}.")
         self.assertEqual(listed.data["user"], 2)
 
     def test_what_was_approved_takes_a_new_token_to_be_repeated(self):
@@ -159,7 +159,7 @@ class WarningTest(Lacking):
 
             first = approved("first.token")
             self.lose(self.second)
-            self.expect(admin.watch(first)[1], CHANGED, f"{self.second} cannot be reached", "with a new token")
+            self.expect(admin.watch(first)[1], CHANGED, f"{self.second} cannot be reached", "with a new approved")
             self.find()
             self.assertEqual(json.loads(admin.watch(first)[0])["data"], signing.BAD_SIGNATURE)
             self.assertEqual(admin.watch(approved("second.token"))[1], "")
@@ -174,7 +174,7 @@ class WarningTest(Lacking):
         delete = "key", "delete", "--filter", "attr.label=one"
         self.lose(self.second)
         self.expect(self.estate.cli(*delete, as_user=ALICE, check=True).stderr, CHANGED, self.second,
-                    "disable the key availability check first")
+                    "disable the key availability check before")
         self.find()
         self.assertRefused(self.estate.cli(*delete, as_user=ALICE))
         self.estate.run("configure-cli", "--disable-key-availability-check", check=True)

@@ -64,7 +64,7 @@ class RefusalTest(ThreeHsmsTest):
                 self.assertEqual(self.alice("key", "list").status, 0)
                 result = self.estate.cli(*CREATE_BOB, as_user=ADMIN)
                 self.assertRefused(result, FAILED)
-                self.assertIn(f"{hsm} refused it", result.stderr)
+                self.assertIn(f"{hsm} refused the change", result.stderr)
                 self.assertEqual([item["missing-on"] for item in self.items()], [[hsm]])
                 self.estate.ask(*CREATE_BOB, as_user=ADMIN)
                 self.assertEqual(self.items(), [])
@@ -139,7 +139,7 @@ class RefusalTest(ThreeHsmsTest):
             self.assertEqual(admin.answer(*generate)["error_code"], 1)
             token, = admin.data("quorum", "token-sign", "list")["tokens"]
         self.assertEqual(token["cluster-coverage"], "inconsistent")
-        self.assertNotIn("refused it", self.estate.log())
+        self.assertNotIn("refused the change", self.estate.log())
 
 
 class RepairTest(ThreeHsmsTest):

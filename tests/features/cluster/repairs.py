@@ -128,7 +128,7 @@ class RepairTest(ClonesTest):
         self.assertNotIn("carol", json.dumps(self.differences()))
 
     def test_user_with_another_password(self):
-        self.assertIn("may have different passwords for carol", self.repair_user("An0ther-one"))
+        self.assertIn("might have different passwords for user carol", self.repair_user("An0ther-one"))
 
     def test_tokens_are_counted_on_the_hsm_with_the_fewest(self):
         generate = "quorum token-sign generate --service key-usage --filter attr.label=k --token token"

@@ -191,13 +191,16 @@ class DeclaredTest(Subnets):
         self.zones(NEW[3])
         fresh = network("vpc-99999999", {NEW[6]: "us-east-1a"})
         for wrong, said in (
-                (network(VPC, {NEW[0]: "us-east-1a"}), f"subnets[0]: {NEW[0]} is in us-east-1f"),
-                (network(VPC, {NEW[3]: "us-east-1c"}), f"subnets[0]: {NEW[3]} is in us-east-1a"),
+                (network(VPC, {NEW[0]: "us-east-1a"}),
+                 f"subnets[0]: Subnet {NEW[0]} is already in Availability Zone us-east-1f"),
+                (network(VPC, {NEW[3]: "us-east-1c"}),
+                 f"subnets[0]: Subnet {NEW[3]} is already in Availability Zone us-east-1a"),
                 (network(VPC, {"subnet-0000000000000091a": "us-east-1a"}),
-                 "subnets[0]: subnet-0000000000000091a is in eu-west-1a"),
-                (network(OTHER_VPC, {NEW[0]: "us-east-1f"}), f"subnets[0]: {NEW[0]} is in {VPC}"),
-                (network(VPC, {NEW[4]: "eu-west-1a"}), f"subnets[0]: {VPC} is in us-east-1"),
-                (network(OTHER_VPC, {NEW[4]: "us-east-1a"}, GROUP), f"security-group: {GROUP} is the group of {VPC}")):
+                 "subnets[0]: Subnet subnet-0000000000000091a is already in Availability Zone eu-west-1a"),
+                (network(OTHER_VPC, {NEW[0]: "us-east-1f"}), f"subnets[0]: Subnet {NEW[0]} is already in VPC {VPC}"),
+                (network(VPC, {NEW[4]: "eu-west-1a"}), f"subnets[0]: VPC {VPC} is in Region us-east-1"),
+                (network(OTHER_VPC, {NEW[4]: "us-east-1a"}, GROUP),
+                 f"security-group: Security group {GROUP} already belongs to VPC {VPC}")):
             self.assertIn(f"networks.json: line 1, networks[1].{said}", self.apply(fresh, wrong).data)
         store = {"key-stores": [{"name": "store", "cluster": "one", "password": "kmsPassw0rd"}]}
         refused = self.apply(fresh, clusters=[{"name": "one", "admin-password": PASSWORD}], kms=store)

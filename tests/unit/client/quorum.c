@@ -231,7 +231,7 @@ START_TEST(a_registration_is_proven)
 	refuse(quorum_register(connection, key, token, &err), ERR_QUORUM_PROOF, "InvalidQuorum");
 	generate_approved("token");
 	refuse(quorum_register(connection, key, path_of("token"), &err), ERR_TOKEN_FILE,
-	    "no list of tokens");
+	    "'tokens' array is missing");
 	refuse(quorum_register(connection, token, token, &err), ERR_PEM_INVALID, "registration");
 }
 END_TEST

@@ -68,37 +68,37 @@ static const struct {
 	const char *what, *old, *new, *reason;
 } edits[] = {
     {"other records", "\"approval_data\": \"AA", "\"approval_data\": \"BB",
-	"its token is not the SHA-256 of its approval_data"},
+	"'token' is not the SHA-256 hash of 'approval_data'"},
     {"no base64", "\"approval_data\": \"AA", "\"approval_data\": \"*A",
-	"its approval_data is not that of a service token"},
+	"'approval_data' is missing or is not a valid quorum token"},
     {"half a record", "\"approval_data\": \"AAEA", "\"approval_data\": \"",
-	"its approval_data is not that of a service token"},
+	"'approval_data' is missing or is not a valid quorum token"},
     {"no records", "\"approval_data\"", "\"other\"",
-	"its approval_data is not that of a service token"},
+	"'approval_data' is missing or is not a valid quorum token"},
     {"records that are no text", "\"approval_data\": \"", "\"approval_data\": 7, \"other\": \"",
-	"its approval_data is not that of a service token"},
+	"'approval_data' is missing or is not a valid quorum token"},
     {"another token", "\"token\": \"", "\"token\": \"AAAA",
-	"its token is not the SHA-256 of its approval_data"},
-    {"no token", "\"token\"", "\"other\"", "its token is not the SHA-256 of its approval_data"},
+	"'token' is not the SHA-256 hash of 'approval_data'"},
+    {"no token", "\"token\"", "\"other\"", "'token' is not the SHA-256 hash of 'approval_data'"},
     {"another service", "user-management", "quorum-management",
-	"its service or key_reference is not that of its approval_data"},
+	"'service' or 'key_reference' doesn't match 'approval_data'"},
     {"a service that is none", "user-management", "everything",
-	"its service or key_reference is not that of its approval_data"},
+	"'service' or 'key_reference' doesn't match 'approval_data'"},
     {"a service that is no text", "\"user-management\"", "3",
-	"its service or key_reference is not that of its approval_data"},
+	"'service' or 'key_reference' doesn't match 'approval_data'"},
     {"a key", "\"signatures\"", "\"key_reference\": \"0x01\", \"signatures\"",
-	"its service or key_reference is not that of its approval_data"},
+	"'service' or 'key_reference' doesn't match 'approval_data'"},
     {"a key that is no text", "\"signatures\"", "\"key_reference\": 0, \"signatures\"",
-	"its service or key_reference is not that of its approval_data"},
-    {"another version", "\"2.0\"", "\"1.0\"", "it is not a token of version 2.0"},
-    {"a version that is no text", "\"2.0\"", "2.0", "it is not a token of version 2.0"},
-    {"no version", "\"version\"", "\"other\"", "it is not a token of version 2.0"},
+	"'service' or 'key_reference' doesn't match 'approval_data'"},
+    {"another version", "\"2.0\"", "\"1.0\"", "it is not a version 2.0 token file"},
+    {"a version that is no text", "\"2.0\"", "2.0", "it is not a version 2.0 token file"},
+    {"no version", "\"version\"", "\"other\"", "it is not a version 2.0 token file"},
     {"no JSON", "{", "", ""},
-    {"a signature that is no object", "[{", "[7, {", "a signature is no object"},
+    {"a signature that is no object", "[{", "[7, {", "an entry in 'signatures' is not a JSON object"},
     {"nobody's signature", "\"username\"", "\"other\"",
-	"a signature lacks its username or signature"},
-    {"a name that is no text", "\"Alice\"", "7", "a signature lacks its username or signature"},
-    {"no signature", "\"signature\":", "\"other\":", "a signature lacks its username or signature"},
+	"missing its 'username' or 'signature' field"},
+    {"a name that is no text", "\"Alice\"", "7", "missing its 'username' or 'signature' field"},
+    {"no signature", "\"signature\":", "\"other\":", "missing its 'username' or 'signature' field"},
 };
 
 START_TEST(an_edited_service_token_is_refused_with_the_reason)
@@ -126,7 +126,7 @@ START_TEST(a_record_that_no_hsm_can_have_written_is_refused)
 
 	succeed(token_file_write_service("token", QUORUM_USER, &records, &err));
 	edit("\"signatures\": []", ONE_SIGNATURE);
-	refuse_approval(ERR_TOKEN_FILE, "is not that of its approval_data");
+	refuse_approval(ERR_TOKEN_FILE, "doesn't match 'approval_data'");
 	bytes_done(&records);
 }
 END_TEST
@@ -138,7 +138,7 @@ START_TEST(every_record_is_of_what_is_said_in_clear)
 	bytes_append(&records, other.data, other.len);
 	succeed(token_file_write_service("token", QUORUM_KEY_USAGE, &records, &err));
 	edit("\"signatures\": []", ONE_SIGNATURE);
-	refuse_approval(ERR_TOKEN_FILE, "is not that of its approval_data");
+	refuse_approval(ERR_TOKEN_FILE, "doesn't match 'approval_data'");
 	bytes_done(&records);
 	bytes_done(&other);
 }
@@ -155,7 +155,7 @@ START_TEST(a_token_holds_records_of_28_hsms_at_the_most)
 	records = records_of(3, 0, 29);
 	succeed(token_file_write_service("token", QUORUM_USER, &records, &err));
 	edit("\"signatures\": []", ONE_SIGNATURE);
-	refuse_approval(ERR_TOKEN_FILE, "is not that of a service token");
+	refuse_approval(ERR_TOKEN_FILE, "is not a valid quorum token");
 	bytes_done(&records);
 }
 END_TEST
@@ -225,7 +225,7 @@ START_TEST(a_token_has_1024_signatures_at_the_most)
 	ck_assert_uint_eq(approval->n_signatures, 1024);
 	quorum_approval_free(approval);
 	put_many(1025);
-	refuse_approval(ERR_TOKEN_FILE, "more signatures than an HSM has users");
+	refuse_approval(ERR_TOKEN_FILE, "too many signatures");
 }
 END_TEST
 

@@ -40,14 +40,14 @@ START_TEST(a_registration_is_no_approval)
 	edit("\"signed\": \"\"", "\"signed\": \"c2lnbmVk\"");
 	refuse_approval(ERR_QUORUM_NO_SIGNATURES, "No token signatures");
 	edit("\"signature\": \"\"", "\"signature\": \"c2lnbmVk\"");
-	refuse_approval(ERR_TOKEN_FILE, "its approval_data is not that of a service token");
+	refuse_approval(ERR_TOKEN_FILE, "'approval_data' is missing or is not a valid quorum token");
 }
 END_TEST
 
 START_TEST(an_approval_is_no_registration)
 {
 	put_signed();
-	refuse_proofs(ERR_TOKEN_FILE, "it has no list of tokens to sign");
+	refuse_proofs(ERR_TOKEN_FILE, "the 'tokens' array is missing, empty, or too long");
 }
 END_TEST
 
@@ -104,27 +104,27 @@ START_TEST(a_token_has_challenges_of_28_hsms_at_the_most)
 	token_proofs_done(&proofs);
 	put_challenges(29);
 	edit("\"signed\": \"\"", "\"signed\": \"AAAA\"");
-	refuse_proofs(ERR_TOKEN_FILE, "it has no list of tokens to sign");
+	refuse_proofs(ERR_TOKEN_FILE, "the 'tokens' array is missing, empty, or too long");
 	put_challenges(0);
-	refuse_proofs(ERR_TOKEN_FILE, "it has no list of tokens to sign");
+	refuse_proofs(ERR_TOKEN_FILE, "the 'tokens' array is missing, empty, or too long");
 }
 END_TEST
 
 static const struct {
 	const char *old, *new, *reason;
 } registration_edits[] = {
-    {"\"tokens\"", "\"other\"", "it has no list of tokens to sign"},
-    {"\"tokens\": [", "\"tokens\": [], \"other\": [", "it has no list of tokens to sign"},
-    {"\"tokens\": [", "\"tokens\": [7, ", "a token in it has no unsigned value of 32 bytes"},
-    {"\"unsigned\"", "\"other\"", "a token in it has no unsigned value of 32 bytes"},
-    {"\"unsigned\": \"", "\"unsigned\": \"AAAA", "a token in it has no unsigned value of 32 bytes"},
-    {"\"signed\"", "\"other\"", "a token in it has no signed value in base64"},
-    {"\"signed\": \"\"", "\"signed\": \"*\"", "a token in it has no signed value in base64"},
+    {"\"tokens\"", "\"other\"", "the 'tokens' array is missing, empty, or too long"},
+    {"\"tokens\": [", "\"tokens\": [], \"other\": [", "the 'tokens' array is missing, empty, or too long"},
+    {"\"tokens\": [", "\"tokens\": [7, ", "each token must have an 'unsigned' field with 32 bytes in base64"},
+    {"\"unsigned\"", "\"other\"", "each token must have an 'unsigned' field with 32 bytes in base64"},
+    {"\"unsigned\": \"", "\"unsigned\": \"AAAA", "each token must have an 'unsigned' field with 32 bytes in base64"},
+    {"\"signed\"", "\"other\"", "each token must have a 'signed' field in base64"},
+    {"\"signed\": \"\"", "\"signed\": \"*\"", "each token must have a 'signed' field in base64"},
     {"\"approval_data\": \"", "\"approval_data\": \"*",
-	"a token in it has no approval_data in base64"},
+	"a token's 'approval_data' field is not valid base64"},
     {"\"approval_data\": \"", "\"approval_data\": \"AAAA",
-	"an unsigned value is not the SHA-256 of its approval_data"},
-    {"2.0", "2.1", "it is not a token of version 2.0"},
+	"a token's 'unsigned' field is not the SHA-256 hash of its 'approval_data'"},
+    {"2.0", "2.1", "it is not a version 2.0 token file"},
 };
 
 START_TEST(an_edited_registration_is_refused_with_the_reason)

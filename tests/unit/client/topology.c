@@ -132,7 +132,7 @@ START_TEST(tampering_cannot_be_cleared)
 	succeed(estate_fault_set(estate, first.hsm_id, FAULT_SLOW, &err));
 	succeed(estate_fault_set(estate, second.hsm_id, FAULT_UNREACHABLE, &err));
 	refuse(estate_fault_clear(estate, NULL, FAULT_TAMPER, &count, &err), ERR_LAB,
-	    "does not come back");
+	    "can't be cleared");
 	ck_assert_uint_eq(count, 0);
 	succeed(estate_fault_clear(estate, NULL, FAULT_KINDS, &count, &err));
 	ck_assert_uint_eq(count, 2);
@@ -249,7 +249,7 @@ START_TEST(cluster_that_does_not_has_one)
 {
 	replace(&second, HSM_TYPE_HSM1_MEDIUM);
 	refuse(client_connect(client, NULL, &connection, &err), ERR_ESTATE_ALTERED,
-	    "an HSM holds what is not its cluster's");
+	    "the contents of an HSM belong to a different cluster");
 }
 END_TEST
 

@@ -458,7 +458,7 @@ START_TEST(settings_are_named_and_valued)
 	succeed(store_setting_get(estate_store(estate), "password-cost", &value, &err));
 	ck_assert_str_eq(value, "fast");
 	free(value);
-	refuse(estate_set(estate, "password-cost", "slow", &err), ERR_LAB, "standard or fast");
+	refuse(estate_set(estate, "password-cost", "slow", &err), ERR_LAB, "'standard' or 'fast'");
 	refuse(estate_set(estate, "cost", "fast", &err), ERR_LAB, "password-cost");
 }
 END_TEST

@@ -210,7 +210,7 @@ START_TEST(the_outcome_is_told_beforehand)
 	ck_assert_str_eq(foreseen(), "");
 	succeed(topology_record_use(estate_store(estate), first.cluster_id, CLIENT_SDK3, &err));
 	machine.now += 7 * 24 * HOUR - SECOND;
-	ck_assert_ptr_nonnull(strstr(foreseen(), "would be reverted: Client SDK 3"));
+	ck_assert_ptr_nonnull(strstr(foreseen(), "would be rolled back because Client SDK 3"));
 	machine.now += SECOND;
 	ck_assert_str_eq(foreseen(), "");
 	succeed(change_type("hsm2m.medium"));
@@ -237,8 +237,8 @@ START_TEST(an_admin_on_half_of_the_guarded_hsms_prevents_it)
 	succeed(store_partition_update(store, &partition.row, &err));
 	succeed(store_user_add(store, hsm.partition, &eve, &err));
 	succeed(store_commit(store, &err));
-	ck_assert_ptr_nonnull(strstr(foreseen(), "know: eve."));
-	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "know: eve.");
+	ck_assert_ptr_nonnull(strstr(foreseen(), "users: eve."));
+	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "users: eve.");
 }
 END_TEST
 
@@ -357,7 +357,7 @@ START_TEST(whom_it_would_lose_is_named_before_it_begins)
 	succeed(store_hsm_by_ip(store, first.eni_ip, &hsm, &found, &err));
 	succeed(store_user_add(store, hsm.partition, &officer, &err));
 	succeed(store_commit(store, &err));
-	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "some of them know: officer.");
+	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "to these users: officer.");
 	ck_assert_int_eq(state_of(first.cluster_id), CLUSTER_ACTIVE);
 	ck_assert(!is_limited(first.eni_ip));
 	set_user_quorum(second.eni_ip, 1);

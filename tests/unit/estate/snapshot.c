@@ -195,7 +195,7 @@ START_TEST(a_file_that_was_cut_off_is_refused)
 	}
 	for (size_t len = 80; len < file.len; len += step) {
 		write_file(&file, len);
-		expect_refusal("it is cut off");
+		expect_refusal("it is truncated");
 	}
 	secret_done(&file);
 }
@@ -216,7 +216,7 @@ START_TEST(a_file_that_was_changed_is_refused)
 	}
 	ck_assert_int_eq(secret_append(&file, "x", 1), 0);
 	write_file(&file, file.len);
-	expect_refusal("something behind its end");
+	expect_refusal("extra data at the end");
 	secret_done(&file);
 }
 END_TEST
@@ -237,11 +237,11 @@ START_TEST(a_key_of_another_estate_is_refused)
 	read_file(&file);
 	file.data[KEY_AT] ^= 1;
 	write_with_digest(&file);
-	expect_refusal("the key in it does not belong");
+	expect_refusal("key doesn't match its database");
 	file.data[KEY_AT] ^= 1;
 	memset(file.data + KEY_AT + 32 + 8, 'x', 4096);
 	write_with_digest(&file);
-	expect_refusal("no whole estate");
+	expect_refusal("incomplete or damaged");
 	secret_done(&file);
 }
 END_TEST
@@ -268,7 +268,7 @@ static const struct {
     {"CREATE VIEW v AS SELECT 1", "altered from outside"},
     {"PRAGMA foreign_keys = OFF; DELETE FROM subnet", "altered from outside"},
     {"PRAGMA user_version = 99", "newer version"},
-    {"PRAGMA application_id = 1", "no whole estate"},
+    {"PRAGMA application_id = 1", "incomplete or damaged"},
 };
 
 START_TEST(an_estate_that_was_altered_is_refused)

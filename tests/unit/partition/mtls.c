@@ -243,12 +243,12 @@ START_TEST(at_level_cluster_a_certificate_is_a_must)
 	admin.mtls = true;
 	succeed(partition_mtls_set_level(&hsm, &admin, MTLS_CLUSTER, NULL, &err));
 	expect_taken(client_pem, true);
-	expect_dropped(NULL, "takes no client without a certificate");
+	expect_dropped(NULL, "requires a client certificate");
 	expect_dropped(server, "26 at depth 0");
 	/* Where nothing is left that a certificate could verify by, nobody comes in. */
 	succeed(remove_anchor(&admin, 1));
-	expect_dropped(client_pem, "no trust anchor left");
-	expect_dropped(NULL, "takes no client without a certificate");
+	expect_dropped(client_pem, "no trust anchor to verify it with");
+	expect_dropped(NULL, "requires a client certificate");
 }
 END_TEST
 
