@@ -4,7 +4,9 @@
 #include "client/private.h"
 
 #include "base/bytes.h"
+#include "localhsm/hsm-rules.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +19,8 @@ static const char *const reasons[] = {
     [MISS_USER] = "does not have the user",
     [MISS_REFUSED] = "refused the change",
 };
+
+static_assert(CLUSTER_HSMS_MAX <= 32, "LINK_BIT() needs one bit for each HSM");
 
 #define BIT(miss) (1U << (miss))
 
@@ -124,9 +128,9 @@ static void advise(
 		bytes_append_text(text, " Delete those HSMs, and create new ones. They don't "
 					"contain any users or keys yet.");
 	else if (remedy == REMEDY_KEYS_FOLLOW && (misses & BIT(MISS_REFUSED)))
-		bytes_append_text(
-		    text, " The other HSMs stored the key, and the cluster will try to synchronize "
-			  "it. Run 'key list' before you create the key again.");
+		bytes_append_text(text,
+		    " The other HSMs stored the key, and the cluster will try to synchronize "
+		    "it. Run 'key list' before you create the key again.");
 	else if (remedy == REMEDY_KEYS_FOLLOW)
 		bytes_append_text(text, " Token keys are copied to those HSMs automatically within "
 					"a few minutes, if the keys' users exist on them.");

@@ -11,6 +11,7 @@
 #include "estate/cluster/declared.h"
 #include "localhsm/network.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,6 +64,7 @@ struct subnet_row estate_standard_subnet(const char *region, unsigned zone)
 {
 	struct subnet_row row = row_in_zone(region, zone, PREFIX_BITS);
 
+	assert(zone < STANDARD_SUBNETS);
 	(void)snprintf(row.subnet_id, sizeof(row.subnet_id), "subnet-%015d1%c",
 	    region_index(region), 'a' + (int)zone);
 	return row;

@@ -7,8 +7,11 @@
 #include "base/error.h"
 #include "partition/private.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+
+static_assert(AUDIT_OPCODES <= 64, "AUDIT_BIT() needs one bit for each opcode");
 
 static int compare(const struct audit_word *event, const char *username, uint64_t handle)
 {

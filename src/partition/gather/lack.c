@@ -13,6 +13,7 @@
 #include "partition/user/password.h"
 #include "store/rows/certificate.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -297,6 +298,7 @@ int partition_find_lacks(
 	const struct survey survey = {members, count, lacks};
 	int rc;
 
+	assert(count <= CLUSTER_HSMS_MAX);
 	if (count < 2)
 		return 0;
 	rc = survey_users(&survey, err);
@@ -328,6 +330,7 @@ static size_t best_other(const struct lacks *lacks, size_t count, size_t worst)
 {
 	size_t best = worst == 0 ? 1 : 0;
 
+	assert(count >= 2);
 	for (size_t i = best + 1; i < count; i++) {
 		if (i != worst && is_worse(&lacks[best], &lacks[i]))
 			best = i;

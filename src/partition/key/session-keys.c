@@ -4,14 +4,16 @@
 #include "base/error.h"
 #include "base/names.h"
 
+#include <assert.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct session_key {
-	/* Must be first, so that a key_object pointer can be cast to this struct. */
 	struct key_object object;
 	struct hash_link links[SESSION_KEY_INDEXES];
 };
+static_assert(offsetof(struct session_key, object) == 0, "session_keys_next() casts the object");
 
 static struct session_key *key_of(struct hash_link *link, enum session_key_index index)
 {

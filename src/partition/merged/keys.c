@@ -3,7 +3,11 @@
 
 #include "base/error.h"
 
+#include <assert.h>
+#include <stddef.h>
 #include <stdlib.h>
+
+static_assert(offsetof(struct merged_key, handle) == 0, "compare_references() reads the handle");
 
 /* Sorts by key handle, and then by HSM index. */
 static int by_handle(const void *a, const void *b)
