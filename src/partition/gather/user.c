@@ -95,7 +95,7 @@ static int leave_out(const struct users *users, const char *name, struct error *
 {
 	struct bytes *names = users->gathering->left_out;
 
-	if (!names || strstr(bytes_text(names), name))
+	if (!names)
 		return 0;
 	bytes_append_format(names, "%s%s", names->len ? ", " : "", name);
 	return bytes_failed(names) ? error_raise(err, ERR_MEMORY) : 0;

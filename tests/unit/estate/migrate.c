@@ -223,6 +223,7 @@ END_TEST
 START_TEST(an_admin_on_half_of_the_guarded_hsms_prevents_it)
 {
 	const struct user_row eve = {.name = "eve", .role = ROLE_ADMIN};
+	const struct user_row evelyn = {.name = "evelyn", .role = ROLE_ADMIN};
 	struct store *store = estate_store(estate);
 	struct partition partition;
 	struct hsm_row hsm;
@@ -235,10 +236,11 @@ START_TEST(an_admin_on_half_of_the_guarded_hsms_prevents_it)
 	succeed(partition_open(store, hsm.partition, &partition, &err));
 	partition.row.quorum[QUORUM_USER] = 2;
 	succeed(store_partition_update(store, &partition.row, &err));
+	succeed(store_user_add(store, hsm.partition, &evelyn, &err));
 	succeed(store_user_add(store, hsm.partition, &eve, &err));
 	succeed(store_commit(store, &err));
-	ck_assert_ptr_nonnull(strstr(foreseen(), "users: eve."));
-	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "users: eve.");
+	ck_assert_ptr_nonnull(strstr(foreseen(), "users: evelyn, eve."));
+	refuse(change_type("hsm2m.medium"), ERR_API_INVALID_REQUEST, "users: evelyn, eve.");
 }
 END_TEST
 
