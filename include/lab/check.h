@@ -76,8 +76,8 @@ struct checked_cluster {
 	size_t hsms, users, keys; /* The number of HSMs, users, and keys that were checked. */
 	/* When the inventory was collected, in microseconds since 1970, or 0 if unknown. */
 	int64_t listed_at;
-	/* True if a repair command adds an HSM, which counts toward the Region's quota. */
-	bool adds_hsm;
+	/* Number of HSMs that the repair commands add. They count toward the HSM quotas. */
+	size_t n_added_hsms;
 };
 
 /*

@@ -616,6 +616,13 @@ class Rules(Case):
             self.localhsm(f"set {quota} --number 3")
             self.repair(self.finds("two-hsms", "advice"))
 
+    def test_two_findings_do_not_both_claim_the_last_free_hsm(self):
+        self.on("single")
+        for quota, commands in (2, 1), (6, 2):
+            self.localhsm(f"set quota-hsms --number {quota}")
+            findings = self.of("one-hsm") + self.of("one-zone")
+            self.assertEqual((len(findings), sum("command" in each for each in findings)), (2, commands), findings)
+
     def test_clusters_share_the_quota_of_their_region(self):
         self.on("hsm2m").up("other")
         self.localhsm("set quota-hsms --number 5")
@@ -867,6 +874,15 @@ class Rules(Case):
         self.assertIn("(kek)", str([each for each in report["limits"] if each.get("rule") == "trusted-unwrap"]))
         self.turn_off("kek", "unwrap")
         self.quiet("trusted-unwrap")
+
+    def test_a_key_that_may_unwrap_without_a_template_stays_modifiable(self):
+        self.on("hsm2m")
+        self.do("alice", f"{AES} kek --attributes extractable=false unwrap=true")
+        self.do("admin", trust("kek"))
+        collect(self.estate, "alice")
+        for report in check(self.estate), check(self.estate, "--lists", "lists"):
+            finding, = self.of("trusted-key", "kek", report)
+            self.assertNotIn("command", finding)
 
     def test_transport_key(self):
         self.on("hsm2m")

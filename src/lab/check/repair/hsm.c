@@ -99,9 +99,19 @@ static uint64_t count_planned_hsms(const struct checker *checker)
 	uint64_t count = 0;
 
 	for (size_t i = 0; report && i + 1 < report->n_clusters; i++)
-		count += report->clusters[i].adds_hsm &&
-			 strcmp(report->clusters[i].region, checker->cluster->region) == 0;
+		if (strcmp(report->clusters[i].region, checker->cluster->region) == 0)
+			count += report->clusters[i].n_added_hsms;
 	return count;
+}
+
+/* Returns how many HSMs the repair commands of this cluster's earlier findings would add. */
+static uint64_t count_added_hsms(const struct checker *checker)
+{
+	const struct check_report *report = checker->report;
+
+	return report && !checker->pool->failed
+		   ? report->clusters[report->n_clusters - 1].n_added_hsms
+		   : 0;
 }
 
 static bool fits_quotas(const struct inventory *cluster, uint64_t added)
@@ -116,10 +126,17 @@ static bool has_quota(struct checker *checker)
 	const struct inventory *cluster = checker->cluster;
 	const struct inventory_quotas *quotas = &cluster->quotas;
 	const uint64_t planned = count_planned_hsms(checker);
-	const bool fits = fits_quotas(cluster, 1);
+	const uint64_t added = count_added_hsms(checker);
+	const bool fits = fits_quotas(cluster, added + 1);
 
-	if (fits && quotas->used_in_region + planned < quotas->per_region)
+	if (fits && quotas->used_in_region + planned + added < quotas->per_region)
 		return true;
+	if (added > 0) {
+		advise(
+		    checker, " Run the 'create-hsm' command of this cluster's other finding, and "
+			     "don't add a second HSM. A second HSM would exceed your HSM quota.");
+		return false;
+	}
 	if (cluster->n_hsms >= quotas->per_cluster)
 		advise(checker,
 		    " No repair command is shown, because the cluster has reached its quota of %zu "
@@ -173,7 +190,7 @@ void repair_by_new_hsm(struct checker *checker)
 	if (blocker || !zone || !has_quota(checker))
 		return;
 	if (checker->report && !checker->pool->failed && checker->severity >= checker->min_severity)
-		checker->report->clusters[checker->report->n_clusters - 1].adds_hsm = true;
+		checker->report->clusters[checker->report->n_clusters - 1].n_added_hsms++;
 	step_api(checker, "cloudhsmv2", "create-hsm", "--cluster-id", cluster->cluster_id,
 	    "--availability-zone", zone);
 	await_new_hsms(checker);

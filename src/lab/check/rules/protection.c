@@ -412,6 +412,12 @@ static void say_trusted(struct checker *checker, const struct key_record *key)
 			 : "This private key is paired with a trusted public key.");
 }
 
+static bool is_trusted_unwrapping_key(struct checker *checker, const struct key_record *key)
+{
+	return key->class != KEY_CLASS_PUBLIC && may_be_true(checker->cluster, key, ATTR_UNWRAP) &&
+	       guards_trusted_exports(checker, key);
+}
+
 static void examine_trusted(struct checker *checker, const struct key_record *key)
 {
 	const struct inventory *cluster = checker->cluster;
@@ -428,7 +434,12 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 	if (is_modifiable)
 		say(checker,
 		    " The owner can change this key's attributes without an admin's approval.");
-	if (!can_export) {
+	if (!can_export && key_is_from_lists(key) && is_trusted_unwrapping_key(checker, key)) {
+		(void)advise_change(checker, key,
+		    "First use PKCS #11 to check that the key has an unwrap template. Then set the "
+		    "key's 'modifiable' attribute to false. No repair command is shown, because "
+		    "you couldn't turn off unwrapping after this permanent change.");
+	} else if (!can_export) {
 		if (advise_change(checker, key,
 			"Set the key's 'modifiable' attribute to false. " IRREVERSIBLE) &&
 		    allows_irreversible_repair(checker, key, true))
@@ -453,12 +464,6 @@ void rule_trusted_key(struct checker *checker)
 	checker_for_each_key(checker,
 	    ATTRIBUTE(CLASS) | ATTRIBUTE(TRUSTED) | ATTRIBUTE(EXTRACTABLE) | ATTRIBUTE(MODIFIABLE),
 	    examine_trusted);
-}
-
-static bool is_trusted_unwrapping_key(struct checker *checker, const struct key_record *key)
-{
-	return key->class != KEY_CLASS_PUBLIC && may_be_true(checker->cluster, key, ATTR_UNWRAP) &&
-	       guards_trusted_exports(checker, key);
 }
 
 static void examine_unwrap(struct checker *checker, const struct key_record *key)
