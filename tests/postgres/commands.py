@@ -223,7 +223,7 @@ class SharingTest(lab.LabTest):
         self.make_shared()
         second = self.host()
         self.assertFails(second, "join", self.changed_invitation(key=base64.b64encode(bytes(32)).decode()),
-                         saying="does not open the estate")
+                         saying="can't decrypt the estate")
         self.assertFails(second, "join", self.changed_invitation(name="other"), saying="ask for a new invitation")
         self.assertFails(second, "join", self.invitation, "--cluster-id", "cluster-aaaaaaaaaaa", saying="no cluster")
         self.assertEqual(files_of(second), [])

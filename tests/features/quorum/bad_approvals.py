@@ -442,23 +442,23 @@ class LostHsmTest(Approvals):
                 entries, token = self.resigned(path, change, "second", "third")
                 signing.write_json(self.estate.path("spoilt.token"), {**token, "signatures": entries})
                 text = BAD_SIGNATURE if name != "none" else invalid_file(
-                    "spoilt.token", "its service or key_reference is not that of its approval_data")
+                    "spoilt.token", "'service' or 'key_reference' doesn't match 'approval_data'")
                 self.refuse(admin, (*CREATE, "--approval", "spoilt.token"), text, before)
 
 
 class EditedTest(Approvals):
     """Files in which something was changed by hand."""
 
-    DIGEST = "its token is not the SHA-256 of its approval_data"
-    SERVICE = "its service or key_reference is not that of its approval_data"
-    DATA = "its approval_data is not that of a service token"
+    DIGEST = "'token' is not the SHA-256 hash of 'approval_data'"
+    SERVICE = "'service' or 'key_reference' doesn't match 'approval_data'"
+    DATA = "'approval_data' is missing or is not a valid quorum token"
 
     def edits(self, token):
         """(case, the file, why it is refused)"""
         data, digest = token["approval_data"], token["token"]
         flipped = base64.b64decode(data)
         flipped = base64.b64encode(bytes([*flipped[:-1], flipped[-1] ^ 1])).decode()
-        version = "it is not a token of version 2.0"
+        version = "it is not a version 2.0 token file"
         one = token["signatures"][0]
         for value in "1.0", "2", 2, 2.0, None, ["2.0"], "":
             yield f"version {value}", {**token, "version": value}, version
@@ -472,15 +472,16 @@ class EditedTest(Approvals):
         for value in "", digest[:-4], base64.b64encode(bytes(32)).decode(), 5, None, [digest], digest + digest:
             yield f"token {str(value)[:9]}", {**token, "token": value}, self.DIGEST
         for value in [5], ["x"], [[one]], [one, None]:
-            yield f"signatures {str(value)[:9]}", {**token, "signatures": value}, "a signature is no object"
+            yield f"signatures {str(value)[:9]}", {**token, "signatures": value}, \
+                "an entry in 'signatures' is not a JSON object"
         for name in "username", "signature":
             lacking = {key: value for key, value in one.items() if key != name}
             yield f"no {name}", {**token, "signatures": [one, lacking]}, \
-                "a signature lacks its username or signature"
+                "an entry in 'signatures' is missing its 'username' or 'signature' field"
         yield "a number for a name", {**token, "signatures": [one, {**one, "username": 5}]}, \
-            "a signature lacks its username or signature"
+            "an entry in 'signatures' is missing its 'username' or 'signature' field"
         yield "many signatures", {**token, "signatures": [one] * 1025}, \
-            "it has more signatures than an HSM has users: the limit is 1024"
+            "it has too many signatures. The limit is 1024"
         for value in [], {}, None, "x", [{**one, "signature": ""}] * 2:
             yield f"signatures {str(value)[:9]}", {**token, "signatures": value}, None
         for name, why in (("version", version), ("approval_data", self.DATA), ("token", self.DIGEST),
@@ -649,20 +650,23 @@ class BrokenFileTest(Approvals):
         yield "as of MFA", {**good, "tokens": [{"unsigned": token["unsigned"], "signed": token["signed"]}]}, \
             file("it is not a registration token")
         for value in [], {}, None, "x", [token] * 1000:
-            yield f"tokens {str(value)[:9]}", {**good, "tokens": value}, file("it has no list of tokens to sign")
-        yield "a service token", signing.read_json(admin_token), file("it has no list of tokens to sign")
+            yield f"tokens {str(value)[:9]}", {**good, "tokens": value}, \
+                file("the 'tokens' array is missing, empty, or too long")
+        yield "a service token", signing.read_json(admin_token), \
+            file("the 'tokens' array is missing, empty, or too long")
         yield "another digest", one(unsigned=other), \
-            file("an unsigned value is not the SHA-256 of its approval_data")
+            file("a token's 'unsigned' field is not the SHA-256 hash of its 'approval_data'")
         yield "other data", one(approval_data=other), \
-            file("an unsigned value is not the SHA-256 of its approval_data")
+            file("a token's 'unsigned' field is not the SHA-256 hash of its 'approval_data'")
         for value in "", other[:-4], 5, None:
-            yield f"digest {value}", one(unsigned=value), file("a token in it has no unsigned value of 32 bytes")
+            yield f"digest {value}", one(unsigned=value), \
+                file("each token must have an 'unsigned' field with 32 bytes in base64")
         for value in "!", 5, None:
-            yield f"signed {value}", one(signed=value), file("a token in it has no signed value in base64")
+            yield f"signed {value}", one(signed=value), file("each token must have a 'signed' field in base64")
         yield "another signature", one(signed=self.ring.of("new").sign(other)), BAD_PROOF
         yield "a long signature", one(signed=token["signed"][:-4] * 8), BAD_PROOF
         yield "not signed", one(signed=""), None
-        yield "version", {**good, "version": "1.0"}, file("it is not a token of version 2.0")
+        yield "version", {**good, "version": "1.0"}, file("it is not a version 2.0 token file")
 
     def spoilt_keys(self):
         """(case, path, text) of files in which no key of 2048 bits is."""

@@ -63,9 +63,9 @@ class LongValueTest(lab.LabTest):
 
     def test_empty_values(self):
         for said, *words in (("no group '' on", "localhsm", "set", "access", "--group"),
-                             ("cannot be '': it is", "localhsm", "set", "account-id", "--id"),
+                             ("Invalid account ID ''. Specify", "localhsm", "set", "account-id", "--id"),
                              ("no cluster '' in", "configure-cli", "--cluster-id"),
-                             ("no region '': regions", "configure-cli", "--cluster-id", "a", "--region"),
+                             ("no region ''. Use", "configure-cli", "--cluster-id", "a", "--region"),
                              ("'': No such", "cloudhsm-cli", "cluster", "mtls", "register-trust-anchor", "--path")):
             self.assertSays(self.estate.run(*words, "", env=ADMIN), said)
 

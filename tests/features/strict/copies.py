@@ -96,7 +96,7 @@ class Strict(CopyTest):
                 self.assertEqual({row["copied-hsm-id"] for row in report["migration"]["lost"]}, {hsm})
                 self.assertEqual((report["migration"]["verdict"], report["leniencies"]), ("keys-deleted", []))
                 self.assertNotIn("Strict mode rejects", self.estate.log())
-                self.assertIn(f"is a copy of {hsm}, and lacks the user carol, the key 0x", self.estate.log())
+                self.assertIn(f"is a copy of {hsm}, and is missing the user carol, the key 0x", self.estate.log())
 
     def test_a_migration_keeps_the_keys_of_users_who_stay(self):
         for index in range(2):
@@ -158,7 +158,7 @@ class Strict(CopyTest):
                 self.modify()
                 self.assertEqual((self.coverage("bob"), self.keys()), ("full", {"old": "full"}))
                 self.assertEqual(self.lost("in-place"), [("user-deletion", "bob"), ("key-deletion", "old")])
-                self.assertIn("The migration brought back the deleted user bob", self.report()["migration"]["summary"])
+                self.assertIn("The migration restored the deleted user bob", self.report()["migration"]["summary"])
 
     def test_a_lost_change_lowers_the_protection_whichever_hsm_missed_it(self):
         for index, is_journal_late in itertools.product(range(2), (False, True)):
@@ -175,8 +175,8 @@ class Strict(CopyTest):
                 self.assertIn("wrap-with-trusted=false", json.dumps(self.report()["migration"]))
 
     def test_a_restore_in_the_other_mode_follows_the_backup_and_says_so(self):
-        for made, restored, coverage, warning in (("on", "off", None, "Its backup was made in strict mode"),
-                                                  ("off", "on", "full", "its backup was made outside strict mode")):
+        for made, restored, coverage, warning in (("on", "off", None, "backup was created in strict mode"),
+                                                  ("off", "on", "full", "because strict mode was off")):
             with self.subTest(made):
                 self.begin(made)
                 self.make_carol(1)

@@ -64,7 +64,7 @@ TRIGGERS = {
     "PEM_PKCS1": ("keys", "openssl rsa -pubin -in wrapping.pem -RSAPublicKey_out -out f; import_pem f",
                   "starts with BEGIN PUBLIC KEY"),
     "SIGNER_ROLE": ("quorum", "set_quorum user 2; approved_user dave drop_roles; cloudhsm-cli user list | grep dave",
-                    "lacks its role"),
+                    "is missing its 'role' field"),
     "CERTIFICATE_TIME": ("hsm2m", "localhsm clock advance --by 3653d; cloudhsm-cli user list", "HSM is disconnected"),
     "CLUSTER_CERTIFICATE_AS_CA": (
         "hsm2m", "cluster_certificate >own.crt; configure-cli --hsm-ca-cert own.crt; cloudhsm-cli user list",
@@ -201,7 +201,7 @@ class Leniencies(LabTest):
             "wrap aes-gcm data kek --tag-length-bits 64 --aad 0x1": "for '--aad'",
             "ec secp256r1 --private-attributes wrap=false": "Attribute wrap cannot be set",
             "ec secp256r1 --public-attributes unwrap=false": "Attribute unwrap cannot be set",
-            r"""register_edited jq '.tokens[].signed |= .[:64] + "\n" + .[64:]'""": "no signed value in base64",
+            r"""register_edited jq '.tokens[].signed |= .[:64] + "\n" + .[64:]'""": "a 'signed' field in base64",
         }.items():
             with self.subTest(commands):
                 self.assertFails(estate, commands, refusal)
