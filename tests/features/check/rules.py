@@ -620,7 +620,7 @@ class Rules(Case):
         self.on("single")
         for quota, commands in (2, 1), (6, 2):
             self.localhsm(f"set quota-hsms --number {quota}")
-            findings = self.of("one-hsm") + self.of("one-zone")
+            findings = self.of("key-availability") + self.of("one-hsm")
             self.assertEqual((len(findings), sum("command" in each for each in findings)), (2, commands), findings)
 
     def test_clusters_share_the_quota_of_their_region(self):

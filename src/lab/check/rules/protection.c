@@ -434,11 +434,13 @@ static void examine_trusted(struct checker *checker, const struct key_record *ke
 	if (is_modifiable)
 		say(checker,
 		    " The owner can change this key's attributes without an admin's approval.");
-	if (!can_export && key_is_from_lists(key) && is_trusted_unwrapping_key(checker, key)) {
+	if (!can_export && is_trusted_unwrapping_key(checker, key) &&
+	    !key_flag(key, ATTR_UNWRAP_TEMPLATE)) {
 		(void)advise_change(checker, key,
-		    "First use PKCS #11 to check that the key has an unwrap template. Then set the "
-		    "key's 'modifiable' attribute to false. No repair command is shown, because "
-		    "you couldn't turn off unwrapping after this permanent change.");
+		    "First make sure that the key has an unwrap template, or set its 'unwrap' "
+		    "attribute to false. Then set its 'modifiable' attribute to false. No repair "
+		    "command is shown, because you can't change 'unwrap' after the key becomes "
+		    "unmodifiable.");
 	} else if (!can_export) {
 		if (advise_change(checker, key,
 			"Set the key's 'modifiable' attribute to false. " IRREVERSIBLE) &&
