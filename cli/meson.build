@@ -1,4 +1,4 @@
-# Layer 4: the shell. It knows no word of HSMs and sees nothing of the engine but base and json.
+# The command-line framework. It knows nothing about HSMs, and depends only on src/base and src/json.
 
 sources = files(
   'args.c',
@@ -65,7 +65,7 @@ sources = files(
 )
 cli = static_library('cli', sources, dependencies: libedit, kwargs: layer)
 
-# Shells would use a completion of 'configure' for every ./configure.
+# Skip 'configure', because shells would apply its completion to every ./configure script.
 completed = []
 foreach name : program_names
   completed += name == 'configure' ? [] : [name]
@@ -77,7 +77,7 @@ foreach file : ['cloudhsm-cli.bash', 'cloudhsm-cli.fish', '_cloudhsm-cli']
     configuration: {'PROGRAMS': ' '.join(completed)})}
 endforeach
 
-# Where the shells look by themselves; bash and fish for the name of the command that is completed.
+# bash and fish load a completion file by the command's name, so install one copy for each program.
 foreach name : completed
   install_data(completions['cloudhsm-cli.bash'],
     rename: name,
@@ -86,7 +86,7 @@ foreach name : completed
     rename: name + '.fish',
     install_dir: get_option('datadir') / 'fish' / 'vendor_completions.d')
 endforeach
-# Under /usr, Debian's zsh reads the second; anywhere else the first is read.
+# Debian's zsh reads vendor-completions under /usr, and site-functions under other prefixes.
 foreach folder : ['site-functions', 'vendor-completions']
   install_data(completions['_cloudhsm-cli'], install_dir: get_option('datadir') / 'zsh' / folder)
 endforeach

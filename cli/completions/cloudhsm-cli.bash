@@ -1,8 +1,8 @@
-# Completion of localhsm's programs in bash: the programs say themselves what can
-# follow. bash-completion finds this file by itself once it is installed; otherwise it can be sourced.
+# Tab completion for localhsm's programs in bash. Each program's __complete command lists the candidates.
+# bash-completion loads this file automatically once it is installed. You can also source it.
 
-# Takes a line apart as bash does, and expands nothing in it. Sets words; quote, the one that is still open;
-# and kept, what the last word has in front of the part that bash will replace.
+# Splits a line into words as bash does, without expanding anything. Sets 'words' to the result, 'quote' to any
+# unclosed quote character, and 'kept' to the prefix of the last word that bash won't replace.
 _localhsm_split() {
 	local line=$1 char word='' begun='' outside='' i
 	words=() quote='' kept=''
@@ -33,7 +33,7 @@ _localhsm_split() {
 	words+=("$word")
 }
 
-# Writes a candidate so that it stays text, inside the quote that is open or without one.
+# Sets REPLY to a candidate, escaped so that bash reads it literally in the current quoting context.
 _localhsm_quote() {
 	case $quote in
 	\') REPLY=${1//\'/\'\\\'\'} ;;
@@ -50,7 +50,7 @@ _localhsm_quote() {
 	esac
 }
 
-# The programs of the Client SDK have the same names, and are not to be run for this. Ours lie beside localhsm.
+# AWS's own programs have the same names, so run a program only if it is installed next to localhsm.
 _localhsm_is_ours() {
 	local file
 	file=$(readlink -f -- "$(type -P -- "$1")")
@@ -71,7 +71,7 @@ _localhsm_complete() {
 	status=${candidates[-1]}
 	unset 'candidates[-1]'
 	if [[ $status -eq 3 ]]; then
-		# A file is wanted: bash knows best.
+		# Status 3 means that a file name is expected, so let bash complete it.
 		compopt -o default 2>/dev/null || :
 		return 0
 	fi

@@ -1,17 +1,17 @@
-# Completion of localhsm's programs in fish: the programs say themselves what can follow.
+# Tab completion for localhsm's programs in fish. Each program's __complete command lists the candidates.
 
 function __localhsm_complete
-    # Since fish 4, -o leaves the quotes on.
+    # Prefer -x, because -o no longer removes quotes in fish 4. Older versions have only -o.
     set -l before (commandline -xpc 2>/dev/null; or commandline -opc)
     set -l program (string replace -r '^~/' "$HOME/" -- $before[1])
-    # The programs of the Client SDK have the same names, and are not to be run for this. Ours lie beside localhsm.
+    # AWS's own programs have the same names, so run a program only if it is installed next to localhsm.
     test -x (dirname (realpath (command -s $program)))/localhsm; or return 3
     set -l typed (commandline -ct)
     set -l word (string unescape -- $typed; or printf '%s\n' $typed)
     $program __complete $before[2..] "$word" 2>/dev/null
 end
 
-# Names of files are completed by fish itself, which knows best.
+# Status 3 means that a file name is expected, which fish completes itself.
 function __localhsm_wants_file
     __localhsm_complete >/dev/null
     test $status -eq 3

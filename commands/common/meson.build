@@ -1,4 +1,4 @@
-# What several programs share.
+# Code that several programs share.
 
 sources = files(
   'aws-path.c',
