@@ -1,6 +1,9 @@
 /*
- * The shell's side of reply.h: an answer is made before a command runs, filled by it, and finished
- * when it is done.
+ * This header declares the framework's side of cli/reply.h, which builds a command's output.
+ *
+ * Call answer_init() before the command runs, answer_finish() after it succeeds, and answer_done()
+ * in every case. The reply functions don't return errors. They store the first error in the reply,
+ * and answer_finish() returns it.
  */
 #ifndef LOCALHSM_CLI_ANSWER_H
 #define LOCALHSM_CLI_ANSWER_H
@@ -16,17 +19,20 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* How deep answers nest; tests/table holds the tables to it. */
+/*
+ * The maximum nesting depth of a command's output. The tests in tests/table check each schema
+ * against this limit.
+ */
 #define ANSWER_DEPTH 24
 
 struct shell;
 
 struct answer_level {
-	const struct reply_node *node; /* the object, array or map that is open */
-	size_t next;                   /* of an object: the child that may come next */
+	const struct reply_node *node; /* The schema of the open object, array, or map. */
+	size_t next;                   /* For an object, the index of the next expected field. */
 };
 
-/* See reply_page. */
+/* One page of API results, as recorded by reply_page(). */
 struct answer_page {
 	size_t count;
 	char *next_token;
@@ -34,39 +40,47 @@ struct answer_page {
 
 struct reply {
 	const struct reply_node *root;
-	bool envelope; /* {"error_code": 0, "data": …} around it */
+	bool envelope; /* True if the output is wrapped in {"error_code": 0, "data": ...}. */
 	bool filled;
-	struct bytes body; /* the JSON text so far, unless a tree is made */
+	/* The output that hasn't been written yet. It is unused after answer_make_tree(). */
+	struct bytes body;
 	struct json_writer writer;
 	struct answer_level levels[ANSWER_DEPTH];
 	size_t depth;
-	struct answer_page *pages; /* none for an answer that did not come by pages */
+	struct answer_page *pages; /* Empty unless the output comes from a paginated API call. */
 	size_t n_pages;
-	bool is_other;    /* see reply_instead */
-	bool is_document; /* see reply_document */
-	bool is_refused;  /* see reply_refused */
-	bool flows;       /* a long array has begun: see reply_long_array */
-	/* Writes what is in body, and empties it; NULL: an answer is written as a whole. */
+	bool is_other;    /* True if reply_instead() replaced the normal output. */
+	bool is_document; /* True if reply_document() supplied the output as text. */
+	/* True if the output already reports the command's error (see reply_refused()). */
+	bool is_refused;
+	bool flows; /* True if the output may be streamed (see reply_long_array()). */
+	/* Writes 'body' to standard output and clears it. If NULL, the output is never streamed. */
 	void (*pour)(struct reply *reply);
-	struct shell *shell; /* for pour */
-	int lost;            /* errno of pour */
-	unsigned output;     /* the choice of --output, for the format */
-	struct error error;  /* the first fault: all that comes after it is ignored */
+	struct shell *shell; /* The framework's state, for use by pour(). */
+	int lost;            /* The errno value of a failed write in pour(), or 0. */
+	unsigned output;     /* The AWS CLI output format, as an enum aws_output. */
+	/* The first error that occurred. Values that are added after an error are ignored. */
+	struct error error;
 };
 
 void answer_init(struct reply *reply, const struct reply_node *root, bool envelope);
+/* Frees the memory that the reply owns. */
 void answer_done(struct reply *reply);
 /*
- * Makes a tree in place of the text, for a form that is not the JSON itself. Before it is filled,
- * and without an envelope.
+ * Makes the reply build a JSON tree instead of text, so that it can be queried or converted to
+ * another format. Call this before adding any value, and only for a reply without an envelope.
  */
 void answer_make_tree(struct reply *reply);
-/* That tree, for the caller to free, when the answer is finished; NULL and ERR_MEMORY. */
+/*
+ * Returns the JSON tree of a finished reply. The caller must free it. If memory runs out, raises
+ * ERR_MEMORY and returns NULL.
+ */
 struct json *answer_take_tree(struct reply *reply, struct error *err);
 
 /*
- * Closes the answer: its text is in body then, without a line break at the end, and empty if there
- * is no envelope and nothing was filled. ERR_INTERNAL if it is not what root declares; ERR_MEMORY.
+ * Completes the output in 'reply->body', without a final newline. The body stays empty if the
+ * command added nothing and there is no envelope. Returns ERR_INTERNAL if the output doesn't match
+ * its schema, or ERR_MEMORY.
  */
 MUST_CHECK int answer_finish(struct reply *reply, struct error *err);
 

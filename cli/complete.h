@@ -1,4 +1,4 @@
-/* What may stand where the cursor is: command words, options, values. */
+/* Finds the tab completions for a command line: command names, option names, and option values. */
 #ifndef LOCALHSM_CLI_COMPLETE_H
 #define LOCALHSM_CLI_COMPLETE_H
 
@@ -10,11 +10,12 @@
 struct words;
 
 struct candidates {
-	char **at; /* sorted, none twice */
+	char **at; /* The candidates, sorted and without duplicates. */
 	size_t count;
-	const char *prefix; /* what stands before a value in its word: "--role=" */
+	/* The text that precedes the value in the same argument, such as "--role=". */
+	const char *prefix;
 	bool failed;
-	bool is_file; /* any file may stand there, those of candidates among them */
+	bool is_file; /* True if the argument being completed is a file path. */
 };
 
 #define CANDIDATES_INIT                                                                            \
@@ -23,20 +24,20 @@ struct candidates {
 	}
 
 /*
- * The exit status of __complete where a file is wanted: the shells of the system know more of
- * files' names than we do ("~", how they are quoted) and complete them themselves.
+ * The exit status with which the __complete command requests file name completion. The user's shell
+ * handles that case itself, because it knows how to expand "~" and how to quote file names.
  */
 #define COMPLETE_FILE_EXIT 3
 
 /*
- * Fills candidates, which must be empty, with whole words that may stand for the last of words, as
- * far as that one is typed. session: the words of a session count too.
+ * Fills 'candidates', which must be empty, with the completions of the last element of 'words'. If
+ * 'session' is true, the built-in commands of an interactive session are included.
  */
 void complete(const struct program *program, void *app, const struct words *words, bool session,
     struct candidates *candidates);
 void candidates_done(struct candidates *candidates);
 
-/* The length of what all candidates begin with. */
+/* Returns the length of the longest prefix that all candidates share. */
 size_t candidates_common(const struct candidates *candidates);
 
 #endif

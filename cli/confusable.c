@@ -1,4 +1,4 @@
-/* Names the pasted character that may have made a command fail. */
+/* Identifies a pasted look-alike character that may have caused a command to fail. */
 #include "cli/confusable.h"
 
 #include "base/bytes.h"
@@ -22,7 +22,7 @@ struct confusable {
 	const char *name, *advice;
 };
 
-/* The first row that has the character counts. */
+/* Some ranges overlap, and the first matching row is used. */
 static const struct confusable confusables[] = {
     {0x0d, 0x0d, "carriage return", "Save the script with LF line endings"},
     {0x1b, 0x1b, "escape", REMOVE},
@@ -120,7 +120,7 @@ void confusable_report_words(const struct words *words, const struct parsed *par
 		if (report_word(words, i))
 			return;
 	}
-	/* These are wiped from the arguments of a single command. */
+	/* Secret values have been wiped from argv by now, so check the parser's copies of them. */
 	for (unsigned i = 0; i < parsed->args.n_values; i++) {
 		const struct secret *secret;
 

@@ -1,4 +1,7 @@
-/* Characters that pages and editors put into commands, and that users cannot see or tell apart. */
+/*
+ * Detects invisible and look-alike characters, such as curly quotes, in a failed command. Web pages
+ * and editors often insert them into text that users then paste.
+ */
 #ifndef LOCALHSM_CLI_CONFUSABLE_H
 #define LOCALHSM_CLI_CONFUSABLE_H
 
@@ -7,9 +10,16 @@
 struct parsed;
 struct words;
 
-/* Names the first such character of text on standard error. place: "the line". False if none. */
+/*
+ * Prints a note on standard error about the first invisible or look-alike character in 'text'.
+ * 'location' names the text in the note, such as "the line". Returns false if there is no such
+ * character.
+ */
 bool confusable_report(const char *place, const char *text);
-/* The same for the words of a command that has failed. */
+/*
+ * Prints a note about the first invisible or look-alike character in the arguments of a failed
+ * command.
+ */
 void confusable_report_words(const struct words *words, const struct parsed *parsed);
 
 #endif

@@ -1,4 +1,4 @@
-/* Breaks the lines of hints, warnings and errors. */
+/* Wraps the lines of hints, warnings, and error messages. */
 #include "cli/fold.h"
 
 #include "base/bytes.h"
@@ -20,7 +20,10 @@ struct folder {
 	bool has_word;
 };
 
-/* The length of the quoted text at the start of a word, to the end of its last word; or 0. */
+/*
+ * If 'word' starts with a single quote, returns the length of the quoted text, including any
+ * punctuation after the closing quote. Otherwise returns 0.
+ */
 static size_t quoted_length(const char *word, const char *end)
 {
 	if (*word != '\'')
@@ -32,7 +35,10 @@ static size_t quoted_length(const char *word, const char *end)
 	return 0;
 }
 
-/* spare columns stay free after the piece. line_end comes before a break. */
+/*
+ * Appends 'piece', starting a new line first unless the piece fits with 'reserved' columns to
+ * spare. 'line_end' is written before the line break.
+ */
 static void put_piece(struct folder *folder, size_t blanks, const char *piece, size_t len,
     size_t spare, const char *line_end)
 {
@@ -49,7 +55,10 @@ static void put_piece(struct folder *folder, size_t blanks, const char *piece, s
 	folder->has_word = true;
 }
 
-/* It breaks only before an option: any other blank may be within a quoted value. */
+/*
+ * Appends a long command, breaking lines only before an option. Any other space might be inside a
+ * quoted value.
+ */
 static void put_command(struct folder *folder, size_t blanks, const char *at, const char *end)
 {
 	for (const char *line_end = ""; at < end; line_end = CONTINUATION, blanks = 1) {

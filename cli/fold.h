@@ -1,4 +1,7 @@
-/* Fits messages to the terminal, and keeps the commands in them fit for copying. */
+/*
+ * Wraps messages to the terminal's width, so that the commands they quote can still be copied and
+ * run.
+ */
 #ifndef LOCALHSM_CLI_FOLD_H
 #define LOCALHSM_CLI_FOLD_H
 
@@ -7,11 +10,11 @@
 struct bytes;
 
 /*
- * Appends text, and breaks its long lines between words. Text in single quotes stays on one line if
- * a line can hold it. A longer command goes on after a backslash.
+ * Appends 'text' to 'out', wrapping long lines between words. Text in single quotes is kept on one
+ * line if it fits. A quoted command that doesn't fit is continued with a backslash.
  */
 void fold_append(struct bytes *out, const char *text, size_t columns);
-/* Folds message if standard error is a terminal whose width is known. */
+/* Wraps 'message' in place if standard error is a terminal whose width is known. */
 void fold_message(struct bytes *message);
 
 #endif

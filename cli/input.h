@@ -1,4 +1,7 @@
-/* Where the lines of a session come from: an edited line on a terminal, or plain lines. */
+/*
+ * Defines the input source of an interactive session, which is either a line editor on a terminal
+ * or a plain file descriptor.
+ */
 #ifndef LOCALHSM_CLI_INPUT_H
 #define LOCALHSM_CLI_INPUT_H
 
@@ -7,8 +10,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The longest command in bytes, of a program with a line style and of others. */
-#define INPUT_LINES_MAX ((size_t)256 * 1024) /* room for 64 KiB in hexadecimal */
+/*
+ * The maximum length of a command in bytes. INPUT_LINES_MAX applies to programs that have a
+ * 'line_style', and INPUT_MAX applies to all other programs.
+ */
+#define INPUT_LINES_MAX ((size_t)256 * 1024) /* Enough for 64 KiB of data in hexadecimal. */
 #define INPUT_MAX ((size_t)64 * 1024 * 1024)
 
 struct secret;
@@ -17,39 +23,45 @@ struct shell;
 enum input_result {
 	INPUT_LINE,
 	INPUT_END,
-	INPUT_INTERRUPTED, /* Ctrl-C: what was typed is dropped */
+	INPUT_INTERRUPTED, /* The user pressed Ctrl-C, which discards the line. */
 	INPUT_NO_MEMORY,
-	INPUT_TOO_LONG, /* see exceeded */
-	INPUT_FAILED,   /* see failure */
+	INPUT_TOO_LONG, /* The line is longer than the limit stored in 'exceeded'. */
+	INPUT_FAILED,   /* A read error occurred, and 'failure' contains its errno value. */
 };
 
 struct input {
 	/*
-	 * Reads one line into line, without its line break. prompt is shown on a terminal only.
-	 * before: the lines of a command that goes on in this one, "" if it begins here; NULL if
-	 * no command is being typed, so that there is nothing to complete or to recall.
+	 * Reads one line into 'line', without the newline. 'prompt' is shown only on a terminal.
+	 *
+	 * 'before' contains the earlier lines of a multiline command, and is empty for the first
+	 * line. It is NULL when reading the response to a question, which disables completion.
 	 */
 	enum input_result (*read)(
 	    struct input *input, const char *prompt, const char *before, struct secret *line);
-	/* Puts a command into the history of this session. */
+	/* Adds a command to the current session's history. */
 	void (*remember)(struct input *input, const char *line);
-	/* Puts it into that of later sessions. */
+	/* Appends a command to the history file, for later sessions. */
 	void (*save)(struct input *input, const char *line);
-	/* Wipes what is left of the lines that were read: there may be a secret in them. False
-	 * when memory ran out, and nothing more can be read. */
+	/*
+	 * Wipes buffered copies of earlier lines, because they may contain a secret. Returns false
+	 * if memory ran out, in which case no more lines can be read.
+	 */
 	bool (*forget)(struct input *input);
 	void (*free)(struct input *input);
 	bool shows_prompt;
-	int failure;     /* the errno of INPUT_FAILED */
-	size_t exceeded; /* the limit of INPUT_TOO_LONG */
+	int failure;     /* The errno value after INPUT_FAILED. */
+	size_t exceeded; /* The length limit that was exceeded, after INPUT_TOO_LONG. */
 };
 
 /*
- * Lines of a file descriptor, as they come. Nothing is read after one of more than max bytes. NULL
- * when memory runs out.
+ * Creates an input source that reads unedited lines from 'fd'. It stops reading after a line that
+ * is longer than 'max' bytes. Returns NULL if memory runs out.
  */
 struct input *input_plain(int fd, size_t max);
-/* Lines of the terminal, with editing, completion and history. NULL when that cannot be had. */
+/*
+ * Creates an input source with line editing, completion, and history. Returns NULL if the line
+ * editor can't be initialized.
+ */
 struct input *input_edit(struct shell *shell);
 
 #endif

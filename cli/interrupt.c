@@ -1,4 +1,7 @@
-/* The only place where signals reach the engine: it asks the ports that are set here. */
+/*
+ * Handles Ctrl-C and termination signals. The simulator's engine installs no signal handlers, so it
+ * learns of signals only through the callbacks that this file installs.
+ */
 #include "cli/interrupt.h"
 
 #include "base/ports.h"
@@ -13,9 +16,12 @@
 #define NANOSECONDS_A_MILLISECOND 1000000
 #define NANOSECONDS 1000000000L
 
-/* The server's threads sleep too, and block all signals. */
+/*
+ * This flag is thread-local because the server's worker threads also sleep, and a signal must not
+ * wake them.
+ */
 static _Thread_local volatile sig_atomic_t ends_sleep;
-static atomic_int ends_command; /* the signal */
+static atomic_int ends_command; /* The number of the signal that was caught, or 0. */
 static volatile sig_atomic_t is_deferred;
 
 static void end_sleep(int number UNUSED)
@@ -110,7 +116,10 @@ static void die_of_interrupt(void)
 
 void interrupt_pass_on(int status)
 {
-	/* The program still has to log out, and to close its files. */
+	/*
+	 * Defer raising SIGINT until exit, because the program must first log out and close its
+	 * files.
+	 */
 	if ((is_deferred || (ends_command == SIGINT && status != 0)) &&
 	    atexit(die_of_interrupt) != 0)
 		die_of_interrupt();

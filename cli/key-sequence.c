@@ -61,7 +61,10 @@ static unsigned xterm_modifiers(unsigned parameter)
 	return (bits % MODIFIER_COMBINATIONS) | ((bits & XTERM_META) != 0 ? MODIFIER_ALT : 0);
 }
 
-/* rxvt replaces the final '~' to report modifiers. */
+/*
+ * Returns the modifier keys that rxvt reports by replacing the sequence's final '~' with '$', '^',
+ * or '@'.
+ */
 static unsigned rxvt_modifiers(char final)
 {
 	return (final == '$' || final == '@' ? MODIFIER_SHIFT : 0U) |

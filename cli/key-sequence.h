@@ -43,7 +43,10 @@ struct key_press {
 	unsigned modifiers;
 };
 
-/* Decodes a complete sequence that starts with ESC [ or ESC O. Returns false for an unknown key. */
+/*
+ * Decodes a complete sequence that starts with ESC [ or ESC O, and has at least one more byte.
+ * Returns false for an unknown key.
+ */
 bool key_sequence_decode(const char *sequence, size_t len, struct key_press *press);
 /* Writes xterm's sequence for the key as a string. */
 void key_sequence_encode(struct key_press press, char sequence[KEY_SEQUENCE_SIZE]);

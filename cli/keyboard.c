@@ -15,7 +15,10 @@
 #define SEQUENCE_MS 500
 /* How long to wait after ESC before concluding that the user pressed the Escape key. */
 #define ESCAPE_MS 100
-/* These act as keys even in a burst: Backspace, Delete, and Ctrl with C, D, R, U, V, W or Z. */
+/*
+ * These control characters act as editing keys even when they arrive together with other input:
+ * Backspace, Delete, and Ctrl with C, D, R, U, V, W, or Z.
+ */
 #define TYPED_AHEAD "\b\177\003\004\022\025\026\027\032"
 /* The final bytes of the color and erase sequences in copied terminal output. No key sends them. */
 #define OUTPUT_FINALS "mJK"
@@ -41,7 +44,10 @@ void keyboard_discard(int fd)
 	tcflush(fd, TCIFLUSH);
 }
 
-/* Returns the byte at index, or NUL if it doesn't arrive in time. index must not exceed n_ahead. */
+/*
+ * Returns the lookahead byte at 'index', or NUL if it doesn't arrive in time. 'index' must not
+ * exceed the number of bytes that are already buffered.
+ */
 static char peek(struct keyboard *keyboard, size_t index, int milliseconds)
 {
 	bool is_ready;
@@ -78,7 +84,10 @@ bool keyboard_resume(struct keyboard *keyboard)
 	if (next == '\n' || next == '\r')
 		consume(keyboard, 1);
 	keyboard->is_in_burst = keyboard->n_ahead > 0 || keyboard_has_input(keyboard->fd);
-	/* A password prompt may have read the closing bracket. */
+	/*
+	 * Leave bracketed paste mode if no input is waiting, because a password prompt may have
+	 * consumed the end-of-paste marker.
+	 */
 	keyboard->is_bracketed = keyboard->is_bracketed && keyboard->is_in_burst;
 	keyboard->follows_edit = false;
 	return keyboard->is_in_burst;
@@ -146,7 +155,9 @@ static bool is_literal(struct keyboard *keyboard)
 		return text_follows_tabs(keyboard);
 	if (c == ESCAPE || (c != '\0' && strchr(TYPED_AHEAD, c)))
 		return false;
-	/* Editing keys also arrive in bursts over a slow link, but rarely with text on both sides.
+	/*
+	 * Treat a control character as pasted only if text arrives on both sides of it. Over a slow
+	 * connection, real editing keys can also arrive together with other input.
 	 */
 	return keyboard->is_in_burst && !keyboard->follows_edit &&
 	       is_text_byte(peek(keyboard, 1, 0));
@@ -186,7 +197,7 @@ static void take_character(struct keyboard *keyboard, struct keystroke *key)
 	key->character =
 	    (wchar_t)(len > 0 ? utf8_code(next, len) : RAW_BYTE | (unsigned char)*next);
 	if (*next == '\0' && !is_literal(keyboard))
-		key->kind = KEYSTROKE_UNKNOWN; /* Ctrl-Space */
+		key->kind = KEYSTROKE_UNKNOWN; /* Ctrl-Space sends NUL, and is ignored. */
 	else if (len > 0 && utf8_is_control(next, len) && (len > 1 || is_literal(keyboard)))
 		key->kind = KEYSTROKE_LITERAL;
 	consume(keyboard, len > 0 ? len : 1);

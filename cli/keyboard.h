@@ -26,11 +26,11 @@ struct secret;
 
 struct keyboard {
 	int fd;
-	char ahead[32]; /* bytes that were read but not yet returned */
+	char ahead[32]; /* Bytes that were read but not yet returned. */
 	size_t n_ahead;
 	bool is_bracketed;
-	bool is_in_burst;  /* input was waiting after the previous keystroke */
-	bool follows_edit; /* the previous keystroke was an editing key */
+	bool is_in_burst; /* True if more input was already waiting after the previous keystroke. */
+	bool follows_edit; /* True if the previous keystroke was an editing key. */
 	/*
 	 * Set by the caller while Escape is a key in its own right, as in vi mode. Otherwise Escape
 	 * is a prefix that adds Alt to the next key, however much later that key is pressed.
@@ -40,30 +40,33 @@ struct keyboard {
 
 enum keystroke_kind {
 	KEYSTROKE_CHARACTER,
-	KEYSTROKE_LITERAL, /* a control character in pasted text */
-	KEYSTROKE_ALT,     /* a character typed with Alt, or after Escape */
-	KEYSTROKE_SPECIAL, /* a cursor or function key */
-	KEYSTROKE_UNKNOWN, /* a key that the editor must ignore */
+	KEYSTROKE_LITERAL, /* A control character in pasted text. */
+	KEYSTROKE_ALT,     /* A character typed with Alt, or after Escape. */
+	KEYSTROKE_SPECIAL, /* A cursor or function key. */
+	KEYSTROKE_UNKNOWN, /* A key that the editor must ignore. */
 };
 
 struct keystroke {
 	enum keystroke_kind kind;
-	wchar_t character;      /* NUL and invalid UTF-8 bytes are encoded as lone surrogates */
-	struct key_press press; /* only for KEYSTROKE_SPECIAL */
+	wchar_t character;      /* NUL and invalid UTF-8 bytes are encoded as lone surrogates. */
+	struct key_press press; /* Valid only for KEYSTROKE_SPECIAL. */
 };
 
 /* Returns true if input is waiting. */
 bool keyboard_has_input(int fd);
-/* If fd is a terminal, discards its input until no more arrives. */
+/* If 'fd' is a terminal, discards its input until no more arrives. */
 void keyboard_discard(int fd);
 /*
- * Call before reading each line. Returns true if the line was typed ahead. Skips one waiting line
- * break, because a pasted CR LF arrives as two.
+ * Prepares to read a new line, and returns true if the line was typed ahead. One pending line break
+ * is skipped, because a pasted CR LF arrives as two line breaks.
  */
 bool keyboard_resume(struct keyboard *keyboard);
 /* Returns 1 for a keystroke, 0 at the end of input, or -1 with errno set. */
 int keyboard_read(struct keyboard *keyboard, struct keystroke *key);
-/* Converts characters back to the original bytes, and appends them. Can return ERR_MEMORY. */
+/*
+ * Converts wide characters back to the bytes that were typed, and appends them to 'text'. Returns 0
+ * or ERR_MEMORY.
+ */
 MUST_CHECK int keyboard_encode(const wchar_t *characters, size_t count, struct secret *text);
 
 #endif

@@ -1,4 +1,7 @@
-/* Recognizes the name of a secret option inside a word: see misplaced.h. */
+/*
+ * Finds misplaced secrets by looking for the name of a secret option, such as --password, inside an
+ * argument.
+ */
 #include "cli/misplaced.h"
 
 #include "base/names.h"
@@ -11,18 +14,28 @@
 #include <string.h>
 
 #define OPTION_NAME_MAX 63
-#define SLIP_MIN 4      /* letters: fewer are near to every name */
-#define ENDING_MAX 3    /* letters: --pinned */
-#define LAST_PART_MAX 6 /* with its hyphen: --password-stdin */
+/* Shorter names aren't checked for typos, because they resemble every option name. */
+#define SLIP_MIN 4
+/* The longest suffix that counts as part of an option's name, as in --pinned. */
+#define ENDING_MAX 3
+/* The longest hyphenated suffix that counts as part of an option's name, as in --password-stdin. */
+#define LAST_PART_MAX 6
 
-/* What may be the name of an option: in lower case, with '-' for every dash and underscore. */
+/*
+ * A possible option name, normalized to lowercase and with '-' in place of every dash and
+ * underscore.
+ */
 struct option_name {
 	char text[OPTION_NAME_MAX + 1];
-	const char *ends[OPTION_NAME_MAX + 1]; /* where the first n characters end in the word */
+	/* ends[n] points into the original argument, just past the first n characters of 'text'. */
+	const char *ends[OPTION_NAME_MAX + 1];
 	size_t len, n_dashes;
 };
 
-/* The code of the character at at, and its length. A byte that is no UTF-8 stands for itself. */
+/*
+ * Decodes the UTF-8 character at 'at', and stores its length in '*len'. An invalid byte is returned
+ * as a one-byte character.
+ */
 static uint32_t character_at(const char *at, size_t *len)
 {
 	const size_t valid = utf8_length(at, strnlen(at, UTF8_LENGTH_MAX));
@@ -31,14 +44,14 @@ static uint32_t character_at(const char *at, size_t *len)
 	return valid > 0 ? utf8_code(at, valid) : (unsigned char)*at;
 }
 
-/* A hyphen, or a character that is pasted in its place. */
+/* Returns true for a hyphen, or for a Unicode dash that may be pasted in place of one. */
 static bool is_dash(uint32_t code)
 {
 	return code == '-' || (code >= 0x2010 && code <= 0x2015) || code == 0x2212 ||
 	       code == 0xfe58 || code == 0xfe63 || code == 0xff0d;
 }
 
-/* It looks like a blank, or like nothing. */
+/* Returns true for white space and invisible characters. */
 static bool is_blank(uint32_t code)
 {
 	return (code > 0 && code <= ' ') || code == 0xa0 || code == 0xad ||
@@ -63,7 +76,10 @@ static void read_name(const char *at, struct option_name *name)
 	}
 }
 
-/* Lowers *len to the end of secret, if the name has it, or begins with it but for a slip. */
+/*
+ * Checks whether 'name' contains the option name 'secret', or starts with a misspelling of it. If
+ * the match ends before offset '*len', sets '*len' to the end of the match.
+ */
 static void match(const struct option_name *name, const char *secret, size_t *len)
 {
 	const char *found = strstr(name->text, secret);
@@ -80,7 +96,10 @@ static void match(const struct option_name *name, const char *secret, size_t *le
 	*len = end < *len ? end : *len;
 }
 
-/* Whether the rest of the name is too short for a password: --passwords, --password-file. */
+/*
+ * Returns true if the text after the first 'len' characters is too short to be a password. The text
+ * is then probably part of the option's name, as in --passwords or --password-file.
+ */
 static bool is_longer_name(const struct option_name *name, size_t len)
 {
 	const size_t rest = name->len - len;
@@ -91,7 +110,10 @@ static bool is_longer_name(const struct option_name *name, size_t len)
 	       (after == '\0' || after == '=');
 }
 
-/* As match, for each secret option. Returns whether another option has exactly this name. */
+/*
+ * Calls match() for each of the command's secret options. Returns true if 'name' is exactly the
+ * name of an option that is not secret.
+ */
 static bool match_options(
     const struct option_name *name, const struct command *command, size_t *len)
 {
@@ -110,7 +132,10 @@ static bool match_options(
 	return is_other;
 }
 
-/* Where the value begins if at is the start of a secret option of any command; otherwise NULL. */
+/*
+ * If 'at' points to the name of any command's secret option, returns the start of the option's
+ * value. Otherwise returns NULL.
+ */
 static const char *value_of_option(
     const struct program *program, const struct command *command, const char *at)
 {
@@ -145,9 +170,12 @@ static bool is_assigned(const char *value)
 }
 
 /*
- * As value_of_option, for the first such option in the word. Labels and paths have hyphens, too:
- * inside a word that was taken as a value, an option needs a blank before it, or '=', ':' or a
- * blank after it. A word that was refused may even lack the dashes.
+ * Returns the start of the value of the first secret option inside 'word', or NULL if there is
+ * none.
+ *
+ * Labels and paths can contain hyphens too. In an accepted value, an option therefore counts only
+ * if a space precedes it, or if '=', ':', or a space follows it. In a rejected argument, the option
+ * may even be missing its hyphens.
  */
 static const char *value_in_word(
     const struct program *program, const struct command *command, const char *word, bool is_refused)
@@ -177,7 +205,7 @@ static const char *skip_joint(const char *value)
 	return value;
 }
 
-/* The parser has taken the word for a secret, a name from a table, or a number. */
+/* Returns true if the parser recognized the argument as a secret, a known keyword, or a number. */
 static bool is_understood(const struct parsed *parsed, size_t index)
 {
 	return parsed->uses[index].kind == VALUE_SECRET ||
@@ -195,7 +223,10 @@ static const char *find_secret(const struct program *program, const struct words
 	if (value && *skip_joint(value) == '\0')
 		return word;
 	value = value_in_word(program, command, word, is_refused);
-	/* The '@' in other addresses is rather that of a path, or of an e-mail address. */
+	/*
+	 * Look for a password in a connection string. Skip URLs other than PostgreSQL's, because an
+	 * '@' in them is usually part of a path or an email address.
+	 */
 	if (!strstr(word, "://") || strcasestr(word, "postgres"))
 		in_address = redact_password_at(word);
 	if (in_address && (!value || in_address < value))
@@ -220,7 +251,10 @@ void misplaced_hide(const struct program *program, const struct words *words,
 
 		if (*secret != '\0') {
 			parsed->uses[i].kind = VALUE_UNKNOWN;
-			/* No one can tell where the joint ends and the secret begins. */
+			/*
+			 * Leading punctuation may be either a separator or part of the secret, so
+			 * redact both forms.
+			 */
 			redaction_withhold(
 			    &redaction, secret + (ispunct((unsigned char)*secret) != 0));
 			redaction_withhold(&redaction, skip_joint(secret));

@@ -1,6 +1,7 @@
 /*
- * Finds a secret that the parser did not take as one, because its option was mistyped or pasted
- * with the wrong dash, blank or joining character. No message may repeat it.
+ * Keeps misplaced passwords out of error messages. The parser doesn't recognize a password as a
+ * secret if its option is misspelled, or was pasted with the wrong kind of dash, space, or
+ * separator.
  */
 #ifndef LOCALHSM_CLI_MISPLACED_H
 #define LOCALHSM_CLI_MISPLACED_H
@@ -12,11 +13,17 @@ struct parsed;
 struct program;
 struct words;
 
-/* The end of the refused word at index that may be a secret; "" if none of it. */
+/*
+ * Returns the suffix of the rejected argument at 'index' that may be a secret. Returns an empty
+ * string if no part of the argument looks like a secret.
+ */
 const char *misplaced_secret(const struct program *program, const struct words *words,
     const struct parsed *parsed, size_t index);
 
-/* Takes such secrets out of the error of a command, and keeps their words from being stored. */
+/*
+ * Redacts misplaced secrets from the message in 'err', and marks the arguments that contain them so
+ * that they aren't logged.
+ */
 void misplaced_hide(const struct program *program, const struct words *words,
     const struct parsed *parsed, struct error *err);
 

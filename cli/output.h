@@ -1,4 +1,7 @@
-/* Writing to standard output and standard error, past stdio: whole texts, and no failure unseen. */
+/*
+ * Writes to standard output and standard error without stdio buffering, so that messages aren't
+ * split and write errors are detected.
+ */
 #ifndef LOCALHSM_CLI_OUTPUT_H
 #define LOCALHSM_CLI_OUTPUT_H
 
@@ -6,22 +9,25 @@
 
 #include <stddef.h>
 
-/* Writes all of data, in one write(2) if the system takes it at once. 0, or errno. */
+/* Writes all of 'data', retrying after partial writes. Returns 0 or an errno value. */
 MUST_CHECK int output_write(int fd, const void *data, size_t len);
 
 /*
- * Writes lines to a terminal. Words of the user's and labels of others may be part of text: none
- * does anything to the terminal (visible.h). One that must stay on its line was made visible
- * before. 0, or errno.
+ * Writes text with its control characters escaped, so that untrusted strings such as key labels
+ * can't manipulate the terminal. Newlines are preserved, so the caller must escape any value that
+ * has to stay on one line. Returns 0 or an errno value.
  */
 MUST_CHECK int output_visible(int fd, const char *text, size_t len);
-/* The same to standard error, where nothing can be done about a failure. */
+/*
+ * Writes escaped text to standard error. Write errors are ignored, because there is nowhere to
+ * report them.
+ */
 void output_message(const char *text, size_t len);
 
 /*
- * To be called once, first: a reader that goes away and a limit on the size of files make a write
- * fail instead of ending the process, and descriptors 0 to 2 are taken, so that no file opened
- * later can be mistaken for one of them.
+ * Call this once at startup. It ignores SIGPIPE and SIGXFSZ, so that a failed write returns an
+ * error instead of killing the process. It also opens /dev/null on any closed standard descriptor,
+ * so that a file opened later can't receive that descriptor.
  */
 void output_prepare(void);
 

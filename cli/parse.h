@@ -1,6 +1,6 @@
 /*
- * Words become a command and its arguments, or a refusal that says which word is wrong. Nothing is
- * written here: usage.h puts a refusal into words.
+ * The parser converts a command line to a command and its option values, or to a description of a
+ * usage error. It prints nothing. The functions in usage.h format the error message.
  */
 #ifndef LOCALHSM_CLI_PARSE_H
 #define LOCALHSM_CLI_PARSE_H
@@ -19,102 +19,126 @@
 struct cli_style;
 struct words;
 
-/* What one option was given. Texts are borrowed from the words. */
+/* The parsed value of one option. Its strings point into the command line's arguments. */
 struct value {
 	bool given;
-	const char *text;  /* for an OPTION_ENUM the canonical spelling */
-	const char *typed; /* see args_typed */
+	/* The value as a string. For an OPTION_ENUM, this is the canonical spelling. */
+	const char *text;
+	const char *typed; /* The value with its original quoting, as args_typed() returns it. */
 	uint64_t number;
 	int choice;
 	const char **list;
 	size_t n_list;
 	struct secret secret;
-	struct secret *earlier; /* of an OPTION_REPEATS: the values before the last */
+	struct secret *earlier; /* For a repeated secret option, all values except the last. */
 	size_t n_earlier;
-	size_t at;         /* the word of the option */
-	char *secret_word; /* where the secret stands in the words, to be wiped */
+	size_t at; /* The index of the argument that contains the option's name. */
+	/* Points to the secret in the original arguments, so that it can be wiped. */
+	char *secret_word;
 };
 
 struct args {
 	const struct command *command;
 	const struct cli_style *style;
-	struct value *values; /* one an option, in the order of table_option */
+	struct value *values; /* One value for each option, indexed as in table_option(). */
 	size_t n_values;
-	size_t path_end; /* the last word of the command's path */
+	size_t path_end; /* The index of the last argument that is part of the command's name. */
 };
 
 enum usage_fault {
 	USAGE_NONE,
-	USAGE_NO_COMMAND,        /* a group by itself */
-	USAGE_UNKNOWN_COMMAND,   /* word */
-	USAGE_UNKNOWN_OPTION,    /* word, word_len */
-	USAGE_AMBIGUOUS,         /* word is the whole text */
-	USAGE_UNEXPECTED_WORD,   /* word */
-	USAGE_WORD_AFTER_SECRET, /* option; the word may be a part of the secret: never shown */
-	USAGE_UNEXPECTED_VALUE,  /* option is a flag, word its value */
-	USAGE_VALUE_MISSING,     /* option */
-	USAGE_VALUE_INVALID,     /* option, word, reason (may be empty) */
-	USAGE_REPEATED,          /* option */
-	USAGE_CONFLICT,          /* option, other */
-	USAGE_REQUIRED_MISSING,  /* see args_option_missing */
-	USAGE_NOT_UTF8,          /* a word that cannot be shown */
-	USAGE_TEXT,              /* word is the whole text */
+	USAGE_NO_COMMAND,      /* A command group was named without a subcommand. */
+	USAGE_UNKNOWN_COMMAND, /* 'word' is not a known command. */
+	USAGE_UNKNOWN_OPTION,  /* The first 'word_len' bytes of 'word' are not a known option. */
+	/* An abbreviation matches several options. 'word' contains the complete error message. */
+	USAGE_AMBIGUOUS,
+	USAGE_UNEXPECTED_WORD, /* 'word' is an argument that the command doesn't expect. */
+	/*
+	 * An unexpected argument follows the secret value of 'option'. It may be part of the
+	 * secret, so it is never printed.
+	 */
+	USAGE_WORD_AFTER_SECRET,
+	USAGE_UNEXPECTED_VALUE, /* 'option' takes no value, but was passed the value 'word'. */
+	USAGE_VALUE_MISSING,    /* 'option' requires a value, but has none. */
+	/* 'word' is not a valid value for 'option'. 'reason' says why, or is empty. */
+	USAGE_VALUE_INVALID,
+	USAGE_REPEATED, /* 'option' was specified more than once. */
+	USAGE_CONFLICT, /* 'option' and 'other' are mutually exclusive. */
+	/* Required options are missing. Use args_option_missing() to identify them. */
+	USAGE_REQUIRED_MISSING,
+	USAGE_NOT_UTF8, /* An argument is not valid UTF-8. */
+	USAGE_TEXT, /* A command's own check failed. 'word' contains the complete error message. */
 };
 
 struct usage {
 	enum usage_fault fault;
 	const struct option_spec *option, *other;
-	const char *word; /* borrowed from the words */
-	size_t word_len;  /* how much of it may be shown */
-	bool is_cut;      /* the rest may be a secret */
-	size_t at;        /* its index, or the number of words */
+	const char *word; /* The rejected argument. The string is not owned by this struct. */
+	size_t word_len;  /* The number of bytes of 'word' that are safe to print. */
+	bool is_cut;      /* True if the rest of 'word' is hidden because it may be a secret. */
+	/*
+	 * The index of the rejected argument, or the argument count if no single argument is at
+	 * fault.
+	 */
+	size_t at;
 	char reason[128];
 };
 
 enum parse_outcome {
 	PARSE_RUN,
-	PARSE_HELP,       /* of path, in full */
-	PARSE_HELP_SHORT, /* of path, one line an option */
+	PARSE_HELP,       /* Print the full help for the command in 'path'. */
+	PARSE_HELP_SHORT, /* Print the short help, which has one line for each option. */
 	PARSE_VERSION,
 	PARSE_USAGE,
 };
 
-/* What the parser made of one word. */
+/*
+ * Records how the parser classified one argument, which determines whether the argument may be
+ * logged.
+ */
 struct word_use {
 	enum value_kind kind;
-	size_t value_at; /* where the value begins in a word such as "--label=x" */
+	size_t value_at; /* The offset of the value within an argument such as "--label=x". */
 };
 
 struct parsed {
 	enum parse_outcome outcome;
 	char path[TABLE_PATH_MAX];
-	struct args args;      /* of the command at path; without one, args.command is NULL */
-	struct usage usage;    /* for PARSE_USAGE */
-	struct bytes text;     /* what usage.word is, when that is no word of the words */
-	struct word_use *uses; /* one for each word; NULL if memory ran out */
+	/* The option values. 'args.command' is NULL if 'path' doesn't name a command. */
+	struct args args;
+	struct usage usage; /* Describes the error if the outcome is PARSE_USAGE. */
+	/* Storage for 'usage.word' when it is a generated message instead of an argument. */
+	struct bytes text;
+	struct word_use *uses; /* One entry for each argument, or NULL if memory ran out. */
 };
 
 /*
- * Fills parsed, which parsed_done frees whatever came of it. 0; ERR_NOT_SIMULATED for an
- * option that is known and not simulated; ERR_MEMORY. A refusal is an outcome, not an error.
+ * Parses a command line into 'parsed'. Always call parsed_done() afterward, even on failure.
+ *
+ * A usage error is reported through 'parsed->outcome', and the function still returns 0. Returns
+ * ERR_NOT_SIMULATED for an option that localhsm doesn't simulate, or ERR_MEMORY.
  */
 MUST_CHECK int parse(const struct program *program, const struct words *words,
     struct parsed *parsed, struct error *err);
-void parsed_done(struct parsed *parsed); /* wipes the secrets */
+/* Frees the parsed values, and wipes the secrets among them. */
+void parsed_done(struct parsed *parsed);
 
-/* Wipes the characters of secrets where they stand in the words. */
+/* Wipes secret values from the original arguments, such as argv. */
 void parsed_wipe_words(struct parsed *parsed);
 
 /*
- * Holds the options that were given against each other. 0; ERR_USAGE with usage filled; for an
- * option that is known and not simulated ERR_NOT_SIMULATED.
+ * Checks for missing and conflicting options. If there are any, fills in 'usage' and returns
+ * ERR_USAGE. Returns ERR_NOT_SIMULATED for an option that localhsm doesn't simulate.
  */
 MUST_CHECK int args_check(const struct args *args, struct usage *usage, struct error *err);
 
-/* ERR_NOT_SIMULATED for the option, or for one of its values; choice is NULL or that value. */
+/*
+ * Raises and returns ERR_NOT_SIMULATED. 'choice' is the unsupported value, or NULL if the whole
+ * option is unsupported.
+ */
 int option_refuse_later(const struct option_spec *option, const char *choice, struct error *err);
 
-/* Whether the option at index is what USAGE_REQUIRED_MISSING means. */
+/* Returns true if the option at 'index' is required but was not specified. */
 bool args_option_missing(const struct args *args, size_t index);
 
 #endif

@@ -1,4 +1,7 @@
-/* What the files of the parser share: where it stands, and how a word is refused. */
+/*
+ * Declares the parser's internal state, and the helper functions that all command-line syntaxes
+ * share.
+ */
 #ifndef LOCALHSM_CLI_PARSER_H
 #define LOCALHSM_CLI_PARSER_H
 
@@ -18,46 +21,62 @@ struct parser {
 	struct resolution resolution;
 	struct parsed *parsed;
 	struct error *err;
-	size_t i;                               /* the next word */
-	size_t n_positional;                    /* words by themselves that were taken as values */
-	bool only_words;                        /* behind "--" */
-	const char *stray;                      /* of style_aws: the first value of no option, */
-	size_t stray_at;                        /* which is words[stray_at] */
-	size_t unknown_at;                      /* of style_aws: the first word without a place */
-	const struct option_spec *after_secret; /* the option, when a secret stands just before i */
+	size_t i;            /* The index of the next argument to parse. */
+	size_t n_positional; /* The number of positional arguments parsed so far. */
+	bool only_words;     /* True after "--", when no argument is treated as an option. */
+	const char *stray;   /* In AWS CLI syntax, the first value that belongs to no option. */
+	size_t stray_at;     /* The index of the 'stray' argument. */
+	size_t unknown_at;   /* In AWS CLI syntax, the index of the first unrecognized argument. */
+	/*
+	 * If the previous argument was a secret value, the option that it belongs to. Otherwise
+	 * NULL.
+	 */
+	const struct option_spec *after_secret;
 };
 
-/* What a step answers when the outcome is settled: no word behind this one matters. */
+/* A parsing function returns this code to stop parsing once the outcome is known. */
 #define SETTLED ERR_USAGE
 
-/* Both answer SETTLED. */
+/* Sets the outcome of parsing, and returns SETTLED so that parsing stops. */
 MUST_CHECK int parser_settle(struct parser *parser, enum parse_outcome outcome);
-/* option and word may be NULL; word, which stands in words[at], is not quoted when it is no text.
+/*
+ * Records a usage error for the argument at index 'at', and returns SETTLED. 'option' and 'word'
+ * may be NULL. The error message doesn't quote 'word' if it is invalid UTF-8.
  */
 MUST_CHECK int parser_refuse(struct parser *parser, enum usage_fault fault,
     const struct option_spec *option, const char *word, size_t at);
-/* An option, which words[at] is, without a value: its first choice if it may be bare; refused
- * otherwise. */
+/*
+ * Handles an option whose value is missing. Selects the first choice if the option has OPTION_BARE,
+ * and otherwise records a usage error.
+ */
 MUST_CHECK int parser_take_none(
     struct parser *parser, const struct option_spec *option, struct value *value, size_t at);
 
-/* The option at index, whose word is words[at]; attached is what stands behind its "=", or NULL. */
+/*
+ * Parses the option with table index 'index', which appears in argument 'at'. 'attached' is the
+ * text after the argument's "=", or NULL.
+ */
 MUST_CHECK int parser_take_option(struct parser *parser, size_t index, char *attached, size_t at);
-/* A word that is neither an option nor an option's value nor a part of the path. */
+/* Parses an argument that is not an option, an option's value, or part of the command's name. */
 MUST_CHECK int parser_take_stray(struct parser *parser, char *word, size_t at);
-/* Refuses words[at] as an unknown option, and quotes its first len bytes. */
+/*
+ * Rejects argument 'at' as an unknown option. The error message quotes only the first 'len' bytes.
+ */
 MUST_CHECK int parser_refuse_option(struct parser *parser, size_t len, size_t at);
 
-/* Notes that words[at] is the name of the option, without a value. */
+/* Records that argument 'at' contains only the option's name, with no attached value. */
 void parser_note_name(struct parser *parser, const struct option_spec *option, size_t at);
 
-/* Whether the empty word is a value of the option. */
+/* Returns true if the option accepts an empty string as its value. */
 bool parser_may_be_empty(const struct option_spec *option);
-/* One value of an option; word stands in words[at]. SETTLED, or ERR_MEMORY, ERR_INTERNAL. */
+/*
+ * Validates and stores one value for an option. 'word' points into argument 'at'. Returns 0 on
+ * success, SETTLED for an invalid value, or another error code.
+ */
 MUST_CHECK int parser_set_value(struct parser *parser, const struct option_spec *option,
     struct value *value, char *word, size_t at);
 
-/* Frees what an option was given, before it is given again. */
+/* Frees and resets an option's value, so that a later occurrence of the option can replace it. */
 void parser_clear_value(struct value *value);
 
 #endif

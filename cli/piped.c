@@ -1,4 +1,4 @@
-/* The other answers to the guesses about piped sessions. */
+/* Implements the alternative behaviors for an interactive session that reads from a pipe. */
 #include "cli/piped.h"
 
 #include "base/guess.h"
@@ -16,14 +16,17 @@
 
 #define LINE_MAX_BYTES 512
 
-/* As AWS's client begins if it cannot write to its log file. */
+/* AWS's client prints this text at startup if it can't write to its log file. */
 static const char log_failure[] =
     "thread 'CloudHSM Worker' panicked at 'failed to create appender: Os { code: 13, kind: "
     "PermissionDenied, message: \"Permission denied\" }', src/rolling.rs:499:53\n"
     "note: run with `RUST_BACKTRACE=1` environment variable to display a backtrace\n"
     "Error writing to log file. Falling back to standard error.\n";
 
-/* If nothing can be written, the next answer reports it. */
+/*
+ * Writes to standard output and ignores errors, because writing the next command's output will
+ * report them.
+ */
 static void write_noise(const char *text)
 {
 	const int failed = output_visible(STDOUT_FILENO, text, strlen(text));
@@ -31,7 +34,10 @@ static void write_noise(const char *text)
 	(void)failed;
 }
 
-/* The commands run as they come, as in a program that buffers its output. */
+/*
+ * Redirects standard output to an in-memory file until the session ends. Commands still run
+ * immediately, as in a program that buffers its output.
+ */
 static int hold_output(struct piped *piped)
 {
 	const int held = memfd_create("answers", MFD_CLOEXEC);
@@ -84,7 +90,10 @@ int piped_end(struct piped *piped)
 	return failed;
 }
 
-/* No terminal echoes a line break, so the answer begins on the line of the prompt. */
+/*
+ * The prompt has no trailing newline, and a pipe doesn't echo one. The command's output therefore
+ * starts on the same line as the prompt.
+ */
 void piped_prompt(const struct piped *piped, const char *prompt)
 {
 	char stamp[32] = "", text[LINE_MAX_BYTES];

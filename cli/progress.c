@@ -1,6 +1,7 @@
 /*
- * The line is drawn by a timer's signal, for what takes long may be one call of a library. The
- * handler calls only what POSIX lets a handler call, and ioctl, which is a bare system call here.
+ * Draws the progress line from a timer signal, so that it is updated even during one long library
+ * call. The signal handler calls only async-signal-safe functions and ioctl(), which is a plain
+ * system call on Linux.
  */
 #include "cli/progress.h"
 
@@ -16,12 +17,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINE_SIZE 128 /* more than any line: what is said is ours */
+#define LINE_SIZE 128 /* Large enough for any progress line, because the messages are constants.   \
+		       */
 #define BAR_WIDTH 20
 #define COLUMNS_DEFAULT 80
-#define TICK 200000000L /* nanoseconds */
+#define TICK 200000000L /* The interval between redraws, in nanoseconds. */
 
-/* Whatever ends a program that does not handle it: the line goes first. */
+/* These signals terminate the program by default, so the progress line must be erased first. */
 static const int endings[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 
 struct line {
@@ -29,14 +31,18 @@ struct line {
 	size_t len;
 };
 
-/* What the handler reads. It runs in the only thread: nothing changes below it. */
+/*
+ * The signal handler reads these variables. It interrupts the program's only thread, so they can't
+ * change while it runs.
+ */
 static _Atomic(const char *) doing;
 static atomic_size_t count_done, count_total;
 static volatile sig_atomic_t is_hidden = 1;
 static struct timespec since;
-static struct line drawn; /* empty: there is none */
+/* The line that is currently on the screen. It is empty if no line is shown. */
+static struct line drawn;
 
-/* What only the program itself uses. */
+/* The signal handler doesn't use these variables. */
 static timer_t timer;
 static bool is_running;
 static unsigned n_pauses;
@@ -67,7 +73,7 @@ static void append_number(struct line *line, size_t number)
 	append(line, digits + at);
 }
 
-/* "Making keys: 120 of 300 (4 s) [########............]" */
+/* Formats a progress line, such as "Creating keys: 120 of 300 (4 s) [########............]". */
 static void compose(struct line *line)
 {
 	size_t total = atomic_load(&count_total);
@@ -92,7 +98,10 @@ static void compose(struct line *line)
 	append(line, "]");
 }
 
-/* A line that reached the last column would be wrapped, and could not be wiped. */
+/*
+ * Returns the terminal's width minus one. A line that reached the last column would wrap, and then
+ * couldn't be erased.
+ */
 static size_t room(void)
 {
 	struct winsize size = {.ws_col = 0};
@@ -103,9 +112,9 @@ static size_t room(void)
 }
 
 /*
- * line in the place of the one that is drawn. Carriage returns and blanks are all that it takes:
- * even a terminal that is dumb knows them, and a log that something else writes begins where they
- * end.
+ * Replaces the progress line on the screen with 'line'. It uses only carriage returns and spaces,
+ * which even a dumb terminal supports. The cursor returns to the first column, so that other output
+ * starts there.
  */
 static void put(const struct line *line)
 {
@@ -131,7 +140,10 @@ static bool is_drawn(const struct line *line)
 	return drawn.len == len && memcmp(drawn.text, line->text, len) == 0;
 }
 
-/* In the foreground, and not held by Ctrl-S: the program itself must not wait for its progress. */
+/*
+ * Returns true if the program is in the foreground and the terminal isn't paused by Ctrl-S. Drawing
+ * the progress line must never block the program.
+ */
 static bool can_draw(void)
 {
 	struct pollfd pollfd = {.fd = STDERR_FILENO, .events = POLLOUT};
@@ -161,7 +173,10 @@ static void wipe(void)
 		put(&nothing);
 }
 
-/* The handler has been taken back by then: the program ends as it would have. */
+/*
+ * Erases the progress line and raises the signal again. SA_RESETHAND has restored the default
+ * action, so the signal now terminates the program.
+ */
 static void end_program(int number)
 {
 	is_hidden = 1;
@@ -207,13 +222,19 @@ static void release_endings(void)
 		sigaction(endings[i], &before[i], NULL);
 }
 
-/* A signal of our own: SIGALRM may be somebody's limit on how long the program may run. */
+/*
+ * Creates the redraw timer. It uses SIGRTMIN, because the caller may be using SIGALRM to limit the
+ * program's run time.
+ */
 static bool make_timer(void)
 {
 	struct sigaction action = {.sa_handler = tick, .sa_flags = SA_RESTART};
 	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGRTMIN};
 
-	/* A program that ends in the middle of a line could not wipe it. */
+	/*
+	 * Block fatal signals while the line is being drawn, so that a partly drawn line isn't left
+	 * on the screen.
+	 */
 	for (size_t i = 0; i < ARRAY_LENGTH(endings); i++)
 		sigaddset(&action.sa_mask, endings[i]);
 	return sigaction(SIGRTMIN, &action, NULL) == 0 &&
@@ -243,7 +264,10 @@ void progress_end(void)
 
 void progress_set(const char *what, size_t done, size_t total)
 {
-	/* None of the old numbers beside a new text. */
+	/*
+	 * Reset the total first, so that the signal handler never shows the old counts with the new
+	 * message.
+	 */
 	if (what && what != atomic_load(&doing)) {
 		atomic_store(&count_total, 0);
 		atomic_store(&doing, what);

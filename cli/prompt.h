@@ -1,4 +1,4 @@
-/* Questions on the controlling terminal, whatever standard input and output are. */
+/* Prompts on the controlling terminal, even if standard input and output are redirected. */
 #ifndef LOCALHSM_CLI_PROMPT_H
 #define LOCALHSM_CLI_PROMPT_H
 
@@ -10,13 +10,17 @@ struct secret;
 
 enum prompt_result {
 	PROMPT_ANSWERED,
-	PROMPT_NO_TERMINAL, /* there is none, or it belongs to another job: to ask would stop us */
-	PROMPT_INTERRUPTED, /* Ctrl-C, or the end of input */
-	PROMPT_TOO_LONG,    /* the terminal may have cut the line */
+	/* There is no terminal, or the program is a background job that reading would suspend. */
+	PROMPT_NO_TERMINAL,
+	PROMPT_INTERRUPTED, /* The user pressed Ctrl-C, or the input ended. */
+	PROMPT_TOO_LONG,    /* The line is so long that the terminal may have truncated it. */
 	PROMPT_NO_MEMORY,
 };
 
-/* Shows text and reads one line, without its line break. What was typed ahead counts. */
+/*
+ * Prints 'text' and reads one line into 'answer', without the newline. Input that was typed ahead
+ * is not discarded.
+ */
 MUST_CHECK enum prompt_result prompt_ask(const char *text, bool echo, struct secret *answer);
 
 #endif

@@ -1,4 +1,6 @@
-/* Keeps what a command said until it is over. */
+/*
+ * Buffers a command's output and error message, so that they can be logged when the command ends.
+ */
 #include "cli/record.h"
 
 #include "base/bytes.h"
@@ -34,7 +36,7 @@ void record_answer(struct shell *shell, const struct bytes *answer)
 		    &shell->answered, answer->data, answer->len < room ? answer->len : room);
 }
 
-/* The first paragraph says it. The rest is help. */
+/* Only the first paragraph is kept, because the rest of a usage error is generic help. */
 void record_refusal(struct shell *shell, const char *message)
 {
 	const char *end = strstr(message, "\n\n");
@@ -43,7 +45,10 @@ void record_refusal(struct shell *shell, const char *message)
 	    end && end > message ? (size_t)(end - message) : strlen(message));
 }
 
-/* A session is over when its lines have been told. */
+/*
+ * Returns true if the command should be logged. Help isn't logged. Neither is a command that starts
+ * an interactive session, because the session's commands are logged individually.
+ */
 static bool is_recorded(const struct parsed *parsed, int rc)
 {
 	const struct command *command = parsed->args.command;
@@ -53,7 +58,10 @@ static bool is_recorded(const struct parsed *parsed, int rc)
 	return parsed->outcome == PARSE_RUN && command && (command->flags & COMMAND_REPL) == 0;
 }
 
-/* Appends the words that may be stored, as any shell reads them. False if one was replaced. */
+/*
+ * Appends the shell-quoted command line, leaving out secrets. Returns false if any other argument
+ * had to be redacted.
+ */
 static bool append_line(struct redaction *redaction, const struct words *words,
     const struct word_use *uses, struct bytes *line)
 {
@@ -92,7 +100,10 @@ static bool may_keep_answer(
 	return !command || (command->flags & COMMAND_PRIVATE) == 0;
 }
 
-/* No search for the words finds what a refusal quotes from a file. */
+/*
+ * Returns true if the error message might quote a secret from a file. Redaction can't find such a
+ * secret, because it searches only for the command's arguments.
+ */
 static bool may_quote_file(const struct args *args, enum error_class class)
 {
 	for (size_t i = 0; i < args->n_values; i++) {
@@ -103,7 +114,7 @@ static bool may_quote_file(const struct args *args, enum error_class class)
 		    (class == CLASS_USAGE || i == args_option(args, "cli-input-json")))
 			return true;
 	}
-	/* A service's refusals never quote a secret member. */
+	/* API errors never quote a secret parameter, so they are safe to log. */
 	return is_private(args->command) && class != CLASS_API;
 }
 

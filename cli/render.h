@@ -1,4 +1,6 @@
-/* The text of an answer or an error, in the form that a command's style and its options ask for. */
+/*
+ * Formats a command's output and errors, according to the command's style and its output options.
+ */
 #ifndef LOCALHSM_CLI_RENDER_H
 #define LOCALHSM_CLI_RENDER_H
 
@@ -16,25 +18,45 @@ struct exit_status {
 	const char *number, *meaning;
 };
 
-/* What one enum answer_style means. Each function may be NULL, except error. */
+/*
+ * Implements one output format (see enum answer_style). Every callback except 'error' may be NULL.
+ */
 struct answer_format {
-	const struct option_spec *options; /* added after the command's own */
+	/* Options that the format adds after the command's own options. */
+	const struct option_spec *options;
 	size_t n_options;
-	bool has_envelope;     /* answers and errors are {"error_code": …, "data": …} */
-	bool shows_partial;    /* the answer so far is shown if the command fails */
-	bool takes_all_errors; /* even those of CLASS_API and CLASS_START */
-	bool has_free_syntax;  /* options have any spelling, and any word may be a password */
-	const struct exit_status *statuses; /* in place of the usual ones, up to {NULL}; or NULL */
+	/* True if output and errors are wrapped in {"error_code": ..., "data": ...}. */
+	bool has_envelope;
+	bool shows_partial; /* True if partial output is printed when the command fails. */
+	/*
+	 * True if this format also prints CLASS_API and CLASS_START errors, which normally have
+	 * their own formats.
+	 */
+	bool takes_all_errors;
+	/*
+	 * True if options don't follow the usual naming rules, and any argument may be a password.
+	 */
+	bool has_free_syntax;
+	/*
+	 * The format's own exit statuses for the man page, ending with {NULL}. NULL selects the
+	 * standard statuses.
+	 */
+	const struct exit_status *statuses;
 
-	/* Checks the added options, before the command checks its own. */
+	/*
+	 * Validates the options that the format adds. Called before the command's own 'check' hook.
+	 */
 	int (*check)(const struct args *args, struct error *err);
-	/* Called before prepare, and after run. end gets a NULL err after success. */
+	/*
+	 * 'begin' is called before the program's 'prepare' hook, and 'end' after the command has
+	 * run. On success, 'end' receives NULL for 'err'.
+	 */
 	int (*begin)(const struct args *args, struct reply *reply, struct error *err);
 	void (*end)(const struct command *command, struct reply *reply, const struct error *err);
-	/* Appends the answer. */
+	/* Appends the formatted output to 'out'. */
 	int (*render)(
 	    const struct args *args, struct reply *reply, struct bytes *out, struct error *err);
-	/* Appends the error, and returns the exit status. */
+	/* Appends the formatted error to 'out', and returns the exit status. */
 	int (*error)(const struct program *program, const char *path, const struct error *error,
 	    struct bytes *out);
 };
@@ -43,25 +65,32 @@ extern const struct answer_format format_envelope, format_text, format_silent, f
     format_lines;
 
 const struct answer_format *format_of_command(const struct command *command);
-/* The format of errors in the words, which come before any choice. */
+/*
+ * Returns the format for errors that occur during parsing, before any option can select a format.
+ */
 const struct answer_format *format_of_path(const struct program *program, const char *path);
+/* Returns the format that the command uses with these arguments. */
 const struct answer_format *format_of_args(const struct args *args);
 
-/* The render function of formats that show the answer as the command wrote it. */
+/* A 'render' callback that copies the command's output unchanged. */
 int render_body(const struct args *args, struct reply *reply, struct bytes *out, struct error *err);
-/* Appends the answer. ERR_USAGE for a --query that fails; ERR_MEMORY. */
+/*
+ * Appends the formatted output to 'out'. Returns ERR_USAGE if a --query expression fails, or
+ * ERR_MEMORY.
+ */
 MUST_CHECK int render_answer(const struct answer_format *format, const struct args *args,
     struct reply *reply, struct bytes *out, struct error *err);
 
 /*
- * Appends the error to answer (standard output) or to message (standard error), whichever belongs
- * to its class and form. path names the command, for the operation's name in AWS's text. Not for
- * CLASS_USAGE. Returns the exit status.
+ * Formats an error, and returns the exit status. Depending on the format and the error's class, the
+ * text is appended to 'answer' for standard output, or to 'message' for standard error. 'path'
+ * names the command, from which AWS error messages derive the operation name. Don't use this
+ * function for CLASS_USAGE errors.
  */
 int render_error(const struct program *program, const struct answer_format *format,
     const char *path, const struct error *error, struct bytes *answer, struct bytes *message);
 
-/* Whether LOCALHSM_ERROR_DETAIL asks for the code, the name and the hint of errors. */
+/* Returns true if LOCALHSM_ERROR_DETAIL requests the code, name, and hint of each error. */
 bool render_wants_detail(void);
 
 #endif

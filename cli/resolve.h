@@ -1,7 +1,9 @@
 /*
- * Which command the words name. The words of a path may have options of the path so far between
- * them: "login --username u --role admin mfa-token-sign --token f" names "login mfa-token-sign". So
- * may options of the command that the path leads to, if they are OPTION_ANYWHERE.
+ * Determines which command a command line names.
+ *
+ * A parent command's options may appear between the words of the name. For example, "login
+ * --username u --role admin mfa-token-sign --token f" names "login mfa-token-sign". Options with
+ * OPTION_ANYWHERE may also appear before or between those words.
  */
 #ifndef LOCALHSM_CLI_RESOLVE_H
 #define LOCALHSM_CLI_RESOLVE_H
@@ -16,27 +18,35 @@ struct words;
 #define RESOLVE_DEPTH 8
 
 struct resolution {
-	char path[TABLE_PATH_MAX];     /* as far as the words name one; "" is the program */
-	const struct command *command; /* the command of that path, or NULL */
-	size_t at[RESOLVE_DEPTH];      /* the words that make the path */
+	/* The longest command or group name that was recognized. It is empty if there was none. */
+	char path[TABLE_PATH_MAX];
+	const struct command *command; /* The command that 'path' names, or NULL. */
+	size_t at[RESOLVE_DEPTH];      /* The indexes of the arguments that make up 'path'. */
 	size_t depth;
-	size_t end; /* the first word that has no place there, or the number of words */
-	/* For completion: the option whose value would come next, if words ended here; else NULL.
+	size_t end; /* The index of the first unrecognized argument, or the argument count. */
+	/*
+	 * The option that is still waiting for a value at the end of the line, or NULL. Tab
+	 * completion uses this.
 	 */
 	const struct option_spec *awaits;
-	bool list_open; /* awaits is a list that has a value: another option may come as well */
-	size_t n_positional; /* words by themselves that the command takes as values */
+	/* True if 'awaits' is a list that already has a value, so another option may come next. */
+	bool list_open;
+	size_t n_positional; /* The number of positional arguments that were found. */
 };
 
+/* Finds the command that 'words' names, and stores the result in 'resolution'. */
 void resolve(
     const struct program *program, const struct words *words, struct resolution *resolution);
 
-/* The option that would take another word by itself, or NULL. */
+/* Returns the option that would receive the next positional argument, or NULL. */
 const struct option_spec *resolution_positional(const struct resolution *resolution);
-/* Whether words[index] belongs to the path. */
+/* Returns true if the argument at 'index' is part of the command's name. */
 bool resolution_has_word(const struct resolution *resolution, size_t index);
 
-/* "--x" or "-x": not a value unless joined to its option by "=". "-5" and "-" are values. */
+/*
+ * Returns true if 'word' looks like an option, such as "--x" or "-x". The arguments "-5" and "-"
+ * are values, not options.
+ */
 bool word_is_option(const char *word);
 
 #endif

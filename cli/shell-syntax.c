@@ -1,4 +1,4 @@
-/* Tips and hints for shell syntax that an interactive session doesn't support. */
+/* Provides tips and hints for shell syntax that an interactive session doesn't support. */
 #include "cli/shell-syntax.h"
 
 #include "base/bytes.h"
@@ -29,7 +29,9 @@ static const char list_tip[] =
 static const char variable_tip[] = "an interactive session can't set environment variables; to "
 				   "switch users, run 'logout' and then 'login'";
 
-/* Commands that people know from shells and other interactive programs. */
+/*
+ * Tips for commands that users may try because they work in shells or other interactive programs.
+ */
 static const struct {
 	const char *command, *tip;
 } foreign_commands[] = {
@@ -57,13 +59,16 @@ static bool starts_with_prompt(const struct program *program, const struct words
 		return first[1] == '\0' && strstr(second, program->name);
 	if (ends_with_one_of(first, "$%>#"))
 		return true;
-	/* "(venv) me@host:~$ cloudhsm-cli user list", or "PS C:\> cloudhsm-cli.exe user list" */
+	/*
+	 * Match a longer shell prompt, as in "(venv) me@host:~$ cloudhsm-cli user list" or "PS C:\>
+	 * cloudhsm-cli.exe user list".
+	 */
 	for (size_t i = 1; i + 1 < words->count; i++) {
 		if (ends_with_one_of(words->at[i], "$%>#") &&
 		    strstr(words->at[i + 1], program->name))
 			return true;
 	}
-	/* "alice@cluster-abc > user list" */
+	/* Match the prompt of a logged-in session, as in "alice@cluster-abc > user list". */
 	return strchr(first, '@') && ends_with_one_of(second, "$%>#");
 }
 
@@ -161,7 +166,10 @@ static void advise_wrong_path(const char *path, struct error *err)
 	free(absolute);
 }
 
-/* Handles file:// and fileb://. The AWS CLI also expands ~ after them, but we don't. */
+/*
+ * Adds a hint for a path that starts with file:// or fileb://, which only the AWS CLI supports. The
+ * suggested path has any leading ~ expanded.
+ */
 static void advise_prefix(const char *path, struct error *err)
 {
 	const char *rest = strstr(path, "//") + 2, *home = getenv("HOME");

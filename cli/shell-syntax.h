@@ -14,13 +14,19 @@ struct words;
 /* Returns a tip for a usage error in a session, or NULL if the line contains no shell syntax. */
 const char *shell_syntax_tip(
     const struct program *program, const struct words *words, const struct parsed *parsed);
-/* The same for a line that could not be split into words. */
+/* Returns a tip for a line that could not be split into words, or NULL if there is no tip. */
 const char *shell_syntax_tip_for_text(const char *line);
 
-/* If err reports a file that can't be opened, replaces its hint with one about that path. */
+/*
+ * If 'err' reports a file that can't be opened and has no specific hint, adds a hint about the
+ * file's path.
+ */
 void shell_syntax_advise_path(struct error *err);
 
-/* If path starts with "~/", "$HOME/" or "${HOME}/", returns the part from the slash. Else NULL. */
+/*
+ * If 'path' starts with "~/", "$HOME/", or "${HOME}/", returns the rest of the path, including the
+ * slash. Otherwise returns NULL.
+ */
 const char *shell_syntax_after_home(const char *path);
 
 #endif

@@ -1,6 +1,11 @@
 /*
- * The shell of one run of a program, and what its parts call of each other. Words come from argv or
- * from the lines of a session; from there on there is one way for both.
+ * This header declares the state and internal functions of the command-line framework. One struct
+ * shell exists for each run of a program.
+ *
+ * Arguments come either from argv or from the lines of an interactive session, and both take the
+ * same route. parse() interprets the arguments. shell_run() then runs the command, prints its
+ * output or error, and passes the result to the program's 'record' hook. Secrets must never reach
+ * an error message, the history, or that hook.
  */
 #ifndef LOCALHSM_CLI_SHELL_H
 #define LOCALHSM_CLI_SHELL_H
@@ -19,55 +24,73 @@ struct words;
 
 struct shell {
 	const struct program *program;
-	struct command_context
-	    context;         /* its app is the program's; interactive once in a session */
-	struct input *input; /* the session's lines, or NULL */
-	bool answer_lost;    /* an answer could not be written */
-	bool has_ended;      /* see context_end_session */
-	struct bytes after;  /* what the running command wants to be said behind its answer */
-	/* For record.h: what the running command has answered, and what was said of its words. */
+	struct command_context context; /* The context that is passed to each command. */
+	struct input *input; /* The source of input lines, or NULL if none has been opened. */
+	bool answer_lost;    /* True if writing a command's output has failed. */
+	bool has_ended;      /* True after a command calls context_end_session(). */
+	struct bytes after;  /* Warnings and hints to print after the current command's output. */
+	/* The current command's output and usage error, saved for the program's 'record' hook. */
 	struct bytes answered, refused;
 	struct redaction redaction;
-	bool is_declined;    /* the user stopped the running command at a question */
-	bool was_understood; /* every word of the last command may be stored, except its secrets */
+	/* True if the user canceled the current command at a confirmation prompt. */
+	bool is_declined;
+	/* True if every nonsecret argument of the last command is safe to save in the history. */
+	bool was_understood;
 };
 
 void shell_init(struct shell *shell, const struct program *program, void *app);
 void shell_done(struct shell *shell);
 
 /*
- * Does what the words came to, which is parsed (unless rc, what parse returned, says that err holds
- * a refusal): runs the command, prints help, or refuses. Returns the exit status.
+ * Acts on a parsed command line by running the command, printing help, or reporting an error. 'rc'
+ * and 'err' are the results of parse(). Returns the exit status.
  */
 int shell_run(struct shell *shell, const struct words *words, const struct parsed *parsed, int rc,
     struct error *err);
-/* Parses arguments with the tables of program, wipes their secrets, and calls shell_run. */
+/*
+ * Parses 'words' with the command table of 'program', wipes any secrets from 'words', and calls
+ * shell_run(). Returns the exit status.
+ */
 int shell_run_words(struct shell *shell, const struct program *program, const struct words *words);
 
-/* Writes an answer to standard output; returns status, or that of ERR_OUTPUT if it was not taken.
+/*
+ * Writes 'answer' to standard output, and returns 'status'. If the write fails, reports ERR_OUTPUT
+ * and returns that error's exit status instead.
  */
 int shell_write(struct shell *shell, struct bytes *answer, int status);
-/* Shows an error in the form of the program's plain answers; returns its exit status. */
+/* Prints an error in the program's default format, and returns the error's exit status. */
 int shell_show_error(struct shell *shell, const struct error *error);
 
-/* Below the help of the program: what a newcomer must do first, on a terminal. */
+/*
+ * On a terminal, prints a hint about any setup that a new user must do first. Call this after
+ * printing the program's help.
+ */
 void shell_show_first_step(struct shell *shell);
 
-/* Asks on the terminal, without echo. Errors as context_ask_password. */
+/*
+ * Prompts for a secret on the terminal, with echo turned off. Returns the same errors as
+ * context_ask_password().
+ */
 MUST_CHECK int shell_ask_secret(
     const char *text, const char *option, struct secret *answer, struct error *err);
 
-/* The longest command, and the longest answer to a question, in bytes. */
+/* Returns the maximum length of a command or of a response to a prompt, in bytes. */
 size_t shell_line_max(const struct shell *shell);
-/* As input.read, but shows the prompt without a terminal too, where the style does. */
+/*
+ * Reads one line from the session's input. If the imitated tool prints its prompt even without a
+ * terminal, this function does too.
+ */
 enum input_result shell_read(
     struct shell *shell, const char *prompt, const char *before, struct secret *line);
-/* Raises the error of INPUT_FAILED or INPUT_TOO_LONG. */
+/* Raises and returns the error for a read that ended with INPUT_FAILED or INPUT_TOO_LONG. */
 int shell_input_error(const struct shell *shell, struct error *err);
-/* For each visible answer to a question: keeps it out of the record, and names odd characters. */
+/*
+ * Keeps the user's response to a prompt out of the command log, and reports any invisible or
+ * look-alike characters in it. Call this for each response that is echoed.
+ */
 void shell_note_answer(struct shell *shell, const struct secret *answer);
 
-/* Reads lines and runs them until the session ends; returns the exit status. */
+/* Reads and runs commands until the interactive session ends. Returns the exit status. */
 int repl_run(struct shell *shell);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * What the shell asks of a program's tables: commands by path, the words that may follow a path,
- * and the options of a command together with those that the shell adds for its answer style.
+ * These functions look up commands, subcommands, and options in a program's tables. A command's
+ * options include those that the framework adds for its output format.
  */
 #ifndef LOCALHSM_CLI_TABLE_H
 #define LOCALHSM_CLI_TABLE_H
@@ -12,49 +12,71 @@
 
 struct bytes;
 
-/* The longest path, and the longest word of one. tests/table holds the tables to it. */
+/*
+ * The buffer size for a command's full name, such as "key wrap rsa-aes". The tests in tests/table
+ * check that every name fits.
+ */
 #define TABLE_PATH_MAX 128
 
-/* One word that may follow a path. */
+/* A subcommand or subgroup, as returned by table_next_child(). */
 struct table_child {
 	char name[TABLE_PATH_MAX];
 	char path[TABLE_PATH_MAX];
 	const char *summary;
-	bool hidden; /* every command that it leads to is */
+	bool hidden; /* True if every command under this name is hidden. */
 };
 
-/* The command of exactly this path, or NULL. */
+/* Returns the command whose full name is exactly 'path', or NULL. */
 const struct command *table_command(const struct program *program, const char *path);
-/* The command that this path is a subcommand of, as mfa-token-sign is of login; or NULL. */
+/*
+ * Returns the parent command of 'path', or NULL. For example, "login" is the parent of "login
+ * mfa-token-sign".
+ */
 const struct command *table_parent(const struct program *program, const char *path);
-/* Whether the command, which may be NULL, has an option of the same name. */
+/* Returns true if 'command' has an option with the same name as 'option'. 'command' may be NULL. */
 bool table_has_option(const struct command *command, const struct option_spec *option);
-/* Whether a command lies under path: path is a group, or a command that has commands of its own. */
+/* Returns true if 'path' names a group, or a command that has subcommands. */
 bool table_has_children(const struct program *program, const char *path);
-/* Writes path and word, divided by a blank, to joined; false if no command has or begins with it.
+/*
+ * Writes 'path' and 'word' to 'joined', separated by a space. Returns false if the result doesn't
+ * name a command or group.
  */
 bool table_descend(
     const struct program *program, const char *path, const char *word, char joined[TABLE_PATH_MAX]);
-/* Walks the words that may follow path, in table order; *at is 0 for the first call. */
+/*
+ * Iterates over the subcommands of 'path' in table order. Set '*at' to 0 before the first call.
+ * Returns false when no subcommands are left.
+ */
 bool table_next_child(
     const struct program *program, const char *path, size_t *at, struct table_child *child);
-/* The line that describes a command or group; "" if nothing does. */
+/* Returns the one-line summary of a command or group, or an empty string if it has none. */
 const char *table_summary(const struct program *program, const char *path);
-/* The title of the heading that stands above a command or group, or NULL. */
+/* Returns the heading that the help prints above a command or group, or NULL. */
 const char *table_heading(const struct program *program, const char *path);
-/* The command of this path, or the first command of this group, or NULL. */
+/*
+ * Returns the command that 'path' names, or the first command in that group. Returns NULL if there
+ * is neither.
+ */
 const struct command *table_first_command(const struct program *program, const char *path);
 
-/* Own options first, then the shell's. */
+/*
+ * Returns the number of options. The command's own options come first, followed by those of its
+ * output format.
+ */
 size_t table_option_count(const struct command *command);
 const struct option_spec *table_option(const struct command *command, size_t index);
-/* The index of the option, or -1. */
+/* These functions return the index of the option with the specified long or short name, or -1. */
 int table_option_by_name(const struct command *command, const char *name, size_t len);
 int table_option_by_short(const struct command *command, char letter);
-/* The index of the option that takes the word by itself which follows count others, or -1. */
+/*
+ * Returns the index of the option that receives positional argument number 'count' (starting at 0),
+ * or -1.
+ */
 int table_option_by_position(const struct command *command, size_t count);
-/* An option of the commands under path that may stand in front of the words that lead to them, or
- * NULL. For those that answer as AWS CLI, the beginning of a name will do: the first that has it.
+/*
+ * Finds an OPTION_ANYWHERE option by name among the commands under 'path'. For commands that
+ * imitate the AWS CLI, the first option that starts with 'name' also matches. Returns NULL if
+ * nothing matches.
  */
 const struct option_spec *table_option_below(
     const struct program *program, const char *path, const char *name, size_t len);
@@ -64,11 +86,14 @@ bool table_takes_secret(const struct command *command);
 bool table_needs_separator(const struct command *command);
 
 bool option_takes_value(const struct option_spec *option);
-/* Whether a word by itself is its value. */
+/* Returns true if the option is a positional argument. */
 bool option_is_positional(const struct option_spec *option);
-/* "--username", "-a" or "<FILE>". */
+/* Appends the option's name as the user types it, such as "--username", "-a", or "<FILE>". */
 void option_append_flag(const struct option_spec *option, struct bytes *out);
-/* "--username <USERNAME>", "--filter [<FILTER>...]", "<FILE>". */
+/*
+ * Appends the option with its placeholder, such as "--username <USERNAME>" or "--filter
+ * [<FILTER>...]".
+ */
 void option_append_usage(const struct option_spec *option, struct bytes *out);
 
 static inline bool option_is_shown(const struct option_spec *option)

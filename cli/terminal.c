@@ -5,7 +5,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Indents leave no room for words in fewer columns. */
+/* In fewer columns than this, indentation would leave no space for text. */
 #define COLUMNS_MIN 20
 #define COLUMNS_MAX 10000
 

@@ -1,4 +1,7 @@
-/* Plain text for a terminal: words stay whole, and a character of UTF-8 counts as one column. */
+/*
+ * Wraps plain text for a terminal. Words are never split, and each UTF-8 character counts as one
+ * column.
+ */
 #ifndef LOCALHSM_CLI_TEXT_H
 #define LOCALHSM_CLI_TEXT_H
 
@@ -8,29 +11,32 @@ struct bytes;
 
 #define TEXT_COLUMNS 80
 
-/* Where text is wrapped: at TEXT_COLUMNS, or earlier on a narrow terminal. */
+/*
+ * Returns the width at which text is wrapped. This is TEXT_COLUMNS, or less on a narrow terminal.
+ */
 size_t text_columns(void);
-/* The columns that text takes. */
+/* Returns the number of columns that 'text' occupies. */
 size_t text_width(const char *text);
-/* Appends count blanks. */
+/* Appends 'count' spaces. */
 void text_indent(struct bytes *out, size_t count);
 /*
- * Appends text broken between words. column is where the first line stands already; the following
- * lines are indented. Without a line break at the end.
+ * Appends word-wrapped text, without a final newline. The first line starts at 'column', and later
+ * lines are indented by 'indent' spaces.
  */
 void text_wrap(struct bytes *out, const char *text, size_t column, size_t indent);
 /*
- * Appends paragraphs, which an empty line divides in text and in out. Line breaks within one are
- * blanks, except a line that begins with a blank, which stays as it is, and one that begins with
- * "- ", an item of a list. Ends with a line break.
+ * Appends word-wrapped paragraphs, followed by a newline. Blank lines separate the paragraphs. A
+ * line that starts with a space is copied verbatim, and a line that starts with "- " begins a list
+ * item. All other lines are joined and rewrapped.
  */
 void text_paragraphs(struct bytes *out, const char *text, size_t indent);
 
-/* The paragraphs' lines, for whoever renders them in another way. */
+/* The types of block that text_next() returns. */
 enum text_kind { TEXT_PROSE, TEXT_ITEM, TEXT_LITERAL, TEXT_BREAK, TEXT_END };
 /*
- * The next piece of text at *at: one run of prose or one item (its lines joined by blanks, the "- "
- * left out), one literal line, or a break between paragraphs. piece is cleared first.
+ * Reads the block of text at offset '*at' into 'piece', advances '*at', and returns the block's
+ * type. A block is a run of prose, a list item, a verbatim line, or a paragraph break. The lines of
+ * a block are joined with spaces, and a list item's "- " marker is removed.
  */
 enum text_kind text_next(const char *text, size_t *at, struct bytes *piece);
 

@@ -1,8 +1,12 @@
 /*
- * A typed line becomes words. Blanks divide; '…' keeps everything as it is; "…" keeps blanks, with
- * \" and \\ for the two characters themselves; $'…' has an escape for each character (quoted.h);
- * elsewhere \ takes the next character as it is. A \ at the end of a line (LF or CR LF) counts as
- * one blank, but in '…' and $'…'. # is a character like any other.
+ * Splits a line of input into words at white space, with quoting rules similar to those of bash:
+ *
+ * - Single quotes preserve every character.
+ * - Double quotes preserve white space, and support the escapes \" and \\.
+ * - $'...' supports the escape sequences that base/quoted.h describes.
+ * - Outside quotes, a backslash escapes the next character.
+ * - A backslash at the end of a line counts as one space, except in '...' and $'...'.
+ * - The character # doesn't start a comment.
  */
 #ifndef LOCALHSM_CLI_TOKENISE_H
 #define LOCALHSM_CLI_TOKENISE_H
@@ -16,16 +20,26 @@
 struct bytes;
 struct error;
 
-/* Words, of a line or of argv. They may be wiped in place, which is why they are not const. */
+/*
+ * A list of arguments from argv or from a line of input. The strings aren't const, because secrets
+ * are wiped in place.
+ */
 struct words {
 	char **at;
 	size_t count;
-	char **owned;          /* the array, if it is ours to free */
-	struct secret storage; /* the characters, if they are ours: a line may hold a password */
-	/* For lines_visit: the words with their quotes. One that is at[i] itself has no value yet.
+	char **owned; /* The array to free, or NULL if the array is borrowed. */
+	/*
+	 * Storage for the strings, unless they are borrowed. It is wiped when freed, because a line
+	 * may contain a password.
+	 */
+	struct secret storage;
+	/*
+	 * The same arguments with their original quoting, or NULL. Only lines_visit() sets this. If
+	 * typed[i] and at[i] are the same pointer, the argument contains an unexpanded shell
+	 * variable.
 	 */
 	char *const *typed;
-	bool has_dollar_quotes; /* the line had $'…' */
+	bool has_dollar_quotes; /* True if the line used $'...' quoting. */
 };
 
 #define WORDS_INIT                                                                                 \
@@ -34,32 +48,36 @@ struct words {
 	}
 
 /*
- * Fills words, which must be empty. ERR_USAGE for an open quote, for what is no escape in $'…', and
- * for a NUL byte; ERR_MEMORY.
+ * Splits 'line' into 'words', which must be empty. Returns ERR_USAGE for an unclosed quote, an
+ * invalid escape sequence, or a NUL byte. Can also return ERR_MEMORY.
  */
 MUST_CHECK int tokenise(const char *line, size_t len, struct words *words, struct error *err);
-/* Borrows count words of an array that outlives words. */
+/*
+ * Initializes 'words' to refer to an existing array, without copying it. The array must outlive
+ * 'words'.
+ */
 void words_borrow(struct words *words, char **at, size_t count);
-/* Leaves the first count words out. */
+/* Removes the first 'count' words from the list. */
 void words_skip(struct words *words, size_t count);
-/* Wipes and frees what is owned; takes NULL. */
+/* Wipes and frees the memory that 'words' owns. Does nothing if 'words' is NULL. */
 void words_done(struct words *words);
 
 /*
- * Whether the command goes on in the next line: a \ outside '…' ends this one, which has no line
- * break. *quote is the quote that is open ($ for $'), 0 where a command begins; it is kept for the
- * next line.
+ * Returns true if 'line', which has no newline, ends with a backslash that continues the command on
+ * the next line. '*quote' carries the open quote character from one line to the next, with '$'
+ * representing $'...'. Set it to 0 before the first line.
  */
 bool line_continues(const char *line, size_t len, char *quote);
 
 /*
- * For completion: the words of an unfinished line, where a quote may be open. The last word is the
- * one under the cursor, "" behind a blank; *start is where it begins in the line.
+ * Splits an incomplete line for tab completion, allowing an unclosed quote. The last word is the
+ * one at the cursor, and is empty if the line ends with a space. Sets '*start' to that word's
+ * offset in the line.
  */
 MUST_CHECK int tokenise_unfinished(
     const char *line, size_t len, struct words *words, size_t *start, struct error *err);
 
-/* Appends word so that tokenise reads it as one word. */
+/* Appends 'word', quoted so that tokenise() reads it back as a single word. */
 void word_quote(const char *word, struct bytes *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Usage errors: what all styles share. */
+/* Formats the parts of usage errors that are the same for all imitated tools. */
 #include "cli/usage.h"
 
 #include "base/redact.h"

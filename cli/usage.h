@@ -1,6 +1,6 @@
 /*
- * A refusal of the words in words, for standard error: what is wrong, a tip, how it is meant. No
- * text ever holds the value of an OPTION_SECRET.
+ * Formats usage errors for standard error. Each message says what is wrong, and may add a tip and
+ * the correct syntax. A message never contains the value of a secret option.
  */
 #ifndef LOCALHSM_CLI_USAGE_H
 #define LOCALHSM_CLI_USAGE_H
@@ -15,41 +15,60 @@ struct words;
 #define USAGE_EXIT 2
 
 /*
- * Appends the refusal that parsed holds, and returns its exit status. *start is where it begins in
- * out, after what the style puts before each refusal.
+ * Appends the usage error in 'parsed' to 'out', and returns the exit status. Sets '*start' to the
+ * offset of the message in 'out', after any prefix such as "error: ".
  */
 int usage_print(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool interactive, struct bytes *out, size_t *start);
 
-/* The refused word, in quotes and on one line whatever it holds, without a password. */
+/*
+ * Appends the rejected argument in quotes, with control characters escaped and any password
+ * redacted.
+ */
 void usage_append_word(const struct usage *usage, struct bytes *out);
 
-/* How one of the modelled tools words each fault. None ends with a line break. */
+/*
+ * Callbacks that word each type of usage error as the imitated tool does. They don't append a final
+ * newline.
+ */
 struct usage_wording {
 	void (*no_command)(
 	    const struct program *program, const struct parsed *parsed, struct bytes *out);
 	void (*unknown_command)(const struct parsed *parsed, struct bytes *out);
-	/* An option or a word that has no place there. */
+	/* Reports an unknown option or an unexpected argument. */
 	void (*unexpected)(const struct parsed *parsed, struct bytes *out);
-	/* A known option: without its value, with one too many, repeated, or beside another. */
+	/*
+	 * Reports an option that is repeated, conflicts with another option, is missing its value,
+	 * or has an unexpected value.
+	 */
 	void (*wrong_option)(const struct parsed *parsed, struct bytes *out);
 	void (*invalid)(const struct parsed *parsed, struct bytes *out);
 	void (*missing)(const struct parsed *parsed, struct bytes *out);
 };
 
-/* Appends what is wrong: what both tools say alike, or as wording has it. */
+/*
+ * Appends the description of a usage error, using 'wording' for the messages that differ between
+ * tools.
+ */
 void usage_append_fault(const struct usage_wording *wording, const struct program *program,
     const struct parsed *parsed, struct bytes *out);
 
 /*
- * The nearest right thing: what a mistake of the program's table stands for (*is_mistake), or the
- * name nearest to the refused word; NULL if there is none. Written to buffer.
+ * Returns a suggested correction for a usage error, or NULL if there is none. If the error is a
+ * known common mistake, sets '*is_mistake' to true. Otherwise, the suggestion is the valid name
+ * that is most similar to the rejected argument. The result may point into 'buffer'.
  */
 const char *usage_nearest(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool *is_mistake, char *buffer, size_t size);
-/* What a mistake stands for, with only the words to type in quotes: 'a' or 'b'; a remark. */
+/*
+ * Appends the correction for a common mistake, with each alternative in quotes. For example, "a, b;
+ * note" becomes "'a' or 'b'; note".
+ */
 void usage_append_instead(const char *instead, struct bytes *out);
-/* The command that follows a refused option and takes it, or NULL. */
+/*
+ * If an option was rejected because it precedes the subcommand that accepts it, returns that
+ * subcommand. Otherwise returns NULL.
+ */
 const struct command *usage_later_command(
     const struct program *program, const struct words *words, const struct parsed *parsed);
 

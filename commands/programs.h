@@ -1,4 +1,4 @@
-/* The table of each program, for its main, its man pages and the tests. */
+/* Declares the command table of each program, for use by its main() function and by the tests. */
 #ifndef LOCALHSM_COMMANDS_PROGRAMS_H
 #define LOCALHSM_COMMANDS_PROGRAMS_H
 

@@ -165,7 +165,7 @@ static void queue_sequence(struct edit *edit, const struct keystroke *key, bool 
 	if (in_search || edit->prefix == CTRL_X)
 		queue(edit, ESCAPE);
 	if (key->kind == KEYSTROKE_ALT) {
-		/* vi has no Alt keys, so this is Escape followed quickly by a command. */
+		/* vi mode has no Alt keys, so treat this as Escape followed by a vi command. */
 		queue_text(edit, edit_is_vi(edit->el) ? VI_ESCAPE : "\033");
 		if (key->character != ESCAPE || !edit_is_vi(edit->el))
 			queue(edit, key->character);
@@ -328,7 +328,7 @@ static void edit_save(struct input *input, const char *line)
  */
 static void begin_wiping(void)
 {
-	/* volatile keeps the compiler from removing the calls. */
+	/* volatile keeps the compiler from removing the malloc() and free() calls. */
 	void *volatile blocks[CACHED_BLOCKS];
 
 	for (size_t size = 1; size <= CACHED_SIZE; size += CACHED_STEP) {
@@ -357,7 +357,7 @@ static void end_wiping(void)
 /* libedit keeps copies of the line in many buffers, and never wipes them. */
 static void end_editing(struct edit *edit)
 {
-	/* Otherwise el_end() would discard input that was typed ahead. */
+	/* Turn off edit mode first, or el_end() would discard input that was typed ahead. */
 	el_set(edit->el, EL_EDITMODE, 0);
 	begin_wiping();
 	el_end(edit->el);

@@ -1,5 +1,5 @@
 /*
- * The state that the parts of the line editor share.
+ * This header declares the state that the parts of the line editor share.
  *
  * edit.c owns the libedit instance and feeds it keystrokes. The other files in this directory add
  * the key bindings (keymap.c), the user's ~/.editrc (editrc.c), bash's word commands (words.c), and
@@ -19,33 +19,45 @@
 #include <stdio.h>
 #include <termios.h>
 
-/* Stands for the Escape key in vi mode, where a plain ESC would start a key sequence. */
+/*
+ * The sequence that represents the Escape key in vi mode. libedit would treat a plain ESC as the
+ * start of a longer key sequence.
+ */
 #define VI_ESCAPE "\033[27~"
 
 struct edit {
-	struct input input; /* must be first: a struct input pointer is cast to struct edit */
+	/* Must be first, because a struct input pointer is cast to struct edit. */
+	struct input input;
 	struct shell *shell;
 	EditLine *el;
 	History *history;
 	FILE *out;
-	char written[4096];      /* the buffer of out, which contains the echo of what was typed */
-	struct termios terminal; /* the settings from before the session */
+	/* The stdio buffer of 'out'. It contains echoed input, so it is wiped after each line. */
+	char written[4096];
+	struct termios terminal; /* The terminal settings to restore when the session ends. */
 	char *prompt;
-	struct sigaction interrupted_before; /* the SIGINT action from before the session */
-	const char *before; /* the command's earlier lines, or NULL when answering a question */
+	/* The SIGINT action to restore when the session ends. */
+	struct sigaction interrupted_before;
+	/*
+	 * The earlier lines of a multiline command, or NULL while reading the response to a
+	 * question.
+	 */
+	const char *before;
 	bool interrupted;
-	size_t columns; /* the terminal width for which the line was last drawn */
+	size_t columns; /* The terminal width for which the line was last drawn. */
 
 	struct keyboard keyboard;
-	wchar_t pending[KEY_SEQUENCE_SIZE + 1]; /* the current keystroke, as libedit expects it */
-	size_t pending_at;                      /* the next character of pending to pass on */
-	wchar_t prefix;                         /* Ctrl-V or Ctrl-X, if that was the previous key */
-	size_t keystrokes;                      /* counts keystrokes, to detect consecutive kills */
+	/* The characters of the current keystroke, queued for libedit to read. */
+	wchar_t pending[KEY_SEQUENCE_SIZE + 1];
+	size_t pending_at; /* The index in 'pending' of the next character to pass to libedit. */
+	wchar_t prefix;    /* The previous key if it was Ctrl-V or Ctrl-X, and otherwise 0. */
+	size_t keystrokes; /* Counts keystrokes, to detect consecutive cut (kill) commands. */
 
-	struct secret killed; /* the wide characters that Ctrl-Y inserts */
-	size_t last_kill;     /* the value of keystrokes at the last kill */
+	/* The most recently cut text, as wide characters, for Ctrl-Y to paste. */
+	struct secret killed;
+	size_t last_kill; /* The value of 'keystrokes' when text was last cut. */
 
-	struct bytes editrc; /* the usable lines of the user's file, each ending in NUL */
+	struct bytes editrc; /* The valid lines of the user's editrc file, each ending in NUL. */
 };
 
 /* A command that can be bound to a key. Returns one of libedit's CC_ codes. */

@@ -15,7 +15,10 @@
 
 #define EDITRC_MAX ((size_t)256 * 1024)
 
-/* Returns true if word is the command name, alone or after this program's name and a colon. */
+/*
+ * Returns true if 'word' is the editrc command 'name', optionally prefixed with this program's name
+ * and a colon.
+ */
 static bool is_command(const struct edit *edit, const char *word, const char *name)
 {
 	const char *program = edit->shell->program->name, *colon = strchr(word, ':');
@@ -28,7 +31,10 @@ static bool is_command(const struct edit *edit, const char *word, const char *na
 
 static bool run_command(struct edit *edit, int argc, const char **argv)
 {
-	/* Reading pasted text and passwords safely depends on the editor, so it stays enabled. */
+	/*
+	 * Reject "edit off", because the line editor is needed to read pasted text and passwords
+	 * safely.
+	 */
 	if (is_command(edit, argv[0], "edit"))
 		return argc == 2 && strcmp(argv[1], "on") == 0;
 	if (el_parse(edit->el, argc, argv) != 0)

@@ -1,4 +1,4 @@
-/* The line editor's default key bindings. */
+/* Defines the line editor's default key bindings. */
 #include "cli/edit/editor.h"
 
 /* Handles Ctrl-C, which the terminal doesn't turn into a signal while a line is being edited. */
@@ -69,14 +69,17 @@ static const struct binding emacs_bindings[] = {
     {"\033D", "kill-word"},
     {"\033^H", "backward-kill-word"},
     {"\033^?", "backward-kill-word"},
-    /* By default these open a prompt for libedit's built-in commands. */
+    /* By default, Alt-X opens a prompt for libedit's built-in commands, so disable it. */
     {"\033x", "ed-ignore"},
     {"\033X", "ed-ignore"},
 };
 
 static const struct binding vi_escape = {VI_ESCAPE, "vi-command-mode"};
 
-/* Keys that have no command are still bound, or libedit would insert the rest of their sequence. */
+/*
+ * Returns the editor command for a special key. Unused keys are bound to "ed-ignore", because
+ * libedit would otherwise insert part of their escape sequence as text.
+ */
 static const char *command_for(struct key_press press)
 {
 	const bool by_word = (press.modifiers & (MODIFIER_CTRL | MODIFIER_ALT)) != 0;

@@ -1,4 +1,4 @@
-/* The Tab key: inserts what all completions have in common, or lists them. */
+/* Implements the Tab key, which inserts the common prefix of all completions or lists them. */
 #include "cli/edit/editor.h"
 
 #include "base/visible.h"
@@ -11,11 +11,11 @@
 #include <string.h>
 
 #define COLUMN_GAP 2
-/* A list needs confirmation if it has this many entries, as in bash, or this many rows. */
+/* Ask for confirmation before listing this many completions (as bash does) or this many rows. */
 #define LONG_LIST_ENTRIES 100
 #define LONG_LIST_ROWS 50
 #define YES_KEYS L"yY "
-/* Includes Enter, Ctrl-C, Ctrl-D, Ctrl-G, Escape and Backspace. */
+/* The keys that decline the list include Enter, Ctrl-C, Ctrl-D, Ctrl-G, Escape, and Backspace. */
 #define NO_KEYS L"nNq\r\n\003\004\a\033\177"
 
 /* Escapes control characters, because a candidate can be a label that another user chose. */
@@ -92,7 +92,10 @@ static unsigned char list_candidates(struct edit *edit, const struct candidates 
 	edit_leave_line(edit);
 	if (!is_long || confirm_list(edit, candidates->count))
 		print_rows(edit->out, candidates, rows, width);
-	/* CC_REDISPLAY would first erase the rows of the old line, where the list now is. */
+	/*
+	 * Redraw with EL_REFRESH, because returning CC_REDISPLAY would erase part of the list that
+	 * was just printed.
+	 */
 	el_set(edit->el, EL_REFRESH);
 	return CC_NORM;
 }
@@ -123,7 +126,10 @@ static void delete_duplicate(EditLine *el, const char *completion, size_t typed_
 	secret_done(&rest);
 }
 
-/* typed is the current word as it appears in the line, and word is its value without quotes. */
+/*
+ * Inserts a completion. 'typed' is the current word as it appears in the line, and 'word' is the
+ * same word without quotes.
+ */
 static unsigned char insert(
     struct edit *edit, const struct candidates *candidates, const char *typed, const char *word)
 {
@@ -151,7 +157,10 @@ static unsigned char insert(
 	return result;
 }
 
-/* command contains all of its lines up to the cursor. The current line starts at line_start. */
+/*
+ * Completes the word at the cursor. 'command' contains all lines of the command up to the cursor,
+ * and the current line starts at offset 'line_start'.
+ */
 static unsigned char complete_command(
     struct edit *edit, const struct secret *command, size_t line_start)
 {

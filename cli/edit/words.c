@@ -1,5 +1,5 @@
 /*
- * Cursor movement and deletion that work as in bash.
+ * Implements cursor movement and deletion commands that work as they do in bash.
  *
  * libedit's own commands treat "attr.label=data" as one word, and its Ctrl-U deletes the whole
  * line. In bash, a word consists of letters and digits, except that Ctrl-W deletes back to white
@@ -50,7 +50,9 @@ static unsigned char move_to(EditLine *el, const wchar_t *target)
 	return CC_CURSOR;
 }
 
-/* Saves text for Ctrl-Y. Consecutive kills accumulate, in the order that the text had. */
+/*
+ * Saves cut text for Ctrl-Y to paste. Text from consecutive cuts is joined in its original order.
+ */
 static bool save_kill(struct edit *edit, const wchar_t *text, size_t count, bool is_backward)
 {
 	const size_t earlier = edit->last_kill + 1 == edit->keystrokes ? edit->killed.len : 0;
@@ -69,7 +71,7 @@ static bool save_kill(struct edit *edit, const wchar_t *text, size_t count, bool
 	return is_saved;
 }
 
-/* Deletes the text between the cursor and target, and saves it for Ctrl-Y. */
+/* Deletes the text between the cursor and 'target', and saves it for Ctrl-Y. */
 static unsigned char kill_to(EditLine *el, const wchar_t *target)
 {
 	const wchar_t *cursor = el_wline(el)->cursor;

@@ -1,4 +1,7 @@
-/* The sections that a man page has of one command, for its own page or for that of a program. */
+/*
+ * Generates the man page sections that describe one command. They are used both in the command's
+ * own page and in the page of its program or group.
+ */
 #ifndef LOCALHSM_CLI_MAN_COMMAND_H
 #define LOCALHSM_CLI_MAN_COMMAND_H
 
@@ -6,16 +9,23 @@
 
 struct bytes;
 
-/* The options of a synopsis, behind the name. With a table_parent, behind the parent's name. */
+/*
+ * Appends the part of the SYNOPSIS that follows the command's name. If 'parent' is not NULL, the
+ * text starts with the parent command's options and the subcommand's name.
+ */
 void man_synopsis(const struct command *command, const struct command *parent, struct bytes *out);
-/* The same without the options that all commands of a group have, and OPTIONS with only those. */
+/*
+ * These two functions write parts of a command group's man page. The first appends a synopsis
+ * without the options that the whole group shares. The second appends an OPTIONS section for those
+ * shared options.
+ */
 void man_own_synopsis(const struct command *command, struct bytes *out);
 void man_shared_options(const struct command *command, struct bytes *out);
-/* OPTIONS, if there are any. */
+/* Appends the OPTIONS section. */
 void man_options(const struct command *command, struct bytes *out);
-/* ANSWER, if there is one. */
+/* Appends the section that describes the command's JSON output, if the command has any. */
 void man_answer(const struct command *command, struct bytes *out);
-/* EXAMPLES, if there are any. */
+/* Appends the EXAMPLES section, if the command has examples. */
 void man_examples(const struct program *program, const struct command *command, struct bytes *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* Man pages in mdoc, from the tables. */
+/* Generates man pages in mdoc format from a program's command tables. */
 #ifndef LOCALHSM_CLI_MAN_MAN_H
 #define LOCALHSM_CLI_MAN_MAN_H
 
@@ -9,21 +9,24 @@
 
 struct bytes;
 
-/* The date that every page bears, as .Dd wants it. */
+/* The date of every man page, in the format of mdoc's .Dd macro. */
 #define MAN_DATE "November 28, 2026"
 
 /*
- * Appends the page of a command ("key wrap rsa-aes") or of a group with a description, or with
- * path NULL that of the program. 0; ERR_USAGE if there is no such command; ERR_MEMORY.
+ * Appends the man page of the command or group that 'path' names, or of the whole program if 'path'
+ * is NULL. Returns 0, ERR_MEMORY, or ERR_USAGE if there is no such command.
  */
 MUST_CHECK int man_print(const struct program *program, const char *path, struct bytes *out);
 
-/* Whether the command has a page of its own. */
+/* Returns true if the command has its own man page. */
 bool man_has_page(const struct program *program, const struct command *command);
-/* Appends the path of each group and command that has a page, one a line. */
+/* Appends the name of each group and command that has a man page, one per line. */
 void man_list_pages(const struct program *program, struct bytes *out);
 
-/* The page's name, "cloudhsm-cli-key-wrap-rsa-aes", appended to out. Its section is 1. */
+/*
+ * Appends the name of a man page, such as "cloudhsm-cli-key-wrap-rsa-aes", without the section
+ * number.
+ */
 void man_page_name(const struct program *program, const char *path, struct bytes *out);
 
 #endif

@@ -1,12 +1,14 @@
 /*
- * A style imitates how one family of tools reads its arguments, refuses them and shows help. Each
- * has a folder here:
+ * A style imitates how one family of tools parses arguments, reports usage errors, and prints help.
+ * Each style has its own subdirectory:
  *
- * - clap: cloudhsm-cli, named after its argument parser. It is the default.
- * - aws: AWS CLI, for the commands of ANSWER_AWS within a program of the clap style.
- * - lines: the tools of Client SDK 3 and Luna, for a program that has a line_style.
+ * - clap imitates cloudhsm-cli, and is named after its argument parser. It is the default.
+ * - aws imitates the AWS CLI. It applies to the ANSWER_AWS commands of a clap-style program.
+ * - lines imitates the Client SDK 3 and Luna tools. It applies to programs that have a
+ *   'line_style'.
  *
- * The format of an answer is a separate choice (render.h): localhsm has four.
+ * The output format is chosen separately (see render.h), because one program can have several
+ * formats.
  */
 #ifndef LOCALHSM_CLI_STYLE_STYLE_H
 #define LOCALHSM_CLI_STYLE_STYLE_H
@@ -16,61 +18,88 @@
 struct answer_format;
 struct parser;
 
-/* How a program is being used, as far as texts about it differ. */
+/* Selects which variant of the help to print. */
 enum help_mode {
-	HELP_FULL,        /* --help and the word help */
-	HELP_SHORT,       /* -h: one line an option, no description */
-	HELP_INTERACTIVE, /* as HELP_FULL, within a session: the program's name is not typed */
+	HELP_FULL,  /* The full help, for --help and the help command. */
+	HELP_SHORT, /* The short help for -h, with one line for each option and no description. */
+	/* The full help in an interactive session, which omits the program's name. */
+	HELP_INTERACTIVE,
 	HELP_INTERACTIVE_SHORT,
 };
 
 struct cli_style {
-	/* Parses words[at], which is not part of the path. Returns 0, SETTLED, or an error. */
+	/*
+	 * Parses the argument at index 'at', which is not part of the command's name. Returns 0 to
+	 * continue, SETTLED to stop parsing, or an error code.
+	 */
 	int (*take_word)(struct parser *parser, char *word, size_t at);
-	/* Called after the last word, if the options are complete. May be NULL. */
+	/*
+	 * Called after the last argument is parsed, unless a required option is missing. May be
+	 * NULL.
+	 */
 	int (*end_words)(struct parser *parser);
-	/* See usage_print. The lead stands before the refusal; NULL: append_lead writes it. */
+	/*
+	 * The prefix of every usage error, such as "error: ". If it is NULL, append_lead() writes
+	 * the prefix instead.
+	 */
 	const char *lead;
 	void (*append_lead)(
 	    const struct program *program, const struct parsed *parsed, struct bytes *out);
 	int (*usage)(const struct program *program, const struct words *words,
 	    const struct parsed *parsed, bool interactive, struct bytes *out);
-	bool abbreviates_globals; /* a prefix names an option that comes before the command */
-	bool defers_one_of;       /* the command checks its alternatives itself */
-	bool takes_trailing_help; /* "help" may follow a complete command */
+	/* True if options before the command's name may be abbreviated. */
+	bool abbreviates_globals;
+	/* True if commands check their mutually exclusive options themselves. */
+	bool defers_one_of;
+	bool takes_trailing_help; /* True if "help" may follow a complete command name. */
 
-	/* Only the style of a whole program has the members below. */
+	/* The remaining fields are set only in styles that apply to a whole program. */
 
-	const struct answer_format *format; /* of errors that belong to no command */
+	/* The format for errors that don't belong to any command. */
+	const struct answer_format *format;
 	const char *option_prefix, *help_option;
-	size_t line_max;           /* the longest command, or answer to a question, in bytes */
-	bool has_builtin_quit;     /* the shell handles quit and exit */
-	bool prompts_in_pipes;     /* a session shows its prompt without a terminal too */
-	bool has_free_positionals; /* they may be optional or secret */
-	bool has_command_pages;    /* each command has a man page */
+	/* The maximum length of a command or of a response to a prompt, in bytes. */
+	size_t line_max;
+	bool has_builtin_quit; /* True if the framework itself handles "quit" and "exit". */
+	bool prompts_in_pipes; /* True if a session prints its prompt even without a terminal. */
+	bool has_free_positionals; /* True if positional arguments may be optional or secret. */
+	bool has_command_pages;    /* True if each command has its own man page. */
 
-	/* Runs the program's arguments, and returns the exit status. */
+	/* Runs the program with its command-line arguments, and returns the exit status. */
 	int (*run)(struct shell *shell, struct words *words);
-	/* Returns the name below path that word means, which may be in child; otherwise word. */
+	/*
+	 * Expands 'word' to the full name of a subcommand of 'path'. The result may point into
+	 * 'child'. Returns 'word' itself if it doesn't identify a subcommand.
+	 */
 	const char *(*command_word)(const struct program *program, const char *path,
 	    const char *word, struct table_child *child);
-	/* Returns the index of the option that word names, or -1. *attached: word has its value. */
+	/*
+	 * Returns the index of the option that 'word' names, or -1. Sets '*attached' to true if
+	 * 'word' also contains the option's value.
+	 */
 	int (*find_option)(const struct program *program, const struct command *command,
 	    const char *word, bool *attached);
-	/* Whether word, which follows the option, is its value. */
+	/*
+	 * Returns true if 'word', which follows the option on the command line, is the option's
+	 * value.
+	 */
 	bool (*is_value)(
 	    const struct parser *parser, const struct option_spec *option, const char *word);
 	/*
-	 * For completion: narrows the program and its arguments to the command that typed belongs
-	 * to. Returns one more candidate, or NULL. May be NULL.
+	 * Prepares for tab completion by restricting 'program' and the preceding arguments to the
+	 * command that is being typed. Returns an extra completion candidate, or NULL. This
+	 * callback may be NULL.
 	 */
 	const char *(*narrow)(struct program *program, struct words *before, const char *typed);
-	/* Appends the help of a command, a group, or ("") the program. */
+	/* Appends the help for a command or group, or for the whole program if 'path' is empty. */
 	void (*help)(const struct program *program, const char *path, enum help_mode mode,
 	    struct bytes *out);
-	/* Returns the command outside the table that starts a session, or NULL. May be NULL. */
+	/*
+	 * Returns the unlisted command that starts an interactive session, or NULL if there is
+	 * none. This callback may be NULL.
+	 */
 	const struct command *(*start)(const struct program *program);
-	/* Parts of the program's man page: the forms in SYNOPSIS, and COMMANDS. */
+	/* These callbacks append the SYNOPSIS and COMMANDS sections of the program's man page. */
 	void (*man_synopsis)(const struct program *program, struct bytes *out);
 	void (*man_commands)(const struct program *program, struct bytes *out);
 };
@@ -80,7 +109,10 @@ extern const struct cli_style style_clap, style_aws, style_lines;
 const struct cli_style *style_of_program(const struct program *program);
 const struct cli_style *style_of_command(
     const struct program *program, const struct command *command);
-/* A group has the style of its first command. */
+/*
+ * Returns the style of the command or group that 'path' names. A group has the style of its first
+ * command.
+ */
 const struct cli_style *style_of_path(const struct program *program, const char *path);
 
 #endif

@@ -1,4 +1,11 @@
-/* What cloudhsm-cli holds between its commands, and the hooks by which the shell keeps it ready. */
+/*
+ * This header declares the state that cloudhsm-cli keeps between commands, and the hooks that
+ * manage that state.
+ *
+ * main() calls app_init(), runs the program, and then calls app_done(). Before each command,
+ * app_prepare() opens the connections that the command needs. Outside an interactive session, it
+ * also logs in with the credentials from the environment. Connections stay open until app_done().
+ */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_APP_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_APP_H
 
@@ -16,39 +23,48 @@ struct connection;
 struct error;
 struct hint_reader;
 
-/* The prompt of a session whose own cluster nobody is logged in to, or which has only one. */
+/*
+ * The default interactive prompt. If several clusters are configured, it is replaced after login by
+ * the user name and cluster ID.
+ */
 #define APP_PROMPT "aws-cloudhsm > "
 
-/* A bit of a command's needs: it only connects, logs in or logs out, and no fault counts it. */
+/*
+ * A flag in 'needs' for commands that only connect, log in, or log out. Injected faults don't count
+ * these commands as HSM requests.
+ */
 #define IS_NO_REQUEST (1U << 8)
 
 struct app {
-	/* Opened when a command first needs it, and kept open until the program ends. */
+	/*
+	 * The client configuration and the simulator's state. They are opened on first use, and
+	 * stay open until the program exits.
+	 */
 	struct host host;
 
-	/* Of an interactive session; NULL outside one. */
-	char *cluster_id;           /* what `interactive --cluster-id` gave, or NULL */
-	struct connection *session; /* the cluster that commands run against by default */
+	/* The next three fields are NULL outside an interactive session. */
+	char *cluster_id;           /* The value of 'interactive --cluster-id', or NULL. */
+	struct connection *session; /* The connection to the session's default cluster. */
 	char *history_path;
 
-	const struct command *command; /* the last one that was prepared, or NULL */
-	/* For the command that runs, as its needs say; borrowed from the client. */
-	struct connection *connection;           /* NEEDS_CLUSTER */
-	struct connection *source, *destination; /* NEEDS_TWO_CLUSTERS */
+	const struct command *command; /* The command that was most recently prepared, or NULL. */
+	/* The connections that the current command uses. They are owned by 'host.client'. */
+	struct connection *connection;           /* Set if the command has NEEDS_CLUSTER. */
+	struct connection *source, *destination; /* Set if the command has NEEDS_TWO_CLUSTERS. */
 };
 ASSERT_HOST_FIRST(struct app);
 
 void app_init(struct app *app);
-/* Logs out, closes, wipes. */
+/* Logs out, closes all connections, and frees the program's state. */
 void app_done(struct app *app);
 
 /*
- * Makes the cluster that the running command is connected to the default of an interactive session;
- * cluster_id is what it was named by, or NULL. ERR_MEMORY.
+ * Makes the current connection the default for an interactive session. 'cluster_id' is the value of
+ * --cluster-id, or NULL. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int app_begin_session(struct app *app, const char *cluster_id, struct error *err);
 
-/* The hooks of struct program. */
+/* The following functions implement the hooks that struct program documents. */
 MUST_CHECK int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void app_describe_reader(

@@ -1,4 +1,4 @@
-/* Every command of cloudhsm-cli, and what else the table joins. */
+/* Declares the commands of cloudhsm-cli, and the other tables that make up the program. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMMANDS_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_COMMANDS_H
 
@@ -8,11 +8,13 @@
 #include "commands/cloudhsm-cli/commands.def"
 #undef COMMAND
 
-/* Words that people try, and what they meant: as many rows as mistakes.c has. */
+/*
+ * Common command-line mistakes and their corrections. The count must match the table in mistakes.c.
+ */
 #define MISTAKES 177
 extern const struct mistake mistakes[MISTAKES];
 
-/* Sections of the manual page that no table can tell. */
+/* The man page sections that aren't generated from the command table. */
 #define MANUAL_SECTIONS 10
 extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 

@@ -1,4 +1,4 @@
-/* Asks where the signed form of a token file is, as the flows of a second factor do. */
+/* Prompts for the path of a signed token file, which the MFA commands need. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_SIGNED_TOKEN_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_SIGNED_TOKEN_H
 
@@ -6,8 +6,8 @@
 #include "cli/command.h"
 
 /*
- * *path is for the caller to free: what was answered, or unsigned_path for an empty line. Errors as
- * context_ask_line.
+ * Prompts for the signed token file, and stores its path in '*path', which the caller must free. An
+ * empty response selects 'unsigned_path'. Returns the same errors as context_ask_line().
  */
 MUST_CHECK int signed_token_ask(
     struct command_context *context, const char *unsigned_path, char **path, struct error *err);

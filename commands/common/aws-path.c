@@ -1,4 +1,4 @@
-/* Expands what a shell would, for paths that no shell has seen. */
+/* Expands home directories and environment variables in paths that didn't pass through a shell. */
 #include "commands/common/aws-path.h"
 
 #include "base/bytes.h"
@@ -20,7 +20,10 @@ static const char *home_of(const char *user)
 	return entry ? entry->pw_dir : NULL;
 }
 
-/* Appends the home directory that path begins with; returns what comes after it. */
+/*
+ * If 'path' starts with ~ or ~user, appends that home directory to 'out'. Returns the rest of the
+ * path.
+ */
 static const char *take_home(const char *path, struct bytes *out)
 {
 	size_t len = strcspn(path, "/");
@@ -39,7 +42,9 @@ static const char *take_home(const char *path, struct bytes *out)
 	if (!home)
 		return path;
 	bytes_append_text(out, home);
-	/* A home directory of "/" is not written twice. */
+	/*
+	 * Remove trailing slashes from the home directory, so that the result doesn't contain "//".
+	 */
 	while (out->len > 0 && path[len] == '/' && out->data[out->len - 1] == '/')
 		out->data[--out->len] = '\0';
 	return path + len;
@@ -54,7 +59,10 @@ static size_t name_length(const char *text)
 	return len;
 }
 
-/* Appends the value of the variable that at, behind its "$", names; returns what comes after it. */
+/*
+ * Appends the value of the environment variable whose name starts at 'at', just after the "$".
+ * Returns the rest of the path.
+ */
 static const char *take_variable(const char *at, struct bytes *out)
 {
 	size_t braces = at[0] == '{' && strchr(at, '}');

@@ -1,10 +1,10 @@
-/* Paths as AWS CLI takes them: ~, ~user, $NAME and ${NAME} stand for what they do in a shell. */
+/* Expands ~, ~user, $NAME, and ${NAME} in a path, as the AWS CLI does. */
 #ifndef LOCALHSM_COMMANDS_COMMON_AWS_PATH_H
 #define LOCALHSM_COMMANDS_COMMON_AWS_PATH_H
 
 /*
- * In fresh memory for the caller to free; NULL when that runs out. A user or a variable that there
- * is not stays as it is written.
+ * Returns the expanded path, which the caller must free, or NULL if memory runs out. An unknown
+ * user name or an unset variable is left unchanged.
  */
 char *aws_path_expand(const char *path);
 

@@ -1,4 +1,4 @@
-/* Reads the environment and the INI files of AWS CLI, as Python's configparser does. */
+/* Reads the AWS CLI's settings from its environment variables and configuration files. */
 #include "commands/common/aws-settings.h"
 
 #include "base/bytes.h"
@@ -16,15 +16,18 @@
 
 #define FILE_MAX ((size_t)1024 * 1024)
 
-/* Where reading has come to in a file. */
+/* The state of the parser while it reads the AWS config and credentials files. */
 struct reader {
 	const char *profile;
-	bool names_profiles; /* [profile name], and not [name] */
+	/* True for the config file, whose headers are [profile name] instead of [name]. */
+	bool names_profiles;
 	bool in_profile, found;
 	struct aws_settings *settings;
-	aws_line_fn *take; /* in place of settings */
+	/* If not NULL, this callback receives each line, and 'settings' is unused. */
+	aws_line_fn *take;
 	void *context;
-	const char *current; /* the profile of the section; NULL: it is none */
+	/* The profile that the current section defines, or NULL if it isn't a profile. */
+	const char *current;
 };
 
 static char *skip_blanks(char *text)
@@ -32,7 +35,10 @@ static char *skip_blanks(char *text)
 	return text + strspn(text, " \t\r\f\v");
 }
 
-/* The name that stands behind "profile", perhaps in quotes. */
+/*
+ * Returns the profile name from a section header such as [profile name], without any quotes.
+ * Returns NULL if the section isn't a profile.
+ */
 static char *name_of_profile(char *header)
 {
 	char *name = header + strlen("profile"), *end;
@@ -100,7 +106,10 @@ static int take_lines(
 	return rc;
 }
 
-/* A file that is not there, or that cannot be read, says nothing. */
+/*
+ * Reads the file that the environment variable names, or 'default_path' if it is unset. A missing
+ * or unreadable file is ignored.
+ */
 static int read_file(
     struct reader *reader, const char *variable, const char *usual, struct error *err)
 {
@@ -153,7 +162,10 @@ int aws_settings_read(const char *profile, struct aws_settings *settings, struct
 
 	*settings = (struct aws_settings){NULL, NULL};
 	rc = read_files(&reader, err);
-	/* Scripts name the default one where there are no files, too. */
+	/*
+	 * The "default" profile doesn't have to exist, because scripts often name it on machines
+	 * that have no AWS config files.
+	 */
 	if (rc == 0 && named && !reader.found && strcmp(named, "default") != 0)
 		rc = error_raise(err, ERR_AWS_PROFILE, named);
 	if (rc == 0 && (region || !settings->region))

@@ -1,6 +1,6 @@
 /*
- * What the user has set for AWS CLI: the region and the form of answers. The only code of the
- * programs that reads the files of AWS CLI. No credential in them is used.
+ * Reads the user's AWS CLI settings, such as the Region and the output format. No other code in
+ * these programs reads the AWS CLI's files, and the credentials in those files are never used.
  */
 #ifndef LOCALHSM_COMMANDS_COMMON_AWS_SETTINGS_H
 #define LOCALHSM_COMMANDS_COMMON_AWS_SETTINGS_H
@@ -16,32 +16,45 @@ struct error;
 #define AWS_RAW_BLOBS "raw-in-base64-out"
 
 struct aws_settings {
-	char *region; /* AWS_REGION, AWS_DEFAULT_REGION, the profile's, else AWS_REGION_DEFAULT */
-	char *output; /* AWS_DEFAULT_OUTPUT, the profile's, else NULL */
-	bool has_raw_blobs; /* the profile's cli_binary_format is AWS_RAW_BLOBS */
+	/*
+	 * The Region from AWS_REGION, AWS_DEFAULT_REGION, the profile, or AWS_REGION_DEFAULT, in
+	 * order of precedence.
+	 */
+	char *region;
+	/* The output format from AWS_DEFAULT_OUTPUT or the profile, or NULL if neither sets it. */
+	char *output;
+	bool has_raw_blobs; /* True if the profile sets cli_binary_format to raw-in-base64-out. */
 };
 
 /*
- * profile is what --profile says, or NULL: then AWS_PROFILE, AWS_DEFAULT_PROFILE or "default".
- * Profiles are those of AWS_CONFIG_FILE (~/.aws/config) and AWS_SHARED_CREDENTIALS_FILE
- * (~/.aws/credentials), which goes first. ERR_AWS_PROFILE for one that is named and not there,
- * except "default"; ERR_AWS_CONFIG.
+ * Reads the settings for 'profile'. If 'profile' is NULL, uses AWS_PROFILE, AWS_DEFAULT_PROFILE, or
+ * "default". Free the result with aws_settings_done().
+ *
+ * Profiles are read from AWS_CONFIG_FILE (~/.aws/config) and from AWS_SHARED_CREDENTIALS_FILE
+ * (~/.aws/credentials), which takes precedence. Returns ERR_AWS_PROFILE if a profile other than
+ * "default" doesn't exist, and ERR_AWS_CONFIG if a file can't be parsed.
  */
 MUST_CHECK int aws_settings_read(
     const char *profile, struct aws_settings *settings, struct error *err);
-/* The region that --region says, which goes before all of these. ERR_MEMORY. */
+/* Overrides the configured Region with the value of --region. Returns 0 or ERR_MEMORY. */
 MUST_CHECK int aws_settings_set_region(
     struct aws_settings *settings, const char *region, struct error *err);
 void aws_settings_done(struct aws_settings *settings);
 
-/* Passes the lines of all profiles of both files to take. ERR_AWS_CONFIG. */
+/*
+ * Calls 'visit' for each section header and setting of every profile in the AWS config and
+ * credentials files. Returns ERR_AWS_CONFIG if a file can't be parsed.
+ */
 MUST_CHECK int aws_settings_each_line(aws_line_fn *take, void *context, struct error *err);
 
-/* AWS_REGION, AWS_DEFAULT_REGION, else AWS_REGION_DEFAULT. */
+/*
+ * Returns the Region from AWS_REGION or AWS_DEFAULT_REGION, or the default Region if neither is
+ * set.
+ */
 const char *aws_region_of_environment(void);
 /*
- * The region for a command that has no profile of its own to name: given, what --region says,
- * unless it is NULL; else as above. For the caller to free.
+ * Determines the Region for a command that has no --profile option. 'given' is the value of
+ * --region, or NULL to use the AWS CLI settings. The caller must free '*region'.
  */
 MUST_CHECK int aws_region(const char *given, char **region, struct error *err);
 

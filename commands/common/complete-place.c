@@ -1,4 +1,7 @@
-/* Looks up places in the estate, whatever the program has open. */
+/*
+ * Completes Regions, Availability Zones, subnets, and IP addresses. Each callback opens the
+ * simulator's state itself, so it works in any program.
+ */
 #include "commands/common/complete-place.h"
 
 #include "base/error.h"
@@ -10,13 +13,16 @@
 
 typedef void add_fn(void *to, const char *candidate);
 
-/* Who takes the candidates. */
+/* The callback that receives completion candidates, and its context argument. */
 struct taker {
 	add_fn *add;
 	void *to;
 };
 
-/* Calls look with the estate, in the region that is chosen without --region. */
+/*
+ * Opens the simulated account in the default Region, and calls 'list' to collect completions from
+ * it. Errors are ignored.
+ */
 static void ask(int (*look)(struct estate *estate, const struct taker *taker, struct error *err),
     add_fn *add, void *to)
 {

@@ -1,4 +1,7 @@
-/* Looks for ids by itself, whatever the program has open. */
+/*
+ * Completes resource IDs. Each callback opens the simulator's state itself, so it works in any
+ * program.
+ */
 #include "commands/common/complete.h"
 
 #include "base/error.h"
@@ -17,7 +20,7 @@ static void complete_resource(enum estate_resource resource, estate_id_fn *add, 
 	host_close(&host);
 }
 
-/* The shell leaves out what does not begin with the word. */
+/* These callbacks ignore 'word', because the caller filters the candidates by that prefix. */
 void complete_clusters(void *app UNUSED, const char *word UNUSED,
     void (*add)(void *to, const char *candidate), void *to)
 {

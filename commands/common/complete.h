@@ -1,15 +1,18 @@
-/* Completions that an estate or a configuration gives. Without one there are none. */
+/*
+ * Declares tab completion callbacks for the IDs of clusters, HSMs, and backups. They offer nothing
+ * if the simulator or the client hasn't been set up.
+ */
 #ifndef LOCALHSM_COMMANDS_COMMON_COMPLETE_H
 #define LOCALHSM_COMMANDS_COMMON_COMPLETE_H
 
 #include "cli/command.h"
 
 option_complete_fn complete_clusters, complete_hsms, complete_backups;
-/* The ids and the names of clusters. */
+/* Completes both the IDs and the names of clusters. */
 option_complete_fn complete_cluster_names;
-/* Clusters and backups. */
+/* Completes the IDs of clusters and backups. */
 option_complete_fn complete_resources;
-/* Clusters of the client's configuration. */
+/* Completes the IDs of the clusters in the client's configuration file. */
 option_complete_fn complete_configured;
 
 #endif

@@ -1,4 +1,4 @@
-/* The credentials that the environment presets for a single command. */
+/* Reads the HSM user credentials that a noninteractive command takes from environment variables. */
 #ifndef LOCALHSM_COMMANDS_COMMON_CREDENTIALS_H
 #define LOCALHSM_COMMANDS_COMMON_CREDENTIALS_H
 
@@ -9,7 +9,7 @@
 struct error;
 
 struct credentials {
-	enum user_role role; /* ROLE_NONE: the environment presets none */
+	enum user_role role; /* ROLE_NONE if the environment contains no credentials. */
 	char *username;
 	struct secret password;
 };
@@ -20,9 +20,12 @@ struct credentials {
 	}
 
 /*
- * Takes credentials out of two variables: the role, and "<username>:<password>" divided at the
- * first colon. The password is wiped from the environment. Variables that are empty count as not
- * set. ERR_CREDENTIALS_HALF, ERR_CREDENTIALS_ROLE, ERR_CREDENTIALS_FORM.
+ * Reads a role from the environment variable 'role_variable', and "<username>:<password>" from
+ * 'pin_variable'. The password starts after the first colon, and is wiped from the environment. An
+ * empty variable counts as unset.
+ *
+ * Returns ERR_CREDENTIALS_HALF if only one variable is set, ERR_CREDENTIALS_ROLE for an unknown
+ * role, or ERR_CREDENTIALS_FORM for a malformed PIN.
  */
 MUST_CHECK int credentials_take(const char *role_variable, const char *pin_variable,
     struct credentials *credentials, struct error *err);

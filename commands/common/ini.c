@@ -1,4 +1,4 @@
-/* Divides an INI file into sections, options and continued values. */
+/* Splits an INI file into sections, options, and continuation lines. */
 #include "commands/common/ini.h"
 
 #include "base/utf8.h"

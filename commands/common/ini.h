@@ -1,4 +1,4 @@
-/* INI files, as Python's configparser reads them. */
+/* Parses INI files with the same rules as Python's configparser. */
 #ifndef LOCALHSM_COMMANDS_COMMON_INI_H
 #define LOCALHSM_COMMANDS_COMMON_INI_H
 
@@ -8,15 +8,22 @@
 enum ini_line { INI_END, INI_BAD, INI_SECTION, INI_OPTION, INI_CONTINUATION };
 
 struct ini {
-	/* Parts of the text. A continuation keeps the name of its option. */
+	/*
+	 * The current section or option name, and the option's value. Both point into the text. On
+	 * a continuation line, 'name' is still the name of the option being continued.
+	 */
 	char *name, *value;
 	char *rest;
 	size_t line, indent;
 	bool is_text, in_section, has_option;
 };
 
-/* text has a NUL after len, or is NULL. Reading cuts it into pieces. */
+/*
+ * Starts parsing 'text', which is modified in place. 'text' must be NUL-terminated, or may be NULL
+ * if 'len' is 0.
+ */
 void ini_begin(struct ini *ini, char *text, size_t len);
+/* Parses the next line that isn't blank or a comment, and returns its type. */
 enum ini_line ini_next(struct ini *ini);
 
 #endif

@@ -1,4 +1,4 @@
-/* Hands what a command said to the journal. */
+/* Adds each command and its result to the journal, which is the simulator's command history. */
 #include "commands/common/journal-entry.h"
 
 #include "base/error.h"

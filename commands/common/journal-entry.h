@@ -1,13 +1,19 @@
-/* The record hook that all programs share: it adds each command to the estate's journal. */
+/*
+ * Declares the 'record' hook that all programs share. It adds each command to the journal, which is
+ * the simulator's command history.
+ */
 #ifndef LOCALHSM_COMMANDS_COMMON_JOURNAL_ENTRY_H
 #define LOCALHSM_COMMANDS_COMMON_JOURNAL_ENTRY_H
 
 #include "cli/command.h"
 
-/* The hook finds the host at the start of the program's state. Put this below that struct. */
+/*
+ * record_in_journal() casts the program's state to a struct host, so 'host' must be the first
+ * field. Use this macro after each program's struct to check that.
+ */
 #define ASSERT_HOST_FIRST(type) _Static_assert(offsetof(type, host) == 0, "host must come first")
 
-/* Warns if the journal cannot be written. */
+/* Adds a command and its result to the command history. Prints a warning if that fails. */
 void record_in_journal(struct command_context *context, const struct command_result *result);
 
 #endif

@@ -1,4 +1,7 @@
-/* Gives a cluster that was configured by address its id. An address is of one HSM of the estate. */
+/*
+ * Finds the ID of a cluster that was configured only by IP address. Each address identifies at most
+ * one simulated HSM.
+ */
 #include "commands/common/naming.h"
 
 #include "base/error.h"
@@ -8,7 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The cluster that all addresses are of that are of any; "": none is. */
+/*
+ * Finds the cluster that the configured addresses belong to, ignoring unknown addresses. Sets
+ * 'cluster_id' to an empty string if all addresses are unknown.
+ */
 static int identify(const struct config *config, struct estate *estate,
     char cluster_id[RESOURCE_ID_MAX + 1], struct error *err)
 {
@@ -35,7 +41,7 @@ static int set_id(struct config *config, const char *cluster_id, struct error *e
 	bool whole = addresses != NULL;
 	int rc;
 
-	/* Copies, for the configuration's own go as it changes. */
+	/* Copy the addresses, because config_set_cluster() frees the originals. */
 	for (size_t i = 0; i < count && whole; i++) {
 		addresses[i] = strdup(config_server(config, 0, i));
 		whole = addresses[i] != NULL;
@@ -51,7 +57,10 @@ static int set_id(struct config *config, const char *cluster_id, struct error *e
 
 bool naming_is_due(const struct config *config)
 {
-	/* Of several each has one, or the file is refused. */
+	/*
+	 * Only a single cluster can be missing its ID. A file with several clusters fails to load
+	 * unless each has an ID.
+	 */
 	return config_cluster_count(config) == 1 && config_cluster_id(config, 0)[0] == '\0' &&
 	       !config_is_template(config);
 }

@@ -1,4 +1,6 @@
-/* Gives a cluster that was configured by address its id: without one it can stand beside no other.
+/*
+ * Fills in the cluster ID for a cluster that was configured only by IP address. A configuration
+ * file can contain several clusters only if each has an ID.
  */
 #ifndef LOCALHSM_COMMANDS_COMMON_NAMING_H
 #define LOCALHSM_COMMANDS_COMMON_NAMING_H
@@ -12,14 +14,19 @@ struct error;
 struct estate;
 
 enum naming {
-	NAMING_NEEDLESS, /* every cluster has an id, or none is configured */
-	NAMING_DONE,     /* it has one now, and its addresses as before */
-	NAMING_UNKNOWN,  /* no HSM of the estate has any of its addresses; nothing was changed */
+	NAMING_NEEDLESS, /* Every configured cluster already has an ID. */
+	NAMING_DONE,     /* The cluster's ID was added, and its addresses are unchanged. */
+	/* No simulated HSM has any of the configured addresses, so nothing was changed. */
+	NAMING_UNKNOWN,
 };
 
-/* Whether there is a cluster without an id at all. */
+/* Returns true if the configuration contains a cluster without an ID. */
 bool naming_is_due(const struct config *config);
-/* estate may be NULL for none. ERR_CONFIG_MIXED, for addresses of several clusters. */
+/*
+ * Looks up the missing cluster ID by the HSM addresses, and adds it to 'config'. Stores the outcome
+ * in '*naming'. 'estate' may be NULL if no simulated account exists. Returns ERR_CONFIG_MIXED if
+ * the addresses belong to different clusters.
+ */
 MUST_CHECK int naming_carry_out(
     struct config *config, struct estate *estate, enum naming *naming, struct error *err);
 

@@ -1,4 +1,4 @@
-/* Tells the user who gives an option that it has no effect. */
+/* Warns the user about options that have no effect in localhsm. */
 #include "commands/common/no-effect.h"
 
 #include "base/bytes.h"

@@ -1,13 +1,22 @@
-/* Options of AWS's tools that are accepted, and change nothing here. */
+/*
+ * Handles options that are accepted for compatibility with AWS's tools, but have no effect in
+ * localhsm.
+ */
 #ifndef LOCALHSM_COMMANDS_COMMON_NO_EFFECT_H
 #define LOCALHSM_COMMANDS_COMMON_NO_EFFECT_H
 
 #include "cli/command.h"
 
-/* In the help of such an option, between what it does on AWS and the reason. */
+/*
+ * Marks an option as having no effect. Put it in the option's help, between the description of the
+ * AWS behavior and the reason.
+ */
 #define NO_EFFECT ". It has no effect here: "
 
-/* Warns of each that was given; of options that go together, once. */
+/*
+ * Prints a warning for each specified option that has no effect. Options that must be used together
+ * get only one warning.
+ */
 void warn_of_no_effect(
     struct command_context *context, const struct command *command, const struct args *args);
 

@@ -1,4 +1,7 @@
-/* What a command says after it has written a reference PEM. */
+/*
+ * Defines the warning that commands print after they write a reference PEM file, which looks like a
+ * private key but only refers to a key in the HSM.
+ */
 #ifndef LOCALHSM_COMMANDS_COMMON_REFERENCE_WARNING_H
 #define LOCALHSM_COMMANDS_COMMON_REFERENCE_WARNING_H
 

@@ -1,15 +1,19 @@
-/* Bits of struct command's needs and roles, as the programs over the engine use them. */
+/* Defines the flags for the 'needs' and 'roles' fields of struct command. */
 #ifndef LOCALHSM_COMMANDS_COMMON_ROLES_H
 #define LOCALHSM_COMMANDS_COMMON_ROLES_H
 
 enum command_needs {
-	NEEDS_ESTATE = 1U << 0,  /* app->host.estate is open */
-	NEEDS_CLUSTER = 1U << 1, /* app->connection is the cluster of --cluster-id */
-	NEEDS_LOGIN = 1U << 2,   /* somebody whose role is in command->roles is logged in to it */
-	MAY_LOGIN = 1U << 4,     /* preset credentials are used when they are there */
-	NEEDS_TWO_CLUSTERS =
-	    1U << 5, /* --source-cluster-id and --destination-cluster-id, both logged in */
-	MAY_CREATE_ESTATE = 1U << 6, /* with NEEDS_ESTATE: makes it when there is none */
+	NEEDS_ESTATE = 1U << 0, /* Opens the simulated account as 'app->host.estate'. */
+	/* Connects 'app->connection' to the cluster that --cluster-id selects. */
+	NEEDS_CLUSTER = 1U << 1,
+	/* Requires a logged-in user who has one of the roles in 'command->roles'. */
+	NEEDS_LOGIN = 1U << 2,
+	/* Logs in if the environment contains credentials, but doesn't require a login. */
+	MAY_LOGIN = 1U << 4,
+	/* Requires a login on both the source cluster and the destination cluster. */
+	NEEDS_TWO_CLUSTERS = 1U << 5,
+	/* With NEEDS_ESTATE, creates the simulated account if it doesn't exist. */
+	MAY_CREATE_ESTATE = 1U << 6,
 };
 
 enum command_roles {

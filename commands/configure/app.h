@@ -1,4 +1,11 @@
-/* The programs that write configurations: what their commands share. */
+/*
+ * This header declares the state and functions that configure-cli and the other configure programs
+ * share.
+ *
+ * app_prepare() loads the configuration file for editing. The command then changes the
+ * configuration in memory, and calls app_save() only if every change succeeded. A failed command
+ * therefore leaves the file unchanged.
+ */
 #ifndef LOCALHSM_COMMANDS_CONFIGURE_APP_H
 #define LOCALHSM_COMMANDS_CONFIGURE_APP_H
 
@@ -13,51 +20,62 @@
 struct error;
 
 struct app {
-	struct host host; /* closed after each command */
-	const char *name; /* of the program */
+	struct host host; /* Closed after each command by app_record(). */
+	const char *name; /* The name of the program. */
 };
 ASSERT_HOST_FIRST(struct app);
 
-/* The hooks of struct program. */
+/* These two functions implement the 'prepare' and 'record' hooks of struct program. */
 int app_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void app_record(struct command_context *context, const struct command_result *result);
 
+/* Writes the edited configuration to its file. */
 MUST_CHECK int app_save(struct app *app, struct error *err);
 /*
- * Before the only cluster is replaced: takes the CA file that localhsm wrote for the new one,
- * unless the user has named a file. configure-cli does so only if the old cluster is gone.
- * Otherwise cloudhsm-cli fails to connect as on the service, and its hint names the file.
+ * Switches the configuration to the CA file that localhsm created for cluster 'cluster_id', unless
+ * the user has chosen a CA file. Call this before replacing the configured cluster.
+ *
+ * configure-cli switches the file only if the old cluster no longer exists. Otherwise, cloudhsm-cli
+ * fails to connect, as it would on AWS, and prints a hint that names the correct file.
  */
 MUST_CHECK int app_choose_ca_file(struct app *app, const char *cluster_id, struct error *err);
 
-/* files.c: validates the certificate and key files in args. Warns about missing or empty files. */
+/*
+ * Validates the certificate and key files that the options name. A missing or empty file causes
+ * only a warning.
+ */
 MUST_CHECK int check_file_options(
     struct command_context *context, const struct args *args, struct error *err);
 
-/* configure.c: whether its options say which cluster is meant. */
+/* Returns true if the arguments select a cluster, with either -a or --cluster-id. */
 bool configure_names_cluster(const struct args *args);
 
-/* The addresses of a cluster's HSMs. */
+/* The IP addresses of a cluster's HSMs. */
 struct servers {
 	char **addresses;
 	size_t count;
 };
-/* Asks the estate, as the real tool asks DescribeClusters; region may be NULL. ERR_CLUSTER_ABSENT,
- * ERR_CLUSTER_NO_HSM, ERR_LAB for a region that does not exist. */
+/*
+ * Looks up the addresses of a cluster's HSMs, as AWS's tool does with DescribeClusters. 'region'
+ * may be NULL for the default Region. Free the result with servers_done().
+ *
+ * Returns ERR_CLUSTER_ABSENT if the cluster doesn't exist, ERR_CLUSTER_NO_HSM if it has no HSMs, or
+ * ERR_LAB for an unknown Region.
+ */
 MUST_CHECK int servers_find(struct app *app, const char *cluster_id, const char *region,
     struct servers *servers, struct error *err);
 void servers_done(struct servers *servers);
-/* The addresses as the functions of config.h take them. */
+/* Returns the addresses as the const array that the functions in config.h expect. */
 const char *const *servers_list(const struct servers *servers);
 
 extern const struct command command_configure, command_add_cluster, command_remove_cluster;
-/* Those of configure-pkcs11. */
+/* The commands of configure-pkcs11. */
 extern const struct command command_configure_pkcs11, command_add_cluster_pkcs11;
 extern const struct command command_configure_jce, command_configure_dyn,
     command_configure_openssl_provider;
 
-/* Sections of the manual page that the tables cannot tell. */
+/* The man page sections that aren't generated from the command table. */
 #define MANUAL_SECTIONS 2
 extern const struct manual_section manual_sections[MANUAL_SECTIONS];
 

@@ -18,7 +18,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* A placeholder that was created with 'echo >FILE' contains a line break. */
+/*
+ * The size limit for a file that counts as blank. A placeholder file may not be completely empty,
+ * because 'echo >FILE' writes a newline.
+ */
 #define BLANK_FILE_MAX 16
 
 static const struct {
@@ -43,7 +46,10 @@ static bool is_blank_file(const char *path)
 	return is_blank;
 }
 
-/* If the file can still be provided later, returns its state for the warning. Otherwise NULL. */
+/*
+ * If the file is missing or blank, returns a phrase that says so in the warning. Returns NULL if
+ * the file should be validated now.
+ */
 static const char *describe_pending_file(const char *path)
 {
 	const bool has_file_name = path[file_directory_length(path)] != '\0';

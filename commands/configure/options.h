@@ -1,4 +1,4 @@
-/* Options that configure-cli takes with and without add-cluster. */
+/* Defines the options that configure-cli and its add-cluster subcommand share. */
 #ifndef LOCALHSM_COMMANDS_CONFIGURE_OPTIONS_H
 #define LOCALHSM_COMMANDS_CONFIGURE_OPTIONS_H
 
@@ -6,7 +6,7 @@
 #include "commands/common/complete-place.h"
 #include "commands/common/no-effect.h"
 
-/* Groups of options that are given together. */
+/* Identifies the groups of options that must be specified together. */
 enum together { MTLS = 1, TUNNEL };
 
 #define ENDPOINT_OPTION                                                                            \

@@ -33,7 +33,7 @@ static void add_file(struct bytes *out, const char *path)
 	bytes_done(&contents);
 }
 
-/* The same for a path below a directory. */
+/* Adds the file 'name' in 'directory' to the report. */
 static void add_file_in(struct bytes *out, const char *directory, const char *name)
 {
 	char *path = path_join(directory, name);
@@ -57,7 +57,10 @@ static void add_system(struct bytes *out)
 	add_file(out, "/etc/os-release");
 }
 
-/* Rotation appends the time to a log's name. Frees path; NULL means that memory ran out. */
+/*
+ * Adds the log file at 'path' and its rotated copies, whose names end with a timestamp. Frees
+ * 'path'. A NULL path is treated as an allocation failure.
+ */
 static void add_logs(struct bytes *out, char *path)
 {
 	struct bytes pattern = BYTES_INIT;
@@ -79,7 +82,10 @@ static void add_logs(struct bytes *out, char *path)
 	free(path);
 }
 
-/* Adds the file that the provider reads, even if it is invalid. Returns it, or NULL. */
+/*
+ * Adds the JCE provider's configuration file to the report, even if the file is invalid. Returns
+ * the loaded configuration, or NULL if it can't be loaded.
+ */
 static struct config *add_config(struct bytes *out, const char *client)
 {
 	const char *named = getenv("CLOUDHSM_CONFIG_FILENAME");
@@ -110,7 +116,10 @@ void collect_info(const struct home *home, struct bytes *out)
 	add_system(out);
 	config = add_config(out, home->client);
 	add_logs(out, config ? config_log_path(config) : path_join(home->client, DEFAULT_LOG));
-	/* Users who cannot write the log of a shared client host have their own. */
+	/*
+	 * On a system-wide installation, users who can't write to the shared log have a private
+	 * log, so include that too.
+	 */
 	if (home_is_shared(home))
 		add_logs(out, path_join(home->own, DEFAULT_LOG));
 	config_free(config);

@@ -1,4 +1,4 @@
-/* The text that jce_info saves. */
+/* Builds the support report that jce_info saves. */
 #ifndef LOCALHSM_COMMANDS_JCE_INFO_COLLECT_H
 #define LOCALHSM_COMMANDS_JCE_INFO_COLLECT_H
 
@@ -6,8 +6,9 @@ struct bytes;
 struct home;
 
 /*
- * Appends a section for the versions, the system, the configuration and each log. The section of a
- * file that cannot be read says why. If memory runs out, out has failed.
+ * Appends the software versions, system information, configuration, and log files to 'out'. If a
+ * file can't be read, its section contains the reason instead. Sets 'out->failed' if memory runs
+ * out.
  */
 void collect_info(const struct home *home, struct bytes *out);
 

@@ -1,4 +1,7 @@
-/* jce_info: saves the configuration and the logs of the JCE provider in one file. */
+/*
+ * The jce_info program saves the JCE provider's configuration and logs in one file, for support
+ * requests.
+ */
 #include "cli/command.h"
 #include "commands/programs.h"
 #include "localhsm/config.h"

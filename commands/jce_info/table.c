@@ -1,4 +1,4 @@
-/* jce_info: its command and its man page. */
+/* Defines the jce_info command and its man page. */
 #include "commands/programs.h"
 
 #include "base/bytes.h"
@@ -43,7 +43,10 @@ static int save(
 	return rc;
 }
 
-/* Other users write to this directory too, so the name must be one that nobody could foresee. */
+/*
+ * Saves the report in the temporary directory. The file name must be unpredictable, because other
+ * users can write to that directory.
+ */
 static int save_temporary(
     struct command_context *context, const struct bytes *text, struct error *err)
 {

@@ -1,7 +1,18 @@
 /*
- * What one command declares. Parsing, checks, help, completion, man pages and tests are all derived
- * from, or tested against, this one entry. The shell knows no HSM word: everything of the trade is
- * in the tables of commands/.
+ * This header is the interface between the programs in commands/ and the command-line framework in
+ * cli/. The framework knows nothing about HSMs.
+ *
+ * A program declares each command in a struct command, lists its commands in a struct program, and
+ * passes that struct to program_main(). Argument parsing, help, completion, and man pages are all
+ * generated from these tables, and the tests in tests/table check the tables.
+ *
+ * For each command, the framework parses the arguments and then calls these hooks in order:
+ * 'check', 'settings', 'prepare', 'run', 'finish', and 'record'. Nothing is opened before
+ * 'prepare', so a usage error has no side effects. An interactive session repeats these steps for
+ * each line.
+ *
+ * A command's "path" is the sequence of words that names it, such as "key wrap rsa-aes". Its
+ * "answer" or "reply" is the output that it writes to standard output.
  */
 #ifndef LOCALHSM_CLI_COMMAND_H
 #define LOCALHSM_CLI_COMMAND_H
@@ -23,147 +34,216 @@ struct secret;
 struct shell;
 
 enum option_type {
-	OPTION_FLAG,   /* no value */
-	OPTION_STRING, /* may be empty, unless OPTION_NOT_EMPTY */
-	OPTION_PATH,   /* a file, never empty; completion offers file names */
-	OPTION_HEX,    /* 0x… */
-	OPTION_U64,    /* decimal, min to max */
-	OPTION_ENUM,   /* one of choices */
-	OPTION_LIST,   /* all words up to the next option; given again, the words add up */
-	OPTION_SECRET, /* a struct secret; never in history, and wiped from argv */
+	OPTION_FLAG,   /* Takes no value. */
+	OPTION_STRING, /* May be empty, unless OPTION_NOT_EMPTY is set. */
+	OPTION_PATH,   /* A nonempty file path. Tab completion offers file names. */
+	OPTION_HEX,    /* Hexadecimal digits with a 0x prefix. */
+	OPTION_U64,    /* A decimal number from 'min' to 'max'. */
+	OPTION_ENUM,   /* One of the values in 'choices'. */
+	/* Takes all arguments up to the next option. Repeating the option extends the list. */
+	OPTION_LIST,
+	/* A password or other secret. The value is wiped from argv and kept out of the history. */
+	OPTION_SECRET,
 };
 
 enum option_flag {
 	OPTION_REQUIRED = 1U << 0,
-	OPTION_HIDDEN = 1U << 1, /* accepted, not in help */
-	OPTION_LATER = 1U << 2,  /* known, refused with ERR_NOT_SIMULATED; shown in help as such */
-	OPTION_ANY_CASE = 1U << 3, /* choices match in either case */
-	OPTION_ONE_TOKEN =
-	    1U << 4, /* LIST whose words are given after one flag only: repeats refused */
-	OPTION_IN_USAGE = 1U << 5,  /* not required, and named in the usage line all the same */
-	OPTION_ANYWHERE = 1U << 6,  /* may stand between the words of the path, too, as soon as that
-				       can still lead to the command */
-	OPTION_NOT_EMPTY = 1U << 7, /* STRING that an empty word is no value of */
-	OPTION_ONE_WORD =
-	    1U << 8,           /* LIST in the modelled tool, which takes one word all the same */
-	OPTION_BARE = 1U << 9, /* ENUM that stands for its first choice without a value */
-	/* No option at all but a word by itself, shown as "<FILE>": it has a metavar and neither
-	 * name nor letter, takes one value, and is required or OPTION_IN_USAGE. Several take the
-	 * words in the order of the table; after "--" those that begin with a hyphen, too. */
+	OPTION_HIDDEN = 1U << 1, /* The option is accepted, but isn't listed in the help. */
+	/*
+	 * The option exists in the real tool, but isn't simulated. Using it raises
+	 * ERR_NOT_SIMULATED.
+	 */
+	OPTION_LATER = 1U << 2,
+	OPTION_ANY_CASE = 1U << 3, /* The choices are matched case-insensitively. */
+	/* The list option can't be repeated, so all of its values must follow a single flag. */
+	OPTION_ONE_TOKEN = 1U << 4,
+	/* The option is shown in the usage line even though it is optional. */
+	OPTION_IN_USAGE = 1U << 5,
+	/* The option may also appear before or between the words of the command's name. */
+	OPTION_ANYWHERE = 1U << 6,
+	OPTION_NOT_EMPTY = 1U << 7, /* The string option rejects an empty value. */
+	/* The option is a list in the real tool's help, but accepts only one value. */
+	OPTION_ONE_WORD = 1U << 8,
+	/* The enum option may be used without a value, which selects its first choice. */
+	OPTION_BARE = 1U << 9,
+	/*
+	 * A positional argument, shown as "<FILE>" in the help. It has a metavar but no long or
+	 * short name, and takes one value. It must also have OPTION_REQUIRED or OPTION_IN_USAGE.
+	 * Positional arguments are assigned in table order. After "--", they may begin with a
+	 * hyphen.
+	 */
 	OPTION_POSITIONAL = 1U << 10,
-	OPTION_SUFFICES =
-	    1U << 11, /* with it no other option is required; of an ENUM, with its first choice */
-	OPTION_REST = 1U << 12,    /* positional LIST that takes all remaining words, or none */
-	OPTION_REPEATS = 1U << 13, /* SECRET (args_secret_at) or LIST: one word each time */
+	/*
+	 * When this option is present, no other option is required. For an enum option, this
+	 * applies only to the first choice.
+	 */
+	OPTION_SUFFICES = 1U << 11,
+	/* The positional list takes all remaining arguments, and may be empty. */
+	OPTION_REST = 1U << 12,
+	/*
+	 * The secret or list option may be repeated, with one value each time. Use args_secret_at()
+	 * to read repeated secrets.
+	 */
+	OPTION_REPEATS = 1U << 13,
 };
 
-/* One accepted value of an OPTION_ENUM. args_choice answers its index. */
+/* One accepted value of an OPTION_ENUM. args_choice() returns the index of the selected value. */
 struct option_choice {
-	const char *value;          /* canonical spelling: help and completion show it */
-	const char *help;           /* one line, or NULL */
-	const char *const *aliases; /* further spellings, NULL-terminated; NULL for none */
+	const char *value;          /* The canonical spelling, which help and completion show. */
+	const char *help;           /* A one-line description, or NULL. */
+	const char *const *aliases; /* A NULL-terminated list of other spellings, or NULL. */
 };
 
-/* Candidates for a live completion: calls add for each that begins with word. */
+/*
+ * Supplies tab completions for an option's value. The function calls add(to, candidate) for each
+ * candidate. 'word' is the prefix that the user has typed so far.
+ */
 typedef void option_complete_fn(
     void *app, const char *word, void (*add)(void *to, const char *candidate), void *to);
 
 struct option_spec {
-	const char *name; /* without "--"; NULL for one that has only a short name, or none */
-	char short_name;  /* or 0 */
+	const char *name; /* The long name without "--", or NULL if the option has none. */
+	char short_name;  /* The one-letter name, or 0 if the option has none. */
 	enum option_type type;
-	const char *metavar; /* "USERNAME"; NULL: the name in capitals with _ */
-	const char *help;    /* sentence without full stop */
+	/*
+	 * The placeholder for the value in the help, such as "USERNAME". If NULL, the option's name
+	 * is used, in uppercase and with underscores.
+	 */
+	const char *metavar;
+	const char *help; /* The help text, without a final period. */
 	const struct option_choice *choices;
 	size_t n_choices;
-	/* Further values that are known and refused with ERR_NOT_SIMULATED, NULL-terminated; or
-	 * NULL. */
+	/*
+	 * A NULL-terminated list of values that the real tool accepts but localhsm doesn't
+	 * simulate. They are rejected with ERR_NOT_SIMULATED. May be NULL.
+	 */
 	const char *const *later_choices;
-	uint64_t min, max; /* OPTION_U64, inclusive */
-	uint64_t step;     /* of an OPTION_U64 that counts from min in steps; 0: every number */
-	const char
-	    *numbers; /* which numbers those are, for a refusal, as help has it; NULL: min to max */
+	uint64_t min, max; /* The inclusive range of an OPTION_U64. */
+	/* If nonzero, an OPTION_U64 must equal 'min' plus a multiple of this step. */
+	uint64_t step;
+	/*
+	 * Describes the valid numbers in error messages, and must also appear in 'help'. If
+	 * NULL, errors show the range from 'min' to 'max'.
+	 */
+	const char *numbers;
 	unsigned flags;
-	unsigned one_of; /* options of one command with the same number ≠ 0: exactly one is given */
-	unsigned together; /* options with the same number ≠ 0: all or none */
-	const char
-	    *default_text; /* shown in help as [default: …]; the command itself supplies it */
+	/* If nonzero, exactly one of the options that share this group number must be specified. */
+	unsigned one_of;
+	/*
+	 * If nonzero, the options that share this group number must be specified together or not at
+	 * all.
+	 */
+	unsigned together;
+	/* The default value as the help shows it. The command must apply the default itself. */
+	const char *default_text;
 	option_complete_fn *complete;
 };
 
-/* The members of an option whose value is one of an array of choices. */
+/* Initializes the fields of an enum option from an array of choices. */
 #define CHOICES(list) .type = OPTION_ENUM, .choices = (list), .n_choices = ARRAY_LENGTH(list)
 
-/* An example as it would be typed, run by the tests as it stands. */
+/* An example for the help and the man page. The tests run each example exactly as written. */
 struct example {
-	const char *explanation; /* "Wrap the key labelled data under an imported RSA key" */
-	const char *command;     /* without the program's name; a line for the interactive shell */
+	const char *explanation; /* Describes what the example does, without a final period. */
+	const char *command;     /* The command line, without the program's name. */
 };
 
 /*
- * The shell itself adds the options that a style brings: --query, --output, --no-cli-pager and
- * --no-paginate to ANSWER_AWS.
+ * The output format of a command. For ANSWER_AWS, the framework also adds the options --query,
+ * --output, --no-cli-pager, and --no-paginate.
  */
 enum answer_style {
-	ANSWER_CLOUDHSM, /* {"error_code": 0, "data": …}, two-space indent */
-	/* As AWS CLI v2: bare JSON, four-space indent; nothing if nothing was filled. Of an option
-	 * that is given more than once the last counts, and a beginning of its name will do. */
+	/* Prints {"error_code": 0, "data": ...} with a two-space indent, as cloudhsm-cli does. */
+	ANSWER_CLOUDHSM,
+	/*
+	 * Imitates AWS CLI v2, which prints plain JSON with a four-space indent, and nothing for an
+	 * empty response. Option names may be abbreviated, and the last value of a repeated option
+	 * wins.
+	 */
 	ANSWER_AWS,
-	ANSWER_TEXT,   /* see reply_document; errors are text on standard error */
-	ANSWER_SILENT, /* nothing on success */
-	ANSWER_LINES,  /* lines of text: see reply_print in lines.h */
+	/* Prints the text that was passed to reply_document(). Errors go to standard error. */
+	ANSWER_TEXT,
+	ANSWER_SILENT, /* Prints nothing on success. */
+	ANSWER_LINES,  /* Prints the lines of text that were passed to reply_print(). */
 };
 
 #define CONTEXT_HINT_MAX 200
-/* What a command finds when it runs. */
+/* The state that the framework passes to a running command. */
 struct command_context {
 	const char *program_name;
-	void *app;        /* the program's own state: commands/<program>/app.h */
-	bool interactive; /* in a REPL, not a single command */
+	void *app;        /* The program's own state, declared in commands/<program>/app.h. */
+	bool interactive; /* True if the command runs in an interactive session. */
 	struct shell *shell;
-	char hint[CONTEXT_HINT_MAX]; /* see context_explain */
-	int status;                  /* see context_set_status */
+	char hint[CONTEXT_HINT_MAX]; /* Set by context_explain(). */
+	int status;                  /* Set by context_set_status(). */
 };
 
 enum command_flag {
-	COMMAND_HIDDEN = 1U << 0, /* not in help, completion or man pages */
-	COMMAND_REPL = 1U << 1,   /* starts the REPL: run prepares, then the shell reads lines */
-	/* Handles secrets: the record hook gets no answer, and no refusal that may quote a value.
+	COMMAND_HIDDEN = 1U << 0, /* The command is omitted from help, completion, and man pages. */
+	/* The command starts an interactive session after its 'run' hook succeeds. */
+	COMMAND_REPL = 1U << 1,
+	/*
+	 * The command handles secrets. The 'record' hook receives neither its output nor any error
+	 * message that might quote a value.
 	 */
 	COMMAND_PRIVATE = 1U << 2,
-	COMMAND_PRIVATE_INPUT = 1U << 3, /* the same, but only when it is refused */
-	/* For programs that have a line style: */
-	COMMAND_LEADS = 1U << 4, /* among the program's arguments, another command may follow it */
-	COMMAND_HELP = 1U << 5,  /* shows the help of the words that follow it; has no run */
+	/*
+	 * The command's input is secret, so its output and error message are withheld from the
+	 * 'record' hook when it fails.
+	 */
+	COMMAND_PRIVATE_INPUT = 1U << 3,
+	/* The remaining flags apply only to programs that have a 'line_style'. */
+	/* A second command may follow this command in the program's arguments. */
+	COMMAND_LEADS = 1U << 4,
+	/* The command prints help for the command named after it, and has no 'run' hook. */
+	COMMAND_HELP = 1U << 5,
 };
 
 struct command {
-	const char *path;        /* "key wrap rsa-aes"; "" for a program that is one command */
-	const char *summary;     /* one line, as the modelled tool's help has it */
-	const char *description; /* paragraphs divided by an empty line, for help and man */
+	/*
+	 * The command's full name, such as "key wrap rsa-aes". It is empty if the program has no
+	 * subcommands.
+	 */
+	const char *path;
+	const char *summary; /* A one-line summary, worded as in the real tool's help. */
+	/* The text for the help and the man page. Blank lines separate its paragraphs. */
+	const char *description;
 	const struct option_spec *options;
 	size_t n_options;
 	const struct example *examples;
 	size_t n_examples;
-	const struct reply_node *reply; /* what data is; NULL for ANSWER_SILENT */
+	/* The schema of the command's output, or NULL for ANSWER_SILENT. */
+	const struct reply_node *reply;
 	enum answer_style style;
-	/* Whether these options ask for ANSWER_TEXT in place of that style. May be NULL. */
+	/* Returns true if the arguments select ANSWER_TEXT instead of 'style'. May be NULL. */
 	bool (*is_text)(const struct args *args);
-	unsigned needs; /* bits of the program; its prepare hook satisfies them */
-	unsigned roles; /* bits of the program: who may run it; 0: anybody */
+	/* Program-defined flags for the resources that the 'prepare' hook must provide. */
+	unsigned needs;
+	/* Program-defined flags for the user roles that may run the command. Zero allows anyone. */
+	unsigned roles;
 	unsigned flags;
-	/* What it is doing, for a person who waits longer than a second at a terminal: "Saving the
-	 * estate". Static, and ASCII. NULL: it is never that slow. */
+	/*
+	 * The progress message, such as "Saving the estate", to show on a terminal if the command
+	 * runs for more than a second. It must be a static ASCII string. NULL disables the progress
+	 * line.
+	 */
 	const char *progress;
-	/* A further section of its man page, whose text is as that of struct manual_section. */
+	/*
+	 * An optional extra section for the command's man page. The text has the format that struct
+	 * manual_section describes.
+	 */
 	struct {
 		const char *title;
 		void (*write)(struct bytes *text);
 	} section;
-	/* What this command hands to a check or run that it shares with others: args_data() returns
-	 * it. */
+	/*
+	 * Per-command data for hooks that several commands share. args_data() returns this pointer.
+	 */
 	const void *data;
-	/* Checks that lie across options, before anything is opened. ERR_USAGE. May be NULL. */
+	/*
+	 * Validates combinations of options before anything is opened. Returns 0 or ERR_USAGE. May
+	 * be NULL.
+	 */
 	int (*check)(const struct args *args, struct error *err);
 	int (*run)(struct command_context *context, const struct args *args, struct reply *reply,
 	    struct error *err);
@@ -173,86 +253,112 @@ struct command {
 struct command_group {
 	const char *path;
 	const char *summary;
-	const char
-	    *description; /* of a group that has one man page for all its commands; or NULL */
+	/*
+	 * If not NULL, the group has one man page for all its commands, with this description.
+	 */
+	const char *description;
 };
 
-/* A heading in the list of a program's commands. It stands above the command or group first. */
+/*
+ * A heading in the program's list of commands. 'title' is printed above the command or group that
+ * 'first' names.
+ */
 struct command_heading {
 	const char *first, *title;
 };
 
 /*
- * Words that people try and that do not exist, with what they meant. They give a refusal its tip,
- * and refuse nothing by themselves. words is what the line begins with ("cluster info"), what was
- * refused
- * ("--key-size", or with its value "--role co"), or both ("key wrap --filter").
- * "down *" is that command with a word that it does not take.
+ * A common mistake on the command line, and its correction. The table of mistakes only adds a tip
+ * to a usage error. It never causes a command to be rejected.
+ *
+ * 'words' has one of these forms:
+ * - The start of the command line, such as "cluster info".
+ * - The rejected option, with or without its value, such as "--key-size" or "--role co".
+ * - A command followed by the rejected option, such as "key wrap --filter".
+ * - A command followed by an asterisk, such as "down *", which matches any unexpected argument.
  */
 struct mistake {
 	const char *words;
 	/*
-	 * Words to type, of this program or another: "cluster hsm-info". ", " divides alternatives,
-	 * and a remark may follow "; ".
+	 * The suggested replacement, such as "cluster hsm-info". It may be a command of another
+	 * program. Commas separate alternatives, and an explanation may follow a semicolon.
 	 */
 	const char *instead;
 };
 
 /*
- * A section of the program's man page, such as ENVIRONMENT or FILES. text is paragraphs divided by
- * an empty line; a line "term<TAB>what it is" is an entry of a list.
+ * A section of the program's man page, such as ENVIRONMENT or FILES. In 'text', blank lines
+ * separate paragraphs, and a line of the form "term<TAB>definition" is a list entry.
  */
 struct manual_section {
 	const char *title, *text;
 };
 
-/* What became of a command. Texts are "" where there is none. */
+/*
+ * The outcome of a command, as passed to the 'record' hook. Missing strings are empty, never NULL.
+ */
 struct command_result {
-	const char *line; /* its words, without secrets */
+	const char *line; /* The command line, with secrets removed. */
 	int status;
 	enum error_code error;
-	int error_number; /* see struct error */
+	int error_number; /* The 'number' field of the command's struct error. */
 	const char *refusal;
-	const char *answer; /* its first 64 KiB */
+	const char *answer; /* The first 64 KiB of the command's output. */
 };
 
-/* A program: tables and hooks. The shell does the rest. */
+/* Describes a program's commands and hooks. Pass it to program_main(). */
 struct program {
-	const char *name;    /* "cloudhsm-cli" */
-	const char *version; /* what --version prints, without newline */
+	const char *name;    /* The name of the executable, such as "cloudhsm-cli". */
+	const char *version; /* The output of --version, without a newline. */
 	/*
-	 * What this program is, for one that stands in for another and answers as that does: said
-	 * on standard error with --version and --help, and as a session begins on a terminal. A
-	 * sentence without full stop, or NULL.
+	 * A notice that tells users that this program is a simulation, not the real tool. It is
+	 * printed on standard error with --version and --help, and when an interactive session
+	 * starts on a terminal. It has no final period, and may be NULL.
 	 */
 	const char *notice;
-	const char *about; /* one line for --help */
-	/* How to begin, in the help above the commands: lines as typed, of other programs too. */
+	const char *about; /* A one-line description for --help. */
+	/*
+	 * Getting-started commands, which the help shows above the list of commands. Each includes
+	 * its program's name, because it may belong to another program.
+	 */
 	const struct example *start;
 	size_t n_start;
 	const struct command *const *commands;
 	size_t n_commands;
-	const struct command_heading *headings; /* none: one list, under "Commands" */
+	/* If there are no headings, all commands are listed under "Commands". */
+	const struct command_heading *headings;
 	size_t n_headings;
 	const struct command_group *groups;
 	size_t n_groups;
 	const struct mistake *mistakes;
 	size_t n_mistakes;
-	const char *repl_prompt;             /* "aws-cloudhsm > "; NULL: no REPL */
-	const struct line_style *line_style; /* NULL: that of cloudhsm-cli */
-	/* Its errors imitate no other tool, except those of ANSWER_AWS, and are folded as hints
-	 * are. */
+	/*
+	 * The default prompt for interactive sessions, or NULL if the program has no interactive
+	 * mode.
+	 */
+	const char *repl_prompt;
+	/*
+	 * Selects the syntax that lines.h describes. If NULL, the program uses cloudhsm-cli's
+	 * syntax.
+	 */
+	const struct line_style *line_style;
+	/*
+	 * True if error messages are wrapped to the terminal's width. Set this only if the messages
+	 * don't imitate another tool. Errors of ANSWER_AWS commands are never wrapped.
+	 */
 	bool folds_errors;
 
 	/*
-	 * What the user has set for commands of ANSWER_AWS: *output is the form of their answers
-	 * where no
-	 * --output says it, or NULL. Called when the arguments are right, before prepare. May be
-	 * NULL.
+	 * Reads the user's AWS CLI settings for an ANSWER_AWS command. Sets '*output' to the
+	 * default output format, or to NULL if none is configured. Called after the arguments are
+	 * validated, and before 'prepare'. May be NULL.
 	 */
 	int (*settings)(struct command_context *context, const struct args *args,
 	    const char **output, struct error *err);
-	/* Satisfies command->needs and checks ->roles. Called after the arguments are right. */
+	/*
+	 * Opens the resources in 'command->needs', and checks the user's role against
+	 * 'command->roles'. Called after the arguments are validated.
+	 */
 	int (*prepare)(struct command_context *context, const struct command *command,
 	    const struct args *args, struct error *err);
 	/*
@@ -261,82 +367,125 @@ struct program {
 	 */
 	void (*advise)(
 	    const struct command_context *context, const struct args *args, struct error *err);
-	/* Says who reads the hint of a command that has failed: see base/hints.h. May be NULL. */
+	/*
+	 * Describes the user's situation, so that the hint for a failed command can be adapted to
+	 * it (see base/hints.h). May be NULL.
+	 */
 	void (*describe_reader)(const struct command_context *context, const struct args *args,
 	    struct hint_reader *reader);
-	/* Called after run, whatever came of prepare and run. May be NULL. */
+	/* Called after 'prepare' and 'run', even if either of them failed. May be NULL. */
 	void (*finish)(struct command_context *context, const struct command *command);
 	/*
-	 * Called after each command, with what it said; not after help, nor for a session, whose
-	 * lines come one by one. May be NULL.
+	 * Called with the result of each command, so that the program can log it. An interactive
+	 * session causes one call for each line, and help causes none. May be NULL.
 	 */
 	void (*record)(struct command_context *context, const struct command_result *result);
-	/* The REPL's prompt now, written to buffer. NULL: repl_prompt. */
+	/*
+	 * Writes the current interactive prompt to 'buffer'. If this hook is NULL, 'repl_prompt' is
+	 * used.
+	 */
 	void (*prompt)(void *app, char *buffer, size_t size);
-	/* File for the REPL's history, or NULL for none. May be NULL. */
+	/* Returns the path of the command history file, or NULL to save no history. May be NULL. */
 	const char *(*history_path)(void *app);
-	/* The service's name for an error of CLASS_API. NULL, or a NULL answer: the error's own
-	 * name. */
+	/*
+	 * Returns the AWS exception name for a CLASS_API error. If the hook is NULL or returns
+	 * NULL, the error's internal name is used.
+	 */
 	const char *(*exception_name)(const char *path, enum error_code code);
-	/* What must be done before any command can work, below the help at a terminal; NULL:
-	 * nothing. May be NULL. */
+	/*
+	 * Returns a hint about setup that the user must do before any command can work, or NULL if
+	 * no setup is needed. On a terminal, the hint is printed below the help. May be NULL.
+	 */
 	const char *(*first_step)(void *app);
-	/* Sections of the man page that the tables cannot tell, in their order. */
+	/*
+	 * Additional sections for the program's man page, in the order in which they are printed.
+	 */
 	const struct manual_section *manual;
 	size_t n_manual;
 };
 
 /*
- * Runs a program to its exit status. Words of argv that carried secrets are wiped. app is handed to
- * the hooks and commands. Three first words are the shell's own and in no help: "__complete words…"
- * prints candidates for the last word, "__man [path…]" a man page, "__pages" the paths of pages.
+ * Runs a program and returns its exit status. 'app' is passed to the hooks and commands. Secret
+ * values are wiped from 'argv'.
+ *
+ * Every program also has three hidden commands:
+ * - "__complete WORD..." prints the completions of the last word.
+ * - "__man [COMMAND]" prints a man page.
+ * - "__pages" lists the commands and groups that have man pages.
  */
 int program_main(const struct program *program, void *app, int argc, char **argv);
 
-/* The option's metavar, written to buffer: "USERNAME". */
+/*
+ * Writes the placeholder for the option's value, such as "USERNAME", to 'buffer'. Returns 'buffer'.
+ */
 const char *option_metavar(const struct option_spec *option, char *buffer, size_t size);
 
 /*
- * For a command that needs a password that no option gave. Asks on the terminal, without echo, once
- * or (confirm) twice: "Enter password:", "Confirm password:". Without a terminal
- * ERR_PASSWORD_NO_TERMINAL, naming option ("--password"). ERR_PASSWORD_MISMATCH, ERR_INTERRUPTED.
+ * Prompts for a password on the terminal, with echo turned off. If 'confirm' is true, prompts twice
+ * and returns ERR_PASSWORD_MISMATCH if the entries differ. Returns ERR_INTERRUPTED on Ctrl-C.
+ *
+ * Without a terminal, returns ERR_PASSWORD_NO_TERMINAL. That message suggests 'option', such as
+ * "--password", as another way to supply the password.
  */
 MUST_CHECK int context_ask_password(struct command_context *context, bool confirm,
     const char *option, struct secret *password, struct error *err);
 /*
- * The next line of the session's input, after prompt; a single command, which never reads standard
- * input, asks on the terminal. The caller frees line. ERR_INTERRUPTED at end of input and on
- * Ctrl-C, ERR_PATH_NO_TERMINAL without a terminal: what is asked for so are paths.
+ * Prompts for a file path, and stores the response in '*line', which the caller must free. An
+ * interactive session reads the next line of its input. A single command reads from the terminal,
+ * never from standard input.
+ *
+ * Returns ERR_INTERRUPTED on Ctrl-C or at the end of input, and ERR_PATH_NO_TERMINAL if a single
+ * command has no terminal.
  */
 MUST_CHECK int context_ask_line(
     struct command_context *context, const char *prompt, char **line, struct error *err);
-/* The same after a sentence, which is folded to the terminal and gets its full stop. */
+/*
+ * Like context_ask_line(), but first prints the sentence 'text'. The sentence gets a final period,
+ * and is wrapped to the terminal's width.
+ */
 MUST_CHECK int context_ask_after(struct command_context *context, const char *text,
     const char *prompt, char **line, struct error *err);
-/* Text on standard output at once, while the command goes on. ERR_OUTPUT. */
+/*
+ * Writes 'text' to standard output immediately, without waiting for the command to finish. Returns
+ * ERR_OUTPUT if the write fails.
+ */
 MUST_CHECK int context_print(struct command_context *context, const char *text, struct error *err);
-/* One line on stderr, folded to the width of a terminal; hint only when stderr is a terminal. */
+/*
+ * These functions print a prefixed message on standard error, wrapped to the terminal's width.
+ * context_hint() prints nothing unless standard error is a terminal.
+ */
 void context_say(struct command_context *context, const char *prefix, const char *text);
 void context_warn(struct command_context *context, const char *text);
 void context_hint(struct command_context *context, const char *text);
 /*
- * After the text of an error: its hint, on a terminal. With LOCALHSM_ERROR_DETAIL=1 its code, name
- * and hint, wherever stderr goes.
+ * Prints the hint for an error if standard error is a terminal. With LOCALHSM_ERROR_DETAIL=1,
+ * always prints the error's code, name, and hint. Call this after printing the error message.
  */
 void context_advise(struct command_context *context, const struct error *err);
-/* The exit status of a command that succeeds and answers, as grep's when it finds nothing. */
+/*
+ * Sets the exit status of a command that completes without an error. For example, grep exits with
+ * status 1 when it finds no match.
+ */
 void context_set_status(struct command_context *context, int status);
-/* A hint that follows the error with which the command ends. */
+/* Sets an additional hint, which is printed after the error message if the command fails. */
 void context_explain(struct command_context *context, const char *text);
-/* The same, below the answer, where a long one does not hide them; nothing if the command fails. */
+/*
+ * These functions queue a warning or hint to print after the command's output, so that long output
+ * doesn't scroll it out of view. The message is discarded if the command fails.
+ */
 void context_warn_after(struct command_context *context, const char *text);
 void context_hint_after(struct command_context *context, const char *text);
-/* The same with lines below, each after its line break. Their words are quoted, and not folded. */
+/*
+ * These functions queue a warning or hint that is followed by 'lines', such as commands for the
+ * user to copy. Each of those lines must start with a newline and already be shell-quoted. They are
+ * not wrapped.
+ */
 void context_warn_lines_after(struct command_context *context, const char *text, const char *lines);
 void context_hint_lines_after(struct command_context *context, const char *text, const char *lines);
 /*
- * How far a command is that has a text for this (struct command): done of total, which is 0 where
- * nothing is counted. what replaces that text, and is static and ASCII as that is; NULL: it stays.
+ * Updates the progress line to show that 'done' of 'total' items are complete. Pass 0 for 'total'
+ * if there is nothing to count. Unless 'what' is NULL, it replaces the progress message, and must
+ * be a static ASCII string. The line is shown only if the command declares a 'progress' message.
  */
 void context_progress(struct command_context *context, const char *what, size_t done, size_t total);
 

@@ -1,17 +1,19 @@
 /*
- * Lets an option's completion function see the rest of the line, so that it can offer only values
- * that the command accepts. Each function takes the `to` argument of option_complete_fn.
+ * These functions let an option's completion callback inspect the rest of the command line, so that
+ * it can offer only values that the command accepts. Each takes the callback's 'to' argument.
  */
 #ifndef LOCALHSM_CLI_COMPLETION_H
 #define LOCALHSM_CLI_COMPLETION_H
 
 #include <stddef.h>
 
-/* Returns the path of the command, such as "key list". */
+/* Returns the full name of the command, such as "key list". */
 const char *completion_path(const void *to);
 /* Returns the name of the option whose value is being completed, without its hyphens. */
 const char *completion_option_name(const void *to);
-/* Returns one of the values that precede the cursor for the named option, or NULL after the last.
+/*
+ * Returns the value at 'index' among those already typed for option 'name'. Returns NULL if 'index'
+ * is out of range.
  */
 const char *completion_value(const void *to, const char *name, size_t index);
 

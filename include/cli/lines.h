@@ -1,12 +1,13 @@
 /*
- * The style of tools that answer in lines of text, such as key_mgmt_util. A program has it if its
- * table names a struct line_style, and all its commands then have the style ANSWER_LINES.
+ * This header supports programs that print plain lines of text instead of JSON, such as
+ * key_mgmt_util. To use this style, a program sets 'line_style', and declares all of its commands
+ * as ANSWER_LINES.
  *
- * - An option is one dash and its name: {.name = "min_srv"} is -min_srv, {.name = "l"} is -l.
- * - A positional argument is optional unless it is OPTION_REQUIRED. It may share one_of with an
- *   option: {<password> | -hpswd}.
- * - Questions are part of the answer. The user answers them on standard input, in single commands
- *   too.
+ * - Options have a single hyphen, so {.name = "min_srv"} is typed as -min_srv.
+ * - A positional argument is optional unless it has OPTION_REQUIRED. It may share a 'one_of' group
+ *   with an option, as in {<password> | -hpswd}.
+ * - Prompts are written to standard output. Responses are read from standard input, even outside an
+ *   interactive session.
  */
 #ifndef LOCALHSM_CLI_LINES_H
 #define LOCALHSM_CLI_LINES_H
@@ -14,91 +15,125 @@
 #include "cli/command.h"
 
 enum lines_grammar {
-	LINES_PREFIXES = 1U << 0, /* a unique beginning of a command's word is enough: listU */
-	LINES_ANY_CASE = 1U << 1, /* names of commands and options match in either case */
-	LINES_EQUALS = 1U << 2,   /* -name=value means -name value */
-	LINES_OPTION_PREFIXES = 1U << 3, /* a unique beginning names an option, except -h */
+	/* A command name may be shortened to a unique prefix, such as listU. */
+	LINES_PREFIXES = 1U << 0,
+	LINES_ANY_CASE = 1U << 1, /* Command and option names are case-insensitive. */
+	LINES_EQUALS = 1U << 2,   /* An option may be written as -name=value. */
+	/* An option name may be shortened to a unique prefix, but -h always requests help. */
+	LINES_OPTION_PREFIXES = 1U << 3,
 };
 
 /* A heading in the list of commands. */
 struct lines_section {
-	const char *before; /* the path of the command that follows it */
-	const char *text;   /* whole lines */
+	const char *before; /* The name of the first command under the heading. */
+	const char *text;   /* The heading, including its final newline. */
 };
 
 struct line_style {
 	unsigned grammar;
 	/*
-	 * Takes the program's arguments, and runs before the session. Its path is "", and it is not
-	 * among the commands. NULL: the program has no session.
+	 * The command that parses the program's arguments and runs before the interactive session
+	 * starts. It has an empty path, and isn't in the program's command table. NULL if the
+	 * program has no interactive mode.
 	 */
 	const struct command *start;
 	/*
-	 * The first argument that runs the others as commands: "singlecmd". "": any arguments are a
-	 * command. NULL: there is only the session.
+	 * The keyword, such as "singlecmd", that makes the program run its remaining arguments as a
+	 * command. An empty string means that no keyword is needed. NULL means that the program is
+	 * interactive only.
 	 */
 	const char *single;
 
-	/* The list of commands: the lines above it, its headings, and where its columns begin. */
+	/*
+	 * These fields define the layout of the command list in the help: its introduction, its
+	 * headings, and its column positions.
+	 */
 	const char *help_head;
 	const struct lines_section *sections;
 	size_t n_sections;
 	size_t name_column, summary_column;
 
 	/*
-	 * Adds the tool's last lines to the answer, after prepare and run. err is NULL after
-	 * success. May be NULL.
+	 * Appends the status lines that the real tool prints after each command. 'err' is NULL if
+	 * the command succeeded. May be NULL.
 	 */
 	void (*trailer)(struct command_context *context, const struct command *command,
 	    struct reply *reply, const struct error *err);
 };
 
 /*
- * Adds text to the answer. Line breaks and tabs of the format stay. The arguments are escaped
- * (visible.h), their line breaks and tabs too. The text is shown even if the command fails.
+ * Appends formatted text to the command's output, which is printed even if the command fails.
+ * Control characters in the arguments are escaped, including newlines and tabs. Newlines and tabs
+ * in 'format' itself are preserved.
  */
 void reply_print(struct reply *reply, const char *format, ...) PRINTF_LIKE(2, 3);
-/* The same for a text whose line breaks and tabs stay. */
+/*
+ * Appends 'text' to the command's output, escaping control characters other than newlines and tabs.
+ */
 void reply_print_lines(struct reply *reply, const char *text);
 /*
- * Notes that the answer has told of the error that the command returns. The error's own text is
- * then only a hint at a terminal. Without this call, the shell writes it to standard error.
+ * Records that the command's output already reports the error that the command returns. The
+ * framework then shows the error message only as a hint on a terminal, instead of always writing it
+ * to standard error.
  */
 void reply_refused(struct reply *reply);
 bool reply_is_refused(const struct reply *reply);
 
 /*
- * Shows the answer so far and the question, and reads one line. hidden: a terminal does not echo
- * it. ERR_NO_ANSWER at the end of input, ERR_INTERRUPTED on Ctrl-C.
+ * Flushes the pending output, prints 'question', and reads one line into 'answer'. If 'hidden' is
+ * true, the terminal doesn't echo the input. Returns ERR_NO_ANSWER at the end of input, and
+ * ERR_INTERRUPTED on Ctrl-C.
  */
 MUST_CHECK int reply_ask(struct reply *reply, const char *question, bool hidden,
     struct secret *answer, struct error *err);
 
 struct question {
-	const char *text;    /* "Do you want to continue(y/n)?" */
-	const char *answers; /* words divided by blanks, matched in either case: "y n" */
-	const char *invalid; /* whole lines that are shown before the question is repeated */
+	const char *text; /* The prompt, such as "Do you want to continue(y/n)?". */
+	/*
+	 * The accepted responses, such as "y n". They are separated by spaces, and are
+	 * case-insensitive. The first must be the response that continues the command.
+	 */
+	const char *answers;
+	/* The message to print after an invalid response, including its final newline. */
+	const char *invalid;
 };
-/* Asks until it gets one of the answers; *choice is its index. Errors as reply_ask. */
+/*
+ * Repeats a question until the user enters an accepted response, and sets '*choice' to the index of
+ * that response. Returns the same errors as reply_ask().
+ */
 MUST_CHECK int reply_choose(
     struct reply *reply, const struct question *question, size_t *choice, struct error *err);
 
-/* Ends the session after the running command. */
+/* Ends the interactive session after the current command finishes. */
 void context_end_session(struct command_context *context);
 
-/* The words of a command in a script, with their quotes. */
+/* The arguments of one command in a script, with their shell quoting intact. */
 struct lines_words {
 	char *const *at;
 	size_t count;
-	bool is_single; /* they are arguments of the program: see COMMAND_LEADS */
-	bool expands;   /* a value that has a shell variable is not checked, and has no args_text */
+	/*
+	 * True if the words are the program's arguments, which may contain two commands (see
+	 * COMMAND_LEADS).
+	 */
+	bool is_single;
+	/*
+	 * True if a shell expands the words. A value that contains a shell variable is then not
+	 * validated, and args_text() returns NULL for it.
+	 */
+	bool expands;
 };
 typedef int lines_visit_fn(
     void *to, const struct command *command, const struct args *args, struct error *err);
-/* Parses the words, and calls visit for each command in the place of run. ERR_USAGE. */
+/*
+ * Parses a command line, and calls 'visit' for each command instead of running it. Returns
+ * ERR_USAGE if the command line is invalid.
+ */
 MUST_CHECK int lines_visit(const struct program *program, const struct lines_words *typed,
     lines_visit_fn *visit, void *to, struct error *err);
-/* During a visit: the value or the flag as it was typed; NULL if it is not given. */
+/*
+ * Returns an option's value exactly as it was typed, or the option's name if it takes no value.
+ * Returns NULL if the option is absent. Use this only in a lines_visit() callback.
+ */
 const char *args_typed(const struct args *args, unsigned option);
 
 #endif

@@ -1,4 +1,4 @@
-/* A table for people, from JSON. */
+/* Formats JSON as a human-readable table. */
 #ifndef LOCALHSM_CLI_ROWS_H
 #define LOCALHSM_CLI_ROWS_H
 
@@ -6,9 +6,9 @@ struct bytes;
 struct json;
 
 /*
- * Appends data, without a line break at the end: each array of objects as rows under a head of
- * their members' names, and before them what else data holds, as "name: value". A list within a row
- * shows its values if they are plain, else their number.
+ * Appends 'data' to 'out' as text, without a final newline. Each array of objects becomes a table,
+ * with the field names as column headings. Other fields are printed first, as "name: value" lines.
+ * A list in a table cell is shown as its values if they are scalars, and otherwise as a count.
  */
 void rows_print(const struct json *data, struct bytes *out);
 

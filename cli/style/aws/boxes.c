@@ -1,5 +1,7 @@
-/* Puts an answer into boxes as AWS CLI does: one for each object and list, those within others set
- * in. */
+/*
+ * Converts JSON to table boxes as the AWS CLI does. Each object or list gets a box, and nested
+ * boxes are indented.
+ */
 #include "cli/style/aws/boxes.h"
 
 #include "base/array.h"
@@ -12,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What calls itself here goes no deeper than the reader of JSON, the tables or DEPTH_MAX allow. */
+/* Recursion is bounded by the nesting limits of the JSON parser and the output schemas. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 static bool is_container(const struct json *value)
@@ -20,7 +22,7 @@ static bool is_container(const struct json *value)
 	return json_type_of(value) == JSON_ARRAY || json_type_of(value) == JSON_OBJECT;
 }
 
-/* Nothing is drawn for what Python has as false. */
+/* Returns true if Python treats the value as false. The AWS CLI draws no box for such a value. */
 static bool is_nothing(const struct json *value)
 {
 	switch (json_type_of(value)) {
@@ -46,7 +48,7 @@ static void add_cell(struct boxes *table, struct box_row *row, const struct json
 
 	if (value)
 		json_print_text(value, &text);
-	/* That ends a line. */
+	/* Remove the trailing newline that json_print_text() adds. */
 	if (text.len > 0)
 		text.data[--text.len] = '\0';
 	if (cells) {
@@ -95,7 +97,7 @@ size_t box_columns(const struct box *box)
 	return box->n_rows > 0 ? box->rows[0].count : 0;
 }
 
-/* All rows of a box have as many cells as its first. */
+/* Raises ERR_AWS_TABLE if a row of 'count' cells doesn't match the number of columns in the box. */
 static void check_count(struct boxes *table, const struct box *box, size_t count)
 {
 	char has[24], needs[24];
@@ -108,7 +110,7 @@ static void check_count(struct boxes *table, const struct box *box, size_t count
 	error_raise(table->err, ERR_AWS_TABLE, needs, has);
 }
 
-/* Takes row over. */
+/* Appends 'row' to the last box, which takes ownership of the row. */
 static void add_row(struct boxes *table, struct box_row row)
 {
 	struct box *box = table->boxes ? &table->boxes[table->count - 1] : NULL;
@@ -124,13 +126,16 @@ static void add_row(struct boxes *table, struct box_row row)
 	rows[box->n_rows++] = row;
 }
 
-/* Names of members, each once, in their order. Borrowed. */
+/* A sorted set of JSON field names. The strings belong to the JSON objects. */
 struct names {
 	const char **at;
 	size_t count;
 };
 
-/* The members of object that are containers, or those that are not. */
+/*
+ * Adds field names from 'object' to the set. If 'containers' is true, adds the fields that are
+ * arrays or objects. Otherwise adds the scalar fields.
+ */
 static void add_names(
     struct boxes *table, struct names *names, const struct json *object, bool containers)
 {
@@ -210,7 +215,10 @@ static void build_object(struct boxes *table, const struct json *object, size_t 
 	free(containers.at);
 }
 
-/* A row each under the same heads; with something within them, each a box of its own. */
+/*
+ * Adds one row for each object in the array, under a shared header. If any object contains an array
+ * or another object, each object gets its own box instead.
+ */
 static void build_objects(
     struct boxes *table, const char *title, const struct json *array, size_t indent)
 {

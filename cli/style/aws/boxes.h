@@ -1,4 +1,7 @@
-/* The boxes that AWS CLI's --output table draws: what stands in each, before its width is known. */
+/*
+ * Defines the contents of the nested boxes that the AWS CLI draws for --output table. The layout is
+ * calculated later, in table.c.
+ */
 #ifndef LOCALHSM_CLI_STYLE_AWS_BOXES_H
 #define LOCALHSM_CLI_STYLE_AWS_BOXES_H
 
@@ -14,9 +17,9 @@ struct box_row {
 	size_t count;
 };
 
-/* A box: its title, and rows of which the first may be heads. */
+/* One box of the table, with a title, an optional header row, and data rows. */
 struct box {
-	const char *title; /* borrowed */
+	const char *title; /* The string is not owned by the box. */
 	size_t indent;
 	struct box_row heads, *rows;
 	size_t n_rows;
@@ -29,8 +32,10 @@ struct boxes {
 	struct error *err;
 };
 
-/* Makes the boxes of value, the first with that title. table->err is set for rows that do not fit
- * together, and failed when there is no memory. */
+/*
+ * Converts 'value' to boxes, and gives the first box the specified title. Raises an error in
+ * 'table->err' if the rows of a box differ in length. Sets 'table->failed' if memory runs out.
+ */
 void boxes_build(struct boxes *table, const char *title, const struct json *value);
 void boxes_done(struct boxes *table);
 

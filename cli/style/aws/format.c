@@ -1,4 +1,4 @@
-/* The format of AWS CLI: the options that choose an answer's form, and the texts of errors. */
+/* Implements the AWS CLI's output options, error messages, and exit statuses. */
 #include "cli/render.h"
 
 #include "base/visible.h"
@@ -90,7 +90,7 @@ static int output_of(const char *word, unsigned *output, struct error *err)
 	return error_raise(err, ERR_AWS_OUTPUT, word);
 }
 
-/* --output overrides the user's settings. */
+/* Selects the output format. The --output option overrides the user's AWS CLI settings. */
 static int choose_output(const struct args *args, struct reply *reply, struct error *err)
 {
 	struct shell *shell = reply->shell;
@@ -109,7 +109,9 @@ static int choose_output(const struct args *args, struct reply *reply, struct er
 	return rc;
 }
 
-/* Without a terminal AWS CLI has 80 columns. */
+/*
+ * Formats the output for the terminal's width. Without a terminal, the AWS CLI assumes 80 columns.
+ */
 static int render(
     const struct args *args, struct reply *reply, struct bytes *out, struct error *err)
 {

@@ -1,7 +1,7 @@
 /*
- * The words of ANSWER_AWS, as Python's argparse divides them for AWS CLI: options that every
- * operation has come first, any beginning of a name will do that only one option has, and of an
- * option that is given more than once the last counts.
+ * Parses arguments as the AWS CLI does with Python's argparse. An option may be abbreviated to any
+ * unique prefix, and global options are matched first. If an option is repeated, the last value is
+ * used.
  */
 #include "cli/parser.h"
 
@@ -13,12 +13,12 @@
 #include <ctype.h>
 #include <string.h>
 
-/* What a word can be. */
+/* The result of classifying one argument as a value or an option. */
 struct meaning {
 	enum { VALUE, KNOWN, UNKNOWN, AMBIGUOUS } kind;
-	size_t index;   /* of a KNOWN option */
-	char *attached; /* what stands behind its "=", or NULL */
-	bool global;    /* which options an AMBIGUOUS one could be */
+	size_t index;   /* The option's table index, if 'kind' is KNOWN. */
+	char *attached; /* The text after the argument's "=", or NULL. */
+	bool global;    /* True if an AMBIGUOUS abbreviation matches global options. */
 };
 
 static bool is_global(const struct command *command, size_t index)
@@ -26,8 +26,10 @@ static bool is_global(const struct command *command, size_t index)
 	return (table_option(command, index)->flags & OPTION_ANYWHERE) != 0;
 }
 
-/* How many of the global options, or of the others, have a name that word begins; the last is
- * *index. */
+/*
+ * Counts the options whose names start with 'word', and stores the index of the last match in
+ * '*index'. 'global' selects either the global options or the operation's own options.
+ */
 static size_t count_beginnings(
     const struct command *command, const char *word, size_t len, bool global, size_t *index)
 {
@@ -77,7 +79,10 @@ static struct meaning meaning_of(const struct command *command, char *word)
 		if (count > 0)
 			return meaning;
 	}
-	/* What begins with a dash and is no option can be a value. */
+	/*
+	 * As in argparse, an unknown argument that starts with a hyphen is a value if it is a
+	 * negative number or contains a space.
+	 */
 	if (is_negative_number(word) || strchr(word, ' '))
 		return (struct meaning){.kind = VALUE};
 	return (struct meaning){.kind = UNKNOWN};
@@ -89,7 +94,7 @@ static bool is_value(const struct parser *parser, size_t at)
 	       meaning_of(parser->parsed->args.command, parser->words->at[at]).kind == VALUE;
 }
 
-/* Whether words[at] may be the rest of a secret that has blanks and no quotes. */
+/* Returns true if argument 'at' may be the rest of an unquoted secret that contains spaces. */
 static bool follows_secret(const struct parser *parser, size_t at)
 {
 	const struct word_use *uses = parser->parsed->uses;
@@ -101,7 +106,7 @@ static bool follows_secret(const struct parser *parser, size_t at)
 	       (at < own && *misplaced_secret(parser->program, parser->words, parser->parsed, at));
 }
 
-/* Appends words[at] to the text of the refusal, without a secret. */
+/* Appends argument 'at' to the error message, with any secret redacted. */
 static void append_word(struct parser *parser, size_t at)
 {
 	const char *word = parser->words->at[at];
@@ -135,7 +140,9 @@ static int refuse_ambiguous(
 	return parser_refuse(parser, USAGE_AMBIGUOUS, NULL, bytes_text(text), at);
 }
 
-/* --no-x takes --x back, and the other way round. */
+/*
+ * Clears the opposite of a Boolean option, so that --no-x overrides an earlier --x, and vice versa.
+ */
 static void clear_opposite(struct parser *parser, const char *name)
 {
 	const struct command *command = parser->parsed->args.command;
@@ -150,7 +157,7 @@ static void clear_opposite(struct parser *parser, const char *name)
 	bytes_done(&opposite);
 }
 
-/* A "--" before a value only says that it is one. */
+/* Skips a "--" argument, which means that the following arguments are values. */
 static void skip_dashes(struct parser *parser)
 {
 	if (!parser->only_words && parser->i < parser->words->count &&
@@ -230,8 +237,10 @@ static int take_word(struct parser *parser, char *word, size_t at)
 		return parser_settle(parser, PARSE_HELP);
 	if (meaning.kind == UNKNOWN && strcmp(word, "-h") == 0)
 		return parser_settle(parser, PARSE_HELP_SHORT);
-	/* AWS CLI takes the first for a wish for help, and names it when it has looked at all
-	 * words. */
+	/*
+	 * The AWS CLI reserves the first stray value for the word "help", so its error message
+	 * lists that value last.
+	 */
 	if (meaning.kind == VALUE && !parser->stray) {
 		parser->stray = word;
 		parser->stray_at = at;
@@ -252,7 +261,7 @@ static int end_words(struct parser *parser)
 	if (!text[0])
 		return 0;
 	rc = parser_refuse(parser, USAGE_UNKNOWN_OPTION, NULL, text, parser->unknown_at);
-	/* The first of them is what a better name is looked for. */
+	/* Use only the first unknown option when looking for a similar name to suggest. */
 	parser->parsed->usage.word_len = strcspn(text, "=,.");
 	return rc;
 }

@@ -1,4 +1,7 @@
-/* Answers in the forms of AWS CLI: --query first, and where it came by pages, page by page. */
+/*
+ * Applies --query to a response, and prints the result in an AWS CLI output format. The text and
+ * yaml-stream formats process each page of results separately.
+ */
 #include "cli/style/aws/render.h"
 
 #include "base/visible.h"
@@ -45,18 +48,21 @@ void aws_append_operation(const char *path, struct bytes *out)
 	}
 }
 
-/* How an answer is printed. */
+/* The settings that control how a response is printed. */
 struct manner {
 	enum aws_output output;
-	const char *query; /* or NULL */
+	const char *query; /* The --query expression, or NULL. */
 	const char *path;
 	const struct screen *screen;
 };
 
-/* What calls itself here goes no deeper than the reader of JSON allows. */
+/* Recursion is bounded by the JSON parser's nesting limit. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
-/* A copy of value in which each text is as a terminal shows it; NULL without memory. */
+/*
+ * Returns a copy of 'value' with the control characters in all strings escaped, or NULL if memory
+ * runs out.
+ */
 static struct json *make_visible(const struct json *value)
 {
 	enum json_type type = json_type_of(value);
@@ -91,8 +97,9 @@ static struct json *make_visible(const struct json *value)
 /* NOLINTEND(misc-no-recursion) */
 
 /*
- * Takes json over. One text by itself keeps its lines, such as those of a certificate: nothing
- * stands beside it that a line could pretend to be.
+ * Returns a copy of 'json' that is safe to print on a terminal, and frees the original. If the
+ * result is a single string, such as a certificate, its newlines are kept because they can't be
+ * mistaken for other rows.
  */
 static struct json *for_terminal(struct json *json, struct error *err)
 {
@@ -112,7 +119,7 @@ static struct json *for_terminal(struct json *json, struct error *err)
 	return visible;
 }
 
-/* Takes json over. */
+/* Applies 'query' to 'json' and returns the result, or NULL on error. Takes ownership of 'json'. */
 static struct json *select_from(struct json *json, const char *query, struct error *err)
 {
 	char reason[REASON_MAX] = "";
@@ -148,7 +155,7 @@ static int print_table(
 	return rc;
 }
 
-/* Each part of a stream is a list of one. */
+/* Prints one item of the yaml-stream format, which wraps each item in a one-element list. */
 static int print_part(
     const struct manner *manner, const struct json *json, struct bytes *out, struct error *err)
 {
@@ -163,7 +170,7 @@ static int print_part(
 	return 0;
 }
 
-/* Takes json over, which may be NULL. */
+/* Queries and prints 'json', and then frees it. A NULL 'json' is reported as ERR_MEMORY. */
 static int print(
     const struct manner *manner, struct json *json, struct bytes *out, struct error *err)
 {
@@ -191,7 +198,9 @@ static int print(
 	return rc;
 }
 
-/* {"Clusters": [the elements of one page]}, of which *at is the first; NULL when memory runs out.
+/*
+ * Builds one page of results, such as {"Clusters": [...]}, from the 'count' elements at '*at'.
+ * Advances '*at' past those elements. Returns NULL if memory runs out.
  */
 static struct json *page_of(const char *name, const struct json **at, size_t count)
 {
@@ -221,7 +230,7 @@ static struct json *with_token(struct json *page, const char *token)
 	return NULL;
 }
 
-/* Behind text, a token to go on with stands in a line of its own. */
+/* Prints the pagination token, which the text format shows on a separate line after the results. */
 static int print_token(
     const struct manner *manner, const char *token, struct bytes *out, struct error *err)
 {

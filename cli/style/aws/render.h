@@ -1,4 +1,4 @@
-/* Answers as AWS CLI v2 writes them, in each of its forms. */
+/* Formats command output in each of the output formats of AWS CLI v2. */
 #ifndef LOCALHSM_CLI_STYLE_AWS_RENDER_H
 #define LOCALHSM_CLI_STYLE_AWS_RENDER_H
 
@@ -14,7 +14,7 @@ struct bytes;
 struct json;
 struct reply;
 
-/* The options that the shell adds, after the command's own in this order. */
+/* The indexes of the output options, counted from the end of the command's own options. */
 enum aws_option { AWS_QUERY, AWS_OUTPUT, AWS_NO_PAGER, AWS_NO_PAGINATE };
 enum aws_output {
 	AWS_OUTPUT_JSON,
@@ -25,31 +25,40 @@ enum aws_output {
 	AWS_OUTPUTS
 };
 
-/* Where the answer goes. On a terminal text of users is shown as visible.h has it. */
+/* Describes the output device. On a terminal, control characters in the output are escaped. */
 struct screen {
 	size_t columns;
 	bool is_terminal;
 };
 
 /*
- * Appends the answer that reply holds. ERR_USAGE for a
- * --query that cannot be read; ERR_AWS_TABLE; ERR_MEMORY.
+ * Appends the reply to 'out' in the selected output format. Returns ERR_USAGE if the --query
+ * expression fails, ERR_AWS_TABLE if the data doesn't form a table, or ERR_MEMORY.
  */
 MUST_CHECK int render_aws(const struct screen *screen, const struct args *args, struct reply *reply,
     struct bytes *out, struct error *err);
-/* Whether it is shown as another form than JSON, or a part of it. */
+/*
+ * Returns true if the reply must be built as a JSON tree, because it will be queried or converted
+ * to another format.
+ */
 bool render_aws_takes_tree(const struct args *args, const struct reply *reply);
 
-/* Raises ERR_USAGE for a --query that cannot be read, or not be carried out. */
+/* Raises and returns ERR_USAGE for a --query expression that can't be parsed or evaluated. */
 int aws_refuse_query(const char *query, const char *reason, struct error *err);
 
-/* "DescribeClusters", of a path that ends with describe-clusters. */
+/*
+ * Appends the API operation name for a command. For example, describe-clusters becomes
+ * "DescribeClusters".
+ */
 void aws_append_operation(const char *path, struct bytes *out);
 
-/* table.c: value in a box with that title. */
+/* Appends 'value' in the AWS CLI's table format, under the specified title. */
 MUST_CHECK int render_aws_table(const char *title, const struct json *value, size_t columns,
     struct bytes *out, struct error *err);
-/* yaml.c. On a terminal what must not be shown as it is, is an escape of YAML's. */
+/*
+ * Appends 'value' as YAML. If 'is_terminal' is true, characters that are unsafe for a terminal are
+ * written as YAML escapes.
+ */
 void render_aws_yaml(const struct json *value, bool is_terminal, struct bytes *out);
 
 #endif

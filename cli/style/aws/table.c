@@ -1,6 +1,6 @@
 /*
- * AWS CLI's --output table. The widths and where a text stands in its cell follow its own
- * arithmetic, down to the column that it leaves over.
+ * Draws the AWS CLI's --output table format. Column widths and text alignment use the same
+ * arithmetic as the AWS CLI, including its rounding.
  */
 #include "cli/style/aws/render.h"
 
@@ -16,7 +16,10 @@
 #define CELL_PADDING 4
 #define BORDERS 2
 
-/* How AWS CLI measures a text: line breaks are characters, too. */
+/*
+ * Returns the display width of 'text' as the AWS CLI calculates it, which counts a newline as one
+ * column.
+ */
 static size_t width_of(const char *text)
 {
 	static const unsigned wide[][2] = {
@@ -38,9 +41,7 @@ static size_t width_of(const char *text)
 	return width;
 }
 
-/* Measuring */
-
-/* The width that the texts of a column need. */
+/* Returns the width of the widest cell in a column. */
 static size_t need_of(const struct box *box, size_t column)
 {
 	size_t need = box->heads.cells ? width_of(box->heads.cells[column]) : 0;
@@ -75,8 +76,10 @@ static size_t widest(const struct boxes *table)
 	return width;
 }
 
-/* The columns share width as they need it; what rounding leaves goes to the last ones, or from the
- * first. */
+/*
+ * Divides 'width' among the columns in proportion to their contents. To correct for rounding, the
+ * last columns are widened or the first columns are narrowed.
+ */
 static void share(const struct box *box, size_t width, long *widths)
 {
 	size_t count = box_columns(box);
@@ -98,8 +101,6 @@ static void share(const struct box *box, size_t width, long *widths)
 		widths[count - 1 - i]++;
 }
 
-/* Drawing */
-
 static void append_repeated(char c, long count, struct bytes *out)
 {
 	for (; count > 0; count--)
@@ -117,7 +118,9 @@ static void end_line(const struct box *box, struct bytes *out)
 	bytes_append_char(out, '\n');
 }
 
-/* A text between an edge on the left, or none, and one on the right; before: the blanks before it.
+/*
+ * Appends one cell and its right border. 'has_left_border' adds the left border too, and 'padding'
+ * is the number of spaces before the text.
  */
 static void append_text(const char *text, long width, bool edge, long before, struct bytes *out)
 {
@@ -193,7 +196,10 @@ static void draw_box(const struct box *box, size_t width, struct bytes *out)
 	free(widths);
 }
 
-/* A box of a single row under heads becomes one of a row for each head. */
+/*
+ * Transposes a box that has a header and a single row, so that each column becomes a row with a
+ * name and a value.
+ */
 static void turn(struct boxes *table, struct box *box)
 {
 	struct box turned = {.title = box->title, .indent = box->indent};

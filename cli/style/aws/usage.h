@@ -1,4 +1,4 @@
-/* The usage function of style_aws. */
+/* Formats usage errors as the AWS CLI does. These functions are callbacks of struct cli_style. */
 #ifndef LOCALHSM_CLI_STYLE_AWS_USAGE_H
 #define LOCALHSM_CLI_STYLE_AWS_USAGE_H
 

@@ -1,6 +1,6 @@
 /*
- * AWS CLI's --output yaml: block style with members in the order of their names. Which texts get
- * quotes, and where long ones are broken, is as libyaml has it, which AWS CLI writes with.
+ * Writes the AWS CLI's --output yaml format, which is block style with sorted keys. Quoting and
+ * line folding follow the rules of libyaml, which the AWS CLI uses.
  */
 #include "cli/style/aws/render.h"
 
@@ -13,13 +13,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What calls itself here goes no deeper than the reader of JSON, the tables or DEPTH_MAX allow. */
+/* Recursion is bounded by the nesting limits of the JSON parser and the output schemas. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 #define WIDTH 80
 #define INDENT 2
 
-/* Texts that would be read as something else without quotes. */
+/*
+ * Matches strings that need quotes because YAML would otherwise parse them as another type, such as
+ * a number.
+ */
 static const char other_types[] =
     "^(|true|True|TRUE|false|False|FALSE|~|null|Null|NULL|<<|=|!|&|\\*"
     "|[-+]?[0-9][0-9_]*\\.[0-9_]*([eE][-+]?[0-9]+)?|[-+]?[0-9][0-9_]*[eE][-+]?[0-9]+"
@@ -37,7 +40,7 @@ struct yaml {
 
 enum quotes { NONE, SINGLE, DOUBLE };
 
-/* One character of a text. */
+/* One decoded UTF-8 character of a string. */
 struct character {
 	const char *at;
 	size_t len;
@@ -72,7 +75,7 @@ static bool ends_word(const char *at)
 	return *at == '\0' || *at == ' ' || *at == '\t' || is_break(character_at(at).code);
 }
 
-/* Whether the character at at means something in a text without quotes. */
+/* Returns true if the character at 'at' would have a special meaning in an unquoted YAML string. */
 static bool is_indicator(const char *at, bool first, bool behind_blank)
 {
 	if (first && (strchr(",[]{}&*!|>'\"%@`", *at) || (strchr("?-", *at) && ends_word(at + 1))))
@@ -125,14 +128,20 @@ static void new_line(struct yaml *yaml, size_t indent)
 		put(yaml, " ", 1);
 }
 
-/* Whether the line is broken at the blank at at: of several blanks no one is lost. */
+/*
+ * Returns true if the line should be folded at the character at 'at'. Only the first of several
+ * consecutive spaces qualifies, so that no space is lost.
+ */
 static bool breaks_at(const struct yaml *yaml, const char *text, const char *at, bool folds)
 {
 	return folds && *at == ' ' && yaml->column > WIDTH && at != text && at[1] != '\0' &&
 	       at[-1] != ' ';
 }
 
-/* Without quotes, or with single ones, in which a line break is an empty line. */
+/*
+ * Writes the contents of an unquoted or single-quoted string. In these styles, YAML represents a
+ * newline as an empty line.
+ */
 static void put_plain(
     struct yaml *yaml, const char *text, enum quotes quotes, size_t indent, bool folds)
 {
@@ -205,7 +214,10 @@ static void put_double(struct yaml *yaml, const char *text, size_t indent, bool 
 	}
 }
 
-/* indent is where further lines begin; folds: whether there may be any. */
+/*
+ * Writes a string, quoting it if necessary. If 'folds' is true, a long string continues on further
+ * lines, which start at column 'indent'.
+ */
 static void put_string(struct yaml *yaml, const char *text, size_t indent, bool folds)
 {
 	enum quotes quotes = quotes_of(yaml, text);
@@ -228,7 +240,10 @@ static bool is_filled(const struct json *value)
 
 static void put_value(struct yaml *yaml, const struct json *value, size_t indent, bool here);
 
-/* indent is that of the lines; here: the first of them has begun. */
+/*
+ * Writes a list with its items at column 'indent'. If 'is_inline' is true, the first item continues
+ * the current line.
+ */
 static void put_list(struct yaml *yaml, const struct json *array, size_t indent, bool here)
 {
 	for (const struct json *at = json_first(array); at; at = json_next(at), here = false) {
@@ -263,7 +278,7 @@ static void put_members(struct yaml *yaml, const struct json *object, size_t ind
 			new_line(yaml, indent);
 		put_string(yaml, json_name(members[i]), indent, false);
 		put_text(yaml, is_filled(members[i]) ? ":" : ": ");
-		/* A list is not set in below its name. */
+		/* A list is written at the same indentation as its key. */
 		put_value(yaml, members[i],
 		    is_filled(members[i]) && is_list ? indent : indent + INDENT, false);
 	}
@@ -292,7 +307,7 @@ void render_aws_yaml(const struct json *value, bool is_terminal, struct bytes *o
 	struct yaml yaml = {.out = out, .is_terminal = is_terminal};
 	struct bytes text = BYTES_INIT;
 
-	/* A value by itself is JSON, whatever it is. */
+	/* The AWS CLI prints a top-level scalar as JSON, even in YAML mode. */
 	if (json_type_of(value) != JSON_ARRAY && json_type_of(value) != JSON_OBJECT) {
 		json_print(value, 0, out);
 		bytes_append_char(out, '\n');

@@ -1,4 +1,7 @@
-/* What the files of the clap style share. struct cli_style describes the clap_ functions. */
+/*
+ * Declares the functions that imitate clap, the Rust argument parser that AWS's cloudhsm-cli uses.
+ * The functions that start with clap_ are callbacks, which struct cli_style documents.
+ */
 #ifndef LOCALHSM_CLI_STYLE_CLAP_CLAP_H
 #define LOCALHSM_CLI_STYLE_CLAP_CLAP_H
 
@@ -11,10 +14,15 @@ int clap_usage(const struct program *program, const struct words *words,
 void clap_man_synopsis(const struct program *program, struct bytes *out);
 void clap_man_commands(const struct program *program, struct bytes *out);
 
-/* Appends "Usage: cloudhsm-cli user create [OPTIONS] --username <USERNAME>" and a line break. */
+/*
+ * Appends a usage line, such as "Usage: cloudhsm-cli user create [OPTIONS] --username <USERNAME>",
+ * and a newline.
+ */
 void help_usage_line(
     const struct program *program, const char *path, bool interactive, struct bytes *out);
-/* Appends "<--data <DATA>|--data-path <DATA_PATH>>": the options of a one_of group. */
+/*
+ * Appends a group of mutually exclusive options, such as "<--data <DATA>|--data-path <DATA_PATH>>".
+ */
 void help_append_one_of(const struct command *command, unsigned one_of, struct bytes *out);
 
 #endif

@@ -1,4 +1,7 @@
-/* The formats of the clap style: JSON in an envelope, text, or no answer. */
+/*
+ * Implements the output formats of cloudhsm-cli and similar programs: JSON with an error code,
+ * plain text, and no output.
+ */
 #include "cli/render.h"
 
 #include "base/visible.h"
@@ -18,7 +21,10 @@ static void append_escaped(struct bytes *out, const char *text)
 	}
 }
 
-/* Error: "text", as the modelled tool prints what stops it before a command can run. */
+/*
+ * Formats an error as 'Error: "text"', which is how AWS's cloudhsm-cli reports a failure to start a
+ * command.
+ */
 static int append_start_error(const struct program *program UNUSED, const char *path UNUSED,
     const struct error *error, struct bytes *message)
 {

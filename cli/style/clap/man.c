@@ -1,4 +1,7 @@
-/* The man page of a program of the clap style refers to its commands' pages. */
+/*
+ * Writes the SYNOPSIS and COMMANDS sections of a program's man page, for programs that have a
+ * separate page for each command.
+ */
 #include "cli/style/clap/clap.h"
 
 #include "cli/man/man.h"

@@ -1,4 +1,7 @@
-/* The clap style and its grammar: --name value, --name=value, -abc, and -- before plain words. */
+/*
+ * Implements the argument syntax of clap, the Rust parser that AWS's cloudhsm-cli uses. It supports
+ * "--name value", "--name=value", combined short options, and "--" to end the options.
+ */
 #include "cli/style/clap/clap.h"
 
 #include "cli/output.h"
@@ -24,7 +27,10 @@ static int take_long(struct parser *parser, char *word, size_t at)
 	return parser_refuse_option(parser, len, at);
 }
 
-/* One or more letters: "-v", "-aVALUE", "-a=VALUE". */
+/*
+ * Parses an argument that contains one or more short options, such as "-v", "-aVALUE", or
+ * "-a=VALUE".
+ */
 static int take_short(struct parser *parser, char *word, size_t at)
 {
 	const struct command *command = parser->parsed->args.command;
@@ -51,7 +57,10 @@ static int take_short(struct parser *parser, char *word, size_t at)
 
 static int take_word(struct parser *parser, char *word, size_t at)
 {
-	/* In front of a path that goes no further there are options of the commands below it. */
+	/*
+	 * If the line names a group but no command, skip the options that belong to the group's
+	 * commands.
+	 */
 	if (!parser->parsed->args.command && at < parser->resolution.end)
 		return 0;
 	if (strcmp(word, "--") == 0 && !parser->only_words) {
@@ -93,7 +102,10 @@ static bool is_value(
 	return !word_is_option(word);
 }
 
-/* No words at all, for a program that has only subcommands: help, but not as an answer. */
+/*
+ * Prints the help on standard error when the program is run without a subcommand, and returns the
+ * exit status of a usage error.
+ */
 static int show_help_unasked(struct shell *shell)
 {
 	struct bytes message = BYTES_INIT;

@@ -1,4 +1,7 @@
-/* The help of a program that has a line style: "Syntax:", "Where:", and the list of commands. */
+/*
+ * Prints help in the format of key_mgmt_util and similar tools, with "Syntax:" and "Where:"
+ * sections and a list of commands.
+ */
 #include "cli/style/lines/private.h"
 
 #include "cli/text.h"
@@ -19,7 +22,10 @@ void lines_append_option(const struct option_spec *option, struct bytes *out)
 		    option_metavar(option, metavar, sizeof(metavar)));
 }
 
-/* All alternatives appear in the place of the first. */
+/*
+ * Appends a group of mutually exclusive options as "{a | b}". Does nothing unless 'index' is the
+ * first option in its group.
+ */
 static void append_alternatives(const struct command *command, size_t index, struct bytes *out)
 {
 	for (size_t i = 0; i < command->n_options; i++) {

@@ -1,4 +1,7 @@
-/* A program that has a line style describes all its commands on its own man page. */
+/*
+ * Writes the man page sections for key_mgmt_util and similar tools, which describe all their
+ * commands on one page.
+ */
 #include "cli/style/lines/private.h"
 
 #include "cli/man/text.h"

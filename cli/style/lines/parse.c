@@ -1,5 +1,6 @@
-/* What a line style changes in the grammar: single dashes, short command words, two commands in a
- * line.
+/*
+ * Parses the syntax of key_mgmt_util and similar tools, which have single-hyphen options,
+ * abbreviated command names, and up to two commands on one line.
  */
 #include "cli/style/lines/private.h"
 

@@ -1,4 +1,7 @@
-/* The shell's side of lines.h. */
+/*
+ * Declares the internal functions that implement cli/lines.h, the style of key_mgmt_util and
+ * similar tools.
+ */
 #ifndef LOCALHSM_CLI_STYLE_LINES_PRIVATE_H
 #define LOCALHSM_CLI_STYLE_LINES_PRIVATE_H
 
@@ -6,38 +9,41 @@
 #include "cli/lines.h"
 #include "cli/style/style.h"
 
-/* parse.c */
-
-/* The name below path that word stands for, which may be in child; word itself if there is none. */
+/*
+ * Expands 'word' to the full name of a subcommand of 'path'. The result may point into 'child'.
+ * Returns 'word' itself if it doesn't identify a subcommand.
+ */
 const char *lines_command_word(
     const struct program *program, const char *path, const char *word, struct table_child *child);
-/* The index of the option that word names, or -1. */
+/* Returns the index of the option that 'word' names, or -1 if there is none. */
 int lines_option(const struct line_style *style, const struct command *command, const char *word);
-/* How many of the words belong to the first command: all, unless it is COMMAND_LEADS. */
+/*
+ * Returns the number of arguments that belong to the first command. Only a command with
+ * COMMAND_LEADS can be followed by a second command.
+ */
 size_t lines_first_length(const struct program *program, const struct words *words);
 int lines_take_word(struct parser *parser, char *word, size_t at);
 
-/* help.c */
-
-/* "-l <label>", "<handle>". */
+/* Appends the syntax of one option, such as "-l <label>" or "<handle>". */
 void lines_append_option(const struct option_spec *option, struct bytes *out);
-/* The options of a command as its syntax has them, each after a blank. */
+/* Appends the syntax of all of a command's options, with a space before each. */
 void lines_append_options(const struct command *command, struct bytes *out);
+/* Appends the command's "Syntax:" line, wrapped to 80 columns. */
 void lines_append_syntax(
     const struct program *program, const struct command *command, struct bytes *out);
-/* The help of an option, with its choices and its default. */
+/* Appends an option's help text, followed by its choices and its default value. */
 void lines_append_meaning(const struct option_spec *option, struct bytes *out);
-/* The help of a command, a group, or the program. */
+/* Appends the help for a command, a group, or the whole program. */
 void lines_help(
     const struct program *program, const char *path, enum help_mode mode, struct bytes *out);
 
-/* usage.c */
+/* Appends a one-line description of the usage error in 'parsed'. */
 void lines_append_fault(
     const struct program *program, const struct parsed *parsed, struct bytes *out);
 int lines_usage(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool interactive, struct bytes *out);
 
-/* man.c: the forms in SYNOPSIS, and COMMANDS. */
+/* These functions append the SYNOPSIS and COMMANDS sections of the program's man page. */
 void lines_man_synopsis(const struct program *program, struct bytes *out);
 void lines_man_commands(const struct program *program, struct bytes *out);
 

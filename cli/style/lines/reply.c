@@ -1,4 +1,4 @@
-/* Answers that are lines of text, and the questions between those lines. */
+/* Implements plain-text command output, and the prompts that can appear within that output. */
 #include "cli/style/lines/private.h"
 
 #include "base/visible.h"
@@ -16,7 +16,10 @@
 #define LAYOUT "\n\t"
 #define BLANKS " \t\r"
 
-/* The compiler has checked the format where reply_print is called. */
+/*
+ * The warning can be disabled, because the compiler checks the format string at each call to
+ * reply_print().
+ */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 static char *expand(const char *format, va_list list)
@@ -38,7 +41,11 @@ static char *without_layout(const char *format)
 	return copy;
 }
 
-/* flat is text without the format's own line breaks and tabs: the two differ only in those. */
+/*
+ * Appends 'text' with its control characters escaped, except for the newlines and tabs that came
+ * from the format string. 'flat' is the same text with spaces in place of those characters, so
+ * comparing the two strings finds them.
+ */
 static void append_escaped(const char *text, const char *flat, struct bytes *out)
 {
 	size_t from = 0, i;
@@ -123,7 +130,10 @@ int reply_ask(struct reply *reply, const char *question, bool hidden, struct sec
 	size_t lead = strlen(question);
 	int rc;
 
-	/* The line editor takes no line breaks or tabs in a prompt. */
+	/*
+	 * The line editor doesn't support newlines or tabs in a prompt, so print everything through
+	 * the last one as ordinary output.
+	 */
 	while (lead > 0 && !strchr(LAYOUT, question[lead - 1]))
 		lead--;
 	visible_append(&reply->body, VISIBLE_LINES, question, lead);
@@ -165,7 +175,9 @@ int reply_choose(
 
 		secret_done(&line);
 		if (is_over) {
-			/* The first answer is the one that goes ahead. */
+			/*
+			 * The first choice continues the command, so any other choice cancels it.
+			 */
 			reply->shell->is_declined = rc == 0 && *choice > 0;
 			return rc;
 		}

@@ -1,4 +1,7 @@
-/* The lines style: whether a program's arguments start a session, or are one or two commands. */
+/*
+ * Starts key_mgmt_util and similar tools. Their arguments either start an interactive session, or
+ * contain one or two commands to run.
+ */
 #include "cli/style/lines/private.h"
 
 #include "cli/parser.h"
@@ -7,7 +10,10 @@
 
 #include <string.h>
 
-/* Whether the program's arguments are commands. If so, skips the word that says it. */
+/*
+ * Returns true if the program's arguments are commands to run. Also removes the keyword that
+ * introduces them, such as "singlecmd".
+ */
 static bool take_single(const struct line_style *style, struct words *words)
 {
 	if (!style->single || words->count == 0)
@@ -20,7 +26,10 @@ static bool take_single(const struct line_style *style, struct words *words)
 	return true;
 }
 
-/* The program as its own arguments see it: with the start as its only command. */
+/*
+ * Returns a copy of the program whose only command is the one that starts an interactive session.
+ * The copy is used to parse the program's startup arguments.
+ */
 static struct program starter_of(const struct program *program)
 {
 	struct program starter = *program;
@@ -30,7 +39,10 @@ static struct program starter_of(const struct program *program)
 	return starter;
 }
 
-/* Both commands are parsed before the first runs, so that a mistake costs no login. */
+/*
+ * Runs two commands from one command line. Both are parsed before the first runs, so that a typo in
+ * the second doesn't waste a login attempt.
+ */
 static int run_two(struct shell *shell, const struct words *all, size_t n_first)
 {
 	struct error errors[2] = {ERROR_INIT, ERROR_INIT};
@@ -93,7 +105,10 @@ static int find_option(
 	return lines_option(program->line_style, command, word);
 }
 
-/* A value may begin with a dash unless it names an option, and a secret even then. */
+/*
+ * Returns true if 'word' can be the option's value. A secret can be any string, but other values
+ * can't be the name of an option.
+ */
 static bool is_value(
     const struct parser *parser, const struct option_spec *option, const char *word)
 {

@@ -1,4 +1,7 @@
-/* Usage errors of a program that has a line style. They quote no word that may be a password. */
+/*
+ * Formats usage errors for key_mgmt_util and similar tools. The messages never quote an argument
+ * that may be a password.
+ */
 #include "cli/style/lines/private.h"
 
 #include "base/visible.h"
@@ -22,7 +25,10 @@ static void append_no_command(
 	bytes_append_text(out, "a command is missing");
 }
 
-/* It may be the answer to a question that a failed command did not ask. */
+/*
+ * The unknown command isn't quoted, because it may be a password that a script meant for an earlier
+ * command's prompt.
+ */
 static void append_unknown_command(const struct parsed *parsed UNUSED, struct bytes *out)
 {
 	bytes_append_text(out, "unknown command");
@@ -89,7 +95,10 @@ void lines_append_fault(
 	usage_append_fault(&wording, program, parsed, out);
 }
 
-/* A single letter is rather the answer to a question than a mistyped command. */
+/*
+ * Returns true if the unknown command looks like a typo. A single letter is more likely a response,
+ * such as "y", to a prompt that never appeared.
+ */
 static bool is_mistyped_command(const struct usage *usage)
 {
 	return usage->fault == USAGE_UNKNOWN_COMMAND && usage->word && strlen(usage->word) > 1;

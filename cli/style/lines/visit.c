@@ -1,4 +1,4 @@
-/* Parses commands that stand in a script, for a caller that does not run them. */
+/* Parses the commands in a script without running them. */
 #include "cli/style/lines/private.h"
 
 #include "cli/resolve.h"
@@ -10,7 +10,11 @@
 struct visit {
 	const struct program *program;
 	const struct lines_words *typed;
-	char **texts; /* each typed word without its quotes; the word itself if it has a variable */
+	/*
+	 * Each argument with its quotes removed. An argument that contains a shell variable is left
+	 * unchanged.
+	 */
+	char **texts;
 	lines_visit_fn *visit;
 	void *to;
 };

@@ -141,7 +141,10 @@ static void advise_new_attributes(const struct args *args, struct error *err)
 		(void)advise_attribute_list(args, "private-attributes", KEY_CLASS_PRIVATE, err);
 }
 
-/* Returns false if the error might be about one of the selected keys instead. */
+/*
+ * Adds a hint that is based only on the command's arguments. Returns false if there is no such hint
+ * for this error.
+ */
 static bool advise_about_arguments(const struct args *args, struct error *err)
 {
 	const bool imports = strcmp(args_path(args), "key import pem") == 0;
@@ -188,7 +191,10 @@ void advise(const struct command_context *context, const struct args *args, stru
 
 	if (err->code == ERR_FILE_READ)
 		advise_value_as_path(args, err);
-	/* A hint from the engine is more specific than ours, but doesn't name the filter. */
+	/*
+	 * Keep an existing hint, because it is more specific. The exception is a filter that
+	 * matches no key or several keys, where we can add the filter's text.
+	 */
 	if (err->hint[0] != '\0' && err->code != ERR_KEY_NOT_SINGLE)
 		return;
 	if (!advise_about_arguments(args, err) && connection)

@@ -1,9 +1,10 @@
 /*
- * Hints that name the key or file behind a rejection, and say how to fix it.
+ * This module generates hints that name the key or file that caused an error, and say how to fix
+ * the problem.
  *
  * The error messages imitate AWS, and many of them don't say which key or file is at fault. After a
- * command fails, this module looks at its arguments and at the keys that they select, and replaces
- * the general hint. It only reads, and only what the user could see with key list.
+ * command fails, this module examines its arguments and the keys that they select, and replaces the
+ * general hint. It never changes anything, and reads only what the user could see with 'key list'.
  */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_ADVICE_ADVICE_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_ADVICE_ADVICE_H
@@ -16,21 +17,22 @@ struct command_context;
 struct connection;
 struct error;
 
-/* The advise hook of struct program. */
+/* Replaces the general hint in 'err' with a specific one. This is cloudhsm-cli's 'advise' hook. */
 void advise(const struct command_context *context, const struct args *args, struct error *err);
 
 /*
- * For key unwrap and crypto verify, which call these while they still have the rejected data,
- * because it may have come from a pipe. They do nothing unless err is a rejection of that data.
+ * These functions explain why a wrapped key or signature was rejected, and do nothing for other
+ * errors. The command must call them while it still has the data, because data from a pipe can't be
+ * read again.
  */
 void advise_wrapped_data(struct connection *connection, const struct args *args,
     const struct bytes *data, struct error *err);
 void advise_signature(struct connection *connection, const struct args *args,
     const struct bytes *signature, struct error *err);
 
-/* The rest is shared by the files in this directory. */
+/* The remaining declarations are used only by the files in this directory. */
 
-/* Part of a hint, returned by value. */
+/* Holds part of a hint in a struct, so that a function can return it by value. */
 struct phrase {
 	char text[256];
 };
@@ -39,19 +41,23 @@ struct phrase {
 struct named_key {
 	const char *option;
 	struct key_view view;
-	char name[KEY_LABEL_SIZE + KEY_REFERENCE_SIZE + 8]; /* its quoted label, or its reference */
+	/* The key's label in quotes, or its key reference if it has no label. */
+	char name[KEY_LABEL_SIZE + KEY_REFERENCE_SIZE + 8];
 	char reference[KEY_REFERENCE_SIZE];
 };
 
-/* Returns false unless the option selects exactly one key. Free the key with key_view_done(). */
+/*
+ * Looks up the key that a filter option selects. Returns false unless exactly one key matches. On
+ * success, the caller must free 'key->view' with key_view_done().
+ */
 bool named_key_find(struct connection *connection, const struct args *args, const char *option,
     struct named_key *key);
 
-/* Explains an error about one of the keys that the command's filters select. */
+/* Adds a hint to an error that concerns one of the keys that the command's filters select. */
 void advise_about_keys(struct connection *connection, const struct args *args, struct error *err);
-/* Explains which option's value isn't base64. */
+/* Adds a hint that identifies the option whose value isn't valid base64. */
 void advise_base64(const struct args *args, struct error *err);
-/* Explains ERR_FILE_READ if base64 text was passed to --data-path or --signature-path. */
+/* Adds a hint to ERR_FILE_READ if base64 text was passed to --data-path or --signature-path. */
 void advise_value_as_path(const struct args *args, struct error *err);
 
 #endif

@@ -1,8 +1,8 @@
 /*
- * Hints about wrapped keys and signatures that are in the wrong format.
+ * Generates hints about wrapped keys and signatures that are in the wrong format.
  *
- * These look only at the user's input and at the key's public attributes. They never reveal which
- * step of the decryption failed.
+ * The hints depend only on the user's input and the key's public attributes. They never reveal
+ * which step of the decryption failed.
  */
 #include "commands/cloudhsm-cli/advice/advice.h"
 
@@ -24,13 +24,14 @@
 #define DER_SEQUENCE 0x30
 #define DER_ONE_LENGTH_BYTE 0x81
 
-/* Binary input that is passed in base64 with one option, or as a file with another. */
+/* Binary input that the user passed either as a base64 argument or in a file. */
 struct input {
-	const char *option; /* "data" or "signature"; the file option adds "-path" */
-	const char *path;   /* NULL if the input was passed in base64 */
-	const char *noun;   /* "wrapped key" or "signature" */
+	/* The option name, "data" or "signature". The name of the file option adds "-path". */
+	const char *option;
+	const char *path; /* The file's path, or NULL if the input was passed in base64. */
+	const char *noun; /* How hints refer to the input: "wrapped key" or "signature". */
 	const struct bytes *data;
-	const char *typed; /* the value of the base64 option, or NULL */
+	const char *typed; /* The value of the base64 option, or NULL. */
 };
 
 /* Returns a phrase that can start a sentence, such as "The file key.bin". */
@@ -91,7 +92,10 @@ static void advise_base64_file(const struct input *input, struct error *err)
 	bytes_done(&path);
 }
 
-/* Returns true for ASCII text in UTF-16 with a byte order mark, which PowerShell's > writes. */
+/*
+ * Returns true for ASCII text that is encoded as UTF-16 with a byte order mark. PowerShell's >
+ * operator writes such files.
+ */
 static bool is_utf16(const struct bytes *data)
 {
 	return data->len >= TEXT_LENGTH_MIN && data->data[0] == 0xff && data->data[1] == 0xfe &&
@@ -113,7 +117,7 @@ static void advise_newline(const struct input *input, struct error *err)
 	    subject_of(input).text, input->noun, length_without_newline(input->data));
 }
 
-/* Returns true if the input is empty or is text, which explains the rejection. */
+/* Adds a hint and returns true if the input is empty, or is text instead of binary data. */
 static bool advise_format(const struct input *input, struct error *err)
 {
 	const struct phrase subject = subject_of(input);
@@ -198,7 +202,7 @@ void advise_value_as_path(const struct args *args, struct error *err)
 	for (size_t i = 0; i < ARRAY_LENGTH(options); i++) {
 		const char *path = args_text_by_name(args, options[i][0]);
 
-		/* A path can be valid base64 too, but rarely has these characters. */
+		/* A file path can also be valid base64, but a path rarely contains '+' or '='. */
 		if (path && strlen(path) >= ENCODED_LENGTH_MIN && strpbrk(path, "+=") &&
 		    is_base64(path) && !file_exists(path))
 			error_advise(err,
@@ -221,7 +225,10 @@ static void advise_unwrapping(const struct args *args, const struct input *input
 		parameters = args_has_by_name(args, "iv")
 				 ? " and the same --iv, --aad, and --tag-length-bits"
 				 : " and the same --aad and --tag-length-bits";
-	/* Except with GCM, a wrapped key consists of whole blocks. */
+	/*
+	 * Except with GCM, a wrapped key's length is a multiple of the block size. Use that to
+	 * detect a stray newline at the end.
+	 */
 	if (!strstr(mechanism, "gcm") && len % AES_WRAP_BLOCK != 0 &&
 	    length_without_newline(input->data) % AES_WRAP_BLOCK == 0)
 		advise_newline(input, err);
@@ -255,7 +262,10 @@ void advise_wrapped_data(struct connection *connection, const struct args *args,
 	key_view_done(&key.view);
 }
 
-/* Appends the DER INTEGER at *at, padded with zeros to width bytes, and advances *at past it. */
+/*
+ * Appends the DER INTEGER at offset '*at', left-padded with zeros to 'width' bytes, and advances
+ * '*at' past it.
+ */
 static bool append_der_integer(const struct bytes *der, size_t *at, size_t width, struct bytes *out)
 {
 	size_t start = *at + 2;
@@ -274,7 +284,10 @@ static bool append_der_integer(const struct bytes *der, size_t *at, size_t width
 	return true;
 }
 
-/* Converts an ECDSA signature from DER (RFC 3279, section 2.2.3) to r followed by s. */
+/*
+ * Converts an ECDSA signature from DER (RFC 3279, section 2.2.3) to the raw format, which is r
+ * followed by s.
+ */
 static bool convert_der(const struct bytes *der, size_t width, struct bytes *out)
 {
 	size_t at;
@@ -291,7 +304,9 @@ static bool convert_der(const struct bytes *der, size_t width, struct bytes *out
 	return at == der->len;
 }
 
-/* Returns true if the signature is in DER, whether or not it is also encoded in base64. */
+/*
+ * Adds a hint and returns true if the signature is in DER format, with or without base64 encoding.
+ */
 static bool advise_der(const struct input *input, const struct key_view *key, struct error *err)
 {
 	struct bytes decoded = BYTES_INIT, raw = BYTES_INIT, text = BYTES_INIT;

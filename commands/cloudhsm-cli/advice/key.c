@@ -1,4 +1,4 @@
-/* Hints about the keys that a command's filters select. */
+/* Generates hints about the keys that a command's filters select. */
 #include "commands/cloudhsm-cli/advice/advice.h"
 
 #include "base/bytes.h"
@@ -13,10 +13,10 @@
 
 #include <stdio.h>
 
-/* The number of matching keys that a hint lists. */
+/* The maximum number of matching keys that a hint lists. */
 #define LISTED_KEYS_MAX 3
 
-/* In the order in which commands resolve them. */
+/* The filter options, in the order in which commands look up their keys. */
 static const char *const filter_options[] = {
     "payload-filter", "wrapping-filter", "key-filter", "filter"};
 
@@ -49,7 +49,7 @@ bool named_key_find(struct connection *connection, const struct args *args, cons
 	return true;
 }
 
-/* Returns a phrase such as "an RSA public key". */
+/* Returns a description of the key's type, such as "an RSA public key". */
 static struct phrase describe(const struct key_view *key)
 {
 	static const char *const types[KEY_TYPES] = {[KEY_AES] = "an AES",
@@ -69,7 +69,9 @@ static struct phrase describe(const struct key_view *key)
 	return phrase;
 }
 
-/* Calls visit for up to limit of the keys that the user can see and that match the filter. */
+/*
+ * Calls 'visit' for each key that the user can see and that matches the filter, up to 'limit' keys.
+ */
 static void visit_keys(struct connection *connection, const struct key_filter *filter,
     uint64_t limit, void (*visit)(void *context, const struct key_view *key), void *context)
 {
@@ -88,7 +90,7 @@ static void visit_all_keys(struct connection *connection,
 	visit_keys(connection, &every_key, UINT32_MAX, visit, context);
 }
 
-/* Filters that don't select exactly one key */
+/* Hints for a filter that matches no key or several keys. */
 
 struct label_search {
 	const char *typed;
@@ -191,7 +193,7 @@ static void advise_selection(
 	key_filter_done(&filter);
 }
 
-/* Keys of the wrong type */
+/* Hints for a key of the wrong type. */
 
 struct pair_search {
 	const struct key_view *key;
@@ -215,7 +217,10 @@ static void compare_pair(void *context, const struct key_view *other)
 	}
 }
 
-/* Returns the subcommand that can use the key for the same purpose, or NULL if there is none. */
+/*
+ * Returns the name of the mechanism that can use this type of key for 'purpose', or NULL if there
+ * is none.
+ */
 static const char *mechanism_for(const struct key_view *key, enum key_attribute purpose)
 {
 	if (purpose == ATTR_WRAP || purpose == ATTR_UNWRAP) {
@@ -265,7 +270,7 @@ static void advise_type(struct connection *connection, const struct args *args,
 	bytes_done(&fix);
 }
 
-/* Keys whose attributes forbid the operation */
+/* Hints for a key whose attributes don't allow the operation. */
 
 static void advise_attribute(const struct connection *connection, const struct named_key *key,
     enum key_attribute attribute, struct error *err)
@@ -382,7 +387,7 @@ static bool is_about_target(enum error_code code)
 	return false;
 }
 
-/* Returns true if this key is the one that the error is about. */
+/* Adds a hint and returns true if the error concerns this key. */
 static bool advise_about_key(struct connection *connection, const struct args *args,
     const struct named_key *key, struct error *err)
 {

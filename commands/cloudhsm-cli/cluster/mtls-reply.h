@@ -1,4 +1,4 @@
-/* How a trust anchor is printed. */
+/* Defines the JSON output for a mutual TLS trust anchor. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CLUSTER_MTLS_REPLY_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CLUSTER_MTLS_REPLY_H
 
@@ -9,10 +9,12 @@ struct reply;
 
 #define ANCHOR_FIELDS 3
 extern const struct reply_node anchor_fields[ANCHOR_FIELDS];
-/* name as in reply.h. */
+/*
+ * Adds a trust anchor to the output as the field 'name'. Pass NULL as the name of an array element.
+ */
 void reply_anchor(struct reply *reply, const char *name, const struct mtls_anchor *anchor);
 
-/* Paragraph of every description. */
+/* A paragraph for the description of every 'cluster mtls' command. */
 #define MTLS_TEXT "For hsm2m.medium clusters only."
 
 #endif

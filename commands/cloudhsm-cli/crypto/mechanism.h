@@ -1,4 +1,4 @@
-/* The options of single mechanisms, which crypto sign and crypto verify share, and their values. */
+/* Defines and reads the mechanism-specific options that 'crypto sign' and 'crypto verify' share. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_MECHANISM_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_MECHANISM_H
 
@@ -12,7 +12,10 @@
 struct args;
 struct error;
 
-/* Where each stands, counted from the first of them. ed25519 has none, rsa-pkcs-pss has all. */
+/*
+ * The offset of each mechanism-specific option from the first such option. A mechanism uses only
+ * the options that it needs: ed25519 uses none, and rsa-pkcs-pss uses all four.
+ */
 enum sign_own_option {
 	SIGN_OWN_DATA_TYPE,
 	SIGN_OWN_HASH_FUNCTION,
@@ -21,11 +24,16 @@ enum sign_own_option {
 };
 
 #define DATA_TYPE_CHOICES 2
-/* The second of each pair is SIGN_DATA_DIGEST and SIGN_DATA_EXTERNAL_MU. */
+/*
+ * The values of --data-type. The second value in each array selects SIGN_DATA_DIGEST or
+ * SIGN_DATA_EXTERNAL_MU, respectively.
+ */
 extern const struct option_choice digest_choices[DATA_TYPE_CHOICES], mu_choices[DATA_TYPE_CHOICES];
 extern const struct option_choice shake256_choice;
 
-/* text: what the data is under either choice. otherwise: the default, for one that is not required.
+/*
+ * Defines the --data-type option. 'text' is its help, and 'default_value' is its default, or NULL
+ * if the option is required.
  */
 #define DATA_TYPE_OPTION(values, text, option_flags, otherwise)                                    \
 	{                                                                                          \
@@ -38,7 +46,7 @@ extern const struct option_choice shake256_choice;
 	DATA_TYPE_OPTION(digest_choices, "Whether the data is the message or its hash",            \
 	    option_flags, otherwise)
 
-/* A hash function that the mechanism leaves no choice of. */
+/* Defines --hash-function for a mechanism that supports only one hash function. */
 #define ONLY_HASH_OPTION(choice)                                                                   \
 	{                                                                                          \
 		.name = "hash-function", .type = OPTION_ENUM,                                      \
@@ -53,7 +61,10 @@ extern const struct option_choice shake256_choice;
 		.numbers = "0 or more", .flags = OPTION_REQUIRED,                                  \
 	}
 
-/* What each mechanism takes. first: where its own options begin. */
+/*
+ * These macros define each mechanism's options, starting at index 'first' of the command's option
+ * table.
+ */
 #define SIGN_ECDSA_OPTIONS(first)                                                                  \
 	[(unsigned)(first) + SIGN_OWN_DATA_TYPE] = DIGEST_OPTION(0, "raw"),                        \
 			     [(unsigned)(first) + SIGN_OWN_HASH_FUNCTION] =                        \
@@ -83,11 +94,17 @@ extern const struct option_choice shake256_choice;
 			     [(unsigned)(first) + SIGN_OWN_MGF] = MGF_OPTION("PSS"),               \
 			     [(unsigned)(first) + SIGN_OWN_SALT_LENGTH] = SALT_LENGTH_OPTION
 
-/* What the options of a mechanism say. first: where they begin. ERR_WRAP_HASH. */
+/*
+ * Fills in 'parameters' from the mechanism's options, which start at index 'first'. Returns
+ * ERR_WRAP_HASH if --mgf doesn't match --hash-function.
+ */
 MUST_CHECK int signature_parameters(const struct args *args, enum sign_mechanism mechanism,
     unsigned first, struct sign_parameters *parameters, struct error *err);
 
-/* As option_data, but a file is read by key_read_message. */
+/*
+ * Reads the message to sign or verify from --data or --data-path. A file is read with
+ * key_read_message(), which can hash it without loading it into memory.
+ */
 MUST_CHECK int option_message(const struct args *args, unsigned data_option, unsigned path_option,
     struct sign_parameters *parameters, struct bytes *data, struct error *err);
 

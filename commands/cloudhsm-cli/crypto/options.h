@@ -1,4 +1,4 @@
-/* Options that crypto sign and crypto verify share, each declared once: where the data is. */
+/* Defines the --data and --data-path options that 'crypto sign' and 'crypto verify' share. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_OPTIONS_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_CRYPTO_OPTIONS_H
 
@@ -10,7 +10,7 @@
 	"device, can have up to 1 GiB. --data takes the data in base64, and --data \"\" is an "    \
 	"empty message."
 
-/* Numbers of the groups of which one option is given. */
+/* Identifies the groups of mutually exclusive options. */
 enum crypto_one_of { ONE_OF_DATA = 1, ONE_OF_SIGNATURE };
 
 #define MESSAGE_PATH_OPTION                                                                        \

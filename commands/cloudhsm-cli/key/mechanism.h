@@ -1,4 +1,4 @@
-/* The options of single mechanisms, which key wrap and key unwrap share, and their values. */
+/* Defines and reads the mechanism-specific options that 'key wrap' and 'key unwrap' share. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_MECHANISM_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_MECHANISM_H
 
@@ -11,14 +11,20 @@
 struct args;
 struct error;
 
-/* Mechanisms with the same options: none of their own, or one pair. */
+/*
+ * Mechanisms in one family have the same options. The GCM and OAEP families each add two options,
+ * and the plain family adds none.
+ */
 enum mechanism_family { FAMILY_PLAIN, FAMILY_GCM, FAMILY_OAEP };
 
 enum mechanism_family mechanism_family(enum wrap_mechanism mechanism);
-/* How many options of its own it has. */
+/* Returns the number of options that are specific to the mechanism. */
 unsigned mechanism_own_options(enum wrap_mechanism mechanism);
 
-/* Where either pair stands, counted from the first of them. */
+/*
+ * The offset of each mechanism-specific option from the first such option. GCM and OAEP use the
+ * same two offsets.
+ */
 enum own_option {
 	OWN_AAD,
 	OWN_TAG_LENGTH_BITS,
@@ -49,14 +55,14 @@ enum own_option {
 	[(unsigned)(first) + OWN_HASH_FUNCTION] = HASH_FUNCTION_OPTION("Hash function of OAEP"),   \
 			     [(unsigned)(first) + OWN_MGF] = MGF_OPTION("OAEP")
 
-/* A paragraph of descriptions. */
+/* A help paragraph for the commands that have --hash-function and --mgf. */
 #define HASH_SPELLINGS_TEXT                                                                        \
 	"Hash names are case-insensitive and may have a hyphen: SHA-256 means sha256. In --mgf, "  \
 	"the prefix mgf1- is optional."
 
-/* What the options of a mechanism say. Freed with mechanism_values_done. */
+/* The parsed values of a mechanism's options. Free them with mechanism_values_done(). */
 struct mechanism_values {
-	struct wrap_parameters parameters; /* borrows aad */
+	struct wrap_parameters parameters; /* Contains a pointer to the data in 'aad'. */
 	struct bytes aad;
 };
 #define MECHANISM_VALUES_INIT                                                                      \
@@ -64,7 +70,10 @@ struct mechanism_values {
 		.aad = BYTES_INIT                                                                  \
 	}
 
-/* first: where the mechanism's own options begin. ERR_WRAP_HASH. */
+/*
+ * Fills in 'values' from the mechanism's options, which start at index 'first'. Returns
+ * ERR_WRAP_HASH if --mgf doesn't match --hash-function.
+ */
 MUST_CHECK int mechanism_values(const struct args *args, enum wrap_mechanism mechanism,
     unsigned first, struct mechanism_values *values, struct error *err);
 void mechanism_values_done(struct mechanism_values *values);

@@ -1,4 +1,4 @@
-/* How a key is printed: the declared tree that commands share, and filling it. */
+/* Defines the JSON schema for keys in command output, and the functions that write that output. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_REPLY_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_REPLY_H
 
@@ -9,25 +9,31 @@
 struct key_view;
 struct reply;
 
-/* The fields of a key: reference, key-info and attributes. */
+/* A key's JSON object has three fields: "key-reference", "key-info", and "attributes". */
 #define KEY_FIELDS 3
 extern const struct reply_node key_fields[KEY_FIELDS];
-/* The same with everything optional that a short list leaves out. */
+/* The schema for a key in 'key list', where the fields that only --verbose prints are optional. */
 extern const struct reply_node listed_key_fields[KEY_FIELDS];
 
 #define KEY_NODE(field) OBJECT_NODE(field, key_fields)
 
-/* {"key": …}, {"key": …, "message": …}, {"message": …} and {"public_key": …, "private_key": …}. */
+/*
+ * Schemas for complete responses that contain a key, a key and a message, only a message, or a key
+ * pair.
+ */
 extern const struct reply_node key_reply, key_message_reply, message_reply, key_pair_reply;
 
-/* name as in reply.h: NULL for the element of an array. */
+/* Adds a key to the output as the field 'name'. Pass NULL as the name of an array element. */
 void reply_key(struct reply *reply, const char *name, const struct key_view *key);
-/* The reference and the label alone. */
+/* Adds only the key's reference and label to the output. */
 void reply_key_short(struct reply *reply, const char *name, const struct key_view *key);
-/* "0x00000000002e06bf" */
+/* Adds a key reference to the output as a string, such as "0x00000000002e06bf". */
 void reply_key_reference(struct reply *reply, const char *name, uint64_t reference);
 
-/* Whole answers; message may be NULL. */
+/*
+ * These functions write a command's complete output. key_reply_fill() omits the message if it is
+ * NULL.
+ */
 void key_reply_fill(struct reply *reply, const struct key_view *key, const char *message);
 void message_reply_fill(struct reply *reply, const char *message);
 void key_pair_reply_fill(

@@ -1,4 +1,6 @@
-/* The table of key requirements for signing, verifying, wrapping and unwrapping. */
+/*
+ * Lists the type of key that each command requires for signing, verifying, wrapping, or unwrapping.
+ */
 #include "commands/cloudhsm-cli/key/use.h"
 
 #include "base/text.h"

@@ -1,6 +1,7 @@
 /*
- * What each command needs from the key that one of its filter options selects. Completion uses this
- * to offer suitable keys, and hints use it to explain a rejection. The HSM enforces the rules.
+ * Describes the type of key that each command requires for its filter options. Completion uses this
+ * information to offer suitable keys, and hints use it to explain errors. The rules themselves are
+ * enforced by the simulated HSM.
  */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_USE_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_KEY_USE_H
@@ -10,16 +11,19 @@
 #include <stdbool.h>
 
 struct key_requirement {
-	const char *path;   /* the start of the command's path */
-	const char *option; /* the name of the filter option */
+	const char *path;   /* A prefix of the command's name, such as "key wrap rsa". */
+	const char *option; /* The name of the filter option. */
 	enum key_type type;
 	enum key_class class;
 	bool is_ed25519;
-	enum key_attribute attribute; /* must be true */
-	const char *description;      /* such as "an RSA public key" */
+	enum key_attribute attribute; /* The attribute that must be true on the key. */
+	const char *description; /* The key type for use in hints, such as "an RSA public key". */
 };
 
-/* Returns NULL if the option isn't limited to one type of key. */
+/*
+ * Returns the requirements for the key that a command's filter option selects, or NULL if the
+ * option isn't limited to one type of key.
+ */
 const struct key_requirement *key_requirement_of(const char *path, const char *option);
 /* Returns true if the key has the required type and curve, regardless of its class. */
 bool key_has_required_type(const struct key_requirement *requirement, const struct key_view *key);

@@ -1,4 +1,4 @@
-/* What the commands that give a user a password share: all but whether the user is new. */
+/* Declares the options and code that 'user create' and 'user change-password' share. */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_PASSWORD_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_PASSWORD_H
 
@@ -11,8 +11,7 @@ struct connection;
 struct quorum_approval;
 struct secret;
 
-/* The entries of both commands, which may have others behind them. user_text: help of the username.
- */
+/* Defines the first options of both commands. 'user_text' is the help for --username. */
 #define USER_PASSWORD_OPTIONS(user_text)                                                           \
 	[USER_CLUSTER_ID] = CLUSTER_ID_OPTION, [USER_USERNAME] = USERNAME_OPTION(user_text),       \
 	[USER_ROLE] = ROLE_OPTION, [USER_PASSWORD] = NEW_PASSWORD_OPTION,                          \
@@ -27,17 +26,20 @@ enum user_password_option {
 	USER_PASSWORD_COUNT,
 };
 
-/* What gives the password; args for what it takes besides. */
+/*
+ * Creates a user or changes a user's password. 'args' provides any options that are specific to the
+ * command.
+ */
 typedef int user_password_fn(struct connection *connection, const struct args *args,
     const char *username, enum user_role role, const struct secret *password,
     const struct quorum_approval *approval, struct error *err);
 
-/* The data of each command. */
+/* The per-command data that user_password_run() reads through args_data(). */
 struct user_password_kind {
 	user_password_fn *give;
 };
 
-/* Answers user_reply. */
+/* Runs 'user create' or 'user change-password', and outputs the user's name and role. */
 MUST_CHECK int user_password_run(struct command_context *context, const struct args *args,
     struct reply *reply, struct error *err);
 

@@ -1,4 +1,6 @@
-/* The answer of the commands that act on one user: its name and role. */
+/*
+ * Defines the JSON output of the user commands. Most of them print only the user's name and role.
+ */
 #ifndef LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_REPLY_H
 #define LOCALHSM_COMMANDS_CLOUDHSM_CLI_USER_REPLY_H
 
@@ -9,7 +11,7 @@ extern const struct reply_node user_reply;
 
 void user_reply_fill(struct reply *reply, const char *username, enum user_role role);
 
-/* A user as user list shows one; name as in reply.h. */
+/* These declarations define and write a user's JSON object as 'user list' prints it. */
 #define USER_VIEW_FIELDS 6
 extern const struct reply_node user_view_fields[USER_VIEW_FIELDS];
 void user_view_reply(struct reply *reply, const char *name, const struct user_view *user);

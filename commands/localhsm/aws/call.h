@@ -1,6 +1,10 @@
 /*
- * Operations of AWS's services as commands: options become the members of a call's input, and
- * the members of its answer the command's. A command is its words and the operation's name.
+ * Runs an AWS API operation as a command, as the AWS CLI does. The command's options become the
+ * request parameters, and the response becomes the command's output.
+ *
+ * derived-group.c generates the commands from the API models at startup. When a command runs,
+ * aws_call() builds and validates the request (input.h), fetches each page of results (paging.h),
+ * and formats the response (answer.h).
  */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_CALL_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_CALL_H
@@ -13,10 +17,13 @@ struct args;
 struct error;
 struct reply;
 
-/* The run hook: calls the operation, in the region of --region, and fills in the answer. */
+/*
+ * Calls the API operation in the selected Region, and writes the response to 'reply'. This is the
+ * 'run' hook of every API command.
+ */
 MUST_CHECK int aws_call(struct command_context *context, const struct args *args,
     struct reply *reply, struct error *err);
-/* The exception_name hook: each service has its own names. */
+/* Returns the exception name that the command's AWS service uses for an error code. */
 const char *aws_exception_name(const char *path, enum error_code code);
 
 #endif

@@ -1,4 +1,4 @@
-/* Derives the name, the options and the help of a command from an operation of AWS. */
+/* Generates a command's name, options, and help from the model of an AWS API operation. */
 #include "commands/localhsm/aws/derived-command.h"
 
 #include "commands/common/aws-settings.h"
@@ -37,9 +37,13 @@ struct option_texts {
 	char flag[AWS_FLAG_MAX], help[HELP_MAX];
 };
 
-/* A command with all that it points to. The choices and the texts follow the options. */
+/*
+ * A generated command and all of its data, in one allocation. The 'choices' and 'texts' arrays are
+ * stored after 'options'.
+ */
 struct derived {
-	struct command command; /* first: its address is that of the allocation */
+	/* Must be first, so that freeing the command frees the whole allocation. */
+	struct command command;
 	const struct derived_service *from;
 	char path[sizeof("cloudhsmv2 ") + AWS_FLAG_MAX], summary[sizeof("Call ") + AWS_FLAG_MAX];
 	struct example examples[API_EXAMPLES_MAX];
@@ -74,7 +78,7 @@ static enum option_type type_of(const struct api_shape *shape)
 	return shape->type == JSON_ARRAY ? OPTION_LIST : OPTION_STRING;
 }
 
-/* How a value is written. */
+/* The placeholder and help text that describe the syntax of an option's value. */
 struct form {
 	const char *metavar, *help;
 };
@@ -121,7 +125,10 @@ static option_complete_fn *completion_of(
 	return NULL;
 }
 
-/* Choices serve help and completion. As with AWS CLI, it is the service that refuses a word. */
+/*
+ * Adds the option for a request parameter. Its choices are used only for help and completion. As
+ * with the AWS CLI, the service rejects invalid values, not the parser.
+ */
 static void add_option(struct derived *derived, const struct api_member *member, bool is_negation)
 {
 	const struct api_shape *element = element_of(member->shape);
@@ -152,7 +159,10 @@ static void add_option(struct derived *derived, const struct api_member *member,
 		    (struct option_choice){.value = element->words[i]};
 }
 
-/* A member that is true or false has two options. If it is required, one of them is. */
+/*
+ * Adds the options for a request parameter. A Boolean parameter gets both --name and --no-name. If
+ * that parameter is required, the user must specify one of the two.
+ */
 static void add_member(struct derived *derived, const struct api_member *member)
 {
 	size_t at = derived->command.n_options;
@@ -240,7 +250,10 @@ static void add_help(struct derived *derived, const struct api_help *help)
 		    (struct example){help->examples[i].explanation, help->examples[i].command};
 }
 
-/* Every start of the program derives commands, so each gets only the memory that it needs. */
+/*
+ * Allocates a command with only as much memory as its options need, because commands are generated
+ * every time the program starts.
+ */
 static struct derived *allocate(const struct api_shape *input)
 {
 	size_t n_words = 0, n_texts = 0, n_options;
@@ -272,7 +285,10 @@ struct command *derived_command_new(
 
 	if (!derived)
 		return NULL;
-	/* AWS CLI names operations as it names options. */
+	/*
+	 * The AWS CLI converts operation names and parameter names to hyphenated lowercase in the
+	 * same way.
+	 */
 	aws_name_option("", &(const struct api_member){.name = operation->name}, flag);
 	(void)snprintf(
 	    derived->path, sizeof(derived->path), "%s %s", from->group->path, flag + strlen("--"));

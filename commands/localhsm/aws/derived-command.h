@@ -1,4 +1,4 @@
-/* The command of an operation of AWS, derived from the model. */
+/* Generates the command for an AWS API operation from the operation's model. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_DERIVED_COMMAND_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_DERIVED_COMMAND_H
 
@@ -6,24 +6,39 @@
 #include "localhsm/api-model.h"
 
 struct member_completion {
-	const char *member; /* "ClusterId"; NULL ends a table */
+	const char *member; /* A parameter name such as "ClusterId", or NULL to end the table. */
 	option_complete_fn *complete;
 };
 
-/* A service, and what its commands need that the model lacks. */
+/* Describes an AWS service, with the command-line details that its API model doesn't contain. */
 struct derived_service {
 	const struct api_service *service;
 	const struct command_group *group;
-	const char *description; /* of each operation without help */
+	/* The description for operations that have no help of their own. */
+	const char *description;
 	const char *region_help;
-	const struct member_completion *completions; /* may be NULL */
-	const char *creates_estate; /* the only operation that may; NULL: all may */
-	bool declares_answers;      /* --generate-cli-skeleton can print a sample */
+	/* Tab completion callbacks for parameters. May be NULL. */
+	const struct member_completion *completions;
+	/*
+	 * The only operation that may create the simulated account, or NULL if any operation may.
+	 */
+	const char *creates_estate;
+	/*
+	 * True if the responses have schemas, so that --generate-cli-skeleton can print a sample
+	 * response.
+	 */
+	bool declares_answers;
 	bool hides_binary_format;
-	bool groups_paging; /* --max-results and --next-token follow the other paging options */
+	/*
+	 * True if the help lists --max-results and --next-token after the other pagination options.
+	 */
+	bool groups_paging;
 };
 
-/* One allocation, for free. NULL when memory runs out. */
+/*
+ * Creates the command for an API operation. The caller can release it with a single call to free().
+ * Returns NULL if memory runs out.
+ */
 struct command *derived_command_new(
     const struct derived_service *from, const struct api_operation *operation);
 

@@ -1,4 +1,4 @@
-/* Adds a command for each operation of AWS to the tables of the program. */
+/* Adds a command for each AWS API operation to the program's command table. */
 #include "commands/localhsm/aws/derived-group.h"
 
 #include "cli/command.h"
@@ -68,7 +68,10 @@ static const struct command_group cloudhsm = {
 		   "section of localhsm(1).",
 };
 
-/* The first has a man page for each command, and is always derived. */
+/*
+ * Only the first service, cloudhsmv2, has a man page for each command. Its commands are always
+ * generated.
+ */
 #define SERVICES_WITH_PAGES 1
 static const struct derived_service services[] = {
     {&api_cloudhsmv2, &cloudhsmv2,
@@ -98,7 +101,10 @@ static bool begins_command(const struct program *program, const char *word)
 	return strcmp(word, cloudhsmv2.path) == 0;
 }
 
-/* A line that names no command ends in help, completion or a suggestion, which list the groups. */
+/*
+ * Returns true if the commands of all services must be generated. That includes the case where
+ * 'argv' names no command, because help, completion, and suggestions list every service.
+ */
 static bool needs_all(const struct program *program, int argc, char *const *argv)
 {
 	bool names_other = false;
@@ -129,7 +135,10 @@ static int compare_paths(const void *a, const void *b)
 	return strcmp((*(struct command *const *)a)->path, (*(struct command *const *)b)->path);
 }
 
-/* Returns the place after the new commands, or NULL when memory runs out. */
+/*
+ * Generates a service's commands into the array 'commands', sorted by name. Returns a pointer past
+ * the last new command, or NULL if memory runs out.
+ */
 static struct command **derive_service(
     const struct derived_service *from, struct command **commands)
 {
@@ -148,7 +157,10 @@ static struct command **derive_service(
 	return commands + count;
 }
 
-/* Like the written tables, these last until the process ends. */
+/*
+ * The program with the generated commands added. Its tables are never freed, because they are
+ * needed until the process exits.
+ */
 static struct program whole;
 
 static const struct program *derive(const struct program *program, size_t n_services)

@@ -1,12 +1,21 @@
-/* localhsm cloudhsmv2, kms and cloudhsm: their commands are derived when the program starts. */
+/*
+ * Generates the 'localhsm cloudhsmv2', 'localhsm kms', and 'localhsm cloudhsm' commands from the
+ * API models at startup.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_DERIVED_GROUP_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_DERIVED_GROUP_H
 
 struct program;
 
-/* The program with cloudhsmv2, for the table tests. Call it once. NULL when memory runs out. */
+/*
+ * Returns a copy of 'program' that includes the cloudhsmv2 commands, for the tests in tests/table.
+ * Call it only once. Returns NULL if memory runs out.
+ */
 const struct program *derive_with_pages(const struct program *program);
-/* program_main with the groups. kms and cloudhsm are left out if argv names another command. */
+/*
+ * Adds the AWS API commands to 'program', and then calls program_main(). To save startup time, the
+ * kms and cloudhsm commands are skipped if 'argv' names a different command.
+ */
 int program_main_with_derived(const struct program *program, void *app, int argc, char **argv);
 
 #endif

@@ -1,4 +1,4 @@
-/* Makes the input of a call out of options, by the shape of each member. */
+/* Converts a command's options to an API request, according to the type of each parameter. */
 #include "commands/localhsm/aws/input.h"
 
 #include "base/bytes.h"
@@ -17,11 +17,9 @@
 #include <string.h>
 
 #define REASON_MAX 160
-#define SHOWN_MAX 300 /* bytes of a value in an error */
+#define SHOWN_MAX 300 /* The maximum number of bytes of a value that an error message quotes. */
 
 static const char input_flag[] = "--cli-input-json";
-
-/* Names of options */
 
 void aws_name_option(const char *prefix, const struct api_member *member, char flag[AWS_FLAG_MAX])
 {
@@ -55,16 +53,17 @@ struct aws_option aws_negation_of(const struct args *args, const struct api_memb
 	return find_option(args, "no-", member);
 }
 
-/* Values */
-
-/* A member, and the option that gives it. */
+/* A request parameter, and the option that supplies its value. */
 struct given {
 	const struct api_member *member;
 	struct aws_option option;
 	bool has_raw_blobs;
 };
 
-/* The value of an option that takes one word, secret or not; NULL if it is not given. */
+/*
+ * Returns the value of a single-valued option, even if it is secret. Returns NULL if the option is
+ * absent.
+ */
 static const char *word_of(const struct args *args, unsigned option)
 {
 	const struct secret *secret = args_secret(args, option);
@@ -81,7 +80,10 @@ static void free_text(char *text)
 	free(text);
 }
 
-/* A time that cannot be read stays a text, which the validation refuses. */
+/*
+ * Converts a string to the JSON value that the parameter's type requires. An invalid timestamp is
+ * left as a string, so that validation rejects it later.
+ */
 static int read_text(const struct api_shape *shape, const char *text, bool has_raw_blobs,
     struct json **value, struct error *err)
 {
@@ -112,7 +114,10 @@ static char first_character(const char *text)
 	return text[strspn(text, " \t\r\n")];
 }
 
-/* How many bytes of text are shown; whole characters. */
+/*
+ * Returns the number of bytes of 'text' to quote in an error message, without splitting a UTF-8
+ * character.
+ */
 static int shown_length(const char *text)
 {
 	size_t len = strlen(text);
@@ -155,7 +160,7 @@ static int read_shorthand(
 	return rc;
 }
 
-/* A structure or map, in JSON or in the shorthand. */
+/* Parses a structure or map, which is in either JSON or the AWS CLI's shorthand syntax. */
 static int read_structure(const struct given *given, const struct api_shape *shape,
     const char *text, bool as_json, struct json **value, struct error *err)
 {
@@ -174,7 +179,10 @@ static bool looks_like_json(const char *text)
 	return first_character(text) == '[' || first_character(text) == '{';
 }
 
-/* One word of the option, with what the file that it names holds in its place. */
+/*
+ * Parses the value of a single-valued option. A file:// or fileb:// URL is replaced by the file's
+ * contents.
+ */
 static int read_word(
     const struct given *given, const char *word, struct json **value, struct error *err)
 {
@@ -193,12 +201,14 @@ static int read_word(
 	return rc;
 }
 
-/* The words of a list, each an element. */
+/* Converts each argument of a list option to one element of a JSON array. */
 static int read_words(const struct given *given, const char *const *words, size_t count,
     struct json **value, struct error *err)
 {
 	const struct api_shape *element = given->member->shape->elements;
-	/* The first decides for all of them. */
+	/*
+	 * The first argument determines whether all arguments are parsed as JSON or as shorthand.
+	 */
 	bool as_json = count > 0 && looks_like_json(words[0]);
 	struct json *list = json_new_array();
 	int rc = list ? 0 : error_raise(err, ERR_MEMORY);
@@ -220,7 +230,10 @@ static int read_words(const struct given *given, const char *const *words, size_
 	return rc;
 }
 
-/* Several words, or one that may be a JSON array, or the file of one. */
+/*
+ * Parses the value of a list option. A single argument may also be a JSON array, or a file:// URL
+ * for a file that contains one.
+ */
 static int read_list(
     const struct args *args, const struct given *given, struct json **value, struct error *err)
 {
@@ -288,7 +301,10 @@ static int take_options(const struct aws_request *request, struct json *input, s
 	return rc;
 }
 
-/* --cli-input-json: members by their names in the API. An option that says the same comes first. */
+/*
+ * Copies one parameter from the --cli-input-json document to the request. The caller skips
+ * parameters that were already set by options.
+ */
 
 static int take_member(const struct aws_request *request, const struct json *member,
     struct json *input, struct error *err)

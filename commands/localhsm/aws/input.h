@@ -1,4 +1,4 @@
-/* Options, and --cli-input-json, as the input of a call. */
+/* Builds an API request from a command's options and from --cli-input-json. */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_INPUT_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_INPUT_H
 
@@ -12,35 +12,40 @@ struct json;
 struct error;
 
 /*
- * The option that stands for a member of an input, as AWS CLI names it: --cluster-id for ClusterId.
- * A member that is true or false has two, such as --shared and --no-shared.
+ * A struct aws_option identifies the option for a request parameter, such as --cluster-id for
+ * ClusterId. A Boolean parameter has two options, such as --shared and --no-shared.
  */
 #define AWS_FLAG_MAX 64
 struct aws_option {
-	char flag[AWS_FLAG_MAX]; /* "--cluster-id" */
-	unsigned index;          /* for args_text and the like */
+	char flag[AWS_FLAG_MAX]; /* The option's name, such as "--cluster-id". */
+	unsigned index;          /* The option's index, for args_text() and similar functions. */
 };
+/* Returns the option that sets a request parameter. */
 struct aws_option aws_option_of(const struct args *args, const struct api_member *member);
+/* Returns the --no- option that sets a Boolean request parameter to false. */
 struct aws_option aws_negation_of(const struct args *args, const struct api_member *member);
-/* Only the name; prefix is "" or "no-". */
+/* Writes the option name for a request parameter to 'flag'. 'prefix' is either "" or "no-". */
 void aws_name_option(const char *prefix, const struct api_member *member, char flag[AWS_FLAG_MAX]);
 
-/* A command line, and the operation that it calls. */
+/* A parsed command line, and the API operation that it calls. */
 struct aws_request {
 	const struct args *args;
 	const struct api_service *service;
 	const struct api_operation *operation;
-	bool has_raw_blobs; /* blobs are given as they are, not in base64 */
+	bool has_raw_blobs; /* True if binary values are passed as raw bytes instead of base64. */
 };
 
 /*
- * What is given, as a JSON object for the caller to free. It holds the members that the operation
- * has, of the right types: otherwise ERR_USAGE, in AWS CLI's words.
+ * Builds the request as a JSON object, which the caller must free. If a parameter is unknown,
+ * missing, or of the wrong type, returns ERR_USAGE with the AWS CLI's error message.
  */
 MUST_CHECK int aws_input_read(
     const struct aws_request *request, struct json **input, struct error *err);
 
-/* validate.c: ERR_USAGE, with everything that is wrong, one a line. */
+/*
+ * Validates a request against the API model. On failure, returns ERR_USAGE with a message that
+ * lists every problem, one per line.
+ */
 MUST_CHECK int aws_input_validate(
     const struct json *input, const struct api_shape *structure, struct error *err);
 

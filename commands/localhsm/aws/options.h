@@ -1,4 +1,6 @@
-/* Options that AWS CLI has at every operation. Where they choose a service, there is but one here.
+/*
+ * Defines the global options that the AWS CLI accepts for every operation. Options that choose an
+ * endpoint or credentials are ignored, because every call goes to the simulator.
  */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_OPTIONS_H
@@ -44,7 +46,7 @@
 			"sample response",                                                         \
 	}
 
-/* For the end of a command's table. */
+/* The global options, which go at the end of each command's option table. */
 #define AWS_GLOBAL_OPTIONS                                                                         \
 	REGION_OPTION, PROFILE_OPTION, ENDPOINT_OPTION, AWS_IDLE_OPTION("debug", OPTION_FLAG),     \
 	    AWS_IDLE_OPTION("color", OPTION_STRING),                                               \
@@ -59,7 +61,7 @@
 	    INPUT_OPTION, AWS_LATER_OPTION("cli-input-yaml", OPTION_STRING, "Parameters in YAML"), \
 	    SKELETON_OPTION
 
-/* What says how the service is reached, or what is shown of it. */
+/* Defines a hidden option that is accepted but ignored, such as a connection or display setting. */
 #define AWS_IDLE_OPTION(option_name, option_type)                                                  \
 	{                                                                                          \
 		.name = (option_name), .type = (option_type),                                      \
@@ -72,7 +74,7 @@
 		.flags = OPTION_LATER,                                                             \
 	}
 
-/* Options of the operations that list. */
+/* These macros define the pagination options of list operations. */
 #define PAGING_NUMBER_OPTION(option_name, text)                                                    \
 	{                                                                                          \
 		.name = (option_name), .type = OPTION_U64, .min = 1, .max = UINT32_MAX,            \

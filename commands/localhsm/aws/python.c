@@ -1,4 +1,4 @@
-/* Shows JSON as Python does. */
+/* Formats JSON values and their types as Python prints them. */
 #include "commands/localhsm/aws/python.h"
 
 #include "base/bytes.h"
@@ -8,10 +8,10 @@
 #include <ctype.h>
 #include <string.h>
 
-/* What calls itself here goes no deeper than the reader of JSON, the tables or DEPTH_MAX allow. */
+/* Recursion is bounded by the JSON parser's nesting limit. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
-#define SHOWN_MAX 300 /* bytes of a value */
+#define SHOWN_MAX 300 /* The maximum number of bytes of a value to print. */
 
 bool python_is_int(const struct json *value)
 {

@@ -1,4 +1,7 @@
-/* Values as Python, in which AWS CLI is written, names and shows them in errors. */
+/*
+ * Formats JSON values as Python does, because the AWS CLI's error messages contain Python values
+ * and type names.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_PYTHON_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_PYTHON_H
 
@@ -7,11 +10,11 @@
 struct bytes;
 struct json;
 
-/* Whether a number is an int and no float. */
+/* Returns true if Python would parse the JSON number as an int instead of a float. */
 bool python_is_int(const struct json *value);
-/* "<class 'str'>" */
+/* Returns the value's Python type, such as "<class 'str'>". */
 const char *python_class(const struct json *value);
-/* As str() has it, a string without quotes; of a long value the beginning. */
+/* Appends the value as Python's str() formats it. Long values are truncated. */
 void python_append(const struct json *value, struct bytes *out);
 
 #endif

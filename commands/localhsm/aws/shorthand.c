@@ -1,7 +1,7 @@
 /*
- * Reads the shorthand by AWS CLI's own grammar, of which its users know the odd corners, too: a
- * value without quotes ends at a comma, and what follows is its next element unless it has a "=" in
- * it.
+ * Parses shorthand syntax with the AWS CLI's grammar, including its quirks, because scripts rely on
+ * them. For example, a comma ends an unquoted value. The text after the comma is another list
+ * element, unless it contains "=".
  */
 #include "commands/localhsm/aws/shorthand.h"
 
@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What calls itself here goes no deeper than the reader of JSON, the tables or DEPTH_MAX allow. */
+/* Recursion is bounded by DEPTH_MAX. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 #define DEPTH_MAX 50
@@ -24,23 +24,22 @@
 
 struct scan {
 	const char *flag, *text, *at;
-	bool takes_files; /* behind "@=": file:// stands for what the file holds */
+	/* True after "@=", where a file:// URL is replaced by the file's contents. */
+	bool takes_files;
 	unsigned depth;
 	struct error *err;
 };
 
-/* Errors */
-
 static void append_blanks(const char *from, const char *to, struct bytes *out)
 {
 	for (; from < to; from++) {
-		/* One for each character, of which those after the first byte of it are none. */
+		/* Add one space for each character, so skip UTF-8 continuation bytes. */
 		if (((unsigned char)*from & 0xc0U) != 0x80U)
 			bytes_append_char(out, ' ');
 	}
 }
 
-/* The text, with a mark under at. */
+/* Appends the input text, with a caret under the position 'at'. */
 static void append_place(const struct scan *scan, const char *at, struct bytes *out)
 {
 	const char *line = at, *end = at + strcspn(at, "\n");
@@ -81,8 +80,6 @@ static int repeated(const struct scan *scan, const char *key, const char *at)
 	return rc;
 }
 
-/* Characters */
-
 static void skip_blanks(struct scan *scan)
 {
 	scan->at += strspn(scan->at, BLANKS);
@@ -112,9 +109,10 @@ static int expect_between_blanks(struct scan *scan, char wanted)
 	return rc;
 }
 
-/* Values */
-
-/* Which characters end a value without quotes: its first, and those after it. */
+/*
+ * The characters that end an unquoted value. The set differs between the first character and later
+ * characters.
+ */
 struct plain {
 	const char *not_first, *not_after;
 };
@@ -125,11 +123,14 @@ static bool belongs(const char *at, const char *excluded)
 {
 	unsigned char c = (unsigned char)*at;
 
-	/* AWS CLI knows the characters of Unicode's first plane only. */
+	/*
+	 * The AWS CLI accepts only characters in Unicode's Basic Multilingual Plane, so reject
+	 * 4-byte UTF-8 sequences.
+	 */
 	return c != '\0' && c < 0xf0U && (c >= ' ' || strchr(BLANKS, c)) && !strchr(excluded, c);
 }
 
-/* Appends a value without quotes, which may be empty, without the blanks at its end. */
+/* Reads an unquoted value, which may be empty, and removes its trailing white space. */
 static void read_plain(struct scan *scan, const struct plain *plain, struct bytes *value)
 {
 	const char *excluded = plain->not_first;
@@ -145,7 +146,10 @@ static void read_plain(struct scan *scan, const struct plain *plain, struct byte
 		value->data[--value->len] = '\0';
 }
 
-/* The quote that ends a value, or NULL. One behind a backslash does if there is no other. */
+/*
+ * Returns the quote that ends a quoted value, or NULL. If there is no unescaped quote, the last
+ * escaped quote ends the value.
+ */
 static const char *closing_quote(const char *at, char quote)
 {
 	const char *escaped = NULL;
@@ -160,7 +164,7 @@ static const char *closing_quote(const char *at, char quote)
 	return *at ? at : escaped;
 }
 
-/* Appends from without the backslash in front of each c. */
+/* Appends 'from', removing the backslash before each occurrence of the character 'c'. */
 static void append_unescaped(const char *from, size_t len, char c, struct bytes *out)
 {
 	for (size_t i = 0; i < len; i++) {
@@ -203,7 +207,10 @@ static int append_value(const struct scan *scan, const struct bytes *value, stru
 	return rc;
 }
 
-/* Appends a scalar as a JSON string. needs_one: an empty value must have quotes. */
+/*
+ * Reads a scalar, and appends it as a JSON string. If 'is_required' is true, an empty value must be
+ * quoted.
+ */
 static int read_scalar(
     struct scan *scan, const struct plain *plain, bool needs_one, struct bytes *out)
 {
@@ -224,8 +231,6 @@ static int read_scalar(
 	return rc;
 }
 
-/* Keys */
-
 static bool read_key(struct scan *scan, char **key)
 {
 	size_t len = strspn(scan->at, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -236,7 +241,7 @@ static bool read_key(struct scan *scan, char **key)
 	return *key;
 }
 
-/* The "=" behind a key, or "@=". */
+/* Reads the "=" or "@=" that follows a key. */
 static int read_equals(struct scan *scan)
 {
 	const char *start = scan->at;
@@ -246,8 +251,6 @@ static int read_equals(struct scan *scan)
 	scan->at = scan->takes_files ? scan->at + 1 : start;
 	return expect_between_blanks(scan, '=');
 }
-
-/* Lists and structures in brackets */
 
 static int read_nested(struct scan *scan, struct bytes *out);
 
@@ -315,7 +318,10 @@ static int read_nested(struct scan *scan, struct bytes *out)
 	return rc;
 }
 
-/* Elements behind the first, without brackets around them: up to one that is a key. */
+/*
+ * Reads the remaining elements of a list that has no brackets. Stops at the comma before the next
+ * key=value pair.
+ */
 static int read_more(struct scan *scan, size_t *count, struct bytes *out)
 {
 	for (;;) {
@@ -344,7 +350,10 @@ static int read_more(struct scan *scan, size_t *count, struct bytes *out)
 	}
 }
 
-/* b or b,c,d: a list if there are several, or if lists are wanted. */
+/*
+ * Reads a value such as "b" or "b,c,d". The result is a JSON array if there are several elements or
+ * if 'lists' is true.
+ */
 static int read_elements(struct scan *scan, bool lists, struct bytes *out)
 {
 	struct bytes elements = BYTES_INIT;
@@ -380,7 +389,10 @@ static int compare_keys(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
-/* a=b. from is where the pair before it ended. keys is a tree of tsearch, with those before it. */
+/*
+ * Reads one key=value pair. 'from' points to the end of the previous pair. 'keys' is a tsearch()
+ * tree of the earlier keys, which is used to detect duplicates.
+ */
 static int read_pair(
     struct scan *scan, bool lists, const char *from, void **keys, struct bytes *out)
 {

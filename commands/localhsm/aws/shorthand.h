@@ -1,6 +1,7 @@
 /*
- * The shorthand in which AWS CLI takes structures and maps: Key=team,Value=payments, or with lists
- * clusterIds=a,b,states=[ACTIVE], or nested a={b=c}.
+ * Parses the AWS CLI's shorthand syntax for structures and maps, such as "Key=team,Value=payments".
+ * Values can be lists, as in "clusterIds=a,b,states=[ACTIVE]", or nested structures, as in
+ * "a={b=c}".
  */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_SHORTHAND_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_SHORTHAND_H
@@ -13,8 +14,9 @@ struct bytes;
 struct error;
 
 /*
- * Appends what text means as a JSON object. lists: its members are lists, so that a=b means a=[b].
- * flag ("--filters") is for errors: ERR_USAGE, in AWS CLI's words.
+ * Converts shorthand syntax to a JSON object, and appends it to 'out'. If 'lists' is true, every
+ * value is a list, so a=b means a=[b]. For a syntax error, returns ERR_USAGE with the AWS CLI's
+ * message, which names the option 'flag'.
  */
 MUST_CHECK int shorthand_read(
     const char *flag, const char *text, bool lists, struct bytes *out, struct error *err);

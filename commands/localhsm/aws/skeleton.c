@@ -1,4 +1,4 @@
-/* Samples of inputs and answers, out of the tables that say what they consist of. */
+/* Generates sample requests and responses from the API model. */
 #include "commands/localhsm/aws/skeleton.h"
 
 #include "base/error.h"
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* What calls itself here goes no deeper than the reader of JSON, the tables or DEPTH_MAX allow. */
+/* Recursion is bounded by the depth of the API model. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
 const struct option_choice aws_skeletons[AWS_SKELETONS] = {
@@ -29,7 +29,7 @@ bool aws_skeleton_wanted(const struct args *args, enum aws_skeleton *skeleton)
 	return true;
 }
 
-/* NULL when memory runs out. */
+/* Returns a sample JSON value for a parameter type, or NULL if memory runs out. */
 static struct json *sample_of(const struct api_shape *shape);
 
 static struct json *sample_object(const struct api_shape *shape)
@@ -98,7 +98,10 @@ static bool is_time(const char *name)
 	return strstr(name, "Timestamp") || strstr(name, "Expiration");
 }
 
-/* name is that of the value, "" for an element. */
+/*
+ * Adds a sample value for the schema 'node' to the output. 'name' is the field name, or NULL for
+ * the root and for array elements.
+ */
 static void fill(const struct reply_node *node, const char *name, struct reply *reply)
 {
 	const char *sample = node->name[0] ? node->name : name ? name : "";

@@ -1,4 +1,7 @@
-/* --generate-cli-skeleton: what calls and answers of an operation look like, without any call. */
+/*
+ * Implements --generate-cli-skeleton, which prints a sample request or response without calling the
+ * operation.
+ */
 #ifndef LOCALHSM_COMMANDS_LOCALHSM_AWS_SKELETON_H
 #define LOCALHSM_COMMANDS_LOCALHSM_AWS_SKELETON_H
 
@@ -16,12 +19,18 @@ enum aws_skeleton { AWS_SKELETON_INPUT, AWS_SKELETON_OUTPUT, AWS_SKELETONS };
 extern const struct option_choice aws_skeletons[AWS_SKELETONS];
 extern const char *const aws_later_skeletons[];
 
-/* Whether args ask for one; then *skeleton is which. */
+/*
+ * Returns true if --generate-cli-skeleton was specified, and stores the requested type in
+ * '*skeleton'.
+ */
 bool aws_skeleton_wanted(const struct args *args, enum aws_skeleton *skeleton);
-/* All members of an input, to be filled in for --cli-input-json. ERR_MEMORY. */
+/*
+ * Outputs a sample request with every parameter, as a template for --cli-input-json. Returns 0 or
+ * ERR_MEMORY.
+ */
 MUST_CHECK int aws_skeleton_input(
     const struct api_operation *operation, struct reply *reply, struct error *err);
-/* An answer with every member that it can have, each text its own name. */
+/* Outputs a sample response with every field. Each string field has its own name as its value. */
 void aws_skeleton_output(const struct reply_node *answer, struct reply *reply);
 
 #endif

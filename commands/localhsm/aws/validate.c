@@ -1,5 +1,7 @@
-/* Holds an input to the API's model as AWS CLI does before it calls: all that is wrong is said at
- * once. */
+/*
+ * Validates a request against the API model, as the AWS CLI does before it calls the service. All
+ * problems are reported in one error message.
+ */
 #include "commands/localhsm/aws/input.h"
 
 #include "base/bytes.h"
@@ -11,14 +13,14 @@
 #define FAILED "Parameter validation failed:"
 #define SHORT_VALUE_SIZE 64
 
-/* What calls itself here goes no deeper than the model. */
+/* Recursion is bounded by the depth of the API model. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
-/* Faults, a line each. where is "TagList[0]", or "" for the input itself. */
+/* Collects the validation errors, one per line. */
 
 struct faults {
 	struct bytes text;
-	bool shortens; /* the values, because the error has no room for all of them */
+	bool shortens; /* True if values must be truncated so that all errors fit in the message. */
 };
 
 static void append_text(const char *value, const struct faults *faults, struct bytes *out)
@@ -39,6 +41,10 @@ static void append_value(const struct json *value, struct faults *faults)
 	bytes_done(&text);
 }
 
+/*
+ * Returns the location to name in an error. 'where' is a path such as "TagList[0]", or is empty for
+ * the request itself.
+ */
 static const char *place(const char *where)
 {
 	return where[0] ? where : "input";
@@ -71,7 +77,7 @@ static bool has_type(const struct json *value, const struct api_shape *shape, co
 	return false;
 }
 
-/* A number must not be too small, and neither a text nor a list too short. */
+/* Checks the minimum value of a number, or the minimum length of a string or list. */
 static void check_size(const struct json *value, const struct api_shape *shape, const char *where,
     struct faults *faults)
 {
@@ -92,7 +98,7 @@ static void check_size(const struct json *value, const struct api_shape *shape, 
 	}
 }
 
-/* Which members are missing or unknown; what is wrong with the others is told one by one. */
+/* Collects the error messages for a structure's missing and unknown parameters. */
 struct names {
 	const struct api_shape *structure;
 	const char *where;
@@ -127,7 +133,7 @@ static void check_names(const struct json *value, const struct api_shape *struct
 	struct json_field fields[API_MEMBERS_MAX];
 	int rc = json_read_object(&reader, value, fields, api_fields(structure, fields), NULL);
 
-	(void)rc; /* No fault ends the reading. */
+	(void)rc; /* The call can't fail, because note_name() always returns 0. */
 	bytes_append_format(
 	    &faults->text, "%s%s", bytes_text(&names.missing), bytes_text(&names.unknown));
 	faults->text.failed |= names.missing.failed || names.unknown.failed;

@@ -1,4 +1,4 @@
-/* Reads blobs and times as AWS CLI v2 does. */
+/* Parses binary values (blobs) and timestamps as AWS CLI v2 does. */
 #include "commands/localhsm/aws/value.h"
 
 #include "base/bytes.h"
@@ -12,7 +12,7 @@
 #include <time.h>
 
 #define DIGITS "0123456789"
-#define SECONDS_MAX 253402300799LL /* the end of the year 9999 */
+#define SECONDS_MAX 253402300799LL /* The last second of the year 9999. */
 
 struct json *aws_blob_new(const void *data, size_t len)
 {
@@ -25,7 +25,10 @@ struct json *aws_blob_new(const void *data, size_t len)
 	return blob;
 }
 
-/* Python ignores the bits of the last character that belong to no byte; the service does not. */
+/*
+ * Appends base64 padding, and clears the unused bits of the last character. Python ignores those
+ * bits, but the service rejects them unless they are zero.
+ */
 static void pad(struct bytes *text, size_t pads)
 {
 	static const char alphabet[] =
@@ -38,8 +41,11 @@ static void pad(struct bytes *text, size_t pads)
 }
 
 /*
- * AWS CLI skips ASCII characters that are not base64. Depending on its Python, it drops, decodes or
- * refuses data after the padding. We refuse it, so that what passes here passes with every version.
+ * Copies the base64 characters of 'text' to 'kept', skipping other ASCII characters as the AWS CLI
+ * does. Returns false if the text is invalid.
+ *
+ * Depending on its Python version, the AWS CLI ignores, decodes, or rejects data after the padding.
+ * We reject it, so that input that works here works with every version.
  */
 static bool keep_base64(const char *text, struct bytes *kept)
 {
@@ -78,7 +84,7 @@ int aws_blob_read(const char *text, bool is_raw, struct json **blob, struct erro
 	return rc == 0 && !*blob ? error_raise(err, ERR_MEMORY) : rc;
 }
 
-/* AWS CLI sends whole seconds. */
+/* Skips the fractional part of a time, because the AWS CLI sends only whole seconds. */
 static const char *skip_fraction(const char *text)
 {
 	return *text == '.' ? text + 1 + strspn(text + 1, DIGITS) : text;
