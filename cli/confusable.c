@@ -65,32 +65,33 @@ static const struct confusable *find_confusable(const char *character, size_t le
 	return utf8_is_control(character, len) ? &control : &invisible;
 }
 
-static void note(const char *place, const char *what, const char *advice)
+static void print_note(const char *location, const char *description, const char *advice)
 {
 	struct bytes message = BYTES_INIT;
 
-	bytes_append_format(&message, "Note: %s contains %s. %s.\n", place, what, advice);
+	bytes_append_format(&message, "Note: %s contains %s. %s.\n", location, description, advice);
 	output_message(bytes_text(&message), message.len);
 	bytes_done(&message);
 }
 
-bool confusable_report(const char *place, const char *text)
+bool confusable_report(const char *location, const char *text)
 {
-	char what[64];
+	char description[64];
 
 	while (*text != '\0') {
 		size_t len = utf8_length(text, strnlen(text, UTF8_LENGTH_MAX));
 		const struct confusable *found = len > 0 ? find_confusable(text, len) : NULL;
 
 		if (len == 0) {
-			(void)snprintf(what, sizeof(what), "the byte 0x%02X", (unsigned char)*text);
-			note(place, what, "Set the terminal or the file to UTF-8");
+			(void)snprintf(description, sizeof(description), "the byte 0x%02X",
+			    (unsigned char)*text);
+			print_note(location, description, "Set the terminal or the file to UTF-8");
 			return true;
 		}
 		if (found) {
-			(void)snprintf(what, sizeof(what), "U+%04" PRIX32 " (%s)",
+			(void)snprintf(description, sizeof(description), "U+%04" PRIX32 " (%s)",
 			    utf8_code(text, len), found->name);
-			note(place, what, found->advice);
+			print_note(location, description, found->advice);
 			return true;
 		}
 		text += len;
@@ -101,12 +102,12 @@ bool confusable_report(const char *place, const char *text)
 static bool report_word(const struct words *words, size_t index)
 {
 	const char *word = words->at[index];
-	char place[32];
+	char location[32];
 
-	(void)snprintf(place, sizeof(place), "word %zu", index + 1);
+	(void)snprintf(location, sizeof(location), "word %zu", index + 1);
 	if (index + 1 < words->count || (strcmp(word, " ") != 0 && strcmp(word, "\t") != 0))
-		return confusable_report(place, word);
-	note(place, *word == ' ' ? "only U+0020 (space)" : "only U+0009 (tab)",
+		return confusable_report(location, word);
+	print_note(location, *word == ' ' ? "only U+0020 (space)" : "only U+0009 (tab)",
 	    "To continue a line, the backslash must be its last character");
 	return true;
 }

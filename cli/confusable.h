@@ -15,7 +15,7 @@ struct words;
  * 'location' names the text in the note, such as "the line". Returns false if there is no such
  * character.
  */
-bool confusable_report(const char *place, const char *text);
+bool confusable_report(const char *location, const char *text);
 /*
  * Prints a note about the first invisible or look-alike character in the arguments of a failed
  * command.

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define HANG 2
+#define HANGING_INDENT 2
 #define CONTINUATION " \\"
 
 struct folder {
@@ -39,19 +39,19 @@ static size_t quoted_length(const char *word, const char *end)
  * Appends 'piece', starting a new line first unless the piece fits with 'reserved' columns to
  * spare. 'line_end' is written before the line break.
  */
-static void put_piece(struct folder *folder, size_t blanks, const char *piece, size_t len,
-    size_t spare, const char *line_end)
+static void put_piece(struct folder *folder, size_t n_spaces, const char *piece, size_t len,
+    size_t reserved, const char *line_end)
 {
 	const size_t width = utf8_count(piece, len);
 
-	if (folder->has_word && folder->column + blanks + width + spare > folder->columns) {
+	if (folder->has_word && folder->column + n_spaces + width + reserved > folder->columns) {
 		bytes_append_format(folder->out, "%s\n", line_end);
 		folder->column = 0;
-		blanks = folder->indent;
+		n_spaces = folder->indent;
 	}
-	text_indent(folder->out, blanks);
+	text_indent(folder->out, n_spaces);
 	bytes_append(folder->out, piece, len);
-	folder->column += blanks + width;
+	folder->column += n_spaces + width;
 	folder->has_word = true;
 }
 
@@ -59,12 +59,12 @@ static void put_piece(struct folder *folder, size_t blanks, const char *piece, s
  * Appends a long command, breaking lines only before an option. Any other space might be inside a
  * quoted value.
  */
-static void put_command(struct folder *folder, size_t blanks, const char *at, const char *end)
+static void put_command(struct folder *folder, size_t n_spaces, const char *at, const char *end)
 {
-	for (const char *line_end = ""; at < end; line_end = CONTINUATION, blanks = 1) {
+	for (const char *line_end = ""; at < end; line_end = CONTINUATION, n_spaces = 1) {
 		const char *next = memmem(at, (size_t)(end - at), " -", 2);
 
-		put_piece(folder, blanks, at, (size_t)((next ? next : end) - at),
+		put_piece(folder, n_spaces, at, (size_t)((next ? next : end) - at),
 		    next ? strlen(CONTINUATION) : 0, line_end);
 		at = next ? next + 1 : end;
 	}
@@ -72,18 +72,19 @@ static void put_command(struct folder *folder, size_t blanks, const char *at, co
 
 static void fold_line(struct bytes *out, const char *at, const char *end, size_t columns)
 {
-	struct folder folder = {.out = out, .columns = columns, .indent = strspn(at, " ") + HANG};
+	struct folder folder = {
+	    .out = out, .columns = columns, .indent = strspn(at, " ") + HANGING_INDENT};
 
 	while (at < end) {
-		const size_t blanks = strspn(at, " ");
-		size_t len = quoted_length(at += blanks, end);
+		const size_t n_spaces = strspn(at, " ");
+		size_t len = quoted_length(at += n_spaces, end);
 		const bool fits = folder.indent + utf8_count(at, len) <= columns;
 
 		if (!fits && memmem(at, len, " -", 2)) {
-			put_command(&folder, blanks, at, at + len);
+			put_command(&folder, n_spaces, at, at + len);
 		} else {
 			len = len > 0 && fits ? len : strcspn(at, " \n");
-			put_piece(&folder, blanks, at, len, 0, "");
+			put_piece(&folder, n_spaces, at, len, 0, "");
 		}
 		at += len;
 	}

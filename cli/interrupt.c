@@ -12,88 +12,88 @@
 #include <stdlib.h>
 #include <time.h>
 
-#define MILLISECONDS 1000
-#define NANOSECONDS_A_MILLISECOND 1000000
-#define NANOSECONDS 1000000000L
+#define MILLISECONDS_PER_SECOND 1000
+#define NANOSECONDS_PER_MILLISECOND 1000000
+#define NANOSECONDS_PER_SECOND 1000000000L
 
 /*
  * This flag is thread-local because the server's worker threads also sleep, and a signal must not
  * wake them.
  */
-static _Thread_local volatile sig_atomic_t ends_sleep;
-static atomic_int ends_command; /* The number of the signal that was caught, or 0. */
+static _Thread_local volatile sig_atomic_t is_sleep_interrupted;
+static atomic_int caught_signal; /* The number of the signal that was caught, or 0. */
 static volatile sig_atomic_t is_deferred;
 
-static void end_sleep(int number UNUSED)
+static void on_signal_during_sleep(int number UNUSED)
 {
-	ends_sleep = 1;
+	is_sleep_interrupted = 1;
 }
 
-static void end_command(int number, siginfo_t *info, void *context UNUSED)
+static void on_termination_signal(int number, siginfo_t *info, void *context UNUSED)
 {
-	ends_command = number;
+	caught_signal = number;
 	if (number == SIGINT && info->si_code == SI_KERNEL)
 		is_deferred = 1;
 }
 
 static bool is_interrupted(void *context UNUSED)
 {
-	return ends_command != 0;
+	return caught_signal != 0;
 }
 
 static void sleep_until(const struct timespec *end)
 {
-	while (!ends_sleep && !ends_command &&
+	while (!is_sleep_interrupted && !caught_signal &&
 	       clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, end, NULL) == EINTR)
 		continue;
 }
 
-static bool sleep_or_end(void *context UNUSED, unsigned milliseconds)
+static bool sleep_interruptibly(void *context UNUSED, unsigned milliseconds)
 {
-	struct sigaction action = {.sa_handler = end_sleep}, before;
+	struct sigaction action = {.sa_handler = on_signal_during_sleep}, saved;
 	struct timespec end = {0, 0};
 	sigset_t blocked;
-	bool catches;
+	bool needs_handler;
 
 	clock_gettime(CLOCK_MONOTONIC, &end);
-	end.tv_nsec += (long)(milliseconds % MILLISECONDS) * NANOSECONDS_A_MILLISECOND;
-	end.tv_sec += milliseconds / MILLISECONDS + end.tv_nsec / NANOSECONDS;
-	end.tv_nsec %= NANOSECONDS;
-	ends_sleep = 0;
-	sigaction(SIGINT, NULL, &before);
+	end.tv_nsec += (long)(milliseconds % MILLISECONDS_PER_SECOND) * NANOSECONDS_PER_MILLISECOND;
+	end.tv_sec += milliseconds / MILLISECONDS_PER_SECOND + end.tv_nsec / NANOSECONDS_PER_SECOND;
+	end.tv_nsec %= NANOSECONDS_PER_SECOND;
+	is_sleep_interrupted = 0;
+	sigaction(SIGINT, NULL, &saved);
 	pthread_sigmask(SIG_BLOCK, NULL, &blocked);
-	catches = before.sa_handler == SIG_IGN && !sigismember(&blocked, SIGINT);
-	if (catches)
+	needs_handler = saved.sa_handler == SIG_IGN && !sigismember(&blocked, SIGINT);
+	if (needs_handler)
 		sigaction(SIGINT, &action, NULL);
 	sleep_until(&end);
-	if (catches)
-		sigaction(SIGINT, &before, NULL);
-	return !ends_sleep && !ends_command;
+	if (needs_handler)
+		sigaction(SIGINT, &saved, NULL);
+	return !is_sleep_interrupted && !caught_signal;
 }
 
 void interrupt_end_sleep(struct ports *ports)
 {
-	ports->sleep = sleep_or_end;
+	ports->sleep = sleep_interruptibly;
 }
 
 void interrupt_hold(struct ports *ports)
 {
 	static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
-	struct sigaction action = {
-	    .sa_sigaction = end_command, .sa_flags = (int)(SA_SIGINFO | SA_RESTART | SA_RESETHAND)};
-	struct sigaction before;
+	struct sigaction action = {.sa_sigaction = on_termination_signal,
+	    .sa_flags = (int)(SA_SIGINFO | SA_RESTART | SA_RESETHAND)};
+	struct sigaction saved;
 
 	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
-		if (sigaction(signals[i], NULL, &before) == 0 && before.sa_handler == SIG_DFL)
+		if (sigaction(signals[i], NULL, &saved) == 0 && saved.sa_handler == SIG_DFL)
 			sigaction(signals[i], &action, NULL);
 	}
 	ports->is_interrupted = is_interrupted;
-	ports->sleep = sleep_or_end;
+	ports->sleep = sleep_interruptibly;
 }
 
 int interrupt_signal(void)
 {
-	return ends_command;
+	return caught_signal;
 }
 
 void interrupt_defer(void)
@@ -106,7 +106,7 @@ bool interrupt_is_deferred(void)
 	return is_deferred != 0;
 }
 
-static void die_of_interrupt(void)
+static void raise_sigint(void)
 {
 	const struct sigaction action = {.sa_handler = SIG_DFL};
 
@@ -120,7 +120,6 @@ void interrupt_pass_on(int status)
 	 * Defer raising SIGINT until exit, because the program must first log out and close its
 	 * files.
 	 */
-	if ((is_deferred || (ends_command == SIGINT && status != 0)) &&
-	    atexit(die_of_interrupt) != 0)
-		die_of_interrupt();
+	if ((is_deferred || (caught_signal == SIGINT && status != 0)) && atexit(raise_sigint) != 0)
+		raise_sigint();
 }

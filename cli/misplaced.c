@@ -15,11 +15,11 @@
 
 #define OPTION_NAME_MAX 63
 /* Shorter names aren't checked for typos, because they resemble every option name. */
-#define SLIP_MIN 4
+#define TYPO_LENGTH_MIN 4
 /* The longest suffix that counts as part of an option's name, as in --pinned. */
-#define ENDING_MAX 3
+#define SUFFIX_MAX 3
 /* The longest hyphenated suffix that counts as part of an option's name, as in --password-stdin. */
-#define LAST_PART_MAX 6
+#define HYPHENATED_SUFFIX_MAX 6
 
 /*
  * A possible option name, normalized to lowercase and with '-' in place of every dash and
@@ -88,7 +88,7 @@ static void match(const struct option_name *name, const char *secret, size_t *le
 
 	for (size_t i = name->n_dashes; end == SIZE_MAX && i < name->len; i++) {
 		start[i - name->n_dashes] = name->text[i];
-		if (i + 1 - name->n_dashes >= SLIP_MIN &&
+		if (i + 1 - name->n_dashes >= TYPO_LENGTH_MIN &&
 		    (i + 1 == name->len || name->text[i + 1] == '-') &&
 		    names_nearest(start, &secret, 1))
 			end = i + 1;
@@ -105,7 +105,7 @@ static bool is_longer_name(const struct option_name *name, size_t len)
 	const size_t rest = name->len - len;
 	const char after = *name->ends[name->len];
 
-	return rest <= (name->text[len] == '-' ? LAST_PART_MAX : ENDING_MAX) &&
+	return rest <= (name->text[len] == '-' ? HYPHENATED_SUFFIX_MAX : SUFFIX_MAX) &&
 	       strspn(name->ends[len], "-abcdefghijklmnopqrstuvwxyz") == rest &&
 	       (after == '\0' || after == '=');
 }
@@ -117,19 +117,19 @@ static bool is_longer_name(const struct option_name *name, size_t len)
 static bool match_options(
     const struct option_name *name, const struct command *command, size_t *len)
 {
-	bool is_other = false;
+	bool is_other_option = false;
 
 	for (size_t i = 0; command && i < table_option_count(command); i++) {
 		const struct option_spec *option = table_option(command, i);
 
 		if (option->type != OPTION_SECRET)
-			is_other =
-			    is_other || (option->name &&
-					    strcmp(option->name, name->text + name->n_dashes) == 0);
+			is_other_option = is_other_option ||
+					  (option->name && strcmp(option->name,
+							       name->text + name->n_dashes) == 0);
 		else if (option->name && option->name[1] != '\0')
 			match(name, option->name, len);
 	}
-	return is_other;
+	return is_other_option;
 }
 
 /*
@@ -139,23 +139,25 @@ static bool match_options(
 static const char *value_of_option(
     const struct program *program, const struct command *command, const char *at)
 {
-	static const char *const usual[] = {"password", "passwd", "passphrase", "-pin", "-pw"};
+	static const char *const common_names[] = {
+	    "password", "passwd", "passphrase", "-pin", "-pw"};
 	struct option_name name;
 	size_t len = SIZE_MAX;
-	bool is_other;
+	bool is_other_option;
 	int letter;
 
 	read_name(at, &name);
-	is_other = match_options(&name, command, &len);
+	is_other_option = match_options(&name, command, &len);
 	for (size_t i = 0; i < program->n_commands; i++)
-		is_other = match_options(&name, program->commands[i], &len) || is_other;
-	for (size_t i = 0; i < ARRAY_LENGTH(usual); i++)
-		match(&name, usual[i], &len);
+		is_other_option =
+		    match_options(&name, program->commands[i], &len) || is_other_option;
+	for (size_t i = 0; i < ARRAY_LENGTH(common_names); i++)
+		match(&name, common_names[i], &len);
 	letter = command && name.n_dashes == 1 ? table_option_by_short(command, *name.ends[1]) : -1;
 	if (len == SIZE_MAX && letter >= 0 &&
 	    table_option(command, (size_t)letter)->type == OPTION_SECRET)
 		len = 2;
-	if (is_other || len == SIZE_MAX || name.len == name.n_dashes)
+	if (is_other_option || len == SIZE_MAX || name.len == name.n_dashes)
 		return NULL;
 	if (is_longer_name(&name, len))
 		len = name.len;
@@ -177,8 +179,8 @@ static bool is_assigned(const char *value)
  * if a space precedes it, or if '=', ':', or a space follows it. In a rejected argument, the option
  * may even be missing its hyphens.
  */
-static const char *value_in_word(
-    const struct program *program, const struct command *command, const char *word, bool is_refused)
+static const char *value_in_word(const struct program *program, const struct command *command,
+    const char *word, bool is_rejected)
 {
 	uint32_t before = ' ';
 	size_t len;
@@ -186,19 +188,19 @@ static const char *value_in_word(
 	for (const char *at = word; *at != '\0'; at += len) {
 		const uint32_t code = character_at(at, &len);
 		const bool is_first = is_blank(before) || before == '=';
-		const bool is_bare = is_refused && at == word + (*word == '/') && !is_dash(code);
+		const bool is_bare = is_rejected && at == word + (*word == '/') && !is_dash(code);
 		const char *value = NULL;
 
 		if (is_bare || (is_dash(code) && (is_first || at[1] == '-' || before > 0x7f)))
 			value = value_of_option(program, command, at);
-		if (value && (is_assigned(value) || (!is_bare && (is_first || is_refused))))
+		if (value && (is_assigned(value) || (!is_bare && (is_first || is_rejected))))
 			return value;
 		before = code;
 	}
 	return NULL;
 }
 
-static const char *skip_joint(const char *value)
+static const char *skip_separator(const char *value)
 {
 	while (*value != '\0' && !isalnum((unsigned char)*value))
 		value++;
@@ -206,31 +208,31 @@ static const char *skip_joint(const char *value)
 }
 
 /* Returns true if the parser recognized the argument as a secret, a known keyword, or a number. */
-static bool is_understood(const struct parsed *parsed, size_t index)
+static bool is_recognized(const struct parsed *parsed, size_t index)
 {
 	return parsed->uses[index].kind == VALUE_SECRET ||
 	       parsed->uses[index].kind == VALUE_CHECKED;
 }
 
 static const char *find_secret(const struct program *program, const struct words *words,
-    const struct parsed *parsed, size_t index, bool is_refused)
+    const struct parsed *parsed, size_t index, bool is_rejected)
 {
 	const struct command *command = parsed->args.command;
-	const char *word = words->at[index], *value = NULL, *in_address = NULL;
+	const char *word = words->at[index], *value = NULL, *in_url = NULL;
 
-	if (index > 0 && !is_understood(parsed, index - 1) && !word_is_option(word))
-		value = value_in_word(program, command, words->at[index - 1], is_refused);
-	if (value && *skip_joint(value) == '\0')
+	if (index > 0 && !is_recognized(parsed, index - 1) && !word_is_option(word))
+		value = value_in_word(program, command, words->at[index - 1], is_rejected);
+	if (value && *skip_separator(value) == '\0')
 		return word;
-	value = value_in_word(program, command, word, is_refused);
+	value = value_in_word(program, command, word, is_rejected);
 	/*
 	 * Look for a password in a connection string. Skip URLs other than PostgreSQL's, because an
 	 * '@' in them is usually part of a path or an email address.
 	 */
 	if (!strstr(word, "://") || strcasestr(word, "postgres"))
-		in_address = redact_password_at(word);
-	if (in_address && (!value || in_address < value))
-		return in_address;
+		in_url = redact_password_at(word);
+	if (in_url && (!value || in_url < value))
+		return in_url;
 	return value ? value : "";
 }
 
@@ -247,7 +249,7 @@ void misplaced_hide(const struct program *program, const struct words *words,
 
 	for (size_t i = 0; i < words->count; i++) {
 		const char *secret =
-		    is_understood(parsed, i) ? "" : find_secret(program, words, parsed, i, false);
+		    is_recognized(parsed, i) ? "" : find_secret(program, words, parsed, i, false);
 
 		if (*secret != '\0') {
 			parsed->uses[i].kind = VALUE_UNKNOWN;
@@ -257,7 +259,7 @@ void misplaced_hide(const struct program *program, const struct words *words,
 			 */
 			redaction_withhold(
 			    &redaction, secret + (ispunct((unsigned char)*secret) != 0));
-			redaction_withhold(&redaction, skip_joint(secret));
+			redaction_withhold(&redaction, skip_separator(secret));
 		}
 	}
 	redaction_apply(&redaction, err);

@@ -38,7 +38,7 @@ static void write_noise(const char *text)
  * Redirects standard output to an in-memory file until the session ends. Commands still run
  * immediately, as in a program that buffers its output.
  */
-static int hold_output(struct piped *piped)
+static int buffer_output(struct piped *piped)
 {
 	const int held = memfd_create("answers", MFD_CLOEXEC);
 	int failed = 0;
@@ -59,10 +59,10 @@ int piped_begin(struct piped *piped, const struct shell *shell)
 	    !style_of_program(shell->program)->prompts_in_pipes && !isatty(STDIN_FILENO);
 	if (piped->is_piped && guess_is_other(GUESS_SESSION_PROMPTS))
 		write_noise(log_failure);
-	return piped->is_piped && guess_is_other(GUESS_SESSION_ANSWERS) ? hold_output(piped) : 0;
+	return piped->is_piped && guess_is_other(GUESS_SESSION_ANSWERS) ? buffer_output(piped) : 0;
 }
 
-static int copy_answers(int to)
+static int copy_buffered_output(int to)
 {
 	char chunk[16384];
 	ssize_t len;
@@ -83,7 +83,7 @@ int piped_end(struct piped *piped)
 
 	if (piped->output < 0)
 		return 0;
-	failed = copy_answers(piped->output);
+	failed = copy_buffered_output(piped->output);
 	(void)dup2(piped->output, STDOUT_FILENO);
 	close(piped->output);
 	piped->output = -1;

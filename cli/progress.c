@@ -17,14 +17,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINE_SIZE 128 /* Large enough for any progress line, because the messages are constants.   \
-		       */
+#define LINE_SIZE                                                                                  \
+	128 /* Large enough for any progress line, because the messages are constants.             \
+	     */
 #define BAR_WIDTH 20
 #define COLUMNS_DEFAULT 80
 #define TICK 200000000L /* The interval between redraws, in nanoseconds. */
 
 /* These signals terminate the program by default, so the progress line must be erased first. */
-static const int endings[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+static const int fatal_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 
 struct line {
 	char text[LINE_SIZE];
@@ -35,10 +36,10 @@ struct line {
  * The signal handler reads these variables. It interrupts the program's only thread, so they can't
  * change while it runs.
  */
-static _Atomic(const char *) doing;
+static _Atomic(const char *) current_message;
 static atomic_size_t count_done, count_total;
 static volatile sig_atomic_t is_hidden = 1;
-static struct timespec since;
+static struct timespec start_time;
 /* The line that is currently on the screen. It is empty if no line is shown. */
 static struct line drawn;
 
@@ -46,7 +47,7 @@ static struct line drawn;
 static timer_t timer;
 static bool is_running;
 static unsigned n_pauses;
-static struct sigaction before[ARRAY_LENGTH(endings)];
+static struct sigaction saved_actions[ARRAY_LENGTH(fatal_signals)];
 
 static void append_char(struct line *line, char c)
 {
@@ -77,10 +78,10 @@ static void append_number(struct line *line, size_t number)
 static void compose(struct line *line)
 {
 	size_t total = atomic_load(&count_total);
-	struct timespec now = since;
+	struct timespec now = start_time;
 
 	clock_gettime(CLOCK_MONOTONIC, &now);
-	append(line, atomic_load(&doing));
+	append(line, atomic_load(&current_message));
 	if (total > 0) {
 		append(line, ": ");
 		append_number(line, atomic_load(&count_done));
@@ -88,7 +89,7 @@ static void compose(struct line *line)
 		append_number(line, total);
 	}
 	append(line, " (");
-	append_number(line, (size_t)(now.tv_sec - since.tv_sec));
+	append_number(line, (size_t)(now.tv_sec - start_time.tv_sec));
 	append(line, " s)");
 	if (total == 0)
 		return;
@@ -102,7 +103,7 @@ static void compose(struct line *line)
  * Returns the terminal's width minus one. A line that reached the last column would wrap, and then
  * couldn't be erased.
  */
-static size_t room(void)
+static size_t usable_columns(void)
 {
 	struct winsize size = {.ws_col = 0};
 
@@ -116,9 +117,9 @@ static size_t room(void)
  * which even a dumb terminal supports. The cursor returns to the first column, so that other output
  * starts there.
  */
-static void put(const struct line *line)
+static void draw_line(const struct line *line)
 {
-	size_t columns = room(), len = line->len < columns ? line->len : columns;
+	size_t columns = usable_columns(), len = line->len < columns ? line->len : columns;
 	size_t width = drawn.len < columns ? drawn.len : columns;
 	struct line out = {.len = 0};
 	ssize_t n;
@@ -135,7 +136,7 @@ static void put(const struct line *line)
 
 static bool is_drawn(const struct line *line)
 {
-	size_t columns = room(), len = line->len < columns ? line->len : columns;
+	size_t columns = usable_columns(), len = line->len < columns ? line->len : columns;
 
 	return drawn.len == len && memcmp(drawn.text, line->text, len) == 0;
 }
@@ -160,27 +161,27 @@ static void tick(int number UNUSED)
 	if (!is_hidden && can_draw()) {
 		compose(&line);
 		if (!is_drawn(&line))
-			put(&line);
+			draw_line(&line);
 	}
 	errno = saved;
 }
 
-static void wipe(void)
+static void erase_line(void)
 {
 	const struct line nothing = {.len = 0};
 
 	if (drawn.len > 0)
-		put(&nothing);
+		draw_line(&nothing);
 }
 
 /*
  * Erases the progress line and raises the signal again. SA_RESETHAND has restored the default
  * action, so the signal now terminates the program.
  */
-static void end_program(int number)
+static void on_fatal_signal(int number)
 {
 	is_hidden = 1;
-	wipe();
+	erase_line();
 	(void)raise(number);
 }
 
@@ -193,7 +194,7 @@ static void set_timer(time_t seconds, long interval)
 
 static void show(void)
 {
-	clock_gettime(CLOCK_MONOTONIC, &since);
+	clock_gettime(CLOCK_MONOTONIC, &start_time);
 	is_hidden = 0;
 	set_timer(1, TICK);
 }
@@ -202,31 +203,31 @@ static void hide(void)
 {
 	is_hidden = 1;
 	set_timer(0, 0);
-	wipe();
+	erase_line();
 }
 
-static void catch_endings(void)
+static void catch_fatal_signals(void)
 {
-	struct sigaction action = {.sa_handler = end_program, .sa_flags = (int)SA_RESETHAND};
+	struct sigaction action = {.sa_handler = on_fatal_signal, .sa_flags = (int)SA_RESETHAND};
 
-	for (size_t i = 0; i < ARRAY_LENGTH(endings); i++) {
-		sigaction(endings[i], NULL, &before[i]);
-		if (before[i].sa_handler == SIG_DFL)
-			sigaction(endings[i], &action, NULL);
+	for (size_t i = 0; i < ARRAY_LENGTH(fatal_signals); i++) {
+		sigaction(fatal_signals[i], NULL, &saved_actions[i]);
+		if (saved_actions[i].sa_handler == SIG_DFL)
+			sigaction(fatal_signals[i], &action, NULL);
 	}
 }
 
-static void release_endings(void)
+static void restore_fatal_signals(void)
 {
-	for (size_t i = 0; i < ARRAY_LENGTH(endings); i++)
-		sigaction(endings[i], &before[i], NULL);
+	for (size_t i = 0; i < ARRAY_LENGTH(fatal_signals); i++)
+		sigaction(fatal_signals[i], &saved_actions[i], NULL);
 }
 
 /*
  * Creates the redraw timer. It uses SIGRTMIN, because the caller may be using SIGALRM to limit the
  * program's run time.
  */
-static bool make_timer(void)
+static bool create_timer(void)
 {
 	struct sigaction action = {.sa_handler = tick, .sa_flags = SA_RESTART};
 	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGRTMIN};
@@ -235,20 +236,20 @@ static bool make_timer(void)
 	 * Block fatal signals while the line is being drawn, so that a partly drawn line isn't left
 	 * on the screen.
 	 */
-	for (size_t i = 0; i < ARRAY_LENGTH(endings); i++)
-		sigaddset(&action.sa_mask, endings[i]);
+	for (size_t i = 0; i < ARRAY_LENGTH(fatal_signals); i++)
+		sigaddset(&action.sa_mask, fatal_signals[i]);
 	return sigaction(SIGRTMIN, &action, NULL) == 0 &&
 	       timer_create(CLOCK_MONOTONIC, &event, &timer) == 0;
 }
 
 void progress_begin(const char *what)
 {
-	if (!what || !isatty(STDERR_FILENO) || !make_timer())
+	if (!what || !isatty(STDERR_FILENO) || !create_timer())
 		return;
 	is_running = true;
 	n_pauses = 0;
 	progress_set(what, 0, 0);
-	catch_endings();
+	catch_fatal_signals();
 	show();
 }
 
@@ -258,7 +259,7 @@ void progress_end(void)
 		return;
 	hide();
 	timer_delete(timer);
-	release_endings();
+	restore_fatal_signals();
 	is_running = false;
 }
 
@@ -268,9 +269,9 @@ void progress_set(const char *what, size_t done, size_t total)
 	 * Reset the total first, so that the signal handler never shows the old counts with the new
 	 * message.
 	 */
-	if (what && what != atomic_load(&doing)) {
+	if (what && what != atomic_load(&current_message)) {
 		atomic_store(&count_total, 0);
-		atomic_store(&doing, what);
+		atomic_store(&current_message, what);
 	}
 	atomic_store(&count_done, done);
 	atomic_store(&count_total, total);

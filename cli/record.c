@@ -29,11 +29,11 @@ void record_begin(struct shell *shell)
 
 void record_answer(struct shell *shell, const struct bytes *answer)
 {
-	size_t room = ANSWER_MAX - shell->answered.len;
+	size_t capacity = ANSWER_MAX - shell->answered.len;
 
 	if (shell->program->record)
-		bytes_append(
-		    &shell->answered, answer->data, answer->len < room ? answer->len : room);
+		bytes_append(&shell->answered, answer->data,
+		    answer->len < capacity ? answer->len : capacity);
 }
 
 /* Only the first paragraph is kept, because the rest of a usage error is generic help. */
@@ -65,7 +65,7 @@ static bool is_recorded(const struct parsed *parsed, int rc)
 static bool append_line(struct redaction *redaction, const struct words *words,
     const struct word_use *uses, struct bytes *line)
 {
-	bool is_whole = true, is_in_gap = false;
+	bool is_complete = true, follows_redaction = false;
 
 	for (size_t i = 0; i < words->count; i++) {
 		const char *word = words->at[i], *blank = line->len > 0 ? " " : "";
@@ -77,14 +77,14 @@ static bool append_line(struct redaction *redaction, const struct words *words,
 		if (is_kept) {
 			bytes_append_text(line, blank);
 			quoted_append_word(line, word);
-		} else if (!is_in_gap || uses[i].value_at > 0) {
+		} else if (!follows_redaction || uses[i].value_at > 0) {
 			bytes_append_format(
 			    line, "%s%.*s" REDACTED, blank, (int)uses[i].value_at, word);
 		}
-		is_in_gap = !is_kept;
-		is_whole = is_whole && is_kept;
+		follows_redaction = !is_kept;
+		is_complete = is_complete && is_kept;
 	}
-	return is_whole;
+	return is_complete;
 }
 
 static bool is_private(const struct command *command)

@@ -63,10 +63,10 @@ int usage_print(const struct program *program, const struct words *words,
 {
 	const struct cli_style *style = style_of_path(program, parsed->path);
 
-	if (style->lead)
-		bytes_append_text(out, style->lead);
+	if (style->prefix)
+		bytes_append_text(out, style->prefix);
 	else
-		style->append_lead(program, parsed, out);
+		style->append_prefix(program, parsed, out);
 	*start = out->len;
 	return style->usage(program, words, parsed, interactive, out);
 }

@@ -371,7 +371,7 @@ static void edit_free(struct input *input)
 {
 	struct edit *edit = (struct edit *)input;
 
-	sigaction(SIGINT, &edit->interrupted_before, NULL);
+	sigaction(SIGINT, &edit->saved_sigint, NULL);
 	if (edit->el)
 		end_editing(edit);
 	if (edit->history)
@@ -445,7 +445,7 @@ struct input *input_edit(struct shell *shell)
 	if (!edit)
 		return NULL;
 	/* A Ctrl-C that arrives while a command is running must not end the session. */
-	sigaction(SIGINT, &ignore, &edit->interrupted_before);
+	sigaction(SIGINT, &ignore, &edit->saved_sigint);
 	edit->input = (struct input){.read = edit_read,
 	    .remember = edit_remember,
 	    .save = edit_save,

@@ -37,7 +37,7 @@ struct edit {
 	struct termios terminal; /* The terminal settings to restore when the session ends. */
 	char *prompt;
 	/* The SIGINT action to restore when the session ends. */
-	struct sigaction interrupted_before;
+	struct sigaction saved_sigint;
 	/*
 	 * The earlier lines of a multiline command, or NULL while reading the response to a
 	 * question.

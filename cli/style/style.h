@@ -39,11 +39,11 @@ struct cli_style {
 	 */
 	int (*end_words)(struct parser *parser);
 	/*
-	 * The prefix of every usage error, such as "error: ". If it is NULL, append_lead() writes
+	 * The prefix of every usage error, such as "error: ". If it is NULL, append_prefix() writes
 	 * the prefix instead.
 	 */
-	const char *lead;
-	void (*append_lead)(
+	const char *prefix;
+	void (*append_prefix)(
 	    const struct program *program, const struct parsed *parsed, struct bytes *out);
 	int (*usage)(const struct program *program, const struct words *words,
 	    const struct parsed *parsed, bool interactive, struct bytes *out);

@@ -20,11 +20,11 @@
 struct reader {
 	const char *profile;
 	/* True for the config file, whose headers are [profile name] instead of [name]. */
-	bool names_profiles;
+	bool is_config_file;
 	bool in_profile, found;
 	struct aws_settings *settings;
 	/* If not NULL, this callback receives each line, and 'settings' is unused. */
-	aws_line_fn *take;
+	aws_line_fn *visit;
 	void *context;
 	/* The profile that the current section defines, or NULL if it isn't a profile. */
 	const char *current;
@@ -58,15 +58,15 @@ static char *name_of_profile(char *header)
 static void pass_line(const struct reader *reader, const char *name, const char *value)
 {
 	const struct aws_profile_line line = {
-	    reader->current, name, value, reader->names_profiles, reader->in_profile};
+	    reader->current, name, value, reader->is_config_file, reader->in_profile};
 
-	if (reader->take && reader->current)
-		reader->take(reader->context, &line);
+	if (reader->visit && reader->current)
+		reader->visit(reader->context, &line);
 }
 
 static void begin_section(struct reader *reader, char *header)
 {
-	const char *name = reader->names_profiles ? name_of_profile(header) : header;
+	const char *name = reader->is_config_file ? name_of_profile(header) : header;
 
 	reader->current = name;
 	reader->in_profile = name && strcmp(name, reader->profile) == 0;
@@ -98,7 +98,7 @@ static int take_lines(
 			rc = error_raise(err, ERR_AWS_CONFIG, path);
 		else if (line == INI_SECTION)
 			begin_section(reader, ini.name);
-		else if (line == INI_OPTION && reader->take)
+		else if (line == INI_OPTION && reader->visit)
 			pass_line(reader, ini.name, ini.value);
 		else if (line == INI_OPTION && reader->in_profile)
 			rc = take_option(reader->settings, &ini, err);
@@ -111,10 +111,10 @@ static int take_lines(
  * or unreadable file is ignored.
  */
 static int read_file(
-    struct reader *reader, const char *variable, const char *usual, struct error *err)
+    struct reader *reader, const char *variable, const char *default_path, struct error *err)
 {
 	const char *named = getenv(variable);
-	char *path = aws_path_expand(named ? named : usual);
+	char *path = aws_path_expand(named ? named : default_path);
 	struct bytes contents = BYTES_INIT;
 	struct error ignored = ERROR_INIT;
 	int rc = path ? 0 : error_raise(err, ERR_MEMORY);
@@ -130,9 +130,9 @@ static int read_files(struct reader *reader, struct error *err)
 {
 	int rc;
 
-	reader->names_profiles = true;
+	reader->is_config_file = true;
 	rc = read_file(reader, "AWS_CONFIG_FILE", "~/.aws/config", err);
-	reader->names_profiles = false;
+	reader->is_config_file = false;
 	if (rc == 0)
 		rc = read_file(reader, "AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials", err);
 	return rc;
@@ -177,11 +177,11 @@ int aws_settings_read(const char *profile, struct aws_settings *settings, struct
 	return rc;
 }
 
-int aws_settings_each_line(aws_line_fn *take, void *context, struct error *err)
+int aws_settings_each_line(aws_line_fn *visit, void *context, struct error *err)
 {
 	const char *named = variable("AWS_PROFILE", "AWS_DEFAULT_PROFILE");
 	struct reader reader = {
-	    .profile = named ? named : "default", .take = take, .context = context};
+	    .profile = named ? named : "default", .visit = visit, .context = context};
 
 	return read_files(&reader, err);
 }

@@ -45,7 +45,7 @@ void aws_settings_done(struct aws_settings *settings);
  * Calls 'visit' for each section header and setting of every profile in the AWS config and
  * credentials files. Returns ERR_AWS_CONFIG if a file can't be parsed.
  */
-MUST_CHECK int aws_settings_each_line(aws_line_fn *take, void *context, struct error *err);
+MUST_CHECK int aws_settings_each_line(aws_line_fn *visit, void *context, struct error *err);
 
 /*
  * Returns the Region from AWS_REGION or AWS_DEFAULT_REGION, or the default Region if neither is

@@ -14,7 +14,7 @@
 typedef void add_fn(void *to, const char *candidate);
 
 /* The callback that receives completion candidates, and its context argument. */
-struct taker {
+struct receiver {
 	add_fn *add;
 	void *to;
 };
@@ -23,10 +23,11 @@ struct taker {
  * Opens the simulated account in the default Region, and calls 'list' to collect completions from
  * it. Errors are ignored.
  */
-static void ask(int (*look)(struct estate *estate, const struct taker *taker, struct error *err),
+static void complete_from_estate(
+    int (*list)(struct estate *estate, const struct receiver *receiver, struct error *err),
     add_fn *add, void *to)
 {
-	const struct taker taker = {add, to};
+	const struct receiver receiver = {add, to};
 	struct error ignored = ERROR_INIT;
 	struct estate *estate = NULL;
 	char *region = NULL;
@@ -36,7 +37,7 @@ static void ask(int (*look)(struct estate *estate, const struct taker *taker, st
 	if (aws_region(NULL, &region, &ignored) == 0 &&
 	    host_open_estate(&host, false, &ignored) == 0 &&
 	    estate_in_region(host.estate, region, &estate, &ignored) == 0)
-		(void)!look(estate, &taker, &ignored);
+		(void)!list(estate, &receiver, &ignored);
 	free(region);
 	host_close(&host);
 }
@@ -49,57 +50,57 @@ void complete_regions(void *app UNUSED, const char *word UNUSED, add_fn *add, vo
 		add(to, region);
 }
 
-static int look_for_zones(struct estate *estate, const struct taker *taker, struct error *err)
+static int list_zones(struct estate *estate, const struct receiver *receiver, struct error *err)
 {
 	struct subnet_view *subnets = NULL;
 	size_t count = 0;
 	int rc = estate_subnets(estate, &subnets, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		taker->add(taker->to, subnets[i].zone);
+		receiver->add(receiver->to, subnets[i].zone);
 	free(subnets);
 	return rc;
 }
 
 void complete_zones(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
 {
-	ask(look_for_zones, add, to);
+	complete_from_estate(list_zones, add, to);
 }
 
-static int look_for_subnets(struct estate *estate, const struct taker *taker, struct error *err)
+static int list_subnets(struct estate *estate, const struct receiver *receiver, struct error *err)
 {
 	struct subnet_view *subnets = NULL;
 	size_t count = 0;
 	int rc = estate_subnets(estate, &subnets, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		taker->add(taker->to, subnets[i].subnet_id);
+		receiver->add(receiver->to, subnets[i].subnet_id);
 	free(subnets);
 	return rc;
 }
 
 void complete_subnets(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
 {
-	ask(look_for_subnets, add, to);
+	complete_from_estate(list_subnets, add, to);
 }
 
 static int add_addresses(void *to, const struct cluster_view *cluster, struct error *err UNUSED)
 {
-	const struct taker *taker = to;
+	const struct receiver *receiver = to;
 
 	for (size_t i = 0; i < cluster->n_hsms; i++)
-		taker->add(taker->to, cluster->hsms[i].eni_ip);
+		receiver->add(receiver->to, cluster->hsms[i].eni_ip);
 	return 0;
 }
 
-static int look_for_addresses(struct estate *estate, const struct taker *taker, struct error *err)
+static int list_addresses(struct estate *estate, const struct receiver *receiver, struct error *err)
 {
-	struct taker copy = *taker;
+	struct receiver copy = *receiver;
 
 	return estate_each_cluster(estate, add_addresses, &copy, err);
 }
 
 void complete_addresses(void *app UNUSED, const char *word UNUSED, add_fn *add, void *to)
 {
-	ask(look_for_addresses, add, to);
+	complete_from_estate(list_addresses, add, to);
 }

@@ -15,7 +15,7 @@
  * Finds the cluster that the configured addresses belong to, ignoring unknown addresses. Sets
  * 'cluster_id' to an empty string if all addresses are unknown.
  */
-static int identify(const struct config *config, struct estate *estate,
+static int find_cluster_id(const struct config *config, struct estate *estate,
     char cluster_id[RESOURCE_ID_MAX + 1], struct error *err)
 {
 	char other[RESOURCE_ID_MAX + 1];
@@ -38,17 +38,17 @@ static int set_id(struct config *config, const char *cluster_id, struct error *e
 {
 	size_t count = config_server_count(config, 0);
 	char **addresses = calloc(count + 1, sizeof(*addresses));
-	bool whole = addresses != NULL;
+	bool is_copied = addresses != NULL;
 	int rc;
 
 	/* Copy the addresses, because config_set_cluster() frees the originals. */
-	for (size_t i = 0; i < count && whole; i++) {
+	for (size_t i = 0; i < count && is_copied; i++) {
 		addresses[i] = strdup(config_server(config, 0, i));
-		whole = addresses[i] != NULL;
+		is_copied = addresses[i] != NULL;
 	}
-	rc = whole ? config_set_cluster(
-			 config, cluster_id, (const char *const *)addresses, count, err)
-		   : error_raise(err, ERR_MEMORY);
+	rc = is_copied ? config_set_cluster(
+			     config, cluster_id, (const char *const *)addresses, count, err)
+		       : error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; addresses && i < count; i++)
 		free(addresses[i]);
 	free(addresses);
@@ -75,7 +75,7 @@ int naming_carry_out(
 	if (!naming_is_due(config))
 		return 0;
 	if (estate)
-		rc = identify(config, estate, cluster_id, err);
+		rc = find_cluster_id(config, estate, cluster_id, err);
 	if (rc == 0 && cluster_id[0] != '\0')
 		rc = set_id(config, cluster_id, err);
 	if (rc == 0)

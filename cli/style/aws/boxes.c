@@ -23,7 +23,7 @@ static bool is_container(const struct json *value)
 }
 
 /* Returns true if Python treats the value as false. The AWS CLI draws no box for such a value. */
-static bool is_nothing(const struct json *value)
+static bool is_falsy(const struct json *value)
 {
 	switch (json_type_of(value)) {
 	case JSON_NULL:
@@ -92,8 +92,8 @@ static void new_box(struct boxes *table, const char *title, size_t indent)
 
 size_t box_columns(const struct box *box)
 {
-	if (box->heads.cells)
-		return box->heads.count;
+	if (box->header.cells)
+		return box->header.count;
 	return box->n_rows > 0 ? box->rows[0].count : 0;
 }
 
@@ -102,7 +102,7 @@ static void check_count(struct boxes *table, const struct box *box, size_t count
 {
 	char has[24], needs[24];
 
-	if ((!box->heads.cells && box->n_rows == 0) || box_columns(box) == count ||
+	if ((!box->header.cells && box->n_rows == 0) || box_columns(box) == count ||
 	    table->err->code != ERR_OK)
 		return;
 	(void)snprintf(has, sizeof(has), "%zu", count);
@@ -160,16 +160,16 @@ static void add_names(
 	names->count = kept;
 }
 
-static void add_heads(struct boxes *table, const struct names *names)
+static void add_header(struct boxes *table, const struct names *names)
 {
 	struct box *box = table->boxes ? &table->boxes[table->count - 1] : NULL;
 
 	if (!box)
 		return;
 	check_count(table, box, names->count);
-	box_row_done(&box->heads);
+	box_row_done(&box->header);
 	for (size_t i = 0; i < names->count; i++)
-		add_name(table, &box->heads, names->at[i]);
+		add_name(table, &box->header, names->at[i]);
 }
 
 static void add_members(struct boxes *table, const struct json *object, const struct names *names)
@@ -207,7 +207,7 @@ static void build_object(struct boxes *table, const struct json *object, size_t 
 		add_cell(table, &row, json_member(object, scalars.at[0]));
 		add_row(table, row);
 	} else if (scalars.count > 0) {
-		add_heads(table, &scalars);
+		add_header(table, &scalars);
 		add_members(table, object, &scalars);
 	}
 	build_inner(table, object, &containers, indent);
@@ -232,7 +232,7 @@ static void build_objects(
 		if (at != json_first(array) && containers.count > 0)
 			new_box(table, title, indent);
 		if (at == json_first(array) || containers.count > 0)
-			add_heads(table, &scalars);
+			add_header(table, &scalars);
 		add_members(table, at, &scalars);
 		build_inner(table, at, &containers, indent);
 	}
@@ -272,7 +272,7 @@ static void build_list(struct boxes *table, const struct json *array)
 
 static void build(struct boxes *table, const char *title, const struct json *value, size_t indent)
 {
-	if (is_nothing(value) || table->failed)
+	if (is_falsy(value) || table->failed)
 		return;
 	if (title)
 		new_box(table, title, indent);
@@ -298,7 +298,7 @@ void boxes_done(struct boxes *table)
 	for (size_t i = 0; i < table->count; i++) {
 		struct box *box = &table->boxes[i];
 
-		box_row_done(&box->heads);
+		box_row_done(&box->header);
 		for (size_t j = 0; j < box->n_rows; j++)
 			box_row_done(&box->rows[j]);
 		free(box->rows);

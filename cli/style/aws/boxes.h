@@ -21,7 +21,7 @@ struct box_row {
 struct box {
 	const char *title; /* The string is not owned by the box. */
 	size_t indent;
-	struct box_row heads, *rows;
+	struct box_row header, *rows;
 	size_t n_rows;
 };
 

@@ -76,7 +76,7 @@ static int check_query(const struct args *args, struct error *err)
 
 	if (!query || json_query_readable(query, reason, sizeof(reason)))
 		return 0;
-	return aws_refuse_query(query, reason, err);
+	return aws_reject_query(query, reason, err);
 }
 
 static int output_of(const char *word, unsigned *output, struct error *err)
@@ -104,7 +104,7 @@ static int choose_output(const struct args *args, struct reply *reply, struct er
 		reply->output = (unsigned)given;
 	else if (rc == 0 && set)
 		rc = output_of(set, &reply->output, err);
-	if (rc == 0 && render_aws_takes_tree(args, reply))
+	if (rc == 0 && render_aws_needs_tree(args, reply))
 		answer_make_tree(reply);
 	return rc;
 }

@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* The result of classifying one argument as a value or an option. */
-struct meaning {
+struct token {
 	enum { VALUE, KNOWN, UNKNOWN, AMBIGUOUS } kind;
 	size_t index;   /* The option's table index, if 'kind' is KNOWN. */
 	char *attached; /* The text after the argument's "=", or NULL. */
@@ -30,7 +30,7 @@ static bool is_global(const struct command *command, size_t index)
  * Counts the options whose names start with 'word', and stores the index of the last match in
  * '*index'. 'global' selects either the global options or the operation's own options.
  */
-static size_t count_beginnings(
+static size_t count_prefix_matches(
     const struct command *command, const char *word, size_t len, bool global, size_t *index)
 {
 	size_t count = 0;
@@ -55,43 +55,43 @@ static bool is_negative_number(const char *word)
 	return *rest == '.' && rest[1] != '\0' && rest[1 + strspn(rest + 1, "0123456789")] == '\0';
 }
 
-static struct meaning meaning_of(const struct command *command, char *word)
+static struct token classify_word(const struct command *command, char *word)
 {
-	struct meaning meaning = {.kind = KNOWN};
+	struct token token = {.kind = KNOWN};
 	size_t len = strcspn(word, "=");
 	int exact;
 
 	if (word[0] != '-' || word[1] == '\0')
-		return (struct meaning){.kind = VALUE};
-	meaning.attached = word[len] == '=' ? word + len + 1 : NULL;
+		return (struct token){.kind = VALUE};
+	token.attached = word[len] == '=' ? word + len + 1 : NULL;
 	for (int pass = 0; pass < 2 && word[1] == '-' && len > 2; pass++) {
 		size_t count;
 
 		exact = table_option_by_name(command, word + 2, len - 2);
 		if (exact >= 0) {
-			meaning.index = (size_t)exact;
-			return meaning;
+			token.index = (size_t)exact;
+			return token;
 		}
-		meaning.global = pass == 0;
+		token.global = pass == 0;
 		count =
-		    count_beginnings(command, word + 2, len - 2, meaning.global, &meaning.index);
-		meaning.kind = count == 1 ? KNOWN : AMBIGUOUS;
+		    count_prefix_matches(command, word + 2, len - 2, token.global, &token.index);
+		token.kind = count == 1 ? KNOWN : AMBIGUOUS;
 		if (count > 0)
-			return meaning;
+			return token;
 	}
 	/*
 	 * As in argparse, an unknown argument that starts with a hyphen is a value if it is a
 	 * negative number or contains a space.
 	 */
 	if (is_negative_number(word) || strchr(word, ' '))
-		return (struct meaning){.kind = VALUE};
-	return (struct meaning){.kind = UNKNOWN};
+		return (struct token){.kind = VALUE};
+	return (struct token){.kind = UNKNOWN};
 }
 
 static bool is_value(const struct parser *parser, size_t at)
 {
 	return parser->only_words ||
-	       meaning_of(parser->parsed->args.command, parser->words->at[at]).kind == VALUE;
+	       classify_word(parser->parsed->args.command, parser->words->at[at]).kind == VALUE;
 }
 
 /* Returns true if argument 'at' may be the rest of an unquoted secret that contains spaces. */
@@ -118,7 +118,7 @@ static void append_word(struct parser *parser, size_t at)
 }
 
 static int refuse_ambiguous(
-    struct parser *parser, const struct meaning *meaning, const char *word, size_t at)
+    struct parser *parser, const struct token *token, const char *word, size_t at)
 {
 	const struct command *command = parser->parsed->args.command;
 	struct bytes *text = &parser->parsed->text;
@@ -131,8 +131,7 @@ static int refuse_ambiguous(
 	for (size_t i = 0; i < table_option_count(command); i++) {
 		const char *name = table_option(command, i)->name;
 
-		if (is_global(command, i) != meaning->global ||
-		    strncmp(name, word + 2, len - 2) != 0)
+		if (is_global(command, i) != token->global || strncmp(name, word + 2, len - 2) != 0)
 			continue;
 		bytes_append_format(text, "%s--%s", comma, name);
 		comma = ", ";
@@ -184,26 +183,25 @@ static int take_values(
 	return parser_take_none(parser, option, value, at);
 }
 
-static int take_option(struct parser *parser, const struct meaning *meaning, size_t at)
+static int take_option(struct parser *parser, const struct token *token, size_t at)
 {
-	const struct option_spec *option =
-	    table_option(parser->parsed->args.command, meaning->index);
-	struct value *value = &parser->parsed->args.values[meaning->index];
+	const struct option_spec *option = table_option(parser->parsed->args.command, token->index);
+	struct value *value = &parser->parsed->args.values[token->index];
 
 	parser_clear_value(value);
 	value->given = true;
 	value->at = at;
-	if (!meaning->attached)
+	if (!token->attached)
 		parser_note_name(parser, option, at);
 	if (!option_takes_value(option)) {
-		if (meaning->attached)
+		if (token->attached)
 			return parser_refuse(
-			    parser, USAGE_UNEXPECTED_VALUE, option, meaning->attached, at);
+			    parser, USAGE_UNEXPECTED_VALUE, option, token->attached, at);
 		clear_opposite(parser, option->name);
 		return 0;
 	}
-	if (meaning->attached)
-		return parser_set_value(parser, option, value, meaning->attached, at);
+	if (token->attached)
+		return parser_set_value(parser, option, value, token->attached, at);
 	return take_values(parser, option, value, at);
 }
 
@@ -219,7 +217,7 @@ static void add_unknown(struct parser *parser, size_t at)
 
 static int take_word(struct parser *parser, char *word, size_t at)
 {
-	struct meaning meaning = {.kind = VALUE};
+	struct token token = {.kind = VALUE};
 
 	if (!parser->parsed->args.command || strcmp(word, "help") == 0)
 		return style_clap.take_word(parser, word, at);
@@ -228,20 +226,20 @@ static int take_word(struct parser *parser, char *word, size_t at)
 		return 0;
 	}
 	if (!parser->only_words)
-		meaning = meaning_of(parser->parsed->args.command, word);
-	if (meaning.kind == KNOWN)
-		return take_option(parser, &meaning, at);
-	if (meaning.kind == AMBIGUOUS)
-		return refuse_ambiguous(parser, &meaning, word, at);
-	if (meaning.kind == UNKNOWN && strcmp(word, "--help") == 0)
+		token = classify_word(parser->parsed->args.command, word);
+	if (token.kind == KNOWN)
+		return take_option(parser, &token, at);
+	if (token.kind == AMBIGUOUS)
+		return refuse_ambiguous(parser, &token, word, at);
+	if (token.kind == UNKNOWN && strcmp(word, "--help") == 0)
 		return parser_settle(parser, PARSE_HELP);
-	if (meaning.kind == UNKNOWN && strcmp(word, "-h") == 0)
+	if (token.kind == UNKNOWN && strcmp(word, "-h") == 0)
 		return parser_settle(parser, PARSE_HELP_SHORT);
 	/*
 	 * The AWS CLI reserves the first stray value for the word "help", so its error message
 	 * lists that value last.
 	 */
-	if (meaning.kind == VALUE && !parser->stray) {
+	if (token.kind == VALUE && !parser->stray) {
 		parser->stray = word;
 		parser->stray_at = at;
 	} else {
@@ -269,7 +267,7 @@ static int end_words(struct parser *parser)
 const struct cli_style style_aws = {
     .take_word = take_word,
     .end_words = end_words,
-    .append_lead = aws_append_lead,
+    .append_prefix = aws_append_lead,
     .usage = aws_usage,
     .abbreviates_globals = true,
     .defers_one_of = true,

@@ -17,7 +17,7 @@
 #define JSON_INDENT 4
 #define REASON_MAX 200
 
-int aws_refuse_query(const char *query, const char *reason, struct error *err)
+int aws_reject_query(const char *query, const char *reason, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
 
@@ -49,7 +49,7 @@ void aws_append_operation(const char *path, struct bytes *out)
 }
 
 /* The settings that control how a response is printed. */
-struct manner {
+struct settings {
 	enum aws_output output;
 	const char *query; /* The --query expression, or NULL. */
 	const char *path;
@@ -63,12 +63,12 @@ struct manner {
  * Returns a copy of 'value' with the control characters in all strings escaped, or NULL if memory
  * runs out.
  */
-static struct json *make_visible(const struct json *value)
+static struct json *copy_escaped(const struct json *value)
 {
 	enum json_type type = json_type_of(value);
 	struct bytes text = BYTES_INIT;
 	struct json *copy;
-	bool good = true;
+	bool ok = true;
 
 	if (type == JSON_STRING) {
 		visible_append_line(&text, json_string(value));
@@ -79,17 +79,17 @@ static struct json *make_visible(const struct json *value)
 	if (type != JSON_ARRAY && type != JSON_OBJECT)
 		return json_copy(value);
 	copy = type == JSON_ARRAY ? json_new_array() : json_new_object();
-	for (const struct json *at = json_first(value); at && copy && good; at = json_next(at)) {
+	for (const struct json *at = json_first(value); at && copy && ok; at = json_next(at)) {
 		if (type == JSON_ARRAY) {
-			good = json_append(copy, make_visible(at));
+			ok = json_append(copy, copy_escaped(at));
 			continue;
 		}
 		bytes_clear(&text);
 		visible_append_line(&text, json_name(at));
-		good = !bytes_failed(&text) && json_set(copy, bytes_text(&text), make_visible(at));
+		ok = !bytes_failed(&text) && json_set(copy, bytes_text(&text), copy_escaped(at));
 	}
 	bytes_done(&text);
-	if (good)
+	if (ok)
 		return copy;
 	json_free(copy);
 	return NULL;
@@ -101,7 +101,7 @@ static struct json *make_visible(const struct json *value)
  * result is a single string, such as a certificate, its newlines are kept because they can't be
  * mistaken for other rows.
  */
-static struct json *for_terminal(struct json *json, struct error *err)
+static struct json *escape_for_terminal(struct json *json, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
 	struct json *visible;
@@ -111,7 +111,7 @@ static struct json *for_terminal(struct json *json, struct error *err)
 		visible = bytes_failed(&text) ? NULL : json_new_string(bytes_text(&text));
 		bytes_done(&text);
 	} else {
-		visible = make_visible(json);
+		visible = copy_escaped(json);
 	}
 	json_free(json);
 	if (!visible)
@@ -120,7 +120,7 @@ static struct json *for_terminal(struct json *json, struct error *err)
 }
 
 /* Applies 'query' to 'json' and returns the result, or NULL on error. Takes ownership of 'json'. */
-static struct json *select_from(struct json *json, const char *query, struct error *err)
+static struct json *apply_query(struct json *json, const char *query, struct error *err)
 {
 	char reason[REASON_MAX] = "";
 	struct json *found;
@@ -134,7 +134,7 @@ static struct json *select_from(struct json *json, const char *query, struct err
 	found = json_query(json, query, reason, sizeof(reason));
 	json_free(json);
 	if (!found)
-		aws_refuse_query(query, reason, err);
+		aws_reject_query(query, reason, err);
 	return found;
 }
 
@@ -144,20 +144,20 @@ static bool is_empty_object(const struct json *json)
 }
 
 static int print_table(
-    const struct manner *manner, const struct json *json, struct bytes *out, struct error *err)
+    const struct settings *settings, const struct json *json, struct bytes *out, struct error *err)
 {
 	struct bytes title = BYTES_INIT;
 	int rc;
 
-	aws_append_operation(manner->path, &title);
-	rc = render_aws_table(bytes_text(&title), json, manner->screen->columns, out, err);
+	aws_append_operation(settings->path, &title);
+	rc = render_aws_table(bytes_text(&title), json, settings->screen->columns, out, err);
 	bytes_done(&title);
 	return rc;
 }
 
 /* Prints one item of the yaml-stream format, which wraps each item in a one-element list. */
-static int print_part(
-    const struct manner *manner, const struct json *json, struct bytes *out, struct error *err)
+static int print_stream_item(
+    const struct settings *settings, const struct json *json, struct bytes *out, struct error *err)
 {
 	struct json *list = json_new_array();
 
@@ -165,34 +165,34 @@ static int print_part(
 		json_free(list);
 		return error_raise(err, ERR_MEMORY);
 	}
-	render_aws_yaml(list, manner->screen->is_terminal, out);
+	render_aws_yaml(list, settings->screen->is_terminal, out);
 	json_free(list);
 	return 0;
 }
 
 /* Queries and prints 'json', and then frees it. A NULL 'json' is reported as ERR_MEMORY. */
 static int print(
-    const struct manner *manner, struct json *json, struct bytes *out, struct error *err)
+    const struct settings *settings, struct json *json, struct bytes *out, struct error *err)
 {
-	struct json *found = select_from(json, manner->query, err);
-	bool is_plain = manner->output == AWS_OUTPUT_TEXT || manner->output == AWS_OUTPUT_TABLE;
+	struct json *found = apply_query(json, settings->query, err);
+	bool is_plain = settings->output == AWS_OUTPUT_TEXT || settings->output == AWS_OUTPUT_TABLE;
 	int rc = 0;
 
-	if (found && is_plain && manner->screen->is_terminal)
-		found = for_terminal(found, err);
+	if (found && is_plain && settings->screen->is_terminal)
+		found = escape_for_terminal(found, err);
 	if (!found)
 		return (int)err->code;
-	if (manner->output == AWS_OUTPUT_TEXT) {
+	if (settings->output == AWS_OUTPUT_TEXT) {
 		json_print_text(found, out);
 	} else if (!is_empty_object(found)) {
-		if (manner->output == AWS_OUTPUT_JSON)
+		if (settings->output == AWS_OUTPUT_JSON)
 			json_print(found, JSON_INDENT, out);
-		else if (manner->output == AWS_OUTPUT_TABLE)
-			rc = print_table(manner, found, out, err);
-		else if (manner->output == AWS_OUTPUT_YAML)
-			render_aws_yaml(found, manner->screen->is_terminal, out);
+		else if (settings->output == AWS_OUTPUT_TABLE)
+			rc = print_table(settings, found, out, err);
+		else if (settings->output == AWS_OUTPUT_YAML)
+			render_aws_yaml(found, settings->screen->is_terminal, out);
 		else
-			rc = print_part(manner, found, out, err);
+			rc = print_stream_item(settings, found, out, err);
 	}
 	json_free(found);
 	return rc;
@@ -205,13 +205,13 @@ static int print(
 static struct json *page_of(const char *name, const struct json **at, size_t count)
 {
 	struct json *page = json_new_object(), *elements = json_new_array();
-	bool good = elements != NULL;
+	bool ok = elements != NULL;
 
-	for (; count > 0 && good; count--) {
-		good = json_append(elements, json_copy(*at));
+	for (; count > 0 && ok; count--) {
+		ok = json_append(elements, json_copy(*at));
 		*at = json_next(*at);
 	}
-	if (!good || !page) {
+	if (!ok || !page) {
 		json_free(elements);
 		json_free(page);
 		return NULL;
@@ -232,7 +232,7 @@ static struct json *with_token(struct json *page, const char *token)
 
 /* Prints the pagination token, which the text format shows on a separate line after the results. */
 static int print_token(
-    const struct manner *manner, const char *token, struct bytes *out, struct error *err)
+    const struct settings *settings, const char *token, struct bytes *out, struct error *err)
 {
 	struct json *inner = with_token(json_new_object(), token), *outer = json_new_object();
 
@@ -240,25 +240,25 @@ static int print_token(
 		json_free(outer);
 		return error_raise(err, ERR_MEMORY);
 	}
-	return print(manner, outer, out, err);
+	return print(settings, outer, out, err);
 }
 
-static int print_pages(const struct manner *manner, const struct json *json,
+static int print_pages(const struct settings *settings, const struct json *json,
     const struct reply *reply, struct bytes *out, struct error *err)
 {
 	const struct json *list = json_first(json), *token = json_member(json, "NextToken");
 	const struct json *at = json_first(list);
-	bool is_text = manner->output == AWS_OUTPUT_TEXT;
+	bool is_text = settings->output == AWS_OUTPUT_TEXT;
 	int rc = 0;
 
 	for (size_t i = 0; i < reply->n_pages && rc == 0; i++) {
 		const struct answer_page *part = &reply->pages[i];
 		struct json *page = page_of(json_name(list), &at, part->count);
 
-		rc = print(manner, is_text ? page : with_token(page, part->next_token), out, err);
+		rc = print(settings, is_text ? page : with_token(page, part->next_token), out, err);
 	}
 	if (rc == 0 && token && is_text)
-		rc = print_token(manner, json_string(token), out, err);
+		rc = print_token(settings, json_string(token), out, err);
 	return rc;
 }
 
@@ -267,7 +267,7 @@ static const char *query_of(const struct args *args)
 	return args_text(args, (unsigned)args->command->n_options + AWS_QUERY);
 }
 
-bool render_aws_takes_tree(const struct args *args, const struct reply *reply)
+bool render_aws_needs_tree(const struct args *args, const struct reply *reply)
 {
 	return query_of(args) || reply->output != AWS_OUTPUT_JSON;
 }
@@ -275,13 +275,13 @@ bool render_aws_takes_tree(const struct args *args, const struct reply *reply)
 int render_aws(const struct screen *screen, const struct args *args, struct reply *reply,
     struct bytes *out, struct error *err)
 {
-	const struct manner manner = {
+	const struct settings settings = {
 	    (enum aws_output)reply->output, query_of(args), args->command->path, screen};
-	enum aws_output output = manner.output;
+	enum aws_output output = settings.output;
 	struct json *json;
 	int rc = 0;
 
-	if (!render_aws_takes_tree(args, reply)) {
+	if (!render_aws_needs_tree(args, reply)) {
 		if (reply->is_other || strcmp(bytes_text(&reply->body), "{}") != 0)
 			bytes_append(out, bytes_text(&reply->body), reply->body.len);
 		return 0;
@@ -291,9 +291,9 @@ int render_aws(const struct screen *screen, const struct args *args, struct repl
 		return (int)err->code;
 	if (!reply->is_other && (reply->n_pages == 0 || (output != AWS_OUTPUT_TEXT &&
 							    output != AWS_OUTPUT_YAML_STREAM)))
-		return print(&manner, json, out, err);
+		return print(&settings, json, out, err);
 	if (!reply->is_other)
-		rc = print_pages(&manner, json, reply, out, err);
+		rc = print_pages(&settings, json, reply, out, err);
 	else
 		json_print(json, JSON_INDENT, out);
 	json_free(json);

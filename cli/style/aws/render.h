@@ -41,10 +41,10 @@ MUST_CHECK int render_aws(const struct screen *screen, const struct args *args, 
  * Returns true if the reply must be built as a JSON tree, because it will be queried or converted
  * to another format.
  */
-bool render_aws_takes_tree(const struct args *args, const struct reply *reply);
+bool render_aws_needs_tree(const struct args *args, const struct reply *reply);
 
 /* Raises and returns ERR_USAGE for a --query expression that can't be parsed or evaluated. */
-int aws_refuse_query(const char *query, const char *reason, struct error *err);
+int aws_reject_query(const char *query, const char *reason, struct error *err);
 
 /*
  * Appends the API operation name for a command. For example, describe-clusters becomes

@@ -42,9 +42,9 @@ static size_t width_of(const char *text)
 }
 
 /* Returns the width of the widest cell in a column. */
-static size_t need_of(const struct box *box, size_t column)
+static size_t column_width(const struct box *box, size_t column)
 {
-	size_t need = box->heads.cells ? width_of(box->heads.cells[column]) : 0;
+	size_t need = box->header.cells ? width_of(box->header.cells[column]) : 0;
 
 	for (size_t i = 0; i < box->n_rows; i++) {
 		size_t width = width_of(box->rows[i].cells[column]);
@@ -60,7 +60,7 @@ static size_t total_width(const struct box *box)
 	size_t title = total + width_of(box->title);
 
 	for (size_t i = 0; i < box_columns(box); i++)
-		total += need_of(box, i) + CELL_PADDING;
+		total += column_width(box, i) + CELL_PADDING;
 	return title > total ? title : total;
 }
 
@@ -80,24 +80,24 @@ static size_t widest(const struct boxes *table)
  * Divides 'width' among the columns in proportion to their contents. To correct for rounding, the
  * last columns are widened or the first columns are narrowed.
  */
-static void share(const struct box *box, size_t width, long *widths)
+static void distribute_width(const struct box *box, size_t width, long *widths)
 {
 	size_t count = box_columns(box);
 	double needed = 0;
-	long over = -(long)width;
+	long excess = -(long)width;
 
 	if (count == 0)
 		return;
 	for (size_t i = 0; i < count; i++)
-		needed += (double)(need_of(box, i) + CELL_PADDING);
+		needed += (double)(column_width(box, i) + CELL_PADDING);
 	for (size_t i = 0; i < count; i++) {
 		widths[i] =
-		    lrint((double)width / needed * (double)(need_of(box, i) + CELL_PADDING));
-		over += widths[i];
+		    lrint((double)width / needed * (double)(column_width(box, i) + CELL_PADDING));
+		excess += widths[i];
 	}
-	for (size_t i = 0; over > 0; i = (i + 1) % count, over--)
+	for (size_t i = 0; excess > 0; i = (i + 1) % count, excess--)
 		widths[i]--;
-	for (size_t i = 0; over < 0; i = (i + 1) % count, over++)
+	for (size_t i = 0; excess < 0; i = (i + 1) % count, excess++)
 		widths[count - 1 - i]++;
 }
 
@@ -122,27 +122,28 @@ static void end_line(const struct box *box, struct bytes *out)
  * Appends one cell and its right border. 'has_left_border' adds the left border too, and 'padding'
  * is the number of spaces before the text.
  */
-static void append_text(const char *text, long width, bool edge, long before, struct bytes *out)
+static void append_text(
+    const char *text, long width, bool has_left_border, long padding, struct bytes *out)
 {
-	long after = width - 1 - edge - before - (long)width_of(text);
+	long after = width - 1 - has_left_border - padding - (long)width_of(text);
 
-	bytes_append_text(out, edge ? "|" : "");
-	append_repeated(' ', before, out);
+	bytes_append_text(out, has_left_border ? "|" : "");
+	append_repeated(' ', padding, out);
 	bytes_append_text(out, text);
 	append_repeated(' ', after, out);
 	bytes_append_char(out, '|');
 }
 
-static void append_centred(const char *text, long width, bool edge, struct bytes *out)
+static void append_centered(const char *text, long width, bool has_left_border, struct bytes *out)
 {
-	append_text(text, width, edge, width / 2 - (long)width_of(text) / 2 - 1, out);
+	append_text(text, width, has_left_border, width / 2 - (long)width_of(text) / 2 - 1, out);
 }
 
-static void append_left(const char *text, long width, bool edge, struct bytes *out)
+static void append_left(const char *text, long width, bool has_left_border, struct bytes *out)
 {
-	long room = width - 1 - edge - (long)width_of(text);
+	long spare = width - 1 - has_left_border - (long)width_of(text);
 
-	append_text(text, width, edge, room >= 2 ? 2 : 0, out);
+	append_text(text, width, has_left_border, spare >= 2 ? 2 : 0, out);
 }
 
 static void draw_line(const struct box *box, const long *widths, size_t count, struct bytes *out)
@@ -157,7 +158,8 @@ static void draw_line(const struct box *box, const long *widths, size_t count, s
 }
 
 static void draw_row(const struct box *box, const struct box_row *row, const long *widths,
-    void (*append)(const char *text, long width, bool edge, struct bytes *out), struct bytes *out)
+    void (*append)(const char *text, long width, bool has_left_border, struct bytes *out),
+    struct bytes *out)
 {
 	begin_line(box, out);
 	for (size_t i = 0; i < row->count; i++)
@@ -176,17 +178,17 @@ static void draw_box(const struct box *box, size_t width, struct bytes *out)
 	}
 	if (box->title[0]) {
 		begin_line(box, out);
-		append_centred(box->title, whole, true, out);
+		append_centered(box->title, whole, true, out);
 		end_line(box, out);
 	}
-	if (box->title[0] && !box->heads.cells && box->n_rows == 0)
+	if (box->title[0] && !box->header.cells && box->n_rows == 0)
 		draw_line(box, &whole, 1, out);
 	if (count > 0) {
-		share(box, (size_t)whole, widths);
+		distribute_width(box, (size_t)whole, widths);
 		draw_line(box, widths, count, out);
 	}
-	if (box->heads.cells) {
-		draw_row(box, &box->heads, widths, append_centred, out);
+	if (box->header.cells) {
+		draw_row(box, &box->header, widths, append_centered, out);
 		draw_line(box, widths, count, out);
 	}
 	for (size_t i = 0; i < box->n_rows && count > 0; i++)
@@ -200,31 +202,31 @@ static void draw_box(const struct box *box, size_t width, struct bytes *out)
  * Transposes a box that has a header and a single row, so that each column becomes a row with a
  * name and a value.
  */
-static void turn(struct boxes *table, struct box *box)
+static void transpose(struct boxes *table, struct box *box)
 {
-	struct box turned = {.title = box->title, .indent = box->indent};
-	size_t count = box->heads.count;
+	struct box transposed = {.title = box->title, .indent = box->indent};
+	size_t count = box->header.count;
 
-	if (box->n_rows != 1 || !box->heads.cells)
+	if (box->n_rows != 1 || !box->header.cells)
 		return;
-	turned.rows = calloc(count, sizeof(*turned.rows));
-	for (size_t i = 0; i < count && turned.rows; i++) {
-		struct box_row *row = &turned.rows[turned.n_rows];
+	transposed.rows = calloc(count, sizeof(*transposed.rows));
+	for (size_t i = 0; i < count && transposed.rows; i++) {
+		struct box_row *row = &transposed.rows[transposed.n_rows];
 
 		row->cells = calloc(2, sizeof(*row->cells));
 		if (!row->cells)
 			break;
-		turned.n_rows++;
+		transposed.n_rows++;
 		row->count = 2;
-		row->cells[0] = box->heads.cells[i];
+		row->cells[0] = box->header.cells[i];
 		row->cells[1] = box->rows[0].cells[i];
-		box->heads.cells[i] = box->rows[0].cells[i] = NULL;
+		box->header.cells[i] = box->rows[0].cells[i] = NULL;
 	}
-	table->failed = table->failed || turned.n_rows != count;
-	box_row_done(&box->heads);
+	table->failed = table->failed || transposed.n_rows != count;
+	box_row_done(&box->header);
 	box_row_done(&box->rows[0]);
 	free(box->rows);
-	*box = turned;
+	*box = transposed;
 }
 
 static void draw(struct boxes *table, size_t columns, struct bytes *out)
@@ -233,7 +235,7 @@ static void draw(struct boxes *table, size_t columns, struct bytes *out)
 
 	if (width > columns) {
 		for (size_t i = 0; i < table->count; i++)
-			turn(table, &table->boxes[i]);
+			transpose(table, &table->boxes[i]);
 		if (table->failed)
 			return;
 		width = widest(table);

@@ -76,35 +76,36 @@ static bool ends_word(const char *at)
 }
 
 /* Returns true if the character at 'at' would have a special meaning in an unquoted YAML string. */
-static bool is_indicator(const char *at, bool first, bool behind_blank)
+static bool is_indicator(const char *at, bool first, bool follows_space)
 {
 	if (first && (strchr(",[]{}&*!|>'\"%@`", *at) || (strchr("?-", *at) && ends_word(at + 1))))
 		return true;
-	return (*at == '#' && behind_blank) || (*at == ':' && ends_word(at + 1));
+	return (*at == '#' && follows_space) || (*at == ':' && ends_word(at + 1));
 }
 
 static enum quotes quotes_of(const struct yaml *yaml, const char *text)
 {
-	bool blank = true, broken = false, marked = false, breaks = false;
+	bool blank = true, follows_break = false, has_indicator = false, breaks = false;
 	size_t len = strlen(text);
 
 	if (len == 0 || regexec(&yaml->other_types, text, 0, NULL, 0) == 0)
 		return SINGLE;
-	marked = strncmp(text, "---", 3) == 0 || strncmp(text, "...", 3) == 0 || *text == ' ' ||
-		 text[len - 1] == ' ';
+	has_indicator = strncmp(text, "---", 3) == 0 || strncmp(text, "...", 3) == 0 ||
+			*text == ' ' || text[len - 1] == ' ';
 	for (const char *at = text; *at;) {
 		struct character c = character_at(at);
 
 		if (!is_printable(yaml, &c) ||
-		    (is_break(c.code) && blank && !broken && at != text) || (*at == ' ' && broken))
+		    (is_break(c.code) && blank && !follows_break && at != text) ||
+		    (*at == ' ' && follows_break))
 			return DOUBLE;
-		marked = marked || is_indicator(at, at == text, blank);
+		has_indicator = has_indicator || is_indicator(at, at == text, blank);
 		breaks = breaks || is_break(c.code);
-		broken = is_break(c.code);
-		blank = broken || *at == ' ';
+		follows_break = is_break(c.code);
+		blank = follows_break || *at == ' ';
 		at += c.len;
 	}
-	return marked || breaks ? SINGLE : NONE;
+	return has_indicator || breaks ? SINGLE : NONE;
 }
 
 static void put(struct yaml *yaml, const char *text, size_t len)
@@ -145,30 +146,30 @@ static bool breaks_at(const struct yaml *yaml, const char *text, const char *at,
 static void put_plain(
     struct yaml *yaml, const char *text, enum quotes quotes, size_t indent, bool folds)
 {
-	bool broken = false;
+	bool follows_break = false;
 
 	for (const char *at = text; *at;) {
 		struct character c = character_at(at);
 
 		if (is_break(c.code)) {
-			if (!broken)
+			if (!follows_break)
 				bytes_append_char(yaml->out, '\n');
 			bytes_append(yaml->out, at, c.len);
 			yaml->column = 0;
-			broken = true;
+			follows_break = true;
 		} else if (breaks_at(yaml, text, at, folds) && at[1] != ' ') {
 			new_line(yaml, indent);
 		} else {
-			while (broken && yaml->column < indent)
+			while (follows_break && yaml->column < indent)
 				put(yaml, " ", 1);
-			broken = false;
+			follows_break = false;
 			if (quotes == SINGLE && *at == '\'')
 				put(yaml, "'", 1);
 			put(yaml, at, c.len);
 		}
 		at += c.len;
 	}
-	while (broken && yaml->column < indent)
+	while (follows_break && yaml->column < indent)
 		put(yaml, " ", 1);
 }
 
@@ -232,22 +233,22 @@ static void put_string(struct yaml *yaml, const char *text, size_t indent, bool 
 	put_text(yaml, quotes == SINGLE ? "'" : quotes == DOUBLE ? "\"" : "");
 }
 
-static bool is_filled(const struct json *value)
+static bool is_nonempty_container(const struct json *value)
 {
 	return json_count(value) > 0 &&
 	       (json_type_of(value) == JSON_ARRAY || json_type_of(value) == JSON_OBJECT);
 }
 
-static void put_value(struct yaml *yaml, const struct json *value, size_t indent, bool here);
+static void put_value(struct yaml *yaml, const struct json *value, size_t indent, bool is_inline);
 
 /*
  * Writes a list with its items at column 'indent'. If 'is_inline' is true, the first item continues
  * the current line.
  */
-static void put_list(struct yaml *yaml, const struct json *array, size_t indent, bool here)
+static void put_list(struct yaml *yaml, const struct json *array, size_t indent, bool is_inline)
 {
-	for (const struct json *at = json_first(array); at; at = json_next(at), here = false) {
-		if (!here)
+	for (const struct json *at = json_first(array); at; at = json_next(at), is_inline = false) {
+		if (!is_inline)
 			new_line(yaml, indent);
 		put_text(yaml, "- ");
 		put_value(yaml, at, indent + INDENT, true);
@@ -261,7 +262,7 @@ static int compare_members(const void *a, const void *b)
 	return strcmp(json_name(*left), json_name(*right));
 }
 
-static void put_members(struct yaml *yaml, const struct json *object, size_t indent, bool here)
+static void put_members(struct yaml *yaml, const struct json *object, size_t indent, bool is_inline)
 {
 	const struct json **members = calloc(json_count(object), sizeof(struct json *));
 	size_t count = 0;
@@ -271,28 +272,28 @@ static void put_members(struct yaml *yaml, const struct json *object, size_t ind
 		members[count++] = at;
 	if (members)
 		qsort(members, count, sizeof(struct json *), compare_members);
-	for (size_t i = 0; i < count; i++, here = false) {
+	for (size_t i = 0; i < count; i++, is_inline = false) {
 		bool is_list = json_type_of(members[i]) == JSON_ARRAY;
 
-		if (!here)
+		if (!is_inline)
 			new_line(yaml, indent);
 		put_string(yaml, json_name(members[i]), indent, false);
-		put_text(yaml, is_filled(members[i]) ? ":" : ": ");
+		put_text(yaml, is_nonempty_container(members[i]) ? ":" : ": ");
 		/* A list is written at the same indentation as its key. */
 		put_value(yaml, members[i],
-		    is_filled(members[i]) && is_list ? indent : indent + INDENT, false);
+		    is_nonempty_container(members[i]) && is_list ? indent : indent + INDENT, false);
 	}
 	free(members);
 }
 
-static void put_value(struct yaml *yaml, const struct json *value, size_t indent, bool here)
+static void put_value(struct yaml *yaml, const struct json *value, size_t indent, bool is_inline)
 {
 	struct bytes text = BYTES_INIT;
 
-	if (is_filled(value) && json_type_of(value) == JSON_ARRAY) {
-		put_list(yaml, value, indent, here);
-	} else if (is_filled(value)) {
-		put_members(yaml, value, indent, here);
+	if (is_nonempty_container(value) && json_type_of(value) == JSON_ARRAY) {
+		put_list(yaml, value, indent, is_inline);
+	} else if (is_nonempty_container(value)) {
+		put_members(yaml, value, indent, is_inline);
 	} else if (json_type_of(value) == JSON_STRING) {
 		put_string(yaml, json_string(value), indent, true);
 	} else {

@@ -106,7 +106,7 @@ static bool is_value(
  * Prints the help on standard error when the program is run without a subcommand, and returns the
  * exit status of a usage error.
  */
-static int show_help_unasked(struct shell *shell)
+static int show_help_as_error(struct shell *shell)
 {
 	struct bytes message = BYTES_INIT;
 
@@ -120,13 +120,13 @@ static int show_help_unasked(struct shell *shell)
 static int run(struct shell *shell, struct words *words)
 {
 	if (words->count == 0 && !table_command(shell->program, ""))
-		return show_help_unasked(shell);
+		return show_help_as_error(shell);
 	return shell_run_words(shell, shell->program, words);
 }
 
 const struct cli_style style_clap = {
     .take_word = take_word,
-    .lead = "error: ",
+    .prefix = "error: ",
     .usage = clap_usage,
     .format = &format_envelope,
     .option_prefix = "--",

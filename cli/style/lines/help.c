@@ -83,7 +83,7 @@ void lines_append_syntax(
 		    program->line_style->single, program->line_style->single[0] ? " " : "");
 }
 
-void lines_append_meaning(const struct option_spec *option, struct bytes *out)
+void lines_append_option_help(const struct option_spec *option, struct bytes *out)
 {
 	bytes_append_text(out, option->help);
 	for (size_t i = 0; i < option->n_choices; i++) {
@@ -123,7 +123,7 @@ static void append_where(const struct command *command, struct bytes *out)
 			lines_append_option(option, out);
 		text_indent(out, width + 2 - title_width(option));
 		bytes_clear(&meaning);
-		lines_append_meaning(option, &meaning);
+		lines_append_option_help(option, &meaning);
 		text_wrap(out, bytes_text(&meaning), column, column);
 		bytes_append_char(out, '\n');
 	}

@@ -43,7 +43,7 @@ static void append_options(const struct command *command, struct bytes *out)
 		bytes_append_text(&terms, terms.len > 0 ? "\n" : "");
 		lines_append_option(&command->options[i], &terms);
 		bytes_append_char(&terms, '\t');
-		lines_append_meaning(&command->options[i], &terms);
+		lines_append_option_help(&command->options[i], &terms);
 	}
 	if (terms.len > 0)
 		man_terms(bytes_text(&terms), "Cm", out);

@@ -58,7 +58,7 @@ int lines_option(const struct line_style *style, const struct command *command, 
 	return count == 1 && len > 0 && strcmp(word, "-h") != 0 ? found : -1;
 }
 
-size_t lines_first_length(const struct program *program, const struct words *words)
+size_t lines_first_command_length(const struct program *program, const struct words *words)
 {
 	struct resolution resolution;
 	const struct command *command;

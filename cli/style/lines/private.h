@@ -21,7 +21,7 @@ int lines_option(const struct line_style *style, const struct command *command, 
  * Returns the number of arguments that belong to the first command. Only a command with
  * COMMAND_LEADS can be followed by a second command.
  */
-size_t lines_first_length(const struct program *program, const struct words *words);
+size_t lines_first_command_length(const struct program *program, const struct words *words);
 int lines_take_word(struct parser *parser, char *word, size_t at);
 
 /* Appends the syntax of one option, such as "-l <label>" or "<handle>". */
@@ -32,13 +32,13 @@ void lines_append_options(const struct command *command, struct bytes *out);
 void lines_append_syntax(
     const struct program *program, const struct command *command, struct bytes *out);
 /* Appends an option's help text, followed by its choices and its default value. */
-void lines_append_meaning(const struct option_spec *option, struct bytes *out);
+void lines_append_option_help(const struct option_spec *option, struct bytes *out);
 /* Appends the help for a command, a group, or the whole program. */
 void lines_help(
     const struct program *program, const char *path, enum help_mode mode, struct bytes *out);
 
 /* Appends a one-line description of the usage error in 'parsed'. */
-void lines_append_fault(
+void lines_append_usage_error(
     const struct program *program, const struct parsed *parsed, struct bytes *out);
 int lines_usage(const struct program *program, const struct words *words,
     const struct parsed *parsed, bool interactive, struct bytes *out);

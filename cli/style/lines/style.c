@@ -30,13 +30,13 @@ static bool take_single(const struct line_style *style, struct words *words)
  * Returns a copy of the program whose only command is the one that starts an interactive session.
  * The copy is used to parse the program's startup arguments.
  */
-static struct program starter_of(const struct program *program)
+static struct program startup_program(const struct program *program)
 {
-	struct program starter = *program;
+	struct program startup = *program;
 
-	starter.commands = &program->line_style->start;
-	starter.n_commands = 1;
-	return starter;
+	startup.commands = &program->line_style->start;
+	startup.n_commands = 1;
+	return startup;
 }
 
 /*
@@ -68,12 +68,12 @@ static int run_two(struct shell *shell, const struct words *all, size_t n_first)
 static int run(struct shell *shell, struct words *words)
 {
 	const struct program *program = shell->program;
-	const struct program starter = starter_of(program);
+	const struct program startup = startup_program(program);
 	size_t n_first;
 
 	if (!take_single(program->line_style, words))
-		return shell_run_words(shell, &starter, words);
-	n_first = lines_first_length(program, words);
+		return shell_run_words(shell, &startup, words);
+	n_first = lines_first_command_length(program, words);
 	if (n_first < words->count)
 		return run_two(shell, words, n_first);
 	return shell_run_words(shell, program, words);
@@ -86,13 +86,13 @@ static const char *narrow(struct program *program, struct words *before, const c
 	size_t n_first;
 
 	if ((!single || *single != '\0') && !take_single(program->line_style, before)) {
-		*program = starter_of(program);
+		*program = startup_program(program);
 		return before->count == 0 ? single : NULL;
 	}
 	resolve(program, before, &first);
 	if (!first.command || (first.command->flags & COMMAND_LEADS) == 0)
 		return NULL;
-	n_first = lines_first_length(program, before);
+	n_first = lines_first_command_length(program, before);
 	if (n_first < before->count || (!first.awaits && typed[0] != '-'))
 		words_skip(before, n_first);
 	return NULL;
@@ -123,7 +123,7 @@ static const struct command *start(const struct program *program)
 
 const struct cli_style style_lines = {
     .take_word = lines_take_word,
-    .lead = "Error: ",
+    .prefix = "Error: ",
     .usage = lines_usage,
     .format = &format_lines,
     .option_prefix = "-",

@@ -86,7 +86,7 @@ static void append_missing(const struct parsed *parsed, struct bytes *out)
 	}
 }
 
-void lines_append_fault(
+void lines_append_usage_error(
     const struct program *program, const struct parsed *parsed, struct bytes *out)
 {
 	static const struct usage_wording wording = {append_no_command, append_unknown_command,
@@ -112,7 +112,7 @@ int lines_usage(const struct program *program, const struct words *words,
 	const char *nearest =
 	    usage_nearest(program, words, parsed, &is_mistake, buffer, sizeof(buffer));
 
-	lines_append_fault(program, parsed, out);
+	lines_append_usage_error(program, parsed, out);
 	bytes_append_text(out, "\n\n");
 	if (nearest && (is_mistake || is_mistyped_command(&parsed->usage)))
 		bytes_append_format(out, "Did you mean '%s'?\n", nearest);

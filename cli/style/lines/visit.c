@@ -38,14 +38,15 @@ static bool has_variable(const char *word)
 	return false;
 }
 
-static int refuse(const struct program *program, const struct parsed *parsed, struct error *err)
+static int raise_usage_error(
+    const struct program *program, const struct parsed *parsed, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
 	int rc;
 
 	bytes_append_format(&text, "%s%s", parsed->path, parsed->path[0] != '\0' ? ": " : "");
 	if (parsed->outcome == PARSE_USAGE)
-		lines_append_fault(program, parsed, &text);
+		lines_append_usage_error(program, parsed, &text);
 	else
 		bytes_append_text(&text, "it only shows help");
 	rc = error_raise(err, ERR_USAGE, bytes_text(&text));
@@ -68,7 +69,7 @@ static int visit_one(const struct visit *visit, size_t first, size_t count, stru
 	rc = parse(visit->program, &words, &parsed, err);
 	if (rc == 0 &&
 	    (!command || (parsed.outcome != PARSE_RUN && (command->flags & COMMAND_HELP) == 0)))
-		rc = refuse(visit->program, &parsed, err);
+		rc = raise_usage_error(visit->program, &parsed, err);
 	else if (rc == 0)
 		rc = visit->visit(visit->to, command, &parsed.args, err);
 	parsed_done(&parsed);
@@ -82,8 +83,8 @@ static int visit_all(const struct visit *visit, struct error *err)
 	int rc;
 
 	words_borrow(&words, visit->texts, visit->typed->count);
-	n_first =
-	    visit->typed->is_single ? lines_first_length(visit->program, &words) : words.count;
+	n_first = visit->typed->is_single ? lines_first_command_length(visit->program, &words)
+					  : words.count;
 	rc = visit_one(visit, 0, n_first, err);
 	if (rc == 0 && n_first < words.count)
 		rc = visit_one(visit, n_first, words.count - n_first, err);

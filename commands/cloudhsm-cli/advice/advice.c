@@ -97,7 +97,7 @@ static void advise_data_length(const struct args *args, struct error *err)
 }
 
 /* Returns why a new key can't be created with the attribute, or NULL if it can. */
-static const char *creation_fault(const struct attribute_value *value, enum key_class class)
+static const char *creation_error(const struct attribute_value *value, enum key_class class)
 {
 	if (value->attribute == ATTR_LABEL)
 		return "the label is set with its own option";
@@ -115,18 +115,18 @@ static bool advise_attribute_list(
 	struct error ignored = ERROR_INIT;
 	size_t count;
 	const char *const *words = args_list(args, args_option(args, option), &count);
-	const char *fault = NULL;
+	const char *reason = NULL;
 
 	if (attribute_list_parse(words, count, &list, &ignored) != 0)
 		return false;
-	for (size_t i = 0; !fault && i < list.count; i++) {
-		fault = creation_fault(&list.values[i], class);
-		if (fault)
+	for (size_t i = 0; !reason && i < list.count; i++) {
+		reason = creation_error(&list.values[i], class);
+		if (reason)
 			error_advise(
-			    err, "Remove %s from --%s, because %s.", words[i], option, fault);
+			    err, "Remove %s from --%s, because %s.", words[i], option, reason);
 	}
 	attribute_list_done(&list);
-	return fault != NULL;
+	return reason != NULL;
 }
 
 static void advise_new_attributes(const struct args *args, struct error *err)

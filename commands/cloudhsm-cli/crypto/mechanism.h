@@ -35,16 +35,16 @@ extern const struct option_choice shake256_choice;
  * Defines the --data-type option. 'text' is its help, and 'default_value' is its default, or NULL
  * if the option is required.
  */
-#define DATA_TYPE_OPTION(values, text, option_flags, otherwise)                                    \
+#define DATA_TYPE_OPTION(values, text, option_flags, default_value)                                \
 	{                                                                                          \
 		.name = "data-type", .type = OPTION_ENUM, .help = (text), .choices = (values),     \
 		.n_choices = DATA_TYPE_CHOICES, .flags = OPTION_ANY_CASE | (option_flags),         \
-		.default_text = (otherwise),                                                       \
+		.default_text = (default_value),                                                   \
 	}
 
-#define DIGEST_OPTION(option_flags, otherwise)                                                     \
+#define DIGEST_OPTION(option_flags, default_value)                                                 \
 	DATA_TYPE_OPTION(digest_choices, "Whether the data is the message or its hash",            \
-	    option_flags, otherwise)
+	    option_flags, default_value)
 
 /* Defines --hash-function for a mechanism that supports only one hash function. */
 #define ONLY_HASH_OPTION(choice)                                                                   \

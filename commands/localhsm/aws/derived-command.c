@@ -58,7 +58,7 @@ static const struct api_shape *element_of(const struct api_shape *shape)
 	return shape->type == JSON_ARRAY ? shape->elements : shape;
 }
 
-static size_t count_words(const struct api_shape *shape)
+static size_t count_choices(const struct api_shape *shape)
 {
 	size_t count = 0;
 
@@ -133,7 +133,7 @@ static void add_option(struct derived *derived, const struct api_member *member,
 {
 	const struct api_shape *element = element_of(member->shape);
 	const struct form form = form_of(element, is_negation);
-	size_t at = derived->command.n_options++, n_words = count_words(element);
+	size_t at = derived->command.n_options++, n_values = count_choices(element);
 	enum option_type type = type_of(member->shape);
 	const char *help = is_negation ? member->negation_help : member->help;
 
@@ -147,14 +147,14 @@ static void add_option(struct derived *derived, const struct api_member *member,
 	    .help = help ? help : derived->texts[at].help,
 	    .default_text = member->default_text,
 	    .complete = completion_of(derived->from, member),
-	    .choices = n_words > 0 ? &derived->choices[derived->n_choices] : NULL,
-	    .n_choices = n_words,
+	    .choices = n_values > 0 ? &derived->choices[derived->n_choices] : NULL,
+	    .n_choices = n_values,
 	    .max = type == OPTION_U64 ? INT32_MAX : 0,
 	    .numbers = type == OPTION_U64 ? form.help : NULL,
 	    .flags = (member->is_required && type != OPTION_FLAG ? OPTION_REQUIRED : 0U) |
 		     (type == OPTION_LIST ? OPTION_ONE_TOKEN : 0U),
 	};
-	for (size_t i = 0; i < n_words; i++)
+	for (size_t i = 0; i < n_values; i++)
 		derived->choices[derived->n_choices++] =
 		    (struct option_choice){.value = element->words[i]};
 }
@@ -256,22 +256,22 @@ static void add_help(struct derived *derived, const struct api_help *help)
  */
 static struct derived *allocate(const struct api_shape *input)
 {
-	size_t n_words = 0, n_texts = 0, n_options;
+	size_t n_values = 0, n_texts = 0, n_options;
 	struct derived *derived;
 
 	for (size_t i = 0; i < input->n_members; i++) {
-		n_words += count_words(element_of(input->members[i].shape));
+		n_values += count_choices(element_of(input->members[i].shape));
 		n_texts += input->members[i].shape->type == JSON_BOOL ? 2 : 1;
 	}
 	n_options = n_texts + ARRAY_LENGTH(paging_options) + ARRAY_LENGTH(one_page_options) +
 		    ARRAY_LENGTH(global_options);
 	derived =
 	    malloc(sizeof(*derived) + n_options * sizeof(struct option_spec) +
-		   n_words * sizeof(struct option_choice) + n_texts * sizeof(struct option_texts));
+		   n_values * sizeof(struct option_choice) + n_texts * sizeof(struct option_texts));
 	if (!derived)
 		return NULL;
 	derived->choices = (void *)&derived->options[n_options];
-	derived->texts = (void *)&derived->choices[n_words];
+	derived->texts = (void *)&derived->choices[n_values];
 	return derived;
 }
 

@@ -105,7 +105,7 @@ static bool begins_command(const struct program *program, const char *word)
  * Returns true if the commands of all services must be generated. That includes the case where
  * 'argv' names no command, because help, completion, and suggestions list every service.
  */
-static bool needs_all(const struct program *program, int argc, char *const *argv)
+static bool needs_all_services(const struct program *program, int argc, char *const *argv)
 {
 	bool names_other = false;
 
@@ -161,7 +161,7 @@ static struct command **derive_service(
  * The program with the generated commands added. Its tables are never freed, because they are
  * needed until the process exits.
  */
-static struct program whole;
+static struct program extended;
 
 static const struct program *derive(const struct program *program, size_t n_services)
 {
@@ -169,23 +169,23 @@ static const struct program *derive(const struct program *program, size_t n_serv
 	    calloc(program->n_commands + count_operations() + 1, sizeof(struct command *));
 	struct command_group *groups = calloc(program->n_groups + n_services, sizeof(*groups));
 
-	whole = *program;
-	whole.commands = (const struct command *const *)commands;
-	whole.groups = groups;
+	extended = *program;
+	extended.commands = (const struct command *const *)commands;
+	extended.groups = groups;
 	if (!commands || !groups)
 		return NULL;
 	memcpy(commands, program->commands, program->n_commands * sizeof(struct command *));
 	memcpy(groups, program->groups, program->n_groups * sizeof(*groups));
 	for (size_t i = 0; i < n_services; i++) {
 		struct command *const *end =
-		    derive_service(&services[i], commands + whole.n_commands);
+		    derive_service(&services[i], commands + extended.n_commands);
 
 		if (!end)
 			return NULL;
-		whole.n_commands = (size_t)(end - commands);
-		groups[whole.n_groups++] = *services[i].group;
+		extended.n_commands = (size_t)(end - commands);
+		groups[extended.n_groups++] = *services[i].group;
 	}
-	return &whole;
+	return &extended;
 }
 
 const struct program *derive_with_pages(const struct program *program)
@@ -195,8 +195,8 @@ const struct program *derive_with_pages(const struct program *program)
 
 int program_main_with_derived(const struct program *program, void *app, int argc, char **argv)
 {
-	const struct program *derived = derive(
-	    program, needs_all(program, argc, argv) ? ARRAY_LENGTH(services) : SERVICES_WITH_PAGES);
+	const struct program *derived = derive(program,
+	    needs_all_services(program, argc, argv) ? ARRAY_LENGTH(services) : SERVICES_WITH_PAGES);
 
 	return derived ? program_main(derived, app, argc, argv) : error_exit_status(ERR_MEMORY);
 }

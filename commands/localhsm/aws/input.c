@@ -368,16 +368,16 @@ static int take_document(const struct aws_request *request, struct json *input, 
 
 int aws_input_read(const struct aws_request *request, struct json **input, struct error *err)
 {
-	struct json *made = json_new_object();
-	int rc = made ? take_options(request, made, err) : error_raise(err, ERR_MEMORY);
+	struct json *built = json_new_object();
+	int rc = built ? take_options(request, built, err) : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0)
-		rc = take_document(request, made, err);
+		rc = take_document(request, built, err);
 	if (rc == 0)
-		rc = aws_input_validate(made, &request->operation->input, err);
+		rc = aws_input_validate(built, &request->operation->input, err);
 	if (rc == 0)
-		*input = made;
+		*input = built;
 	else
-		json_free(made);
+		json_free(built);
 	return rc;
 }

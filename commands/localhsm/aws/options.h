@@ -48,27 +48,28 @@
 
 /* The global options, which go at the end of each command's option table. */
 #define AWS_GLOBAL_OPTIONS                                                                         \
-	REGION_OPTION, PROFILE_OPTION, ENDPOINT_OPTION, AWS_IDLE_OPTION("debug", OPTION_FLAG),     \
-	    AWS_IDLE_OPTION("color", OPTION_STRING),                                               \
-	    AWS_IDLE_OPTION("no-verify-ssl", OPTION_FLAG),                                         \
-	    AWS_IDLE_OPTION("no-sign-request", OPTION_FLAG),                                       \
-	    AWS_IDLE_OPTION("ca-bundle", OPTION_STRING),                                           \
-	    AWS_IDLE_OPTION("cli-read-timeout", OPTION_STRING),                                    \
-	    AWS_IDLE_OPTION("cli-connect-timeout", OPTION_STRING),                                 \
-	    AWS_IDLE_OPTION("cli-binary-format", OPTION_STRING),                                   \
-	    AWS_IDLE_OPTION("no-cli-auto-prompt", OPTION_FLAG),                                    \
-	    AWS_LATER_OPTION("cli-auto-prompt", OPTION_FLAG, "Prompt for the parameters"),         \
-	    INPUT_OPTION, AWS_LATER_OPTION("cli-input-yaml", OPTION_STRING, "Parameters in YAML"), \
+	REGION_OPTION, PROFILE_OPTION, ENDPOINT_OPTION, AWS_IGNORED_OPTION("debug", OPTION_FLAG),  \
+	    AWS_IGNORED_OPTION("color", OPTION_STRING),                                            \
+	    AWS_IGNORED_OPTION("no-verify-ssl", OPTION_FLAG),                                      \
+	    AWS_IGNORED_OPTION("no-sign-request", OPTION_FLAG),                                    \
+	    AWS_IGNORED_OPTION("ca-bundle", OPTION_STRING),                                        \
+	    AWS_IGNORED_OPTION("cli-read-timeout", OPTION_STRING),                                 \
+	    AWS_IGNORED_OPTION("cli-connect-timeout", OPTION_STRING),                              \
+	    AWS_IGNORED_OPTION("cli-binary-format", OPTION_STRING),                                \
+	    AWS_IGNORED_OPTION("no-cli-auto-prompt", OPTION_FLAG),                                 \
+	    AWS_UNSIMULATED_OPTION("cli-auto-prompt", OPTION_FLAG, "Prompt for the parameters"),   \
+	    INPUT_OPTION,                                                                          \
+	    AWS_UNSIMULATED_OPTION("cli-input-yaml", OPTION_STRING, "Parameters in YAML"),         \
 	    SKELETON_OPTION
 
 /* Defines a hidden option that is accepted but ignored, such as a connection or display setting. */
-#define AWS_IDLE_OPTION(option_name, option_type)                                                  \
+#define AWS_IGNORED_OPTION(option_name, option_type)                                               \
 	{                                                                                          \
 		.name = (option_name), .type = (option_type),                                      \
 		.help = "Accepted for compatibility with the AWS CLI, but ignored",                \
 		.flags = OPTION_ANYWHERE | OPTION_HIDDEN,                                          \
 	}
-#define AWS_LATER_OPTION(option_name, option_type, text)                                           \
+#define AWS_UNSIMULATED_OPTION(option_name, option_type, text)                                     \
 	{                                                                                          \
 		.name = (option_name), .type = (option_type), .help = (text),                      \
 		.flags = OPTION_LATER,                                                             \

@@ -16,12 +16,12 @@
 bool python_is_int(const struct json *value)
 {
 	struct bytes text = BYTES_INIT;
-	bool whole;
+	bool is_integer;
 
 	json_print(value, 0, &text);
-	whole = !strpbrk(bytes_text(&text), ".eE");
+	is_integer = !strpbrk(bytes_text(&text), ".eE");
 	bytes_done(&text);
-	return whole;
+	return is_integer;
 }
 
 const char *python_class(const struct json *value)

@@ -40,7 +40,7 @@ static void append_blanks(const char *from, const char *to, struct bytes *out)
 }
 
 /* Appends the input text, with a caret under the position 'at'. */
-static void append_place(const struct scan *scan, const char *at, struct bytes *out)
+static void append_position(const struct scan *scan, const char *at, struct bytes *out)
 {
 	const char *line = at, *end = at + strcspn(at, "\n");
 
@@ -52,31 +52,31 @@ static void append_place(const struct scan *scan, const char *at, struct bytes *
 	bytes_append_format(out, "^%s", end);
 }
 
-static int expected(const struct scan *scan, const char *what, const char *received)
+static int raise_expected(const struct scan *scan, const char *what, const char *received)
 {
-	struct bytes place = BYTES_INIT;
+	struct bytes position = BYTES_INIT;
 	int rc;
 
-	append_place(scan, scan->at, &place);
+	append_position(scan, scan->at, &position);
 	rc = error_raisef(scan->err, ERR_USAGE,
 	    "Error parsing parameter '%s': Expected: '%s', received: '%s' for input:\n%s",
-	    scan->flag, what, received, bytes_text(&place));
-	bytes_done(&place);
+	    scan->flag, what, received, bytes_text(&position));
+	bytes_done(&position);
 	return rc;
 }
 
-static int repeated(const struct scan *scan, const char *key, const char *at)
+static int raise_duplicate_key(const struct scan *scan, const char *key, const char *at)
 {
-	struct bytes place = BYTES_INIT;
+	struct bytes position = BYTES_INIT;
 	int rc;
 
-	append_place(scan, at, &place);
+	append_position(scan, at, &position);
 	rc = error_raisef(scan->err, ERR_USAGE,
 	    "Error parsing parameter '%s': Second instance of key \"%s\" encountered for "
 	    "input:\n%s\n"
 	    "This is often because there is a preceding \",\" instead of a space.",
-	    scan->flag, key, bytes_text(&place));
-	bytes_done(&place);
+	    scan->flag, key, bytes_text(&position));
+	bytes_done(&position);
 	return rc;
 }
 
@@ -96,7 +96,7 @@ static int expect(struct scan *scan, char wanted)
 	if (*scan->at)
 		(void)snprintf(received, sizeof(received), "%.*s",
 		    (int)utf8_length(scan->at, strlen(scan->at)), scan->at);
-	return expected(scan, what, received);
+	return raise_expected(scan, what, received);
 }
 
 static int expect_between_blanks(struct scan *scan, char wanted)
@@ -119,7 +119,7 @@ struct plain {
 static const struct plain first_plain = {BLANKS "\"',=[{", "\"',]}"};
 static const struct plain second_plain = {BLANKS "\"',=[{", "\"',="};
 
-static bool belongs(const char *at, const char *excluded)
+static bool is_plain_character(const char *at, const char *excluded)
 {
 	unsigned char c = (unsigned char)*at;
 
@@ -138,7 +138,7 @@ static void read_plain(struct scan *scan, const struct plain *plain, struct byte
 	for (;; excluded = plain->not_after) {
 		if (scan->at[0] == '\\' && scan->at[1] == ',')
 			scan->at++;
-		else if (!belongs(scan->at, excluded))
+		else if (!is_plain_character(scan->at, excluded))
 			break;
 		bytes_append_char(value, *scan->at++);
 	}
@@ -181,7 +181,7 @@ static int read_quoted(struct scan *scan, struct bytes *value)
 	struct bytes text = BYTES_INIT;
 
 	if (!end)
-		return expected(
+		return raise_expected(
 		    scan, quote == '"' ? "<double quoted>" : "<singled quoted>", "<none>");
 	append_unescaped(scan->at + 1, (size_t)(end - scan->at - 1), quote, &text);
 	append_unescaped(bytes_text(&text), text.len, '\\', value);
@@ -212,7 +212,7 @@ static int append_value(const struct scan *scan, const struct bytes *value, stru
  * quoted.
  */
 static int read_scalar(
-    struct scan *scan, const struct plain *plain, bool needs_one, struct bytes *out)
+    struct scan *scan, const struct plain *plain, bool is_required, struct bytes *out)
 {
 	struct bytes value = BYTES_INIT;
 	const char *start = scan->at;
@@ -222,8 +222,8 @@ static int read_scalar(
 		rc = read_quoted(scan, &value);
 	else
 		read_plain(scan, plain, &value);
-	if (rc == 0 && needs_one && scan->at == start)
-		rc = expected(scan, "<second>", "<none>");
+	if (rc == 0 && is_required && scan->at == start)
+		rc = raise_expected(scan, "<second>", "<none>");
 	if (rc == 0)
 		rc = append_value(scan, &value, out);
 	out->failed = out->failed || value.failed;
@@ -311,7 +311,7 @@ static int read_nested(struct scan *scan, struct bytes *out)
 	if (*scan->at != '[' && *scan->at != '{')
 		return read_scalar(scan, &first_plain, false, out);
 	if (scan->depth == DEPTH_MAX)
-		return expected(scan, "<value>", "more than 50 levels of brackets");
+		return raise_expected(scan, "<value>", "more than 50 levels of brackets");
 	scan->depth++;
 	rc = *scan->at == '[' ? read_list(scan, out) : read_structure(scan, out);
 	scan->depth--;
@@ -322,7 +322,7 @@ static int read_nested(struct scan *scan, struct bytes *out)
  * Reads the remaining elements of a list that has no brackets. Stops at the comma before the next
  * key=value pair.
  */
-static int read_more(struct scan *scan, size_t *count, struct bytes *out)
+static int read_remaining_elements(struct scan *scan, size_t *count, struct bytes *out)
 {
 	for (;;) {
 		size_t len = out->len;
@@ -362,7 +362,7 @@ static int read_elements(struct scan *scan, bool lists, struct bytes *out)
 
 	skip_blanks(scan);
 	if (rc == 0 && *scan->at == ',')
-		rc = read_more(scan, &count, &elements);
+		rc = read_remaining_elements(scan, &count, &elements);
 	lists = lists || count > 1;
 	bytes_append_format(
 	    out, "%s%s%s", lists ? "[" : "", bytes_text(&elements), lists ? "]" : "");
@@ -407,7 +407,7 @@ static int read_pair(
 	if (rc == 0)
 		rc = read_values(scan, lists, out);
 	if (rc == 0 && tfind(key, keys, compare_keys))
-		rc = repeated(scan, key, from + 1);
+		rc = raise_duplicate_key(scan, key, from + 1);
 	if (rc == 0 && !tsearch(key, keys, compare_keys))
 		rc = error_raise(scan->err, ERR_MEMORY);
 	if (rc != 0)

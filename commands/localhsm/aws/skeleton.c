@@ -35,13 +35,13 @@ static struct json *sample_of(const struct api_shape *shape);
 static struct json *sample_object(const struct api_shape *shape)
 {
 	struct json *object = json_new_object();
-	bool good = object != NULL;
+	bool ok = object != NULL;
 
 	if (shape->elements)
-		good = good && json_set(object, "KeyName", sample_of(shape->elements));
-	for (size_t i = 0; i < shape->n_members && good; i++)
-		good = json_set(object, shape->members[i].name, sample_of(shape->members[i].shape));
-	if (good)
+		ok = ok && json_set(object, "KeyName", sample_of(shape->elements));
+	for (size_t i = 0; i < shape->n_members && ok; i++)
+		ok = json_set(object, shape->members[i].name, sample_of(shape->members[i].shape));
+	if (ok)
 		return object;
 	json_free(object);
 	return NULL;

@@ -18,26 +18,27 @@
 
 /* Collects the validation errors, one per line. */
 
-struct faults {
+struct errors {
 	struct bytes text;
-	bool shortens; /* True if values must be truncated so that all errors fit in the message. */
+	bool
+	    truncates; /* True if values must be truncated so that all errors fit in the message. */
 };
 
-static void append_text(const char *value, const struct faults *faults, struct bytes *out)
+static void append_text(const char *value, const struct errors *errors, struct bytes *out)
 {
 	char shortened[SHORT_VALUE_SIZE];
 
 	sentence_print(shortened, sizeof(shortened), "%s", value);
-	bytes_append_text(out, faults->shortens ? shortened : value);
+	bytes_append_text(out, errors->truncates ? shortened : value);
 }
 
-static void append_value(const struct json *value, struct faults *faults)
+static void append_value(const struct json *value, struct errors *errors)
 {
 	struct bytes text = BYTES_INIT;
 
 	python_append(value, &text);
-	append_text(bytes_text(&text), faults, &faults->text);
-	faults->text.failed |= text.failed;
+	append_text(bytes_text(&text), errors, &errors->text);
+	errors->text.failed |= text.failed;
 	bytes_done(&text);
 }
 
@@ -45,13 +46,13 @@ static void append_value(const struct json *value, struct faults *faults)
  * Returns the location to name in an error. 'where' is a path such as "TagList[0]", or is empty for
  * the request itself.
  */
-static const char *place(const char *where)
+static const char *location_of(const char *where)
 {
 	return where[0] ? where : "input";
 }
 
 static bool has_type(const struct json *value, const struct api_shape *shape, const char *where,
-    struct faults *faults)
+    struct errors *errors)
 {
 	static const char *const valid[] = {
 	    [JSON_BOOL] = "<class 'bool'>",
@@ -70,16 +71,16 @@ static bool has_type(const struct json *value, const struct api_shape *shape, co
 	if (json_type_of(value) == type && (type != JSON_NUMBER || is_time || python_is_int(value)))
 		return true;
 	bytes_append_format(
-	    &faults->text, "\nInvalid type for parameter %s, value: ", place(where));
-	append_value(value, faults);
+	    &errors->text, "\nInvalid type for parameter %s, value: ", location_of(where));
+	append_value(value, errors);
 	bytes_append_format(
-	    &faults->text, ", type: %s, valid types: %s", python_class(value), wanted);
+	    &errors->text, ", type: %s, valid types: %s", python_class(value), wanted);
 	return false;
 }
 
 /* Checks the minimum value of a number, or the minimum length of a string or list. */
 static void check_size(const struct json *value, const struct api_shape *shape, const char *where,
-    struct faults *faults)
+    struct errors *errors)
 {
 	unsigned long long min = shape->min;
 	uint64_t size = json_string(value) ? strlen(json_string(value)) : json_count(value);
@@ -88,11 +89,11 @@ static void check_size(const struct json *value, const struct api_shape *shape, 
 		if (json_uint(value, &size) && size >= min)
 			return;
 		bytes_append_format(
-		    &faults->text, "\nInvalid value for parameter %s, value: ", where);
-		append_value(value, faults);
-		bytes_append_format(&faults->text, ", valid min value: %llu", min);
+		    &errors->text, "\nInvalid value for parameter %s, value: ", where);
+		append_value(value, errors);
+		bytes_append_format(&errors->text, ", valid min value: %llu", min);
 	} else if (size < min) {
-		bytes_append_format(&faults->text,
+		bytes_append_format(&errors->text,
 		    "\nInvalid length for parameter %s, value: %llu, valid min length: %llu", where,
 		    (unsigned long long)size, min);
 	}
@@ -102,7 +103,7 @@ static void check_size(const struct json *value, const struct api_shape *shape, 
 struct names {
 	const struct api_shape *structure;
 	const char *where;
-	const struct faults *faults;
+	const struct errors *errors;
 	struct bytes missing, unknown;
 };
 
@@ -113,11 +114,12 @@ static int note_name(void *context, const struct json_fault *fault)
 
 	if (fault->kind == JSON_FAULT_MISSING)
 		bytes_append_format(&names->missing, "\nMissing required parameter in %s: \"%s\"",
-		    place(names->where), fault->name);
+		    location_of(names->where), fault->name);
 	if (fault->kind != JSON_FAULT_UNKNOWN)
 		return 0;
-	bytes_append_format(&names->unknown, "\nUnknown parameter in %s: \"", place(names->where));
-	append_text(fault->name, names->faults, &names->unknown);
+	bytes_append_format(
+	    &names->unknown, "\nUnknown parameter in %s: \"", location_of(names->where));
+	append_text(fault->name, names->errors, &names->unknown);
 	bytes_append_text(&names->unknown, "\", must be one of: ");
 	for (size_t i = 0; i < structure->n_members; i++)
 		bytes_append_format(
@@ -126,32 +128,32 @@ static int note_name(void *context, const struct json_fault *fault)
 }
 
 static void check_names(const struct json *value, const struct api_shape *structure,
-    const char *where, struct faults *faults)
+    const char *where, struct errors *errors)
 {
-	struct names names = {structure, where, faults, BYTES_INIT, BYTES_INIT};
+	struct names names = {structure, where, errors, BYTES_INIT, BYTES_INIT};
 	const struct json_reader reader = {note_name, &names, JSON_STRICT};
 	struct json_field fields[API_MEMBERS_MAX];
 	int rc = json_read_object(&reader, value, fields, api_fields(structure, fields), NULL);
 
 	(void)rc; /* The call can't fail, because note_name() always returns 0. */
 	bytes_append_format(
-	    &faults->text, "%s%s", bytes_text(&names.missing), bytes_text(&names.unknown));
-	faults->text.failed |= names.missing.failed || names.unknown.failed;
+	    &errors->text, "%s%s", bytes_text(&names.missing), bytes_text(&names.unknown));
+	errors->text.failed |= names.missing.failed || names.unknown.failed;
 	bytes_done(&names.missing);
 	bytes_done(&names.unknown);
 }
 
 static void check(const struct json *value, const struct api_shape *shape, const char *where,
-    struct faults *faults)
+    struct errors *errors)
 {
 	size_t i = 0;
 
-	if (!has_type(value, shape, where, faults))
+	if (!has_type(value, shape, where, errors))
 		return;
 	if (!(shape->flags & (API_TIME | API_BLOB)))
-		check_size(value, shape, where, faults);
+		check_size(value, shape, where, errors);
 	if (shape->members)
-		check_names(value, shape, where, faults);
+		check_names(value, shape, where, errors);
 	for (const struct json *at = json_first(value); at; at = json_next(at), i++) {
 		const struct api_shape *part =
 		    json_name(at) ? api_member_shape(shape, json_name(at)) : shape->elements;
@@ -164,7 +166,7 @@ static void check(const struct json *value, const struct api_shape *shape, const
 			    &inside, "%s%s%s", where, where[0] ? "." : "", json_name(at));
 		else
 			bytes_append_format(&inside, "%s[%zu]", where, i);
-		check(at, part, bytes_text(&inside), faults);
+		check(at, part, bytes_text(&inside), errors);
 		bytes_done(&inside);
 	}
 }
@@ -173,19 +175,19 @@ static void check(const struct json *value, const struct api_shape *shape, const
 int aws_input_validate(
     const struct json *input, const struct api_shape *structure, struct error *err)
 {
-	struct faults faults = {BYTES_INIT, false};
+	struct errors errors = {BYTES_INIT, false};
 	int rc = 0;
 
-	check(input, structure, "", &faults);
-	if (strlen(FAILED) + faults.text.len >= ERROR_TEXT_MAX) {
-		bytes_clear(&faults.text);
-		faults.shortens = true;
-		check(input, structure, "", &faults);
+	check(input, structure, "", &errors);
+	if (strlen(FAILED) + errors.text.len >= ERROR_TEXT_MAX) {
+		bytes_clear(&errors.text);
+		errors.truncates = true;
+		check(input, structure, "", &errors);
 	}
-	if (bytes_failed(&faults.text))
+	if (bytes_failed(&errors.text))
 		rc = error_raise(err, ERR_MEMORY);
-	else if (faults.text.len > 0)
-		rc = error_raisef(err, ERR_USAGE, FAILED "%s", bytes_text(&faults.text));
-	bytes_done(&faults.text);
+	else if (errors.text.len > 0)
+		rc = error_raisef(err, ERR_USAGE, FAILED "%s", bytes_text(&errors.text));
+	bytes_done(&errors.text);
 	return rc;
 }
