@@ -1,6 +1,7 @@
 /* Translates the escape sequences of common terminals to keys, and keys to xterm's sequences. */
 #include "cli/key-sequence.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 
@@ -94,6 +95,7 @@ bool key_sequence_decode(const char *sequence, size_t len, struct key_press *pre
 	const char final = sequence[len - 1], *at = sequence + 2;
 	const unsigned first = read_parameter(&at), second = read_parameter(&at);
 
+	assert(len > 2);
 	/* The Linux console sends F1 to F5 as "\e[[A" to "\e[[E". */
 	if (sequence[2] == '[') {
 		*press = (struct key_press){(enum special_key)(SPECIAL_F1 + final - 'A'), 0};

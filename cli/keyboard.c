@@ -4,6 +4,7 @@
 #include "base/secret.h"
 #include "base/utf8.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -52,6 +53,7 @@ static char peek(struct keyboard *keyboard, size_t index, int milliseconds)
 {
 	bool is_ready;
 
+	assert(index <= keyboard->n_ahead);
 	if (index < keyboard->n_ahead)
 		return keyboard->ahead[index];
 	if (index == sizeof(keyboard->ahead))
@@ -69,6 +71,7 @@ static char peek(struct keyboard *keyboard, size_t index, int milliseconds)
 
 static void consume(struct keyboard *keyboard, size_t count)
 {
+	assert(count <= keyboard->n_ahead);
 	keyboard->n_ahead -= count;
 	memmove(keyboard->ahead, keyboard->ahead + count, keyboard->n_ahead);
 	secret_wipe(keyboard->ahead + keyboard->n_ahead, count);

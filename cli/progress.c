@@ -7,6 +7,7 @@
 
 #include "base/attributes.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -285,6 +286,7 @@ void progress_pause(void)
 
 void progress_resume(void)
 {
+	assert(!is_running || n_pauses > 0);
 	if (is_running && --n_pauses == 0)
 		show();
 }
