@@ -1,4 +1,4 @@
-# The operations of AWS's services.
+# The operations of the simulated AWS services.
 
 sources = files(
   'input.c',

@@ -1,4 +1,4 @@
-# The keys of KMS.
+# Storage and rules for KMS keys, aliases, grants, and custom key stores.
 
 sources = files(
   'alias.c',

@@ -1,4 +1,4 @@
-# The endpoint of localhsm serve.
+# The HTTP endpoint that 'localhsm serve' runs.
 
 sources = files(
   'access.c',
