@@ -1,4 +1,7 @@
-/* What a caller of KMS needs beside api.h: the limits of key stores, and its part of an import. */
+/*
+ * Declares helpers for callers of the KMS API, including the limits for custom key stores and the
+ * client side of a key import.
+ */
 #ifndef LOCALHSM_API_KMS_H
 #define LOCALHSM_API_KMS_H
 
@@ -10,36 +13,48 @@ struct error;
 struct estate;
 struct secret;
 
-#define KMS_USER "kmsuser"   /* the crypto user that a key store logs in as */
-#define KMS_STORES_MAX 10    /* key stores in a region */
-#define KMS_STORE_HSMS_MIN 2 /* in the cluster of a new key store */
+#define KMS_USER "kmsuser"   /* The HSM crypto user that a custom key store logs in as. */
+#define KMS_STORES_MAX 10    /* Maximum number of custom key stores in a Region. */
+#define KMS_STORE_HSMS_MIN 2 /* Minimum number of HSMs in the cluster of a new custom key store.   \
+			      */
 
-/* One kind of KMS key into which some material can be imported. */
+/* Describes one type of KMS key that can accept a given piece of imported key material. */
 struct kms_import {
-	const char *spec, *usage; /* KeySpec and KeyUsage */
-	uint64_t attributes; /* bit 1 << ATTR_x for each use in an HSM that the usage replaces */
-	enum hash_function mac_hash; /* of an HMAC key */
+	const char *spec, *usage; /* The KMS key's KeySpec and KeyUsage values. */
+	/* Bitmask (1 << ATTR_x) of the HSM key attributes that correspond to the KeyUsage. */
+	uint64_t attributes;
+	enum hash_function mac_hash; /* Hash function, if the key is an HMAC key. */
 	unsigned next;
 };
-/* Steps through all kinds that take the material. import begins as zeros. False after the last. */
+/*
+ * Iterates over the types of KMS key that can import 'material'. Zero *import before the first
+ * call. Returns false when there are no more types.
+ */
 bool api_kms_next_import(const struct key_spec *material, struct kms_import *import);
 
-/* Whether KMS could give a key this id. */
+/* Returns true if 'text' has the format of a key ID that KMS generates. */
 bool api_kms_is_key_id(const char *text);
-/* In a bundle: the region of the key with this id, or of its primary key. NULL: there is none. */
+/*
+ * Sets *region to the Region of the key with this ID, or to NULL if there is no such key. For a
+ * multi-Region key, this is the primary key's Region. Requires an open transaction from
+ * estate_bundle_begin().
+ */
 MUST_CHECK int api_kms_home_region(
     struct estate *estate, const char *id, const char **region, struct error *err);
 /*
- * In a bundle: CreateKey gives its key this id, until the next call. NULL: a random one again.
- * No key of any region may have the id.
+ * Makes CreateKey use 'id' instead of a random key ID, until this function is called again with
+ * NULL. No key in any Region may already have that ID. Call this function inside
+ * estate_bundle_begin(), so that no other process can take the ID.
  */
 MUST_CHECK int api_kms_declare_key_id(struct estate *estate, const char *id, struct error *err);
 
-/* A WrappingAlgorithm that takes the material of a key of this KeySpec. */
+/* Returns a WrappingAlgorithm that can import key material for the given KeySpec. */
 const char *api_kms_wrapping(const char *spec);
 /*
- * Wraps material by that algorithm for the PublicKey of GetParametersForImport, and appends the
- * EncryptedKeyMaterial of ImportKeyMaterial. Both are base64. ERR_WRAP_TOO_LARGE.
+ * Wraps key material for ImportKeyMaterial, using the algorithm that api_kms_wrapping() returns.
+ * 'public_key' is the base64 PublicKey from GetParametersForImport. Appends the base64
+ * EncryptedKeyMaterial to 'encrypted'. Returns ERR_WRAP_TOO_LARGE if the material is too long for
+ * the public key.
  */
 MUST_CHECK int api_kms_wrap(const char *spec, const char *public_key, const struct secret *material,
     struct bytes *encrypted, struct error *err);

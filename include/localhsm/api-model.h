@@ -1,6 +1,7 @@
 /*
- * The model of AWS's services: one table of their operations, each with what it takes. Checks of
- * inputs, calls by name, and the commands of localhsm with their help are all made from it.
+ * The API model describes each simulated AWS service as a table of operations and their input
+ * fields. The same table is used to validate requests, to dispatch calls by name, and to generate
+ * the localhsm commands and their help.
  */
 #ifndef LOCALHSM_API_MODEL_H
 #define LOCALHSM_API_MODEL_H
@@ -20,56 +21,81 @@ struct validated;
 struct validation;
 
 enum api_shape_flag {
-	API_BLOB = 1U << 0,   /* a text of base64, whose bytes count */
-	API_SECRET = 1U << 1, /* not shown in refusals, and not recorded */
-	API_TIME = 1U << 2,   /* a number that may have a fraction */
+	/* The value is base64 data, and length limits apply to the decoded bytes. */
+	API_BLOB = 1U << 0,
+	API_SECRET = 1U << 1, /* The value is never shown in error messages or written to logs. */
+	API_TIME = 1U << 2,   /* The value is a timestamp, which may have fractional seconds. */
 };
 
-/* What a value is. An object is a structure of members, or a map: its values are of one shape. */
+/*
+ * Describes the type and constraints of a value. A JSON object is either a structure with named
+ * fields, or a map whose values all have the same shape.
+ */
 struct api_shape {
 	enum json_type type;
-	uint64_t min; /* the least number, length of a text or size of a list */
-	uint64_t max; /* the same; 0: texts and lists are held to their limits by the operation */
-	const char *const *words; /* of an enumeration, NULL-terminated; NULL: any */
+	uint64_t min; /* Minimum numeric value, string length, or list size. */
+	/*
+	 * Maximum numeric value, string length, or list size. If it is 0, the operation itself
+	 * checks the length of a string or list.
+	 */
+	uint64_t max;
+	/* NULL-terminated list of allowed values, or NULL to allow any value. */
+	const char *const *words;
 	unsigned flags;
-	const struct api_shape *elements; /* of a list or a map */
-	const struct api_member *members; /* of a structure, in the order of the service's model */
+	const struct api_shape *elements; /* Shape of the list elements or map values. */
+	/* Fields of a structure, in the same order as in AWS's API model. */
+	const struct api_member *members;
 	size_t n_members;
-	const char *sample; /* of an enumeration: its first word */
-	/* What a text must match: as AWS's model writes it, and as an extended regex of POSIX. */
+	const char *sample; /* Example value for an enumeration. */
+	/*
+	 * Pattern that a string must match. 'pattern' uses the syntax of AWS's API model and
+	 * appears in error messages. 'regex' is the equivalent POSIX extended regular expression.
+	 */
 	const char *pattern, *regex;
-	/* Of a member of the input: refuses a value that is within the model. May be NULL. */
+	/* Optional check for a top-level input field. It runs after the standard validation. */
 	int (*check)(const struct json *value, struct error *err);
-	/* Of an enumeration: a word that the service takes, although it does not list it. */
+	/* An enumeration value that AWS accepts but doesn't list in its error messages. */
 	const char *unlisted_word;
 };
 
 struct api_member {
-	const char *name; /* "ClusterId" */
+	const char *name; /* Field name, such as "ClusterId". */
 	const struct api_shape *shape;
 	bool is_required;
-	/* Of its option, as in struct option_spec. Without help, both texts come from the shape. */
+	/*
+	 * Help text and value placeholder for the field's command-line option. If 'help' is NULL,
+	 * both are derived from the shape.
+	 */
 	const char *help, *metavar;
 	const char *default_text;
-	const char *negation_help; /* of --no-shared */
-	bool is_first_option;      /* the help lists it before the others */
+	const char *negation_help; /* Help text for the negated option, such as --no-shared. */
+	bool is_first_option;      /* True if the help lists this option first. */
 };
 
-/* Checks a text against the words and the pattern of a shape. */
+/*
+ * Checks a string against the shape's allowed values and pattern, and adds any violations to
+ * 'validation'.
+ */
 void api_validate_text(struct validation *validation, const struct validated *subject,
     const struct api_shape *shape, const char *text);
 
 #define API_MEMBERS_MAX 16
-/* The members of a structure for json_read_object, without places. Returns how many there are. */
+/*
+ * Describes a structure's fields for json_read_object(), which then validates them without storing
+ * them. Returns the number of fields.
+ */
 size_t api_fields(const struct api_shape *structure, struct json_field fields[API_MEMBERS_MAX]);
-/* The shape of a member of a structure or a map; NULL if there is no such member. */
+/* Returns the shape of the named field of a structure or map, or NULL if there is no such field. */
 const struct api_shape *api_member_shape(const struct api_shape *shape, const char *name);
 
-/* Carries an operation out. input is as the model says; answer is an open object. */
+/*
+ * Runs an operation. 'input' has already been validated against the API model. The function writes
+ * its response fields to 'answer', in which the top-level object is already open.
+ */
 typedef int api_run_fn(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err);
 
-/* The texts of an operation's command, as in struct command. */
+/* Maximum number of examples in the help for an operation's command. */
 #define API_EXAMPLES_MAX 2
 struct api_help {
 	const char *summary, *description;
@@ -79,49 +105,63 @@ struct api_help {
 };
 
 struct api_operation {
-	const char *name; /* "CreateHsm" */
+	const char *name; /* Operation name, such as "CreateHsm". */
 	bool is_read_only;
-	struct api_shape input; /* a structure */
+	struct api_shape input; /* Shape of the request, which is always a structure. */
 	api_run_fn *run;
-	const struct reply_node *answer; /* NULL: none. Times are strings, as commands show them */
-	const struct api_help *help;     /* NULL: the help refers to AWS's API reference */
 	/*
-	 * Of an operation that lists page by page, whose answer begins with the list: the most
-	 * elements that a page has. 0: the shape of the limit says it.
+	 * Fields of the response, or NULL if none are declared. Timestamps are declared as strings,
+	 * because commands print them that way.
+	 */
+	const struct reply_node *answer;
+	/* Help text. If it is NULL, the help refers the user to AWS's API reference. */
+	const struct api_help *help;
+	/*
+	 * Maximum page size of a paginated operation, whose response must start with the list. If
+	 * it is 0, the maximum comes from the shape of the request's limit field.
 	 */
 	uint64_t page_max;
-	bool is_void; /* the model gives it no output, not even an empty structure */
+	bool is_void; /* True if AWS's API model defines no output, not even an empty structure. */
 };
 
+/* Returns true if a top-level field of the operation's request is marked API_SECRET. */
 bool api_takes_secret(const struct api_operation *operation);
-/* Whether it takes a secret or may answer one, so that the journal keeps none of its answers. */
+/*
+ * Returns true if the operation's request or response can contain a secret. The responses of such
+ * operations are never saved in the command history.
+ */
 bool api_is_private(const struct api_operation *operation);
 
-/* Operations that are about one kind of thing. */
+/* A group of related operations, such as all operations on backups. */
 struct api_group {
 	const struct api_operation *operations;
 	size_t count;
 };
 
-/* The members by which a service lists page by page. Without a limit, a list has one page. */
+/*
+ * Names of the fields that a service uses for pagination. If 'limit' is NULL, every list fits on
+ * one page.
+ */
 struct api_paging {
-	const char *limit, *token; /* of the input: "MaxResults", "NextToken" */
-	const char *next_token;    /* of the answer */
+	const char *limit, *token; /* Request fields, such as "MaxResults" and "NextToken". */
+	const char *next_token;    /* Response field that contains the token for the next page. */
 };
 
 struct api_service {
-	const char *name;         /* in AWS CLI and in the endpoint: "cloudhsmv2" */
-	const char *event_source; /* in the record of calls: "cloudhsm.amazonaws.com" */
-	const char *target;       /* before the operation in the header X-Amz-Target */
-	const char *message;      /* the member of an error that has its text */
+	/* Service name in the AWS CLI and in endpoint URLs, such as "cloudhsmv2". */
+	const char *name;
+	const char *event_source; /* CloudTrail event source, such as "cloudhsm.amazonaws.com". */
+	const char *target;       /* Prefix of the operation name in the X-Amz-Target header. */
+	const char *message; /* Name of the field that contains the message in an error response. */
 	const struct api_group *const *groups;
 	size_t n_groups;
-	const char *(*exception_name)(enum error_code code); /* as api_exception_name */
+	/* Returns the service's exception name for an error code. */
+	const char *(*exception_name)(enum error_code code);
 	struct api_paging paging;
 };
 extern const struct api_service api_cloudhsm, api_cloudhsmv2, api_kms;
 
-/* NULL if the service has no operation of that name. */
+/* Returns the named operation, or NULL if the service doesn't have it. */
 const struct api_operation *api_operation_find(const struct api_service *service, const char *name);
 
 #endif

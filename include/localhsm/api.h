@@ -1,8 +1,12 @@
 /*
- * Calls of AWS's services, as their clients see them: operations by their names, JSON in and JSON
- * out, in the protocol's form (JSON 1.1: times are seconds since 1970). There are the control
- * plane, cloudhsmv2 (2017-04-28), whose operations do what is in estate.h and resource.h, kms
- * (2014-11-01), and cloudhsm (2014-05-30), which is CloudHSM Classic.
+ * This module calls operations of the simulated AWS services by name. Requests and responses use
+ * the AWS JSON 1.1 protocol, in which timestamps are seconds since 1970.
+ *
+ * There are three services:
+ * - cloudhsmv2 (API version 2017-04-28) is the CloudHSM control plane. Its operations call the
+ *   functions in estate.h and resource.h.
+ * - kms (2014-11-01) is AWS Key Management Service.
+ * - cloudhsm (2014-05-30) is CloudHSM Classic.
  */
 #ifndef LOCALHSM_API_H
 #define LOCALHSM_API_H
@@ -21,85 +25,103 @@ struct bytes;
 struct estate;
 struct json;
 
-/* Another format than JSON for the inputs and answers of api_call. */
+/* A codec lets api_call() read requests and write responses in a format other than JSON. */
 struct api_codec {
-	/* The tree that the input has in JSON; NULL on failure, with the reason. */
+	/* Decodes a request into a JSON tree. On failure, fills in 'reason' and returns NULL. */
 	struct json *(*read)(const struct bytes *input, const struct api_shape *shape, char *reason,
 	    size_t reason_size);
-	/* Not called for an operation that is void. */
+	/* Encodes a response. It isn't called for operations that have no output. */
 	void (*write)(const struct json *answer, struct bytes *output);
 };
 
-/* Who calls, and whom. */
+/* Describes the sender of an API call, and the service and Region that the call is sent to. */
 struct api_caller {
-	const char *source_ip;             /* for the record: "127.0.0.1" */
-	const char *user_agent;            /* the same: "localhsm/0.1.0" */
-	const char *region;                /* that the call is about; NULL: that of the estate */
-	const struct api_service *service; /* NULL: api_cloudhsmv2 */
-	const char *request_id;            /* a UUID; NULL: a new one */
-	bool is_own; /* a tool of localhsm: it keeps all texts, and meets no fault of a drill */
-	const struct api_codec *codec; /* NULL: JSON */
-	/* Optional. It gets the checked input before the operation does, and may refuse the call.
+	/* Client IP address for the CloudTrail record, such as "127.0.0.1". */
+	const char *source_ip;
+	/* User agent for the CloudTrail record, such as "localhsm/0.1.0". */
+	const char *user_agent;
+	const char *region; /* Region to call, or NULL for the Region of the estate handle. */
+	const struct api_service *service; /* Service to call, or NULL for api_cloudhsmv2. */
+	const char *request_id;            /* Request ID (a UUID), or NULL to generate one. */
+	/*
+	 * True if the caller is one of localhsm's own tools. Such callers always get the full error
+	 * message, and fault-injection tests don't affect their calls.
+	 */
+	bool is_own;
+	const struct api_codec *codec; /* Request and response format, or NULL for JSON. */
+	/*
+	 * Optional hook that runs after the input is validated and before the operation. It can
+	 * reject the call by returning an error.
 	 */
 	int (*prepare)(const struct api_caller *caller, struct estate *estate,
 	    const char *operation, const struct json *input, struct error *err);
-	const void *context; /* for prepare */
+	const void *context; /* User data for the prepare() hook. */
 };
 
 /*
- * Calls an operation ("CreateHsm"). input is an object; members that the operation does not know
- * are passed over. *answer, an object, is for the caller to free.
+ * Calls an operation, such as "CreateHsm". 'input' must be a JSON object, and unknown fields in it
+ * are ignored. On success, *answer is a JSON object that the caller must free.
  *
- * Fails with ERR_API_*: also _UNKNOWN_OPERATION, _SERIALIZATION for a member of a wrong type, and
- * _ENDPOINT for a region that does not exist. When the estate itself fails the error is that of the
- * estate. Where AWS sends an exception without a message, the text is our advice. In strict mode it
- * is empty, and the advice is the hint.
+ * An AWS exception is returned as an error code of class CLASS_API. For example, a field of the
+ * wrong type causes ERR_API_SERIALIZATION. An unknown Region causes ERR_API_ENDPOINT. Storage
+ * errors are returned unchanged.
  *
- * A call is recorded when it is over, whatever came of it, unless the operation is unknown, the
- * estate failed, or it is read-only and the setting logs is "changes". The record is a transaction
- * of its own and is left out when it cannot be written: what a call did is done by then, and
- * reading must be possible where nothing can be written.
+ * AWS sends some exceptions without a message. For those, the error text is localhsm's own advice.
+ * In strict mode, the text is empty and the advice becomes the hint.
  *
- * Nothing of a call stays in the estate: the next may be about another region. Threads that call at
- * the same time need an estate each, from estate_open.
+ * Each call is added to the CloudTrail log when it finishes, even if it was rejected. A call isn't
+ * logged if the operation is unknown or a storage error occurred. Read-only calls aren't logged if
+ * the 'logs' setting is "changes". The log record is written in a separate transaction, and a
+ * failure to write it doesn't fail the call. That is because the call has already taken effect, and
+ * because reads must work on read-only storage.
+ *
+ * The call doesn't change the Region of the estate handle. Each concurrent thread needs its own
+ * handle from estate_open().
  */
 MUST_CHECK int api_call_tree(struct estate *estate, const struct api_caller *caller,
     const char *operation, const struct json *input, struct json **answer, struct error *err);
 
 /*
- * The same for the network, in the caller's format. An empty input is an object without members;
- * ERR_API_SERIALIZATION for one that cannot be read. On success the answer is appended to output,
- * JSON on one line. While the journal is on, the call is an entry of it before this returns.
+ * Calls an operation like api_call_tree(), but with a serialized request and response. An empty
+ * request is treated as an empty object. Returns ERR_API_SERIALIZATION if the request can't be
+ * parsed. On success, appends the response to 'output', as a single line if the format is JSON. If
+ * the journal (command history) is enabled, the call is added to it before this function returns.
  */
 MUST_CHECK int api_call(struct estate *estate, const struct api_caller *caller,
     const char *operation, const struct bytes *input, struct bytes *output, struct error *err);
 
 /*
- * The service's name for an error of a call: "CloudHsmInvalidRequestException". An error of the
- * estate itself is a "CloudHsmInternalFailureException", the only one that is the service's fault.
+ * Returns the cloudhsmv2 exception name for an error code, such as
+ * "CloudHsmInvalidRequestException". Errors that the client didn't cause, such as storage errors,
+ * are reported as "CloudHsmInternalFailureException".
  */
 const char *api_exception_name(enum error_code code);
 
-/* For how long calls are recorded, in days of the estate's clock, and how many at most. */
+/*
+ * The CloudTrail log keeps calls for this many simulated days, up to a maximum number of records.
+ */
 #define API_LOG_DAYS 90
 #define API_LOG_MAX 100000
 
-/* Which calls a look at the record is about; 0 and NULL: all. */
+/* Selects records from the CloudTrail log. A field that is 0 or NULL matches every record. */
 struct api_log_filter {
-	const char *event_name; /* the operation */
-	int64_t since;          /* microseconds since 1970 */
-	uint64_t newest;        /* so many at most, the newest */
+	const char *event_name; /* Operation name to match. */
+	int64_t since;          /* Earliest time to include, in microseconds since 1970. */
+	uint64_t newest;        /* Maximum number of records. The newest records are kept. */
 };
 /*
- * Hands the records of calls of all regions to each, the oldest first: JSON objects in the format
- * of CloudTrail, on one line. Ends with the first that each answers an error to. Reads a page at a
- * time.
+ * Calls each() for every matching CloudTrail record in all Regions, starting with the oldest. A
+ * record is a single-line JSON object. Stops if each() returns an error. Records are read in
+ * batches, so the whole log is never in memory.
  */
 MUST_CHECK int api_log_read(struct estate *estate, const struct api_log_filter *filter,
     int (*each)(void *to, const char *record, struct error *err), void *to, struct error *err);
-/* The earliest time that api_log_read shows. */
+/* Returns the earliest time for which api_log_read() returns records with this filter. */
 int64_t api_log_since(struct estate *estate, const struct api_log_filter *filter);
-/* If the cap may have dropped calls made since that time: the time of the oldest left. Or 0. */
+/*
+ * Checks whether the log's size limit may have discarded records newer than 'since'. If so, sets
+ * *before to the time of the oldest remaining record. Otherwise, sets *before to 0.
+ */
 MUST_CHECK int api_log_dropped(
     struct estate *estate, int64_t since, int64_t *before, struct error *err);
 

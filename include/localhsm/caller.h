@@ -1,4 +1,7 @@
-/* Who makes the calls of an estate, for STS, the record of calls and the checks of key policies. */
+/*
+ * Gets and sets the simulated IAM identity that makes API calls. STS responses, CloudTrail records,
+ * and key policy checks all use this identity.
+ */
 #ifndef LOCALHSM_CALLER_H
 #define LOCALHSM_CALLER_H
 
@@ -8,10 +11,13 @@
 struct error;
 struct estate;
 
-/* It is always of the estate's account. */
+/* Gets the caller's IAM identity, which always belongs to the simulated account. */
 MUST_CHECK int estate_caller(
     struct estate *estate, const char *region, struct identity *caller, struct error *err);
-/* ERR_LAB unless the ARN is that of an identity of the estate's account. */
+/*
+ * Sets the caller's IAM identity. Returns ERR_LAB unless 'arn' names an identity in the simulated
+ * account.
+ */
 MUST_CHECK int estate_set_caller(struct estate *estate, const char *arn, struct error *err);
 
 #endif

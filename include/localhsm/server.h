@@ -1,6 +1,9 @@
 /*
- * An endpoint for AWS's clients: HTTP over an estate. It serves cloudhsmv2, kms and cloudhsm, which
- * the request names in JSON or CBOR. It has its own threads, which take no signals.
+ * This module is an HTTP endpoint for the AWS CLI and SDKs. It serves the cloudhsmv2, kms, and
+ * cloudhsm APIs in JSON, and the first two also in CBOR.
+ *
+ * Build the address list with server_addresses_add(), and then call server_start(). The server runs
+ * in its own threads, which block all signals, until you call server_stop().
  */
 #ifndef LOCALHSM_SERVER_H
 #define LOCALHSM_SERVER_H
@@ -22,13 +25,18 @@ struct server;
 #define SERVER_URL_SIZE (sizeof("http://[]:65535") + INET6_ADDRSTRLEN)
 
 struct server_address {
-	int family; /* AF_INET or AF_INET6 */
+	int family; /* AF_INET or AF_INET6. */
 	union {
 		struct in_addr v4;
 		struct in6_addr v6;
 	};
-	uint16_t port;   /* 0: a free one, the same for all such addresses */
-	bool is_implied; /* the ::1 of localhost, which a machine may lack */
+	/* TCP port. All addresses with port 0 share one automatically chosen port. */
+	uint16_t port;
+	/*
+	 * True if this is the ::1 address that "localhost" implies. It is skipped on machines
+	 * without IPv6.
+	 */
+	bool is_implied;
 };
 
 struct server_addresses {
@@ -37,24 +45,37 @@ struct server_addresses {
 };
 
 /*
- * Adds an IPv4 or IPv6 address, or both loopbacks for "localhost". port counts unless the text has
- * its own, as in "0.0.0.0:80" and "[::]:80". ERR_USAGE.
+ * Parses an IPv4 or IPv6 address and adds it to the list. "localhost" adds both loopback addresses.
+ * 'port' is used unless the text includes a port, as in "0.0.0.0:80" or "[::]:80". Returns
+ * ERR_USAGE if the address is invalid or overlaps another, or if the list is full.
  */
 MUST_CHECK int server_addresses_add(
     struct server_addresses *addresses, const char *text, uint16_t port, struct error *err);
 bool server_address_is_loopback(const struct server_address *address);
-/* The address at which a client on this machine reaches it: a loopback in place of a wildcard. */
+/*
+ * Returns the address that a local client should connect to. A wildcard address is replaced with
+ * the IPv4 loopback address.
+ */
 struct server_address server_address_for_client(const struct server_address *address);
-/* Returns url. */
+/* Formats the address as an HTTP URL in 'url', and returns 'url'. */
 const char *server_address_url(const struct server_address *address, char url[SERVER_URL_SIZE]);
 
-/* Who is served, and whom the server may ask. All is borrowed until server_stop. */
+/*
+ * Configures the server's access control and its optional EC2 emulator. All pointers must remain
+ * valid until server_stop() returns.
+ */
 struct server_access {
-	const struct secret *secret; /* signatures must be made with it; NULL: any is accepted */
-	const char *const *hosts;    /* names for the header Host, besides localhost */
+	/* Secret access key that requests must be signed with, or NULL to accept any signature. */
+	const struct secret *secret;
+	/* Names to accept in the Host header, in addition to localhost. */
+	const char *const *hosts;
 	size_t n_hosts;
-	const char *page_token; /* GET /?token=… shows the estate; NULL: there is no page */
-	/* An emulator of EC2 that knows the subnets of new clusters. NULL, or not http: none. */
+	/* Token that grants access to the status page, or NULL to disable the page. */
+	const char *page_token;
+	/*
+	 * URL of an EC2 emulator in which to look up the subnets of new clusters. It is ignored if
+	 * it is NULL or doesn't start with "http://".
+	 */
 	const char *ec2_url;
 };
 
@@ -62,13 +83,17 @@ struct server_access {
 int server_check_library(struct error *err);
 
 /*
- * Serves the estate of host, whose home must have been found, and which nobody else uses until
- * server_stop. Fills in the ports that were 0. Tunes the process's malloc for many threads.
- * ERR_SERVE.
+ * Starts serving the host's estate (simulated AWS account). The host's home directory must already
+ * be resolved, and the caller must not use 'host' again until server_stop() returns. Replaces each
+ * port 0 in 'addresses' with the port that was chosen. Also tunes malloc() for the whole process.
+ * Returns ERR_SERVE if the server can't start.
  */
 MUST_CHECK int server_start(struct host *host, struct server_addresses *addresses,
     const struct server_access *access, struct server **server, struct error *err);
-/* Finishes the requests that have begun, and refuses those that wait. Takes NULL. */
+/*
+ * Finishes the running requests, rejects the queued ones, and frees the server. Does nothing if
+ * 'server' is NULL.
+ */
 void server_stop(struct server *server);
 
 #endif

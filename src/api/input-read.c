@@ -1,4 +1,4 @@
-/* Reads members of inputs that have been checked. */
+/* Reads the fields of a request that has already been validated. */
 #include "api/private.h"
 
 #include "base/bytes.h"
@@ -75,7 +75,7 @@ void input_texts_free(const char *const *values)
 {
 	void *made;
 
-	/* By calloc: it is const only for those who read it. */
+	/* The array came from calloc(), so it is safe to discard the const qualifier. */
 	memcpy(&made, &values, sizeof(made));
 	free(made);
 }

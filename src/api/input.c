@@ -1,4 +1,4 @@
-/* Holds inputs of operations to the model. */
+/* Validates requests against the API model. */
 #include "api/private.h"
 
 #include "base/bytes.h"
@@ -13,8 +13,6 @@
 
 #define PLACE_MAX 160
 #define INTEGER_MAX 2147483647.0
-
-/* Checking */
 
 static const char *token_of(const struct json *value)
 {
@@ -32,7 +30,7 @@ static const char *token_of(const struct json *value)
 	return "STRING_VALUE";
 }
 
-/* The class of Java that AWS's reader of JSON makes of a value. */
+/* Returns the Java class name that AWS uses for this shape in deserialization errors. */
 static const char *class_of(const struct api_shape *shape)
 {
 	switch (shape->type) {
@@ -51,7 +49,7 @@ static const char *class_of(const struct api_shape *shape)
 	return "String";
 }
 
-/* The sentences of that reader. */
+/* Raises a SerializationException for a value of the wrong type, in the style of AWS's messages. */
 static int wrong_type(const struct json *value, const struct api_shape *shape, struct error *err)
 {
 	if (json_type_of(value) == JSON_ARRAY)
@@ -64,16 +62,17 @@ static int wrong_type(const struct json *value, const struct api_shape *shape, s
 	    token_of(value), class_of(shape));
 }
 
-/* "ClusterId" as the service's validation has it: "clusterId". */
+/* Builds the field path for a validation error. As on AWS, "ClusterId" becomes "clusterId". */
 static void member_place(const char *within, const char *name, char place[PLACE_MAX])
 {
 	(void)snprintf(place, PLACE_MAX, "%s%s%c%s", within, within[0] ? "." : "",
 	    tolower((unsigned char)name[0]), name + 1);
 }
 
-/* Limits */
-
-/* Bytes of base64, characters of another text, elements of all else. */
+/*
+ * Returns the size that length limits apply to. This is the number of decoded bytes in a blob,
+ * characters in a string, or elements in a list or map.
+ */
 static uint64_t size_of(const struct api_shape *shape, const struct json *value)
 {
 	const char *text = json_string(value);
@@ -88,7 +87,7 @@ static uint64_t size_of(const struct api_shape *shape, const struct json *value)
 	return len / 4 * 3 - (len >= 4 ? padding : 0);
 }
 
-/* Of a value that has its type. */
+/* Checks a value's length, pattern, and allowed values. The value must have the correct type. */
 static void check_limits(struct validation *validation, const struct api_shape *shape,
     const struct json *value, const char *place)
 {
@@ -114,7 +113,10 @@ static void add_out_of_range(
 	    validation, &subject, "value", is_max, is_max ? shape->max : shape->min);
 }
 
-/* A structure that is being checked; place is "tagList.member", or "" for the input itself. */
+/*
+ * State for validating one structure. 'path' is the structure's location, such as "tagList.member",
+ * or "" for the request itself.
+ */
 struct checking {
 	const struct api_shape *structure;
 	const char *place;
@@ -142,7 +144,7 @@ static int note_fault(void *context, const struct json_fault *fault)
 	return 0;
 }
 
-/* What calls itself here goes no deeper than the model. */
+/* The recursion depth is limited by the nesting depth of the API model. */
 /* NOLINTBEGIN(misc-no-recursion) */
 static int check_parts(const struct checking *checking, const struct api_shape *shape,
     const struct json *value, const char *place);
@@ -167,7 +169,7 @@ static int check_structure(const struct checking *within, const struct api_shape
 	return rc;
 }
 
-/* Elements of a list, or the values of a map. */
+/* Validates each element of a list, or each value of a map. */
 static int check_elements(const struct checking *checking, const struct api_shape *shape,
     const struct json *container, const char *place)
 {
@@ -177,7 +179,9 @@ static int check_elements(const struct checking *checking, const struct api_shap
 	int rc = 0;
 
 	for (const struct json *at = json_first(container); at && rc == 0; at = json_next(at)) {
-		/* Lists that the service limits are those whose elements it counts. */
+		/*
+		 * AWS includes the element's index in the path only if the list has a maximum size.
+		 */
 		number++;
 		if (shape->max > 0)
 			(void)snprintf(
@@ -194,7 +198,10 @@ static int check_elements(const struct checking *checking, const struct api_shap
 	return rc;
 }
 
-/* The value itself has its type, except for times. */
+/*
+ * Validates a value and everything nested in it. The type is checked here too, because
+ * json_read_object() accepts any type for a timestamp.
+ */
 static int check_parts(const struct checking *checking, const struct api_shape *shape,
     const struct json *value, const char *place)
 {

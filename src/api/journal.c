@@ -1,6 +1,7 @@
 /*
- * Calls in the journal: what a call of KMS or Classic changed, and the entry of a call that no
- * command made. The entry reads as the command of AWS CLI that makes the same call.
+ * Records API calls in the journal (command history). For KMS and CloudHSM Classic calls, it
+ * records which resource was changed. A call that arrives over HTTP also gets its own journal
+ * entry, which is formatted as the equivalent AWS CLI command.
  */
 #include "api/private.h"
 
@@ -15,12 +16,10 @@
 
 #define ANSWER_MAX 65536
 #define ANSWER_INDENT 4
-/* Of AWS CLI, for what is no exception of the service. */
+/* The AWS CLI's exit status for failures other than service exceptions. */
 #define STATUS_FAILURE 255
 
-/* Changes */
-
-/* The members that name the resource of a call, the most specific first. */
+/* Fields that can identify the resource that a call affects, starting with the most specific. */
 static const char *const resource_members[] = {"AliasName", "KeyId", "CustomKeyStoreId", "HsmArn",
     "HapgArn", "ClientArn", "ResourceArn", "GrantId"};
 
@@ -31,7 +30,10 @@ static const char *resource_of(const struct trail_call *call)
 
 	for (size_t i = 0; i < ARRAY_LENGTH(resource_members); i++) {
 		for (size_t j = 0; j < ARRAY_LENGTH(places); j++) {
-			/* A member that the operation does not know was not checked. */
+			/*
+			 * Ignore request fields that the operation doesn't define, because they
+			 * weren't validated.
+			 */
 			bool is_known =
 			    places[j] != call->input ||
 			    api_member_shape(&call->operation->input, resource_members[i]);
@@ -47,15 +49,13 @@ static const char *resource_of(const struct trail_call *call)
 
 int journal_note_call(struct estate *estate, const struct trail_call *call, struct error *err)
 {
-	/* The control plane notes its own changes. */
+	/* The cloudhsmv2 operations record their own changes. */
 	if (!call->answer || call->operation->is_read_only || call->service == &api_cloudhsmv2)
 		return 0;
 	return estate_journal_note_call(estate, call->operation->name, resource_of(call), err);
 }
 
-/* Entries */
-
-/* "ClusterId" as "cluster-id". */
+/* Appends a name in kebab case. For example, "ClusterId" becomes "cluster-id". */
 static void append_dashed(struct bytes *out, const char *name)
 {
 	for (const char *c = name; *c != '\0'; c++) {
@@ -99,7 +99,10 @@ static void append_line(const struct estate *estate, const struct trail_call *ca
 	json_free(input);
 }
 
-/* As with a command, only the start of a long answer is kept. */
+/*
+ * Appends the response as JSON, truncated to ANSWER_MAX bytes. Responses that can contain secrets
+ * are omitted.
+ */
 static void append_answer(const struct trail_call *call, struct bytes *out)
 {
 	struct bytes whole = BYTES_INIT;

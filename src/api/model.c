@@ -1,4 +1,4 @@
-/* Looks up what the model of a service says. */
+/* Looks up operations and request fields in a service's API model. */
 #include "localhsm/api-model.h"
 
 #include <string.h>
@@ -19,7 +19,10 @@ size_t api_fields(const struct api_shape *structure, struct json_field fields[AP
 		    .flags = member->is_required ? JSON_REQUIRED : 0,
 		    .place = JSON_NOWHERE,
 		};
-		/* Texts and lists are held to their lengths by those who know what they are. */
+		/*
+		 * Only numeric ranges are set here. The lengths of strings and lists are checked
+		 * separately.
+		 */
 		if (member->shape->flags & API_TIME) {
 			fields[i].flags |= JSON_ANY_TYPE;
 		} else if (member->shape->type == JSON_NUMBER) {
@@ -48,7 +51,10 @@ bool api_takes_secret(const struct api_operation *operation)
 	return false;
 }
 
-/* An operation that changes nothing either looks something up or computes with key material. */
+/*
+ * Returns true if the response can contain a secret. Any read-only operation that isn't a Describe,
+ * Get, or List call is a cryptographic operation, such as Decrypt.
+ */
 static bool may_answer_secret(const struct api_operation *operation)
 {
 	static const char *const lookups[] = {"Describe", "Get", "List"};

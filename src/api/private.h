@@ -1,4 +1,4 @@
-/* What the files of the API share; nobody else sees it. */
+/* Declares the request validation and logging helpers that are private to src/api. */
 #ifndef LOCALHSM_API_PRIVATE_H
 #define LOCALHSM_API_PRIVATE_H
 
@@ -11,64 +11,75 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The input of an operation, by the table of its members. */
+/* Defines the shape of a request or nested structure, given a table of its fields. */
 #define INPUT(table)                                                                               \
 	{                                                                                          \
 		.type = JSON_OBJECT, .members = (table), .n_members = ARRAY_LENGTH(table)          \
 	}
 
 /*
- * input.c: ERR_API_SERIALIZATION for a member of another type than the model says,
- * ERR_API_INVALID_REQUEST for one that is required and not there, or a number that is too small.
- * null is as good as not there. What breaks a limit of the model is all told at once.
- * After that, the check of each member's shape is called.
+ * Validates a request against the API model. A null field is treated as missing. Returns
+ * ERR_API_SERIALIZATION if a field has the wrong type. Returns ERR_API_INVALID_REQUEST with a
+ * single message that lists all missing fields and violated constraints. If the request is valid so
+ * far, runs the check() callback of each field's shape.
  */
 MUST_CHECK int input_check(
     const struct api_shape *structure, const struct json *input, struct error *err);
 
 /*
- * input-read.c: members of an input that has been checked, or of a structure in it. What is not
- * there is NULL, false or 0; the structure may be NULL, too. Borrowed from the input.
+ * These functions read a field of a validated request, or of a structure nested in it. They return
+ * NULL, false, or 0 if the field is missing or 'structure' is NULL. Returned pointers refer to the
+ * request's memory.
  */
 const struct json *input_value(const struct json *structure, const char *member);
 const char *input_text(const struct json *structure, const char *member);
 bool input_flag(const struct json *structure, const char *member);
 uint64_t input_number(const struct json *structure, const char *member);
-/* What is in base64. ERR_API_SERIALIZATION, ERR_MEMORY */
 struct secret;
+/*
+ * Decodes a base64 field into 'blob', which is unchanged if the field is missing. Returns
+ * ERR_API_SERIALIZATION if the value isn't valid base64.
+ */
 MUST_CHECK int input_blob(
     const struct json *structure, const char *member, struct secret *blob, struct error *err);
-/* A list of texts. *values is for input_texts_free; what it points to is borrowed. ERR_MEMORY */
+/*
+ * Reads a list of strings. The strings belong to the request, but the caller must free the array
+ * with input_texts_free(). If the field is missing, the outputs are unchanged.
+ */
 MUST_CHECK int input_texts(const struct json *structure, const char *member,
     const char *const **values, size_t *count, struct error *err);
-void input_texts_free(const char *const *values); /* takes NULL */
+void input_texts_free(const char *const *values); /* Does nothing if 'values' is NULL. */
 
-/* trail.c */
+/* Describes a completed API call, for the CloudTrail log and the command history. */
 
 struct trail_call {
 	const struct api_caller *caller;
 	const struct api_service *service;
-	const struct api_operation *operation; /* NULL only for journal_add_call: unknown */
-	const struct json *input;              /* NULL when it was unreadable */
-	const struct json *answer;             /* NULL when the call failed */
+	/* NULL if the operation is unknown. Only journal_add_call() accepts such a call. */
+	const struct api_operation *operation;
+	const struct json *input;  /* NULL if the request couldn't be parsed. */
+	const struct json *answer; /* NULL if the call failed. */
 	const struct error *error;
-	uint64_t transactions; /* store_transactions when the call began */
+	uint64_t transactions; /* Value of store_transactions() when the call started. */
 };
-/* Writes the call down, as one of the estate's region, if that is wanted and possible. */
-void trail_add(struct estate *estate, const struct trail_call *call);
 /*
- * trail-input.c: a copy of the input with what may be stored; NULL when memory runs out. Fills
- * redaction, which must be empty.
+ * Adds the call to the CloudTrail log of the handle's Region, unless the 'logs' setting excludes
+ * it. A failure to write the record only causes a warning.
  */
+void trail_add(struct estate *estate, const struct trail_call *call);
 struct redaction;
+/*
+ * Returns a copy of the request that is safe to log, or NULL if memory runs out. Records the
+ * removed values in 'redaction', which must be empty.
+ */
 struct json *trail_input(const struct trail_call *call, struct redaction *redaction);
 
-/* journal.c: both do nothing while the journal is off. */
+/* The following two functions do nothing unless the journal (command history) is enabled. */
 
-/* Within a transaction: notes what the call changed. */
+/* Records which resource the call changed. Requires a write transaction. */
 MUST_CHECK int journal_note_call(
     struct estate *estate, const struct trail_call *call, struct error *err);
-/* Adds an entry for the call. */
+/* Adds a journal entry for the call, formatted as an AWS CLI command. */
 MUST_CHECK int journal_add_call(
     struct estate *estate, const struct trail_call *call, struct error *err);
 

@@ -1,4 +1,15 @@
-/* Calls of operations by their names, and what goes before and after each. */
+/*
+ * Dispatches API calls by operation name. Each call goes through these steps:
+ *
+ * 1. Look up the operation and select the Region.
+ * 2. Inject a failure, if a fault-injection test requests one.
+ * 3. Validate the request against the API model, and run the caller's prepare() hook.
+ * 4. Run the operation, which manages its own transactions.
+ * 5. Add the call to the CloudTrail log. api_call() also adds it to the command history.
+ *
+ * The caller receives either a complete response or an error. Partial output from a failed
+ * operation is discarded.
+ */
 #include "api/private.h"
 
 #include "base/bytes.h"
@@ -16,7 +27,10 @@
 
 #define REASON_MAX 160
 
-/* The other answer to LIST_ORDER. Each page is reversed, so that the markers stay right. */
+/*
+ * Reverses a KMS list if the alternative behavior for GUESS_LIST_ORDER is enabled. Each page is
+ * reversed separately, so that pagination markers remain valid.
+ */
 static void order_kms_list(struct json *answer)
 {
 	struct json *list = json_member(answer, "Truncated") ? json_at_mutable(answer, 0) : NULL;
@@ -52,7 +66,10 @@ static int run(struct estate *estate, const struct api_caller *caller,
 	return rc;
 }
 
-/* In strict mode a refusal has no text if AWS's has none. Ours becomes the hint. */
+/*
+ * In strict mode, clears the message of an exception that AWS sends without one. localhsm's own
+ * explanation becomes the error's hint.
+ */
 static void withhold_advice(
     struct estate *estate, const struct api_caller *caller, struct error *err)
 {
@@ -65,7 +82,10 @@ static void withhold_advice(
 	error_replace_text(err, "");
 }
 
-/* errors.def marks those of Classic. The form of a violation is recorded only for KMS. */
+/*
+ * Returns true if the wording of an API error is unconfirmed. CloudHSM Classic errors are excluded,
+ * because errors.def already marks them. The format of validation errors is confirmed only for KMS.
+ */
 static bool is_guessed(const struct api_service *service, const struct error *err)
 {
 	if (error_class_of(err->code) != CLASS_API || error_is_guess(err->code))
@@ -75,14 +95,20 @@ static bool is_guessed(const struct api_service *service, const struct error *er
 	return err->cause != CAUSE_KNOWN_MESSAGE && err->cause != CAUSE_NO_MESSAGE;
 }
 
-/* In a trial of the drill, each call is counted, and may meet a fault. */
+/*
+ * Returns the fault-injection hooks for this call, or NULL if no fault-injection test applies to
+ * it.
+ */
 static const struct trial_port *trial_of(struct estate *estate, const struct trail_call *call)
 {
 	return call->input && !call->caller->is_own ? store_ports(estate_store(estate))->trial
 						    : NULL;
 }
 
-/* The cause tells the endpoint to send no answer at all. */
+/*
+ * Simulates an unreachable endpoint. CAUSE_NO_MESSAGE tells the HTTP server to close the connection
+ * without responding.
+ */
 static int raise_unreachable(
     struct estate *estate, const struct api_service *service, struct error *err)
 {
@@ -91,7 +117,10 @@ static int raise_unreachable(
 	return error_classify(err, ERR_API_ENDPOINT, CAUSE_NO_MESSAGE, 0);
 }
 
-/* The call of an operation that exists. input is NULL if err says why it was unreadable. */
+/*
+ * Runs and logs a call to a known operation. If the request couldn't be parsed, 'input' is NULL and
+ * 'err' contains the reason.
+ */
 static int call(struct estate *estate, const struct api_caller *caller,
     const struct api_operation *operation, const struct json *input, struct json **answer,
     struct error *err)
@@ -133,7 +162,10 @@ static int call(struct estate *estate, const struct api_caller *caller,
 		rc = input ? run(view, caller, operation, input, answer, err) : (int)err->code;
 	if (rc != 0)
 		error_fill(err, PLACEHOLDER_OPERATION, operation->name);
-	/* localhsm's own tools expect some refusals, and pass on none. */
+	/*
+	 * Don't reword errors for localhsm's own tools, which handle the errors instead of showing
+	 * them.
+	 */
 	if (rc != 0 && !caller->is_own && is_guessed(record.service, err))
 		reword_exception(err);
 	else if (rc != 0 && !caller->is_own)
@@ -177,7 +209,7 @@ int api_call_tree(struct estate *estate, const struct api_caller *caller, const 
 	return rc == 0 ? call(estate, caller, found, input, answer, err) : rc;
 }
 
-/* The call of an operation that exists, with its input in the caller's format. */
+/* Parses a request body with the caller's codec, and then calls the operation. */
 static int call_with_body(struct estate *estate, const struct trail_call *what,
     const struct bytes *body, struct json **input, struct json **answer, struct error *err)
 {
@@ -195,17 +227,26 @@ static int call_with_body(struct estate *estate, const struct trail_call *what,
 	return call(estate, what->caller, what->operation, *input, answer, err);
 }
 
-/* What the call did is done, whether or not its entry can be written. */
+/*
+ * Adds the call to the command history. A failure only causes a warning, because the call has
+ * already taken effect.
+ */
 static void add_entry(struct estate *estate, const struct trail_call *record)
 {
 	enum error_code code = record->answer ? ERR_OK : record->error->code;
 	struct error failure = ERROR_INIT;
 	int rc = 0;
 
-	/* The caller tries again after the one, and the other would be waited for twice. */
+	/*
+	 * Skip the entry if the database was replaced, because the caller will retry. Also skip it
+	 * if the database is busy, to avoid waiting for the lock a second time.
+	 */
 	if (code == ERR_ESTATE_REPLACED || code == ERR_ESTATE_BUSY)
 		return;
-	/* These calls had no transaction, which would have seen that the journal was turned on. */
+	/*
+	 * These calls failed before starting a transaction, so refresh the settings to find out
+	 * whether the journal is enabled.
+	 */
 	if (code == ERR_API_UNKNOWN_OPERATION || code == ERR_API_ENDPOINT)
 		rc = estate_settle(estate, &failure);
 	if (rc != 0 || journal_add_call(estate, record, &failure) != 0)
@@ -220,7 +261,10 @@ int api_call(struct estate *estate, const struct api_caller *caller, const char 
 	struct trail_call record = {
 	    .caller = caller, .service = caller->service ? caller->service : &api_cloudhsmv2};
 	struct json *tree = NULL, *answer = NULL;
-	/* The command that serves has an entry of its own. */
+	/*
+	 * Give this call its own journal entry, separate from the entry for 'localhsm serve'
+	 * itself.
+	 */
 	int64_t outer =
 	    estate_journal_begin(estate, journal_new_number(store_ports(estate_store(estate))));
 	int rc;

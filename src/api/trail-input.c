@@ -1,4 +1,7 @@
-/* The part of a request that the record of calls may keep: see redact.h. */
+/*
+ * Copies a request for logging, and removes any values that might be secrets. See redact.h for the
+ * rules.
+ */
 #include "api/private.h"
 
 #include "base/redact.h"
@@ -23,7 +26,7 @@ static bool is_recorded(const struct api_shape *shape, const struct json *value)
 	       (shape->flags & (API_SECRET | API_BLOB)) == 0;
 }
 
-/* These go no deeper than the parser of JSON does. */
+/* The recursion depth is bounded by the JSON parser's nesting limit. */
 /* NOLINTBEGIN(misc-no-recursion) */
 static void withhold_texts(struct redaction *redaction, const struct json *value)
 {

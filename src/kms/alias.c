@@ -1,4 +1,7 @@
-/* Aliases: other names for keys. The key owns the row, so the alias is deleted with it. */
+/*
+ * Stores KMS aliases. Each alias row is owned by its target key's row, so deleting the key also
+ * deletes the alias.
+ */
 #include "kms/kms.h"
 
 #include "base/error.h"
@@ -110,7 +113,10 @@ int kms_alias_create(
 	struct kms_alias alias;
 	int rc;
 
-	/* The model's pattern allows it, and aliases of earlier releases may have one. */
+	/*
+	 * Reject colons only in new aliases. The API model's pattern allows them, and aliases from
+	 * earlier releases may contain one.
+	 */
 	if (strchr(name, ':'))
 		return error_raise_known(err, ERR_API_INVALID_REQUEST,
 		    "%s contains invalid characters for an alias", name);
@@ -121,7 +127,10 @@ int kms_alias_create(
 	return rc == 0 ? put(store, name, &alias, key, err) : rc;
 }
 
-/* Keys with one usage differ in type only if one is symmetric and the other is a pair. */
+/*
+ * Returns "symmetric" or "asymmetric". This is enough to compare the types of two keys that have
+ * the same usage.
+ */
 static const char *type_of(const struct kms_key *key)
 {
 	return key->spec == KMS_SYMMETRIC_DEFAULT ? "symmetric" : "asymmetric";

@@ -1,4 +1,7 @@
-/* What falls due for keys: deletion, rotation, the expiry of material, the end of a transition. */
+/*
+ * Schedules and runs the timed events of KMS keys. These are deletion, rotation, the expiration of
+ * key material, and the end of the Creating and Updating states.
+ */
 #include "kms/kms.h"
 
 #include "base/error.h"
@@ -10,7 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A task is about the number of a key's row: ids are longer than a task has room for. */
+/*
+ * A task identifies a key by its row number, because a key ID is too long for the task's resource
+ * field.
+ */
 #define RESOURCE_START "kms-"
 #define RESOURCE RESOURCE_START "%" PRId64
 
@@ -28,7 +34,7 @@ static void earlier(int64_t time, int64_t *next)
 		*next = time;
 }
 
-/* The first expiry among the key's materials. */
+/* Lowers *next to the earliest expiration time of the key's material. */
 static int next_expiry(
     struct store *store, const struct kms_key *key, int64_t *next, struct error *err)
 {
@@ -44,7 +50,10 @@ static int next_expiry(
 	return 0;
 }
 
-/* When the key rotates by itself, or 0. A replica follows its primary key. */
+/*
+ * Returns the time of the key's next automatic rotation, or 0 if none is due. Replica keys return
+ * 0, because they are rotated along with their primary key.
+ */
 static int64_t own_rotation(const struct kms_key *key)
 {
 	return key->is_replica || key->is_disabled || kms_is_scheduled(key) ? 0
@@ -57,7 +66,10 @@ int kms_expect(struct store *store, const struct kms_key *key, struct error *err
 	int64_t next = own_rotation(key);
 	int rc;
 
-	/* A key that has missed rotations makes up for them with one, which is not backdated. */
+	/*
+	 * If the key missed any rotations, schedule a single rotation now instead of backdating
+	 * them.
+	 */
 	if (next != 0 && next < store_monotonic_now(store))
 		next = store_monotonic_now(store);
 	rc = key->origin == KMS_ORIGIN_EXTERNAL ? next_expiry(store, key, &next, err) : 0;
@@ -93,7 +105,7 @@ int kms_schedule_deletion(
 	return rc == 0 ? kms_key_put(store, key, err) : rc;
 }
 
-/* The primary key may have waited for the deletion of this replica. */
+/* Starts the primary key's waiting period if it was waiting only for this replica to be deleted. */
 static int release_primary(struct store *store, const struct kms_key *replica, struct error *err)
 {
 	struct kms_key *keys = NULL;
@@ -106,7 +118,10 @@ static int release_primary(struct store *store, const struct kms_key *replica, s
 	return rc;
 }
 
-/* Also deletes the key's tags and policy. Its aliases and key material are deleted with its row. */
+/*
+ * Deletes a key with its tags and policy. Removing the key's row also removes its aliases and key
+ * material.
+ */
 static int delete_key(struct store *store, const struct kms_key *key, struct error *err)
 {
 	int rc = kms_tag_clear(store, key, err);

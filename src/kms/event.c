@@ -1,4 +1,7 @@
-/* CloudTrail's records of what KMS does without a call. No value in them is a text of users. */
+/*
+ * Writes CloudTrail records for actions that KMS takes on its own, such as deleting a key. The
+ * records contain no user-supplied text, so they need no JSON escaping.
+ */
 #include "kms/kms.h"
 
 #include "base/error.h"

@@ -1,4 +1,4 @@
-/* Finds a key by its id, its ARN or an alias. */
+/* Finds a KMS key by its ID, ARN, or alias. */
 #include "kms/kms.h"
 
 #include "base/error.h"
@@ -22,7 +22,7 @@ int kms_refuse_access(
 
 	if (rc != 0)
 		return rc;
-	/* Only a format can have a placeholder. */
+	/* The {operation} placeholder works only in the format string, not in an argument. */
 	return error_raise_known(err, ERR_API_ACCESS_DENIED,
 	    denied ? ACCESS_DENIED("%s") : ACCESS_DENIED("{operation} on %s"), caller.arn,
 	    denied ? denied : "this resource");
@@ -41,7 +41,10 @@ static int check_account(
 	return rc != 0 || is_own ? rc : kms_refuse_access(store, region, NULL, err);
 }
 
-/* "arn:aws:kms:us-east-1:111122223333:key/…" becomes "key/…". What is no ARN stays as it is. */
+/*
+ * If *name is an ARN, validates it and points *name to the resource part, such as "key/<id>". Other
+ * names are unchanged.
+ */
 static int strip_arn(struct store *store, const char *region, const char **name, struct error *err)
 {
 	struct arn arn;

@@ -1,11 +1,11 @@
 /*
- * Grants as rows of the store. The id of a named grant is a digest of its terms, as on AWS. Earlier
- * releases gave it a random one, and an index finds such a grant by its terms.
+ * Stores KMS grants. As on AWS, the ID of a named grant is a digest of its terms. Earlier releases
+ * used random IDs, so an index is needed to find those grants by their terms.
  *
- * An entry of the index is a row that the grant owns, so it is deleted with the grant. Its name is
- * a digest of the key and the terms. It has no region, so no list shows it. Each search first
- * enters the grants that are newer than the last entry: versions without the index may share the
- * estate.
+ * Each index entry is a row that the grant owns, so it is deleted along with the grant. The entry's
+ * name is a digest of the key ID and the terms. Entries have no Region, which keeps them out of
+ * list results. Each lookup first indexes any newer grants, because an older localhsm version that
+ * doesn't maintain the index may share the database.
  */
 #include "kms/kms.h"
 
@@ -17,10 +17,13 @@
 #include <string.h>
 
 #define NO_REGION ""
-/* A record has the time of creation, and from here on the terms. */
+/* A grant's record contains an 8-byte creation time, followed by the terms at this offset. */
 #define TERMS_AT 8
 
-/* Fills in the entry for the terms. Its owner is 0 if the index lacks it. */
+/*
+ * Finds the index entry for the given terms. If there is none, prepares a new entry whose owner is
+ * 0.
+ */
 static int look_up(struct store *store, const struct kms_key *key, const void *terms, size_t len,
     struct kms_row *entry, struct error *err)
 {
@@ -54,7 +57,10 @@ static int enter(
 	int rc = look_up(
 	    store, key, grant->record.data + TERMS_AT, grant->record.len - TERMS_AT, &entry, err);
 
-	/* Grants without a name may have equal terms. Each needs an entry, to count as entered. */
+	/*
+	 * Unnamed grants can have identical terms. Give each one its own entry, so that it counts
+	 * as indexed.
+	 */
 	if (entry.owner != 0) {
 		entry.number = 0;
 		memcpy(entry.name, grant->name, sizeof(entry.name));
@@ -106,7 +112,11 @@ static void copy_id(const struct kms_row *row, char id[KMS_GRANT_ID_LEN + 1])
 	(void)snprintf(id, KMS_GRANT_ID_LEN + 1, "%.*s", KMS_GRANT_ID_LEN, row->name);
 }
 
-/* The related keys of other regions have the same id, and grants of their own. */
+/*
+ * Derives a named grant's ID from its terms, or generates a random ID for an unnamed grant. The
+ * digest includes the Region, because related multi-Region keys share a key ID but have separate
+ * grants.
+ */
 static int make_id(struct store *store, const struct kms_key *key, const struct bytes *identity,
     char id[KMS_GRANT_ID_LEN + 1], struct error *err)
 {

@@ -1,4 +1,4 @@
-/* Key stores as rows of the store. */
+/* Reads and writes the database rows of custom key stores. */
 #include "kms/kms.h"
 
 #include "base/error.h"

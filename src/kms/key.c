@@ -1,4 +1,4 @@
-/* Keys as rows of the store. */
+/* Reads and writes the database rows of KMS keys. */
 #include "kms/kms.h"
 
 #include "base/error.h"
@@ -25,7 +25,10 @@ void kms_key_done(struct kms_key *key)
 	bytes_done(&key->public_key);
 }
 
-/* In the order in which they are read. New members go to the end. */
+/*
+ * Serializes a key in the order that read_key() expects. Append new fields at the end, so that
+ * older records remain readable.
+ */
 static void write_key(const struct kms_key *key, struct bytes *record)
 {
 	const char *description = key->description ? key->description : "";
@@ -56,7 +59,7 @@ static int damaged(struct error *err)
 	return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
 }
 
-/* What records have since schema 10. */
+/* Reads the fields that were added in schema version 10. */
 static void read_role(struct bytes_reader *reader, struct kms_key *key)
 {
 	key->is_managed = bytes_read_u32(reader) != 0;
@@ -88,7 +91,7 @@ static int read_key(const struct kms_row *row, struct kms_key *key, struct error
 	key->next_rotation = (int64_t)bytes_read_u64(&reader);
 	description = bytes_read_blob(&reader, &description_len);
 	spki = bytes_read_blob(&reader, &spki_len);
-	/* Keys that were made before there were key stores end here. */
+	/* Records that were written before custom key stores were supported end here. */
 	if (!bytes_reader_at_end(&reader)) {
 		bytes_read_text(&reader, key->key_store, KMS_STORE_ID_LEN + 1);
 		key->handle = bytes_read_u64(&reader);
@@ -124,7 +127,7 @@ int kms_key_put(struct store *store, struct kms_key *key, struct error *err)
 	return rc == 0 && kms_is_primary(key) ? kms_synchronize(store, key, err) : rc;
 }
 
-/* Takes the row over. */
+/* Decodes 'row' into 'key' if the row was found, and then frees the row. */
 static int take(
     struct store *store, struct kms_row *row, bool found, struct kms_key *key, struct error *err)
 {

@@ -1,9 +1,13 @@
 /*
- * The keys, aliases, grants and key stores of KMS: their rows, their rules, and what falls due by
- * the estate's clock. src/api/kms reads requests and writes answers, and never sees the table kms.
+ * This module stores KMS keys, aliases, grants, and custom key stores. It enforces their rules, and
+ * runs timed events such as rotation and deletion. The code in src/api/kms parses requests and
+ * writes responses, and accesses the 'kms' table only through this module.
  *
- * All calls are made within a transaction of the store, and return 0 or an enum error_code with err
- * filled. Times are of store_monotonic_now; 0: there is none.
+ * Functions that take a store require an open transaction. They return 0, or an error code with
+ * 'err' filled in. Times are on the store_monotonic_now() clock, and 0 means that a time isn't set.
+ *
+ * To change a key, load it, modify the struct or call a kms_material_*() function, and then call
+ * kms_key_put(). That call also reschedules the key's timed events and updates its replicas.
  */
 #ifndef LOCALHSM_KMS_KMS_H
 #define LOCALHSM_KMS_KMS_H
@@ -21,16 +25,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define KMS_KEY_ID_LEN 36                /* a UUID, or "mrk-" and 32 hexadecimal digits */
-#define KMS_MATERIAL_ID_LEN 64           /* hexadecimal digits */
-#define KMS_STORE_ID_LEN 21              /* "cks-" and 17 hexadecimal digits */
-#define KMS_GRANT_ID_LEN 64              /* hexadecimal digits */
-#define KMS_ALIAS_MAX 256                /* characters */
-#define KMS_SYMMETRIC_LEN 32             /* bytes of a symmetric key */
-#define KMS_MATERIAL_DESCRIPTION_MAX 256 /* characters */
+#define KMS_KEY_ID_LEN 36 /* A key ID is a UUID, or "mrk-" followed by 32 hexadecimal digits. */
+#define KMS_MATERIAL_ID_LEN 64 /* Number of hexadecimal digits in a key material ID. */
+#define KMS_STORE_ID_LEN 21  /* A custom key store ID is "cks-" followed by 17 hexadecimal digits. \
+			      */
+#define KMS_GRANT_ID_LEN 64  /* Number of hexadecimal digits in a grant ID. */
+#define KMS_ALIAS_MAX 256    /* Maximum length of an alias name, in characters. */
+#define KMS_SYMMETRIC_LEN 32 /* Length of a symmetric key, in bytes. */
+#define KMS_MATERIAL_DESCRIPTION_MAX 256 /* Maximum length, in characters. */
 #define KMS_DAY USEC_PER_DAY
 
-/* These three are stored by their numbers: new ones go to the end. */
+/*
+ * The values of the next three enums are stored in the database, so add new values only at the end.
+ */
 enum kms_spec {
 	KMS_SYMMETRIC_DEFAULT,
 	KMS_RSA_2048,
@@ -58,157 +65,219 @@ enum kms_usage {
 	KMS_USAGES
 };
 enum kms_origin { KMS_ORIGIN_AWS_KMS, KMS_ORIGIN_EXTERNAL, KMS_ORIGIN_AWS_CLOUDHSM, KMS_ORIGINS };
-/* Their names in the API, NULL-terminated. Those after the last are not simulated. */
+/*
+ * NULL-terminated lists of API names, indexed by enum value. Names that have no enum value are
+ * valid on AWS, but aren't simulated.
+ */
 extern const char *const kms_spec_names[], *const kms_usage_names[], *const kms_origin_names[];
 
-/* What a multi-Region key goes through for some seconds. Stored by these numbers. */
+/*
+ * Temporary states of a multi-Region key. These values are stored in the database, so don't
+ * renumber them.
+ */
 enum kms_transition { KMS_STEADY, KMS_BEING_CREATED, KMS_BEING_UPDATED, KMS_TRANSITIONS };
 
 struct kms_key {
-	int64_t number; /* of its row; 0: it is not stored yet */
+	int64_t number; /* Row number, or 0 if the key hasn't been stored yet. */
 	char region[REGION_MAX + 1];
 	char id[KMS_KEY_ID_LEN + 1];
-	char account[ACCOUNT_SIZE]; /* the estate's: it is not stored with the key */
+	/*
+	 * AWS account ID. It is filled in when the key is loaded, and isn't stored in the key's
+	 * row.
+	 */
+	char account[ACCOUNT_SIZE];
 	enum kms_spec spec;
 	enum kms_usage usage;
 	enum kms_origin origin;
 	bool is_disabled;
-	bool has_material;                      /* none is missing that was ever current */
-	char material[KMS_MATERIAL_ID_LEN + 1]; /* the current one; "": there never was one */
+	/* True if the current key material and all earlier versions are present. */
+	bool has_material;
+	/* ID of the current key material, or "" if the key has never had any. */
+	char material[KMS_MATERIAL_ID_LEN + 1];
 	int64_t created, deletion;
-	uint64_t rotation_days; /* 0: it does not rotate by itself */
+	uint64_t rotation_days; /* Rotation period, or 0 if automatic rotation is off. */
 	int64_t next_rotation;
-	char *description;       /* "" is NULL */
-	struct bytes public_key; /* SubjectPublicKeyInfo; empty for secret keys */
-	/* Where its material is in a cluster: the id of the key store, and the handle there. */
+	char *description; /* NULL if the description is empty. */
+	/* SubjectPublicKeyInfo of a key pair. It is empty for secret keys. */
+	struct bytes public_key;
+	/*
+	 * For a key in a custom key store, the key store's ID and the key's handle in the cluster.
+	 */
 	char key_store[KMS_STORE_ID_LEN + 1];
 	uint64_t handle;
-	bool is_unavailable; /* the key store is not connected: who looks for the key says so */
-	bool is_managed;     /* by AWS, for one of its services */
+	/*
+	 * True if the key's custom key store isn't connected. kms_check_key_store() sets this flag.
+	 */
+	bool is_unavailable;
+	bool is_managed; /* True for an AWS managed key. */
 	bool is_replica;
 	enum kms_transition transition;
 	int64_t transition_end;
 	uint64_t
-	    deletion_days; /* the waiting period of a primary key that waits for its replicas */
+	    /*
+	     * Waiting period of a primary key whose deletion is postponed until its replicas are
+	     * deleted.
+	     */
+	    deletion_days;
 };
 void kms_key_done(struct kms_key *key);
 #define KMS_ARN_SIZE 128
 void kms_arn(const struct kms_key *key, char arn[KMS_ARN_SIZE]);
-/* Whether the text is an ARN that the key has or had: its account and partition may be older. */
+/*
+ * Returns true if 'text' is an ARN for the key. The account ID and AWS partition are ignored,
+ * because they may have changed since the ARN was issued.
+ */
 bool kms_is_arn_of(const struct kms_key *key, const char *text);
 
-/* What a key encrypts with: one, or after rotations several of them. */
+/* One version of a key's material. A key that has been rotated has several versions. */
 struct kms_material {
-	int64_t number, key; /* key: the number of its row */
+	int64_t number, key; /* Row numbers of this key material and of its key. */
 	char region[REGION_MAX + 1];
 	char id[KMS_MATERIAL_ID_LEN + 1];
-	int64_t rotated; /* when it became the current one by a rotation */
-	bool on_demand;  /* somebody has asked for that rotation */
-	bool is_pending; /* imported for the next rotation */
+	int64_t rotated; /* Time at which a rotation made this the current key material, or 0. */
+	bool on_demand;  /* True if the rotation was requested with RotateKeyOnDemand. */
+	/* True if the material was imported and is waiting for the next rotation. */
+	bool is_pending;
 	int64_t expires;
 	char description[4 * KMS_MATERIAL_DESCRIPTION_MAX + 1];
-	struct bytes sealed; /* empty: it was deleted, or has expired */
+	/* The encrypted key material. It is empty if the material was deleted or has expired. */
+	struct bytes sealed;
 };
 void kms_material_done(struct kms_material *material);
 
-/* list.c: rows of one kind, as the structs that they stand for */
+/* Generic decoding of database rows into arrays of structs (list.c). */
 
 struct kms_row;
 struct kms_query;
 struct kms_reader {
 	size_t size;
-	/* Fills an item of zeros. */
+	/* Decodes a row into a zero-initialized item. */
 	int (*read)(const struct kms_row *row, void *item, struct error *err);
-	void (*done)(void *item); /* may be NULL */
+	void (*done)(void *item); /* Frees the contents of an item. This callback can be NULL. */
 };
-/* *items is for kms_items_free. */
+/* Decodes the rows that match 'query' into an array. Free *items with kms_items_free(). */
 MUST_CHECK int kms_list(struct store *store, const struct kms_query *query,
     const struct kms_reader *reader, void **items, size_t *count, struct error *err);
 void kms_items_free(const struct kms_reader *reader, void *items, size_t count);
 
-/* key.c */
+/* Key storage (key.c). */
 
-/* Adds or replaces it, puts the task for what falls due next, and updates its replicas. */
+/*
+ * Adds or replaces a key, and schedules its next timed event. For a primary key, also updates the
+ * replicas.
+ */
 MUST_CHECK int kms_key_put(struct store *store, struct kms_key *key, struct error *err);
-/* *key is the caller's if it is found. */
+/*
+ * These two functions load a key by its ID or its row number. If the key is found, the caller must
+ * call kms_key_done().
+ */
 MUST_CHECK int kms_key_get(struct store *store, const char *region, const char *id,
     struct kms_key *key, bool *found, struct error *err);
 MUST_CHECK int kms_key_at(
     struct store *store, int64_t number, struct kms_key *key, bool *found, struct error *err);
-/* In the order of creation, those after a number, and so many at most; for kms_keys_free. */
+/*
+ * Lists keys in creation order, starting after row number 'after'. Returns at most 'limit' keys, or
+ * all keys if 'limit' is 0. Free the array with kms_keys_free().
+ */
 MUST_CHECK int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t most,
     struct kms_key **keys, size_t *count, struct error *err);
-/* The keys with the id of this one in all regions, as they are stored; for kms_keys_free. */
+/*
+ * Lists the stored keys in all Regions that have the same ID as 'key'. Free the array with
+ * kms_keys_free().
+ */
 MUST_CHECK int kms_key_list_related(struct store *store, const struct kms_key *key,
     struct kms_key **keys, size_t *count, struct error *err);
 void kms_keys_free(struct kms_key *keys, size_t count);
 
-/* Gives a key that is in a cluster the id of its material there, which is none here. */
+/*
+ * Assigns a key material ID to a key in a custom key store. The stored row contains no key
+ * material, because the material is in the cluster.
+ */
 MUST_CHECK int kms_material_name(struct store *store, struct kms_key *key, struct error *err);
 
-/* multi-region.c: keys with one id and the same material in several regions */
+/* Multi-Region keys, which share an ID and key material across Regions (multi-region.c). */
 
-/* Gives a new key an id of the one kind or the other. */
+/* Generates a random ID for a new single-Region or multi-Region key. */
 MUST_CHECK int kms_key_make_id(
     struct store *store, struct kms_key *key, bool is_multi_region, struct error *err);
 bool kms_is_multi_region(const struct kms_key *key);
 bool kms_is_primary(const struct kms_key *key);
-/* A name that no other key of the estate has: the id, and for a multi-Region key its region too. */
 #define KMS_UNIQUE_NAME_SIZE (KMS_KEY_ID_LEN + 1 + REGION_MAX + 1)
+/*
+ * Returns a name for the key that is unique across all Regions. The name is the key ID, followed by
+ * the Region for a multi-Region key.
+ */
 const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME_SIZE]);
-/* After a refusal whose exception is guessed: see KMS_MULTI_REGION_REFUSALS. Returns its code. */
+/*
+ * Call this after raising an exception whose type on AWS is unconfirmed. If the alternative
+ * behavior for GUESS_KMS_MULTI_REGION_REFUSALS is enabled, the error becomes a ValidationException.
+ * Returns the resulting error code.
+ */
 int kms_guess_exception(struct error *err);
-/* UnsupportedOperationException for a replica and for a single-Region key. */
+/* Raises UnsupportedOperationException unless the key is a multi-Region primary key. */
 MUST_CHECK int kms_check_primary(const struct kms_key *key, struct error *err);
 /*
- * Stores a replica, which is Creating for that many microseconds. The caller sets its region and
- * description, and frees it.
+ * Stores a new replica key, which stays in the Creating state for 'duration' microseconds. The
+ * caller must set the replica's Region and description first, and free the replica afterward.
  */
 MUST_CHECK int kms_replicate(struct store *store, const struct kms_key *primary,
     struct kms_key *replica, int64_t lasts, struct error *err);
-/* The primary key and its replica in that region swap roles, and are Updating for that long. */
+/*
+ * Makes the replica in 'region' the primary key, and the old primary key a replica. Both keys stay
+ * in the Updating state for 'duration' microseconds.
+ */
 MUST_CHECK int kms_move_primary(struct store *store, struct kms_key *primary, const char *region,
     int64_t lasts, struct error *err);
-/* Gives the replicas what they share with the primary key. */
+/* Copies the primary key's key material and rotation settings to its replicas. */
 MUST_CHECK int kms_synchronize(
     struct store *store, const struct kms_key *primary, struct error *err);
-/* Whether each key with the id of this one holds that material. */
+/*
+ * Checks whether the primary key and all of its replicas have the key material with this ID. The
+ * result is always true for a single-Region key.
+ */
 MUST_CHECK int kms_material_is_everywhere(struct store *store, const struct kms_key *key,
     const char *id, bool *is_everywhere, struct error *err);
 
-/* managed.c: the keys that AWS manages, one for each predefined alias that was described */
+/*
+ * AWS managed keys (managed.c). Each one is created when DescribeKey is first called for its
+ * predefined alias.
+ */
 
 #define KMS_MANAGED_START "alias/aws/"
+/* Returns true if AWS predefines this alias for one of its services, such as "alias/aws/s3". */
 bool kms_is_predefined(const char *alias);
-/* Steps through the predefined aliases, from 0. False after the last. */
+/* Copies the predefined alias at 'index' into 'alias'. Returns false if 'index' is past the end. */
 bool kms_predefined_at(size_t index, char alias[KMS_ALIAS_MAX + 1]);
-/* Makes the key of a predefined alias, and the alias, which must not exist yet. */
+/* Creates a predefined alias and its AWS managed key. The alias must not exist yet. */
 MUST_CHECK int kms_managed_create(
     struct store *store, const char *region, const char *alias, struct error *err);
-/* AccessDeniedException for the ARN of such a key or alias. */
+/* Raises the AccessDeniedException for an attempt to use an AWS managed key or its alias. */
 int kms_refuse_managed(const char *arn, struct error *err);
-/* The same if AWS manages the key. */
+/* Raises AccessDeniedException if the key is an AWS managed key. */
 MUST_CHECK int kms_check_customer_key(const struct kms_key *key, struct error *err);
 
-/* find.c */
+/* Key lookup (find.c). */
 
-/* Whether it has the form of a key's id: a UUID, or that of a multi-Region key. */
+/* Returns true if 'name' has the format of a single-Region or multi-Region key ID. */
 bool kms_is_key_id(const char *name);
 /*
- * Raises the AccessDeniedException with which KMS hides whether a resource exists. denied is the
- * action and its resource, or NULL for the call's operation on the resource that it names.
+ * Raises the AccessDeniedException that KMS uses to hide whether a resource exists. 'denied' names
+ * the action and resource for the message. If it is NULL, the message names the current operation.
  */
 MUST_CHECK int kms_refuse_access(
     struct store *store, const char *region, const char *denied, struct error *err);
 
 enum kms_names { KMS_BY_ID, KMS_BY_ANY_NAME };
-/* name: an id or ARN, and where that is allowed an alias, or its ARN. *key is the caller's. */
+/*
+ * Finds a key by its ID or ARN. With KMS_BY_ANY_NAME, an alias name or alias ARN is also accepted.
+ * On success, the caller must call kms_key_done().
+ */
 MUST_CHECK int kms_key_find(struct store *store, const char *region, const char *name,
     enum kms_names names, struct kms_key *key, struct error *err);
 
-/* state.c */
+/* Key states (state.c). */
 
-/* Sets is_unavailable if the key is in a key store that is not connected. */
+/* Sets key->is_unavailable if the key is in a custom key store that isn't connected. */
 MUST_CHECK int kms_check_key_store(struct store *store, struct kms_key *key, struct error *err);
 
 enum kms_state {
@@ -223,88 +292,114 @@ enum kms_state {
 	KMS_STATES
 };
 enum kms_state kms_state(const struct kms_key *key);
-/* Whether its deletion is scheduled, with or without a date. */
+/*
+ * Returns true if the key is scheduled for deletion, even if it is still waiting for its replicas
+ * to be deleted.
+ */
 bool kms_is_scheduled(const struct kms_key *key);
 const char *kms_state_name(enum kms_state state);
 
-/* What an operation does, as far as states of keys matter. */
+/* Categories of operations. All operations in a category are allowed in the same key states. */
 enum kms_action {
-	KMS_USE,    /* encrypt, sign, and the like */
-	KMS_SHOW,   /* its public key */
-	KMS_SWITCH, /* enable, disable */
-	KMS_CHANGE, /* whatever goes only for keys that stay */
-	KMS_KEEP,   /* cancel the deletion */
+	KMS_USE, /* Cryptographic operations, such as Encrypt and Sign. */
+	KMS_SHOW,
+	KMS_SWITCH, /* The EnableKey and DisableKey operations. */
+	KMS_CHANGE, /* Changes to the key's description, tags, or aliases. */
+	KMS_KEEP,
 	KMS_ROTATE,
-	KMS_ALLOW,    /* a grant */
-	KMS_SCHEDULE, /* its deletion */
+	KMS_ALLOW,
+	KMS_SCHEDULE,
 	KMS_REPLICATE,
 	KMS_PREPARE_IMPORT,
 	KMS_IMPORT,
 	KMS_DELETE_MATERIAL,
 	KMS_ACTIONS
 };
+/*
+ * Raises DisabledException or KMSInvalidStateException if the key's state doesn't allow 'action'.
+ * Raises AccessDeniedException for an AWS managed key.
+ */
 MUST_CHECK int kms_check_state(
     const struct kms_key *key, enum kms_action action, struct error *err);
-/* InvalidKeyUsageException; operation: "Sign". */
+/*
+ * Raises InvalidKeyUsageException unless the key has this usage. 'operation' is the name to use in
+ * the message, such as "Sign".
+ */
 MUST_CHECK int kms_check_usage(
     const struct kms_key *key, enum kms_usage usage, const char *operation, struct error *err);
-/* UnsupportedOperationException: the operation is for keys of one origin. */
+/*
+ * Raises UnsupportedOperationException unless the key has this origin. Raises AccessDeniedException
+ * for an AWS managed key.
+ */
 MUST_CHECK int kms_check_origin(
     const struct kms_key *key, enum kms_origin origin, struct error *err);
 
-/* material.c */
+/* Key material (material.c). */
 
 /*
- * The id that this material has in this key: a digest of the key's id and the material, and so the
- * same in each region and estate. Material that an earlier release has stored keeps its id.
+ * Computes a key material ID. The ID is a digest of the key ID and the material, so it is the same
+ * in every Region and every simulated account. Material that an earlier release stored keeps its
+ * original ID.
  */
 MUST_CHECK int kms_material_id(struct store *store, const struct kms_key *key,
     const struct secret *plain, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err);
 /*
- * Gives a stored key material. template has the rest of its row, or is NULL. New material becomes
- * the current one, unless it is pending; to restore material, pass its row. The caller puts the
- * key.
+ * Adds key material to a key that is already stored. 'template' supplies the material's other
+ * fields, and can be NULL. New material becomes current unless it is marked as pending. To restore
+ * deleted material, pass its existing row as 'template'. The caller must then call kms_key_put().
  */
 MUST_CHECK int kms_material_add(struct store *store, struct kms_key *key,
     const struct secret *plain, const struct kms_material *template, struct error *err);
-/* The same with random material, for a symmetric key. */
+/* Generates random material for a symmetric key, and adds it with kms_material_add(). */
 MUST_CHECK int kms_material_generate(struct store *store, struct kms_key *key,
     const struct kms_material *template, struct error *err);
 MUST_CHECK int kms_material_get(struct store *store, const char *region, const char *id,
     struct kms_material *material, bool *found, struct error *err);
-/* In the order of creation; for kms_materials_free. */
+/* Lists a key's material in creation order. Free the array with kms_materials_free(). */
 MUST_CHECK int kms_material_list(struct store *store, const struct kms_key *key,
     struct kms_material **materials, size_t *count, struct error *err);
 void kms_materials_free(struct kms_material *materials, size_t count);
+/* Decrypts stored key material into 'plain'. */
 MUST_CHECK int kms_material_open(struct store *store, const struct kms_material *material,
     struct secret *plain, struct error *err);
 /*
- * Deletes imported material, of this key only. Its row stays, unless it was pending in a
- * single-Region key. The caller puts the key.
+ * Deletes imported key material from this key, but not from related keys in other Regions. The
+ * material's row is kept, unless the material was pending rotation in a single-Region key. The
+ * caller must then call kms_key_put().
  */
 MUST_CHECK int kms_material_drop(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
-/* The same at the user's request: material that is pending in a primary key goes with its row. */
+/*
+ * Deletes imported key material at the user's request. Unlike kms_material_drop(), this also
+ * removes the row of material that is pending rotation in a primary key.
+ */
 MUST_CHECK int kms_material_delete(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 /*
- * Gives a replica the list of materials that its primary key has. Imported material is listed, but
- * never copied. The caller puts the replica.
+ * Copies the primary key's list of key material to a replica. For imported keys, only the metadata
+ * is copied, because the material must be imported in each Region. The caller must then call
+ * kms_key_put() for the replica.
  */
 MUST_CHECK int kms_material_share(
     struct store *store, const struct kms_key *primary, struct kms_key *replica, struct error *err);
-/* The material that waits for a rotation; *material is the caller's if it is found. */
+/*
+ * Finds the key material that is pending rotation. If it is found, the caller must call
+ * kms_material_done().
+ */
 MUST_CHECK int kms_material_pending(struct store *store, const struct kms_key *key,
     struct kms_material *material, bool *found, struct error *err);
-/* Makes that material the current one. The caller puts the key. */
+/*
+ * Makes pending key material the key's current material. The caller must then call kms_key_put().
+ */
 MUST_CHECK int kms_material_promote(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err);
 
-/* tag.c */
+/* Tags and key policies (tag.c). */
 
-/* Adds or replaces a tag. After the last one of a request, call kms_tag_check_count. */
+/* Adds or replaces a tag. Call kms_tag_check_count() after storing all the tags in a request. */
 MUST_CHECK int kms_tag_put(struct store *store, const struct kms_key *key, const char *name,
     const char *value, struct error *err);
+/* Raises TagException if the key has too many tags. */
 MUST_CHECK int kms_tag_check_count(
     struct store *store, const struct kms_key *key, struct error *err);
 int kms_refuse_tag_count(struct error *err);
@@ -312,26 +407,29 @@ MUST_CHECK int kms_tag_remove(
     struct store *store, const struct kms_key *key, const char *name, struct error *err);
 MUST_CHECK int kms_tag_list(struct store *store, const struct kms_key *key, struct tag **tags,
     size_t *count, struct error *err);
-/* *policy is NULL if the key has the default policy. */
+/*
+ * Gets the key's policy, which the caller must free. Sets *policy to NULL if the key uses the
+ * default policy.
+ */
 MUST_CHECK int kms_policy_get(
     struct store *store, const struct kms_key *key, char **policy, struct error *err);
 MUST_CHECK int kms_policy_put(
     struct store *store, const struct kms_key *key, const char *policy, struct error *err);
-/* Removes the tags and the policy. */
+/* Removes the key's tags and its policy. */
 MUST_CHECK int kms_tag_clear(struct store *store, const struct kms_key *key, struct error *err);
 
-/* alias.c */
+/* Aliases (alias.c). */
 
 #define KMS_ALIAS_START "alias/"
 struct kms_alias {
-	int64_t number, key; /* key: the number of its row */
+	int64_t number, key; /* Row numbers of this alias and of its target key. */
 	char name[KMS_ALIAS_MAX + 1];
 	char arn[KMS_ARN_SIZE + KMS_ALIAS_MAX];
 	int64_t created, updated;
 };
-/* Whether it begins with alias/aws/. */
+/* Returns true if the name starts with "alias/aws/". */
 bool kms_alias_is_reserved(const char *name);
-/* Needs no transaction. The next three take a name that has passed. */
+/* Validates an alias name. Call this before you create, update, or delete an alias. */
 MUST_CHECK int kms_alias_check_name(const char *name, struct error *err);
 MUST_CHECK int kms_alias_create(
     struct store *store, const char *name, const struct kms_key *key, struct error *err);
@@ -339,104 +437,142 @@ MUST_CHECK int kms_alias_update(
     struct store *store, const char *name, const struct kms_key *key, struct error *err);
 MUST_CHECK int kms_alias_delete(
     struct store *store, const char *region, const char *name, struct error *err);
-/* If there is no such alias, it has its ARN and the number 0. */
+/*
+ * Loads an alias. If the alias doesn't exist, returns 0 with alias->number set to 0 and alias->arn
+ * still filled in.
+ */
 MUST_CHECK int kms_alias_get(struct store *store, const char *region, const char *name,
     struct kms_alias *alias, struct error *err);
-/* *key is the caller's. AccessDeniedException for a predefined alias that has no key yet. */
+/*
+ * Loads the key that an alias refers to. On success, the caller must call kms_key_done(). Raises
+ * AccessDeniedException for a predefined alias that has no key yet.
+ */
 MUST_CHECK int kms_alias_resolve(struct store *store, const char *region, const char *name,
     struct kms_key *key, struct error *err);
 
-/* Which aliases or grants to list, in the order of creation. */
+/* Selects the aliases or grants to list. They are listed in creation order. */
 struct kms_range {
 	const char *region;
-	int64_t key, after; /* numbers of rows; 0: any */
+	/*
+	 * Row numbers of the key to filter by and of the item to start after. Use 0 for no
+	 * restriction.
+	 */
+	int64_t key, after;
 	uint64_t most;
 };
-/* The caller frees *aliases. */
+/* Lists the aliases in 'range'. The caller must free *aliases. */
 MUST_CHECK int kms_alias_list(struct store *store, const struct kms_range *range,
     struct kms_alias **aliases, size_t *count, struct error *err);
 
-/* grant.c */
+/* Grants (grant.c). */
 
 struct kms_grant {
-	int64_t number, key; /* key: the number of its row */
+	int64_t number, key; /* Row numbers of this grant and of its key. */
 	char id[KMS_GRANT_ID_LEN + 1];
 	int64_t created;
-	struct bytes terms; /* JSON */
+	/* The grant's principals, operations, and constraints, as a JSON object. */
+	struct bytes terms;
 };
 /*
- * identity: the terms of a named grant in a fixed order; NULL without a name. If the key has an
- * equal grant, returns the id of that one.
+ * Creates a grant and returns its ID in 'id'. 'identity' is the canonical form of a named grant's
+ * terms, or NULL for an unnamed grant. If the key already has an identical named grant, returns
+ * that grant's ID instead.
  */
 MUST_CHECK int kms_grant_create(struct store *store, const struct kms_key *key,
     const struct bytes *terms, const struct bytes *identity, char id[KMS_GRANT_ID_LEN + 1],
     struct error *err);
-/* key: the number of the key that must have the grant, or 0. */
+/* Deletes a grant. Unless 'key' is 0, the grant must belong to the key with that row number. */
 MUST_CHECK int kms_grant_delete(struct store *store, const char *region, int64_t key,
     const char *id, bool *found, struct error *err);
-/* id may be NULL. *grants is for kms_grants_free. */
+/*
+ * Lists the grants in 'range'. 'id' is an optional grant ID to filter by. Free *grants with
+ * kms_grants_free().
+ */
 MUST_CHECK int kms_grant_list(struct store *store, const struct kms_range *range, const char *id,
     struct kms_grant **grants, size_t *count, struct error *err);
 void kms_grants_free(struct kms_grant *grants, size_t count);
 
-/* key-store.c */
+/* Custom key stores (key-store.c). */
 
-/* Stored by these numbers. */
+/* These values are stored in the database, so don't renumber them. */
 enum key_store_state {
 	KEY_STORE_DISCONNECTED,
 	KEY_STORE_CONNECTED,
 	KEY_STORE_FAILED,
 	KEY_STORE_STATES
 };
-const char *key_store_state_name(enum key_store_state state); /* "CONNECTED" */
+/* Returns the state's API name, such as "CONNECTED". */
+const char *key_store_state_name(enum key_store_state state);
 
 struct key_store {
-	int64_t number; /* of its row; 0: it is not stored yet */
+	int64_t number; /* Row number, or 0 if the key store hasn't been stored yet. */
 	char region[REGION_MAX + 1];
 	char id[KMS_STORE_ID_LEN + 1];
 	char name[257];
 	char cluster_id[RESOURCE_ID_MAX + 1];
 	enum key_store_state state;
-	char error[48]; /* why it has failed: "INVALID_CREDENTIALS" */
+	/* ConnectionErrorCode of a failed connection, such as "INVALID_CREDENTIALS". */
+	char error[48];
 	int64_t created;
-	struct bytes password; /* of kmsuser, sealed */
+	struct bytes password; /* The encrypted kmsuser password. */
 };
 void key_store_done(struct key_store *row);
 MUST_CHECK int key_store_put(struct store *store, struct key_store *row, struct error *err);
 MUST_CHECK int key_store_remove(
     struct store *store, const struct key_store *row, struct error *err);
-/* *row is the caller's. */
+/* Loads a custom key store, if it exists. The caller must call key_store_done(). */
 MUST_CHECK int key_store_get(struct store *store, const char *region, const char *id,
     struct key_store *row, bool *found, struct error *err);
-/* CustomKeyStoreNotFoundException. *row is the caller's. */
+/*
+ * Loads a custom key store, or raises CustomKeyStoreNotFoundException. The caller must call
+ * key_store_done().
+ */
 MUST_CHECK int key_store_find(struct store *store, const char *region, const char *id,
     struct key_store *row, struct error *err);
-/* *rows is for key_stores_free. */
+/* Lists the Region's custom key stores. Free *rows with key_stores_free(). */
 MUST_CHECK int key_store_list(struct store *store, const char *region, struct key_store **rows,
     size_t *count, struct error *err);
 void key_stores_free(struct key_store *rows, size_t count);
+/* Encrypts the kmsuser password into row->password. key_store_unseal() decrypts it. */
 MUST_CHECK int key_store_seal(
     struct store *store, struct key_store *row, const struct secret *password, struct error *err);
 MUST_CHECK int key_store_unseal(
     struct store *store, const struct key_store *row, struct secret *password, struct error *err);
 
-/* event.c: adds to the record of calls what KMS has done by itself. material may be NULL. */
+/*
+ * Adds a CloudTrail record for an action that KMS took on its own. 'material' is an optional key
+ * material ID.
+ */
 MUST_CHECK int kms_record_event(struct store *store, const char *name, const struct kms_key *key,
     const char *material, struct error *err);
 
-/* due.c */
+/* Timed events (due.c). */
 
-/* New material for a symmetric key; what was encrypted before can still be decrypted. */
+/*
+ * Generates new material for a symmetric key. The old material is kept, so that existing
+ * ciphertexts can still be decrypted.
+ */
 MUST_CHECK int kms_rotate(
     struct store *store, struct kms_key *key, bool on_demand, struct error *err);
-/* Starts the waiting period; that of a primary key starts after its last replica is deleted. */
+/*
+ * Schedules the key for deletion in 'days' days. For a primary key that has replicas, the waiting
+ * period starts when the last replica is deleted.
+ */
 MUST_CHECK int kms_schedule_deletion(
     struct store *store, struct kms_key *key, uint64_t days, struct error *err);
-/* Puts the task for the first thing that falls due for the key, or none. */
+/*
+ * Schedules a background task for the key's next timed event, or cancels the task if there is no
+ * such event.
+ */
 MUST_CHECK int kms_expect(struct store *store, const struct kms_key *key, struct error *err);
-/* Called after a key of a key store was deleted, for its material in the cluster. */
+/*
+ * Called after a key in a custom key store is deleted, to remove its key material from the cluster.
+ */
 typedef int kms_deleted_fn(void *context, const struct kms_key *key, struct error *err);
-/* The task: deletes the key, rotates it, lets material expire, or ends a transition. */
+/*
+ * Runs a key's background task. Depending on what is due, the task deletes the key, rotates it,
+ * expires its key material, or ends its Creating or Updating state.
+ */
 MUST_CHECK int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *deleted,
     void *context, struct error *err);
 

@@ -1,4 +1,4 @@
-/* Lists of rows, as the structs that they stand for. */
+/* Decodes the rows that match a query into an array of structs. */
 #include "kms/kms.h"
 
 #include "base/error.h"

@@ -1,6 +1,7 @@
 /*
- * AWS managed keys. Their policies let the account read them, and only a service of AWS use them.
- * No such service is simulated, so these keys are there to be described and named.
+ * Creates AWS managed keys. Their policies let the account view them, but only an AWS service can
+ * use them. localhsm doesn't simulate those services, so the keys exist only to be described and
+ * referenced.
  */
 #include "kms/kms.h"
 
@@ -13,11 +14,11 @@
 #define ROTATION_DAYS 365
 
 static const struct service {
-	const char *alias;     /* after alias/aws/ */
-	const char *protects;  /* in the description */
-	const char *title;     /* in the policy */
-	const char *endpoint;  /* in kms:ViaService */
-	const char *policy_id; /* after auto- */
+	const char *alias;     /* The part of the alias name after "alias/aws/". */
+	const char *protects;  /* What the key protects, as stated in its description. */
+	const char *title;     /* Service name in the key policy's statement ID. */
+	const char *endpoint;  /* Service prefix in the kms:ViaService condition. */
+	const char *policy_id; /* The part of the policy ID after "auto-". */
 	bool has_no_grants;
 } services[] = {
     {"acm", "ACM private keys", "ACM", "acm", "acm-1"},
@@ -125,7 +126,10 @@ int kms_managed_create(
 		rc = store_stamp(store, ROTATION_DAYS * KMS_DAY, &key.next_rotation, err);
 	if (rc == 0)
 		rc = put_policy(store, &key, service, err);
-	/* Only now: from here on nothing can change the policy. */
+	/*
+	 * Set this flag only after storing the policy, because a managed key's policy can't be
+	 * changed.
+	 */
 	key.is_managed = true;
 	if (rc == 0)
 		rc = kms_key_put(store, &key, err);

@@ -1,4 +1,4 @@
-/* The material of keys, which is sealed. */
+/* Stores the key material of KMS keys in encrypted form. */
 #include "kms/kms.h"
 
 #include "base/error.h"
@@ -9,7 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* So that one cannot stand in the place of another. */
+/*
+ * Size of the "purpose" string that binds encrypted key material to its ID. The binding prevents
+ * one material from being substituted for another.
+ */
 #define PURPOSE_MAX 96
 
 static void purpose_of(const char *id, char purpose[PURPOSE_MAX])
@@ -37,7 +40,10 @@ static int write_id(const unsigned char digest[CRYPTO_SHA256_LEN], char id[KMS_M
 	return rc;
 }
 
-/* Earlier releases made the id with a key of the estate. */
+/*
+ * Looks for key material under its legacy ID. Earlier releases computed the ID as a MAC instead of
+ * a plain digest.
+ */
 static int find_old_id(struct store *store, const struct kms_key *key, const struct secret *data,
     char id[KMS_MATERIAL_ID_LEN + 1], bool *found, struct error *err)
 {
@@ -74,7 +80,7 @@ int kms_material_id(struct store *store, const struct kms_key *key, const struct
 	return rc == 0 && !is_old ? write_id(digest, id, err) : rc;
 }
 
-/* New members go to the end. */
+/* Stores the key material's row. Append new fields at the end of the record. */
 static int put(struct store *store, struct kms_material *material, struct error *err)
 {
 	struct kms_row row = {.number = material->number,
@@ -124,7 +130,10 @@ static int read_material(
 	return bytes_failed(&material->sealed) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* The key works only if no material is missing, except one that waits for a rotation. */
+/*
+ * Updates key->has_material. A key is usable only if all of its key material is present, apart from
+ * material that is pending rotation.
+ */
 static int check_complete(struct store *store, struct kms_key *key, struct error *err)
 {
 	struct kms_material *all = NULL;
@@ -141,7 +150,7 @@ static int check_complete(struct store *store, struct kms_key *key, struct error
 	return 0;
 }
 
-/* Stores imported material and keeps the current one. */
+/* Stores imported key material without changing which material is current. */
 static int put_other(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
 {
@@ -150,7 +159,7 @@ static int put_other(
 	return rc == 0 ? check_complete(store, key, err) : rc;
 }
 
-/* Stores it as the key's current one. */
+/* Stores the key material and makes it the key's current material. */
 static int put_current(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
 {
@@ -292,7 +301,7 @@ int kms_material_pending(struct store *store, const struct kms_key *key,
 
 	if (rc != 0)
 		return rc;
-	/* No material is added while one is pending. */
+	/* Pending material is always last, because no material can be added after it. */
 	*found = count > 0 && all[count - 1].is_pending;
 	if (*found)
 		*material = all[--count];
@@ -310,7 +319,7 @@ int kms_material_promote(
 	return rc == 0 ? put_current(store, key, material, err) : rc;
 }
 
-/* Adds the replica's row for a material of the primary key, or updates it. */
+/* Adds or updates the replica's row for one version of the primary key's material. */
 static int share(struct store *store, const struct kms_material *source,
     const struct kms_key *replica, struct error *err)
 {
@@ -339,7 +348,10 @@ static int share(struct store *store, const struct kms_material *source,
 	return rc;
 }
 
-/* Removes the replica's pending material, unless it is the newest one of the primary key. */
+/*
+ * Removes the replica's pending key material if the primary key no longer has it. 'newest' is the
+ * ID of the primary key's newest material.
+ */
 static int remove_withdrawn(
     struct store *store, const struct kms_key *replica, const char *newest, struct error *err)
 {

@@ -1,6 +1,6 @@
 /*
- * Multi-Region keys. The primary key and each replica is a key with its own rows, in its own
- * region. They are related by their id alone, and each change of the primary key reaches its
+ * Implements multi-Region keys. The primary key and each replica have their own rows in their own
+ * Regions, and are linked only by their key ID. Changes to the primary key are copied to the
  * replicas in the same transaction.
  */
 #include "kms/kms.h"
@@ -151,7 +151,7 @@ static int swap_roles(struct store *store, struct kms_key *primary, struct kms_k
 	replica->is_replica = false;
 	begin_transition(store, primary, KMS_BEING_UPDATED, lasts);
 	begin_transition(store, replica, KMS_BEING_UPDATED, lasts);
-	/* In this order there are never two primary keys. */
+	/* Store the demoted key first, so that there are never two primary keys. */
 	rc = kms_key_put(store, primary, err);
 	return rc == 0 ? kms_key_put(store, replica, err) : rc;
 }

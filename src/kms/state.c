@@ -1,4 +1,4 @@
-/* What the state, the usage and the origin of a key allow. */
+/* Checks whether a KMS key's state, usage, and origin allow an operation. */
 #include "kms/kms.h"
 
 #include "base/error.h"
@@ -46,7 +46,10 @@ const char *kms_state_name(enum kms_state state)
 	return names[state];
 }
 
-/* Refused: what the service says of the key. Allowed: NULL. */
+/*
+ * The table below gives the end of AWS's error message for each action and key state. NULL means
+ * that the action is allowed.
+ */
 #define DELETION "is pending deletion."
 #define IMPORT "is pending import."
 #define DISABLED "is disabled."

@@ -1,4 +1,4 @@
-/* Tags and policies of keys. They share their tables with those of clusters and backups. */
+/* Stores the tags and policies of KMS keys, in the same tables that clusters and backups use. */
 #include "kms/kms.h"
 
 #include "base/error.h"

@@ -1,4 +1,4 @@
-/* The access rules of routes. */
+/* Implements the access checks for the server's routes. */
 #include "server/private.h"
 
 #include "base/secret.h"
@@ -15,7 +15,10 @@
 	"The name in the header Host is not allowed. Give it to 'localhsm serve --allow-host', "   \
 	"or use an IP address."
 
-/* How AWS refuses a signature, in the protocols with JSON and in those with XML. */
+/*
+ * Maps each signature failure to AWS's error code and HTTP status, for both the JSON and XML
+ * protocols.
+ */
 static const struct refusal {
 	const char *json_type, *xml_code;
 	unsigned json_status, xml_status;
@@ -43,7 +46,7 @@ bool access_open(const struct host *host UNUSED, const struct server_access *acc
 	       deny(answer, "Web pages cannot use this endpoint.");
 }
 
-/* The length of a name without its port and its final dot. */
+/* Returns the length of a host name, excluding any port and trailing dot. */
 static size_t name_length(const char *host)
 {
 	const size_t len = strcspn(host, ":");
@@ -52,8 +55,9 @@ static size_t name_length(const char *host)
 }
 
 /*
- * A web page can point its own name at this machine (DNS rebinding), and then reads without the
- * header Origin. It cannot do that with an IP address or with localhost (RFC 6761).
+ * Checks the Host header to prevent DNS rebinding. In that attack, a web page points its own domain
+ * at this machine, so that its requests have no Origin header. IP addresses and localhost names
+ * (RFC 6761) can't be rebound, so they are always allowed.
  */
 static bool is_known_host(const struct server_access *access, const char *host)
 {
@@ -79,7 +83,10 @@ static bool check_host(
 	return !host || is_known_host(access, host) || deny(answer, UNKNOWN_HOST);
 }
 
-/* NULL: any, since the request is for none of the simulated services. */
+/*
+ * Returns the service name that the request's signature must use. Returns NULL if the request isn't
+ * for a simulated service, in which case any name is accepted.
+ */
 static const char *signing_name(const struct request *request)
 {
 	struct call_target target;
@@ -92,7 +99,7 @@ static const char *signing_name(const struct request *request)
 static bool check_signature(const struct host *host, const struct secret *secret,
     const struct request *request, struct answer *answer)
 {
-	/* By the machine's clock: clients know nothing of the estate's. */
+	/* Use the real time, because clients don't know about the simulated clock. */
 	struct signature_check check = {.secret = secret,
 	    .service = signing_name(request),
 	    .now = host->ports.now(host->ports.context)};
@@ -101,7 +108,10 @@ static bool check_signature(const struct host *host, const struct secret *secret
 
 	if (verdict == SIGNATURE_VALID)
 		return true;
-	/* To what is no call in JSON or CBOR, HTTP's usual status applies. */
+	/*
+	 * Requests that aren't JSON or CBOR API calls get the standard HTTP status, as XML requests
+	 * do.
+	 */
 	if (!refuse_other_service(
 		request, refusal->xml_status, refusal->xml_code, check.reason, answer))
 		answer_refuse(answer,
@@ -124,7 +134,10 @@ bool access_signed(const struct host *host, const struct server_access *access,
 	       (!access->secret || check_signature(host, access->secret, request, answer));
 }
 
-/* A page's GET to its own name has no Origin, and any Authorization that the page makes up. */
+/*
+ * A same-origin GET from a web page has no Origin header and can include a fake Authorization
+ * header. Therefore, check the Host header unless the signature is verified.
+ */
 bool access_read(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer)
 {
@@ -139,7 +152,7 @@ static bool is_own_origin(const char *origin, const char *host)
 	return host && authority && strcasecmp(authority + strlen("://"), host) == 0;
 }
 
-/* NULL: the request may see the page. */
+/* Returns the reason for denying access to the status page, or NULL if access is allowed. */
 static const char *page_refusal(const struct server_access *access, const struct request *request)
 {
 	const char *host = request->headers[HEADER_HOST], *origin = request->headers[HEADER_ORIGIN];

@@ -1,4 +1,4 @@
-/* Addresses to listen on, from text and to text. */
+/* Parses and formats the addresses that the server listens on. */
 #include "localhsm/server.h"
 
 #include "base/error.h"
@@ -18,7 +18,10 @@ static bool read_port(const char *text, uint16_t *port)
 	return len > 0 && text[len] == '\0' && number <= UINT16_MAX;
 }
 
-/* An IPv6 address has a port only after brackets. */
+/*
+ * Splits 'text' into a host and an optional port. An IPv6 address must be in brackets to have a
+ * port.
+ */
 static bool split(const char *text, char name[INET6_ADDRSTRLEN], uint16_t *port)
 {
 	const bool has_brackets = text[0] == '[';
@@ -50,7 +53,10 @@ static bool is_wildcard(const struct server_address *address)
 					  : IN6_IS_ADDR_UNSPECIFIED(&address->v6);
 }
 
-/* 0.0.0.0 and :: can be given together. */
+/*
+ * Returns true if the wildcard address 'all' covers the specific address 'one'. Two wildcards never
+ * conflict, so 0.0.0.0 and :: can be used together.
+ */
 static bool includes(const struct server_address *all, const struct server_address *one)
 {
 	return all->port == one->port && is_wildcard(all) && !is_wildcard(one) &&

@@ -1,4 +1,7 @@
-/* Calls of AWS's clients: finds the service, operation and region, and passes them to the API. */
+/*
+ * Handles AWS API requests. It extracts the service, operation, and Region, and passes them to
+ * api_call().
+ */
 #include "server/private.h"
 
 #include "base/error.h"
@@ -45,8 +48,8 @@ static bool is_refused(const struct request *request, bool has_target, struct an
 }
 
 /*
- * The region, which is a part of the credential's scope: key id, date, region, service and
- * "aws4_request". The signature is a matter of the route's access rule.
+ * Reads the Region from the credential in the Authorization header, which has the format
+ * key-id/date/region/service/aws4_request. The signature itself is verified in access.c.
  */
 static bool read_region(
     const struct request *request, char region[REGION_MAX + 1], struct answer *answer)
@@ -70,7 +73,10 @@ static bool read_region(
 	return false;
 }
 
-/* These two exceptions of KMS spell it unlike its others. */
+/*
+ * Returns the name of the message field in an error response. KMS normally uses "message", but uses
+ * "Message" for two exceptions.
+ */
 static const char *message_member(const struct api_service *service, enum error_code code)
 {
 	return service == &api_kms &&

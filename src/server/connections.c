@@ -1,4 +1,7 @@
-/* Connections: how many there may be, how much may come, and how long that may take. */
+/*
+ * Runs the libmicrohttpd event loop, and enforces the limits on connections, request sizes, and
+ * timeouts.
+ */
 #include "server/connections.h"
 
 #include "base/error.h"
@@ -18,45 +21,58 @@
 
 #define IDLE_SECONDS 60
 #define CONNECTIONS_MAX 1000U
-/* Descriptors that connections leave to the workers' estates. */
+/* Number of file descriptors to reserve for the workers' database connections. */
 #define FILES_RESERVED 128U
-/* Each connection takes so much memory. */
+/* Memory that libmicrohttpd allocates for each connection, which limits the size of the headers. */
 #define HEADERS_MAX ((size_t)16 * 1024)
 #define BODY_MAX ((size_t)1024 * 1024)
-/* Bodies come before their signature is verified. Only small ones may go beyond the total. */
+/*
+ * Limit on the total size of all buffered request bodies, which are read before their signatures
+ * are verified. Bodies up to SMALL_BODY bytes are accepted even when this limit is reached.
+ */
 #define BODIES_MAX (8 * BODY_MAX)
 #define SMALL_BODY ((size_t)8 * 1024)
 
 #define WATCH_MS 250
-/* Watches without a whole request. */
+/* Number of timer ticks that a client has to send a complete request. */
 #define REQUEST_TIMEOUT (5000 / WATCH_MS)
-/* Watches from an answer to the next request's headers, while there is room for others. */
+/*
+ * Number of timer ticks that a connection can stay idle between requests. REQUEST_TIMEOUT applies
+ * instead when the server is at its connection limit.
+ */
 #define IDLE_TIMEOUT (IDLE_SECONDS * 1000 / WATCH_MS)
-/* Runs that the last answers get. */
+/* Number of event loop iterations in which to send the remaining responses during shutdown. */
 #define LAST_RUNS 4
 
 struct http_client {
-	struct http_client *next, **before; /* before NULL: it is in no list */
+	/* List links. 'prev_link' is NULL if the client isn't in the list. */
+	struct http_client *next, **before;
 	int socket;
 	unsigned watches;
-	bool is_idle; /* between two requests */
+	bool is_idle; /* True if the connection is idle between requests. */
 	char address[INET6_ADDRSTRLEN];
 };
 
 struct connections {
 	struct MHD_Daemon *daemon;
 	struct listeners listeners;
-	int events, wakeup; /* the daemon's epoll descriptor, and an eventfd */
+	/* The libmicrohttpd epoll descriptor, and the eventfd for connections_wake(). */
+	int events, wakeup;
 	unsigned count, limit;
-	struct http_client *clients; /* all except those who wait for an answer */
-	size_t body_bytes;           /* of all requests */
+	/*
+	 * Clients that can time out. Clients that are waiting for a response aren't in this list.
+	 */
+	struct http_client *clients;
+	size_t body_bytes; /* Total size of all buffered request bodies. */
 	struct deadline next_watch;
-	struct job **jobs_end; /* of the list that this run returns; NULL: it takes no jobs */
+	/* Tail of the list that connections_run() is building, or NULL outside that function. */
+	struct job **jobs_end;
 	bool has_replies;
-	bool is_short_of_files; /* until the next watch */
+	/*
+	 * True if accept() ran out of descriptors or memory. The next timer tick clears this flag.
+	 */
+	bool is_short_of_files;
 };
-
-/* Waiting */
 
 static bool has_room(const struct connections *connections)
 {
@@ -96,13 +112,16 @@ static void watch(struct connections *connections)
 	connections->next_watch = deadline_after(WATCH_MS);
 	connections->is_short_of_files = false;
 	for (struct http_client *at = connections->clients; at; at = at->next) {
-		/* The daemon sees the end, and cleans up. */
+		/*
+		 * Shut down a socket that has timed out. libmicrohttpd then sees EOF and frees the
+		 * connection.
+		 */
 		if (++at->watches >= (at->is_idle ? idle_timeout : REQUEST_TIMEOUT))
 			(void)shutdown(at->socket, SHUT_RDWR);
 	}
 }
 
-/* A client with IPv4 has its own address also on a socket of IPv6. */
+/* Records the client's IP address. An IPv4-mapped IPv6 address is recorded in IPv4 form. */
 static void name_peer(struct http_client *client)
 {
 	union socket_address peer = {.v6 = {.sin6_family = AF_UNSPEC}};
@@ -155,8 +174,6 @@ static struct http_client *client_of(struct MHD_Connection *connection)
 
 	return info ? info->socket_context : NULL;
 }
-
-/* Requests */
 
 static void refuse_for_now(struct job *job, const char *text)
 {
@@ -254,7 +271,7 @@ static enum MHD_Result hand_over(struct connections *connections, struct job *jo
 	return MHD_YES;
 }
 
-/* It has enough of the request to be refused in its protocol. */
+/* Creates a job with enough request data to send an error in the client's protocol. */
 static struct job *new_job(struct MHD_Connection *connection, const char *method, const char *path)
 {
 	struct job *job = calloc(1, sizeof(*job));
@@ -269,7 +286,10 @@ static struct job *new_job(struct MHD_Connection *connection, const char *method
 	return job;
 }
 
-/* Called when the headers are there, for each piece of the body, at its end, and for the reply. */
+/*
+ * libmicrohttpd calls this handler when the headers arrive, for each chunk of the body, and at the
+ * end of the body. It calls the handler once more when the connection resumes, to get the response.
+ */
 static enum MHD_Result handle(void *context, struct MHD_Connection *connection, const char *url,
     const char *method, const char *version UNUSED, const char *data, size_t *len, void **place)
 {
@@ -323,22 +343,20 @@ void connections_reply(struct connections *connections, struct job *jobs)
 	}
 }
 
-/* The loop */
-
 static void accept_one(struct connections *connections, int listener)
 {
 	union socket_address peer;
 	socklen_t len = sizeof(peer);
 	const int fd = accept4(listener, &peer.any, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
-	/* The daemon closes the socket, also if it fails. */
+	/* libmicrohttpd takes ownership of the socket, even if add_connection() fails. */
 	if (fd >= 0)
 		(void)mhd.add_connection(connections->daemon, fd, &peer.any, len);
 	else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
 		connections->is_short_of_files = true;
 }
 
-/* In milliseconds; -1: until something happens. */
+/* Returns the poll() timeout in milliseconds, or -1 to wait indefinitely. */
 static int longest_wait(const struct connections *connections)
 {
 	MHD_UNSIGNED_LONG_LONG wanted = 0;
@@ -389,9 +407,7 @@ void connections_wake(const struct connections *connections)
 	(void)eventfd_write(connections->wakeup, 1);
 }
 
-/* Opening and closing */
-
-/* Its own messages are for nobody. */
+/* Discards libmicrohttpd's log messages. */
 static void ignore(void *context UNUSED, const char *format UNUSED, va_list arguments UNUSED)
 {
 }

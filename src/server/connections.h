@@ -1,4 +1,7 @@
-/* HTTP connections. Only one thread at a time may call these functions, except connections_wake. */
+/*
+ * Manages the server's HTTP connections. Call connections_run() in a loop to get requests, and
+ * return each request with connections_reply(). Only connections_wake() is thread-safe.
+ */
 #ifndef LOCALHSM_SERVER_CONNECTIONS_H
 #define LOCALHSM_SERVER_CONNECTIONS_H
 
@@ -9,24 +12,37 @@ struct connections;
 struct error;
 struct server_addresses;
 
-/* A complete request. Its connection is left alone until connections_reply. */
+/*
+ * A complete request and its response. The connection is suspended until the job is passed to
+ * connections_reply().
+ */
 struct job {
 	struct job *next;
 	struct request request;
-	struct answer answer; /* its status is 0 until it is filled */
+	/* The response. Its status is 0 until the request has been handled. */
+	struct answer answer;
 	struct MHD_Connection *connection;
 };
 
-/* ERR_SERVE, ERR_MEMORY. */
+/* Starts listening on the given addresses. Returns ERR_SERVE or ERR_MEMORY on failure. */
 MUST_CHECK int connections_open(
     struct server_addresses *addresses, struct connections **connections, struct error *err);
-/* Accepts, reads and writes once. Returns the list of new jobs, oldest first. */
+/*
+ * Runs one iteration of the event loop. Returns a list of the newly completed requests, starting
+ * with the oldest.
+ */
 struct job *connections_run(struct connections *connections, bool may_wait);
-/* Ends the waiting of connections_run. */
+/* Wakes a thread that is blocked in connections_run(). */
 void connections_wake(const struct connections *connections);
-/* Takes a list of jobs back. The next run sends their answers, or a refusal where there is none. */
+/*
+ * Queues the responses for a list of jobs, which the next connections_run() call sends. A job that
+ * has no response gets a ServiceUnavailable error.
+ */
 void connections_reply(struct connections *connections, struct job *jobs);
-/* Sends the last answers. All jobs must be back. */
+/*
+ * Sends the remaining responses and closes all connections. Every job must first be returned with
+ * connections_reply().
+ */
 void connections_close(struct connections *connections);
 
 #endif

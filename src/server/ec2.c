@@ -1,6 +1,7 @@
 /*
- * Asks an emulator of EC2, such as moto, about the subnets of a new cluster, and declares them. On
- * AWS the service knows their zones and their VPC, and CreateCluster does not name either.
+ * Looks up a new cluster's subnets in an EC2 emulator, such as moto, and registers them with
+ * localhsm. A CreateCluster request contains only subnet IDs, so their Availability Zones and VPC
+ * must come from EC2.
  */
 #include "server/private.h"
 
@@ -26,7 +27,7 @@ static bool is_id(const char *text, const char *prefix)
 	return digits >= 8 && digits <= 17 && text[strlen(prefix) + digits] == '\0';
 }
 
-/* The text of the first such element; "" if there is none. */
+/* Copies the text of the first XML element that has this start tag, or "" if there is none. */
 static void read_element(const char *xml, const char *start_tag, char text[ID_SIZE])
 {
 	const char *at = strstr(xml, start_tag);
@@ -35,7 +36,10 @@ static void read_element(const char *xml, const char *start_tag, char text[ID_SI
 		text[0] = '\0';
 }
 
-/* Emulators choose the account by the access key id, and verify no signature. */
+/*
+ * Sends DescribeSubnets to the emulator. The signature is a dummy, because emulators don't verify
+ * it. The client's access key ID is passed on, because emulators use it to select the account.
+ */
 static const char *describe(const struct ec2_lookup *lookup, const char *region,
     const char *subnet_id, struct bytes *answer)
 {
@@ -54,7 +58,10 @@ static const char *describe(const struct ec2_lookup *lookup, const char *region,
 	return fetch_post(lookup->url, headers, body, answer);
 }
 
-/* What answers, but not as EC2 does, serves other services: it may be this endpoint. */
+/*
+ * Registers the subnet from a DescribeSubnets response. A response that isn't from EC2 is ignored,
+ * because the URL may point to another service, or even to this server.
+ */
 static int take_answer(struct estate *estate, const char *region, const char *subnet_id,
     const char *xml, struct error *err)
 {
@@ -73,7 +80,10 @@ static int take_answer(struct estate *estate, const char *region, const char *su
 	return leniency_blame(LENIENCY_UNCONFIRMED_SUBNET, err);
 }
 
-/* *is_silent: the emulator has not answered, and is not asked again. */
+/*
+ * Looks up a subnet that localhsm doesn't know yet. Sets *is_unreachable if the emulator doesn't
+ * respond, so that the caller can skip the remaining subnets.
+ */
 static int learn_subnet(const struct api_caller *caller, struct estate *estate,
     const char *subnet_id, bool *is_silent, struct error *err)
 {
@@ -106,7 +116,10 @@ int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, con
 	bool is_silent = false;
 	int rc = 0;
 
-	/* The operation refuses too many ids, and malformed ones. */
+	/*
+	 * Skip the lookup for excess or malformed subnet IDs, because CreateCluster will reject
+	 * them.
+	 */
 	if (strcmp(operation, "CreateCluster") != 0 || json_count(ids) > CLUSTER_SUBNETS_MAX)
 		return 0;
 	for (const struct json *at = json_first(ids); at && rc == 0 && !is_silent;

@@ -1,4 +1,4 @@
-/* A request over a socket of its own, with a limit on its time and on the size of its response. */
+/* Sends one HTTP request on a new socket, with a timeout and a limit on the response size. */
 #include "server/fetch.h"
 
 #include "base/bytes.h"
@@ -16,7 +16,10 @@
 #define RESPONSE_MAX ((size_t)256 * 1024)
 #define TIMED_OUT "it does not answer in time"
 
-/* authority: "name", "name:80" or "[::1]:80", and what follows it in the URL. */
+/*
+ * Resolves the host and port at the start of 'authority', such as "name", "name:80", or "[::1]:80".
+ * Returns NULL on success, or a description of the failure.
+ */
 static const char *resolve(const char *authority, struct addrinfo **addresses)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};

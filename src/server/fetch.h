@@ -1,4 +1,7 @@
-/* One request to a server beside this one, in HTTP/1.0 without TLS, proxies or redirections. */
+/*
+ * Declares a minimal HTTP/1.0 client for calling an emulator. It doesn't support TLS, proxies, or
+ * redirects.
+ */
 #ifndef LOCALHSM_SERVER_FETCH_H
 #define LOCALHSM_SERVER_FETCH_H
 
@@ -7,8 +10,9 @@ struct bytes;
 #define FETCH_SCHEME "http://"
 
 /*
- * url begins with FETCH_SCHEME, and each of the headers ends with CRLF. Appends the whole response,
- * whatever its status. Returns NULL, or why there is no response.
+ * Sends a POST request, and appends the whole response to 'response' regardless of its status.
+ * 'url' must start with FETCH_SCHEME, and each line in 'headers' must end with CRLF. Returns NULL
+ * on success, or a description of the failure.
  */
 const char *fetch_post(
     const char *url, const char *headers, const char *body, struct bytes *response);

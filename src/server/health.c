@@ -1,4 +1,7 @@
-/* The health check. Everybody may ask, so the answer names no paths. */
+/*
+ * Serves the health check. It requires no authentication, so the response must not reveal file
+ * paths.
+ */
 #include "server/private.h"
 
 #include "base/error.h"

@@ -1,4 +1,4 @@
-/* Opens the listening sockets, also on a machine without IPv6. */
+/* Opens the listening sockets, falling back to IPv4 on machines without IPv6. */
 #include "server/listen.h"
 
 #include "base/error.h"
@@ -9,10 +9,16 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A port that is free on the first address may be taken on another. */
+/*
+ * Number of attempts to choose a port. A port that is free on the first address may be in use on
+ * another.
+ */
 #define FREE_PORT_TRIES 20
 
-/* These functions return 0 or errno. */
+/*
+ * Binds the socket and starts listening. Returns 0 or an errno value, as do the open_*() functions
+ * below.
+ */
 
 static int bind_and_listen(int fd, struct server_address *address, bool takes_ipv4)
 {
@@ -61,7 +67,10 @@ static bool has_ipv4(const struct server_addresses *addresses, uint16_t port)
 	return false;
 }
 
-/* :: includes IPv4, unless that has its own address. Without IPv6, only that part is left. */
+/*
+ * Opens a socket for one address. The :: wildcard also accepts IPv4 connections, unless an IPv4
+ * address uses the same port. On a machine without IPv6, it then falls back to 0.0.0.0.
+ */
 static int open_address(struct listeners *listeners, struct server_address *address, bool is_alone)
 {
 	const bool is_all = address->family == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&address->v6);
@@ -76,7 +85,7 @@ static int open_address(struct listeners *listeners, struct server_address *addr
 	return is_all || address->is_implied ? 0 : failure;
 }
 
-/* *at is the address that has failed. */
+/* Opens a socket for every address. On failure, *at is the index of the address that failed. */
 static int open_all(struct listeners *listeners, const struct server_addresses *wanted,
     struct server_addresses *opened, size_t *at)
 {

@@ -1,4 +1,4 @@
-/* The listening sockets. */
+/* Opens and closes the server's listening sockets. */
 #ifndef LOCALHSM_SERVER_LISTEN_H
 #define LOCALHSM_SERVER_LISTEN_H
 
@@ -17,7 +17,10 @@ struct listeners {
 	size_t count;
 };
 
-/* Opens all or none, and fills in the ports that were 0. ERR_SERVE. */
+/*
+ * Opens the listening sockets, and replaces each port 0 with the port that was chosen. On failure,
+ * closes all the sockets and returns ERR_SERVE.
+ */
 MUST_CHECK int listeners_open(
     struct listeners *listeners, struct server_addresses *addresses, struct error *err);
 void listeners_close(struct listeners *listeners);

@@ -1,4 +1,4 @@
-/* The metrics of all HSMs, for Prometheus. */
+/* Serves Prometheus metrics for all HSMs. */
 #include "server/private.h"
 
 #include "base/error.h"

@@ -1,4 +1,4 @@
-/* Loads libmicrohttpd, and finds its functions. */
+/* Loads libmicrohttpd and resolves its symbols. */
 #include "server/mhd.h"
 
 #include "base/error.h"

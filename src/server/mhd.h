@@ -1,4 +1,7 @@
-/* libmicrohttpd, loaded when a server starts: with GnuTLS it would double a program's start. */
+/*
+ * libmicrohttpd is loaded at run time, when a server starts. Linking it and its GnuTLS dependency
+ * would double the startup time of every command.
+ */
 #ifndef LOCALHSM_SERVER_MHD_H
 #define LOCALHSM_SERVER_MHD_H
 
@@ -25,7 +28,7 @@ struct error;
 	F(stop_daemon)                                                                             \
 	F(suspend_connection)
 
-/* mhd.run is MHD_run. */
+/* Pointers to the libmicrohttpd functions. For example, mhd.run points to MHD_run(). */
 struct mhd {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member. */
 #define MHD_MEMBER(name) __typeof__(MHD_##name) *name;
@@ -34,7 +37,7 @@ struct mhd {
 };
 extern struct mhd mhd;
 
-/* Fills mhd. ERR_SERVE. */
+/* Loads libmicrohttpd and fills in 'mhd'. Returns ERR_SERVE if the library can't be loaded. */
 MUST_CHECK int mhd_load(struct error *err);
 
 #endif

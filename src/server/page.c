@@ -1,4 +1,4 @@
-/* The status page for a browser, which asks again and again whether it has changed. */
+/* Serves the HTML status page. Browsers poll the page for changes by sending its ETag. */
 #include "server/private.h"
 
 #include "base/error.h"
@@ -11,7 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Only the script with the nonce runs, and it reaches only this server. */
+/*
+ * This Content Security Policy runs only the script that has the nonce, and allows connections only
+ * to this server.
+ */
 #define POLICY                                                                                     \
 	"default-src 'none'; style-src 'unsafe-inline'; script-src 'nonce-%s'; connect-src "       \
 	"'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
@@ -54,7 +57,10 @@ void page_add_headers(const struct answer *answer, struct MHD_Response *response
 		mhd.add_response_header(response, MHD_HTTP_HEADER_ETAG, answer->etag);
 }
 
-/* Counted from 0. What is no number from 1 on means the first page. */
+/*
+ * Converts a one-based page number in the query to a zero-based index. A missing or invalid number
+ * selects the first page.
+ */
 static size_t read_page_number(const struct request *request, const char *name)
 {
 	const char *text = fields_find(&request->query, name);

@@ -1,4 +1,7 @@
-/* Requests and answers, apart from the connections that carry them. */
+/*
+ * Declares the server's request and response types, route handlers, and access checks. None of them
+ * depends on how connections are managed.
+ */
 #ifndef LOCALHSM_SERVER_PRIVATE_H
 #define LOCALHSM_SERVER_PRIVATE_H
 
@@ -21,9 +24,9 @@ struct server_access;
 
 #define ANSWER_JSON "application/x-amz-json-1.1"
 #define ANSWER_CBOR "application/cbor"
-#define PROTOCOL_CBOR "rpc-v2-cbor" /* the value of the header Smithy-Protocol */
+#define PROTOCOL_CBOR "rpc-v2-cbor" /* Value of the Smithy-Protocol header in CBOR requests. */
 
-/* The headers that the endpoint reads. */
+/* The HTTP headers that the server reads. */
 enum header {
 	HEADER_TARGET,
 	HEADER_PROTOCOL,
@@ -36,7 +39,10 @@ enum header {
 };
 extern const char *const server_header_names[HEADERS];
 
-/* Headers or query parameters, decoded and in the order of the request. The texts are borrowed. */
+/*
+ * A list of decoded headers or query parameters, in request order. The list doesn't own the
+ * strings.
+ */
 struct fields {
 	struct field {
 		const char *name, *value;
@@ -47,9 +53,10 @@ struct fields {
 struct request {
 	struct bytes body;
 	bool is_too_large;
-	const char *method, *path;    /* borrowed */
-	const char *peer;             /* the client's IP address; borrowed */
-	const char *headers[HEADERS]; /* borrowed; NULL: absent */
+	const char *method, *path; /* These strings are owned by the connection. */
+	const char *peer;          /* The client's IP address, owned by the connection. */
+	/* Header values, owned by the connection. A missing header is NULL. */
+	const char *headers[HEADERS];
 	struct fields all_headers, query;
 };
 
@@ -57,88 +64,125 @@ struct answer {
 	unsigned status;
 	struct bytes body;
 	char request_id[UUID_SIZE];
-	const char *type; /* NULL: it has no body */
+	const char *type; /* Content type, or NULL if the response has no body. */
 	bool is_cbor;
-	bool is_dropped; /* the connection is closed in its place: a fault of the drill */
-	const struct api_service *service;   /* whose errors it has, in CBOR; NULL: none */
-	bool is_page;                        /* it is for a browser */
-	char etag[STATUS_PAGE_VERSION_SIZE]; /* of a page; empty: none */
+	/* True to close the connection without responding, which simulates a network failure. */
+	bool is_dropped;
+	/* Service whose namespace qualifies CBOR error types, or NULL. */
+	const struct api_service *service;
+	bool is_page; /* True if the response is for a browser that requested the status page. */
+	char etag[STATUS_PAGE_VERSION_SIZE]; /* ETag of the status page, or "" if there is none. */
 };
 
-/* routes.c */
+/* Request routing (routes.c). */
 
-/* The first value of a name, in any case; NULL: none. */
+/*
+ * Returns the value of the first field with this name, ignoring case. Returns NULL if there is
+ * none.
+ */
 const char *fields_find(const struct fields *fields, const char *name);
-/* Answers a complete request. The caller frees the body of the answer. */
+/* Handles a complete request and fills in 'answer'. The caller must free answer->body. */
 void server_answer(struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer);
 
-/* protocol.c */
+/* The JSON and CBOR protocols (protocol.c). */
 
 extern const struct api_codec protocol_cbor_codec;
-/* header: Smithy-Protocol, or NULL. */
+/* Returns true for a CBOR request. 'header' is the value of the Smithy-Protocol header, or NULL. */
 bool protocol_is_cbor(const char *method, const char *header);
-/* Whether the request is in one of the two protocols. */
+/* Returns true if the request is an API call in the JSON or CBOR protocol. */
 bool protocol_is_call(const struct request *request);
 
 struct call_target {
-	const struct api_service *service; /* NULL: none of ours */
-	const char *operation;             /* borrowed from the request */
+	const struct api_service *service; /* NULL if localhsm doesn't simulate the service. */
+	const char *operation;             /* Operation name, which points into the request. */
 };
-/* False if the request lacks the header or the path by which its protocol names an operation. */
+/*
+ * Finds the service and operation in the X-Amz-Target header (JSON) or the URL path (CBOR). Returns
+ * false if the header is missing or the path has the wrong format.
+ */
 bool protocol_find_target(const struct request *request, struct call_target *target);
-/* Gives an empty answer the protocol of the request. */
+/* Sets up an empty response to use the same protocol as the request. */
 void protocol_begin_answer(const struct request *request, struct answer *answer);
-/* Answers {"__type":type,member:text}. An empty text is left out, as AWS does. */
+/*
+ * Writes an error response of the form {"__type": type, member: text}. As on AWS, an empty message
+ * is omitted.
+ */
 void answer_error(
     struct answer *answer, unsigned status, const char *type, const char *member, const char *text);
-/* The same with the usual member, "message". */
+/* Writes an error response with the message in the standard "message" field. */
 void answer_refuse(struct answer *answer, unsigned status, const char *type, const char *text);
 
 /*
- * A handler fills the answer, also when it fails, and returns the engine's error or 0. After
- * ERR_ESTATE_REPLACED it is called once more, and host_open_estate then opens the new estate.
+ * A handler fills in the response, even on failure, and returns 0 or an error code. If it returns
+ * ERR_ESTATE_REPLACED, the database is closed and the handler is called once more, so that it can
+ * open the new database.
  */
 typedef int handler_fn(struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer);
 handler_fn handle_aws, handle_health, handle_metrics, handle_page;
 
-/* access.c: a rule says whether a request may use a route. If not, it fills the answer. */
+/*
+ * An access check returns true if a request may use a route. Otherwise, it writes an error response
+ * and returns false.
+ */
 typedef bool access_fn(const struct host *host, const struct server_access *access,
     const struct request *request, struct answer *answer);
-/* Everybody except web pages. */
+/*
+ * Allows any request that has no Origin header, which excludes cross-origin requests from web
+ * pages.
+ */
 access_fn access_open;
-/* Also checks the header Host of a request without Authorization. */
+/*
+ * Calls access_open(), and also checks the Host header if the request has no Authorization header.
+ */
 access_fn access_known_host;
-/* Also checks the signature if there is a secret. */
+/* Calls access_known_host(), and also verifies the signature if the server has a secret key. */
 access_fn access_signed;
-/* For GET: also checks Host whenever no signature is verified. */
+/*
+ * Checks a GET request. Calls access_signed(), and also checks the Host header if the server has no
+ * secret key.
+ */
 access_fn access_read;
-/* Needs the token of the page in place of a signature, a known Host, and no foreign Origin. */
+/*
+ * Requires the status page's token instead of a signature. The Host header must be allowed, and the
+ * request must not be cross-origin.
+ */
 access_fn access_page;
 
-/* page.c */
+/* The status page (page.c). */
 
-/* Whether a GET of / has a token or comes from a browser, and is no call of an AWS client. */
+/*
+ * Returns true if a "GET /" request is for the status page. Such a request has a token or accepts
+ * HTML, and isn't an AWS API call.
+ */
 bool is_for_page(const struct request *request);
-/* Refuses in plain text, which a browser shows. */
+/* Writes an error response in plain text, so that a browser can display it. */
 void page_refuse(struct answer *answer, unsigned status, const char *text);
+/* Adds the status page's security and caching headers to the response. */
 void page_add_headers(const struct answer *answer, struct MHD_Response *response);
 
-/* ec2.c: prepare and context of a struct api_caller */
+/*
+ * To look up subnets in an EC2 emulator, set api_caller.prepare to ec2_prepare_call() and
+ * api_caller.context to this struct.
+ */
 
 struct ec2_lookup {
-	const char *url, *authorization; /* the emulator's, and the request's */
+	/* The emulator's URL, and the request's Authorization header. */
+	const char *url, *authorization;
 };
 int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, const char *operation,
     const struct json *input, struct error *err);
 
-/* sts.c */
+/* STS and unsimulated services (sts.c). */
 
-/* Whether a request is for STS, or for a service that is not simulated. */
+/* Returns true if a request is for STS or for a service that localhsm doesn't simulate. */
 bool is_for_other_service(const struct request *request);
 handler_fn handle_other_service;
-/* Refuses it in XML and returns true, if its client expects that. */
+/*
+ * If the request is for an XML-based service such as STS, writes an XML error response and returns
+ * true. Otherwise, returns false.
+ */
 bool refuse_other_service(const struct request *request, unsigned status, const char *code,
     const char *text, struct answer *answer);
 

@@ -1,6 +1,6 @@
 /*
- * The two protocols of calls: AWS JSON 1.1 and Smithy RPC v2 CBOR. They differ in how a request
- * names its operation, and in how bodies and errors are written.
+ * Handles the differences between the AWS JSON 1.1 and Smithy RPC v2 CBOR protocols. They differ in
+ * how a request names its operation, and in how bodies and errors are encoded.
  */
 #include "server/private.h"
 
@@ -35,7 +35,10 @@ bool protocol_is_call(const struct request *request)
 	return request->headers[HEADER_TARGET] || is_cbor(request);
 }
 
-/* Only the last four segments count, and the service may have its namespace before it. */
+/*
+ * Parses a path that ends in /service/NAME/operation/NAME. Earlier path segments and any namespace
+ * before the service name are ignored.
+ */
 static bool split_path(const char *path, const char **name, size_t *len, const char **operation)
 {
 	const char *end = strrchr(path, '/'), *start;
@@ -82,7 +85,7 @@ bool protocol_find_target(const struct request *request, struct call_target *tar
 		    strcmp(services[i]->target + len, ".") == 0)
 			target->service = services[i];
 	}
-	/* AWS retired Classic before it had CBOR. */
+	/* AWS retired CloudHSM Classic before it introduced CBOR. */
 	if (target->service == &api_cloudhsm && is_cbor(request))
 		target->service = NULL;
 	return true;
@@ -98,7 +101,10 @@ void protocol_begin_answer(const struct request *request, struct answer *answer)
 		answer->service = target.service;
 }
 
-/* In CBOR the type is an absolute shape id. */
+/*
+ * Returns the error type to send. CBOR requires an absolute Smithy shape ID, which is built in
+ * 'id'.
+ */
 static const char *type_in_protocol(
     const struct answer *answer, const char *type, char *id, size_t size)
 {

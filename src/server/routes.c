@@ -1,4 +1,4 @@
-/* The table of routes: which handler answers a request, and who may send it. */
+/* Routes each HTTP request to an access check and a handler. */
 #include "server/private.h"
 
 #include "base/error.h"
@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* Versions of libmicrohttpd have different names for it. */
+/* The name of this status code differs between libmicrohttpd versions. */
 #define HTTP_TOO_LARGE 413
 
 static int handle_unknown(struct host *host UNUSED, const struct server_access *access UNUSED,
@@ -19,12 +19,12 @@ static int handle_unknown(struct host *host UNUSED, const struct server_access *
 	return 0;
 }
 
-/* The first match counts. GET includes HEAD. */
+/* The first matching route is used. GET routes also match HEAD requests. */
 static const struct route {
-	const char *method, *path; /* NULL: any */
+	const char *method, *path; /* NULL matches any method or path. */
 	access_fn *allows;
 	handler_fn *handle;
-	bool (*matches)(const struct request *request); /* NULL: any */
+	bool (*matches)(const struct request *request); /* Optional additional condition. */
 } routes[] = {
     {"GET", "/health", access_open, handle_health},
     {"GET", "/metrics", access_read, handle_metrics},
@@ -62,7 +62,10 @@ static bool is_match(const struct route *route, const struct request *request)
 	       (!route->matches || route->matches(request));
 }
 
-/* The last route matches every request. */
+/*
+ * Returns the first matching route. The search always ends, because the last route matches every
+ * request.
+ */
 static const struct route *find_route(const struct request *request)
 {
 	const struct route *route = routes;
@@ -96,7 +99,7 @@ void server_answer(struct host *host, const struct server_access *access,
 	if (ports_uuid(&host->ports, answer->request_id, &ignored) != 0)
 		answer->request_id[0] = '\0';
 	host_judge_leniencies(host);
-	/* A part of a body can be neither verified nor read. */
+	/* An oversized body was discarded, so the request can't be verified or parsed. */
 	if (request->is_too_large)
 		answer_refuse(answer, HTTP_TOO_LARGE, "RequestEntityTooLargeException",
 		    "The body is longer than 1 MiB.");

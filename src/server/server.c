@@ -1,9 +1,15 @@
 /*
- * The server's threads. One of them, the leader, runs the connections and answers each request
- * itself: to pass a quick request to another thread would cost as much as to answer it. A second
- * one stands by. If the leader stays with one request for too long, the standby becomes the leader,
- * and the old one finishes that request with a lower priority. It then ends, because only root may
- * raise a priority again.
+ * Runs the server's threads, using a variant of the leader/followers pattern.
+ *
+ * The leader thread runs the event loop and handles each request itself, because passing a fast
+ * request to another thread would cost as much as handling it. A standby thread watches the leader.
+ * If a request takes too long, the standby becomes the new leader, and the old leader finishes the
+ * request at a lower priority. The old leader then exits, because only root can raise a thread's
+ * priority again.
+ *
+ * Only the leader uses the connections, except that any thread can wake the event loop. The
+ * server's lock protects the job queues and the workers. It is released while a request or the
+ * event loop runs.
  */
 #include "localhsm/server.h"
 
@@ -22,39 +28,53 @@
 #include <unistd.h>
 
 #define WORKERS 20
-/* So many may run the same operation, so that a flood of slow ones leaves workers for others. */
+/*
+ * Maximum number of workers that can run the same operation. This keeps a flood of one slow
+ * operation from blocking all others.
+ */
 #define WORKERS_ALIKE 8
-/* The standby takes over after one or two of these. */
+/*
+ * Interval at which the standby thread checks the leader. It takes over after one or two intervals.
+ */
 #define TICK_NS 5000000L
 #define NS_PER_SECOND 1000000000L
-/* Enough for quick requests to preempt a slow one, which still gets on in a busy machine. */
+/*
+ * Nice increment for a slow request. It lets fast requests run first, without starving the slow
+ * request on a busy machine.
+ */
 #define SLOW_NICENESS 5
 #define MMAP_THRESHOLD (2 * 1024 * 1024)
 
-/* A thread borrows a worker for one request. Its estate is opened at its first use, and stays. */
+/*
+ * A worker holds the database handle that a thread uses for one request. The handle is opened on
+ * first use and then stays open.
+ */
 struct worker {
 	struct host *host;
 	struct host own;
-	const struct job *job; /* NULL: it is free */
+	const struct job *job; /* The job that is running, or NULL if the worker is free. */
 };
 
 struct server {
 	struct server_access access;
-	struct connections *connections; /* only the leader uses them */
+	/* Used only by the leader thread, except in connections_wake(). */
+	struct connections *connections;
 
-	pthread_mutex_t lock; /* of all that follows */
+	pthread_mutex_t lock; /* Protects all of the fields below. */
 	pthread_cond_t standby_alarm, thread_ended;
 	struct worker workers[WORKERS];
 	struct job *waiting, *answered;
-	const struct job *leader_job; /* NULL: the leader is at the connections */
+	/* The leader's current job, or NULL while the leader runs the event loop. */
+	const struct job *leader_job;
 	pid_t leader;
 	uint64_t jobs_begun;
 	unsigned threads;
-	pthread_t last_ended; /* the next thread that ends joins it */
+	/* The thread that exited most recently. The next thread to exit joins it. */
+	pthread_t last_ended;
 	bool has_ended, has_standby, is_standby_asleep, is_stopping;
 };
 
-/* The static functions that take a server are called with its lock held. */
+/* Static functions that take a struct server must be called with server->lock held. */
 
 static void *run_thread(void *context);
 
@@ -72,8 +92,6 @@ static int start_thread(struct server *server)
 	return failure;
 }
 
-/* Jobs */
-
 static void append_jobs(struct job **list, struct job *jobs)
 {
 	while (jobs && *list)
@@ -89,7 +107,10 @@ static const char *operation_of(const struct job *job)
 	return target ? target : job->request.path;
 }
 
-/* The first that is free, so that the same caches and logins are used again. NULL: it must wait. */
+/*
+ * Returns a free worker for the job, or NULL if the job must wait. Always picks the first free
+ * worker, so that its caches and logins are reused.
+ */
 static struct worker *find_worker(struct server *server, const struct job *job)
 {
 	struct worker *first = NULL;
@@ -104,7 +125,10 @@ static struct worker *find_worker(struct server *server, const struct job *job)
 	return alike < WORKERS_ALIKE ? first : NULL;
 }
 
-/* The place of the oldest job that can begin. It holds NULL if there is none. */
+/*
+ * Returns the list link that points to the oldest runnable job. The link contains NULL if no job
+ * can run.
+ */
 static struct job **find_job(struct server *server)
 {
 	struct job **at = &server->waiting;
@@ -114,9 +138,10 @@ static struct job **find_job(struct server *server)
 	return at;
 }
 
-/* The leader */
-
-/* If no thread can be started, the others wait for this job, and the next one tries again. */
+/*
+ * Starts or wakes the standby thread. If the thread can't be started, other requests wait for the
+ * current job, and the next job tries again.
+ */
 static void alert_standby(struct server *server)
 {
 	if (!server->has_standby) {
@@ -127,7 +152,7 @@ static void alert_standby(struct server *server)
 	}
 }
 
-/* Returns whether this thread is still the leader. */
+/* Runs a job with the lock released. Returns true if this thread is still the leader afterward. */
 static bool do_job(struct server *server, struct job **place)
 {
 	struct job *job = *place;
@@ -179,8 +204,6 @@ static void lead(struct server *server)
 	}
 }
 
-/* The standby */
-
 static void wait_a_tick(struct server *server)
 {
 	struct timespec end = {0, 0};
@@ -193,14 +216,17 @@ static void wait_a_tick(struct server *server)
 		continue;
 }
 
-/* In Linux each thread has its own. */
+/* Lowers one thread's priority. On Linux, each thread has its own nice value. */
 static void lower_priority(pid_t thread)
 {
 	(void)setpriority(
 	    PRIO_PROCESS, (id_t)thread, getpriority(PRIO_PROCESS, (id_t)thread) + SLOW_NICENESS);
 }
 
-/* Returns when this thread has to lead, or to end. It sleeps while no requests come. */
+/*
+ * Waits until this thread must take over as the leader, or until the server stops. The thread
+ * sleeps while the server is idle.
+ */
 static void stand_by(struct server *server)
 {
 	while (!server->is_stopping) {
@@ -245,9 +271,10 @@ static void *run_thread(void *context)
 	return NULL;
 }
 
-/* Starting and stopping */
-
-/* glibc would give each thread an arena, and keep the memory of a password's hash in each. */
+/*
+ * Limits memory use. By default, glibc gives each thread its own arena, and each arena would retain
+ * the large buffer used for password hashing.
+ */
 static void limit_memory(void)
 {
 #ifdef __GLIBC__
@@ -258,7 +285,10 @@ static void limit_memory(void)
 	crypto_queue_password_hashes();
 }
 
-/* The first worker has the caller's host, and the others borrow its home. */
+/*
+ * The first worker uses the caller's host. The others get their own hosts, which share its home
+ * directory settings.
+ */
 static void init_workers(struct worker workers[WORKERS], struct host *host)
 {
 	workers[0].host = host;

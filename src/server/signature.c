@@ -1,4 +1,7 @@
-/* Reads a signature, checks its scope and its time, and computes it again. */
+/*
+ * Parses a Signature Version 4 signature, checks its scope and timestamp, and recomputes it for
+ * comparison.
+ */
 #include "server/signature.h"
 
 #include "base/error.h"
@@ -22,9 +25,9 @@
 #define STS_SKEW_MINUTES 15
 #define EXPIRES_MAX (7L * 24 * 60 * 60)
 
-/* A part of a text. */
+/* A substring, which isn't necessarily NUL-terminated. */
 struct span {
-	const char *text; /* NULL: absent */
+	const char *text; /* NULL if the value is missing. */
 	size_t len;
 };
 
@@ -35,14 +38,15 @@ struct signature {
 	bool is_presigned;
 	struct span parts[PARTS], scope[SCOPES];
 	int64_t time;
-	int64_t lifetime; /* of a presigned URL; 0: not given */
+	/* Lifetime of a presigned URL in microseconds, or 0 if it isn't specified. */
+	int64_t lifetime;
 };
 
 static const char *const part_names[PARTS] = {"Credential", "SignedHeaders", "Signature"};
 static const char *const query_names[PARTS] = {
     "X-Amz-Credential", "X-Amz-SignedHeaders", "X-Amz-Signature"};
 
-/* Returns false. */
+/* Stores the error message in check->reason. Always returns false. */
 PRINTF_LIKE(2, 3) static bool refuse(struct signature_check *check, const char *format, ...)
 {
 	va_list arguments;
@@ -68,7 +72,7 @@ static bool is_header(struct span name, const char *header)
 	return name.len == strlen(header) && strncasecmp(name.text, header, name.len) == 0;
 }
 
-/* Takes the first item off a list. Returns false if the list is used up. */
+/* Removes the first item from a delimited list. Returns false if no items remain. */
 static bool take_item(struct span *list, char separator, struct span *item)
 {
 	const char *end;
@@ -80,8 +84,6 @@ static bool take_item(struct span *list, char separator, struct span *item)
 	*list = end ? (struct span){end + 1, list->len - item->len - 1} : span_of(NULL);
 	return true;
 }
-
-/* Reading */
 
 static bool read_header(
     const char *text, struct signature *signature, struct signature_check *check)
@@ -108,7 +110,10 @@ static bool read_header(
 			return refuse(
 			    check, "Authorization header requires '%s' parameter.", part_names[i]);
 	}
-	/* Handlers take the region from the first, so that must be the one that is verified. */
+	/*
+	 * Handlers read the Region from the first Credential parameter, so that parameter must be
+	 * the one that is verified.
+	 */
 	return signature->parts[CREDENTIAL].text == credential + strlen("Credential=") ||
 	       refuse(check, "Authorization header must have only one 'Credential' parameter.");
 }
@@ -188,7 +193,10 @@ static bool is_signed(const struct signature *signature, const char *header)
 	return false;
 }
 
-/* Each repetition would add the header's whole value to the canonical request. */
+/*
+ * Returns true if a header is listed twice. Duplicates are rejected because each one would enlarge
+ * the canonical request by the header's whole value.
+ */
 static bool has_repetition(struct span list)
 {
 	struct span name, other;
@@ -217,14 +225,14 @@ static bool read_signature(
 		return refuse(check, "'SignedHeaders' must name each header once.");
 	if (!is_signed(signature, "host"))
 		return refuse(check, "'Host' must be a 'SignedHeader' in the AWS Authorization.");
-	/* Or else the signature of one operation would be good for another. */
+	/*
+	 * If X-Amz-Target were unsigned, a signature for one operation could be reused for another.
+	 */
 	if (request->headers[HEADER_TARGET] && !is_signed(signature, "x-amz-target"))
 		return refuse(
 		    check, "'X-Amz-Target' must be a 'SignedHeader' in the AWS Authorization.");
 	return true;
 }
-
-/* Scope and time */
 
 static bool check_scope(const struct signature *signature, struct signature_check *check)
 {
@@ -241,7 +249,10 @@ static bool check_scope(const struct signature *signature, struct signature_chec
 		   check, "Credential should be scoped with a valid terminator: '" TERMINATOR "'.");
 }
 
-/* SDKs recognize these texts, and correct their clocks. */
+/*
+ * Checks the request's timestamp. Keep the wording of these errors, because SDKs recognize it and
+ * correct their clock skew.
+ */
 static bool check_time(const struct signature *signature, struct signature_check *check)
 {
 	const int minutes =
@@ -262,15 +273,13 @@ static bool check_time(const struct signature *signature, struct signature_check
 	    time_format(check->now - age, BASIC_TIME, limit), now, (int)(age / USEC_PER_MINUTE));
 }
 
-/* The canonical request */
-
 static bool is_unreserved(char c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
 	       c == '-' || c == '.' || c == '_' || c == '~';
 }
 
-/* A path is encoded twice, and loses its empty segments. */
+/* Appends the canonical path, which is percent-encoded twice and has no empty segments. */
 static void append_path(struct bytes *out, const char *path)
 {
 	for (; *path != '\0'; path++) {
@@ -291,7 +300,10 @@ static void append_encoded(struct bytes *out, const char *text)
 	}
 }
 
-/* The order of encoded texts: '%' comes before all that is unreserved. */
+/*
+ * Compares two strings as if they were percent-encoded. '%' sorts before every unreserved
+ * character.
+ */
 static int compare_encoded(const char *a, const char *b)
 {
 	for (; *a != '\0' && *a == *b; a++)
@@ -331,7 +343,7 @@ static bool append_query(struct bytes *out, const struct fields *query)
 	return true;
 }
 
-/* With one space between its words. */
+/* Appends a header value, trimming it and collapsing each run of whitespace into one space. */
 static void append_trimmed(struct bytes *out, const char *value)
 {
 	for (value += strspn(value, " \t"); *value != '\0';) {
@@ -374,7 +386,10 @@ static bool append_hash(struct bytes *out, const struct bytes *data)
 	return true;
 }
 
-/* The hash is always that of the body: only S3 takes a client's word for it. */
+/*
+ * Appends the canonical request. The payload hash is always computed from the body, because only S3
+ * accepts a hash that the client supplies.
+ */
 static bool append_request(struct bytes *out, const struct request *request, struct span headers)
 {
 	bytes_append_format(out, "%s\n", request->method);
@@ -387,8 +402,6 @@ static bool append_request(struct bytes *out, const struct request *request, str
 	bytes_append_format(out, "\n%.*s\n", (int)headers.len, headers.text);
 	return append_hash(out, &request->body);
 }
-
-/* Signing */
 
 static bool append_string_to_sign(
     struct bytes *out, const struct request *request, const struct signature *signature)
@@ -408,7 +421,7 @@ static bool append_string_to_sign(
 	return ok;
 }
 
-/* Replaces the key by its HMAC of the data. */
+/* Replaces 'key' with HMAC-SHA256(key, data). */
 static bool chain(struct secret *key, const char *data, size_t len)
 {
 	unsigned char mac[DIGEST_MAX];

@@ -1,4 +1,4 @@
-/* AWS Signature Version 4, in the header Authorization or in the query of a presigned URL. */
+/* Verifies AWS Signature Version 4 in the Authorization header or in a presigned URL. */
 #ifndef LOCALHSM_SERVER_SIGNATURE_H
 #define LOCALHSM_SERVER_SIGNATURE_H
 
@@ -12,18 +12,19 @@ enum signature_verdict {
 	SIGNATURE_MISSING,
 	SIGNATURE_INCOMPLETE,
 	SIGNATURE_INVALID,
-	SIGNATURE_UNCHECKED, /* for lack of memory */
+	SIGNATURE_UNCHECKED, /* The signature couldn't be checked because memory ran out. */
 };
 
 struct signature_check {
 	const struct secret *secret;
-	const char *service; /* that the credential must be scoped to; NULL: any */
+	/* Service that the credential must be scoped to, or NULL to allow any. */
+	const char *service;
 	int64_t now;
-	/* Why it is refused, in AWS's words. It has no character that XML would have to escape. */
+	/* Receives the error message, worded like AWS's. The message never needs XML escaping. */
 	char reason[256];
 };
 
-/* Any access key id is accepted. */
+/* Verifies the request's signature with check->secret. Any access key ID is accepted. */
 enum signature_verdict signature_verify(
     const struct request *request, struct signature_check *check);
 

@@ -1,6 +1,6 @@
 /*
- * Reads inputs in CBOR (RFC 8949). It uses libcbor's streaming decoder, because cbor_load allocates
- * whatever a container declares.
+ * Decodes CBOR requests (RFC 8949). It uses libcbor's streaming decoder, because cbor_load()
+ * allocates memory for whatever length a container claims to have.
  */
 #include "server/smithy.h"
 
@@ -21,7 +21,7 @@ typedef size_t decoded_length;
 typedef uint64_t decoded_length;
 #endif
 
-/* The head of a data item, or the end of one whose length is indefinite. */
+/* The head of a CBOR data item, or the "break" code that ends an indefinite-length item. */
 struct token {
 	enum token_kind {
 		TOKEN_NULL,
@@ -35,12 +35,13 @@ struct token {
 		TOKEN_BREAK
 	} kind;
 	bool is_indefinite;
-	uint64_t argument; /* the bytes, elements or pairs; the number of a tag; 1 for true */
+	/* The length of a string or container, a tag number, or a Boolean value. */
+	uint64_t argument;
 	double number;
 	const unsigned char *data;
 };
 
-/* The decoder's callbacks each fill a token. */
+/* These macros define decoder callbacks, each of which fills in a struct token. */
 #define CALLBACK(name, parameter, ...)                                                             \
 	static void name(void *token, parameter value)                                             \
 	{                                                                                          \
@@ -111,18 +112,18 @@ static struct cbor_callbacks token_callbacks(void)
 	callbacks.indef_map_start = on_open_map;
 	callbacks.indef_break = on_break;
 	callbacks.null = on_null;
-	callbacks.undefined = on_null; /* as Smithy requires */
+	callbacks.undefined = on_null; /* Smithy requires "undefined" to be treated as null. */
 	return callbacks;
 }
 
 struct reader {
 	const struct bytes *body;
-	size_t start, end; /* of the last token */
+	size_t start, end; /* Start and end offsets of the most recent token. */
 	size_t items;
-	const char *fault; /* NULL: none yet */
+	const char *fault; /* The first error that occurred, or NULL. */
 };
 
-/* Returns false. */
+/* Records an error, unless one is already recorded. Always returns false. */
 static bool fail(struct reader *reader, const char *fault)
 {
 	if (!reader->fault)
@@ -137,7 +138,7 @@ static bool next_token(struct reader *reader, struct token *token)
 
 	*token = (struct token){TOKEN_NULL};
 	reader->start = reader->end;
-	/* libcbor 0.8 refuses the tags 6 to 20 in their form of one byte. */
+	/* Decode tags 6 to 20 here, because libcbor 0.8 rejects their one-byte encoding. */
 	if (reader->end < reader->body->len && reader->body->data[reader->end] >= 0xc6 &&
 	    reader->body->data[reader->end] <= 0xd4) {
 		on_tag(token, reader->body->data[reader->end++] - 0xc0U);
@@ -154,7 +155,10 @@ static bool next_token(struct reader *reader, struct token *token)
 	       fail(reader, "the body has more than 10,000 items");
 }
 
-/* The next element, key or chunk. False at the end of the parent, and after a fault. */
+/*
+ * Reads the next array element, map key, or string chunk. Returns false at the end of the parent
+ * item, or after an error.
+ */
 static bool next_child(struct reader *reader, struct token *parent, struct token *child)
 {
 	if (reader->fault || (!parent->is_indefinite && parent->argument-- == 0))
@@ -162,9 +166,12 @@ static bool next_child(struct reader *reader, struct token *parent, struct token
 	return next_token(reader, child) && !(parent->is_indefinite && child->kind == TOKEN_BREAK);
 }
 
-/* Checking */
+/* The first pass checks that the body is well formed, without allocating memory. */
 
-/* Each chunk of a text consists of whole characters. */
+/*
+ * Checks that a string or chunk is valid UTF-8 and contains no NUL. CBOR doesn't allow a character
+ * to span chunks.
+ */
 static bool check_text(struct reader *reader, const struct token *token)
 {
 	const char *text = (const char *)token->data;
@@ -195,10 +202,10 @@ static bool skip_string(struct reader *reader, struct token *string)
 	return !reader->fault;
 }
 
-/* What calls itself here goes no deeper than SMITHY_DEPTH_MAX. */
+/* The recursion depth is limited to SMITHY_DEPTH_MAX. */
 /* NOLINTBEGIN(misc-no-recursion) */
 
-/* Checks the rest of the item that the token begins. */
+/* Validates and skips the rest of the item that starts with 'token'. */
 static bool skip(struct reader *reader, struct token *token, unsigned depth)
 {
 	struct token child;
@@ -223,7 +230,10 @@ static bool skip(struct reader *reader, struct token *token, unsigned depth)
 	return !reader->fault;
 }
 
-/* Building, from a body that has been checked. NULL without a fault: memory ran out. */
+/*
+ * The second pass builds the JSON tree. If one of its functions returns NULL without recording an
+ * error, memory ran out.
+ */
 
 static struct json *read_value(
     struct reader *reader, struct token *token, const struct api_shape *shape);
@@ -313,7 +323,10 @@ static bool check_keys(struct reader *reader, size_t start, const struct json *m
 	return !has_twins || fail(reader, "this map has a key twice");
 }
 
-/* One that the shape does not expect stays empty: the check of the input refuses it. */
+/*
+ * Reads an array or map. A container of the wrong type is returned empty, so that input_check()
+ * reports the type error.
+ */
 static struct json *read_container(
     struct reader *reader, struct token *token, const struct api_shape *shape)
 {

@@ -1,4 +1,4 @@
-/* Writes answers in CBOR, with definite lengths. */
+/* Encodes responses in CBOR, using only definite-length items. */
 #include "server/smithy.h"
 
 #include "base/bytes.h"
@@ -8,7 +8,7 @@
 #include <cbor.h>
 #include <string.h>
 
-/* A byte and an argument of 64 bits. */
+/* Maximum size of a CBOR item's head, which is one initial byte and a 64-bit argument. */
 #define HEAD_MAX 9
 
 static void put_head(struct bytes *out, size_t (*encode)(size_t, unsigned char *, size_t), size_t n)

@@ -1,4 +1,7 @@
-/* The bodies of Smithy RPC v2 CBOR, as a struct api_codec needs them. */
+/*
+ * Converts between Smithy RPC v2 CBOR bodies and JSON trees. These functions implement a struct
+ * api_codec.
+ */
 #ifndef LOCALHSM_SERVER_SMITHY_H
 #define LOCALHSM_SERVER_SMITHY_H
 
@@ -9,17 +12,21 @@ struct bytes;
 struct json;
 
 #define SMITHY_DEPTH_MAX 32
-/* Data items of a body: one byte of CBOR can become a node of a hundred. */
+/*
+ * Maximum number of CBOR items in a body. This limits memory use, because one byte of CBOR can
+ * become a JSON node of about 100 bytes.
+ */
 #define SMITHY_ITEMS_MAX 10000
 #define SMITHY_TAG_TIMESTAMP 1
 
 /*
- * Gives the tree that the same input has in JSON, without the members that the shape lacks. It
- * allocates nothing until it has found the whole body well formed and within the limits. NULL on
- * failure, with a reason such as "CBOR at offset 7: the body ends within this item".
+ * Decodes a CBOR request into the equivalent JSON tree, omitting fields that aren't in 'shape'. No
+ * memory is allocated until the whole body is known to be well formed and within the limits. On
+ * failure, returns NULL and fills in 'reason' with the offset and the problem.
  */
 struct json *smithy_read(
     const struct bytes *body, const struct api_shape *shape, char *reason, size_t reason_size);
+/* Appends the CBOR encoding of a JSON tree to 'out'. */
 void smithy_write(const struct json *value, struct bytes *out);
 
 #endif

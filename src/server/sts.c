@@ -1,4 +1,7 @@
-/* STS's GetCallerIdentity, and refusals of all else in the protocol that the client expects. */
+/*
+ * Implements STS GetCallerIdentity. Requests for other unsimulated operations and services are
+ * rejected in the format that the client expects.
+ */
 #include "server/private.h"
 
 #include "base/text.h"
@@ -15,10 +18,13 @@
 #define TEXT_SIZE 256
 #define XMLNS " xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\""
 
-/* Each is "" if the request has none. They hold no character that XML would have to escape. */
+/*
+ * Identifies the request's service, Region, and action. A missing value is "". None of the values
+ * needs XML escaping.
+ */
 struct call {
-	char service[NAME_SIZE]; /* from the credential's scope */
-	char region[NAME_SIZE];  /* the same */
+	char service[NAME_SIZE]; /* Service name from the credential scope. */
+	char region[NAME_SIZE];  /* Region from the credential scope. */
 	char action[NAME_SIZE];
 	bool is_cbor;
 };
@@ -58,7 +64,7 @@ bool is_for_other_service(const struct request *request)
 	const struct call call = read_call(request);
 	struct call_target target;
 
-	/* The target decides, whatever the scope says. */
+	/* A target that names a simulated service takes precedence over the credential scope. */
 	if (protocol_find_target(request, &target) && target.service)
 		return false;
 	if (call.service[0] == '\0')

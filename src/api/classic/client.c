@@ -1,4 +1,7 @@
-/* The service's records of Luna clients. Registering one with an appliance is up to the tools. */
+/*
+ * Implements the CloudHSM Classic operations on Luna clients. They only keep records, because the
+ * command-line tools are what register a client with an appliance.
+ */
 #include "api/classic/private.h"
 
 #include "base/validation.h"
@@ -11,7 +14,10 @@
 
 static const struct api_shape label = PATTERN("[a-zA-Z0-9_.-]{2,64}");
 
-/* arn is the client that may have the certificate already. */
+/*
+ * Parses the request's certificate, and rejects it if another client already uses it. 'arn'
+ * identifies the client that is being modified, or is NULL for a new client.
+ */
 static int read_certificate(struct classic_call *call, const char *arn, struct x509_parts *parts)
 {
 	const char *pem = input_text(call->input, "Certificate");
@@ -27,7 +33,7 @@ static int read_certificate(struct classic_call *call, const char *arn, struct x
 	return rc;
 }
 
-/* arn NULL makes a client. */
+/* Updates the client identified by 'arn', or creates a client if 'arn' is NULL. */
 static int put_client(struct classic_call *call, const char *arn)
 {
 	const char *given = input_text(call->input, "Label");
@@ -107,7 +113,9 @@ CLASSIC_OPERATION(list, LUNA_READ)
 
 static const struct api_shape fingerprint =
     PATTERN("([0-9a-fA-F][0-9a-fA-F]:){15}[0-9a-fA-F][0-9a-fA-F]");
-/* Secret, because users give the file of the private key by mistake. */
+/*
+ * The certificate is treated as a secret, because users can pass the private key file by mistake.
+ */
 static const struct api_shape certificate = {.type = JSON_STRING,
     .min = 600,
     .max = 2400,

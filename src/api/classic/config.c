@@ -1,4 +1,7 @@
-/* GetConfig: the Chrystoki.conf of a client, and the certificates of its appliances. */
+/*
+ * Implements GetConfig, which returns a client's Chrystoki.conf file and the certificates of the
+ * client's appliances.
+ */
 #include "api/classic/private.h"
 
 #include "base/bytes.h"
@@ -14,7 +17,10 @@ struct configuration {
 	unsigned n_servers, n_groups;
 };
 
-/* call->it is the client. Leaves the last section open for the servers. */
+/*
+ * Writes the client's settings to the configuration file. The last section is left open, so that
+ * add_server() can append to it.
+ */
 static void add_client(const struct classic_call *call, struct bytes *file)
 {
 	bool is_old = strcmp(input_text(call->input, "ClientVersion"), "5.1") == 0;
@@ -30,7 +36,9 @@ static void add_client(const struct classic_call *call, struct bytes *file)
 	bytes_append_format(file, "   ServerCAFile = %s/cert/server/CAFile.pem;\n", home);
 }
 
-/* An HSM that is in several groups is one server. */
+/*
+ * Adds the HSM that contains a partition to the configuration, unless that HSM is already listed.
+ */
 static int add_server(struct classic_call *call, uint64_t partition, struct configuration *config)
 {
 	int rc = classic_find_holder(call, partition);

@@ -1,4 +1,7 @@
-/* HA partition groups. Each has a group of luna-group.h, which holds its label and its members. */
+/*
+ * Implements the operations on high-availability partition groups (HAPGs). The label and partitions
+ * of each HAPG are stored in a struct luna_group.
+ */
 #include "api/classic/private.h"
 
 #include <inttypes.h>
@@ -95,7 +98,7 @@ static int show_members(const struct classic_call *call, const struct luna_group
 
 static int describe(struct classic_call *call)
 {
-	/* The tools change the HSMs, so the service has no work of its own outstanding. */
+	/* These lists are always empty, because the command-line tools change the HSMs directly. */
 	static const char *const outstanding[] = {
 	    "HsmsLastActionFailed", "HsmsPendingDeletion", "HsmsPendingRegistration"};
 	struct luna_group group;
@@ -115,7 +118,7 @@ static int describe(struct classic_call *call)
 }
 CLASSIC_OPERATION(describe, LUNA_READ)
 
-/* The partitions and their keys stay. */
+/* Deletes the group, but not its partitions or their keys. */
 static int dissolve(struct classic_call *call)
 {
 	struct luna_group group;

@@ -1,4 +1,4 @@
-/* CreateHsm, ModifyHsm and DeleteHsm. */
+/* Implements the CreateHsm, ModifyHsm, and DeleteHsm operations of CloudHSM Classic. */
 #include "api/classic/private.h"
 
 #include "base/bytes.h"
@@ -14,8 +14,10 @@ static void set_date(struct classic_call *call, const char *member)
 	classic_set(call, member, time_format(store_now(call->store), TIME_RFC3339, text));
 }
 
-/* Nothing speaks TLS with the appliance, so the key is not kept, and is of a kind that is made
- * fast. */
+/*
+ * Creates the appliance's TLS certificate. No client ever makes a TLS connection to the simulated
+ * appliance, so the private key is discarded. An EC key is used because it is fast to generate.
+ */
 static int make_server_certificate(struct classic_call *call)
 {
 	struct bytes public_key = BYTES_INIT, pem = BYTES_INIT;
@@ -122,7 +124,7 @@ static const char *const subscriptions[] = {"PRODUCTION", NULL};
 static const struct api_shape subscription = {
     .type = JSON_STRING, .words = subscriptions, .sample = "PRODUCTION"};
 static const struct api_shape subnet = PATTERN("subnet-[0-9a-f]{8}");
-/* Secret, because users give the private key by mistake. */
+/* The SSH key is treated as a secret, because users can pass the private key by mistake. */
 #define SSH_KEY "[a-zA-Z0-9+/= ._:\\\\@-]*"
 static const struct api_shape ssh_key = {
     .type = JSON_STRING, .flags = API_SECRET, .pattern = SSH_KEY, .regex = "^" SSH_KEY "$"};

@@ -1,6 +1,7 @@
 /*
- * The regions, zones and addresses of CloudHSM Classic. Its API refuses the long ids of the
- * estate's subnets, so every short id counts as a subnet, and its last digit decides the zone.
+ * Assigns Availability Zones and IP addresses to CloudHSM Classic HSMs. The Classic API accepts
+ * only 8-digit subnet IDs, but localhsm's built-in subnets have longer IDs. Therefore, any 8-digit
+ * ID is accepted as a subnet, and its last digit determines the zone.
  */
 #include "api/classic/private.h"
 
@@ -13,7 +14,8 @@
 
 #define ZONES 3U
 #define ZONE_SIZE (REGION_MAX + 2)
-#define FIRST_NETWORK 101U /* the third byte of an address: clusters have 1 to 6 */
+/* Third octet of the IP addresses in the first zone. Clusters use 1 to 6. */
+#define FIRST_NETWORK 101U
 #define FIRST_HOST 4U
 #define LAST_HOST 254U
 
@@ -31,7 +33,7 @@ bool classic_has_region(const char *region)
 	return region_number(region) < ARRAY_LENGTH(regions);
 }
 
-/* The digits a, b and c are the zones of these letters. */
+/* Returns a subnet's zone index. Subnet IDs that end in a, b, or c map to zones a, b, and c. */
 static unsigned zone_of(const char *subnet)
 {
 	return ((unsigned)strtoul(subnet + strlen(subnet) - 1, NULL, 16) + 2) % ZONES;
@@ -65,7 +67,9 @@ static int check_address(const struct classic_call *call, const char *member)
 	return 0;
 }
 
-/* Fails if another appliance has the address. */
+/*
+ * Assigns the IP address to the HSM. Returns false if another appliance already uses the address.
+ */
 static bool take_address(
     struct classic_call *call, const struct luna_appliance *all, size_t count, const char *address)
 {

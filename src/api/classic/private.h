@@ -1,4 +1,11 @@
-/* What the operations of CloudHSM Classic share. */
+/*
+ * Declares the helpers that the CloudHSM Classic operations share.
+ *
+ * Each operation is a function that takes a struct classic_call. CLASSIC_OPERATION() wraps that
+ * function in a transaction. The function finds or creates a resource, which becomes the call's
+ * current resource. It then reads or sets the resource's fields, and calls classic_save() to store
+ * any changes.
+ */
 #ifndef LOCALHSM_API_CLASSIC_PRIVATE_H
 #define LOCALHSM_API_CLASSIC_PRIVATE_H
 
@@ -8,28 +15,31 @@
 #include "localhsm/luna-group.h"
 #include "store/rows/luna.h"
 
-/* An HSM, an HA partition group or a client. The name of its row is its ARN. */
+/* An HSM, a high-availability partition group, or a client. Its ARN is stored in row.name. */
 struct classic_resource {
 	struct luna_row row;
-	struct json *record; /* members have the names of the API where it has them */
-	bool failed;         /* memory ran out, which classic_save reports */
+	struct json *record; /* The resource's fields, named as in the AWS API where possible. */
+	bool failed;         /* True if an allocation failed. classic_save() reports the error. */
 };
 
-/* An operation, inside its transaction. */
+/* The state of one API call, which lasts for a single transaction. */
 struct classic_call {
 	struct estate *estate;
 	const struct json *input;
 	struct json_writer *answer;
 	struct error *err;
 	struct store *store;
-	struct classic_resource it; /* the resource that it works on */
+	struct classic_resource it; /* The resource that the call is currently working on. */
 };
 
-/* service.c */
+/*
+ * Runs 'step' in a transaction, and then frees the call's current resource. Returns
+ * ERR_API_ENDPOINT if the Region doesn't offer CloudHSM Classic.
+ */
 
 MUST_CHECK int classic_run(
     struct classic_call *call, enum luna_access access, int (*step)(struct classic_call *call));
-/* Defines run_<step>, an api_run_fn. */
+/* Defines an api_run_fn named run_<step>, which calls 'step' through classic_run(). */
 #define CLASSIC_OPERATION(step, access)                                                            \
 	static int run_##step(struct estate *estate, const struct json *input,                     \
 	    struct json_writer *answer, struct error *err)                                         \
@@ -39,7 +49,10 @@ MUST_CHECK int classic_run(
 	}
 #define CLASSIC_REFUSE(call, ...) error_raisef((call)->err, ERR_CLASSIC_REQUEST, __VA_ARGS__)
 
-/* Shapes of text. The pattern is that of AWS's model, and regex the same for POSIX. */
+/*
+ * Defines a string shape. 'model' is the pattern in AWS's API model, and 'posix' is the equivalent
+ * POSIX regular expression.
+ */
 #define MATCHING(model, posix)                                                                     \
 	{                                                                                          \
 		.type = JSON_STRING, .pattern = (model), .regex = "^(" posix ")$"                  \
@@ -53,39 +66,54 @@ extern const struct api_group classic_hsm_operations, classic_status_operations,
     classic_hapg_operations, classic_client_operations, classic_config_operations,
     classic_tag_operations;
 
-/* resource.c. The functions that find or make a resource replace call->it. */
+/*
+ * Resource storage (resource.c). Functions that find or create a resource replace call->resource.
+ */
 
 void classic_resource_done(struct classic_resource *resource);
-/* Makes a resource with a new ARN. */
+/* Creates a resource with a new ARN. The resource isn't stored until classic_save() is called. */
 MUST_CHECK int classic_new(struct classic_call *call, enum luna_kind kind);
-/* Refuses an ARN that the region does not have. */
+/* Loads the resource with this ARN. Returns an error if it doesn't exist in the Region. */
 MUST_CHECK int classic_find(struct classic_call *call, enum luna_kind kind, const char *arn);
-/* Finds the first resource of the region with that member. Without one, it.record is NULL. */
+/*
+ * Loads the first resource in the Region whose field 'member' equals 'value'. If there is no match,
+ * returns 0 and sets call->resource.record to NULL.
+ */
 MUST_CHECK int classic_search(
     struct classic_call *call, enum luna_kind kind, const char *member, const char *value);
-/* Stores call->it. arn_member: where the answer has its ARN, or NULL. */
+/*
+ * Stores the current resource. If 'arn_member' isn't NULL, also writes the resource's ARN to the
+ * response under that name.
+ */
 MUST_CHECK int classic_save(struct classic_call *call, const char *arn_member);
-/* Answers with the ARNs of the region. is_listed may be NULL. */
+/*
+ * Writes the ARNs of the Region's resources to the response, as an array called 'name'. 'is_listed'
+ * is an optional filter.
+ */
 MUST_CHECK int classic_list(struct classic_call *call, enum luna_kind kind, const char *name,
     bool (*is_listed)(const struct classic_call *call));
 extern const struct api_member classic_list_members[1];
 
-/* Members of call->it. One that is absent is "" or 0, and is not shown. NULL sets nothing. */
+/*
+ * These functions get and set fields of the current resource. A missing field reads as "" or 0.
+ * Setting a field to NULL has no effect.
+ */
 const char *classic_text(const struct classic_call *call, const char *member);
 int64_t classic_number(const struct classic_call *call, const char *member);
 void classic_set(struct classic_call *call, const char *member, const char *text);
 void classic_set_number(struct classic_call *call, const char *member, int64_t number);
-/* Sets LastModifiedTimestamp. */
+/* Sets the resource's LastModifiedTimestamp to the current time. */
 void classic_touch(struct classic_call *call);
+/* Copies a field of the current resource to the response, unless the field is missing or empty. */
 void classic_show(const struct classic_call *call, const char *member);
 #define CLASSIC_ID_SIZE 16
-/* The prefix, a dash, and eight random hexadecimal digits. */
+/* Generates an ID that consists of the prefix, a hyphen, and eight random hexadecimal digits. */
 MUST_CHECK int classic_new_id(
     const struct classic_call *call, const char *prefix, char id[CLASSIC_ID_SIZE]);
 
-/* status.c: the HSM that is call->it */
+/* HSM status (status.c). These functions operate on the HSM in call->resource. */
 
-/* Stored by these numbers. */
+/* These values are stored in the database, so don't renumber them. */
 enum classic_status {
 	CLASSIC_PENDING,
 	CLASSIC_UPDATING,
@@ -94,21 +122,27 @@ enum classic_status {
 	CLASSIC_RUNNING,
 	CLASSIC_DEGRADED,
 };
-/* Begins one of the first three. The member Due says when it ends, by store_monotonic_now. */
+/*
+ * Puts the HSM in the PENDING, UPDATING, or TERMINATING state. The monotonic time at which the
+ * state ends is stored in the resource's "Due" field.
+ */
 MUST_CHECK int classic_enter(struct classic_call *call, enum classic_status status);
-/* Finds the HSM of the input, and refuses it unless it is RUNNING. */
+/* Loads the HSM named by the request's HsmArn. Returns an error unless the HSM is RUNNING. */
 MUST_CHECK int classic_find_running(struct classic_call *call, struct luna_appliance *appliance);
-/* Finds the HSM that has a partition, and refuses a partition that the region does not have. */
+/* Loads the HSM that contains a partition. Returns an error if no HSM in the Region contains it. */
 MUST_CHECK int classic_find_holder(struct classic_call *call, uint64_t partition);
 
-/* network.c */
+/* Returns true if CloudHSM Classic is available in the Region. */
 
 bool classic_has_region(const char *region);
-/* Gives call->it the subnet, the zone and the addresses that the input asks for. */
+/* Assigns the requested subnet, Availability Zone, and IP address to the current HSM. */
 MUST_CHECK int classic_place(struct classic_call *call);
+/* Implements the ListAvailableZones operation. */
 MUST_CHECK int classic_list_zones(struct classic_call *call);
 
-/* hapg.c */
+/*
+ * Loads the high-availability partition group with this ARN, and reads its Luna group into *group.
+ */
 
 MUST_CHECK int classic_find_group(
     struct classic_call *call, const char *arn, struct luna_group *group);

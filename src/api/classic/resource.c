@@ -1,4 +1,4 @@
-/* Keeps the resources of the Classic API in the store, each as one JSON object. */
+/* Stores each CloudHSM Classic resource in the database as a JSON object. */
 #include "api/classic/private.h"
 
 #include "base/bytes.h"
@@ -99,7 +99,9 @@ int classic_new(struct classic_call *call, enum luna_kind kind)
 	return 0;
 }
 
-/* Makes the row call->it, unless it is of another region. */
+/*
+ * Loads a row into call->resource. The resource is left empty if the row belongs to another Region.
+ */
 static int open_row(struct classic_call *call, const struct luna_row *row)
 {
 	char reason[160];
@@ -107,7 +109,7 @@ static int open_row(struct classic_call *call, const struct luna_row *row)
 	classic_resource_done(&call->it);
 	call->it.row = *row;
 	secret_init(&call->it.row.record);
-	/* The record is sealed, so only a lack of memory keeps it from being parsed. */
+	/* The record has passed an integrity check, so parsing can fail only if memory runs out. */
 	call->it.record = json_parse(row->record.data, row->record.len, reason, sizeof(reason));
 	if (!call->it.record)
 		return error_raise(call->err, ERR_MEMORY);
@@ -156,7 +158,7 @@ int classic_list(struct classic_call *call, enum luna_kind kind, const char *nam
 	size_t count = 0;
 	int rc;
 
-	/* Every list has one page, so the service never gave out a token. */
+	/* All results fit on one page, so any pagination token is invalid. */
 	if (next && next[0])
 		return CLASSIC_REFUSE(call, "NextToken is not that of an earlier answer.");
 	rc = store_luna_list(call->store, kind, 0, &rows, &count, call->err);

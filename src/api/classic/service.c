@@ -1,4 +1,6 @@
-/* The service cloudhsm (2014-05-30): its operations, their transaction, and its names for errors.
+/*
+ * Defines the CloudHSM Classic service (cloudhsm, API version 2014-05-30) and its exception names,
+ * and runs each operation in a transaction.
  */
 #include "api/classic/private.h"
 

@@ -1,4 +1,7 @@
-/* The status of an HSM, which follows from the clock and its appliance, and what shows it. */
+/*
+ * Computes the status of a CloudHSM Classic HSM from the simulated clock and the state of its
+ * appliance. Also implements DescribeHsm and ListHsms.
+ */
 #include "api/classic/private.h"
 
 #include <inttypes.h>
@@ -34,7 +37,7 @@ static enum classic_status status_by_clock(const struct classic_call *call)
 	return entered == CLASSIC_TERMINATING ? CLASSIC_TERMINATED : CLASSIC_RUNNING;
 }
 
-/* The appliance of a deleted HSM is all zeros. */
+/* Gets the HSM's status and its appliance. If the HSM has been deleted, *appliance is zeroed. */
 static int read_status(
     const struct classic_call *call, enum classic_status *status, struct luna_appliance *appliance)
 {

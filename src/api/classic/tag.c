@@ -1,4 +1,4 @@
-/* Tags of CloudHSM Classic, which only HSMs have. */
+/* Implements the tagging operations of CloudHSM Classic. Only HSMs can have tags. */
 #include "api/classic/private.h"
 
 #include <string.h>
@@ -6,7 +6,7 @@
 
 #define CLASSIC_TAGS_MAX 50
 
-/* *tags is an object in the record of call->it. */
+/* Loads the HSM that the request names, and points *tags to the tag object inside its record. */
 static int find_tags(struct classic_call *call, struct json **tags)
 {
 	const char *arn = input_text(call->input, "ResourceArn");

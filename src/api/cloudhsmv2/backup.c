@@ -1,4 +1,4 @@
-/* Operations on backups. */
+/* Implements the cloudhsmv2 operations on backups. */
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/error.h"
@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-/* DescribeBackups */
+/* The DescribeBackups operation. */
 
 static const struct api_member describe_backups_members[] = {
     {"NextToken", &shape_text, false},
@@ -94,7 +94,7 @@ static int describe_backups(
 	return rc;
 }
 
-/* CopyBackupToRegion */
+/* The CopyBackupToRegion operation. */
 
 static const struct api_member copy_backup_members[] = {
     {"DestinationRegion", &shape_text, true, "The Region to copy the backup to"},
@@ -151,7 +151,7 @@ static int copy_backup(
 	return rc;
 }
 
-/* DeleteBackup, RestoreBackup, ModifyBackupAttributes */
+/* The DeleteBackup, RestoreBackup, and ModifyBackupAttributes operations. */
 
 static const struct api_member delete_backup_members[] = {
     {"BackupId", &shape_text, true, "The ID of the backup to delete"}};

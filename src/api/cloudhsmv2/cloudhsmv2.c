@@ -1,4 +1,4 @@
-/* The service: its operations, and its names for errors. */
+/* Defines the cloudhsmv2 service and maps error codes to its exception names. */
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/error.h"

@@ -1,4 +1,8 @@
-/* What the operations of cloudhsmv2 share. */
+/*
+ * Declares the request shapes and response helpers that the cloudhsmv2 operations share. An
+ * operation converts its request into a call to an estate_*() function, which enforces the rules
+ * and runs its own transaction.
+ */
 #ifndef LOCALHSM_API_CLOUDHSMV2_CLOUDHSMV2_H
 #define LOCALHSM_API_CLOUDHSMV2_CLOUDHSMV2_H
 
@@ -11,23 +15,24 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The operations, each file's for cloudhsmv2.c. */
+/* Each source file defines one group of operations, and cloudhsmv2.c combines the groups. */
 extern const struct api_group cluster_operations, hsm_operations, backup_operations,
     resource_operations;
 
-/* shapes.c: what members are */
+/* Shapes of common request fields (shapes.c). */
 
 extern const struct api_shape shape_text;
-extern const struct api_shape shape_filled_text; /* not empty */
+extern const struct api_shape shape_filled_text;
 extern const struct api_shape shape_flag;
 extern const struct api_shape shape_max_results;
-extern const struct api_shape shape_texts;   /* a list, not empty */
-extern const struct api_shape shape_tags;    /* a list of structures of Key and Value, not empty */
-extern const struct api_shape shape_filters; /* names with lists of texts */
-extern const struct api_shape shape_retention; /* BackupRetentionPolicy */
+extern const struct api_shape shape_texts; /* A non-empty list of strings. */
+/* A non-empty list of objects with Key and Value fields. */
+extern const struct api_shape shape_tags;
+extern const struct api_shape shape_filters;   /* A map from filter names to lists of strings. */
+extern const struct api_shape shape_retention; /* The BackupRetentionPolicy structure. */
 extern const struct api_shape shape_mode, shape_network_type;
 
-/* text begins the help. */
+/* Declares a TagList request field. 'text' is the first sentence of the option's help. */
 #define TAG_LIST_MEMBER(is_required, text)                                                         \
 	{                                                                                          \
 		"TagList", &shape_tags, (is_required),                                             \
@@ -36,23 +41,29 @@ extern const struct api_shape shape_mode, shape_network_type;
 		    "in shorthand syntax or as {\"Key\": \"KEY\", \"Value\": \"VALUE\"}",          \
 		    "Key=KEY,Value=VALUE"                                                          \
 	}
-/* TagList; *tags is for the caller to free(), NULL when it is not there. */
+/*
+ * Reads the request's TagList into an array that the caller must free(). If the request has no
+ * TagList, *tags and *count are unchanged.
+ */
 MUST_CHECK int input_tags(
     const struct json *input, struct tag **tags, size_t *count, struct error *err);
 
-/* Where the values of one filter go; *values is for input_texts_free. */
+/* Specifies where to store the values of one filter. Free *values with input_texts_free(). */
 struct input_filter {
-	const char *name; /* "clusterIds" */
+	const char *name; /* Filter name, such as "clusterIds". */
 	const char *const **values;
 	size_t *count;
 };
-/* Filters. ERR_API_INVALID_REQUEST for a name that is none of these. */
+/*
+ * Reads the request's Filters map. Returns ERR_API_INVALID_REQUEST if the map contains a name that
+ * isn't in 'filters'.
+ */
 MUST_CHECK int input_filters(
     const struct json *input, const struct input_filter *filters, size_t n, struct error *err);
 
-/* output.c: what answers consist of, in the order in which AWS CLI prints members */
+/* Response output (output.c). Fields are written in the order in which the AWS CLI prints them. */
 
-/* What an operation answers, by a table of its members. */
+/* Declares an operation's response, given a table of its fields. */
 #define ANSWER(table)                                                                              \
 	(&(const struct reply_node){"", REPLY_OBJECT, 0, (table), ARRAY_LENGTH(table)})
 #define NEXT_TOKEN_NODE                                                                            \
@@ -66,17 +77,23 @@ MUST_CHECK int input_filters(
 extern const struct reply_node cluster_fields[CLUSTER_FIELDS];
 extern const struct reply_node hsm_fields[HSM_FIELDS];
 extern const struct reply_node backup_fields[BACKUP_FIELDS];
-extern const struct reply_node tag_element[1]; /* of a list of tags */
+extern const struct reply_node tag_element[1]; /* Describes one element of a tag list. */
 
-/* They write what is declared there. name is NULL for an element. */
+/*
+ * The following functions write a value to the response. Pass NULL as 'name' to write an array
+ * element.
+ */
 
-/* Seconds, with the milliseconds that the service counts; nothing for 0. */
+/* Writes a timestamp in seconds, with millisecond precision. Writes nothing if the time is 0. */
 void output_time(struct json_writer *answer, const char *name, int64_t microseconds);
 void output_tags(struct json_writer *answer, const struct tag *tags, size_t count);
 void output_hsm(struct json_writer *answer, const char *name, const struct hsm_view *hsm);
 void output_cluster(
     struct json_writer *answer, const char *name, const struct cluster_view *cluster);
-/* Only lists of backups show their tags. */
+/*
+ * Writes a backup. Its tags are included only if 'has_tags' is set, because only DescribeBackups
+ * returns them.
+ */
 void output_backup(
     struct json_writer *answer, const char *name, bool has_tags, const struct backup_view *backup);
 

@@ -1,4 +1,4 @@
-/* Operations on clusters. */
+/* Implements the cloudhsmv2 operations on clusters. */
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/error.h"
@@ -8,14 +8,14 @@
 static const struct reply_node cluster_members[] = {
     {"Cluster", REPLY_OBJECT, 0, cluster_fields, CLUSTER_FIELDS}};
 
-/* What all of them answer that are about one cluster; the view is used up. */
+/* Writes the cluster to the response, and then frees the contents of 'cluster'. */
 static void answer_cluster(struct json_writer *answer, struct cluster_view *cluster)
 {
 	output_cluster(answer, "Cluster", cluster);
 	cluster_view_done(cluster);
 }
 
-/* CreateCluster */
+/* The CreateCluster operation. */
 
 static const struct api_member create_cluster_members[] = {
     {"BackupRetentionPolicy", &shape_retention, false,
@@ -94,7 +94,7 @@ static int create_cluster(
 	return rc;
 }
 
-/* InitializeCluster */
+/* The InitializeCluster operation. */
 
 static const struct api_member initialize_cluster_members[] = {
     {"ClusterId", &shape_text, true, "The ID of the cluster to initialize"},
@@ -142,7 +142,7 @@ static int initialize_cluster(
 	return 0;
 }
 
-/* DescribeClusters */
+/* The DescribeClusters operation. */
 
 static const struct api_member describe_clusters_members[] = {
     {"Filters", &shape_filters, false,
@@ -209,7 +209,7 @@ static int describe_clusters(
 	return rc;
 }
 
-/* ModifyCluster */
+/* The ModifyCluster operation. */
 
 static const struct api_member modify_cluster_members[] = {
     {"HsmType", &shape_text, false,
@@ -269,7 +269,7 @@ static int modify_cluster(
 	return rc;
 }
 
-/* DeleteCluster */
+/* The DeleteCluster operation. */
 
 static const struct api_member delete_cluster_members[] = {
     {"ClusterId", &shape_text, true, "The ID of the cluster to delete"}};

@@ -1,9 +1,9 @@
-/* Operations on HSMs. */
+/* Implements the cloudhsmv2 operations on HSMs. */
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/error.h"
 
-/* CreateHsm */
+/* The CreateHsm operation. */
 
 static const struct api_member create_hsm_members[] = {
     {"ClusterId", &shape_text, true, "The ID of the cluster to add the HSM to"},
@@ -46,7 +46,7 @@ static int create_hsm(
 	return rc;
 }
 
-/* DeleteHsm */
+/* The DeleteHsm operation. */
 
 static const struct api_member delete_hsm_members[] = {
     {"ClusterId", &shape_text, true, "The ID of the cluster that contains the HSM"},

@@ -1,4 +1,4 @@
-/* Operations on tags and resource policies. */
+/* Implements the cloudhsmv2 operations on tags and resource policies. */
 #include "localhsm/resource.h"
 
 #include "api/cloudhsmv2/cloudhsmv2.h"
@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-/* Tags */
+/* The ListTags, TagResource, and UntagResource operations. */
 
 static const char id_help[] = "The ID of a cluster or backup";
 static const struct api_member list_tags_members[] = {
@@ -101,7 +101,10 @@ static int untag_resource(struct estate *estate, const struct json *input,
 	return rc;
 }
 
-/* Policies: AWS's model requires no member of these three; none of them can do without. */
+/*
+ * The resource policy operations. AWS's API model marks their fields as optional, but localhsm
+ * requires them because the operations can't work without them.
+ */
 
 static const char arn_help[] =
     "The ARN of the backup, as shown in the BackupArn field of describe-backups";

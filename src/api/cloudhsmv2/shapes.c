@@ -1,5 +1,4 @@
-/* Shapes of members that several operations have, and how those are read that are no plain texts.
- */
+/* Defines the request shapes that several operations share, and parses filters and tag lists. */
 #include "api/cloudhsmv2/cloudhsmv2.h"
 
 #include "base/bytes.h"
@@ -24,8 +23,6 @@ static const struct api_member retention_members[] = {
     {"Value", &shape_filled_text, false},
 };
 const struct api_shape shape_retention = INPUT(retention_members);
-
-/* Filters */
 
 static const struct api_shape filter_values = {.type = JSON_ARRAY, .elements = &shape_text};
 const struct api_shape shape_filters = {.type = JSON_OBJECT, .elements = &filter_values};
@@ -62,8 +59,6 @@ int input_filters(
 	return rc;
 }
 
-/* Tags */
-
 static const struct api_member tag_members[] = {
     {"Key", &shape_filled_text, true},
     {"Value", &shape_text, true},
@@ -71,7 +66,10 @@ static const struct api_member tag_members[] = {
 static const struct api_shape tag = INPUT(tag_members);
 const struct api_shape shape_tags = {.type = JSON_ARRAY, .min = 1, .elements = &tag};
 
-/* to has room for max characters. */
+/*
+ * Validates the length of a tag key or value, and copies it to 'to'. That buffer must be large
+ * enough for 'max' UTF-8 characters.
+ */
 static int copy_member(
     const char *place, const char *value, char *to, size_t max, struct error *err)
 {
@@ -79,7 +77,9 @@ static int copy_member(
 	struct validation validation = {BYTES_INIT};
 	const size_t len = strlen(value);
 
-	/* Bytes that are not UTF-8 must fit, too. */
+	/*
+	 * Invalid UTF-8 could pass the character limit and still not fit, so also limit the bytes.
+	 */
 	validate_length(
 	    &validation, &subject, len > 4 * max ? len : utf8_count(value, len), 0, max);
 	(void)snprintf(to, 4 * max + 1, "%s", value);
@@ -95,7 +95,7 @@ int input_tags(const struct json *input, struct tag **tags, size_t *count, struc
 
 	if (!list)
 		return 0;
-	/* The control plane cannot tell an empty list from none. */
+	/* Reject an empty list here, because the estate functions treat it like a missing list. */
 	if (json_count(list) == 0) {
 		struct validation validation = {BYTES_INIT};
 

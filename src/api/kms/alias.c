@@ -1,4 +1,4 @@
-/* Other names for keys. */
+/* Implements the KMS operations on aliases. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -31,7 +31,7 @@ static int begin(
 	return rc == 0 ? kms_check_state(key, KMS_CHANGE, err) : rc;
 }
 
-/* The service looks at the target first. */
+/* Rejects names that start with alias/aws/. AWS checks the target key before it checks this. */
 static int check_not_reserved(const char *name, struct error *err)
 {
 	if (!kms_alias_is_reserved(name))
@@ -40,7 +40,10 @@ static int check_not_reserved(const char *name, struct error *err)
 	    "The alias name for a customer managed CMK cannot begin with alias/aws/.");
 }
 
-/* No recording shows how UpdateAlias and DeleteAlias refuse such a name. */
+/*
+ * Rejects a reserved name in UpdateAlias or DeleteAlias. The message is marked as unconfirmed,
+ * because no recorded AWS response covers these two operations.
+ */
 static int check_changeable(const char *name, struct error *err)
 {
 	return error_classify(err, check_not_reserved(name, err), CAUSE_NONE, 0);
@@ -90,9 +93,12 @@ static int delete_alias(struct estate *estate, const struct json *input,
 	return kms_end(estate, rc, NULL, err);
 }
 
-/* ListAliases */
+/* The ListAliases operation. */
 
-/* Predefined aliases without a key have no row. Their markers count from here, after all rows. */
+/*
+ * Predefined aliases that don't have a key yet aren't stored in the database. Their pagination
+ * markers start at this value, so that they are listed after all stored aliases.
+ */
 #define PREDEFINED_START (INT64_C(1) << 60)
 
 static const struct api_member list_members[] = {
@@ -121,7 +127,10 @@ static int put_alias(struct store *store, const struct kms_alias *alias, struct 
 	return rc;
 }
 
-/* Fills the room that is left on a page. *last is as for kms_page_end. */
+/*
+ * Fills the rest of the page with up to 'remaining' predefined aliases that have no key yet. If
+ * more aliases follow, sets *last to the marker for the next page.
+ */
 static int put_predefined(struct estate *estate, int64_t after, uint64_t room,
     struct json_writer *answer, int64_t *last, struct error *err)
 {

@@ -1,4 +1,7 @@
-/* Data keys: for callers who encrypt by themselves, and keep them encrypted under a key of KMS. */
+/*
+ * Implements the KMS operations that generate data keys. The client encrypts its own data with a
+ * data key, and stores the data key encrypted under a KMS key.
+ */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -7,7 +10,7 @@
 
 #include <string.h>
 
-/* Secret keys */
+/* The GenerateDataKey and GenerateDataKeyWithoutPlaintext operations. */
 
 static const struct api_shape spec = {
     .type = JSON_STRING, .words = (const char *const[]){"AES_256", "AES_128", NULL}};
@@ -33,7 +36,10 @@ static int read_size(const struct json *input, size_t *size, struct error *err)
 	return 0;
 }
 
-/* Encrypts what is made under the key that the input names. *key is the caller's in any case. */
+/*
+ * Loads the symmetric KMS key that will encrypt the data key. The caller must free *key, even on
+ * failure.
+ */
 static int open_wrapping(struct estate *estate, const struct json *input, const char *operation,
     struct kms_key *key, struct secret *material, struct error *err)
 {
@@ -58,7 +64,10 @@ static int make_data_key(struct estate *estate, const struct json *input, const 
 	size_t size = 0;
 	int rc = open_wrapping(estate, input, operation, &key, &material, err);
 
-	/* Only a key that does not exist is refused before the size. */
+	/*
+	 * An invalid size takes precedence over errors in the key's usage or state, but not over a
+	 * missing key.
+	 */
 	if (rc == 0 || rc == ERR_KMS_KEY_USAGE || rc == ERR_KMS_STATE || rc == ERR_KMS_DISABLED)
 		rc = read_size(input, &size, err) != 0 ? ERR_API_INVALID_REQUEST : rc;
 	if (rc == 0 && secret_resize(&plain, size) != 0)
@@ -96,7 +105,7 @@ static int data_key_blind(
 	return make_data_key(estate, input, "GenerateDataKeyWithoutPlaintext", false, answer, err);
 }
 
-/* Pairs */
+/* The GenerateDataKeyPair and GenerateDataKeyPairWithoutPlaintext operations. */
 
 static const struct api_shape pair_spec = {.type = JSON_STRING,
     .words = (const char *const[]){"RSA_2048", "RSA_3072", "RSA_4096", "ECC_NIST_P256",

@@ -1,4 +1,4 @@
-/* Encrypting and decrypting, with both kinds of keys. */
+/* Implements Encrypt, Decrypt, and ReEncrypt for symmetric keys and RSA keys. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* In the order of the service's message. */
+/* The algorithms are listed in the same order as in AWS's validation error. */
 static const struct api_shape algorithm = {.type = JSON_STRING,
     .words = (const char *const[]){
 	"RSAES_OAEP_SHA_1", "RSAES_OAEP_SHA_256", "SM2PKE", "SYMMETRIC_DEFAULT", NULL}};
@@ -18,7 +18,7 @@ static const struct api_shape modifiers = {.type = JSON_ARRAY, .elements = &modi
 
 #define OF_CIPHERTEXT " on the resource associated with this ciphertext"
 
-/* The key that has made the blob, and the material that it had then. */
+/* Finds the key that encrypted 'blob', and loads the version of its key material that was used. */
 static int find_sealer(struct estate *estate, const char *operation, const struct secret *blob,
     struct kms_key *key, struct secret *material, struct error *err)
 {
@@ -40,7 +40,10 @@ static int find_sealer(struct estate *estate, const char *operation, const struc
 							: "Decrypt" OF_CIPHERTEXT,
 		    err);
 	rc = kms_key_at(store, row.key, key, &found, err);
-	/* Answers name the material that made the blob. */
+	/*
+	 * The response must name the key material that encrypted the blob, which may not be the
+	 * current material.
+	 */
 	if (rc == 0 && found)
 		memcpy(key->material, row.id, sizeof(key->material));
 	if (rc == 0 && found)
@@ -54,8 +57,6 @@ static int find_sealer(struct estate *estate, const char *operation, const struc
 		   ? kms_refuse_ciphertext(err)
 		   : rc;
 }
-
-/* Both kinds */
 
 static int encrypt_rsa(const struct kms_key *key, const char *name, const struct secret *plain,
     struct bytes *blob, struct error *err)
@@ -86,12 +87,14 @@ static const char *algorithm_of(const struct json *input, const char *member)
 	return name ? name : "SYMMETRIC_DEFAULT";
 }
 
-/* One side of a call: the names of its members. */
+/* Names the request fields for one encryption or decryption step. ReEncrypt has two such steps. */
 struct side {
 	const char *operation, *key, *context, *algorithm;
 };
 
-/* *key is the caller's in any case. */
+/*
+ * Encrypts 'plain' with the key that the request names. The caller must free *key, even on failure.
+ */
 static int encrypt_for(struct estate *estate, const struct json *input, const struct side *side,
     const struct secret *plain, struct kms_key *key, struct bytes *blob, struct error *err)
 {
@@ -105,7 +108,7 @@ static int encrypt_for(struct estate *estate, const struct json *input, const st
 	rc = kms_open_key(estate, input_text(input, side->key), &use, key, &material, err);
 	if (rc == 0)
 		rc = refuse_context(context, key, err);
-	/* A dry run that ignores the ciphertext has nothing to encrypt again. */
+	/* 'plain' is NULL in a ReEncrypt dry run that ignores the ciphertext. */
 	if (rc == 0 && plain)
 		rc = key->spec == KMS_SYMMETRIC_DEFAULT
 			 ? kms_seal(estate, key, &material, context, plain, blob, err)
@@ -136,7 +139,10 @@ static int decrypt_rsa(struct estate *estate, const struct json *input, const st
 	return rc == ERR_UNWRAP_FAILED ? kms_refuse_ciphertext(err) : rc;
 }
 
-/* The row of the key that the input names: it must be the one that has made the blob. */
+/*
+ * Finds the key that the request names, and returns its row number in *number. The caller compares
+ * that number with the key that encrypted the blob.
+ */
 static int find_named(struct estate *estate, const char *name, const struct side *side,
     const struct secret *blob, int64_t *number, struct error *err)
 {
@@ -146,7 +152,9 @@ static int find_named(struct estate *estate, const char *name, const struct side
 	if (rc != 0)
 		return rc;
 	*number = named.number;
-	/* For a blob of another key, IncorrectKeyException comes first. */
+	/*
+	 * Skip this check for a well-formed blob, because IncorrectKeyException takes precedence.
+	 */
 	if (!kms_is_blob(blob))
 		rc = kms_check_usage(&named, KMS_ENCRYPT_DECRYPT, side->operation, err);
 	kms_key_done(&named);
@@ -188,7 +196,7 @@ static bool ignores_ciphertext(const struct json *input)
 	return input_flag(input, "DryRun") && json_first(input_value(input, "DryRunModifiers"));
 }
 
-/* The checks of a decryption that do not need the ciphertext. */
+/* Runs the decryption checks that don't need the ciphertext. */
 static int check_decrypting_key(struct estate *estate, const struct json *input,
     const struct side *side, struct kms_key *key, struct error *err)
 {
@@ -204,7 +212,10 @@ static int check_decrypting_key(struct estate *estate, const struct json *input,
 	return rc == 0 ? refuse_context(input_value(input, side->context), key, err) : rc;
 }
 
-/* *key is the caller's in any case. plain stays empty if the ciphertext is ignored. */
+/*
+ * Decrypts the request's CiphertextBlob into 'plain', which stays empty if a dry run ignores the
+ * ciphertext. The caller must free *key, even on failure.
+ */
 static int decrypt_for(struct estate *estate, const struct json *input, const struct side *side,
     struct kms_key *key, struct secret *plain, struct error *err)
 {
@@ -228,14 +239,17 @@ static int decrypt_for(struct estate *estate, const struct json *input, const st
 	return rc;
 }
 
-/* Only symmetric keys have several. */
+/*
+ * Writes the key material ID for a symmetric key. Other keys have only one version of their key
+ * material.
+ */
 static void put_material(struct json_writer *answer, const char *member, const struct kms_key *key)
 {
 	if (key->spec == KMS_SYMMETRIC_DEFAULT)
 		json_write_text(answer, member, key->material);
 }
 
-/* Encrypt */
+/* The Encrypt operation. */
 
 static const struct api_member encrypt_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -271,7 +285,7 @@ static int encrypt(
 	return rc;
 }
 
-/* Decrypt */
+/* The Decrypt operation. */
 
 static const struct api_member decrypt_members[] = {
     {"CiphertextBlob", &kms_ciphertext, false},
@@ -306,7 +320,7 @@ static int decrypt(
 	return rc;
 }
 
-/* ReEncrypt */
+/* The ReEncrypt operation. */
 
 static const struct api_member reencrypt_members[] = {
     {"CiphertextBlob", &kms_ciphertext, false},

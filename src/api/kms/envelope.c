@@ -1,4 +1,4 @@
-/* Writes and reads the one form of EncryptedData (RFC 5652) that blobs have. */
+/* Writes and parses the subset of CMS EncryptedData (RFC 5652) that KMS ciphertext blobs use. */
 #include "api/kms/envelope.h"
 
 #include <string.h>
@@ -11,13 +11,18 @@
 static const unsigned char encrypted_data[] = {
     0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07, 0x06};
 static const unsigned char version[] = {0x02, 0x01, 0x00};
-/* The content type data, and the algorithm aes256-GCM up to its IV. */
+/*
+ * DER encoding of the id-data content type and the aes256-GCM algorithm identifier, up to the IV.
+ */
 static const unsigned char before_iv[] = {0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01,
     0x07, 0x01, 0x30, 0x1e, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x01, 0x2e, 0x30,
     0x11, 0x04, 0x0c};
 static const unsigned char tag_length[] = {0x02, 0x01, 0x10};
 
-/* What precedes the content. It is written backwards, so that each length is known in time. */
+/*
+ * The DER header that precedes the content. It is built from back to front, because each element's
+ * length must be known before its tag and length are written.
+ */
 struct prefix {
 	unsigned char buffer[PREFIX_MAX];
 	size_t len, content_len;
@@ -35,7 +40,7 @@ static void prepend(struct prefix *prefix, const unsigned char *data, size_t len
 	memcpy(prefix->buffer + PREFIX_MAX - prefix->len, data, len);
 }
 
-/* Makes one element of all that follows. */
+/* Wraps the current prefix and the content in a DER element, by prepending a tag and a length. */
 static void enclose(struct prefix *prefix, unsigned char tag)
 {
 	size_t len = prefix->len + prefix->content_len;
@@ -89,7 +94,7 @@ bool envelope_read(const unsigned char *data, size_t len, struct envelope *envel
 	size_t content_len = len > PREFIX_MAX ? len - PREFIX_MAX : 0;
 	struct prefix prefix;
 
-	/* At most one length of the content gives an envelope of this length. */
+	/* Search for the content length. At most one value produces an envelope of 'len' bytes. */
 	while (envelope_len(content_len) < len)
 		content_len++;
 	make_prefix(&prefix, any_iv, content_len);

@@ -1,4 +1,4 @@
-/* Opens the key that a request names, to use it or to change it. */
+/* Finds the KMS key that a request names, and manages the transaction in which the key is used. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -24,8 +24,6 @@ static int check_algorithm(const struct kms_key *key, const char *algorithm, str
 	return error_raise_known(err, ERR_KMS_KEY_USAGE,
 	    "Algorithm %s is incompatible with key spec %s.", algorithm, kms_spec_names[key->spec]);
 }
-
-/* Using */
 
 static int check_use(const struct kms_key *key, const struct kms_use *use, struct error *err)
 {
@@ -82,8 +80,6 @@ int kms_check_dry_run(const struct json *input, struct error *err)
 		   : 0;
 }
 
-/* Reading */
-
 int kms_begin_read(struct estate *estate, const struct json *input, enum kms_names names,
     struct kms_key *key, struct error *err)
 {
@@ -103,8 +99,6 @@ int kms_end_read(struct estate *estate, int rc, struct kms_key *key)
 	store_end_read(estate_store(estate));
 	return rc;
 }
-
-/* Changing */
 
 int kms_begin(struct estate *estate, const struct json *input, enum kms_action action,
     struct kms_key *key, struct error *err)

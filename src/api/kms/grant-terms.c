@@ -1,4 +1,4 @@
-/* What a new grant may say: its principals, operations and constraints. */
+/* Validates the principals, operations, and constraints in a CreateGrant request. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -9,12 +9,10 @@
 #include <string.h>
 
 #define CONTEXT_PAIRS_MAX 8
-#define CONTEXT_VALUE_MAX 384 /* characters */
+#define CONTEXT_VALUE_MAX 384 /* Maximum length of a value, in characters. */
 
 static const char *const context_constraints[] = {
     "EncryptionContextSubset", "EncryptionContextEquals"};
-
-/* Principals */
 
 int kms_check_either(const struct json *input, const char *first, const char *second,
     bool is_required, struct error *err)
@@ -58,8 +56,6 @@ static int check_principals(const struct json *input, struct error *err)
 	return rc == 0 ? kms_check_principal(input_text(input, "RetiringPrincipal"), err) : rc;
 }
 
-/* Operations */
-
 static int check_operations(const struct json *operations, struct error *err)
 {
 	for (const struct json *at = json_first(operations); at; at = json_next(at)) {
@@ -86,7 +82,10 @@ static bool key_supports(const struct kms_key *key, const char *operation)
 	    {"GenerateMac", KMS_GENERATE_VERIFY_MAC},
 	    {"VerifyMac", KMS_GENERATE_VERIFY_MAC},
 	    {"DeriveSharedSecret", KMS_KEY_AGREEMENT},
-	    /* No key that is simulated has their usage. */
+	    /*
+	     * No simulated key supports these operations, so KMS_USAGES is used as a value that
+	     * never matches.
+	     */
 	    {"Encapsulate", KMS_USAGES},
 	    {"Decapsulate", KMS_USAGES},
 	};
@@ -101,8 +100,6 @@ static bool key_supports(const struct kms_key *key, const char *operation)
 	}
 	return true;
 }
-
-/* Constraints */
 
 static int check_context(const struct json *constraints, const char *name, struct error *err)
 {

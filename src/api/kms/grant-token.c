@@ -1,6 +1,7 @@
 /*
- * Grant tokens: "grant " and the id of the grant, in base64. Only RetireGrant reads one: the
- * service ignores the tokens of a caller who needs no grant.
+ * Creates and parses grant tokens. A token is the base64 encoding of "grant " followed by the grant
+ * ID. Only RetireGrant parses tokens, because KMS ignores them when the caller has access without a
+ * grant.
  */
 #include "api/kms/private.h"
 
@@ -19,7 +20,7 @@ void kms_put_grant_token(struct json_writer *answer, const char *grant_id)
 
 	(void)snprintf(token, sizeof(token), START "%s", grant_id);
 	bytes_append_base64(&text, token, strlen(token));
-	/* The model has it as a string, not as a blob. */
+	/* AWS's API model defines GrantToken as a string rather than a blob. */
 	json_write_text(answer, "GrantToken", bytes_text(&text));
 	answer->failed = answer->failed || bytes_failed(&text);
 	bytes_done(&text);

@@ -1,4 +1,7 @@
-/* Grants: they are kept, and nobody needs one. */
+/*
+ * Implements the KMS operations on grants. Grants are validated and stored, but they have no effect
+ * on access.
+ */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -41,11 +44,11 @@ static const struct api_member constraint_members[] = {
 };
 static const struct api_shape constraints = INPUT(constraint_members);
 
-/* What a grant consists of, as it was asked for. */
+/* The CreateGrant request fields that are stored with the grant. */
 static const char *const kept[] = {"Name", "GranteePrincipal", "RetiringPrincipal", "Operations",
     "Constraints", "GranteeServicePrincipal", "RetiringServicePrincipal"};
 
-/* CreateGrant */
+/* The CreateGrant operation. */
 
 static const struct api_member create_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -81,7 +84,10 @@ static const char *name_in_set(const struct json *item, bool is_map)
 	return is_map ? json_name(item) : json_string(item);
 }
 
-/* Appends a text, or the items of a short list or map in the order of their names. */
+/*
+ * Appends a string, list, or map in canonical form, with the items sorted. The sort takes quadratic
+ * time, so the list must be short.
+ */
 static void append_sorted(const char *name, const struct json *value, struct bytes *out)
 {
 	const bool is_map = json_first(value) && json_name(json_first(value));
@@ -108,7 +114,10 @@ static void append_sorted(const char *name, const struct json *value, struct byt
 	}
 }
 
-/* What makes two named grants the same: their terms, in any order. */
+/*
+ * Serializes the grant's terms in a canonical order, so that duplicate named grants can be
+ * detected.
+ */
 static int write_identity(const struct json *input, struct bytes *identity, struct error *err)
 {
 	const struct json *given = input_value(input, "Constraints");
@@ -157,7 +166,7 @@ static int create_grant(
 	return rc;
 }
 
-/* ListGrants, ListRetirableGrants */
+/* The ListGrants and ListRetirableGrants operations. */
 
 static int refuse_service_filter(const struct json *value UNUSED, struct error *err)
 {
@@ -238,7 +247,10 @@ static int put_grant(struct store *store, const struct kms_grant *row, const str
 	return 0;
 }
 
-/* The store cannot filter by principal, so a filtered page may take several reads. */
+/*
+ * Writes one page of grants. The database can't filter by principal, so filling the page can take
+ * several queries.
+ */
 static int put_page(struct estate *estate, const struct json *input, const struct kms_page *page,
     int64_t owner, struct json_writer *answer, struct error *err)
 {
@@ -307,7 +319,7 @@ static int list_retirable(
 	return rc == 0 ? list(estate, input, answer, err) : rc;
 }
 
-/* RevokeGrant, RetireGrant */
+/* The RevokeGrant and RetireGrant operations. */
 
 static const struct api_member revoke_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -321,7 +333,10 @@ static const struct api_member retire_members[] = {
     {"DryRun", &kms_flag, false},
 };
 
-/* If the request names a key, the grant must be one of that key. A dry run is rolled back. */
+/*
+ * Deletes a grant. If the request names a key, the grant must belong to that key. In a dry run, the
+ * deletion is rolled back.
+ */
 static int remove_grant(struct estate *estate, const struct json *input, const char *id,
     bool retires, struct error *err)
 {

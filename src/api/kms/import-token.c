@@ -1,4 +1,4 @@
-/* Import tokens, and what is wrapped for them. */
+/* Encrypts and decrypts import tokens, and unwraps the key material that clients send with them. */
 #include "api/kms/import-token.h"
 
 #include "api/kms/private.h"

@@ -1,6 +1,7 @@
 /*
- * Import tokens: what GetParametersForImport gives with a public key, and ImportKeyMaterial takes
- * back. Each has the private half, sealed.
+ * GetParametersForImport returns an import token along with a public wrapping key, and the client
+ * passes the token to ImportKeyMaterial. The token contains the matching private key in encrypted
+ * form.
  */
 #ifndef LOCALHSM_API_KMS_IMPORT_TOKEN_H
 #define LOCALHSM_API_KMS_IMPORT_TOKEN_H
@@ -17,27 +18,39 @@ struct error;
 struct json;
 struct store;
 
-/* Sealed by these numbers. */
+/* Import tokens contain these values, so don't renumber them. */
 enum import_wrapping { OAEP_SHA_1, OAEP_SHA_256, KEY_WRAP_SHA_1, KEY_WRAP_SHA_256, WRAPPINGS };
-/* In that order; those after the last are known, and refused. */
+/*
+ * Algorithm names, indexed by enum import_wrapping. The names from index WRAPPINGS onward are valid
+ * in the API model, but aren't supported.
+ */
 extern const char *const import_wrapping_names[];
-/* With an AES key between, so that an RSA key has room, too. */
+/*
+ * Returns true for the algorithms that use an intermediate AES key, and can therefore wrap an RSA
+ * private key.
+ */
 bool import_takes_any_length(enum import_wrapping wrapping);
 
 struct import_token {
 	char key_name[KMS_UNIQUE_NAME_SIZE];
 	enum import_wrapping wrapping;
-	int64_t expires; /* of store_monotonic_now */
+	int64_t expires; /* Expiration time, on the store_monotonic_now() clock. */
 	struct secret private_key;
 };
 
+/* Serializes and encrypts a token, and appends the result to 'sealed'. */
 MUST_CHECK int import_token_seal(
     struct store *store, const struct import_token *token, struct bytes *sealed, struct error *err);
-/* The ImportToken of the input, for that key. InvalidImportTokenException and
- * ExpiredImportTokenException. */
+/*
+ * Decrypts the request's ImportToken, and checks that it was issued for 'key'. Raises
+ * InvalidImportTokenException or ExpiredImportTokenException if the token can't be used.
+ */
 MUST_CHECK int import_token_open(struct store *store, const struct json *input,
     const struct kms_key *key, struct import_token *token, struct error *err);
-/* The EncryptedKeyMaterial of the input. InvalidCiphertextException. */
+/*
+ * Decrypts the request's EncryptedKeyMaterial with the token's private key. Raises
+ * InvalidCiphertextException if decryption fails.
+ */
 MUST_CHECK int import_token_unwrap(const struct json *input, const struct import_token *token,
     struct secret *material, struct error *err);
 

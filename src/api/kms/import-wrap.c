@@ -1,4 +1,4 @@
-/* The caller's part of an import: wraps key material for KMS. */
+/* Implements the client side of a key import, which wraps key material for KMS. */
 #include "localhsm/api-kms.h"
 
 #include "api/kms/import-token.h"

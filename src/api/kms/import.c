@@ -19,7 +19,7 @@
 #define TOKEN_LIFE KMS_DAY
 #define EXPIRY_MAX (365 * KMS_DAY)
 
-/* GetParametersForImport */
+/* The GetParametersForImport operation. */
 
 static const struct api_shape wrapping_shape = {
     .type = JSON_STRING, .words = import_wrapping_names};
@@ -31,7 +31,10 @@ static const struct api_member parameters_members[] = {
     {"WrappingKeySpec", &wrapping_spec, true},
 };
 
-/* Which algorithm takes which kind of material: one block of RSA has no room for an RSA key. */
+/*
+ * Checks that the wrapping algorithm suits the key material. For example, an RSA private key is too
+ * large to encrypt directly with RSA-OAEP.
+ */
 static int check_wrapping(const struct kms_key *key, const char *name, const char *spec,
     enum import_wrapping *wrapping, struct error *err)
 {
@@ -107,7 +110,7 @@ static int get_parameters(
 	return rc;
 }
 
-/* ImportKeyMaterial */
+/* The ImportKeyMaterial operation. */
 
 static const struct api_shape time_shape = {.type = JSON_NUMBER, .flags = API_TIME};
 static const struct api_shape expiration = {.type = JSON_STRING,
@@ -131,7 +134,10 @@ static const struct api_member import_members[] = {
     {"KeyMaterialId", &material_id, false},
 };
 
-/* *expires is of store_monotonic_now, and 0 for what does not expire. */
+/*
+ * Sets *expires to the monotonic time at which the key material expires, or to 0 if it never
+ * expires.
+ */
 static int read_expiry(
     struct store *store, const struct json *input, int64_t *expires, struct error *err)
 {
@@ -168,7 +174,10 @@ static int refuse_material(const char *expected, const struct kms_key *key, stru
 	    kms_spec_names[key->spec]);
 }
 
-/* Private keys also get their public half, and one encoding. */
+/*
+ * Checks that the material matches the key's KeySpec. For a private key, also normalizes the
+ * encoding and stores the public key in 'key'.
+ */
 static int check_material(struct kms_key *key, struct secret *material, struct error *err)
 {
 	const struct key_spec *info = kms_key_spec(key->spec);
@@ -207,7 +216,10 @@ static int check_material(struct kms_key *key, struct secret *material, struct e
 	return rc;
 }
 
-/* Without an ImportType, only the first material of a key is new. */
+/*
+ * Determines whether the request imports new key material. If ImportType is omitted, the material
+ * is new only if the key has never had any.
+ */
 static int read_type(
     const struct json *input, const struct kms_key *key, bool *is_new, struct error *err)
 {
@@ -254,7 +266,7 @@ static int refuse_unknown(const struct kms_key *key, struct error *err)
 {
 	int rc;
 
-	/* Only symmetric keys show the id of their material. */
+	/* KMS reveals key material IDs only for symmetric encryption keys. */
 	if (key->spec == KMS_SYMMETRIC_DEFAULT && key->material[0] != '\0')
 		rc = refuse_other_id(key->material, err);
 	else
@@ -279,7 +291,10 @@ static int refuse_known(const struct kms_key *key, const char *id, struct error 
 	return ERR_KMS_MATERIAL;
 }
 
-/* The row of the material with this id: the one that it had before, or a new one. */
+/*
+ * Loads the existing row for this key material ID, or prepares a new row. Returns an error if the
+ * request's ImportType or KeyMaterialId doesn't match.
+ */
 static int find_row(struct store *store, const struct json *input, const struct kms_key *key,
     const char *id, struct kms_material *row, struct error *err)
 {
@@ -315,13 +330,17 @@ static int check_importable(const struct kms_key *key, struct error *err)
 	return rc == 0 ? kms_check_state(key, KMS_IMPORT, err) : rc;
 }
 
-/* The material of a request, unwrapped and checked for one key. */
+/* Key material from an import request, after it has been unwrapped and validated. */
 struct delivery {
-	struct kms_key key; /* as it was found, with the public half of the material */
+	/* The target key. For a key pair, it includes the public key derived from the material. */
+	struct kms_key key;
 	struct secret material;
 };
 
-/* The check of a large RSA key is slow, so this comes before others have to wait for the estate. */
+/*
+ * Unwraps and validates the key material. Validating a large RSA key is slow, so this runs before
+ * the write transaction, which would block other processes.
+ */
 static int unpack(
     struct estate *estate, const struct json *input, struct delivery *delivery, struct error *err)
 {
@@ -372,7 +391,10 @@ static void put_result(struct json_writer *answer, const struct kms_key *key, co
 		json_write_text(answer, "KeyMaterialId", id);
 }
 
-/* Reads the key again: another request may have changed it, or declared a new one with its id. */
+/*
+ * Stores the key material. The key is read and checked again, because another request may have
+ * changed or replaced it in the meantime.
+ */
 static int save_delivery(struct estate *estate, const struct json *input, struct delivery *delivery,
     struct json_writer *answer, struct error *err)
 {
@@ -408,7 +430,7 @@ static int import_material(
 	return rc;
 }
 
-/* DeleteImportedKeyMaterial */
+/* The DeleteImportedKeyMaterial operation. */
 
 static const struct api_member delete_members[] = {
     {"KeyId", &kms_key_name, true},

@@ -1,4 +1,7 @@
-/* Keys: what is switched, described anew and deleted. */
+/*
+ * Implements the KMS operations that enable or disable a key, change its description, and schedule
+ * or cancel its deletion.
+ */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -37,7 +40,7 @@ static int disable_key(struct estate *estate, const struct json *input,
 	return switch_key(estate, input, true, err);
 }
 
-/* UpdateKeyDescription */
+/* The UpdateKeyDescription operation. */
 
 static const struct api_member describe_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -59,7 +62,7 @@ static int update_description(struct estate *estate, const struct json *input,
 	return kms_end(estate, rc, &key, err);
 }
 
-/* ScheduleKeyDeletion, CancelKeyDeletion */
+/* The ScheduleKeyDeletion and CancelKeyDeletion operations. */
 
 static const struct api_shape window = {.type = JSON_NUMBER, .min = 1, .max = 365};
 static const struct api_member schedule_members[] = {
@@ -92,7 +95,7 @@ static int schedule_deletion(
 	return kms_end(estate, rc, &key, err);
 }
 
-/* The key has to be enabled again after that. */
+/* Cancels a scheduled deletion. As on AWS, the key is left disabled. */
 static int cancel_deletion(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* The id of a new key: a random one, or the one that 'localhsm apply' has declared. */
+/* Lets 'localhsm apply' choose the ID of a new KMS key, instead of using a random ID. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -10,7 +10,7 @@
 #include <string.h>
 
 struct declared_id {
-	char id[KMS_KEY_ID_LEN + 1]; /* "": none */
+	char id[KMS_KEY_ID_LEN + 1]; /* Empty if no key ID has been declared. */
 };
 
 static void forget(void *state UNUSED)

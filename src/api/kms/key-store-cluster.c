@@ -1,4 +1,4 @@
-/* Which clusters can have a key store. */
+/* Checks whether a CloudHSM cluster can host a custom key store. */
 #include "api/kms/key-store.h"
 
 #include "base/error.h"
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* HSMs that serve, in different zones. */
+/* Counts the Availability Zones in which the cluster has an active HSM. */
 static int count_zones(struct store *store, const char *cluster, size_t *zones, struct error *err)
 {
 	struct hsm_row *hsms = NULL;

@@ -1,4 +1,7 @@
-/* KMS as a client of clusters: as kmsuser, it makes keys there and uses them. */
+/*
+ * Connects KMS to the cluster of a custom key store. KMS logs in as kmsuser, like any other client,
+ * to generate and use keys.
+ */
 #include "api/kms/key-store.h"
 
 #include "api/kms/private.h"
@@ -17,14 +20,19 @@
 #include <string.h>
 
 #define TAG_BITS 128
-#define NEW_PASSWORD 32 /* characters: letters and digits */
+#define NEW_PASSWORD 32 /* Length of a generated password, which consists of letters and digits.   \
+			 */
 
-/* A login that stays open. */
+/* A cached, logged-in connection to the cluster of one custom key store. */
 struct link {
 	struct link *next;
 	char id[KMS_STORE_ID_LEN + 1];
-	char *anchor;          /* the CA's certificate */
-	struct bytes password; /* sealed, as the row had it: each connection has another */
+	char *anchor; /* The cluster's CA certificate. */
+	/*
+	 * Encrypted password that was used to log in. It changes whenever the key store is
+	 * connected.
+	 */
+	struct bytes password;
 	struct config *config;
 	struct client *client;
 	struct connection *connection;
@@ -34,7 +42,7 @@ static void link_free(struct link *link)
 {
 	struct error ignored = ERROR_INIT;
 
-	/* The process goes on, and its login would, too. */
+	/* Log out explicitly, because a login otherwise lasts until the process exits. */
 	if (link->connection && connection_role(link->connection) != ROLE_NONE &&
 	    client_logout(link->connection, &ignored) != 0)
 		error_clear(&ignored);
@@ -93,7 +101,7 @@ int key_store_end_logins(struct estate *estate, const struct key_store *row, str
 	return kms_end(estate, rc, NULL, err);
 }
 
-/* Where the HSMs of the cluster are, and who vouches for it. */
+/* Builds a client configuration from the cluster's HSM addresses and CA certificate. */
 static int configure(
     struct estate *estate, const struct key_store *row, struct link *link, struct error *err)
 {
@@ -131,7 +139,7 @@ static int configure(
 		rc = config_new("/", &link->config, err);
 	if (rc == 0)
 		rc = config_set_cluster(link->config, row->cluster_id, addresses, count, err);
-	/* One HSM is enough to use a key. */
+	/* Turn off the key availability check, because KMS needs only one HSM to use a key. */
 	if (rc == 0)
 		rc = config_set_option_flag(
 		    link->config, 0, "disable_key_availability_check", true, err);
@@ -140,7 +148,10 @@ static int configure(
 	return rc;
 }
 
-/* *made is the caller's, also on failure. */
+/*
+ * Connects to the key store's cluster without logging in. The caller must free *result, even on
+ * failure.
+ */
 static int open_link(
     struct estate *estate, const struct key_store *row, struct link **made, struct error *err)
 {
@@ -186,9 +197,10 @@ static int keep(
 	return 0;
 }
 
-/* Connecting */
-
-/* The service's word for what is wrong with the user; "": nothing is. */
+/*
+ * Sets 'error' to a KMS ConnectionErrorCode if kmsuser is missing or locked out, and otherwise to
+ * "".
+ */
 static int check_user(struct connection *connection, char error[48], struct error *err)
 {
 	struct user_view *users = NULL;
@@ -205,7 +217,10 @@ static int check_user(struct connection *connection, char error[48], struct erro
 	return rc;
 }
 
-/* KMS needs the user for itself. */
+/*
+ * Sets 'error' to USER_LOGGED_IN if kmsuser is already logged in, because KMS needs exclusive use
+ * of that user.
+ */
 static int check_logins(
     struct store *store, const struct key_store *row, char error[48], struct error *err)
 {
@@ -233,7 +248,7 @@ static const char *connection_error_code(int rc)
 	return rc == ERR_HSM_DISCONNECTED ? "INSUFFICIENT_CLOUDHSM_HSMS" : "INTERNAL_ERROR";
 }
 
-/* From then on nobody else knows it. */
+/* Changes the kmsuser password to a random value that only KMS knows. */
 static int change_password(
     struct estate *estate, struct key_store *row, struct link *link, struct error *err)
 {
@@ -264,7 +279,8 @@ int key_store_connect(
 	int rc = open_link(estate, row, &link, &reason);
 	bool is_reached = rc == 0;
 
-	key_store_disconnect(estate, row->id); /* if another process has ended an earlier login */
+	/* Discard any cached login, which another process may have ended. */
+	key_store_disconnect(estate, row->id);
 	error[0] = '\0';
 	if (rc == 0)
 		rc = check_user(link->connection, error, &reason);
@@ -283,7 +299,9 @@ int key_store_connect(
 		(void)snprintf(error, 48, "%s", connection_error_code(rc));
 	if (link)
 		link_free(link);
-	/* A failed write says nothing about the cluster, and may have come after the new password.
+	/*
+	 * Return local failures, such as write errors, so that the caller rolls back. They don't
+	 * indicate a problem with the cluster, and the password may already have changed.
 	 */
 	if (rc == 0 || !is_reached || !error_is_fault((enum error_code)rc))
 		return 0;
@@ -291,15 +309,19 @@ int key_store_connect(
 	return rc;
 }
 
-/* Keys */
-
-/* A busy or damaged estate is no state of a key or its store, and clients retry it. */
+/*
+ * Returns true for local failures, such as a busy or corrupt database. These are reported as
+ * internal errors, which clients retry, and not as an invalid key state.
+ */
 static bool is_local_fault(enum error_code code)
 {
 	return error_is_fault(code) && code != ERR_HSM_DISCONNECTED && code != ERR_CERTIFICATE;
 }
 
-/* Turns err into what the service says about a key that its cluster cannot serve. */
+/*
+ * Converts a cluster error into the KMSInvalidStateException for an unavailable key. Local failures
+ * are returned unchanged.
+ */
 static int refuse(const struct kms_key *key, struct error *err)
 {
 	char arn[KMS_ARN_SIZE];
@@ -310,7 +332,7 @@ static int refuse(const struct kms_key *key, struct error *err)
 	return error_raisef(err, ERR_KMS_STATE, "%s is unavailable: %s", arn, err->text);
 }
 
-/* Whether another process has connected the store again since the link was made. */
+/* Returns true if another process has reconnected the key store since this link was created. */
 static bool is_stale(const struct link *link, const struct key_store *row)
 {
 	return link->password.len != row->password.len ||
@@ -318,7 +340,10 @@ static bool is_stale(const struct link *link, const struct key_store *row)
 		   0;
 }
 
-/* The connection of the store, which another process may have connected. */
+/*
+ * Gets a logged-in connection to the key store's cluster. Logs in if there is no valid cached
+ * login, for example because another process connected the key store.
+ */
 static int get_connection(struct estate *estate, const struct key_store *row,
     struct connection **connection, struct error *err)
 {

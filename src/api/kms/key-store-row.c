@@ -1,4 +1,4 @@
-/* Reads and changes the key store that a request names. */
+/* Provides transactions for reading and changing a custom key store. */
 #include "api/kms/key-store.h"
 
 int key_store_read(struct estate *estate, const char *id, struct key_store *row, struct error *err)

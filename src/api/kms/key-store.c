@@ -1,4 +1,4 @@
-/* Key stores in clusters: making, connecting, changing, describing and deleting them. */
+/* Implements the KMS operations on custom key stores that are backed by CloudHSM clusters. */
 #include "api/kms/key-store.h"
 
 #include "api/kms/private.h"
@@ -50,7 +50,7 @@ static int refuse_name(const char *name, struct error *err)
 	    err, ERR_KMS_STORE_NAME, "There is a custom key store %s already.", name);
 }
 
-/* CreateCustomKeyStore */
+/* The CreateCustomKeyStore operation. */
 
 static const struct api_member create_members[] = {
     {"CustomKeyStoreName", &store_name, true},
@@ -61,7 +61,11 @@ static const struct api_member create_members[] = {
     XKS_MEMBERS,
 };
 
-/* Clones share a lineage: two stores would change one user's password. */
+/*
+ * Checks a new key store against the existing ones. A cluster and its clones can have only one key
+ * store, because each key store would change the kmsuser password. If a disconnected key store has
+ * the same name and cluster, its ID is copied to 'same'.
+ */
 static int check_others(struct estate *estate, const char *name, const struct cluster_row *cluster,
     struct key_store *same, struct error *err)
 {
@@ -125,7 +129,7 @@ static int set_password(
 	return rc;
 }
 
-/* A request is a repetition only if it has the password of the key store, too. */
+/* Checks that a repeated CreateCustomKeyStore request has the existing key store's password. */
 static int check_same_password(
     struct estate *estate, const struct json *input, const char *id, struct error *err)
 {
@@ -158,7 +162,7 @@ static int create_row(
 	rc = key_store_check_anchor(input_text(input, "TrustAnchorCertificate"), &cluster, err);
 	if (rc == 0)
 		rc = check_others(estate, name, &cluster, row, err);
-	/* One that is just the same is that one. */
+	/* If an identical key store already exists, return it instead of creating another. */
 	if (rc == 0 && row->id[0] != '\0')
 		rc = check_same_password(estate, input, row->id, err);
 	if (rc == 0 && row->id[0] == '\0') {
@@ -202,7 +206,7 @@ static int create_store(
 	return kms_end(estate, rc, NULL, err);
 }
 
-/* ConnectCustomKeyStore, DisconnectCustomKeyStore */
+/* The ConnectCustomKeyStore and DisconnectCustomKeyStore operations. */
 
 static const struct api_member id_members[] = {{"CustomKeyStoreId", &kms_store_id, true}};
 
@@ -221,7 +225,10 @@ static int refuse_state(const struct key_store *row, struct error *err)
 	    key_store_state_name(row->state));
 }
 
-/* context: a bool, which is set if a login is tried. */
+/*
+ * Connects a disconnected key store. 'context' points to a bool that is set if a login is
+ * attempted.
+ */
 static int connect_row(
     struct estate *estate, struct key_store *row, void *context, struct error *err)
 {
@@ -243,7 +250,7 @@ static int connect_store(struct estate *estate, const struct json *input,
 	bool tried_login = false;
 	int rc = key_store_change(estate, id, connect_row, &tried_login, err);
 
-	/* The login was undone with the rest. */
+	/* The rollback also undid the login, so discard the cached connection. */
 	if (rc != 0 && tried_login)
 		key_store_disconnect(estate, id);
 	return rc;
@@ -271,7 +278,7 @@ static int disconnect_store(struct estate *estate, const struct json *input,
 	    estate, input_text(input, "CustomKeyStoreId"), disconnect_row, NULL, err);
 }
 
-/* UpdateCustomKeyStore */
+/* The UpdateCustomKeyStore operation. */
 
 static const struct api_member update_members[] = {
     {"CustomKeyStoreId", &kms_store_id, true},
@@ -339,7 +346,7 @@ static int update_store(struct estate *estate, const struct json *input,
 	return kms_end(estate, rc, NULL, err);
 }
 
-/* DeleteCustomKeyStore */
+/* Returns an error if the custom key store still contains KMS keys. */
 
 static int check_empty(struct estate *estate, const struct key_store *row, struct error *err)
 {
@@ -376,7 +383,7 @@ static int delete_store(struct estate *estate, const struct json *input,
 	return kms_end(estate, rc, NULL, err);
 }
 
-/* DescribeCustomKeyStores */
+/* The DescribeCustomKeyStores operation. */
 
 static const struct api_member describe_members[] = {
     {"CustomKeyStoreId", &kms_store_id, false},

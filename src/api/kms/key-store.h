@@ -1,4 +1,7 @@
-/* Key stores: clusters that keep the material of keys of KMS. */
+/*
+ * Declares helpers for custom key stores, which keep the key material of KMS keys in a CloudHSM
+ * cluster.
+ */
 #ifndef LOCALHSM_API_KMS_KEY_STORE_H
 #define LOCALHSM_API_KMS_KEY_STORE_H
 
@@ -14,58 +17,82 @@
 
 struct cluster_row;
 
-/* key-store-cluster.c: in a transaction, with the service's exceptions */
+/*
+ * Cluster checks (key-store-cluster.c). They require an open transaction, and raise KMS exceptions.
+ */
 
-/* Whether the cluster has enough HSMs for a new key store or a new key. */
+/*
+ * Checks that the cluster has active HSMs in enough Availability Zones for a new key store or key.
+ */
 MUST_CHECK int key_store_check_hsms(struct store *store, const char *cluster, struct error *err);
-/* A cluster that can have a key store. *row is the caller's. */
+/*
+ * Loads a cluster, and checks that it can host a custom key store. On success, the caller must free
+ * *row.
+ */
 MUST_CHECK int key_store_cluster(
     struct estate *estate, const char *id, struct cluster_row *row, struct error *err);
-/* Whether given is the cluster's CA certificate, however the file was saved. */
+/* Checks that 'given' is the cluster's CA certificate, ignoring differences in PEM formatting. */
 MUST_CHECK int key_store_check_anchor(
     const char *given, const struct cluster_row *cluster, struct error *err);
-/* Whether a store can move to the cluster. */
+/*
+ * Checks that the key store can move to 'cluster', which must share a backup history with its
+ * current cluster.
+ */
 MUST_CHECK int key_store_check_relation(struct estate *estate, const struct key_store *row,
     const struct cluster_row *cluster, struct error *err);
 
-/* key-store-row.c: outside of a transaction */
+/* Key store access (key-store-row.c). These functions start their own transactions. */
 
-/* As key_store_find. *row is the caller's, also on failure. */
+/* Calls key_store_find() in a read transaction. The caller must free *row, even on failure. */
 MUST_CHECK int key_store_read(
     struct estate *estate, const char *id, struct key_store *row, struct error *err);
 typedef int key_store_change_fn(
     struct estate *estate, struct key_store *row, void *context, struct error *err);
 /*
- * Calls change with the key store in a bundle, so that KMS and the cluster change together or not
- * at all. A caller that has a bundle open must undo it after a failure.
+ * Loads a key store and calls change() on it. The changes to KMS and to the cluster are committed
+ * atomically. If the caller has already called estate_bundle_begin(), the caller must roll back on
+ * failure.
  */
 MUST_CHECK int key_store_change(struct estate *estate, const char *id, key_store_change_fn *change,
     void *context, struct error *err);
 
 /*
- * key-store-link.c: what is done in the cluster, outside of a transaction. Logins stay with the
- * open estate, and are made when they are needed.
+ * Operations on the key store's cluster (key-store-link.c). Call these functions outside a
+ * transaction. They log in to the cluster when needed, and cache the login in the estate handle.
  */
 
-/* Logs in as kmsuser, and changes the password, which the row then has. *error says why not; "": it
- * did. */
+/*
+ * Logs in as kmsuser, changes that user's password, and saves the new password in 'row'. If the
+ * connection fails, returns 0 and sets 'error' to a KMS ConnectionErrorCode. If it succeeds,
+ * 'error' is empty.
+ */
 MUST_CHECK int key_store_connect(
     struct estate *estate, struct key_store *row, char error[48], struct error *err);
+/* Logs this process out of the key store's cluster, if it is logged in. */
 void key_store_disconnect(struct estate *estate, const char *id);
-/* Ends the logins that other processes, such as a server, hold for a connected store. */
+/*
+ * Ends the kmsuser logins that other processes, such as a server, have for a connected key store.
+ */
 MUST_CHECK int key_store_end_logins(
     struct estate *estate, const struct key_store *row, struct error *err);
 /*
- * Logs in for making the key, unless this process has a login. CustomKeyStoreInvalidStateException
- * if the store is not connected, and for every failure if key is NULL. KMSInvalidStateException,
- * here and below.
+ * Logs in to the key store's cluster before 'key' is generated, unless this process is already
+ * logged in. Raises CustomKeyStoreInvalidStateException if the key store is disconnected. Other
+ * cluster failures raise KMSInvalidStateException, or CustomKeyStoreInvalidStateException if 'key'
+ * is NULL.
  */
 MUST_CHECK int key_store_login(
     struct estate *estate, const char *id, const struct kms_key *key, struct error *err);
-/* An AES key that cannot leave the cluster. */
+/*
+ * Generates a non-extractable AES key in the cluster, and records its handle in 'key'. Raises
+ * KMSInvalidStateException if the cluster can't generate the key.
+ */
 MUST_CHECK int key_store_make_key(
     struct estate *estate, const struct key_store *row, struct kms_key *key, struct error *err);
-/* AES-GCM: IV, ciphertext and tag, one after the other. */
+/*
+ * Encrypts or decrypts with AES-GCM in the cluster. The encrypted data consists of the IV, the
+ * ciphertext, and the tag. Raises KMSInvalidStateException if the cluster can't use the key.
+ */
 MUST_CHECK int key_store_crypt(struct estate *estate, const struct kms_key *key, bool encrypts,
     const struct bytes *aad, const void *data, size_t len, struct bytes *out, struct error *err);
 

@@ -1,4 +1,4 @@
-/* Keys: making, describing and listing them. */
+/* Implements the KMS operations that create, describe, and list keys. */
 #include "api/kms/private.h"
 
 #include "api/kms/key-store.h"
@@ -9,12 +9,12 @@
 #include <stdio.h>
 #include <string.h>
 
-/* CreateKey */
+/* The CreateKey operation. */
 
 static const struct api_shape usage = {.type = JSON_STRING, .words = kms_usage_names};
 static const struct api_shape spec = {.type = JSON_STRING, .words = kms_spec_names};
 static const struct api_shape origin = {.type = JSON_STRING, .words = kms_origin_names};
-/* The deprecated member lacks the newer key specs. */
+/* The deprecated CustomerMasterKeySpec field doesn't accept the newer key specs. */
 static const struct api_shape old_spec = {.type = JSON_STRING,
     .words = (const char *const[]){"RSA_2048", "RSA_3072", "RSA_4096", "ECC_NIST_P256",
 	"ECC_NIST_P384", "ECC_NIST_P521", "ECC_SECG_P256K1", "SYMMETRIC_DEFAULT", "HMAC_224",
@@ -65,7 +65,7 @@ static int read_usage(const struct json *input, struct kms_key *key, struct erro
 			  : KMS_ENCRYPT_DECRYPT;
 	if (key->usage != KMS_USAGES && kms_algorithms(key->spec, key->usage))
 		return 0;
-	/* The recordings for KEY_AGREEMENT have no full stop. */
+	/* In recorded AWS responses, the message for KEY_AGREEMENT has no final period. */
 	return error_raise_known(err, ERR_API_INVALID_REQUEST,
 	    "KeyUsage %s is not compatible with KeySpec %s%s", name, kms_spec_names[key->spec],
 	    key->usage == KMS_KEY_AGREEMENT ? "" : ".");
@@ -181,7 +181,7 @@ static int create_key(
 	struct kms_key *key = &creation.key;
 	int rc = read_key(estate, input, key, err);
 
-	/* The slow work comes before others have to wait for the estate. */
+	/* Key generation is slow, so do it before the write transaction blocks other processes. */
 	if (rc == 0 && key->origin == KMS_ORIGIN_AWS_KMS)
 		rc = kms_generate(
 		    estate_store(estate), key->spec, &creation.material, &key->public_key, err);
@@ -196,7 +196,7 @@ static int create_key(
 	return rc;
 }
 
-/* DescribeKey */
+/* The DescribeKey operation. */
 
 static const struct api_member describe_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -204,8 +204,9 @@ static const struct api_member describe_members[] = {
 };
 
 /*
- * Gives a predefined alias its key, unless another process has done that since the caller looked.
- * Nothing is kept if the name is still refused: it may be an ARN of another account.
+ * Creates the AWS managed key for a predefined alias, unless another process has just created it.
+ * The creation is rolled back if 'name' still can't be resolved, for example because it is an ARN
+ * in another account.
  */
 static int associate(struct estate *estate, const char *name, const char *alias, struct error *err)
 {
@@ -225,7 +226,10 @@ static int associate(struct estate *estate, const char *name, const char *alias,
 	return kms_end(estate, rc, &key, err);
 }
 
-/* As kms_begin_read, and a predefined alias gets its key if it has none. */
+/*
+ * Calls kms_begin_read(). If the request names a predefined alias that has no key yet, creates the
+ * AWS managed key and tries again.
+ */
 static int begin_describing(
     struct estate *estate, const struct json *input, struct kms_key *key, struct error *err)
 {
@@ -251,7 +255,7 @@ static int describe_key(
 	    estate, kms_put_metadata(answer, "KeyMetadata", estate, &key, err), &key);
 }
 
-/* ListKeys */
+/* The ListKeys operation. */
 
 static const struct api_member list_members[] = {
     {"Limit", &kms_limit, false},

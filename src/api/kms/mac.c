@@ -1,4 +1,4 @@
-/* Codes that authenticate messages, and random bytes. */
+/* Implements the GenerateMac, VerifyMac, and GenerateRandom operations. */
 #include "api/kms/private.h"
 
 #include "api/kms/key-store.h"
@@ -7,7 +7,7 @@
 #include "crypto/crypto.h"
 #include "localhsm/estate.h"
 
-/* In the order of the service's message. */
+/* The algorithms are listed in the same order as in AWS's validation error. */
 static const struct api_shape algorithm = {.type = JSON_STRING,
     .words = (const char *const[]){
 	"HMAC_SHA_384", "HMAC_SHA_256", "HMAC_SHA_224", "HMAC_SHA_512", NULL}};
@@ -44,7 +44,10 @@ static int make_mac(const struct kms_key *key, const struct secret *material,
 	return rc;
 }
 
-/* The code of the message under the key that the input names. *key is the caller's in any case. */
+/*
+ * Computes the HMAC of the request's Message with the requested key. The caller must free *key,
+ * even on failure.
+ */
 static int compute(struct estate *estate, const struct json *input, const char *operation,
     struct kms_key *key, struct bytes *mac, struct error *err)
 {
@@ -107,7 +110,7 @@ static int verify_mac(
 	return rc;
 }
 
-/* GenerateRandom */
+/* The GenerateRandom operation. */
 
 static const struct api_shape n_bytes = {.type = JSON_NUMBER, .min = 1, .max = 1024};
 static const struct api_member random_members[] = {

@@ -1,4 +1,4 @@
-/* What answers consist of. */
+/* Writes the common parts of KMS responses, such as KeyMetadata and pagination markers. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -45,7 +45,10 @@ void kms_put_expiry(
 		kms_put_time(answer, "ValidTo", store, material->expires);
 }
 
-/* Writes when imported material expires. *model stays as it is if the key has no material. */
+/*
+ * Writes the ValidTo date of imported key material, and sets *model to its ExpirationModel. *model
+ * is unchanged if the key has no material.
+ */
 static int put_expiry(struct json_writer *answer, struct store *store, const struct kms_key *key,
     const char **model, struct error *err)
 {

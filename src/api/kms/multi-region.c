@@ -1,4 +1,4 @@
-/* Multi-Region keys: new replicas, and another primary key. */
+/* Implements the ReplicateKey and UpdatePrimaryRegion operations for multi-Region keys. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -16,7 +16,10 @@ static const struct api_shape region_name = {.type = JSON_STRING,
     .pattern = "^([a-z]+-){2,3}\\d+$",
     .regex = "^([a-z]+-){2,3}[0-9]+$"};
 
-/* *other is borrowed. */
+/*
+ * Gets the estate handle for another Region in the same AWS partition. The caller must not free
+ * *other.
+ */
 static int find_region(
     struct estate *estate, const char *region, struct estate **other, struct error *err)
 {
@@ -43,7 +46,10 @@ static int check_movable(const struct kms_key *key, struct error *err)
 	return error_raise_known(err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region key.", arn);
 }
 
-/* As kms_begin, for a primary key. *lasts: how long the transition takes. */
+/*
+ * Calls kms_begin() and checks that the key is a primary key. Sets *duration to the time that the
+ * affected keys will spend in the Creating or Updating state.
+ */
 static int begin(struct estate *estate, const struct json *input, enum kms_action action,
     struct kms_key *key, int64_t *lasts, struct error *err)
 {
@@ -59,9 +65,11 @@ static int begin(struct estate *estate, const struct json *input, enum kms_actio
 	return rc == 0 ? estate_kms_lag(estate, lasts, err) : rc;
 }
 
-/* The call that KMS makes in the other region, for the trail there. */
+/*
+ * Describes the internal call that KMS makes in the other Region, for that Region's CloudTrail log.
+ */
 struct remote_call {
-	struct estate *estate; /* borrowed */
+	struct estate *estate; /* Handle for the other Region. It isn't owned by this struct. */
 	struct json_writer input, answer;
 };
 
@@ -80,7 +88,7 @@ static struct json *take_object(struct json_writer *writer)
 	return json_writer_take(writer);
 }
 
-/* Records the call if rc is 0, and frees it. Outside of transactions. Returns rc. */
+/* Logs the call if 'rc' is 0, frees the call, and returns 'rc'. No transaction may be open. */
 static int remote_call_end(struct remote_call *call, const char *operation, int rc)
 {
 	static const struct api_caller caller = {
@@ -96,7 +104,7 @@ static int remote_call_end(struct remote_call *call, const char *operation, int 
 	return rc;
 }
 
-/* ReplicateKey */
+/* The ReplicateKey operation. */
 
 static const struct api_member replicate_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -132,7 +140,7 @@ static void put_tags(struct json_writer *answer, const struct json *tags)
 	json_write_end(answer);
 }
 
-/* Gives the replica its tags and its policy, and answers with them. */
+/* Stores the replica's tags and policy, and writes the response. */
 static int finish_replica(struct estate *other, const struct json *input,
     const struct kms_key *replica, struct json_writer *answer, struct error *err)
 {
@@ -197,7 +205,7 @@ static int replicate_key(
 	return remote_call_end(&call, "CreateKey", kms_end(estate, rc, &primary, err));
 }
 
-/* UpdatePrimaryRegion */
+/* The UpdatePrimaryRegion operation. */
 
 static const struct api_member update_members[] = {
     {"KeyId", &kms_key_name, true},

@@ -1,4 +1,4 @@
-/* The checks of a key policy that is put. */
+/* Declares the checks that run when a key policy is set. */
 #ifndef LOCALHSM_API_KMS_POLICY_CHECK_H
 #define LOCALHSM_API_KMS_POLICY_CHECK_H
 
@@ -11,7 +11,10 @@
 
 struct error;
 
-/* Where IAM takes a list, it also takes a single value. Both step through either; NULL: no more. */
+/*
+ * IAM accepts a single value wherever it accepts an array. policy_first() and policy_next() iterate
+ * over either form, and return NULL at the end.
+ */
 static inline const struct json *policy_first(const struct json *list)
 {
 	return list && json_type_of(list) == JSON_ARRAY ? json_first(list) : list;
@@ -22,28 +25,37 @@ static inline const struct json *policy_next(const struct json *list, const stru
 	return at == list ? NULL : json_next(at);
 }
 
-/* The call of PutKeyPolicy that must stay possible. */
+/* Describes a future PutKeyPolicy call that the new policy must still allow. */
 struct policy_request {
 	const char *region, *account, *key_arn;
 	char root_arn[ARN_IAM_SIZE];
 	struct identity caller;
 };
 
-/* policy-form.c: ERR_KMS_POLICY unless it is a policy, with principals of the region's partition */
+/*
+ * Checks the policy's syntax, and checks that its principals are in the Region's AWS partition.
+ * Returns ERR_KMS_POLICY if the policy is invalid.
+ */
 MUST_CHECK int policy_check_form(
     const struct json *policy, const struct policy_request *request, struct error *err);
 
-/* policy-lockout.c: for a policy of the right form. What cannot be known favours the caller. */
+/*
+ * Returns true if the policy lets the caller change it later. The policy must have passed
+ * policy_check_form(). By default, conditions that can't be evaluated are resolved in the caller's
+ * favor.
+ */
 bool policy_allows_change(const struct json *policy, const struct policy_request *request);
 
-/* policy-condition.c */
+/* Pattern matching and condition evaluation (policy-condition.c). */
 
-/* With the wildcards * and ?. */
+/* Returns true if 'text' matches an IAM pattern, which can contain the wildcards '*' and '?'. */
 bool policy_matches(const char *pattern, const char *text, bool ignores_case);
 bool policy_is_operator(const char *name);
-/* In this order, "and" is the minimum and "or" the maximum. */
+/*
+ * Values for three-valued logic. They are ordered so that AND is the minimum and OR is the maximum.
+ */
 enum truth { TRUTH_NO, TRUTH_UNKNOWN, TRUTH_YES };
-/* conditions: the member Condition of a statement, or NULL. */
+/* Evaluates a statement's Condition element. Returns TRUTH_YES if 'conditions' is NULL. */
 enum truth policy_conditions_hold(
     const struct json *conditions, const struct policy_request *request);
 

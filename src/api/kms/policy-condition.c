@@ -1,4 +1,4 @@
-/* Evaluates the conditions of a statement for the request of the lock-out check. */
+/* Evaluates the conditions in a key policy statement for the policy lockout safety check. */
 #include "api/kms/policy-check.h"
 
 #include <ctype.h>
@@ -32,9 +32,10 @@ bool policy_matches(const char *pattern, const char *text, bool ignores_case)
 	return pattern[strspn(pattern, "*")] == '\0';
 }
 
-/* Operators */
-
-/* OTHER compares numbers, dates, addresses or bytes. No key that is known here has those. */
+/*
+ * OTHER covers numeric, date, IP address, and binary comparisons. These aren't evaluated, because
+ * none of the simulated condition keys has such a value.
+ */
 enum comparison { EQUAL, EQUAL_ANY_CASE, LIKE, IS_NULL, OTHER };
 
 static const struct {
@@ -77,7 +78,7 @@ static bool skip(const char **text, const char *prefix)
 	return has_prefix;
 }
 
-/* Whether the text is this operator, with or without IfExists. */
+/* Returns true if 'text' is the operator 'name', optionally followed by "IfExists". */
 static bool is_named(const char *text, const char *name, bool *if_exists)
 {
 	if (!name || !skip(&text, name))
@@ -111,9 +112,10 @@ bool policy_is_operator(const char *name)
 	return read_operator(name, &test);
 }
 
-/* Keys */
-
-/* False if it depends on a real account. *value is NULL if the request does not have the key. */
+/*
+ * Looks up a condition key. Returns false if its value would depend on a real AWS account. Sets
+ * *value to NULL if the key is known to be absent from the request.
+ */
 static bool look_up(const char *key, const struct policy_request *request, const char **value)
 {
 	static const char *const types[] = {
@@ -162,7 +164,7 @@ static enum truth compare(enum comparison comparison, const struct json *given, 
 
 	if (json_type_of(given) == JSON_BOOL)
 		text = json_bool(given) ? "true" : "false";
-	/* A number, or a text with a policy variable. */
+	/* Numbers and strings that contain policy variables can't be evaluated. */
 	if (!text || strstr(text, "${"))
 		return TRUTH_UNKNOWN;
 	switch (comparison) {

@@ -1,6 +1,7 @@
 /*
- * The grammar of a key policy. As on the service, a statement without Action or Resource passes
- * and has no effect. There is no IAM here, so every principal of the right form exists.
+ * Checks the syntax of a key policy. As on AWS, a statement without an Action or Resource is
+ * accepted but has no effect. IAM isn't simulated, so every well-formed principal is assumed to
+ * exist.
  */
 #include "api/kms/policy-check.h"
 
@@ -34,8 +35,6 @@ static int refuse_fault(void *context, const struct json_fault *fault)
 	    fault->name);
 }
 
-/* Principals */
-
 static bool is_named(const char *resource, const char *kind)
 {
 	return strncmp(resource, kind, strlen(kind)) == 0 && resource[strlen(kind)] != '\0';
@@ -63,7 +62,10 @@ static bool is_principal(const char *kind, const char *text, const struct policy
 	if (!text || text[0] == '\0')
 		return false;
 	if (strcmp(kind, "AWS") == 0)
-		/* moto's user has an ARN that IAM does not give. */
+		/*
+		 * Always accept the caller's own ARN, because the moto emulator uses an ARN format
+		 * that IAM doesn't.
+		 */
 		return is_identity(text, request->region) || strcmp(text, request->caller.arn) == 0;
 	if (strcmp(kind, "Service") == 0)
 		return strchr(text, '.') && !strpbrk(text, "*?:/ ");
@@ -90,8 +92,6 @@ static int check_principals(
 	}
 	return count > 0 ? 0 : refuse_principal(NO_PRINCIPAL, err);
 }
-
-/* Statements */
 
 static bool take_texts(const struct json *list, void *place)
 {
@@ -128,7 +128,10 @@ static bool take_conditions(const struct json *conditions, void *place)
 	return true;
 }
 
-/* Each pair is an element and its negation. */
+/*
+ * In each array, index 0 is the plain element (such as Action) and index 1 is its negation
+ * (NotAction).
+ */
 struct statement {
 	const struct json *principal[2], *action[2], *resource[2], *conditions;
 };
@@ -168,7 +171,8 @@ static const char *const versions[] = {"2012-10-17", "2008-10-17", NULL};
 static const struct json_field policy_fields[] = {
     {"Version", JSON_STRING, 0, JSON_NOWHERE, .words = versions},
     {"Id", JSON_STRING, 0, JSON_NOWHERE},
-    {"Statement", JSON_ARRAY, JSON_REQUIRED | JSON_ANY_TYPE, 0}, /* it alone is stored */
+    /* This is the only field that is stored, so its offset is 0. */
+    {"Statement", JSON_ARRAY, JSON_REQUIRED | JSON_ANY_TYPE, 0},
 };
 
 int policy_check_form(

@@ -1,6 +1,7 @@
 /*
- * The lock-out check: whether a key policy lets the caller put another one. The caller is an
- * administrator, so what the policy allows the account is allowed to the caller.
+ * Implements the policy lockout safety check, which tests whether a key policy lets the caller
+ * replace it later. The caller is assumed to be an administrator, who has every permission that the
+ * policy grants to the account.
  */
 #include "api/kms/policy-check.h"
 
@@ -25,7 +26,10 @@ static bool names_caller(const struct json *principals, const struct identity *c
 	if (any_matches(principals, caller->arn, false) ||
 	    any_matches(principals, caller->principal, false))
 		return true;
-	/* No two roles of an account have the same name. */
+	/*
+	 * Role names are unique within an account, so a role with an unknown path can match by
+	 * name.
+	 */
 	(void)snprintf(in_any_path, sizeof(in_any_path), "arn:*:iam::%s:role/*/%s", caller->account,
 	    caller->name);
 	for (const struct json *at = policy_first(principals); at && caller->is_path_unknown;
@@ -44,14 +48,17 @@ static bool covers_principal(const struct json *statement, const struct policy_r
 	    json_string(principals) ? principals : json_member(principals, "AWS");
 	bool has_caller = names_caller(list, &request->caller);
 
-	/* To except an account does not except its users. */
+	/* Listing an account in NotPrincipal doesn't exclude that account's users. */
 	if (!named)
 		return !has_caller;
 	return has_caller || any_matches(list, request->root_arn, false) ||
 	       any_matches(list, request->account, false);
 }
 
-/* A statement that has neither the element nor its negation covers nothing. */
+/*
+ * Returns true if 'text' is covered by an element such as Action, or by its negation such as
+ * NotAction. Returns false if the statement has neither.
+ */
 static bool covers(
     const struct json *element, const struct json *negation, const char *text, bool ignores_case)
 {

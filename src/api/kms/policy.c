@@ -1,4 +1,7 @@
-/* Key policies: they are checked when they are put and kept byte for byte, but not enforced. */
+/*
+ * Implements the KMS operations on key policies. A policy is validated and stored exactly as
+ * submitted, but it is never enforced.
+ */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -12,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define POLICY_QUOTA 32768 /* bytes */
+#define POLICY_QUOTA 32768 /* Maximum size of a key policy, in bytes. */
 #define DEFAULT_POLICY                                                                             \
 	"{\n  \"Version\" : \"2012-10-17\",\n  \"Id\" : \"key-default-1\",\n  \"Statement\" : [ "  \
 	"{\n"                                                                                      \
@@ -48,7 +51,10 @@ static int check_lockout(
 	    "The new key policy will not allow you to update the key policy in the future.");
 }
 
-/* In UTF-8, each character after U+00FF begins with a byte after 0xc3. */
+/*
+ * Returns true if UTF-8 text contains only Latin-1 characters. Any character above U+00FF starts
+ * with a byte greater than 0xc3.
+ */
 static bool is_latin1(const char *text)
 {
 	while (*text != '\0' && (unsigned char)*text <= 0xc3)
@@ -56,7 +62,10 @@ static bool is_latin1(const char *text)
 	return *text == '\0';
 }
 
-/* What the service checks, and earlier releases did not. */
+/*
+ * Runs the policy checks that AWS performs. Failures are errors only in strict mode, because
+ * earlier localhsm releases accepted such policies.
+ */
 static int check_as_aws(struct estate *estate, const struct json *input, const struct json *policy,
     const struct kms_key *key, struct error *err)
 {
@@ -136,7 +145,7 @@ int kms_read_policy(
 	return rc == 0 && !*policy ? default_policy(key, policy, err) : rc;
 }
 
-/* The policy of the key that the input names. */
+/* Reads the policy of the key that the request names. The caller must free *policy. */
 static int find(struct estate *estate, const struct json *input, char **policy, struct error *err)
 {
 	struct kms_key key;
@@ -190,7 +199,7 @@ static int list_policies(
 	free(policy);
 	if (rc != 0)
 		return rc;
-	/* A key has one policy, so no answer has had a marker. */
+	/* A key has only one policy, so any pagination marker is invalid. */
 	if (marker)
 		return error_raise_advice(err, ERR_KMS_MARKER, "Invalid marker: %s", marker);
 	json_write_array(answer, "PolicyNames");

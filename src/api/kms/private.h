@@ -1,4 +1,12 @@
-/* What the operations of kms share. */
+/*
+ * Declares the helpers that the KMS operations share.
+ *
+ * The files in this directory parse requests and write responses. Storage and key states are
+ * handled in src/kms. An operation that changes a key runs between kms_begin() and kms_end(). An
+ * operation that only reads a key runs between kms_begin_read() and kms_end_read(). Cryptographic
+ * operations call kms_open_key() instead, so that they don't keep a transaction open while they
+ * compute.
+ */
 #ifndef LOCALHSM_API_KMS_PRIVATE_H
 #define LOCALHSM_API_KMS_PRIVATE_H
 
@@ -19,151 +27,207 @@
 struct estate;
 struct store;
 
-/* The operations, each file's for service.c. */
+/* Each source file defines one group of operations, and service.c combines the groups. */
 extern const struct api_group kms_key_operations, kms_change_operations, kms_import_operations,
     kms_sign_operations, kms_mac_operations, kms_encrypt_operations, kms_data_key_operations,
     kms_alias_operations, kms_key_store_operations, kms_grant_operations, kms_tag_operations,
     kms_policy_operations, kms_rotation_operations, kms_multi_region_operations;
 
-/* service.c */
+/* Errors for unsupported features (service.c). */
 
-/* UnsupportedOperationException for what this version has not; what: "Recipient is". */
+/*
+ * Raises UnsupportedOperationException for a feature that localhsm doesn't simulate. 'feature'
+ * names the feature, and is inserted into the message.
+ */
 int kms_refuse_missing(const char *what, struct error *err);
-/* The same for what the linked library does not know: turns ERR_LIBRARY into it. */
+/*
+ * Converts ERR_LIBRARY, which means that OpenSSL doesn't support an algorithm, into
+ * UnsupportedOperationException. Returns any other code unchanged.
+ */
 int kms_code_of_library(int rc, struct error *err);
 
-/* shapes.c: what members are */
+/* Shapes of common request fields (shapes.c). */
 
 extern const struct api_shape kms_key_name, kms_flag, kms_store_id;
-extern const struct api_shape kms_recipient; /* always refused */
+/* Any request that contains a Recipient field is rejected. */
+extern const struct api_shape kms_recipient;
 extern const struct api_shape kms_message, kms_message_type, kms_signature, kms_ciphertext,
     kms_plaintext, kms_context, kms_limit, kms_marker, kms_any_text, kms_description;
-extern const struct api_shape kms_grant_token, kms_grant_tokens; /* grant-token.c */
-/* What every use of a key takes, too. */
+/* These two shapes are defined in grant-token.c. */
+extern const struct api_shape kms_grant_token, kms_grant_tokens;
+/* Request fields that all cryptographic operations accept. */
 #define KMS_USE_MEMBERS                                                                            \
 	{"GrantTokens", &kms_grant_tokens, false},                                                 \
 	{                                                                                          \
 		"DryRun", &kms_flag, false                                                         \
 	}
 
-/* spec.c: what keys there are, and what each is for */
+/* Key specs and their algorithms (spec.c). */
 
-/* The algorithms of a key, NULL-terminated; NULL: it is not made for that use. */
+/*
+ * Returns a NULL-terminated list of the algorithms for a key spec and usage, or NULL if that
+ * combination is invalid.
+ */
 const char *const *kms_algorithms(enum kms_spec spec, enum kms_usage usage);
-/* The member of an answer that lists them: "SigningAlgorithms". */
+/* Returns the name of the response field that lists the algorithms, such as "SigningAlgorithms". */
 const char *kms_algorithms_member(enum kms_usage usage);
 const struct key_spec *kms_key_spec(enum kms_spec spec);
-/* Whether a key of this KeySpec can import such material. */
+/* Returns true if 'material' can be imported into a key with this KeySpec. */
 bool kms_spec_takes(enum kms_spec spec, const struct key_spec *material);
 enum hash_function kms_mac_hash(enum kms_spec spec);
-/* Makes material, and the public half of a pair. */
+/* Generates key material. For a key pair, also returns the public key. */
 MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
     struct bytes *public_key, struct error *err);
 
-/* find.c: the key that a request names */
+/* Key lookup and transactions (find.c). */
 
-/* kms_key_find in the region of the request. */
+/* Calls kms_key_find() in the request's Region. */
 MUST_CHECK int kms_find_key(struct estate *estate, const char *name, enum kms_names names,
     struct kms_key *key, struct error *err);
-/* What a key is about to be used for. algorithm may be NULL. */
+/* Describes the intended use of a key. 'algorithm' can be NULL to skip the algorithm check. */
 struct kms_use {
-	const char *operation; /* "Sign" */
+	const char *operation; /* Operation name for error messages, such as "Sign". */
 	enum kms_usage usage;
 	const char *algorithm;
 };
-/* Finds the key and checks its usage, state and algorithm. material may be NULL. */
+/*
+ * Loads a key in its own transaction, and checks that its usage, state, and algorithm allow the
+ * intended use. Also decrypts the key material, unless 'material' is NULL or the key is in a custom
+ * key store.
+ */
 MUST_CHECK int kms_open_key(struct estate *estate, const char *name, const struct kms_use *use,
     struct kms_key *key, struct secret *material, struct error *err);
-/* DryRunOperationException, if that is asked for: after all checks. */
+/* Raises DryRunOperationException if the request sets DryRun. Call this after all other checks. */
 MUST_CHECK int kms_check_dry_run(const struct json *input, struct error *err);
 
-/* Begins to read and finds the key of the input. If it succeeds, the caller calls kms_end_read. */
+/*
+ * Starts a read transaction and loads the key named by the request's KeyId. On success, the caller
+ * must call kms_end_read().
+ */
 MUST_CHECK int kms_begin_read(struct estate *estate, const struct json *input, enum kms_names names,
     struct kms_key *key, struct error *err);
-/* Frees key, and returns rc. */
+/* Ends the read transaction, frees the contents of 'key', and returns 'rc'. */
 MUST_CHECK int kms_end_read(struct estate *estate, int rc, struct kms_key *key);
-/* Begins to write, finds the key, and checks it; the caller ends it with kms_end in any case. */
+/*
+ * Starts a write transaction, loads the key named by the request's KeyId, and checks that its state
+ * allows 'action'. Pass KMS_ACTIONS to skip the state check. The caller must call kms_end(), even
+ * on failure.
+ */
 MUST_CHECK int kms_begin(struct estate *estate, const struct json *input, enum kms_action action,
     struct kms_key *key, struct error *err);
-/* Commits if rc is 0, and frees key, which may be NULL. Returns what came of it. */
+/*
+ * Commits the transaction if 'rc' is 0, and otherwise rolls it back. Frees the contents of 'key',
+ * which can be NULL. Returns 'rc' or the commit error.
+ */
 MUST_CHECK int kms_end(struct estate *estate, int rc, struct kms_key *key, struct error *err);
 
-/* metadata.c: what answers consist of */
+/* Response output (metadata.c). */
 
-/* monotonic: of store_stamp */
+/* Writes a date, given a monotonic timestamp from store_stamp(). */
 void kms_put_time(
     struct json_writer *answer, const char *name, struct store *store, int64_t monotonic);
 void kms_put_arn(struct json_writer *answer, const char *name, const struct kms_key *key);
 void kms_put_algorithms(struct json_writer *answer, const struct kms_key *key);
+/* Writes the ExpirationModel and ValidTo fields for imported key material. */
 void kms_put_expiry(
     struct json_writer *answer, struct store *store, const struct kms_material *material);
-/* member: "KeyMetadata". ERR_ESTATE_* */
+/*
+ * Writes the key's metadata as an object named 'member', such as "KeyMetadata". Requires an open
+ * transaction.
+ */
 MUST_CHECK int kms_put_metadata(struct json_writer *answer, const char *member,
     struct estate *estate, const struct kms_key *key, struct error *err);
 
-/* Pages of lists: a marker is the number of the last element that was told. */
+/*
+ * Pagination state. 'after' comes from the request's Marker, which identifies the last item on the
+ * previous page.
+ */
 struct kms_page {
 	uint64_t limit;
 	int64_t after;
 };
+/* Reads the request's Limit and Marker fields. 'limit' is the default page size. */
 MUST_CHECK int kms_page_read(
     const struct json *input, uint64_t limit, struct kms_page *page, struct error *err);
-/* last: the number of the last element of this page; 0: nothing follows. */
+/*
+ * Writes the NextMarker and Truncated fields. 'last' identifies the last item on this page, or is 0
+ * if there are no more pages.
+ */
 void kms_page_end(struct json_writer *answer, int64_t last);
 
-/* seal.c: a blob that KMS alone can open. context is a map of texts, or NULL. */
+/*
+ * Encrypts 'plain' with a symmetric key, and appends a KMS ciphertext blob to 'blob'. 'context' is
+ * the encryption context, or NULL.
+ */
 MUST_CHECK int kms_seal(struct estate *estate, const struct kms_key *key,
     const struct secret *material, const struct json *context, const struct secret *plain,
     struct bytes *blob, struct error *err);
 
-/* Whether it has the form of one. The next three are for such. */
+/*
+ * Returns true if the data has the format of a KMS ciphertext blob. kms_blob_material() and
+ * kms_decrypt_blob() require a blob that passes this check.
+ */
 bool kms_is_blob(const struct secret *blob);
-/* Appends the id of the material that made it. */
+/* Appends the hexadecimal ID of the key material that encrypted the blob. */
 void kms_blob_material(const struct secret *blob, struct bytes *id);
+/* Decrypts a KMS ciphertext blob. Raises InvalidCiphertextException if authentication fails. */
 MUST_CHECK int kms_unseal(struct estate *estate, const struct kms_key *key,
     const struct secret *material, const struct json *context, const struct secret *blob,
     struct secret *plain, struct error *err);
-/* InvalidCiphertextException, which says no more. */
+/* Raises InvalidCiphertextException. As on AWS, the exception has no message. */
 int kms_refuse_ciphertext(struct error *err);
 
-/* grant-token.c */
+/* Writes the GrantToken response field for a grant. */
 
 void kms_put_grant_token(struct json_writer *answer, const char *grant_id);
-/* InvalidGrantTokenException */
+/*
+ * Extracts the grant ID from a token. Raises InvalidGrantTokenException if the token is malformed.
+ */
 MUST_CHECK int kms_read_grant_token(
     const char *token, char grant_id[KMS_GRANT_ID_LEN + 1], struct error *err);
 
-/* grant-terms.c: the rules for the input of CreateGrant */
+/* Validation of CreateGrant requests (grant-terms.c). */
 
-#define KMS_SERVICE_PRINCIPAL "[A-Za-z0-9-]+(\\.[A-Za-z0-9-]+){2,}" /* a regular expression */
+/* Regular expression that matches an AWS service principal. */
+#define KMS_SERVICE_PRINCIPAL "[A-Za-z0-9-]+(\\.[A-Za-z0-9-]+){2,}"
+/* Runs the CreateGrant checks that don't depend on the key. */
 MUST_CHECK int kms_check_grant(const struct json *input, struct error *err);
+/* Checks that the key supports the grant's operations and constraints. */
 MUST_CHECK int kms_check_grant_for_key(
     const struct json *input, const struct kms_key *key, struct error *err);
-/* InvalidArnException in strict mode. principal may be NULL. */
+/*
+ * In strict mode, raises InvalidArnException if a grant's principal is malformed. Does nothing if
+ * 'principal' is NULL.
+ */
 MUST_CHECK int kms_check_principal(const char *principal, struct error *err);
-/* ValidationException if the input has both members, or lacks both while one is required. */
+/*
+ * Raises ValidationException if the request has both fields. If 'is_required' is set, also raises
+ * it if the request has neither.
+ */
 MUST_CHECK int kms_check_either(const struct json *input, const char *first, const char *second,
     bool is_required, struct error *err);
 
-/* tag.c: of a new key */
+/* Validates the Tags field of a request. 'tags' can be NULL. */
 MUST_CHECK int kms_check_tags(const struct json *tags, struct error *err);
+/* Stores the request's tags on a key, and checks the limit on the number of tags. */
 MUST_CHECK int kms_put_tags(
     struct store *store, const struct kms_key *key, const struct json *tags, struct error *err);
 extern const struct api_shape kms_tags;
 
-/* key-id.c: replaces the id of a new key if api_kms_declare_key_id has named one */
+/* Replaces the ID of a new key with the ID from api_kms_declare_key_id(), if one was declared. */
 MUST_CHECK int kms_take_declared_id(struct estate *estate, struct kms_key *key, struct error *err);
 
-/* policy.c */
+/* Key policies (policy.c). */
 
 /*
- * Checks the input's Policy, if it has one, and heeds its BypassPolicyLockoutSafetyCheck. key is
- * the one that gets the policy: only its region, account and id count.
+ * Validates the request's Policy field, if present. The lockout check is skipped if the request
+ * sets BypassPolicyLockoutSafetyCheck. 'key' is the key that will receive the policy, and only its
+ * Region, account, and ID are used.
  */
 MUST_CHECK int kms_check_policy(
     struct estate *estate, const struct json *input, const struct kms_key *key, struct error *err);
 extern const struct api_shape kms_policy;
-/* The key's own policy, or the default one. The caller frees *policy. */
+/* Gets the key's policy, or the default policy if none was set. The caller must free *policy. */
 MUST_CHECK int kms_read_policy(
     struct store *store, const struct kms_key *key, char **policy, struct error *err);
 

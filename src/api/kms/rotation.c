@@ -1,4 +1,7 @@
-/* Rotation: a symmetric key gets new material, and goes on decrypting with the old. */
+/*
+ * Implements the KMS operations on key rotation. Rotation gives a symmetric key new key material,
+ * and keeps the old material for decryption.
+ */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -18,7 +21,10 @@ static const struct api_member enable_members[] = {
     {"RotationPeriodInDays", &period, false},
 };
 
-/* Imported material rotates only on demand, and that of a key store never. */
+/*
+ * Checks that the key's origin allows rotation. Imported keys can be rotated only on demand, and
+ * keys in a custom key store can't be rotated at all.
+ */
 static int check_origin(const struct kms_key *key, bool on_demand, struct error *err)
 {
 	return on_demand && key->origin == KMS_ORIGIN_EXTERNAL
@@ -37,7 +43,10 @@ static int check_spec(const struct kms_key *key, struct error *err)
 
 enum request { TURN_OFF, TURN_ON, ROTATE_NOW };
 
-/* In the service's order. Replicas follow their primary key. */
+/*
+ * Checks whether a rotation request is allowed, in the same order as AWS. Replica keys are
+ * rejected, because they inherit rotation from their primary key.
+ */
 static int check_rotation(const struct kms_key *key, enum request request, struct error *err)
 {
 	int rc = check_origin(key, request == ROTATE_NOW, err);
@@ -86,7 +95,10 @@ static int disable_rotation(struct estate *estate, const struct json *input,
 	return set_rotation(estate, input, 0, err);
 }
 
-/* A pair that KMS made has a status, although it cannot rotate either. */
+/*
+ * Checks whether GetKeyRotationStatus accepts the key. It accepts key pairs that KMS generated,
+ * even though they can't be rotated.
+ */
 static int check_has_status(const struct kms_key *key, struct error *err)
 {
 	const bool is_imported = key->origin == KMS_ORIGIN_EXTERNAL;
@@ -192,7 +204,7 @@ static int rotate_on_demand(
 	return kms_end(estate, rc, &key, err);
 }
 
-/* ListKeyRotations */
+/* The ListKeyRotations operation. */
 
 static const struct api_shape included = {.type = JSON_STRING,
     .words = (const char *const[]){"ALL_KEY_MATERIAL", "ROTATIONS_ONLY", NULL}};

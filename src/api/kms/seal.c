@@ -1,19 +1,19 @@
 /*
- * What symmetric keys encrypt. A blob has the form and the length of the service's:
+ * Encrypts and decrypts data with symmetric KMS keys. A ciphertext blob has the same layout and
+ * length as on AWS:
  *
- *	5   01 02 02 00 78
- *	32  the id of the material, and so of the key
- *	1   01
- *	16  random, and the last four are not all zeros
- *	4   the length of the rest
- *	    the envelope (envelope.c), with the IV, and as its content:
- *	    11  random
- *	        what AES-256-GCM makes of the text, with its tag
+ * - 5 bytes: 01 02 02 00 78
+ * - 32 bytes: the key material ID, which also identifies the key
+ * - 1 byte: 01
+ * - 16 bytes: random data, of which the last four bytes are never all zero
+ * - 4 bytes: the length of the rest of the blob
+ * - A DER envelope that contains the IV (see envelope.c). Its content is 11 random bytes, followed
+ *   by the AES-256-GCM ciphertext and tag.
  *
- * The first 38 bytes, the random ones and the encryption context are authenticated.
+ * The first 38 bytes, the random bytes, and the encryption context are authenticated.
  *
- * Blobs of earlier releases still open. They have the IV and four zeros in place of the 16 bytes,
- * and their rest is only what AES-256-GCM made.
+ * Blobs from earlier releases can still be decrypted. In those, the 16-byte field contains the IV
+ * and four zero bytes, and the ciphertext and tag have no envelope.
  */
 #include "api/kms/private.h"
 
@@ -27,13 +27,13 @@
 #include <string.h>
 
 #define HEAD_LEN 38
-#define OUTER_LEN 16 /* random bytes before the envelope */
-#define INNER_LEN 11 /* and in it */
+#define OUTER_LEN 16 /* Number of random bytes before the envelope. */
+#define INNER_LEN 11 /* Number of random bytes inside the envelope. */
 #define REST_AT (HEAD_LEN + OUTER_LEN + 4)
 #define TAG_BITS 128
 static const unsigned char start[] = {0x01, 0x02, 0x02, 0x00, 0x78};
 
-/* Points into a blob. */
+/* The IV and ciphertext of a parsed blob. Both point into the blob's buffer. */
 struct sealed {
 	const unsigned char *iv, *data;
 	size_t len;
@@ -46,7 +46,10 @@ static int by_name(const void *left, const void *right)
 	return strcmp(json_name(*a), json_name(*b));
 }
 
-/* The same for the same entries, in whatever order they come. */
+/*
+ * Appends the encryption context with its entries sorted by name, so that their order doesn't
+ * affect authentication.
+ */
 static int append_context(const struct json *context, struct bytes *data, struct error *err)
 {
 	size_t count = context ? json_count(context) : 0, n = 0;
@@ -67,7 +70,10 @@ static int append_context(const struct json *context, struct bytes *data, struct
 	return 0;
 }
 
-/* What the HSM gives begins with the IV. */
+/*
+ * Encrypts in the custom key store's cluster, and splits the HSM's output into the IV and the
+ * ciphertext.
+ */
 static int seal_in_cluster(struct estate *estate, const struct kms_key *key,
     const struct bytes *aad, const struct secret *plain, unsigned char iv[WRAP_IV_LEN],
     struct bytes *sealed, struct error *err)
@@ -101,7 +107,10 @@ static int unseal_in_cluster(struct estate *estate, const struct kms_key *key,
 	return rc;
 }
 
-/* Appends all that is authenticated, except the context: the head, then the random bytes. */
+/*
+ * Appends the blob's header and random bytes to 'aad'. The caller then appends the encryption
+ * context.
+ */
 static int begin_blob(
     struct estate *estate, const struct kms_key *key, struct bytes *aad, struct error *err)
 {
@@ -170,7 +179,10 @@ bool kms_is_blob(const struct secret *blob)
 	return bytes_read_u32(&reader) == blob->len - REST_AT;
 }
 
-/* Appends to aad what begin_blob wrote, or what earlier releases authenticated. */
+/*
+ * Parses a blob in either the current or the legacy format, and appends its authenticated bytes to
+ * 'aad'.
+ */
 static int read_blob(
     const struct secret *blob, struct sealed *parts, struct bytes *aad, struct error *err)
 {

@@ -1,4 +1,7 @@
-/* The service: its operations, those that it does not have here, and its names for errors. */
+/*
+ * Defines the KMS service, maps error codes to its exception names, and rejects the operations that
+ * aren't simulated.
+ */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -73,7 +76,10 @@ static int refuse(struct estate *estate UNUSED, const struct json *input UNUSED,
 	return kms_refuse_missing("This operation is", err);
 }
 
-/* With their members, the commands of these operations reach the refusal, too. */
+/*
+ * The unsimulated operations still declare their fields. This lets their commands parse their
+ * options and report UnsupportedOperationException.
+ */
 static const struct api_member usage_members[] = {{"KeyId", &kms_key_name, true}};
 static const struct api_member encapsulate_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -93,7 +99,7 @@ static const struct api_operation missing[] = {
 };
 static const struct api_group missing_operations = {missing, ARRAY_LENGTH(missing)};
 
-/* Those that are called most come first: they are looked for in this order. */
+/* Operations are looked up in this order, so the most frequently called ones come first. */
 static const struct api_group *const groups[] = {&kms_encrypt_operations, &kms_sign_operations,
     &kms_mac_operations, &kms_data_key_operations, &kms_key_operations, &kms_change_operations,
     &kms_import_operations, &kms_alias_operations, &kms_tag_operations, &kms_policy_operations,

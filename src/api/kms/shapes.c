@@ -1,4 +1,4 @@
-/* Shapes of members that several operations have. */
+/* Defines the request shapes that several KMS operations share. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -8,7 +8,10 @@
 
 #define SMALL 4096
 #define LARGE 6144
-/* Bytes of names and values. It is not documented, and was measured with one pair. */
+/*
+ * Maximum total size of the keys and values in an encryption context, in bytes. AWS doesn't
+ * document this limit, which was measured with a single key-value pair.
+ */
 #define CONTEXT_MAX 8150
 
 const struct api_shape kms_key_name = {.type = JSON_STRING, .min = 1, .max = 2048};
@@ -26,7 +29,10 @@ const struct api_shape kms_signature = {
     .type = JSON_STRING, .min = 1, .max = LARGE, .flags = API_BLOB};
 const struct api_shape kms_ciphertext = {
     .type = JSON_STRING, .min = 1, .max = LARGE, .flags = API_BLOB};
-/* The model has this one for all lists, whatever their descriptions say. */
+/*
+ * AWS's API model uses this range for every list operation, even where the documentation states a
+ * lower limit.
+ */
 const struct api_shape kms_limit = {.type = JSON_NUMBER, .min = 1, .max = 1000};
 const struct api_shape kms_marker = {.type = JSON_STRING, .min = 1, .max = 1024};
 

@@ -1,4 +1,4 @@
-/* Signatures, public keys, and secrets that two sides share. */
+/* Implements the Sign, Verify, GetPublicKey, and DeriveSharedSecret operations. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* Algorithms */
+/* Maps each KMS signing algorithm to a signature mechanism and a hash function. */
 
 static const struct {
 	const char *name;
@@ -28,7 +28,7 @@ static const struct {
     {"ED25519_PH_SHA_512", SIGN_ED25519PH, HASH_SHA512},
     {"ML_DSA_SHAKE_256", SIGN_ML_DSA, HASH_SHA512},
 };
-/* In the order of the service's message. */
+/* The algorithms are listed in the same order as in AWS's validation error. */
 static const char *const algorithm_names[] = {"RSASSA_PSS_SHA_256", "RSASSA_PSS_SHA_384",
     "RSASSA_PSS_SHA_512", "RSASSA_PKCS1_V1_5_SHA_256", "RSASSA_PKCS1_V1_5_SHA_384",
     "RSASSA_PKCS1_V1_5_SHA_512", "ECDSA_SHA_256", "ECDSA_SHA_384", "ECDSA_SHA_512",
@@ -42,7 +42,10 @@ static int refuse_type(const char *type, const char *algorithm, struct error *er
 	    "Message type %s is incompatible with algorithm %s.", type, algorithm);
 }
 
-/* What is signed, and how. The key has the algorithm. */
+/*
+ * Converts SigningAlgorithm and MessageType into signing parameters. The caller must already have
+ * checked that the key supports the algorithm.
+ */
 static int read_parameters(const struct json *input, const struct kms_key *key,
     const struct secret *message, struct sign_parameters *parameters, struct error *err)
 {
@@ -71,7 +74,10 @@ static int read_parameters(const struct json *input, const struct kms_key *key,
 		return error_raise_known(err, ERR_API_INVALID_REQUEST,
 		    "Message type %s is incompatible with key spec %s.", type,
 		    kms_spec_names[key->spec]);
-	/* Ed25519ph makes its own hash of the digest, so it could sign one of any length. */
+	/*
+	 * Ed25519ph hashes the digest again, so it can sign a digest of any length. Only strict
+	 * mode checks the length.
+	 */
 	is_prehashed = parameters->mechanism == SIGN_ED25519PH;
 	if (message->len != digest_length(algorithms[i].hash) &&
 	    !(is_prehashed && leniency_allows(LENIENCY_KMS_ED25519_DIGEST)))
@@ -82,7 +88,7 @@ static int read_parameters(const struct json *input, const struct kms_key *key,
 	return 0;
 }
 
-/* Sign */
+/* The Sign operation. */
 
 static const struct api_member sign_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -141,7 +147,7 @@ static int sign(
 	return rc;
 }
 
-/* Verify */
+/* The Verify operation. */
 
 static const struct api_member verify_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -205,7 +211,7 @@ static int verify(
 	return rc;
 }
 
-/* GetPublicKey */
+/* The GetPublicKey operation. */
 
 static const struct api_member public_members[] = {
     {"KeyId", &kms_key_name, true},
@@ -238,7 +244,7 @@ static int get_public_key(
 	return kms_end_read(estate, rc, &key);
 }
 
-/* DeriveSharedSecret */
+/* The DeriveSharedSecret operation. */
 
 static const struct api_shape agreement = {
     .type = JSON_STRING, .words = (const char *const[]){"ECDH", NULL}};
@@ -252,7 +258,7 @@ static const struct api_member derive_members[] = {
     {"Recipient", &kms_recipient, false},
 };
 
-/* The x coordinate of the shared point. */
+/* Computes the ECDH shared secret, which is the x-coordinate of the shared point. */
 static int derive(const struct kms_key *key, const struct secret *material,
     const struct secret *peer, struct secret *shared, struct error *err)
 {
@@ -264,7 +270,7 @@ static int derive(const struct kms_key *key, const struct secret *material,
 	if (rc == ERR_MEMORY)
 		return rc;
 	if (rc != 0) {
-		/* The service gives no message. */
+		/* AWS returns this exception without a message. */
 		rc = error_raise_known(err, ERR_API_INVALID_REQUEST, "%s", "");
 	} else if (theirs.type != KEY_EC || theirs.curve != info->curve) {
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,

@@ -1,4 +1,4 @@
-/* The keys that there are: how each is made, and what it can do. */
+/* Defines the key type and the supported algorithms for each KMS key spec. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -7,10 +7,7 @@
 #include "localhsm/api-kms.h"
 #include "store/store.h"
 
-#define HMAC_MAX 128 /* bytes */
-
-/* In the order of the enumerations. What stands after the last of them is known, and not made here.
- */
+#define HMAC_MAX 128 /* Maximum length of an imported HMAC key, in bytes. */
 
 #define LIST(name, ...) static const char *const name[] = {__VA_ARGS__, NULL}
 LIST(symmetric, "SYMMETRIC_DEFAULT");
@@ -87,7 +84,9 @@ bool kms_spec_takes(enum kms_spec spec, const struct key_spec *material)
 
 bool api_kms_next_import(const struct key_spec *material, struct kms_import *import)
 {
-	/* The attributes with which an HSM's key does the work of each usage. */
+	/*
+	 * Maps each KMS key usage to the HSM key attributes that allow the equivalent operations.
+	 */
 	static const uint64_t uses[KMS_USAGES] = {
 	    [KMS_ENCRYPT_DECRYPT] = 1U << ATTR_DECRYPT | 1U << ATTR_UNWRAP,
 	    [KMS_SIGN_VERIFY] = 1U << ATTR_SIGN,

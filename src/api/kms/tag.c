@@ -1,4 +1,4 @@
-/* Tags of keys. */
+/* Implements the KMS operations on tags. */
 #include "api/kms/private.h"
 
 #include "base/error.h"
@@ -18,7 +18,10 @@ static const struct api_member tag_members[] = {
     {"TagValue", &tag_value, true},
 };
 static const struct api_shape tag = INPUT(tag_members);
-/* More than the 50 that a key can have: the service has a word of its own for that. */
+/*
+ * This maximum is higher than the limit of 50 tags per key, because AWS reports that limit as a
+ * TagException rather than a validation error.
+ */
 const struct api_shape kms_tags = {.type = JSON_ARRAY, .max = 1000, .elements = &tag};
 static const struct api_shape tag_keys = {.type = JSON_ARRAY, .max = 1000, .elements = &tag_key};
 
@@ -36,7 +39,10 @@ static int refuse(const char *text, struct error *err)
 	return error_raise_known(err, ERR_API_TAG, "%s", text);
 }
 
-/* Blocks of punctuation, symbols and controls. All else counts as a letter, a digit or a space. */
+/*
+ * Ranges of punctuation, symbol, and control characters that aren't allowed in tags. Every other
+ * code point is treated as valid.
+ */
 static const struct {
 	uint32_t first, last;
 } marks[] = {{0x00, 0x1f}, {'!', '*'}, {',', ','}, {';', '<'}, {'>', '?'}, {'[', '^'}, {'`', '`'},
@@ -131,7 +137,7 @@ static int untag_resource(struct estate *estate, const struct json *input,
 	return kms_end(estate, rc, &key, err);
 }
 
-/* ListResourceTags: by their place in the list. */
+/* The ListResourceTags operation. Its pagination marker is an index into the list of tags. */
 
 static const struct api_member list_members[] = {
     {"KeyId", &kms_key_name, true},
