@@ -15,8 +15,7 @@ struct secret;
 
 #define KMS_USER "kmsuser"   /* The HSM crypto user that a custom key store logs in as. */
 #define KMS_STORES_MAX 10    /* Maximum number of custom key stores in a Region. */
-#define KMS_STORE_HSMS_MIN 2 /* Minimum number of HSMs in the cluster of a new custom key store.   \
-			      */
+#define KMS_STORE_HSMS_MIN 2 /* Minimum number of HSMs for a new custom key store. */
 
 /* Describes one type of KMS key that can accept a given piece of imported key material. */
 struct kms_import {

@@ -56,26 +56,26 @@ int input_texts(const struct json *structure, const char *member, const char *co
     size_t *count, struct error *err)
 {
 	const struct json *list = input_value(structure, member);
-	const char **taken;
+	const char **array;
 	size_t n = 0;
 
 	if (!list)
 		return 0;
-	taken = calloc(json_count(list) + 1, sizeof(*taken));
-	if (!taken)
+	array = calloc(json_count(list) + 1, sizeof(*array));
+	if (!array)
 		return error_raise(err, ERR_MEMORY);
 	for (const struct json *at = json_first(list); at; at = json_next(at))
-		taken[n++] = json_string(at);
-	*values = taken;
+		array[n++] = json_string(at);
+	*values = array;
 	*count = n;
 	return 0;
 }
 
 void input_texts_free(const char *const *values)
 {
-	void *made;
+	void *array;
 
 	/* The array came from calloc(), so it is safe to discard the const qualifier. */
-	memcpy(&made, &values, sizeof(made));
-	free(made);
+	memcpy(&array, &values, sizeof(array));
+	free(array);
 }

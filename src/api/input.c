@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PLACE_MAX 160
+#define FIELD_PATH_MAX 160
 #define INTEGER_MAX 2147483647.0
 
-static const char *token_of(const struct json *value)
+static const char *json_token_name(const struct json *value)
 {
 	switch (json_type_of(value)) {
 	case JSON_BOOL:
@@ -31,7 +31,7 @@ static const char *token_of(const struct json *value)
 }
 
 /* Returns the Java class name that AWS uses for this shape in deserialization errors. */
-static const char *class_of(const struct api_shape *shape)
+static const char *java_class_name(const struct api_shape *shape)
 {
 	switch (shape->type) {
 	case JSON_BOOL:
@@ -59,13 +59,13 @@ static int wrong_type(const struct json *value, const struct api_shape *shape, s
 		return error_raisef(err, ERR_API_SERIALIZATION,
 		    "Start of structure or map found where not expected.");
 	return error_raisef(err, ERR_API_SERIALIZATION, "%s cannot be converted to %s",
-	    token_of(value), class_of(shape));
+	    json_token_name(value), java_class_name(shape));
 }
 
 /* Builds the field path for a validation error. As on AWS, "ClusterId" becomes "clusterId". */
-static void member_place(const char *within, const char *name, char place[PLACE_MAX])
+static void member_path(const char *parent, const char *name, char path[FIELD_PATH_MAX])
 {
-	(void)snprintf(place, PLACE_MAX, "%s%s%c%s", within, within[0] ? "." : "",
+	(void)snprintf(path, FIELD_PATH_MAX, "%s%s%c%s", parent, parent[0] ? "." : "",
 	    tolower((unsigned char)name[0]), name + 1);
 }
 
@@ -89,11 +89,11 @@ static uint64_t size_of(const struct api_shape *shape, const struct json *value)
 
 /* Checks a value's length, pattern, and allowed values. The value must have the correct type. */
 static void check_limits(struct validation *validation, const struct api_shape *shape,
-    const struct json *value, const char *place)
+    const struct json *value, const char *path)
 {
 	const char *text = json_string(value);
 	const struct validated subject = {
-	    place, (shape->flags & (API_SECRET | API_BLOB)) ? NULL : text};
+	    path, (shape->flags & (API_SECRET | API_BLOB)) ? NULL : text};
 
 	api_validate_text(validation, &subject, shape, text);
 	if (shape->max != 0 && shape->type != JSON_NUMBER)
@@ -102,11 +102,11 @@ static void check_limits(struct validation *validation, const struct api_shape *
 }
 
 static void add_out_of_range(
-    struct validation *validation, const struct api_shape *shape, double number, const char *place)
+    struct validation *validation, const struct api_shape *shape, double number, const char *path)
 {
 	bool is_max = shape->max != 0 && number > (double)shape->max;
 	char shown[32];
-	const struct validated subject = {place, shown};
+	const struct validated subject = {path, shown};
 
 	(void)snprintf(shown, sizeof(shown), "%.0f", number);
 	validation_add_bound(
@@ -117,64 +117,64 @@ static void add_out_of_range(
  * State for validating one structure. 'path' is the structure's location, such as "tagList.member",
  * or "" for the request itself.
  */
-struct checking {
+struct checker {
 	const struct api_shape *structure;
-	const char *place;
+	const char *path;
 	struct validation *validation;
 	struct error *err;
 };
 
-static int note_fault(void *context, const struct json_fault *fault)
+static int record_violation(void *context, const struct json_fault *fault)
 {
-	const struct checking *checking = context;
-	const struct api_member *member = checking->structure->members;
+	const struct checker *checker = context;
+	const struct api_member *member = checker->structure->members;
 	double number = fault->value ? json_number(fault->value) : 0;
-	char place[PLACE_MAX];
+	char path[FIELD_PATH_MAX];
 
 	while (strcmp(member->name, fault->name) != 0)
 		member++;
-	member_place(checking->place, member->name, place);
+	member_path(checker->path, member->name, path);
 	if (fault->kind == JSON_FAULT_MISSING)
-		validation_add_missing(checking->validation, place);
+		validation_add_missing(checker->validation, path);
 	else if (fault->kind == JSON_FAULT_TYPE || !(fabs(number) <= INTEGER_MAX) ||
 		 number != trunc(number))
-		return wrong_type(fault->value, member->shape, checking->err);
+		return wrong_type(fault->value, member->shape, checker->err);
 	else
-		add_out_of_range(checking->validation, member->shape, number, place);
+		add_out_of_range(checker->validation, member->shape, number, path);
 	return 0;
 }
 
 /* The recursion depth is limited by the nesting depth of the API model. */
 /* NOLINTBEGIN(misc-no-recursion) */
-static int check_parts(const struct checking *checking, const struct api_shape *shape,
-    const struct json *value, const char *place);
+static int check_value(const struct checker *checker, const struct api_shape *shape,
+    const struct json *value, const char *path);
 
-static int check_structure(const struct checking *within, const struct api_shape *structure,
-    const struct json *object, const char *place)
+static int check_structure(const struct checker *parent, const struct api_shape *structure,
+    const struct json *object, const char *path)
 {
-	struct checking checking = {structure, place, within->validation, within->err};
-	const struct json_reader reader = {note_fault, &checking, JSON_NULL_IS_NONE};
+	struct checker checker = {structure, path, parent->validation, parent->err};
+	const struct json_reader reader = {record_violation, &checker, JSON_NULL_IS_NONE};
 	struct json_field fields[API_MEMBERS_MAX];
 	size_t count = api_fields(structure, fields);
 	int rc = json_read_object(&reader, object, fields, count, NULL);
 
 	for (size_t i = 0; i < count && rc == 0; i++) {
 		const struct json *value = input_value(object, fields[i].name);
-		char at[PLACE_MAX];
+		char at[FIELD_PATH_MAX];
 
-		member_place(place, fields[i].name, at);
+		member_path(path, fields[i].name, at);
 		if (value)
-			rc = check_parts(&checking, structure->members[i].shape, value, at);
+			rc = check_value(&checker, structure->members[i].shape, value, at);
 	}
 	return rc;
 }
 
 /* Validates each element of a list, or each value of a map. */
-static int check_elements(const struct checking *checking, const struct api_shape *shape,
-    const struct json *container, const char *place)
+static int check_elements(const struct checker *checker, const struct api_shape *shape,
+    const struct json *container, const char *path)
 {
 	bool is_map = shape->type == JSON_OBJECT;
-	char of_element[PLACE_MAX];
+	char element_path[FIELD_PATH_MAX];
 	unsigned number = 0;
 	int rc = 0;
 
@@ -185,15 +185,15 @@ static int check_elements(const struct checking *checking, const struct api_shap
 		number++;
 		if (shape->max > 0)
 			(void)snprintf(
-			    of_element, sizeof(of_element), "%s.%u.member", place, number);
+			    element_path, sizeof(element_path), "%s.%u.member", path, number);
 		else
-			(void)snprintf(of_element, sizeof(of_element), "%s.member", place);
+			(void)snprintf(element_path, sizeof(element_path), "%s.member", path);
 		if (is_map && json_type_of(at) == JSON_NULL)
 			continue;
 		if (json_type_of(at) != shape->elements->type)
-			rc = wrong_type(at, shape->elements, checking->err);
+			rc = wrong_type(at, shape->elements, checker->err);
 		else
-			rc = check_parts(checking, shape->elements, at, of_element);
+			rc = check_value(checker, shape->elements, at, element_path);
 	}
 	return rc;
 }
@@ -202,15 +202,15 @@ static int check_elements(const struct checking *checking, const struct api_shap
  * Validates a value and everything nested in it. The type is checked here too, because
  * json_read_object() accepts any type for a timestamp.
  */
-static int check_parts(const struct checking *checking, const struct api_shape *shape,
-    const struct json *value, const char *place)
+static int check_value(const struct checker *checker, const struct api_shape *shape,
+    const struct json *value, const char *path)
 {
 	if (json_type_of(value) != shape->type)
-		return wrong_type(value, shape, checking->err);
-	check_limits(checking->validation, shape, value, place);
+		return wrong_type(value, shape, checker->err);
+	check_limits(checker->validation, shape, value, path);
 	if (shape->elements)
-		return check_elements(checking, shape, value, place);
-	return shape->members ? check_structure(checking, shape, value, place) : 0;
+		return check_elements(checker, shape, value, path);
+	return shape->members ? check_structure(checker, shape, value, path) : 0;
 }
 /* NOLINTEND(misc-no-recursion) */
 
@@ -232,12 +232,12 @@ static int check_members(
 int input_check(const struct api_shape *structure, const struct json *input, struct error *err)
 {
 	struct validation validation = {.text = BYTES_INIT};
-	const struct checking checking = {.validation = &validation, .err = err};
+	const struct checker checker = {.validation = &validation, .err = err};
 	int rc;
 
 	if (json_type_of(input) != JSON_OBJECT)
 		return error_raisef(err, ERR_API_SERIALIZATION, "Expected a structure");
-	rc = check_structure(&checking, structure, input, "");
+	rc = check_structure(&checker, structure, input, "");
 	if (rc != 0) {
 		bytes_done(&validation.text);
 		return rc;

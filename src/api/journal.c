@@ -26,19 +26,19 @@ static const char *const resource_members[] = {"AliasName", "KeyId", "CustomKeyS
 static const char *resource_of(const struct trail_call *call)
 {
 	const struct json *metadata = json_member(call->answer, "KeyMetadata");
-	const struct json *const places[] = {metadata, call->answer, call->input};
+	const struct json *const sources[] = {metadata, call->answer, call->input};
 
 	for (size_t i = 0; i < ARRAY_LENGTH(resource_members); i++) {
-		for (size_t j = 0; j < ARRAY_LENGTH(places); j++) {
+		for (size_t j = 0; j < ARRAY_LENGTH(sources); j++) {
 			/*
 			 * Ignore request fields that the operation doesn't define, because they
 			 * weren't validated.
 			 */
 			bool is_known =
-			    places[j] != call->input ||
+			    sources[j] != call->input ||
 			    api_member_shape(&call->operation->input, resource_members[i]);
 			const char *name =
-			    is_known ? input_text(places[j], resource_members[i]) : NULL;
+			    is_known ? input_text(sources[j], resource_members[i]) : NULL;
 
 			if (name)
 				return name;
@@ -56,7 +56,7 @@ int journal_note_call(struct estate *estate, const struct trail_call *call, stru
 }
 
 /* Appends a name in kebab case. For example, "ClusterId" becomes "cluster-id". */
-static void append_dashed(struct bytes *out, const char *name)
+static void append_kebab_case(struct bytes *out, const char *name)
 {
 	for (const char *c = name; *c != '\0'; c++) {
 		if (isupper((unsigned char)*c) && c > name)
@@ -71,7 +71,7 @@ static void append_option(struct bytes *line, const struct json *member)
 	struct bytes value = BYTES_INIT;
 
 	bytes_append_text(line, type == JSON_BOOL && !json_bool(member) ? " --no-" : " --");
-	append_dashed(line, json_name(member));
+	append_kebab_case(line, json_name(member));
 	if (type == JSON_BOOL)
 		return;
 	if (type == JSON_STRING)
@@ -90,7 +90,7 @@ static void append_line(const struct estate *estate, const struct trail_call *ca
 	    call->caller->region ? call->caller->region : estate_chosen_region(estate);
 	struct json *input = trail_input(call, redaction);
 
-	append_dashed(line, call->operation->name);
+	append_kebab_case(line, call->operation->name);
 	for (const struct json *at = input ? json_first(input) : NULL; at; at = json_next(at))
 		append_option(line, at);
 	quoted_append_words(line, "--region",

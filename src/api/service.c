@@ -70,7 +70,7 @@ static int run(struct estate *estate, const struct api_caller *caller,
  * In strict mode, clears the message of an exception that AWS sends without one. localhsm's own
  * explanation becomes the error's hint.
  */
-static void withhold_advice(
+static void move_advice_to_hint(
     struct estate *estate, const struct api_caller *caller, struct error *err)
 {
 	struct error advice;
@@ -171,7 +171,7 @@ static int call(struct estate *estate, const struct api_caller *caller,
 	else if (rc != 0 && !caller->is_own)
 		reword_refusal(err);
 	if (rc != 0)
-		withhold_advice(view, caller, err);
+		move_advice_to_hint(view, caller, err);
 	record.answer = *answer;
 	if (rc == 0 || error_class_of((enum error_code)rc) == CLASS_API)
 		trail_add(view, &record);
@@ -192,7 +192,7 @@ static int find(struct estate *estate, const struct api_caller *caller, const ch
 		return 0;
 	error_raise_advice(
 	    err, ERR_API_UNKNOWN_OPERATION, "The service has no operation '%s'.", name);
-	withhold_advice(estate, caller, err);
+	move_advice_to_hint(estate, caller, err);
 	return ERR_API_UNKNOWN_OPERATION;
 }
 
@@ -200,31 +200,31 @@ int api_call_tree(struct estate *estate, const struct api_caller *caller, const 
     const struct json *input, struct json **answer, struct error *err)
 {
 	const struct api_operation *found;
-	struct error own = ERROR_INIT;
+	struct error local_err = ERROR_INIT;
 	int rc;
 
 	if (!err)
-		err = &own;
+		err = &local_err;
 	rc = find(estate, caller, operation, &found, err);
 	return rc == 0 ? call(estate, caller, found, input, answer, err) : rc;
 }
 
 /* Parses a request body with the caller's codec, and then calls the operation. */
-static int call_with_body(struct estate *estate, const struct trail_call *what,
+static int call_with_body(struct estate *estate, const struct trail_call *record,
     const struct bytes *body, struct json **input, struct json **answer, struct error *err)
 {
-	const struct api_codec *codec = what->caller->codec;
+	const struct api_codec *codec = record->caller->codec;
 	char reason[REASON_MAX] = "";
 
 	if (codec)
-		*input = codec->read(body, &what->operation->input, reason, sizeof(reason));
+		*input = codec->read(body, &record->operation->input, reason, sizeof(reason));
 	else if (body->len == 0)
 		*input = json_parse("{}", strlen("{}"), reason, sizeof(reason));
 	else
 		*input = json_parse(body->data, body->len, reason, sizeof(reason));
 	if (!*input)
 		error_raisef(err, ERR_API_SERIALIZATION, "%s", reason);
-	return call(estate, what->caller, what->operation, *input, answer, err);
+	return call(estate, record->caller, record->operation, *input, answer, err);
 }
 
 /*
@@ -257,7 +257,7 @@ static void add_entry(struct estate *estate, const struct trail_call *record)
 int api_call(struct estate *estate, const struct api_caller *caller, const char *operation,
     const struct bytes *input, struct bytes *output, struct error *err)
 {
-	struct error own = ERROR_INIT;
+	struct error local_err = ERROR_INIT;
 	struct trail_call record = {
 	    .caller = caller, .service = caller->service ? caller->service : &api_cloudhsmv2};
 	struct json *tree = NULL, *answer = NULL;
@@ -270,7 +270,7 @@ int api_call(struct estate *estate, const struct api_caller *caller, const char 
 	int rc;
 
 	if (!err)
-		err = &own;
+		err = &local_err;
 	guess_clear_recorded();
 	rc = find(estate, caller, operation, &record.operation, err);
 	if (rc == 0)

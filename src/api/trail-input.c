@@ -36,19 +36,19 @@ static void withhold_texts(struct redaction *redaction, const struct json *value
 		withhold_texts(redaction, at);
 }
 
-static void put_container(struct json_writer *writer, const char *own_name,
-    const struct api_shape *within, const struct json *container, struct redaction *redaction)
+static void put_container(struct json_writer *writer, const char *container_name,
+    const struct api_shape *parent, const struct json *container, struct redaction *redaction)
 {
-	bool is_structure = !within->elements;
+	bool is_structure = !parent->elements;
 
-	if (within->type == JSON_ARRAY)
-		json_write_array(writer, own_name);
+	if (parent->type == JSON_ARRAY)
+		json_write_array(writer, container_name);
 	else
-		json_write_object(writer, own_name);
+		json_write_object(writer, container_name);
 	for (const struct json *at = json_first(container); at; at = json_next(at)) {
-		const char *name = within->type == JSON_ARRAY ? NULL : json_name(at);
+		const char *name = parent->type == JSON_ARRAY ? NULL : json_name(at);
 		const char *text = json_string(at);
-		const struct api_shape *shape = api_member_shape(within, json_name(at));
+		const struct api_shape *shape = api_member_shape(parent, json_name(at));
 
 		if (name && !is_structure && !redaction_admit(redaction, VALUE_UNNAMED, name))
 			withhold_texts(redaction, at);

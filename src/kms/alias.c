@@ -23,8 +23,8 @@ int kms_alias_check_name(const char *name, struct error *err)
 	validate_pattern(&validation, &subject, name, PATTERN, PATTERN);
 	if (validation.count > 0)
 		return validation_end(&validation, err);
-	if (strncmp(name, KMS_ALIAS_START, strlen(KMS_ALIAS_START)) != 0 ||
-	    name[strlen(KMS_ALIAS_START)] == '\0')
+	if (strncmp(name, KMS_ALIAS_PREFIX, strlen(KMS_ALIAS_PREFIX)) != 0 ||
+	    name[strlen(KMS_ALIAS_PREFIX)] == '\0')
 		return error_raise_known(err, ERR_API_INVALID_REQUEST, "%s",
 		    "Alias must start with the prefix \"alias/\". Please see "
 		    "https://docs.aws.amazon.com/kms/latest/developerguide/kms-alias.html");
@@ -33,7 +33,7 @@ int kms_alias_check_name(const char *name, struct error *err)
 
 bool kms_alias_is_reserved(const char *name)
 {
-	return strncmp(name, KMS_MANAGED_START, strlen(KMS_MANAGED_START)) == 0;
+	return strncmp(name, KMS_MANAGED_PREFIX, strlen(KMS_MANAGED_PREFIX)) == 0;
 }
 
 static int decode(const struct kms_row *row, void *item, struct error *err UNUSED)

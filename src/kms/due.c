@@ -17,8 +17,8 @@
  * A task identifies a key by its row number, because a key ID is too long for the task's resource
  * field.
  */
-#define RESOURCE_START "kms-"
-#define RESOURCE RESOURCE_START "%" PRId64
+#define RESOURCE_PREFIX "kms-"
+#define RESOURCE RESOURCE_PREFIX "%" PRId64
 
 int kms_rotate(struct store *store, struct kms_key *key, bool on_demand, struct error *err)
 {
@@ -28,7 +28,7 @@ int kms_rotate(struct store *store, struct kms_key *key, bool on_demand, struct 
 	return rc == 0 ? kms_material_generate(store, key, &template, err) : rc;
 }
 
-static void earlier(int64_t time, int64_t *next)
+static void keep_earliest(int64_t time, int64_t *next)
 {
 	if (time != 0 && (*next == 0 || time < *next))
 		*next = time;
@@ -45,7 +45,7 @@ static int next_expiry(
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; i < count; i++)
-		earlier(materials[i].expires, next);
+		keep_earliest(materials[i].expires, next);
 	kms_materials_free(materials, count);
 	return 0;
 }
@@ -54,16 +54,16 @@ static int next_expiry(
  * Returns the time of the key's next automatic rotation, or 0 if none is due. Replica keys return
  * 0, because they are rotated along with their primary key.
  */
-static int64_t own_rotation(const struct kms_key *key)
+static int64_t next_rotation_time(const struct kms_key *key)
 {
 	return key->is_replica || key->is_disabled || kms_is_scheduled(key) ? 0
 									    : key->next_rotation;
 }
 
-int kms_expect(struct store *store, const struct kms_key *key, struct error *err)
+int kms_schedule_task(struct store *store, const struct kms_key *key, struct error *err)
 {
 	char resource[RESOURCE_ID_MAX + 1];
-	int64_t next = own_rotation(key);
+	int64_t next = next_rotation_time(key);
 	int rc;
 
 	/*
@@ -73,8 +73,8 @@ int kms_expect(struct store *store, const struct kms_key *key, struct error *err
 	if (next != 0 && next < store_monotonic_now(store))
 		next = store_monotonic_now(store);
 	rc = key->origin == KMS_ORIGIN_EXTERNAL ? next_expiry(store, key, &next, err) : 0;
-	earlier(key->deletion, &next);
-	earlier(key->transition_end, &next);
+	keep_earliest(key->deletion, &next);
+	keep_earliest(key->transition_end, &next);
 	(void)snprintf(resource, sizeof(resource), RESOURCE, key->number);
 	if (rc != 0)
 		return rc;
@@ -106,7 +106,8 @@ int kms_schedule_deletion(
 }
 
 /* Starts the primary key's waiting period if it was waiting only for this replica to be deleted. */
-static int release_primary(struct store *store, const struct kms_key *replica, struct error *err)
+static int resume_primary_deletion(
+    struct store *store, const struct kms_key *replica, struct error *err)
 {
 	struct kms_key *keys = NULL;
 	size_t count = 0;
@@ -124,13 +125,13 @@ static int release_primary(struct store *store, const struct kms_key *replica, s
  */
 static int delete_key(struct store *store, const struct kms_key *key, struct error *err)
 {
-	int rc = kms_tag_clear(store, key, err);
+	int rc = kms_remove_tags_and_policy(store, key, err);
 
 	if (rc == 0)
 		rc = kms_record_event(store, "DeleteKey", key, NULL, err);
 	if (rc == 0)
 		rc = store_kms_remove(store, key->number, err);
-	return rc == 0 && key->is_replica ? release_primary(store, key, err) : rc;
+	return rc == 0 && key->is_replica ? resume_primary_deletion(store, key, err) : rc;
 }
 
 static int expire(struct store *store, struct kms_key *key, int64_t now, struct error *err)
@@ -153,7 +154,7 @@ static int expire(struct store *store, struct kms_key *key, int64_t now, struct 
 	return rc;
 }
 
-static int advance(struct store *store, struct kms_key *key, struct error *err)
+static int run_due_events(struct store *store, struct kms_key *key, struct error *err)
 {
 	int64_t now = store_monotonic_now(store);
 	int rc = 0;
@@ -164,7 +165,7 @@ static int advance(struct store *store, struct kms_key *key, struct error *err)
 	}
 	if (key->origin == KMS_ORIGIN_EXTERNAL)
 		rc = expire(store, key, now, err);
-	if (rc == 0 && own_rotation(key) != 0 && own_rotation(key) <= now) {
+	if (rc == 0 && next_rotation_time(key) != 0 && next_rotation_time(key) <= now) {
 		rc = kms_rotate(store, key, false, err);
 		if (rc == 0)
 			rc = store_stamp(
@@ -181,8 +182,8 @@ int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *de
 	int64_t number = 0;
 	int rc = 0;
 
-	if (strncmp(resource_id, RESOURCE_START, strlen(RESOURCE_START)) == 0)
-		number = strtoll(resource_id + strlen(RESOURCE_START), NULL, 10);
+	if (strncmp(resource_id, RESOURCE_PREFIX, strlen(RESOURCE_PREFIX)) == 0)
+		number = strtoll(resource_id + strlen(RESOURCE_PREFIX), NULL, 10);
 	if (number != 0)
 		rc = kms_key_at(store, number, &key, &found, err);
 	if (rc != 0 || !found)
@@ -192,7 +193,7 @@ int kms_key_due(struct store *store, const char *resource_id, kms_deleted_fn *de
 		if (rc == 0 && key.key_store[0] != '\0')
 			rc = deleted(context, &key, err);
 	} else {
-		rc = advance(store, &key, err);
+		rc = run_due_events(store, &key, err);
 	}
 	kms_key_done(&key);
 	return rc;

@@ -106,7 +106,7 @@ static int find_named(struct store *store, const char *region, const char *name,
 
 	if (rc != 0)
 		return rc;
-	if (strncmp(at, KMS_ALIAS_START, strlen(KMS_ALIAS_START)) == 0)
+	if (strncmp(at, KMS_ALIAS_PREFIX, strlen(KMS_ALIAS_PREFIX)) == 0)
 		return names == KMS_BY_ANY_NAME
 			   ? kms_alias_resolve(store, region, at, key, err)
 			   : error_raise_known(err, ERR_KMS_ARN, "%s",

@@ -50,7 +50,7 @@ static int look_up(struct store *store, const struct kms_key *key, const void *t
 	return rc;
 }
 
-static int enter(
+static int add_to_index(
     struct store *store, const struct kms_key *key, const struct kms_row *grant, struct error *err)
 {
 	struct kms_row entry = {.number = 0};
@@ -87,7 +87,7 @@ static int update_index(struct store *store, const struct kms_key *key, struct e
 	if (rc == 0)
 		rc = store_kms_list(store, &query, &grants, &count, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = enter(store, key, &grants[i], err);
+		rc = add_to_index(store, key, &grants[i], err);
 	kms_rows_free(grants, count);
 	return rc;
 }

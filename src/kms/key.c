@@ -60,7 +60,7 @@ static int damaged(struct error *err)
 }
 
 /* Reads the fields that were added in schema version 10. */
-static void read_role(struct bytes_reader *reader, struct kms_key *key)
+static void read_schema_10_fields(struct bytes_reader *reader, struct kms_key *key)
 {
 	key->is_managed = bytes_read_u32(reader) != 0;
 	key->is_replica = bytes_read_u32(reader) != 0;
@@ -97,7 +97,7 @@ static int read_key(const struct kms_row *row, struct kms_key *key, struct error
 		key->handle = bytes_read_u64(&reader);
 	}
 	if (!bytes_reader_at_end(&reader))
-		read_role(&reader, key);
+		read_schema_10_fields(&reader, key);
 	if (reader.failed || key->transition >= KMS_TRANSITIONS || key->spec >= KMS_SPECS ||
 	    key->usage >= KMS_USAGES || key->origin >= KMS_ORIGINS)
 		return damaged(err);
@@ -123,12 +123,12 @@ int kms_key_put(struct store *store, struct kms_key *key, struct error *err)
 	key->number = row.number;
 	kms_row_done(&row);
 	if (rc == 0)
-		rc = kms_expect(store, key, err);
+		rc = kms_schedule_task(store, key, err);
 	return rc == 0 && kms_is_primary(key) ? kms_synchronize(store, key, err) : rc;
 }
 
 /* Decodes 'row' into 'key' if the row was found, and then frees the row. */
-static int take(
+static int decode_and_free_row(
     struct store *store, struct kms_row *row, bool found, struct kms_key *key, struct error *err)
 {
 	int rc = found ? read_key(row, key, err) : 0;
@@ -148,7 +148,7 @@ int kms_key_get(struct store *store, const char *region, const char *id, struct 
 	struct kms_row row;
 	int rc = store_kms_get(store, KMS_KEY, region, id, &row, found, err);
 
-	return rc == 0 ? take(store, &row, *found, key, err) : rc;
+	return rc == 0 ? decode_and_free_row(store, &row, *found, key, err) : rc;
 }
 
 int kms_key_at(
@@ -157,7 +157,7 @@ int kms_key_at(
 	struct kms_row row;
 	int rc = store_kms_at(store, number, &row, found, err);
 
-	return rc == 0 ? take(store, &row, *found, key, err) : rc;
+	return rc == 0 ? decode_and_free_row(store, &row, *found, key, err) : rc;
 }
 
 static int read_item(const struct kms_row *row, void *item, struct error *err)
@@ -189,11 +189,11 @@ static int list(struct store *store, const struct kms_query *query, struct kms_k
 	return 0;
 }
 
-int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t most,
+int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t limit,
     struct kms_key **keys, size_t *count, struct error *err)
 {
 	const struct kms_query query = {
-	    .kind = KMS_KEY, .region = region, .after = after, .most = most};
+	    .kind = KMS_KEY, .region = region, .after = after, .most = limit};
 
 	return list(store, &query, keys, count, err);
 }

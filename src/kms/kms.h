@@ -26,12 +26,11 @@
 #include <stdint.h>
 
 #define KMS_KEY_ID_LEN 36 /* A key ID is a UUID, or "mrk-" followed by 32 hexadecimal digits. */
-#define KMS_MATERIAL_ID_LEN 64 /* Number of hexadecimal digits in a key material ID. */
-#define KMS_STORE_ID_LEN 21  /* A custom key store ID is "cks-" followed by 17 hexadecimal digits. \
-			      */
-#define KMS_GRANT_ID_LEN 64  /* Number of hexadecimal digits in a grant ID. */
-#define KMS_ALIAS_MAX 256    /* Maximum length of an alias name, in characters. */
-#define KMS_SYMMETRIC_LEN 32 /* Length of a symmetric key, in bytes. */
+#define KMS_MATERIAL_ID_LEN 64           /* Number of hexadecimal digits in a key material ID. */
+#define KMS_STORE_ID_LEN 21              /* Length of "cks-" plus 17 hexadecimal digits. */
+#define KMS_GRANT_ID_LEN 64              /* Number of hexadecimal digits in a grant ID. */
+#define KMS_ALIAS_MAX 256                /* Maximum length of an alias name, in characters. */
+#define KMS_SYMMETRIC_LEN 32             /* Length of a symmetric key, in bytes. */
 #define KMS_MATERIAL_DESCRIPTION_MAX 256 /* Maximum length, in characters. */
 #define KMS_DAY USEC_PER_DAY
 
@@ -179,7 +178,7 @@ MUST_CHECK int kms_key_at(
  * Lists keys in creation order, starting after row number 'after'. Returns at most 'limit' keys, or
  * all keys if 'limit' is 0. Free the array with kms_keys_free().
  */
-MUST_CHECK int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t most,
+MUST_CHECK int kms_key_list(struct store *store, const char *region, int64_t after, uint64_t limit,
     struct kms_key **keys, size_t *count, struct error *err);
 /*
  * Lists the stored keys in all Regions that have the same ID as 'key'. Free the array with
@@ -193,7 +192,8 @@ void kms_keys_free(struct kms_key *keys, size_t count);
  * Assigns a key material ID to a key in a custom key store. The stored row contains no key
  * material, because the material is in the cluster.
  */
-MUST_CHECK int kms_material_name(struct store *store, struct kms_key *key, struct error *err);
+MUST_CHECK int kms_material_add_reference(
+    struct store *store, struct kms_key *key, struct error *err);
 
 /* Multi-Region keys, which share an ID and key material across Regions (multi-region.c). */
 
@@ -213,7 +213,7 @@ const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME
  * behavior for GUESS_KMS_MULTI_REGION_REFUSALS is enabled, the error becomes a ValidationException.
  * Returns the resulting error code.
  */
-int kms_guess_exception(struct error *err);
+int kms_apply_exception_guess(struct error *err);
 /* Raises UnsupportedOperationException unless the key is a multi-Region primary key. */
 MUST_CHECK int kms_check_primary(const struct kms_key *key, struct error *err);
 /*
@@ -221,13 +221,13 @@ MUST_CHECK int kms_check_primary(const struct kms_key *key, struct error *err);
  * caller must set the replica's Region and description first, and free the replica afterward.
  */
 MUST_CHECK int kms_replicate(struct store *store, const struct kms_key *primary,
-    struct kms_key *replica, int64_t lasts, struct error *err);
+    struct kms_key *replica, int64_t duration, struct error *err);
 /*
  * Makes the replica in 'region' the primary key, and the old primary key a replica. Both keys stay
  * in the Updating state for 'duration' microseconds.
  */
 MUST_CHECK int kms_move_primary(struct store *store, struct kms_key *primary, const char *region,
-    int64_t lasts, struct error *err);
+    int64_t duration, struct error *err);
 /* Copies the primary key's key material and rotation settings to its replicas. */
 MUST_CHECK int kms_synchronize(
     struct store *store, const struct kms_key *primary, struct error *err);
@@ -235,15 +235,15 @@ MUST_CHECK int kms_synchronize(
  * Checks whether the primary key and all of its replicas have the key material with this ID. The
  * result is always true for a single-Region key.
  */
-MUST_CHECK int kms_material_is_everywhere(struct store *store, const struct kms_key *key,
-    const char *id, bool *is_everywhere, struct error *err);
+MUST_CHECK int kms_material_in_all_regions(struct store *store, const struct kms_key *key,
+    const char *id, bool *in_all_regions, struct error *err);
 
 /*
  * AWS managed keys (managed.c). Each one is created when DescribeKey is first called for its
  * predefined alias.
  */
 
-#define KMS_MANAGED_START "alias/aws/"
+#define KMS_MANAGED_PREFIX "alias/aws/"
 /* Returns true if AWS predefines this alias for one of its services, such as "alias/aws/s3". */
 bool kms_is_predefined(const char *alias);
 /* Copies the predefined alias at 'index' into 'alias'. Returns false if 'index' is past the end. */
@@ -302,13 +302,13 @@ const char *kms_state_name(enum kms_state state);
 /* Categories of operations. All operations in a category are allowed in the same key states. */
 enum kms_action {
 	KMS_USE, /* Cryptographic operations, such as Encrypt and Sign. */
-	KMS_SHOW,
-	KMS_SWITCH, /* The EnableKey and DisableKey operations. */
-	KMS_CHANGE, /* Changes to the key's description, tags, or aliases. */
-	KMS_KEEP,
+	KMS_GET_PUBLIC_KEY,
+	KMS_SET_ENABLED, /* The EnableKey and DisableKey operations. */
+	KMS_MODIFY,      /* Changes to the key's description, tags, or aliases. */
+	KMS_CANCEL_DELETION,
 	KMS_ROTATE,
-	KMS_ALLOW,
-	KMS_SCHEDULE,
+	KMS_CREATE_GRANT,
+	KMS_SCHEDULE_DELETION,
 	KMS_REPLICATE,
 	KMS_PREPARE_IMPORT,
 	KMS_IMPORT,
@@ -416,11 +416,12 @@ MUST_CHECK int kms_policy_get(
 MUST_CHECK int kms_policy_put(
     struct store *store, const struct kms_key *key, const char *policy, struct error *err);
 /* Removes the key's tags and its policy. */
-MUST_CHECK int kms_tag_clear(struct store *store, const struct kms_key *key, struct error *err);
+MUST_CHECK int kms_remove_tags_and_policy(
+    struct store *store, const struct kms_key *key, struct error *err);
 
 /* Aliases (alias.c). */
 
-#define KMS_ALIAS_START "alias/"
+#define KMS_ALIAS_PREFIX "alias/"
 struct kms_alias {
 	int64_t number, key; /* Row numbers of this alias and of its target key. */
 	char name[KMS_ALIAS_MAX + 1];
@@ -564,7 +565,7 @@ MUST_CHECK int kms_schedule_deletion(
  * Schedules a background task for the key's next timed event, or cancels the task if there is no
  * such event.
  */
-MUST_CHECK int kms_expect(struct store *store, const struct kms_key *key, struct error *err);
+MUST_CHECK int kms_schedule_task(struct store *store, const struct kms_key *key, struct error *err);
 /*
  * Called after a key in a custom key store is deleted, to remove its key material from the cluster.
  */

@@ -11,22 +11,22 @@ int kms_list(struct store *store, const struct kms_query *query, const struct km
 {
 	struct kms_row *rows = NULL;
 	size_t n = 0, read = 0;
-	char *made;
+	char *array;
 	int rc = store_kms_list(store, query, &rows, &n, err);
 
 	if (rc != 0)
 		return rc;
-	made = calloc(n + 1, reader->size);
-	if (!made)
+	array = calloc(n + 1, reader->size);
+	if (!array)
 		rc = error_raise(err, ERR_MEMORY);
 	for (; rc == 0 && read < n; read++)
-		rc = reader->read(&rows[read], made + read * reader->size, err);
+		rc = reader->read(&rows[read], array + read * reader->size, err);
 	kms_rows_free(rows, n);
 	if (rc != 0) {
-		kms_items_free(reader, made, read);
+		kms_items_free(reader, array, read);
 		return rc;
 	}
-	*items = made;
+	*items = array;
 	*count = n;
 	return 0;
 }

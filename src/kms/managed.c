@@ -56,7 +56,7 @@ static const struct service *service_of(const char *alias)
 	if (!kms_alias_is_reserved(alias))
 		return NULL;
 	for (size_t i = 0; i < ARRAY_LENGTH(services); i++) {
-		if (strcmp(alias + strlen(KMS_MANAGED_START), services[i].alias) == 0)
+		if (strcmp(alias + strlen(KMS_MANAGED_PREFIX), services[i].alias) == 0)
 			return &services[i];
 	}
 	return NULL;
@@ -71,7 +71,7 @@ bool kms_predefined_at(size_t index, char alias[KMS_ALIAS_MAX + 1])
 {
 	if (index >= ARRAY_LENGTH(services))
 		return false;
-	(void)snprintf(alias, KMS_ALIAS_MAX + 1, KMS_MANAGED_START "%s", services[index].alias);
+	(void)snprintf(alias, KMS_ALIAS_MAX + 1, KMS_MANAGED_PREFIX "%s", services[index].alias);
 	return true;
 }
 

@@ -134,7 +134,7 @@ static int read_material(
  * Updates key->has_material. A key is usable only if all of its key material is present, apart from
  * material that is pending rotation.
  */
-static int check_complete(struct store *store, struct kms_key *key, struct error *err)
+static int update_has_material(struct store *store, struct kms_key *key, struct error *err)
 {
 	struct kms_material *all = NULL;
 	size_t count = 0;
@@ -151,12 +151,12 @@ static int check_complete(struct store *store, struct kms_key *key, struct error
 }
 
 /* Stores imported key material without changing which material is current. */
-static int put_other(
+static int put_keeping_current(
     struct store *store, struct kms_key *key, struct kms_material *material, struct error *err)
 {
 	int rc = put(store, material, err);
 
-	return rc == 0 ? check_complete(store, key, err) : rc;
+	return rc == 0 ? update_has_material(store, key, err) : rc;
 }
 
 /* Stores the key material and makes it the key's current material. */
@@ -189,7 +189,7 @@ int kms_material_add(struct store *store, struct kms_key *key, const struct secr
 	if (rc == 0)
 		rc = store_seal(store, purpose, plain, &material.sealed, err);
 	if (rc == 0 && (material.number != 0 || material.is_pending))
-		rc = put_other(store, key, &material, err);
+		rc = put_keeping_current(store, key, &material, err);
 	else if (rc == 0)
 		rc = put_current(store, key, &material, err);
 	kms_material_done(&material);
@@ -210,7 +210,7 @@ int kms_material_generate(struct store *store, struct kms_key *key,
 	return rc;
 }
 
-int kms_material_name(struct store *store, struct kms_key *key, struct error *err)
+int kms_material_add_reference(struct store *store, struct kms_key *key, struct error *err)
 {
 	struct kms_material material = {.key = key->number, .sealed = BYTES_INIT};
 	const struct secret none = SECRET_INIT;
@@ -281,7 +281,7 @@ int kms_material_drop(
 		return store_kms_remove(store, material->number, err);
 	bytes_done(&material->sealed);
 	material->expires = 0;
-	return put_other(store, key, material, err);
+	return put_keeping_current(store, key, material, err);
 }
 
 int kms_material_delete(
@@ -320,7 +320,7 @@ int kms_material_promote(
 }
 
 /* Adds or updates the replica's row for one version of the primary key's material. */
-static int share(struct store *store, const struct kms_material *source,
+static int copy_to_replica(struct store *store, const struct kms_material *source,
     const struct kms_key *replica, struct error *err)
 {
 	struct kms_material own = {.key = replica->number, .sealed = BYTES_INIT};
@@ -377,8 +377,8 @@ int kms_material_share(
 	if (rc == 0 && count > 0)
 		rc = remove_withdrawn(store, replica, all[count - 1].id, err);
 	for (size_t i = 0; i < count && rc == 0; i++)
-		rc = share(store, &all[i], replica, err);
+		rc = copy_to_replica(store, &all[i], replica, err);
 	kms_materials_free(all, count);
 	memcpy(replica->material, primary->material, sizeof(replica->material));
-	return rc == 0 ? check_complete(store, replica, err) : rc;
+	return rc == 0 ? update_has_material(store, replica, err) : rc;
 }

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ID_START "mrk-"
+#define ID_PREFIX "mrk-"
 
 int kms_key_make_id(
     struct store *store, struct kms_key *key, bool is_multi_region, struct error *err)
@@ -24,8 +24,8 @@ int kms_key_make_id(
 	if (rc != 0)
 		return rc;
 	if (is_multi_region) {
-		len = strlen(ID_START);
-		memcpy(key->id, ID_START, len);
+		len = strlen(ID_PREFIX);
+		memcpy(key->id, ID_PREFIX, len);
 	}
 	for (const char *at = uuid; *at != '\0'; at++) {
 		if (*at != '-' || !is_multi_region)
@@ -37,7 +37,7 @@ int kms_key_make_id(
 
 bool kms_is_multi_region(const struct kms_key *key)
 {
-	return strncmp(key->id, ID_START, strlen(ID_START)) == 0;
+	return strncmp(key->id, ID_PREFIX, strlen(ID_PREFIX)) == 0;
 }
 
 bool kms_is_primary(const struct kms_key *key)
@@ -54,7 +54,7 @@ const char *kms_unique_name(const struct kms_key *key, char name[KMS_UNIQUE_NAME
 	return name;
 }
 
-int kms_guess_exception(struct error *err)
+int kms_apply_exception_guess(struct error *err)
 {
 	if (!guess_holds(GUESS_KMS_MULTI_REGION_REFUSALS))
 		err->code = ERR_API_INVALID_REQUEST;
@@ -69,10 +69,10 @@ int kms_check_primary(const struct kms_key *key, struct error *err)
 		return 0;
 	kms_arn(key, arn);
 	error_raise_known(err, ERR_KMS_UNSUPPORTED, "%s is not a multi-region primary key.", arn);
-	return key->is_replica ? ERR_KMS_UNSUPPORTED : kms_guess_exception(err);
+	return key->is_replica ? ERR_KMS_UNSUPPORTED : kms_apply_exception_guess(err);
 }
 
-static int follow(
+static int synchronize_replica(
     struct store *store, const struct kms_key *primary, struct kms_key *replica, struct error *err)
 {
 	int rc = kms_material_share(store, primary, replica, err);
@@ -90,17 +90,17 @@ int kms_synchronize(struct store *store, const struct kms_key *primary, struct e
 
 	for (size_t i = 0; i < count && rc == 0; i++) {
 		if (keys[i].is_replica)
-			rc = follow(store, primary, &keys[i], err);
+			rc = synchronize_replica(store, primary, &keys[i], err);
 	}
 	kms_keys_free(keys, count);
 	return rc;
 }
 
 static void begin_transition(
-    struct store *store, struct kms_key *key, enum kms_transition transition, int64_t lasts)
+    struct store *store, struct kms_key *key, enum kms_transition transition, int64_t duration)
 {
 	key->transition = transition;
-	key->transition_end = store_monotonic_now(store) + lasts;
+	key->transition_end = store_monotonic_now(store) + duration;
 }
 
 static int check_region_is_free(
@@ -118,7 +118,7 @@ static int check_region_is_free(
 }
 
 int kms_replicate(struct store *store, const struct kms_key *primary, struct kms_key *replica,
-    int64_t lasts, struct error *err)
+    int64_t duration, struct error *err)
 {
 	int rc;
 
@@ -128,7 +128,7 @@ int kms_replicate(struct store *store, const struct kms_key *primary, struct kms
 	replica->usage = primary->usage;
 	replica->origin = primary->origin;
 	replica->is_replica = true;
-	begin_transition(store, replica, KMS_BEING_CREATED, lasts);
+	begin_transition(store, replica, KMS_BEING_CREATED, duration);
 	if (primary->public_key.len > 0)
 		bytes_append(
 		    &replica->public_key, primary->public_key.data, primary->public_key.len);
@@ -139,25 +139,25 @@ int kms_replicate(struct store *store, const struct kms_key *primary, struct kms
 		rc = store_stamp(store, 0, &replica->created, err);
 	if (rc == 0)
 		rc = kms_key_put(store, replica, err);
-	return rc == 0 ? follow(store, primary, replica, err) : rc;
+	return rc == 0 ? synchronize_replica(store, primary, replica, err) : rc;
 }
 
 static int swap_roles(struct store *store, struct kms_key *primary, struct kms_key *replica,
-    int64_t lasts, struct error *err)
+    int64_t duration, struct error *err)
 {
 	int rc;
 
 	primary->is_replica = true;
 	replica->is_replica = false;
-	begin_transition(store, primary, KMS_BEING_UPDATED, lasts);
-	begin_transition(store, replica, KMS_BEING_UPDATED, lasts);
+	begin_transition(store, primary, KMS_BEING_UPDATED, duration);
+	begin_transition(store, replica, KMS_BEING_UPDATED, duration);
 	/* Store the demoted key first, so that there are never two primary keys. */
 	rc = kms_key_put(store, primary, err);
 	return rc == 0 ? kms_key_put(store, replica, err) : rc;
 }
 
 int kms_move_primary(struct store *store, struct kms_key *primary, const char *region,
-    int64_t lasts, struct error *err)
+    int64_t duration, struct error *err)
 {
 	struct kms_key replica = {.public_key = BYTES_INIT};
 	char arn[KMS_ARN_SIZE];
@@ -169,31 +169,31 @@ int kms_move_primary(struct store *store, struct kms_key *primary, const char *r
 		error_raisef(err, ERR_API_NOT_FOUND,
 		    "%s has no replica key in %s. DescribeKey lists its replica keys.", arn,
 		    region);
-		rc = kms_guess_exception(err);
+		rc = kms_apply_exception_guess(err);
 	}
 	if (rc == 0)
 		rc = kms_check_state(&replica, KMS_USE, err);
 	if (rc == 0)
-		rc = swap_roles(store, primary, &replica, lasts, err);
+		rc = swap_roles(store, primary, &replica, duration, err);
 	kms_key_done(&replica);
 	return rc;
 }
 
-int kms_material_is_everywhere(struct store *store, const struct kms_key *key, const char *id,
-    bool *is_everywhere, struct error *err)
+int kms_material_in_all_regions(struct store *store, const struct kms_key *key, const char *id,
+    bool *in_all_regions, struct error *err)
 {
 	struct kms_key *keys = NULL;
 	size_t count = 0;
 	int rc =
 	    kms_is_multi_region(key) ? kms_key_list_related(store, key, &keys, &count, err) : 0;
 
-	*is_everywhere = true;
-	for (size_t i = 0; i < count && rc == 0 && *is_everywhere; i++) {
+	*in_all_regions = true;
+	for (size_t i = 0; i < count && rc == 0 && *in_all_regions; i++) {
 		struct kms_material material = {.sealed = BYTES_INIT};
 		bool found = false;
 
 		rc = kms_material_get(store, keys[i].region, id, &material, &found, err);
-		*is_everywhere = material.sealed.len > 0;
+		*in_all_regions = material.sealed.len > 0;
 		kms_material_done(&material);
 	}
 	kms_keys_free(keys, count);

@@ -53,24 +53,25 @@ const char *kms_state_name(enum kms_state state)
 #define DELETION "is pending deletion."
 #define IMPORT "is pending import."
 #define DISABLED "is disabled."
-#define KEPT "is not pending deletion."
-#define AWAY "is unavailable."
-#define NEW "is creating."
+#define NOT_DELETING "is not pending deletion."
+#define UNAVAILABLE "is unavailable."
+#define CREATING "is creating."
 #define UPDATING "is updating."
 #define WAITING "is pending replica deletion."
 static const char *const refusals[KMS_ACTIONS][KMS_STATES] = {
-    [KMS_USE] = {NULL, DISABLED, DELETION, IMPORT, AWAY, NEW, NULL, WAITING},
-    [KMS_SHOW] = {NULL, NULL, DELETION, IMPORT, AWAY, NEW, NULL, WAITING},
-    [KMS_SWITCH] = {NULL, NULL, DELETION, IMPORT, NULL, NEW, UPDATING, WAITING},
-    [KMS_CHANGE] = {NULL, NULL, DELETION, NULL, NULL, NULL, NULL, WAITING},
-    [KMS_KEEP] = {KEPT, KEPT, NULL, KEPT, KEPT, KEPT, KEPT, NULL},
-    [KMS_ROTATE] = {NULL, DISABLED, DELETION, IMPORT, AWAY, NEW, NULL, WAITING},
-    [KMS_ALLOW] = {NULL, DISABLED, DELETION, IMPORT, NULL, NEW, NULL, WAITING},
-    [KMS_SCHEDULE] = {NULL, NULL, DELETION, NULL, NULL, NULL, UPDATING, WAITING},
-    [KMS_REPLICATE] = {NULL, DISABLED, DELETION, IMPORT, AWAY, NEW, UPDATING, WAITING},
-    [KMS_PREPARE_IMPORT] = {NULL, NULL, DELETION, NULL, NULL, NEW, UPDATING, WAITING},
-    [KMS_IMPORT] = {NULL, NULL, DELETION, NULL, NULL, NEW, NULL, WAITING},
-    [KMS_DELETE_MATERIAL] = {NULL, NULL, NULL, NULL, NULL, NEW, UPDATING, NULL},
+    [KMS_USE] = {NULL, DISABLED, DELETION, IMPORT, UNAVAILABLE, CREATING, NULL, WAITING},
+    [KMS_GET_PUBLIC_KEY] = {NULL, NULL, DELETION, IMPORT, UNAVAILABLE, CREATING, NULL, WAITING},
+    [KMS_SET_ENABLED] = {NULL, NULL, DELETION, IMPORT, NULL, CREATING, UPDATING, WAITING},
+    [KMS_MODIFY] = {NULL, NULL, DELETION, NULL, NULL, NULL, NULL, WAITING},
+    [KMS_CANCEL_DELETION] = {NOT_DELETING, NOT_DELETING, NULL, NOT_DELETING, NOT_DELETING,
+	NOT_DELETING, NOT_DELETING, NULL},
+    [KMS_ROTATE] = {NULL, DISABLED, DELETION, IMPORT, UNAVAILABLE, CREATING, NULL, WAITING},
+    [KMS_CREATE_GRANT] = {NULL, DISABLED, DELETION, IMPORT, NULL, CREATING, NULL, WAITING},
+    [KMS_SCHEDULE_DELETION] = {NULL, NULL, DELETION, NULL, NULL, NULL, UPDATING, WAITING},
+    [KMS_REPLICATE] = {NULL, DISABLED, DELETION, IMPORT, UNAVAILABLE, CREATING, UPDATING, WAITING},
+    [KMS_PREPARE_IMPORT] = {NULL, NULL, DELETION, NULL, NULL, CREATING, UPDATING, WAITING},
+    [KMS_IMPORT] = {NULL, NULL, DELETION, NULL, NULL, CREATING, NULL, WAITING},
+    [KMS_DELETE_MATERIAL] = {NULL, NULL, NULL, NULL, NULL, CREATING, UPDATING, NULL},
 };
 
 int kms_check_state(const struct kms_key *key, enum kms_action action, struct error *err)
@@ -83,8 +84,9 @@ int kms_check_state(const struct kms_key *key, enum kms_action action, struct er
 		return kms_check_customer_key(key, err);
 	kms_arn(key, arn);
 	return error_raise_known(err,
-	    state == KMS_DISABLED && action != KMS_KEEP ? ERR_KMS_DISABLED : ERR_KMS_STATE, "%s %s",
-	    arn, refusal);
+	    state == KMS_DISABLED && action != KMS_CANCEL_DELETION ? ERR_KMS_DISABLED
+								   : ERR_KMS_STATE,
+	    "%s %s", arn, refusal);
 }
 
 int kms_check_usage(

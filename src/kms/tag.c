@@ -73,7 +73,7 @@ int kms_policy_put(
 	return rc == 0 ? store_policy_put(store, kms_unique_name(key, resource), policy, err) : rc;
 }
 
-int kms_tag_clear(struct store *store, const struct kms_key *key, struct error *err)
+int kms_remove_tags_and_policy(struct store *store, const struct kms_key *key, struct error *err)
 {
 	char resource[KMS_UNIQUE_NAME_SIZE];
 	struct tag *tags = NULL;

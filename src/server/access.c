@@ -112,7 +112,7 @@ static bool check_signature(const struct host *host, const struct secret *secret
 	 * Requests that aren't JSON or CBOR API calls get the standard HTTP status, as XML requests
 	 * do.
 	 */
-	if (!refuse_other_service(
+	if (!other_service_refuse(
 		request, refusal->xml_status, refusal->xml_code, check.reason, answer))
 		answer_refuse(answer,
 		    protocol_is_call(request) ? refusal->json_status : refusal->xml_status,

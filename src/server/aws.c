@@ -104,7 +104,7 @@ int handle_aws(struct host *host, const struct server_access *access, const stru
 		lookup.url && starts_with(lookup.url, FETCH_SCHEME) ? ec2_prepare_call : NULL,
 	    .context = &lookup};
 	struct error err = ERROR_INIT;
-	bool is_theirs;
+	bool is_client_error;
 	int rc;
 
 	if (is_refused(request, has_target, answer))
@@ -127,8 +127,9 @@ int handle_aws(struct host *host, const struct server_access *access, const stru
 	if (rc == 0)
 		return 0;
 	answer->is_dropped = err.code == ERR_API_ENDPOINT && err.cause == CAUSE_NO_MESSAGE;
-	is_theirs = error_class_of(err.code) == CLASS_API || err.code == ERR_API_ENDPOINT;
-	answer_error(answer, is_theirs ? MHD_HTTP_BAD_REQUEST : MHD_HTTP_INTERNAL_SERVER_ERROR,
+	is_client_error = error_class_of(err.code) == CLASS_API || err.code == ERR_API_ENDPOINT;
+	answer_error(answer,
+	    is_client_error ? MHD_HTTP_BAD_REQUEST : MHD_HTTP_INTERNAL_SERVER_ERROR,
 	    err.code == ERR_API_ENDPOINT ? "UnrecognizedClientException"
 					 : service->exception_name(err.code),
 	    message_member(service, err.code), err.text);

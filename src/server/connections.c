@@ -33,22 +33,22 @@
 #define BODIES_MAX (8 * BODY_MAX)
 #define SMALL_BODY ((size_t)8 * 1024)
 
-#define WATCH_MS 250
+#define TICK_MS 250
 /* Number of timer ticks that a client has to send a complete request. */
-#define REQUEST_TIMEOUT (5000 / WATCH_MS)
+#define REQUEST_TIMEOUT (5000 / TICK_MS)
 /*
  * Number of timer ticks that a connection can stay idle between requests. REQUEST_TIMEOUT applies
  * instead when the server is at its connection limit.
  */
-#define IDLE_TIMEOUT (IDLE_SECONDS * 1000 / WATCH_MS)
+#define IDLE_TIMEOUT (IDLE_SECONDS * 1000 / TICK_MS)
 /* Number of event loop iterations in which to send the remaining responses during shutdown. */
-#define LAST_RUNS 4
+#define SHUTDOWN_RUNS 4
 
 struct http_client {
 	/* List links. 'prev_link' is NULL if the client isn't in the list. */
-	struct http_client *next, **before;
+	struct http_client *next, **prev_link;
 	int socket;
-	unsigned watches;
+	unsigned ticks;
 	bool is_idle; /* True if the connection is idle between requests. */
 	char address[INET6_ADDRSTRLEN];
 };
@@ -64,65 +64,65 @@ struct connections {
 	 */
 	struct http_client *clients;
 	size_t body_bytes; /* Total size of all buffered request bodies. */
-	struct deadline next_watch;
+	struct deadline next_tick;
 	/* Tail of the list that connections_run() is building, or NULL outside that function. */
 	struct job **jobs_end;
 	bool has_replies;
 	/*
 	 * True if accept() ran out of descriptors or memory. The next timer tick clears this flag.
 	 */
-	bool is_short_of_files;
+	bool is_out_of_resources;
 };
 
-static bool has_room(const struct connections *connections)
+static bool can_accept(const struct connections *connections)
 {
-	return connections->count < connections->limit && !connections->is_short_of_files;
+	return connections->count < connections->limit && !connections->is_out_of_resources;
 }
 
-static void wait_for(struct connections *connections, struct http_client *client, bool is_idle)
+static void start_timeout(struct connections *connections, struct http_client *client, bool is_idle)
 {
-	if (!client->before || client->is_idle != is_idle)
-		client->watches = 0;
+	if (!client->prev_link || client->is_idle != is_idle)
+		client->ticks = 0;
 	client->is_idle = is_idle;
-	if (client->before)
+	if (client->prev_link)
 		return;
 	client->next = connections->clients;
 	if (client->next)
-		client->next->before = &client->next;
-	client->before = &connections->clients;
+		client->next->prev_link = &client->next;
+	client->prev_link = &connections->clients;
 	connections->clients = client;
 }
 
-static void wait_no_more(struct http_client *client)
+static void cancel_timeout(struct http_client *client)
 {
-	if (!client->before)
+	if (!client->prev_link)
 		return;
-	*client->before = client->next;
+	*client->prev_link = client->next;
 	if (client->next)
-		client->next->before = client->before;
-	client->before = NULL;
+		client->next->prev_link = client->prev_link;
+	client->prev_link = NULL;
 }
 
-static void watch(struct connections *connections)
+static void check_timeouts(struct connections *connections)
 {
-	const unsigned idle_timeout = has_room(connections) ? IDLE_TIMEOUT : REQUEST_TIMEOUT;
+	const unsigned idle_timeout = can_accept(connections) ? IDLE_TIMEOUT : REQUEST_TIMEOUT;
 
-	if (!deadline_has_passed(&connections->next_watch))
+	if (!deadline_has_passed(&connections->next_tick))
 		return;
-	connections->next_watch = deadline_after(WATCH_MS);
-	connections->is_short_of_files = false;
+	connections->next_tick = deadline_after(TICK_MS);
+	connections->is_out_of_resources = false;
 	for (struct http_client *at = connections->clients; at; at = at->next) {
 		/*
 		 * Shut down a socket that has timed out. libmicrohttpd then sees EOF and frees the
 		 * connection.
 		 */
-		if (++at->watches >= (at->is_idle ? idle_timeout : REQUEST_TIMEOUT))
+		if (++at->ticks >= (at->is_idle ? idle_timeout : REQUEST_TIMEOUT))
 			(void)shutdown(at->socket, SHUT_RDWR);
 	}
 }
 
 /* Records the client's IP address. An IPv4-mapped IPv6 address is recorded in IPv4 form. */
-static void name_peer(struct http_client *client)
+static void read_peer_address(struct http_client *client)
 {
 	union socket_address peer = {.v6 = {.sin6_family = AF_UNSPEC}};
 	socklen_t len = sizeof(peer);
@@ -141,30 +141,30 @@ static void name_peer(struct http_client *client)
 	(void)inet_ntop(family, address, client->address, sizeof(client->address));
 }
 
-static void notify_connection(void *context, struct MHD_Connection *connection, void **place,
+static void notify_connection(void *context, struct MHD_Connection *connection, void **slot,
     enum MHD_ConnectionNotificationCode code)
 {
 	const union MHD_ConnectionInfo *info;
 	struct connections *connections = context;
-	struct http_client *client = *place;
+	struct http_client *client = *slot;
 
 	if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
 		connections->count--;
 		if (client)
-			wait_no_more(client);
+			cancel_timeout(client);
 		free(client);
-		*place = NULL;
+		*slot = NULL;
 		return;
 	}
 	connections->count++;
 	client = calloc(1, sizeof(*client));
-	*place = client;
+	*slot = client;
 	info = mhd.get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
 	if (!client || !info)
 		return;
 	client->socket = info->connect_fd;
-	name_peer(client);
-	wait_for(connections, client, false);
+	read_peer_address(client);
+	start_timeout(connections, client, false);
 }
 
 static struct http_client *client_of(struct MHD_Connection *connection)
@@ -175,7 +175,7 @@ static struct http_client *client_of(struct MHD_Connection *connection)
 	return info ? info->socket_context : NULL;
 }
 
-static void refuse_for_now(struct job *job, const char *text)
+static void refuse_unavailable(struct job *job, const char *text)
 {
 	protocol_begin_answer(&job->request, &job->answer);
 	answer_refuse(&job->answer, MHD_HTTP_SERVICE_UNAVAILABLE, "ServiceUnavailable", text);
@@ -187,7 +187,7 @@ static void drop_body(struct connections *connections, struct request *request)
 	bytes_done(&request->body);
 }
 
-static void take_piece(
+static void append_body_chunk(
     struct connections *connections, struct job *job, const char *data, size_t len)
 {
 	struct request *request = &job->request;
@@ -199,7 +199,7 @@ static void take_piece(
 		request->is_too_large = true;
 		drop_body(connections, request);
 	} else if (before + len > SMALL_BODY && connections->body_bytes + len > BODIES_MAX) {
-		refuse_for_now(job, "Too many large requests at once. Try again.");
+		refuse_unavailable(job, "Too many large requests at once. Try again.");
 		drop_body(connections, request);
 	} else {
 		bytes_append(&request->body, data, len);
@@ -255,7 +255,7 @@ static bool read_fields(
 	return fields->items && mhd.get_connection_values(connection, kind, add_field, fields) > 0;
 }
 
-static enum MHD_Result hand_over(struct connections *connections, struct job *job)
+static enum MHD_Result queue_job(struct connections *connections, struct job *job)
 {
 	struct request *request = &job->request;
 
@@ -291,37 +291,37 @@ static struct job *new_job(struct MHD_Connection *connection, const char *method
  * end of the body. It calls the handler once more when the connection resumes, to get the response.
  */
 static enum MHD_Result handle(void *context, struct MHD_Connection *connection, const char *url,
-    const char *method, const char *version UNUSED, const char *data, size_t *len, void **place)
+    const char *method, const char *version UNUSED, const char *data, size_t *len, void **slot)
 {
 	struct http_client *client = client_of(connection);
-	struct job *job = *place;
+	struct job *job = *slot;
 
 	if (!client)
 		return MHD_NO;
 	if (!job) {
-		wait_for(context, client, false);
+		start_timeout(context, client, false);
 		job = new_job(connection, method, url);
-		*place = job;
+		*slot = job;
 		return job ? MHD_YES : MHD_NO;
 	}
 	if (*len > 0) {
-		take_piece(context, job, data, *len);
+		append_body_chunk(context, job, data, *len);
 		*len = 0;
 		return MHD_YES;
 	}
 	if (job->answer.status != 0) {
-		wait_for(context, client, true);
+		start_timeout(context, client, true);
 		return send_answer(connection, &job->answer);
 	}
-	wait_no_more(client);
+	cancel_timeout(client);
 	job->request.peer = client->address;
-	return hand_over(context, job);
+	return queue_job(context, job);
 }
 
-static void request_done(void *context, struct MHD_Connection *connection UNUSED, void **place,
+static void request_done(void *context, struct MHD_Connection *connection UNUSED, void **slot,
     enum MHD_RequestTerminationCode code UNUSED)
 {
-	struct job *job = *place;
+	struct job *job = *slot;
 
 	if (!job)
 		return;
@@ -330,14 +330,14 @@ static void request_done(void *context, struct MHD_Connection *connection UNUSED
 	free(job->request.query.items);
 	bytes_done(&job->answer.body);
 	free(job);
-	*place = NULL;
+	*slot = NULL;
 }
 
 void connections_reply(struct connections *connections, struct job *jobs)
 {
 	for (struct job *job = jobs; job; job = job->next) {
 		if (job->answer.status == 0)
-			refuse_for_now(job, "The server is stopping.");
+			refuse_unavailable(job, "The server is stopping.");
 		mhd.resume_connection(job->connection);
 		connections->has_replies = true;
 	}
@@ -353,19 +353,19 @@ static void accept_one(struct connections *connections, int listener)
 	if (fd >= 0)
 		(void)mhd.add_connection(connections->daemon, fd, &peer.any, len);
 	else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
-		connections->is_short_of_files = true;
+		connections->is_out_of_resources = true;
 }
 
 /* Returns the poll() timeout in milliseconds, or -1 to wait indefinitely. */
-static int longest_wait(const struct connections *connections)
+static int poll_timeout(const struct connections *connections)
 {
 	MHD_UNSIGNED_LONG_LONG wanted = 0;
 
 	if (connections->has_replies)
 		return 0;
-	if (mhd.get_timeout(connections->daemon, &wanted) == MHD_YES && wanted < WATCH_MS)
+	if (mhd.get_timeout(connections->daemon, &wanted) == MHD_YES && wanted < TICK_MS)
 		return (int)wanted;
-	return connections->count > 0 || connections->is_short_of_files ? WATCH_MS : -1;
+	return connections->count > 0 || connections->is_out_of_resources ? TICK_MS : -1;
 }
 
 static void wait_and_accept(struct connections *connections, int milliseconds)
@@ -377,13 +377,13 @@ static void wait_and_accept(struct connections *connections, int milliseconds)
 	nfds_t count = LISTENERS;
 	eventfd_t ignored;
 
-	for (size_t i = 0; has_room(connections) && i < connections->listeners.count; i++)
+	for (size_t i = 0; can_accept(connections) && i < connections->listeners.count; i++)
 		waits[count++] = (struct pollfd){connections->listeners.sockets[i], POLLIN, 0};
 	if (poll(waits, count, milliseconds) <= 0)
 		return;
 	if (waits[WAKEUP].revents != 0)
 		(void)eventfd_read(connections->wakeup, &ignored);
-	for (nfds_t i = LISTENERS; i < count && has_room(connections); i++) {
+	for (nfds_t i = LISTENERS; i < count && can_accept(connections); i++) {
 		if (waits[i].revents != 0)
 			accept_one(connections, waits[i].fd);
 	}
@@ -393,12 +393,12 @@ struct job *connections_run(struct connections *connections, bool may_wait)
 {
 	struct job *jobs = NULL;
 
-	wait_and_accept(connections, may_wait ? longest_wait(connections) : 0);
+	wait_and_accept(connections, may_wait ? poll_timeout(connections) : 0);
 	connections->has_replies = false;
 	connections->jobs_end = &jobs;
 	(void)mhd.run(connections->daemon);
 	connections->jobs_end = NULL;
-	watch(connections);
+	check_timeouts(connections);
 	return jobs;
 }
 
@@ -408,7 +408,7 @@ void connections_wake(const struct connections *connections)
 }
 
 /* Discards libmicrohttpd's log messages. */
-static void ignore(void *context UNUSED, const char *format UNUSED, va_list arguments UNUSED)
+static void discard_log(void *context UNUSED, const char *format UNUSED, va_list arguments UNUSED)
 {
 }
 
@@ -432,7 +432,7 @@ static int start_daemon(struct connections *connections, struct error *err)
 	if (connections->wakeup >= 0)
 		connections->daemon = mhd.start_daemon(
 		    MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL,
-		    NULL, handle, connections, MHD_OPTION_EXTERNAL_LOGGER, ignore, NULL,
+		    NULL, handle, connections, MHD_OPTION_EXTERNAL_LOGGER, discard_log, NULL,
 		    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_SECONDS,
 		    MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
 		    MHD_OPTION_CONNECTION_MEMORY_LIMIT, HEADERS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
@@ -450,22 +450,22 @@ static int start_daemon(struct connections *connections, struct error *err)
 int connections_open(
     struct server_addresses *addresses, struct connections **connections, struct error *err)
 {
-	struct connections *made;
+	struct connections *result;
 	int rc = mhd_load(err);
 
 	if (rc != 0)
 		return rc;
-	made = calloc(1, sizeof(*made));
-	if (!made)
+	result = calloc(1, sizeof(*result));
+	if (!result)
 		return error_raise(err, ERR_MEMORY);
-	made->limit = connection_limit();
-	rc = start_daemon(made, err);
+	result->limit = connection_limit();
+	rc = start_daemon(result, err);
 	if (rc == 0)
-		rc = listeners_open(&made->listeners, addresses, err);
+		rc = listeners_open(&result->listeners, addresses, err);
 	if (rc == 0)
-		*connections = made;
+		*connections = result;
 	else
-		connections_close(made);
+		connections_close(result);
 	return rc;
 }
 
@@ -473,7 +473,7 @@ void connections_close(struct connections *connections)
 {
 	listeners_close(&connections->listeners);
 	if (connections->daemon) {
-		for (int i = 0; i < LAST_RUNS; i++)
+		for (int i = 0; i < SHUTDOWN_RUNS; i++)
 			(void)mhd.run(connections->daemon);
 		mhd.stop_daemon(connections->daemon);
 	}

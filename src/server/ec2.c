@@ -62,7 +62,7 @@ static const char *describe(const struct ec2_lookup *lookup, const char *region,
  * Registers the subnet from a DescribeSubnets response. A response that isn't from EC2 is ignored,
  * because the URL may point to another service, or even to this server.
  */
-static int take_answer(struct estate *estate, const char *region, const char *subnet_id,
+static int apply_response(struct estate *estate, const char *region, const char *subnet_id,
     const char *xml, struct error *err)
 {
 	char zone[ID_SIZE], vpc_id[ID_SIZE], region_of_zone[REGION_MAX + 1];
@@ -84,8 +84,8 @@ static int take_answer(struct estate *estate, const char *region, const char *su
  * Looks up a subnet that localhsm doesn't know yet. Sets *is_unreachable if the emulator doesn't
  * respond, so that the caller can skip the remaining subnets.
  */
-static int learn_subnet(const struct api_caller *caller, struct estate *estate,
-    const char *subnet_id, bool *is_silent, struct error *err)
+static int look_up_subnet(const struct api_caller *caller, struct estate *estate,
+    const char *subnet_id, bool *is_unreachable, struct error *err)
 {
 	const struct ec2_lookup *lookup = caller->context;
 	struct bytes answer = BYTES_INIT;
@@ -96,9 +96,9 @@ static int learn_subnet(const struct api_caller *caller, struct estate *estate,
 	if (rc != 0 || is_known)
 		return rc;
 	failure = describe(lookup, caller->region, subnet_id, &answer);
-	*is_silent = failure != NULL;
+	*is_unreachable = failure != NULL;
 	if (!failure)
-		rc = take_answer(estate, caller->region, subnet_id, bytes_text(&answer), err);
+		rc = apply_response(estate, caller->region, subnet_id, bytes_text(&answer), err);
 	else if (!leniency_allows(LENIENCY_UNCONFIRMED_SUBNET))
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "localhsm cannot ask %s about %s: %s. Start the emulator of EC2, or declare "
@@ -113,7 +113,7 @@ int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, con
     const struct json *input, struct error *err)
 {
 	const struct json *ids = json_member(input, "SubnetIds");
-	bool is_silent = false;
+	bool is_unreachable = false;
 	int rc = 0;
 
 	/*
@@ -122,10 +122,10 @@ int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, con
 	 */
 	if (strcmp(operation, "CreateCluster") != 0 || json_count(ids) > CLUSTER_SUBNETS_MAX)
 		return 0;
-	for (const struct json *at = json_first(ids); at && rc == 0 && !is_silent;
+	for (const struct json *at = json_first(ids); at && rc == 0 && !is_unreachable;
 	     at = json_next(at)) {
 		if (is_id(json_string(at), "subnet-"))
-			rc = learn_subnet(caller, estate, json_string(at), &is_silent, err);
+			rc = look_up_subnet(caller, estate, json_string(at), &is_unreachable, err);
 	}
 	return rc;
 }

@@ -20,10 +20,10 @@
  * below.
  */
 
-static int bind_and_listen(int fd, struct server_address *address, bool takes_ipv4)
+static int bind_and_listen(int fd, struct server_address *address, bool accepts_ipv4)
 {
 	const bool is_v6 = address->family == AF_INET6;
-	const int on = 1, only_v6 = !takes_ipv4;
+	const int on = 1, only_v6 = !accepts_ipv4;
 	union socket_address name = {.v6 = {.sin6_family = (sa_family_t)address->family}};
 	socklen_t len = is_v6 ? sizeof(name.v6) : sizeof(name.v4);
 
@@ -43,14 +43,15 @@ static int bind_and_listen(int fd, struct server_address *address, bool takes_ip
 	return 0;
 }
 
-static int open_socket(struct listeners *listeners, struct server_address *address, bool takes_ipv4)
+static int open_socket(
+    struct listeners *listeners, struct server_address *address, bool accepts_ipv4)
 {
 	const int fd = socket(address->family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	int failure;
 
 	if (fd < 0)
 		return errno;
-	failure = bind_and_listen(fd, address, takes_ipv4);
+	failure = bind_and_listen(fd, address, accepts_ipv4);
 	if (failure == 0)
 		listeners->sockets[listeners->count++] = fd;
 	else
@@ -71,18 +72,20 @@ static bool has_ipv4(const struct server_addresses *addresses, uint16_t port)
  * Opens a socket for one address. The :: wildcard also accepts IPv4 connections, unless an IPv4
  * address uses the same port. On a machine without IPv6, it then falls back to 0.0.0.0.
  */
-static int open_address(struct listeners *listeners, struct server_address *address, bool is_alone)
+static int open_address(
+    struct listeners *listeners, struct server_address *address, bool has_no_ipv4_socket)
 {
-	const bool is_all = address->family == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&address->v6);
-	const int failure = open_socket(listeners, address, is_all && is_alone);
+	const bool is_wildcard =
+	    address->family == AF_INET6 && IN6_IS_ADDR_UNSPECIFIED(&address->v6);
+	const int failure = open_socket(listeners, address, is_wildcard && has_no_ipv4_socket);
 
 	if (failure != EAFNOSUPPORT && failure != EADDRNOTAVAIL)
 		return failure;
-	if (is_all && is_alone) {
+	if (is_wildcard && has_no_ipv4_socket) {
 		address->family = AF_INET;
 		return open_socket(listeners, address, false);
 	}
-	return is_all || address->is_implied ? 0 : failure;
+	return is_wildcard || address->is_implied ? 0 : failure;
 }
 
 /* Opens a socket for every address. On failure, *at is the index of the address that failed. */

@@ -19,13 +19,13 @@
 	"default-src 'none'; style-src 'unsafe-inline'; script-src 'nonce-%s'; connect-src "       \
 	"'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-bool is_for_page(const struct request *request)
+bool page_matches_request(const struct request *request)
 {
 	const char *accepted = fields_find(&request->all_headers, MHD_HTTP_HEADER_ACCEPT);
 	const bool is_browser = accepted && strstr(accepted, "text/html");
 
 	return (is_browser || fields_find(&request->query, STATUS_PAGE_TOKEN)) &&
-	       !request->headers[HEADER_TARGET] && !is_for_other_service(request);
+	       !request->headers[HEADER_TARGET] && !other_service_matches(request);
 }
 
 void page_refuse(struct answer *answer, unsigned status, const char *text)
@@ -69,7 +69,7 @@ static size_t read_page_number(const struct request *request, const char *name)
 	return number > 1 && number <= INT32_MAX ? (size_t)number - 1 : 0;
 }
 
-static int draw(
+static int render(
     struct host *host, const struct request *request, struct answer *answer, struct error *err)
 {
 	const struct status_page_session session = {
@@ -95,7 +95,7 @@ static int draw(
 int handle_page(struct host *host, const struct server_access *access UNUSED,
     const struct request *request, struct answer *answer)
 {
-	const char *known = fields_find(&request->all_headers, MHD_HTTP_HEADER_IF_NONE_MATCH);
+	const char *client_etag = fields_find(&request->all_headers, MHD_HTTP_HEADER_IF_NONE_MATCH);
 	struct error err = ERROR_INIT;
 	int rc = host_open_estate(host, false, &err);
 
@@ -103,10 +103,11 @@ int handle_page(struct host *host, const struct server_access *access UNUSED,
 	answer->type = "text/html; charset=utf-8";
 	if (rc == 0)
 		rc = status_page_version(host->estate, answer->etag, &err);
-	if (rc == 0 && known && answer->etag[0] != '\0' && strcmp(known, answer->etag) == 0)
+	if (rc == 0 && client_etag && answer->etag[0] != '\0' &&
+	    strcmp(client_etag, answer->etag) == 0)
 		answer->status = MHD_HTTP_NOT_MODIFIED;
 	else if (rc == 0)
-		rc = draw(host, request, answer, &err);
+		rc = render(host, request, answer, &err);
 	if (rc != 0)
 		page_refuse(answer, MHD_HTTP_SERVICE_UNAVAILABLE, err.text);
 	return rc;

@@ -156,7 +156,7 @@ access_fn access_page;
  * Returns true if a "GET /" request is for the status page. Such a request has a token or accepts
  * HTML, and isn't an AWS API call.
  */
-bool is_for_page(const struct request *request);
+bool page_matches_request(const struct request *request);
 /* Writes an error response in plain text, so that a browser can display it. */
 void page_refuse(struct answer *answer, unsigned status, const char *text);
 /* Adds the status page's security and caching headers to the response. */
@@ -177,13 +177,13 @@ int ec2_prepare_call(const struct api_caller *caller, struct estate *estate, con
 /* STS and unsimulated services (sts.c). */
 
 /* Returns true if a request is for STS or for a service that localhsm doesn't simulate. */
-bool is_for_other_service(const struct request *request);
+bool other_service_matches(const struct request *request);
 handler_fn handle_other_service;
 /*
  * If the request is for an XML-based service such as STS, writes an XML error response and returns
  * true. Otherwise, returns false.
  */
-bool refuse_other_service(const struct request *request, unsigned status, const char *code,
+bool other_service_refuse(const struct request *request, unsigned status, const char *code,
     const char *text, struct answer *answer);
 
 #endif

@@ -28,8 +28,8 @@ static const struct route {
 } routes[] = {
     {"GET", "/health", access_open, handle_health},
     {"GET", "/metrics", access_read, handle_metrics},
-    {"GET", "/", access_page, handle_page, is_for_page},
-    {NULL, NULL, access_signed, handle_other_service, is_for_other_service},
+    {"GET", "/", access_page, handle_page, page_matches_request},
+    {NULL, NULL, access_signed, handle_other_service, other_service_matches},
     {"POST", NULL, access_signed, handle_aws},
     {NULL, NULL, access_known_host, handle_unknown},
 };

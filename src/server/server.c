@@ -32,7 +32,7 @@
  * Maximum number of workers that can run the same operation. This keeps a flood of one slow
  * operation from blocking all others.
  */
-#define WORKERS_ALIKE 8
+#define WORKERS_PER_OPERATION 8
 /*
  * Interval at which the standby thread checks the leader. It takes over after one or two intervals.
  */
@@ -114,15 +114,15 @@ static const char *operation_of(const struct job *job)
 static struct worker *find_worker(struct server *server, const struct job *job)
 {
 	struct worker *first = NULL;
-	unsigned alike = 0;
+	unsigned same_operation = 0;
 
 	for (struct worker *at = server->workers; at < server->workers + WORKERS; at++) {
 		if (at->job)
-			alike += strcmp(operation_of(at->job), operation_of(job)) == 0;
+			same_operation += strcmp(operation_of(at->job), operation_of(job)) == 0;
 		else if (!first)
 			first = at;
 	}
-	return alike < WORKERS_ALIKE ? first : NULL;
+	return same_operation < WORKERS_PER_OPERATION ? first : NULL;
 }
 
 /*
@@ -153,12 +153,12 @@ static void alert_standby(struct server *server)
 }
 
 /* Runs a job with the lock released. Returns true if this thread is still the leader afterward. */
-static bool do_job(struct server *server, struct job **place)
+static bool do_job(struct server *server, struct job **link)
 {
-	struct job *job = *place;
+	struct job *job = *link;
 	struct worker *worker = find_worker(server, job);
 
-	*place = job->next;
+	*link = job->next;
 	worker->job = job;
 	server->leader_job = job;
 	server->jobs_begun++;
@@ -195,9 +195,9 @@ static void exchange_jobs(struct server *server)
 static void lead(struct server *server)
 {
 	while (!server->is_stopping) {
-		struct job **place = find_job(server);
+		struct job **link = find_job(server);
 
-		if (*place && !do_job(server, place))
+		if (*link && !do_job(server, link))
 			return;
 		if (!server->is_stopping)
 			exchange_jobs(server);
@@ -322,24 +322,24 @@ static struct server *new_server(struct host *host, const struct server_access *
 int server_start(struct host *host, struct server_addresses *addresses,
     const struct server_access *access, struct server **server, struct error *err)
 {
-	struct server *made = new_server(host, access);
+	struct server *result = new_server(host, access);
 	int rc, failure = 0;
 
-	if (!made)
+	if (!result)
 		return error_raise(err, ERR_MEMORY);
 	limit_memory();
-	rc = connections_open(addresses, &made->connections, err);
+	rc = connections_open(addresses, &result->connections, err);
 	if (rc == 0) {
-		pthread_mutex_lock(&made->lock);
-		failure = start_thread(made);
-		pthread_mutex_unlock(&made->lock);
+		pthread_mutex_lock(&result->lock);
+		failure = start_thread(result);
+		pthread_mutex_unlock(&result->lock);
 	}
 	if (failure != 0)
 		rc = error_raisef(err, ERR_SERVE, "Cannot start a thread: %s", strerror(failure));
 	if (rc == 0)
-		*server = made;
+		*server = result;
 	else
-		server_stop(made);
+		server_stop(result);
 	return rc;
 }
 

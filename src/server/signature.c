@@ -197,7 +197,7 @@ static bool is_signed(const struct signature *signature, const char *header)
  * Returns true if a header is listed twice. Duplicates are rejected because each one would enlarge
  * the canonical request by the header's whole value.
  */
-static bool has_repetition(struct span list)
+static bool has_duplicates(struct span list)
 {
 	struct span name, other;
 
@@ -221,7 +221,7 @@ static bool read_signature(
 
 	if (!is_read || !read_scope(signature, check) || !read_time(request, signature, check))
 		return false;
-	if (has_repetition(signature->parts[SIGNED_HEADERS]))
+	if (has_duplicates(signature->parts[SIGNED_HEADERS]))
 		return refuse(check, "'SignedHeaders' must name each header once.");
 	if (!is_signed(signature, "host"))
 		return refuse(check, "'Host' must be a 'SignedHeader' in the AWS Authorization.");
@@ -259,18 +259,19 @@ static bool check_time(const struct signature *signature, struct signature_check
 	    is_text(signature->scope[SERVICE], "sts") ? STS_SKEW_MINUTES : SKEW_MINUTES;
 	const int64_t skew = minutes * USEC_PER_MINUTE;
 	const int64_t age = signature->lifetime > 0 ? signature->lifetime : skew;
-	char theirs[TIME_TEXT_SIZE], limit[TIME_TEXT_SIZE], now[TIME_TEXT_SIZE];
+	char signed_at[TIME_TEXT_SIZE], limit[TIME_TEXT_SIZE], now[TIME_TEXT_SIZE];
 
 	if (signature->time >= check->now - age && signature->time <= check->now + skew)
 		return true;
-	time_format(signature->time, BASIC_TIME, theirs);
+	time_format(signature->time, BASIC_TIME, signed_at);
 	time_format(check->now, BASIC_TIME, now);
 	if (signature->time > check->now)
 		return refuse(check,
-		    "Signature not yet current: %s is still later than %s (%s + %d min.)", theirs,
-		    time_format(check->now + skew, BASIC_TIME, limit), now, minutes);
-	return refuse(check, "Signature expired: %s is now earlier than %s (%s - %d min.)", theirs,
-	    time_format(check->now - age, BASIC_TIME, limit), now, (int)(age / USEC_PER_MINUTE));
+		    "Signature not yet current: %s is still later than %s (%s + %d min.)",
+		    signed_at, time_format(check->now + skew, BASIC_TIME, limit), now, minutes);
+	return refuse(check, "Signature expired: %s is now earlier than %s (%s - %d min.)",
+	    signed_at, time_format(check->now - age, BASIC_TIME, limit), now,
+	    (int)(age / USEC_PER_MINUTE));
 }
 
 static bool is_unreserved(char c)
@@ -422,7 +423,7 @@ static bool append_string_to_sign(
 }
 
 /* Replaces 'key' with HMAC-SHA256(key, data). */
-static bool chain(struct secret *key, const char *data, size_t len)
+static bool hmac_in_place(struct secret *key, const char *data, size_t len)
 {
 	unsigned char mac[DIGEST_MAX];
 	const bool ok = digest_hmac(HASH_SHA256, key->data, key->len, data, len, mac, NULL) == 0 &&
@@ -442,8 +443,8 @@ static bool sign(const struct request *request, const struct signature *signatur
 		  secret_append(&key, secret->data, secret->len) == 0;
 
 	for (size_t i = DATE; ok && i < SCOPES; i++)
-		ok = chain(&key, signature->scope[i].text, signature->scope[i].len);
-	ok = ok && chain(&key, bytes_text(&text), text.len);
+		ok = hmac_in_place(&key, signature->scope[i].text, signature->scope[i].len);
+	ok = ok && hmac_in_place(&key, bytes_text(&text), text.len);
 	if (ok)
 		bytes_append_hex(hex, key.data, key.len);
 	secret_done(&key);
@@ -456,19 +457,19 @@ static enum signature_verdict compare(
 {
 	const struct span given = signature->parts[SIGNATURE];
 	enum signature_verdict verdict = SIGNATURE_VALID;
-	struct bytes right = BYTES_INIT;
+	struct bytes expected = BYTES_INIT;
 
-	if (!sign(request, signature, check->secret, &right)) {
+	if (!sign(request, signature, check->secret, &expected)) {
 		verdict = SIGNATURE_UNCHECKED;
 		refuse(check, "Out of memory");
-	} else if (given.len != right.len ||
-		   !secret_bytes_equal(given.text, right.data, right.len)) {
+	} else if (given.len != expected.len ||
+		   !secret_bytes_equal(given.text, expected.data, expected.len)) {
 		verdict = SIGNATURE_INVALID;
 		refuse(check, "The request signature we calculated does not match the signature "
 			      "you provided. Check your AWS Secret Access Key and signing method. "
 			      "Consult the service documentation for details.");
 	}
-	bytes_wipe(&right);
+	bytes_wipe(&expected);
 	return verdict;
 }
 

@@ -238,7 +238,7 @@ static bool skip(struct reader *reader, struct token *token, unsigned depth)
 static struct json *read_value(
     struct reader *reader, struct token *token, const struct api_shape *shape);
 
-static struct json *read_nothing(struct reader *reader, const char *fault)
+static struct json *fail_with_null(struct reader *reader, const char *fault)
 {
 	(void)fail(reader, fault);
 	return NULL;
@@ -262,8 +262,8 @@ static struct json *read_string(
 	struct json *string = NULL;
 
 	if (is_blob != ((shape->flags & API_BLOB) != 0) && shape->type == JSON_STRING)
-		return read_nothing(reader, is_blob ? "this member is a text, not a byte string"
-						    : "this member is a byte string, not a text");
+		return fail_with_null(reader, is_blob ? "this member is a text, not a byte string"
+						      : "this member is a byte string, not a text");
 	append_string(reader, token, &content);
 	if (is_blob)
 		bytes_append_base64(&base64, content.data, content.len);
@@ -280,18 +280,18 @@ static struct json *read_number(
 	const bool is_timestamp = token->kind == TOKEN_TAG;
 
 	if (is_timestamp && !(shape->flags & API_TIME))
-		return read_nothing(reader, "this member takes no tag");
+		return fail_with_null(reader, "this member takes no tag");
 	if ((shape->flags & API_TIME) &&
 	    !(is_timestamp && token->argument == SMITHY_TAG_TIMESTAMP &&
 		next_token(reader, token) && token->kind == TOKEN_NUMBER))
-		return read_nothing(reader, "this member is a timestamp: tag 1 and a number");
+		return fail_with_null(reader, "this member is a timestamp: tag 1 and a number");
 	if (!isfinite(token->number))
-		return read_nothing(reader, "this number is not finite");
+		return fail_with_null(reader, "this number is not finite");
 	return json_new_number(token->number);
 }
 
 static bool read_member(
-    struct reader *reader, struct token *key, const struct api_shape *within, struct json *object)
+    struct reader *reader, struct token *key, const struct api_shape *parent, struct json *object)
 {
 	struct bytes name = BYTES_INIT;
 	const struct api_shape *shape;
@@ -301,7 +301,7 @@ static bool read_member(
 	if (key->kind != TOKEN_TEXT)
 		return fail(reader, "this key is not a text");
 	append_string(reader, key, &name);
-	shape = api_member_shape(within, bytes_text(&name));
+	shape = api_member_shape(parent, bytes_text(&name));
 	if (bytes_failed(&name) || !next_token(reader, &value))
 		ok = false;
 	else if (shape)
@@ -314,13 +314,13 @@ static bool read_member(
 
 static bool check_keys(struct reader *reader, size_t start, const struct json *map)
 {
-	bool has_twins = false;
+	bool has_duplicates = false;
 
-	if (!json_find_twins(map, &has_twins))
+	if (!json_find_twins(map, &has_duplicates))
 		return false;
-	if (has_twins)
+	if (has_duplicates)
 		reader->start = start;
-	return !has_twins || fail(reader, "this map has a key twice");
+	return !has_duplicates || fail(reader, "this map has a key twice");
 }
 
 /*

@@ -59,7 +59,7 @@ static struct call read_call(const struct request *request)
 	return call;
 }
 
-bool is_for_other_service(const struct request *request)
+bool other_service_matches(const struct request *request)
 {
 	const struct call call = read_call(request);
 	struct call_target target;
@@ -132,12 +132,12 @@ static bool expects_xml(const struct call *call)
 				     call->action[0] != '\0');
 }
 
-bool refuse_other_service(const struct request *request, unsigned status, const char *code,
+bool other_service_refuse(const struct request *request, unsigned status, const char *code,
     const char *text, struct answer *answer)
 {
 	const struct call call = read_call(request);
 
-	if (!is_for_other_service(request) || !expects_xml(&call))
+	if (!other_service_matches(request) || !expects_xml(&call))
 		return false;
 	refuse_in_xml(answer, status, call.service, code, text);
 	return true;

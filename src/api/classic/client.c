@@ -27,9 +27,9 @@ static int read_certificate(struct classic_call *call, const char *arn, struct x
 		return CLASSIC_REFUSE(call, "Certificate is not an X.509 certificate in PEM form.");
 	if (rc == 0)
 		rc = classic_search(call, LUNA_ROW_API_CLIENT, FINGERPRINT, parts->fingerprint);
-	if (rc == 0 && call->it.record && (!arn || strcmp(arn, call->it.row.name) != 0))
+	if (rc == 0 && call->resource.record && (!arn || strcmp(arn, call->resource.row.name) != 0))
 		rc = CLASSIC_REFUSE(
-		    call, "Client %s has this certificate already.", call->it.row.name);
+		    call, "Client %s has this certificate already.", call->resource.row.name);
 	return rc;
 }
 
@@ -87,23 +87,23 @@ static int describe(struct classic_call *call)
 		 : classic_search(call, LUNA_ROW_API_CLIENT, FINGERPRINT, wanted);
 	if (rc == 0 && given && strcmp(wanted, classic_text(call, FINGERPRINT)) != 0)
 		rc = CLASSIC_REFUSE(call, "No client matches the fingerprint %s.", given);
-	json_write_text(call->answer, "ClientArn", call->it.row.name);
-	classic_show(call, "Certificate");
-	classic_show(call, FINGERPRINT);
-	classic_show(call, "LastModifiedTimestamp");
-	classic_show(call, "Label");
+	json_write_text(call->answer, "ClientArn", call->resource.row.name);
+	classic_write_field(call, "Certificate");
+	classic_write_field(call, FINGERPRINT);
+	classic_write_field(call, "LastModifiedTimestamp");
+	classic_write_field(call, "Label");
 	return rc;
 }
 CLASSIC_OPERATION(describe, LUNA_READ)
 
-static int forget(struct classic_call *call)
+static int delete_client(struct classic_call *call)
 {
 	int rc = classic_find(call, LUNA_ROW_API_CLIENT, input_text(call->input, "ClientArn"));
 
 	json_write_text(call->answer, "Status", "Successful");
-	return rc == 0 ? store_luna_remove(call->store, call->it.row.number, call->err) : rc;
+	return rc == 0 ? store_luna_remove(call->store, call->resource.row.number, call->err) : rc;
 }
-CLASSIC_OPERATION(forget, LUNA_WRITE)
+CLASSIC_OPERATION(delete_client, LUNA_WRITE)
 
 static int list(struct classic_call *call)
 {
@@ -141,7 +141,7 @@ static const struct api_operation operations[] = {
     {"CreateLunaClient", false, INPUT(create_members), run_create},
     {"ModifyLunaClient", false, INPUT(modify_members), run_modify},
     {"DescribeLunaClient", true, INPUT(describe_members), run_describe},
-    {"DeleteLunaClient", false, INPUT(delete_members), run_forget},
+    {"DeleteLunaClient", false, INPUT(delete_members), run_delete_client},
     {"ListLunaClients", true, INPUT(classic_list_members), run_list},
 };
 const struct api_group classic_client_operations = {operations, ARRAY_LENGTH(operations)};

@@ -41,7 +41,7 @@ static void add_client(const struct classic_call *call, struct bytes *file)
  */
 static int add_server(struct classic_call *call, uint64_t partition, struct configuration *config)
 {
-	int rc = classic_find_holder(call, partition);
+	int rc = classic_find_partition_hsm(call, partition);
 	const char *certificate = classic_text(call, "ServerCert");
 
 	if (rc != 0 || strstr(bytes_text(&config->certificates), certificate))

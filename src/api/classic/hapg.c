@@ -37,7 +37,7 @@ CLASSIC_OPERATION(create, LUNA_WRITE)
 static int set_members(
     struct classic_call *call, const struct json *serials, struct luna_group *group)
 {
-	int64_t holders[LUNA_GROUP_MAX];
+	int64_t hsm_rows[LUNA_GROUP_MAX];
 	int rc = 0;
 
 	group->n_members = json_count(serials);
@@ -45,13 +45,13 @@ static int set_members(
 		return CLASSIC_REFUSE(call, "An HAPG has at most %d partitions.", LUNA_GROUP_MAX);
 	for (size_t i = 0; i < group->n_members && rc == 0; i++) {
 		group->members[i] = strtoull(json_string(json_at(serials, i)), NULL, 10);
-		rc = classic_find_holder(call, group->members[i]);
-		holders[i] = call->it.row.number;
+		rc = classic_find_partition_hsm(call, group->members[i]);
+		hsm_rows[i] = call->resource.row.number;
 		for (size_t j = 0; j < i && rc == 0; j++) {
-			if (holders[j] == holders[i])
+			if (hsm_rows[j] == hsm_rows[i])
 				rc = CLASSIC_REFUSE(call,
 				    "An HAPG can have only one partition of HSM %s.",
-				    call->it.row.name);
+				    call->resource.row.name);
 		}
 	}
 	return rc;
@@ -76,9 +76,9 @@ static int modify(struct classic_call *call)
 }
 CLASSIC_OPERATION(modify, LUNA_WRITE)
 
-static int show_members(const struct classic_call *call, const struct luna_group *group)
+static int write_partitions(const struct classic_call *call, const struct luna_group *group)
 {
-	bool all_answer = true;
+	bool all_reachable = true;
 	int rc = 0;
 
 	json_write_array(call->answer, "PartitionSerialList");
@@ -87,39 +87,39 @@ static int show_members(const struct classic_call *call, const struct luna_group
 		char serial[24];
 
 		rc = luna_partition_get(call->store, group->members[i], &partition, call->err);
-		all_answer = all_answer && rc == 0 && partition.appliance.is_reachable;
+		all_reachable = all_reachable && rc == 0 && partition.appliance.is_reachable;
 		(void)snprintf(serial, sizeof(serial), "%" PRIu64, group->members[i]);
 		json_write_text(call->answer, NULL, serial);
 	}
 	json_write_end(call->answer);
-	json_write_text(call->answer, "State", all_answer ? "READY" : "DEGRADED");
+	json_write_text(call->answer, "State", all_reachable ? "READY" : "DEGRADED");
 	return rc;
 }
 
 static int describe(struct classic_call *call)
 {
 	/* These lists are always empty, because the command-line tools change the HSMs directly. */
-	static const char *const outstanding[] = {
+	static const char *const pending_lists[] = {
 	    "HsmsLastActionFailed", "HsmsPendingDeletion", "HsmsPendingRegistration"};
 	struct luna_group group;
 	int rc = classic_find_group(call, input_text(call->input, "HapgArn"), &group);
 
 	if (rc != 0)
 		return rc;
-	json_write_text(call->answer, "HapgArn", call->it.row.name);
-	classic_show(call, "HapgSerial");
-	for (size_t i = 0; i < ARRAY_LENGTH(outstanding); i++) {
-		json_write_array(call->answer, outstanding[i]);
+	json_write_text(call->answer, "HapgArn", call->resource.row.name);
+	classic_write_field(call, "HapgSerial");
+	for (size_t i = 0; i < ARRAY_LENGTH(pending_lists); i++) {
+		json_write_array(call->answer, pending_lists[i]);
 		json_write_end(call->answer);
 	}
 	json_write_text(call->answer, "Label", group.label);
-	classic_show(call, "LastModifiedTimestamp");
-	return show_members(call, &group);
+	classic_write_field(call, "LastModifiedTimestamp");
+	return write_partitions(call, &group);
 }
 CLASSIC_OPERATION(describe, LUNA_READ)
 
 /* Deletes the group, but not its partitions or their keys. */
-static int dissolve(struct classic_call *call)
+static int delete_group(struct classic_call *call)
 {
 	struct luna_group group;
 	int rc = classic_find_group(call, input_text(call->input, "HapgArn"), &group);
@@ -127,9 +127,9 @@ static int dissolve(struct classic_call *call)
 	if (rc == 0)
 		rc = luna_group_delete(call->store, group.serial, call->err);
 	json_write_text(call->answer, "Status", "Successful");
-	return rc == 0 ? store_luna_remove(call->store, call->it.row.number, call->err) : rc;
+	return rc == 0 ? store_luna_remove(call->store, call->resource.row.number, call->err) : rc;
 }
-CLASSIC_OPERATION(dissolve, LUNA_WRITE)
+CLASSIC_OPERATION(delete_group, LUNA_WRITE)
 
 static int list(struct classic_call *call)
 {
@@ -154,7 +154,7 @@ static const struct api_operation operations[] = {
     {"CreateHapg", false, INPUT(create_members), run_create},
     {"ModifyHapg", false, INPUT(modify_members), run_modify},
     {"DescribeHapg", true, INPUT(arn_members), run_describe},
-    {"DeleteHapg", false, INPUT(arn_members), run_dissolve},
+    {"DeleteHapg", false, INPUT(arn_members), run_delete_group},
     {"ListHapgs", true, INPUT(classic_list_members), run_list},
 };
 const struct api_group classic_hapg_operations = {operations, ARRAY_LENGTH(operations)};

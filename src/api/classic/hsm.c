@@ -37,12 +37,12 @@ static int make_server_certificate(struct classic_call *call)
 
 static int configure(struct classic_call *call, enum classic_status status)
 {
-	int rc = classic_place(call);
+	int rc = classic_configure_network(call);
 
 	classic_set(call, "IamRoleArn", input_text(call->input, "IamRoleArn"));
 	if (rc == 0 && (input_text(call->input, "SubnetId") || input_text(call->input, "EniIp")))
 		rc = make_server_certificate(call);
-	return rc == 0 ? classic_enter(call, status) : rc;
+	return rc == 0 ? classic_begin_status(call, status) : rc;
 }
 
 static int provision(struct classic_call *call)
@@ -74,7 +74,7 @@ static int create(struct classic_call *call)
 	const char *token = input_text(call->input, "ClientToken");
 	int rc = token ? classic_search(call, LUNA_ROW_API_HSM, "ClientToken", token) : 0;
 
-	if (rc == 0 && !call->it.record)
+	if (rc == 0 && !call->resource.record)
 		rc = provision(call);
 	return rc == 0 ? classic_save(call, "HsmArn") : rc;
 }
@@ -101,7 +101,8 @@ static int terminate(struct classic_call *call)
 
 	if (rc == 0 && appliance.is_initialized) {
 		rc = error_raisef(call->err, ERR_CLASSIC_STATE,
-		    "HSM %s is not zeroized. Zeroize it before you delete it.", call->it.row.name);
+		    "HSM %s is not zeroized. Zeroize it before you delete it.",
+		    call->resource.row.name);
 		error_advise(call->err,
 		    "This erases all its keys: LOCALHSM_LUNA=%s lunash hsm factoryReset",
 		    appliance.address);
@@ -109,11 +110,11 @@ static int terminate(struct classic_call *call)
 	if (rc == 0)
 		rc = luna_appliance_delete(call->store, appliance.serial, call->err);
 	if (rc == 0)
-		rc = classic_enter(call, CLASSIC_TERMINATING);
+		rc = classic_begin_status(call, CLASSIC_TERMINATING);
 	if (rc != 0)
 		return rc;
-	json_remove(call->it.record, "EniId");
-	json_remove(call->it.record, "EniIp");
+	json_remove(call->resource.record, "EniId");
+	json_remove(call->resource.record, "EniIp");
 	set_date(call, "SubscriptionEndDate");
 	json_write_text(call->answer, "Status", "Successful");
 	return classic_save(call, NULL);

@@ -70,7 +70,7 @@ static int check_address(const struct classic_call *call, const char *member)
 /*
  * Assigns the IP address to the HSM. Returns false if another appliance already uses the address.
  */
-static bool take_address(
+static bool try_assign_address(
     struct classic_call *call, const struct luna_appliance *all, size_t count, const char *address)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -89,30 +89,30 @@ static int choose_address(struct classic_call *call, const struct luna_appliance
 	unsigned region = region_number(estate_chosen_region(call->estate));
 	char address[40];
 
-	if (wanted && !take_address(call, all, count, wanted))
+	if (wanted && !try_assign_address(call, all, count, wanted))
 		return CLASSIC_REFUSE(call, "IP address %s is already in use.", wanted);
 	if (wanted || !subnet || strcmp(subnet, classic_text(call, "SubnetId")) == 0)
 		return 0;
 	for (unsigned host = FIRST_HOST; host <= LAST_HOST; host++) {
 		(void)snprintf(address, sizeof(address), "10.%u.%u.%u", region,
 		    FIRST_NETWORK + zone_of(subnet), host);
-		if (take_address(call, all, count, address))
+		if (try_assign_address(call, all, count, address))
 			return 0;
 	}
 	return CLASSIC_REFUSE(call, "Subnet %s has no free IP addresses.", subnet);
 }
 
-static int enter_subnet(struct classic_call *call, const char *subnet)
+static int assign_subnet(struct classic_call *call, const char *subnet)
 {
-	const char *before = classic_text(call, "AvailabilityZone");
+	const char *old_zone = classic_text(call, "AvailabilityZone");
 	char zone[ZONE_SIZE], id[CLASSIC_ID_SIZE];
 	int rc;
 
 	if (!subnet || strcmp(subnet, classic_text(call, "SubnetId")) == 0)
 		return 0;
-	if (strcmp(zone_name(call, zone_of(subnet), zone), before) != 0 && before[0])
+	if (strcmp(zone_name(call, zone_of(subnet), zone), old_zone) != 0 && old_zone[0])
 		return CLASSIC_REFUSE(call, "Subnet %s is in %s. The new subnet must be in %s.",
-		    subnet, zone, before);
+		    subnet, zone, old_zone);
 	classic_set(call, "SubnetId", subnet);
 	classic_set(call, "AvailabilityZone", zone);
 	(void)snprintf(
@@ -123,7 +123,7 @@ static int enter_subnet(struct classic_call *call, const char *subnet)
 	return rc;
 }
 
-int classic_place(struct classic_call *call)
+int classic_configure_network(struct classic_call *call)
 {
 	struct luna_appliance *all = NULL;
 	size_t count = 0;
@@ -136,5 +136,5 @@ int classic_place(struct classic_call *call)
 	if (rc == 0)
 		rc = choose_address(call, all, count);
 	free(all);
-	return rc == 0 ? enter_subnet(call, input_text(call->input, "SubnetId")) : rc;
+	return rc == 0 ? assign_subnet(call, input_text(call->input, "SubnetId")) : rc;
 }

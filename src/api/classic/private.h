@@ -29,7 +29,7 @@ struct classic_call {
 	struct json_writer *answer;
 	struct error *err;
 	struct store *store;
-	struct classic_resource it; /* The resource that the call is currently working on. */
+	struct classic_resource resource; /* The resource that the call is currently working on. */
 };
 
 /*
@@ -105,7 +105,7 @@ void classic_set_number(struct classic_call *call, const char *member, int64_t n
 /* Sets the resource's LastModifiedTimestamp to the current time. */
 void classic_touch(struct classic_call *call);
 /* Copies a field of the current resource to the response, unless the field is missing or empty. */
-void classic_show(const struct classic_call *call, const char *member);
+void classic_write_field(const struct classic_call *call, const char *member);
 #define CLASSIC_ID_SIZE 16
 /* Generates an ID that consists of the prefix, a hyphen, and eight random hexadecimal digits. */
 MUST_CHECK int classic_new_id(
@@ -126,17 +126,17 @@ enum classic_status {
  * Puts the HSM in the PENDING, UPDATING, or TERMINATING state. The monotonic time at which the
  * state ends is stored in the resource's "Due" field.
  */
-MUST_CHECK int classic_enter(struct classic_call *call, enum classic_status status);
+MUST_CHECK int classic_begin_status(struct classic_call *call, enum classic_status status);
 /* Loads the HSM named by the request's HsmArn. Returns an error unless the HSM is RUNNING. */
 MUST_CHECK int classic_find_running(struct classic_call *call, struct luna_appliance *appliance);
 /* Loads the HSM that contains a partition. Returns an error if no HSM in the Region contains it. */
-MUST_CHECK int classic_find_holder(struct classic_call *call, uint64_t partition);
+MUST_CHECK int classic_find_partition_hsm(struct classic_call *call, uint64_t partition);
 
 /* Returns true if CloudHSM Classic is available in the Region. */
 
 bool classic_has_region(const char *region);
 /* Assigns the requested subnet, Availability Zone, and IP address to the current HSM. */
-MUST_CHECK int classic_place(struct classic_call *call);
+MUST_CHECK int classic_configure_network(struct classic_call *call);
 /* Implements the ListAvailableZones operation. */
 MUST_CHECK int classic_list_zones(struct classic_call *call);
 

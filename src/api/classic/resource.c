@@ -34,7 +34,7 @@ void classic_resource_done(struct classic_resource *resource)
 
 const char *classic_text(const struct classic_call *call, const char *member)
 {
-	const char *text = input_text(call->it.record, member);
+	const char *text = input_text(call->resource.record, member);
 
 	return text ? text : "";
 }
@@ -46,8 +46,8 @@ int64_t classic_number(const struct classic_call *call, const char *member)
 
 void classic_set(struct classic_call *call, const char *member, const char *text)
 {
-	if (text && !json_set_text(call->it.record, member, text))
-		call->it.failed = true;
+	if (text && !json_set_text(call->resource.record, member, text))
+		call->resource.failed = true;
 }
 
 void classic_set_number(struct classic_call *call, const char *member, int64_t number)
@@ -63,7 +63,7 @@ void classic_touch(struct classic_call *call)
 	classic_set_number(call, "LastModifiedTimestamp", store_now(call->store) / USEC_PER_SEC);
 }
 
-void classic_show(const struct classic_call *call, const char *member)
+void classic_write_field(const struct classic_call *call, const char *member)
 {
 	if (classic_text(call, member)[0])
 		json_write_text(call->answer, member, classic_text(call, member));
@@ -88,13 +88,13 @@ int classic_new(struct classic_call *call, enum luna_kind kind)
 		rc = estate_account(call->estate, account, call->err);
 	if (rc != 0)
 		return rc;
-	classic_resource_done(&call->it);
-	call->it.record = json_new_object();
-	if (!call->it.record)
+	classic_resource_done(&call->resource);
+	call->resource.record = json_new_object();
+	if (!call->resource.record)
 		return error_raise(call->err, ERR_MEMORY);
-	call->it.row.kind = kind;
-	arn_format(&(struct arn_scope){"cloudhsm", region, account}, "", id, call->it.row.name,
-	    sizeof(call->it.row.name));
+	call->resource.row.kind = kind;
+	arn_format(&(struct arn_scope){"cloudhsm", region, account}, "", id,
+	    call->resource.row.name, sizeof(call->resource.row.name));
 	classic_set(call, "Region", region);
 	return 0;
 }
@@ -102,19 +102,20 @@ int classic_new(struct classic_call *call, enum luna_kind kind)
 /*
  * Loads a row into call->resource. The resource is left empty if the row belongs to another Region.
  */
-static int open_row(struct classic_call *call, const struct luna_row *row)
+static int load_row(struct classic_call *call, const struct luna_row *row)
 {
 	char reason[160];
 
-	classic_resource_done(&call->it);
-	call->it.row = *row;
-	secret_init(&call->it.row.record);
+	classic_resource_done(&call->resource);
+	call->resource.row = *row;
+	secret_init(&call->resource.row.record);
 	/* The record has passed an integrity check, so parsing can fail only if memory runs out. */
-	call->it.record = json_parse(row->record.data, row->record.len, reason, sizeof(reason));
-	if (!call->it.record)
+	call->resource.record =
+	    json_parse(row->record.data, row->record.len, reason, sizeof(reason));
+	if (!call->resource.record)
 		return error_raise(call->err, ERR_MEMORY);
 	if (strcmp(classic_text(call, "Region"), estate_chosen_region(call->estate)) != 0)
-		classic_resource_done(&call->it);
+		classic_resource_done(&call->resource);
 	return 0;
 }
 
@@ -125,9 +126,9 @@ int classic_find(struct classic_call *call, enum luna_kind kind, const char *arn
 	int rc = store_luna_get(call->store, kind, 0, arn, &row, &found, call->err);
 
 	if (rc == 0 && found)
-		rc = open_row(call, &row);
+		rc = load_row(call, &row);
 	luna_row_done(&row);
-	if (rc == 0 && (!found || !call->it.record))
+	if (rc == 0 && (!found || !call->resource.record))
 		rc = CLASSIC_REFUSE(call, "%s %s does not exist in %s.", kinds[kind].noun, arn,
 		    estate_chosen_region(call->estate));
 	return rc;
@@ -140,11 +141,11 @@ int classic_search(
 	size_t count = 0;
 	int rc = store_luna_list(call->store, kind, 0, &rows, &count, call->err);
 
-	classic_resource_done(&call->it);
-	for (size_t i = 0; i < count && rc == 0 && !call->it.record; i++) {
-		rc = open_row(call, &rows[i]);
+	classic_resource_done(&call->resource);
+	for (size_t i = 0; i < count && rc == 0 && !call->resource.record; i++) {
+		rc = load_row(call, &rows[i]);
 		if (strcmp(classic_text(call, member), value) != 0)
-			classic_resource_done(&call->it);
+			classic_resource_done(&call->resource);
 	}
 	luna_rows_free(rows, count);
 	return rc;
@@ -164,8 +165,8 @@ int classic_list(struct classic_call *call, enum luna_kind kind, const char *nam
 	rc = store_luna_list(call->store, kind, 0, &rows, &count, call->err);
 	json_write_array(call->answer, name);
 	for (size_t i = 0; i < count && rc == 0; i++) {
-		rc = open_row(call, &rows[i]);
-		if (call->it.record && (!is_listed || is_listed(call)))
+		rc = load_row(call, &rows[i]);
+		if (call->resource.record && (!is_listed || is_listed(call)))
 			json_write_text(call->answer, NULL, rows[i].name);
 	}
 	json_write_end(call->answer);
@@ -177,10 +178,10 @@ int classic_save(struct classic_call *call, const char *arn_member)
 {
 	struct bytes record = BYTES_INIT;
 
-	if (call->it.failed)
+	if (call->resource.failed)
 		return error_raise(call->err, ERR_MEMORY);
 	if (arn_member)
-		json_write_text(call->answer, arn_member, call->it.row.name);
-	json_print(call->it.record, 0, &record);
-	return store_luna_write(call->store, &call->it.row, &record, call->err);
+		json_write_text(call->answer, arn_member, call->resource.row.name);
+	json_print(call->resource.record, 0, &record);
+	return store_luna_write(call->store, &call->resource.row, &record, call->err);
 }

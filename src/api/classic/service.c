@@ -22,7 +22,7 @@ int classic_run(
 	rc = store_luna_begin(call->store, access, &tx, call->err);
 	if (rc == 0)
 		rc = step(call);
-	classic_resource_done(&call->it);
+	classic_resource_done(&call->resource);
 	if (rc == ERR_CLASSIC_REQUEST || rc == ERR_CLASSIC_STATE)
 		guess_record(GUESS_CLASSIC_REFUSALS);
 	return store_luna_end(&tx, rc, call->err);

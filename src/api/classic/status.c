@@ -18,13 +18,15 @@ static const char *const names[] = {
     [CLASSIC_DEGRADED] = "DEGRADED",
 };
 
-int classic_enter(struct classic_call *call, enum classic_status status)
+int classic_begin_status(struct classic_call *call, enum classic_status status)
 {
-	int64_t lasts = 0;
-	int rc = estate_classic_lag(call->estate, status == CLASSIC_TERMINATING, &lasts, call->err);
+	int64_t duration = 0;
+	int rc =
+	    estate_classic_lag(call->estate, status == CLASSIC_TERMINATING, &duration, call->err);
 
 	classic_set_number(call, "Status", status);
-	classic_set_number(call, "Due", lasts > 0 ? store_monotonic_now(call->store) + lasts : 0);
+	classic_set_number(
+	    call, "Due", duration > 0 ? store_monotonic_now(call->store) + duration : 0);
 	return rc;
 }
 
@@ -63,11 +65,11 @@ int classic_find_running(struct classic_call *call, struct luna_appliance *appli
 	rc = read_status(call, &status, appliance);
 	if (rc == 0 && status != CLASSIC_RUNNING)
 		rc = error_raisef(call->err, ERR_CLASSIC_STATE, "HSM %s is %s. It must be RUNNING.",
-		    call->it.row.name, names[status]);
+		    call->resource.row.name, names[status]);
 	return rc;
 }
 
-int classic_find_holder(struct classic_call *call, uint64_t partition)
+int classic_find_partition_hsm(struct classic_call *call, uint64_t partition)
 {
 	struct luna_partition found;
 	char serial[24];
@@ -77,13 +79,13 @@ int classic_find_holder(struct classic_call *call, uint64_t partition)
 		(void)snprintf(serial, sizeof(serial), "%" PRIu64, found.appliance.serial);
 		rc = classic_search(call, LUNA_ROW_API_HSM, "SerialNumber", serial);
 	}
-	if (rc == ERR_LUNA_MISSING || (rc == 0 && !call->it.record))
+	if (rc == ERR_LUNA_MISSING || (rc == 0 && !call->resource.record))
 		rc = CLASSIC_REFUSE(call, "Partition %" PRIu64 " is on none of your HSMs in %s.",
 		    partition, estate_chosen_region(call->estate));
 	return rc;
 }
 
-static int find_described(struct classic_call *call)
+static int find_by_arn_or_serial(struct classic_call *call)
 {
 	const char *arn = input_text(call->input, "HsmArn");
 	const char *serial = input_text(call->input, "HsmSerialNumber");
@@ -98,7 +100,7 @@ static int find_described(struct classic_call *call)
 	return rc;
 }
 
-static int show_partitions(const struct classic_call *call, uint64_t appliance)
+static int write_partitions(const struct classic_call *call, uint64_t appliance)
 {
 	struct luna_partition *partitions = NULL;
 	char arn[LUNA_ROW_NAME_MAX + 40];
@@ -107,7 +109,7 @@ static int show_partitions(const struct classic_call *call, uint64_t appliance)
 
 	json_write_array(call->answer, "Partitions");
 	for (size_t i = 0; i < count; i++) {
-		(void)snprintf(arn, sizeof(arn), "%s/partition-%" PRIu64, call->it.row.name,
+		(void)snprintf(arn, sizeof(arn), "%s/partition-%" PRIu64, call->resource.row.name,
 		    partitions[i].serial);
 		json_write_text(call->answer, NULL, arn);
 	}
@@ -124,19 +126,19 @@ static int describe(struct classic_call *call)
 	    "SshPublicKey", "SshKeyLastUpdated", "ServerCertLastUpdated"};
 	struct luna_appliance appliance;
 	enum classic_status status;
-	int rc = find_described(call);
+	int rc = find_by_arn_or_serial(call);
 
 	if (rc == 0)
 		rc = read_status(call, &status, &appliance);
 	if (rc != 0)
 		return rc;
-	json_write_text(call->answer, "HsmArn", call->it.row.name);
+	json_write_text(call->answer, "HsmArn", call->resource.row.name);
 	json_write_text(call->answer, "Status", names[status]);
 	if (status == CLASSIC_DEGRADED)
 		json_write_text(call->answer, "StatusDetails", "The HSM does not answer.");
 	for (size_t i = 0; i < ARRAY_LENGTH(members); i++)
-		classic_show(call, members[i]);
-	return appliance.serial != 0 ? show_partitions(call, appliance.serial) : 0;
+		classic_write_field(call, members[i]);
+	return appliance.serial != 0 ? write_partitions(call, appliance.serial) : 0;
 }
 CLASSIC_OPERATION(describe, LUNA_READ)
 

@@ -16,10 +16,10 @@ static int find_tags(struct classic_call *call, struct json **tags)
 
 	if (rc != 0)
 		return rc;
-	if (!json_member(call->it.record, "Tags") &&
-	    !json_set(call->it.record, "Tags", json_new_object()))
+	if (!json_member(call->resource.record, "Tags") &&
+	    !json_set(call->resource.record, "Tags", json_new_object()))
 		return error_raise(call->err, ERR_MEMORY);
-	*tags = json_member_mutable(call->it.record, "Tags");
+	*tags = json_member_mutable(call->resource.record, "Tags");
 	return 0;
 }
 

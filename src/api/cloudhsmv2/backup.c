@@ -28,7 +28,7 @@ static const struct reply_node backup_element = {"", REPLY_OBJECT, 0, backup_fie
 static const struct reply_node backups_members[] = {
     {"Backups", REPLY_ARRAY, 0, &backup_element, 1}, NEXT_TOKEN_NODE};
 
-static void description_done(struct describe_backups_request *request)
+static void describe_request_done(struct describe_backups_request *request)
 {
 	input_texts_free(request->backup_ids);
 	input_texts_free(request->source_backup_ids);
@@ -90,7 +90,7 @@ static int describe_backups(
 		backup_views_free(backups, count);
 		free(next_token);
 	}
-	description_done(&request);
+	describe_request_done(&request);
 	return rc;
 }
 
@@ -112,7 +112,7 @@ static const struct reply_node copy_fields[] = {
 static const struct reply_node copy_members[] = {
     {"DestinationBackup", REPLY_OBJECT, 0, copy_fields, ARRAY_LENGTH(copy_fields)}};
 
-static void answer_copy(struct json_writer *answer, const struct backup_view *copy)
+static void write_copy(struct json_writer *answer, const struct backup_view *copy)
 {
 	json_write_object(answer, "DestinationBackup");
 	output_time(answer, "CreateTimestamp", copy->created);
@@ -144,7 +144,7 @@ static int copy_backup(
 		rc = estate_copy_backup_to_region(estate, input_text(input, "DestinationRegion"),
 		    input_text(input, "BackupId"), tags, n_tags, &copy, err);
 	if (rc == 0) {
-		answer_copy(answer, &copy);
+		write_copy(answer, &copy);
 		backup_view_done(&copy);
 	}
 	free(tags);
@@ -166,7 +166,7 @@ static const struct api_member modify_backup_members[] = {
 static const struct reply_node one_backup[] = {
     {"Backup", REPLY_OBJECT, 0, backup_fields, BACKUP_FIELDS}};
 
-static void answer_backup(struct json_writer *answer, struct backup_view *backup)
+static void write_backup(struct json_writer *answer, struct backup_view *backup)
 {
 	output_backup(answer, "Backup", false, backup);
 	backup_view_done(backup);
@@ -187,7 +187,7 @@ static int delete_backup(
 	int rc = estate_delete_backup(estate, input_text(input, "BackupId"), &backup, err);
 
 	if (rc == 0)
-		answer_backup(answer, &backup);
+		write_backup(answer, &backup);
 	return rc;
 }
 
@@ -206,7 +206,7 @@ static int restore_backup(
 	int rc = estate_restore_backup(estate, input_text(input, "BackupId"), &backup, err);
 
 	if (rc == 0)
-		answer_backup(answer, &backup);
+		write_backup(answer, &backup);
 	return rc;
 }
 
@@ -225,7 +225,7 @@ static int modify_backup(
 	    estate, input_text(input, "BackupId"), input_flag(input, "NeverExpires"), &backup, err);
 
 	if (rc == 0)
-		answer_backup(answer, &backup);
+		write_backup(answer, &backup);
 	return rc;
 }
 

@@ -22,7 +22,7 @@ extern const struct api_group cluster_operations, hsm_operations, backup_operati
 /* Shapes of common request fields (shapes.c). */
 
 extern const struct api_shape shape_text;
-extern const struct api_shape shape_filled_text;
+extern const struct api_shape shape_nonempty_text;
 extern const struct api_shape shape_flag;
 extern const struct api_shape shape_max_results;
 extern const struct api_shape shape_texts; /* A non-empty list of strings. */

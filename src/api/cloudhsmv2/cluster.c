@@ -9,7 +9,7 @@ static const struct reply_node cluster_members[] = {
     {"Cluster", REPLY_OBJECT, 0, cluster_fields, CLUSTER_FIELDS}};
 
 /* Writes the cluster to the response, and then frees the contents of 'cluster'. */
-static void answer_cluster(struct json_writer *answer, struct cluster_view *cluster)
+static void write_cluster(struct json_writer *answer, struct cluster_view *cluster)
 {
 	output_cluster(answer, "Cluster", cluster);
 	cluster_view_done(cluster);
@@ -88,7 +88,7 @@ static int create_cluster(
 	if (rc == 0)
 		rc = estate_create_cluster(estate, &request, &cluster, err);
 	if (rc == 0)
-		answer_cluster(answer, &cluster);
+		write_cluster(answer, &cluster);
 	input_texts_free(request.subnet_ids);
 	free(tags);
 	return rc;
@@ -265,7 +265,7 @@ static int modify_cluster(
 	int rc = estate_modify_cluster(estate, &request, &cluster, err);
 
 	if (rc == 0)
-		answer_cluster(answer, &cluster);
+		write_cluster(answer, &cluster);
 	return rc;
 }
 
@@ -290,7 +290,7 @@ static int delete_cluster(
 	int rc = estate_delete_cluster(estate, input_text(input, "ClusterId"), &cluster, err);
 
 	if (rc == 0)
-		answer_cluster(answer, &cluster);
+		write_cluster(answer, &cluster);
 	return rc;
 }
 

@@ -111,7 +111,7 @@ static const char arn_help[] =
 static const struct api_member policy_members[] = {{"ResourceArn", &shape_text, true, arn_help}};
 static const struct api_member put_policy_members[] = {
     {"ResourceArn", &shape_text, true, arn_help},
-    {"Policy", &shape_filled_text, true,
+    {"Policy", &shape_nonempty_text, true,
 	"The policy as a JSON document of up to 20,000 characters, or file://PATH to read it from "
 	"a file"},
 };

@@ -11,7 +11,7 @@
 #include <string.h>
 
 const struct api_shape shape_text = {.type = JSON_STRING};
-const struct api_shape shape_filled_text = {.type = JSON_STRING, .min = 1};
+const struct api_shape shape_nonempty_text = {.type = JSON_STRING, .min = 1};
 const struct api_shape shape_flag = {.type = JSON_BOOL};
 const struct api_shape shape_max_results = {.type = JSON_NUMBER, .min = 1};
 const struct api_shape shape_mode = {.type = JSON_STRING, .sample = "FIPS"};
@@ -20,7 +20,7 @@ const struct api_shape shape_texts = {.type = JSON_ARRAY, .min = 1, .elements = 
 
 static const struct api_member retention_members[] = {
     {"Type", &(const struct api_shape){.type = JSON_STRING, .sample = "DAYS"}, false},
-    {"Value", &shape_filled_text, false},
+    {"Value", &shape_nonempty_text, false},
 };
 const struct api_shape shape_retention = INPUT(retention_members);
 
@@ -60,7 +60,7 @@ int input_filters(
 }
 
 static const struct api_member tag_members[] = {
-    {"Key", &shape_filled_text, true},
+    {"Key", &shape_nonempty_text, true},
     {"Value", &shape_text, true},
 };
 static const struct api_shape tag = INPUT(tag_members);
@@ -70,10 +70,10 @@ const struct api_shape shape_tags = {.type = JSON_ARRAY, .min = 1, .elements = &
  * Validates the length of a tag key or value, and copies it to 'to'. That buffer must be large
  * enough for 'max' UTF-8 characters.
  */
-static int copy_member(
-    const char *place, const char *value, char *to, size_t max, struct error *err)
+static int copy_tag_field(
+    const char *path, const char *value, char *to, size_t max, struct error *err)
 {
-	const struct validated subject = {place};
+	const struct validated subject = {path};
 	struct validation validation = {BYTES_INIT};
 	const size_t len = strlen(value);
 
@@ -89,7 +89,7 @@ static int copy_member(
 int input_tags(const struct json *input, struct tag **tags, size_t *count, struct error *err)
 {
 	const struct json *list = input_value(input, "TagList");
-	struct tag *taken;
+	struct tag *parsed;
 	size_t n = 0;
 	int rc = 0;
 
@@ -103,21 +103,21 @@ int input_tags(const struct json *input, struct tag **tags, size_t *count, struc
 		    &validation, &(struct validated){"tagList", "[]"}, 0, shape_tags.min, 0);
 		return validation_end(&validation, err);
 	}
-	taken = calloc(json_count(list) + 1, sizeof(*taken));
-	if (!taken)
+	parsed = calloc(json_count(list) + 1, sizeof(*parsed));
+	if (!parsed)
 		return error_raise(err, ERR_MEMORY);
 	for (const struct json *at = json_first(list); at && rc == 0; at = json_next(at), n++) {
-		rc = copy_member(
-		    "tagList.member.key", input_text(at, "Key"), taken[n].key, TAG_KEY_MAX, err);
+		rc = copy_tag_field(
+		    "tagList.member.key", input_text(at, "Key"), parsed[n].key, TAG_KEY_MAX, err);
 		if (rc == 0)
-			rc = copy_member("tagList.member.value", input_text(at, "Value"),
-			    taken[n].value, TAG_VALUE_MAX, err);
+			rc = copy_tag_field("tagList.member.value", input_text(at, "Value"),
+			    parsed[n].value, TAG_VALUE_MAX, err);
 	}
 	if (rc != 0) {
-		free(taken);
+		free(parsed);
 		return rc;
 	}
-	*tags = taken;
+	*tags = parsed;
 	*count = n;
 	return 0;
 }

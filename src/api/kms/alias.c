@@ -21,14 +21,14 @@ static int begin(
 	int rc = kms_alias_check_name(input_text(input, "AliasName"), err);
 
 	*key = (struct kms_key){.number = 0};
-	if (rc == 0 && strstr(target, KMS_ALIAS_START))
+	if (rc == 0 && strstr(target, KMS_ALIAS_PREFIX))
 		rc = error_raisef(
 		    err, ERR_API_INVALID_REQUEST, "Aliases must refer to keys. Not aliases");
 	if (rc == 0)
 		rc = store_begin(estate_store(estate), STORE_FLUSH, err);
 	if (rc == 0)
 		rc = kms_find_key(estate, target, KMS_BY_ID, key, err);
-	return rc == 0 ? kms_check_state(key, KMS_CHANGE, err) : rc;
+	return rc == 0 ? kms_check_state(key, KMS_MODIFY, err) : rc;
 }
 
 /* Rejects names that start with alias/aws/. AWS checks the target key before it checks this. */
@@ -131,7 +131,7 @@ static int put_alias(struct store *store, const struct kms_alias *alias, struct 
  * Fills the rest of the page with up to 'remaining' predefined aliases that have no key yet. If
  * more aliases follow, sets *last to the marker for the next page.
  */
-static int put_predefined(struct estate *estate, int64_t after, uint64_t room,
+static int put_predefined(struct estate *estate, int64_t after, uint64_t remaining,
     struct json_writer *answer, int64_t *last, struct error *err)
 {
 	int64_t index = after > PREDEFINED_START ? after - PREDEFINED_START : 0;
@@ -146,11 +146,11 @@ static int put_predefined(struct estate *estate, int64_t after, uint64_t room,
 			return rc;
 		if (alias.number != 0)
 			continue;
-		if (room == 0) {
+		if (remaining == 0) {
 			*last = PREDEFINED_START + index;
 			break;
 		}
-		room--;
+		remaining--;
 		json_write_object(answer, NULL);
 		json_write_text(answer, "AliasName", name);
 		json_write_text(answer, "AliasArn", alias.arn);

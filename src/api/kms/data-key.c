@@ -40,7 +40,7 @@ static int read_size(const struct json *input, size_t *size, struct error *err)
  * Loads the symmetric KMS key that will encrypt the data key. The caller must free *key, even on
  * failure.
  */
-static int open_wrapping(struct estate *estate, const struct json *input, const char *operation,
+static int open_wrapping_key(struct estate *estate, const struct json *input, const char *operation,
     struct kms_key *key, struct secret *material, struct error *err)
 {
 	const struct kms_use use = {operation, KMS_ENCRYPT_DECRYPT, NULL};
@@ -55,14 +55,14 @@ static int open_wrapping(struct estate *estate, const struct json *input, const 
 }
 
 static int make_data_key(struct estate *estate, const struct json *input, const char *operation,
-    bool shows_plain, struct json_writer *answer, struct error *err)
+    bool returns_plaintext, struct json_writer *answer, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	struct secret plain = SECRET_INIT, material = SECRET_INIT;
 	struct bytes blob = BYTES_INIT;
 	struct kms_key key = {.public_key = BYTES_INIT};
 	size_t size = 0;
-	int rc = open_wrapping(estate, input, operation, &key, &material, err);
+	int rc = open_wrapping_key(estate, input, operation, &key, &material, err);
 
 	/*
 	 * An invalid size takes precedence over errors in the key's usage or state, but not over a
@@ -75,13 +75,13 @@ static int make_data_key(struct estate *estate, const struct json *input, const 
 	if (rc == 0)
 		rc = ports_random(store_ports(store), plain.data, plain.len, err);
 	if (rc == 0)
-		rc = kms_seal(estate, &key, &material, input_value(input, "EncryptionContext"),
-		    &plain, &blob, err);
+		rc = kms_encrypt_blob(estate, &key, &material,
+		    input_value(input, "EncryptionContext"), &plain, &blob, err);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0) {
 		json_write_blob(answer, "CiphertextBlob", blob.data, blob.len);
-		if (shows_plain)
+		if (returns_plaintext)
 			json_write_blob(answer, "Plaintext", plain.data, plain.len);
 		kms_put_arn(answer, "KeyId", &key);
 		json_write_text(answer, "KeyMaterialId", key.material);
@@ -99,7 +99,7 @@ static int data_key(
 	return make_data_key(estate, input, "GenerateDataKey", true, answer, err);
 }
 
-static int data_key_blind(
+static int data_key_without_plaintext(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	return make_data_key(estate, input, "GenerateDataKeyWithoutPlaintext", false, answer, err);
@@ -119,7 +119,7 @@ static const struct api_member pair_members[] = {
 };
 
 static int make_pair(struct estate *estate, const struct json *input, const char *operation,
-    bool shows_plain, struct json_writer *answer, struct error *err)
+    bool returns_plaintext, struct json_writer *answer, struct error *err)
 {
 	const char *name = input_text(input, "KeyPairSpec");
 	struct store *store = estate_store(estate);
@@ -127,23 +127,23 @@ static int make_pair(struct estate *estate, const struct json *input, const char
 	struct secret private_key = SECRET_INIT, material = SECRET_INIT;
 	struct bytes blob = BYTES_INIT, public_key = BYTES_INIT;
 	struct kms_key key;
-	int rc = open_wrapping(estate, input, operation, &key, &material, err);
+	int rc = open_wrapping_key(estate, input, operation, &key, &material, err);
 
 	if (rc == 0 && key.key_store[0] != '\0')
 		rc = error_raisef(err, ERR_KMS_UNSUPPORTED, "%s",
 		    "Keys in a custom key store cannot protect key pairs.");
 	if (rc == 0 && wanted == KMS_SPECS)
-		rc = kms_refuse_missing("SM2 pairs are", err);
+		rc = kms_refuse_unsimulated("SM2 pairs are", err);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0)
 		rc = kms_generate(store, (enum kms_spec)wanted, &private_key, &public_key, err);
 	if (rc == 0)
-		rc = kms_seal(estate, &key, &material, input_value(input, "EncryptionContext"),
-		    &private_key, &blob, err);
+		rc = kms_encrypt_blob(estate, &key, &material,
+		    input_value(input, "EncryptionContext"), &private_key, &blob, err);
 	if (rc == 0) {
 		json_write_blob(answer, "PrivateKeyCiphertextBlob", blob.data, blob.len);
-		if (shows_plain)
+		if (returns_plaintext)
 			json_write_blob(
 			    answer, "PrivateKeyPlaintext", private_key.data, private_key.len);
 		json_write_blob(answer, "PublicKey", public_key.data, public_key.len);
@@ -165,7 +165,7 @@ static int pair(
 	return make_pair(estate, input, "GenerateDataKeyPair", true, answer, err);
 }
 
-static int pair_blind(
+static int pair_without_plaintext(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	return make_pair(estate, input, "GenerateDataKeyPairWithoutPlaintext", false, answer, err);
@@ -173,8 +173,8 @@ static int pair_blind(
 
 static const struct api_operation operations[] = {
     {"GenerateDataKey", true, INPUT(data_key_members), data_key},
-    {"GenerateDataKeyWithoutPlaintext", true, INPUT(data_key_members), data_key_blind},
+    {"GenerateDataKeyWithoutPlaintext", true, INPUT(data_key_members), data_key_without_plaintext},
     {"GenerateDataKeyPair", true, INPUT(pair_members), pair},
-    {"GenerateDataKeyPairWithoutPlaintext", true, INPUT(pair_members), pair_blind},
+    {"GenerateDataKeyPairWithoutPlaintext", true, INPUT(pair_members), pair_without_plaintext},
 };
 const struct api_group kms_data_key_operations = {operations, ARRAY_LENGTH(operations)};

@@ -19,8 +19,8 @@ static const struct api_shape modifiers = {.type = JSON_ARRAY, .elements = &modi
 #define OF_CIPHERTEXT " on the resource associated with this ciphertext"
 
 /* Finds the key that encrypted 'blob', and loads the version of its key material that was used. */
-static int find_sealer(struct estate *estate, const char *operation, const struct secret *blob,
-    struct kms_key *key, struct secret *material, struct error *err)
+static int find_encrypting_key(struct estate *estate, const char *operation,
+    const struct secret *blob, struct kms_key *key, struct secret *material, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	struct bytes id = BYTES_INIT;
@@ -62,12 +62,12 @@ static int encrypt_rsa(const struct kms_key *key, const char *name, const struct
     struct bytes *blob, struct error *err)
 {
 	enum hash_function hash = strcmp(name, "RSAES_OAEP_SHA_1") == 0 ? HASH_SHA1 : HASH_SHA256;
-	size_t most = crypto_oaep_limit((uint32_t)kms_key_spec(key->spec)->size, hash);
+	size_t max_len = crypto_oaep_limit((uint32_t)kms_key_spec(key->spec)->size, hash);
 
-	if (plain->len > most)
+	if (plain->len > max_len)
 		return error_raise_known(err, ERR_API_INVALID_REQUEST,
 		    "Algorithm %s and key spec %s cannot encrypt data larger than %zu bytes.", name,
-		    kms_spec_names[key->spec], most);
+		    kms_spec_names[key->spec], max_len);
 	return crypto_wrap_rsa_oaep(
 	    key->public_key.data, key->public_key.len, hash, hash, plain, blob, err);
 }
@@ -88,50 +88,53 @@ static const char *algorithm_of(const struct json *input, const char *member)
 }
 
 /* Names the request fields for one encryption or decryption step. ReEncrypt has two such steps. */
-struct side {
+struct step_fields {
 	const char *operation, *key, *context, *algorithm;
 };
 
 /*
  * Encrypts 'plain' with the key that the request names. The caller must free *key, even on failure.
  */
-static int encrypt_for(struct estate *estate, const struct json *input, const struct side *side,
-    const struct secret *plain, struct kms_key *key, struct bytes *blob, struct error *err)
+static int encrypt_for(struct estate *estate, const struct json *input,
+    const struct step_fields *fields, const struct secret *plain, struct kms_key *key,
+    struct bytes *blob, struct error *err)
 {
-	const char *name = algorithm_of(input, side->algorithm);
-	const struct json *context = input_value(input, side->context);
-	const struct kms_use use = {side->operation, KMS_ENCRYPT_DECRYPT, name};
+	const char *name = algorithm_of(input, fields->algorithm);
+	const struct json *context = input_value(input, fields->context);
+	const struct kms_use use = {fields->operation, KMS_ENCRYPT_DECRYPT, name};
 	struct secret material = SECRET_INIT;
 	int rc;
 
 	*key = (struct kms_key){.public_key = BYTES_INIT};
-	rc = kms_open_key(estate, input_text(input, side->key), &use, key, &material, err);
+	rc = kms_open_key(estate, input_text(input, fields->key), &use, key, &material, err);
 	if (rc == 0)
 		rc = refuse_context(context, key, err);
 	/* 'plain' is NULL in a ReEncrypt dry run that ignores the ciphertext. */
 	if (rc == 0 && plain)
 		rc = key->spec == KMS_SYMMETRIC_DEFAULT
-			 ? kms_seal(estate, key, &material, context, plain, blob, err)
+			 ? kms_encrypt_blob(estate, key, &material, context, plain, blob, err)
 			 : encrypt_rsa(key, name, plain, blob, err);
 	secret_done(&material);
 	return rc;
 }
 
-static int decrypt_rsa(struct estate *estate, const struct json *input, const struct side *side,
-    const struct secret *blob, struct kms_key *key, struct secret *plain, struct error *err)
+static int decrypt_rsa(struct estate *estate, const struct json *input,
+    const struct step_fields *fields, const struct secret *blob, struct kms_key *key,
+    struct secret *plain, struct error *err)
 {
-	const char *name = algorithm_of(input, side->algorithm), *id = input_text(input, side->key);
-	const struct kms_use use = {side->operation, KMS_ENCRYPT_DECRYPT, name};
+	const char *name = algorithm_of(input, fields->algorithm),
+		   *id = input_text(input, fields->key);
+	const struct kms_use use = {fields->operation, KMS_ENCRYPT_DECRYPT, name};
 	enum hash_function hash = strcmp(name, "RSAES_OAEP_SHA_1") == 0 ? HASH_SHA1 : HASH_SHA256;
 	struct secret material = SECRET_INIT;
 	int rc;
 
 	if (!id)
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "%s is required with algorithm %s.", side->key, name);
+		    "%s is required with algorithm %s.", fields->key, name);
 	rc = kms_open_key(estate, id, &use, key, &material, err);
 	if (rc == 0)
-		rc = refuse_context(input_value(input, side->context), key, err);
+		rc = refuse_context(input_value(input, fields->context), key, err);
 	if (rc == 0)
 		rc = crypto_unwrap_rsa_oaep(
 		    &material, hash, hash, blob->data, blob->len, plain, err);
@@ -143,7 +146,7 @@ static int decrypt_rsa(struct estate *estate, const struct json *input, const st
  * Finds the key that the request names, and returns its row number in *number. The caller compares
  * that number with the key that encrypted the blob.
  */
-static int find_named(struct estate *estate, const char *name, const struct side *side,
+static int find_named(struct estate *estate, const char *name, const struct step_fields *fields,
     const struct secret *blob, int64_t *number, struct error *err)
 {
 	struct kms_key named;
@@ -156,16 +159,16 @@ static int find_named(struct estate *estate, const char *name, const struct side
 	 * Skip this check for a well-formed blob, because IncorrectKeyException takes precedence.
 	 */
 	if (!kms_is_blob(blob))
-		rc = kms_check_usage(&named, KMS_ENCRYPT_DECRYPT, side->operation, err);
+		rc = kms_check_usage(&named, KMS_ENCRYPT_DECRYPT, fields->operation, err);
 	kms_key_done(&named);
 	return rc;
 }
 
 static int decrypt_symmetric(struct estate *estate, const struct json *input,
-    const struct side *side, const struct secret *blob, struct kms_key *key, struct secret *plain,
-    struct error *err)
+    const struct step_fields *fields, const struct secret *blob, struct kms_key *key,
+    struct secret *plain, struct error *err)
 {
-	const char *name = input_text(input, side->key);
+	const char *name = input_text(input, fields->key);
 	struct secret material = SECRET_INIT;
 	int64_t named = 0;
 	int rc = store_begin_read(estate_store(estate), err);
@@ -173,19 +176,19 @@ static int decrypt_symmetric(struct estate *estate, const struct json *input,
 	if (rc != 0)
 		return rc;
 	if (name)
-		rc = find_named(estate, name, side, blob, &named, err);
+		rc = find_named(estate, name, fields, blob, &named, err);
 	if (rc == 0 && !kms_is_blob(blob))
 		rc = kms_refuse_ciphertext(err);
 	if (rc == 0)
-		rc = find_sealer(estate, side->operation, blob, key, &material, err);
+		rc = find_encrypting_key(estate, fields->operation, blob, key, &material, err);
 	if (rc == 0 && name && named != key->number)
 		rc = error_raise_known(err, ERR_KMS_INCORRECT_KEY, "%s",
 		    "The key ID in the request does not identify a CMK that can perform this "
 		    "operation.");
 	store_end_read(estate_store(estate));
 	if (rc == 0)
-		rc = kms_unseal(
-		    estate, key, &material, input_value(input, side->context), blob, plain, err);
+		rc = kms_decrypt_blob(
+		    estate, key, &material, input_value(input, fields->context), blob, plain, err);
 	secret_done(&material);
 	return rc;
 }
@@ -198,35 +201,36 @@ static bool ignores_ciphertext(const struct json *input)
 
 /* Runs the decryption checks that don't need the ciphertext. */
 static int check_decrypting_key(struct estate *estate, const struct json *input,
-    const struct side *side, struct kms_key *key, struct error *err)
+    const struct step_fields *fields, struct kms_key *key, struct error *err)
 {
-	const char *name = input_text(input, side->key);
+	const char *name = input_text(input, fields->key);
 	const struct kms_use use = {
-	    side->operation, KMS_ENCRYPT_DECRYPT, algorithm_of(input, side->algorithm)};
+	    fields->operation, KMS_ENCRYPT_DECRYPT, algorithm_of(input, fields->algorithm)};
 	int rc;
 
 	if (!name)
 		return error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "%s is required with the modifier IGNORE_CIPHERTEXT.", side->key);
+		    "%s is required with the modifier IGNORE_CIPHERTEXT.", fields->key);
 	rc = kms_open_key(estate, name, &use, key, NULL, err);
-	return rc == 0 ? refuse_context(input_value(input, side->context), key, err) : rc;
+	return rc == 0 ? refuse_context(input_value(input, fields->context), key, err) : rc;
 }
 
 /*
  * Decrypts the request's CiphertextBlob into 'plain', which stays empty if a dry run ignores the
  * ciphertext. The caller must free *key, even on failure.
  */
-static int decrypt_for(struct estate *estate, const struct json *input, const struct side *side,
-    struct kms_key *key, struct secret *plain, struct error *err)
+static int decrypt_for(struct estate *estate, const struct json *input,
+    const struct step_fields *fields, struct kms_key *key, struct secret *plain, struct error *err)
 {
-	bool is_symmetric = strcmp(algorithm_of(input, side->algorithm), "SYMMETRIC_DEFAULT") == 0;
+	bool is_symmetric =
+	    strcmp(algorithm_of(input, fields->algorithm), "SYMMETRIC_DEFAULT") == 0;
 	struct validation validation = {.text = BYTES_INIT};
 	struct secret blob = SECRET_INIT;
 	int rc;
 
 	*key = (struct kms_key){.public_key = BYTES_INIT};
 	if (ignores_ciphertext(input))
-		return check_decrypting_key(estate, input, side, key, err);
+		return check_decrypting_key(estate, input, fields, key, err);
 	if (!input_value(input, "CiphertextBlob"))
 		validation_add_missing(&validation, "ciphertextBlob");
 	rc = validation_end(&validation, err);
@@ -234,7 +238,7 @@ static int decrypt_for(struct estate *estate, const struct json *input, const st
 		rc = input_blob(input, "CiphertextBlob", &blob, err);
 	if (rc == 0)
 		rc = (is_symmetric ? decrypt_symmetric : decrypt_rsa)(
-		    estate, input, side, &blob, key, plain, err);
+		    estate, input, fields, &blob, key, plain, err);
 	secret_done(&blob);
 	return rc;
 }
@@ -258,7 +262,7 @@ static const struct api_member encrypt_members[] = {
     {"EncryptionAlgorithm", &algorithm, false},
     KMS_USE_MEMBERS,
 };
-static const struct side encrypting = {
+static const struct step_fields encrypting = {
     "Encrypt", "KeyId", "EncryptionContext", "EncryptionAlgorithm"};
 
 static int encrypt(
@@ -296,7 +300,7 @@ static const struct api_member decrypt_members[] = {
     KMS_USE_MEMBERS,
     {"DryRunModifiers", &modifiers, false},
 };
-static const struct side decrypting = {
+static const struct step_fields decrypting = {
     "Decrypt", "KeyId", "EncryptionContext", "EncryptionAlgorithm"};
 
 static int decrypt(
@@ -333,9 +337,9 @@ static const struct api_member reencrypt_members[] = {
     KMS_USE_MEMBERS,
     {"DryRunModifiers", &modifiers, false},
 };
-static const struct side source = {
+static const struct step_fields source = {
     "ReEncrypt", "SourceKeyId", "SourceEncryptionContext", "SourceEncryptionAlgorithm"};
-static const struct side destination = {"ReEncrypt", "DestinationKeyId",
+static const struct step_fields destination = {"ReEncrypt", "DestinationKeyId",
     "DestinationEncryptionContext", "DestinationEncryptionAlgorithm"};
 
 static int reencrypt(

@@ -41,7 +41,7 @@ static void prepend(struct prefix *prefix, const unsigned char *data, size_t len
 }
 
 /* Wraps the current prefix and the content in a DER element, by prepending a tag and a length. */
-static void enclose(struct prefix *prefix, unsigned char tag)
+static void wrap_in_element(struct prefix *prefix, unsigned char tag)
 {
 	size_t len = prefix->len + prefix->content_len;
 	unsigned char high = (unsigned char)(len >> 8), low = (unsigned char)len;
@@ -58,26 +58,26 @@ static void make_prefix(
     struct prefix *prefix, const unsigned char iv[WRAP_IV_LEN], size_t content_len)
 {
 	*prefix = (struct prefix){.content_len = content_len};
-	enclose(prefix, TAG_CONTENT);
+	wrap_in_element(prefix, TAG_CONTENT);
 	prepend(prefix, tag_length, sizeof(tag_length));
 	prepend(prefix, iv, WRAP_IV_LEN);
 	prefix->iv_from_end = prefix->len;
 	prepend(prefix, before_iv, sizeof(before_iv));
-	enclose(prefix, TAG_SEQUENCE);
+	wrap_in_element(prefix, TAG_SEQUENCE);
 	prepend(prefix, version, sizeof(version));
-	enclose(prefix, TAG_SEQUENCE);
-	enclose(prefix, TAG_EXPLICIT);
+	wrap_in_element(prefix, TAG_SEQUENCE);
+	wrap_in_element(prefix, TAG_EXPLICIT);
 	prepend(prefix, encrypted_data, sizeof(encrypted_data));
-	enclose(prefix, TAG_SEQUENCE);
+	wrap_in_element(prefix, TAG_SEQUENCE);
 }
 
-static const unsigned char any_iv[WRAP_IV_LEN];
+static const unsigned char zero_iv[WRAP_IV_LEN];
 
 size_t envelope_len(size_t content_len)
 {
 	struct prefix prefix;
 
-	make_prefix(&prefix, any_iv, content_len);
+	make_prefix(&prefix, zero_iv, content_len);
 	return prefix.len + content_len;
 }
 
@@ -97,7 +97,7 @@ bool envelope_read(const unsigned char *data, size_t len, struct envelope *envel
 	/* Search for the content length. At most one value produces an envelope of 'len' bytes. */
 	while (envelope_len(content_len) < len)
 		content_len++;
-	make_prefix(&prefix, any_iv, content_len);
+	make_prefix(&prefix, zero_iv, content_len);
 	if (prefix.len + content_len != len)
 		return false;
 	*envelope = (struct envelope){

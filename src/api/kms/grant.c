@@ -45,8 +45,8 @@ static const struct api_member constraint_members[] = {
 static const struct api_shape constraints = INPUT(constraint_members);
 
 /* The CreateGrant request fields that are stored with the grant. */
-static const char *const kept[] = {"Name", "GranteePrincipal", "RetiringPrincipal", "Operations",
-    "Constraints", "GranteeServicePrincipal", "RetiringServicePrincipal"};
+static const char *const stored_fields[] = {"Name", "GranteePrincipal", "RetiringPrincipal",
+    "Operations", "Constraints", "GranteeServicePrincipal", "RetiringServicePrincipal"};
 
 /* The CreateGrant operation. */
 
@@ -65,18 +65,18 @@ static const struct api_member create_members[] = {
 static int write_record(const struct json *input, struct bytes *record, struct error *err)
 {
 	struct json *grant = json_new_object();
-	bool whole = grant != NULL;
+	bool ok = grant != NULL;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(kept) && whole; i++) {
-		const struct json *value = input_value(input, kept[i]);
+	for (size_t i = 0; i < ARRAY_LENGTH(stored_fields) && ok; i++) {
+		const struct json *value = input_value(input, stored_fields[i]);
 
 		if (value)
-			whole = json_set(grant, kept[i], json_copy(value));
+			ok = json_set(grant, stored_fields[i], json_copy(value));
 	}
-	if (whole)
+	if (ok)
 		json_print(grant, 0, record);
 	json_free(grant);
-	return whole && !bytes_failed(record) ? 0 : error_raise(err, ERR_MEMORY);
+	return ok && !bytes_failed(record) ? 0 : error_raise(err, ERR_MEMORY);
 }
 
 static const char *name_in_set(const struct json *item, bool is_map)
@@ -100,10 +100,10 @@ static void append_sorted(const char *name, const struct json *value, struct byt
 		const struct json *next = NULL;
 
 		for (const struct json *at = json_first(value); at; at = json_next(at)) {
-			const char *own = name_in_set(at, is_map);
+			const char *item_name = name_in_set(at, is_map);
 
-			if ((!last || strcmp(own, last) > 0) &&
-			    (!next || strcmp(own, name_in_set(next, is_map)) < 0))
+			if ((!last || strcmp(item_name, last) > 0) &&
+			    (!next || strcmp(item_name, name_in_set(next, is_map)) < 0))
 				next = at;
 		}
 		if (!next)
@@ -122,9 +122,10 @@ static int write_identity(const struct json *input, struct bytes *identity, stru
 {
 	const struct json *given = input_value(input, "Constraints");
 
-	for (size_t i = 0; i < ARRAY_LENGTH(kept); i++) {
-		if (strcmp(kept[i], "Constraints") != 0)
-			append_sorted(kept[i], input_value(input, kept[i]), identity);
+	for (size_t i = 0; i < ARRAY_LENGTH(stored_fields); i++) {
+		if (strcmp(stored_fields[i], "Constraints") != 0)
+			append_sorted(
+			    stored_fields[i], input_value(input, stored_fields[i]), identity);
 	}
 	for (size_t i = 0; i < ARRAY_LENGTH(constraint_members); i++)
 		append_sorted(constraint_members[i].name,
@@ -147,7 +148,7 @@ static int create_grant(
 	if (rc == 0 && has_name)
 		rc = write_identity(input, &identity, err);
 	if (rc == 0) {
-		rc = kms_begin(estate, input, KMS_ALLOW, &key, err);
+		rc = kms_begin(estate, input, KMS_CREATE_GRANT, &key, err);
 		if (rc == 0)
 			rc = kms_check_grant_for_key(input, &key, err);
 		if (rc == 0)
@@ -199,19 +200,20 @@ static struct json *parse(const struct kms_grant *row)
 	return json_parse(row->terms.data, row->terms.len, reason, sizeof(reason));
 }
 
-static bool has(const struct json *grant, const struct json *input, const char *member)
+static bool field_matches(const struct json *grant, const struct json *input, const char *member)
 {
 	const char *wanted = input_text(input, member), *value = input_text(grant, member);
 
 	return !wanted || (value && strcmp(value, wanted) == 0);
 }
 
-static bool is_wanted(const struct json *grant, const struct json *input)
+static bool matches_filters(const struct json *grant, const struct json *input)
 {
-	return has(grant, input, "GranteePrincipal") && has(grant, input, "RetiringPrincipal");
+	return field_matches(grant, input, "GranteePrincipal") &&
+	       field_matches(grant, input, "RetiringPrincipal");
 }
 
-static void put_kept(struct json_writer *answer, const struct json *grant, const char *name)
+static void put_stored_field(struct json_writer *answer, const struct json *grant, const char *name)
 {
 	const struct json *value = json_member(grant, name);
 
@@ -232,16 +234,16 @@ static int put_grant(struct store *store, const struct kms_grant *row, const str
 	json_write_object(answer, NULL);
 	kms_put_arn(answer, "KeyId", &key);
 	json_write_text(answer, "GrantId", row->id);
-	put_kept(answer, grant, "Name");
+	put_stored_field(answer, grant, "Name");
 	kms_put_time(answer, "CreationDate", store, row->created);
-	put_kept(answer, grant, "GranteePrincipal");
-	put_kept(answer, grant, "RetiringPrincipal");
+	put_stored_field(answer, grant, "GranteePrincipal");
+	put_stored_field(answer, grant, "RetiringPrincipal");
 	arn_format_iam(key.region, key.account, "root", root);
 	json_write_text(answer, "IssuingAccount", root);
-	put_kept(answer, grant, "Operations");
-	put_kept(answer, grant, "Constraints");
-	put_kept(answer, grant, "GranteeServicePrincipal");
-	put_kept(answer, grant, "RetiringServicePrincipal");
+	put_stored_field(answer, grant, "Operations");
+	put_stored_field(answer, grant, "Constraints");
+	put_stored_field(answer, grant, "GranteeServicePrincipal");
+	put_stored_field(answer, grant, "RetiringServicePrincipal");
 	json_write_end(answer);
 	kms_key_done(&key);
 	return 0;
@@ -273,7 +275,7 @@ static int put_page(struct estate *estate, const struct json *input, const struc
 
 			if (!grant) {
 				rc = error_raise(err, ERR_MEMORY);
-			} else if (is_wanted(grant, input) && ++wanted <= page->limit) {
+			} else if (matches_filters(grant, input) && ++wanted <= page->limit) {
 				rc = put_grant(estate_store(estate), &rows[i], grant, answer, err);
 				last = rows[i].number;
 			}
@@ -373,7 +375,7 @@ static int retire(struct estate *estate, const struct json *input,
 {
 	const char *token = input_text(input, "GrantToken"), *id = input_text(input, "GrantId");
 	const char *name = input_text(input, "KeyId");
-	char of_token[KMS_GRANT_ID_LEN + 1];
+	char token_grant_id[KMS_GRANT_ID_LEN + 1];
 	int rc;
 
 	if (name && (id || token) && !starts_with(name, "arn:") &&
@@ -385,11 +387,11 @@ static int retire(struct estate *estate, const struct json *input,
 		return id && name ? remove_grant(estate, input, id, true, err)
 				  : error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 					"Specify a GrantToken, or KeyId and GrantId.");
-	rc = kms_read_grant_token(token, of_token, err);
-	if (rc == 0 && id && strcmp(id, of_token) != 0)
+	rc = kms_read_grant_token(token, token_grant_id, err);
+	if (rc == 0 && id && strcmp(id, token_grant_id) != 0)
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "The GrantToken and the GrantId are of different grants.");
-	return rc == 0 ? remove_grant(estate, input, of_token, true, err) : rc;
+	return rc == 0 ? remove_grant(estate, input, token_grant_id, true, err) : rc;
 }
 
 static const struct api_operation operations[] = {

@@ -13,7 +13,7 @@
 const char *const import_wrapping_names[] = {"RSAES_OAEP_SHA_1", "RSAES_OAEP_SHA_256",
     "RSA_AES_KEY_WRAP_SHA_1", "RSA_AES_KEY_WRAP_SHA_256", "RSAES_PKCS1_V1_5", "SM2PKE", NULL};
 
-bool import_takes_any_length(enum import_wrapping wrapping)
+bool import_uses_aes_key_wrap(enum import_wrapping wrapping)
 {
 	return wrapping == KEY_WRAP_SHA_1 || wrapping == KEY_WRAP_SHA_256;
 }
@@ -104,8 +104,8 @@ int import_token_unwrap(const struct json *input, const struct import_token *tok
 	int rc = input_blob(input, "EncryptedKeyMaterial", &wrapped, err);
 
 	if (rc == 0)
-		rc = (import_takes_any_length(token->wrapping) ? crypto_unwrap_rsa_aes
-							       : crypto_unwrap_rsa_oaep)(
+		rc = (import_uses_aes_key_wrap(token->wrapping) ? crypto_unwrap_rsa_aes
+								: crypto_unwrap_rsa_oaep)(
 		    &token->private_key, hash, hash, wrapped.data, wrapped.len, material, err);
 	secret_done(&wrapped);
 	return rc == ERR_UNWRAP_FAILED ? error_raise_advice(err, ERR_KMS_CIPHERTEXT,

@@ -29,7 +29,7 @@ extern const char *const import_wrapping_names[];
  * Returns true for the algorithms that use an intermediate AES key, and can therefore wrap an RSA
  * private key.
  */
-bool import_takes_any_length(enum import_wrapping wrapping);
+bool import_uses_aes_key_wrap(enum import_wrapping wrapping);
 
 struct import_token {
 	char key_name[KMS_UNIQUE_NAME_SIZE];

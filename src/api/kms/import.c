@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TOKEN_LIFE KMS_DAY
+#define TOKEN_LIFETIME KMS_DAY
 #define EXPIRY_MAX (365 * KMS_DAY)
 
 /* The GetParametersForImport operation. */
@@ -43,14 +43,14 @@ static int check_wrapping(const struct kms_key *key, const char *name, const cha
 
 	*wrapping = (enum import_wrapping)text_index(name, import_wrapping_names, WRAPPINGS);
 	if (strcmp(name, "SM2PKE") == 0 || strcmp(spec, "SM2") == 0)
-		return kms_refuse_missing("Wrapping with SM2 is", err);
+		return kms_refuse_unsimulated("Wrapping with SM2 is", err);
 	if (*wrapping == WRAPPINGS)
 		return error_raisef(
 		    err, ERR_KMS_UNSUPPORTED, "WrappingAlgorithm %s is not supported.", name);
-	if (import_takes_any_length(*wrapping) && !is_private &&
+	if (import_uses_aes_key_wrap(*wrapping) && !is_private &&
 	    !guess_holds(GUESS_KMS_SECRETS_BY_OAEP))
 		return 0;
-	if (import_takes_any_length(*wrapping) != is_private &&
+	if (import_uses_aes_key_wrap(*wrapping) != is_private &&
 	    (type != KEY_EC || (key->spec == KMS_ECC_NIST_P521 && strcmp(spec, "RSA_2048") == 0)))
 		return error_raisef(err, ERR_KMS_UNSUPPORTED,
 		    "WrappingAlgorithm %s with WrappingKeySpec %s cannot be used for KeySpec %s.",
@@ -94,14 +94,14 @@ static int get_parameters(
 		    RSA_SPEC(strtoull(spec + strlen("RSA_"), NULL, 10), RSA_EXPONENT_DEFAULT),
 		    &token.private_key, &public_key, err);
 	kms_unique_name(&key, token.key_name);
-	token.expires = monotonic + TOKEN_LIFE;
+	token.expires = monotonic + TOKEN_LIFETIME;
 	if (rc == 0)
 		rc = import_token_seal(store, &token, &sealed, err);
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
 		json_write_blob(answer, "ImportToken", sealed.data, sealed.len);
 		json_write_blob(answer, "PublicKey", public_key.data, public_key.len);
-		json_write_timestamp(answer, "ParametersValidTo", date + TOKEN_LIFE);
+		json_write_timestamp(answer, "ParametersValidTo", date + TOKEN_LIFETIME);
 	}
 	secret_done(&token.private_key);
 	bytes_done(&public_key);
@@ -187,7 +187,7 @@ static int check_material(struct kms_key *key, struct secret *material, struct e
 	int rc;
 
 	if (!key_type_rows[info->type].is_pair)
-		return kms_spec_takes(key->spec, SECRET_SPEC(info->type, material->len))
+		return kms_spec_can_import(key->spec, SECRET_SPEC(info->type, material->len))
 			   ? 0
 			   : refuse_material(info->type == KEY_AES ? "32 bytes long"
 								   : "of an HMAC key's length",
@@ -199,7 +199,7 @@ static int check_material(struct kms_key *key, struct secret *material, struct e
 		rc = crypto_public_of_private(material, &public_key, err);
 	if (rc == 0)
 		rc = crypto_public_info(public_key.data, public_key.len, &found, err);
-	fits = kms_spec_takes(
+	fits = kms_spec_can_import(
 	    key->spec, &(struct key_spec){found.type, found.modulus_bits, .curve = found.curve});
 	if (rc == 0 && !fits)
 		rc = refuse_material("a key of this size or curve", key, err);
@@ -262,7 +262,7 @@ static int refuse_other_id(const char *expected, struct error *err)
 	    "Imported key material does not have the expected identifier (%s).", expected);
 }
 
-static int refuse_unknown(const struct kms_key *key, struct error *err)
+static int refuse_different_material(const struct kms_key *key, struct error *err)
 {
 	int rc;
 
@@ -278,7 +278,7 @@ static int refuse_unknown(const struct kms_key *key, struct error *err)
 	return rc;
 }
 
-static int refuse_known(const struct kms_key *key, const char *id, struct error *err)
+static int refuse_duplicate_material(const struct kms_key *key, const char *id, struct error *err)
 {
 	char arn[KMS_ARN_SIZE];
 
@@ -314,11 +314,11 @@ static int find_row(struct store *store, const struct json *input, const struct 
 		    "material into the primary key first, and then into each replica without the "
 		    "ImportType NEW_KEY_MATERIAL.");
 	if (is_new && found)
-		return refuse_known(key, id, err);
+		return refuse_duplicate_material(key, id, err);
 	if (found)
 		return 0;
 	if (!is_new)
-		return refuse_unknown(key, err);
+		return refuse_different_material(key, err);
 	row->is_pending = key->material[0] != '\0';
 	return check_none_pending(store, key, id, err);
 }
@@ -331,7 +331,7 @@ static int check_importable(const struct kms_key *key, struct error *err)
 }
 
 /* Key material from an import request, after it has been unwrapped and validated. */
-struct delivery {
+struct unwrapped_material {
 	/* The target key. For a key pair, it includes the public key derived from the material. */
 	struct kms_key key;
 	struct secret material;
@@ -341,29 +341,29 @@ struct delivery {
  * Unwraps and validates the key material. Validating a large RSA key is slow, so this runs before
  * the write transaction, which would block other processes.
  */
-static int unpack(
-    struct estate *estate, const struct json *input, struct delivery *delivery, struct error *err)
+static int unwrap_material(struct estate *estate, const struct json *input,
+    struct unwrapped_material *unwrapped, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	struct import_token token = {.private_key = SECRET_INIT};
 	int64_t expires;
-	int rc = kms_begin_read(estate, input, KMS_BY_ID, &delivery->key, err);
+	int rc = kms_begin_read(estate, input, KMS_BY_ID, &unwrapped->key, err);
 
 	if (rc != 0)
 		return rc;
-	rc = check_importable(&delivery->key, err);
+	rc = check_importable(&unwrapped->key, err);
 	if (rc == 0)
 		rc = read_expiry(store, input, &expires, err);
 	if (rc == 0)
-		rc = import_token_open(store, input, &delivery->key, &token, err);
+		rc = import_token_open(store, input, &unwrapped->key, &token, err);
 	store_end_read(store);
 	if (rc == 0)
-		rc = import_token_unwrap(input, &token, &delivery->material, err);
+		rc = import_token_unwrap(input, &token, &unwrapped->material, err);
 	secret_done(&token.private_key);
-	return rc == 0 ? check_material(&delivery->key, &delivery->material, err) : rc;
+	return rc == 0 ? check_material(&unwrapped->key, &unwrapped->material, err) : rc;
 }
 
-static int take_material(struct store *store, const struct json *input, struct kms_key *key,
+static int store_material(struct store *store, const struct json *input, struct kms_key *key,
     const struct secret *material, char id[KMS_MATERIAL_ID_LEN + 1], struct error *err)
 {
 	const char *description = input_text(input, "KeyMaterialDescription");
@@ -395,8 +395,8 @@ static void put_result(struct json_writer *answer, const struct kms_key *key, co
  * Stores the key material. The key is read and checked again, because another request may have
  * changed or replaced it in the meantime.
  */
-static int save_delivery(struct estate *estate, const struct json *input, struct delivery *delivery,
-    struct json_writer *answer, struct error *err)
+static int save_unwrapped(struct estate *estate, const struct json *input,
+    struct unwrapped_material *unwrapped, struct json_writer *answer, struct error *err)
 {
 	char id[KMS_MATERIAL_ID_LEN + 1];
 	struct kms_key key;
@@ -404,13 +404,14 @@ static int save_delivery(struct estate *estate, const struct json *input, struct
 
 	if (rc == 0)
 		rc = check_importable(&key, err);
-	if (rc == 0 && key.spec != delivery->key.spec)
+	if (rc == 0 && key.spec != unwrapped->key.spec)
 		rc = refuse_material("a key of this kind", &key, err);
 	if (rc == 0) {
 		bytes_done(&key.public_key);
-		key.public_key = delivery->key.public_key;
-		delivery->key.public_key = (struct bytes)BYTES_INIT;
-		rc = take_material(estate_store(estate), input, &key, &delivery->material, id, err);
+		key.public_key = unwrapped->key.public_key;
+		unwrapped->key.public_key = (struct bytes)BYTES_INIT;
+		rc = store_material(
+		    estate_store(estate), input, &key, &unwrapped->material, id, err);
 	}
 	if (rc == 0)
 		put_result(answer, &key, id);
@@ -420,13 +421,13 @@ static int save_delivery(struct estate *estate, const struct json *input, struct
 static int import_material(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
-	struct delivery delivery = {{.public_key = BYTES_INIT}, SECRET_INIT};
-	int rc = unpack(estate, input, &delivery, err);
+	struct unwrapped_material unwrapped = {{.public_key = BYTES_INIT}, SECRET_INIT};
+	int rc = unwrap_material(estate, input, &unwrapped, err);
 
 	if (rc == 0)
-		rc = save_delivery(estate, input, &delivery, answer, err);
-	secret_done(&delivery.material);
-	kms_key_done(&delivery.key);
+		rc = save_unwrapped(estate, input, &unwrapped, answer, err);
+	secret_done(&unwrapped.material);
+	kms_key_done(&unwrapped.key);
 	return rc;
 }
 
@@ -437,7 +438,7 @@ static const struct api_member delete_members[] = {
     {"KeyMaterialId", &material_id, false},
 };
 
-static int drop(struct store *store, struct kms_key *key, const char *id, struct error *err)
+static int delete_by_id(struct store *store, struct kms_key *key, const char *id, struct error *err)
 {
 	struct kms_material material = {.sealed = BYTES_INIT};
 	bool found = false;
@@ -467,7 +468,7 @@ static int delete_material(
 	if (rc == 0)
 		rc = kms_check_state(&key, KMS_DELETE_MATERIAL, err);
 	if (rc == 0 && id[0] != '\0')
-		rc = drop(estate_store(estate), &key, id, err);
+		rc = delete_by_id(estate_store(estate), &key, id, err);
 	if (rc == 0)
 		put_result(answer, &key, id);
 	return kms_end(estate, rc, &key, err);

@@ -15,11 +15,11 @@
 
 static const struct api_member key_members[] = {{"KeyId", &kms_key_name, true}};
 
-static int switch_key(
+static int set_disabled(
     struct estate *estate, const struct json *input, bool is_disabled, struct error *err)
 {
 	struct kms_key key;
-	int rc = kms_begin(estate, input, KMS_SWITCH, &key, err);
+	int rc = kms_begin(estate, input, KMS_SET_ENABLED, &key, err);
 
 	if (rc == 0) {
 		key.is_disabled = is_disabled;
@@ -31,13 +31,13 @@ static int switch_key(
 static int enable_key(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	return switch_key(estate, input, false, err);
+	return set_disabled(estate, input, false, err);
 }
 
 static int disable_key(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	return switch_key(estate, input, true, err);
+	return set_disabled(estate, input, true, err);
 }
 
 /* The UpdateKeyDescription operation. */
@@ -51,7 +51,7 @@ static int update_description(struct estate *estate, const struct json *input,
     struct json_writer *answer UNUSED, struct error *err)
 {
 	struct kms_key key;
-	int rc = kms_begin(estate, input, KMS_CHANGE, &key, err);
+	int rc = kms_begin(estate, input, KMS_MODIFY, &key, err);
 
 	if (rc == 0) {
 		free(key.description);
@@ -82,7 +82,7 @@ static int schedule_deletion(
 		return error_raise_known(err, ERR_API_INVALID_REQUEST,
 		    "PendingWindowInDays must be between %d and %d", WINDOW_MIN, WINDOW_MAX);
 	days = days != 0 ? days : WINDOW_MAX;
-	rc = kms_begin(estate, input, KMS_SCHEDULE, &key, err);
+	rc = kms_begin(estate, input, KMS_SCHEDULE_DELETION, &key, err);
 	if (rc == 0)
 		rc = kms_schedule_deletion(store, &key, days, err);
 	if (rc == 0) {
@@ -100,7 +100,7 @@ static int cancel_deletion(
     struct estate *estate, const struct json *input, struct json_writer *answer, struct error *err)
 {
 	struct kms_key key;
-	int rc = kms_begin(estate, input, KMS_KEEP, &key, err);
+	int rc = kms_begin(estate, input, KMS_CANCEL_DELETION, &key, err);
 
 	if (rc == 0) {
 		key.deletion = 0;

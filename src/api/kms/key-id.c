@@ -13,11 +13,11 @@ struct declared_id {
 	char id[KMS_KEY_ID_LEN + 1]; /* Empty if no key ID has been declared. */
 };
 
-static void forget(void *state UNUSED)
+static void declared_id_done(void *state UNUSED)
 {
 }
 
-static const struct attachment_type declared_type = {sizeof(struct declared_id), forget};
+static const struct attachment_type declared_type = {sizeof(struct declared_id), declared_id_done};
 
 bool api_kms_is_key_id(const char *text)
 {
@@ -52,7 +52,7 @@ int api_kms_declare_key_id(struct estate *estate, const char *id, struct error *
 	return 0;
 }
 
-int kms_take_declared_id(struct estate *estate, struct kms_key *key, struct error *err)
+int kms_apply_declared_id(struct estate *estate, struct kms_key *key, struct error *err)
 {
 	const struct declared_id *declared = estate_attachment(estate, &declared_type);
 

@@ -40,7 +40,7 @@ int key_store_check_hsms(struct store *store, const char *cluster, struct error 
 	    "Cluster %s needs active HSMs in at least %d zones.", cluster, KMS_STORE_HSMS_MIN);
 }
 
-int key_store_cluster(
+int key_store_find_cluster(
     struct estate *estate, const char *id, struct cluster_row *row, struct error *err)
 {
 	struct store *store = estate_store(estate);

@@ -20,8 +20,7 @@
 #include <string.h>
 
 #define TAG_BITS 128
-#define NEW_PASSWORD 32 /* Length of a generated password, which consists of letters and digits.   \
-			 */
+#define NEW_PASSWORD_LEN 32 /* Number of letters and digits in a generated password. */
 
 /* A cached, logged-in connection to the cluster of one custom key store. */
 struct link {
@@ -153,13 +152,13 @@ static int configure(
  * failure.
  */
 static int open_link(
-    struct estate *estate, const struct key_store *row, struct link **made, struct error *err)
+    struct estate *estate, const struct key_store *row, struct link **result, struct error *err)
 {
 	struct store *store = estate_store(estate);
 	struct link *link = calloc(1, sizeof(*link));
 	int rc;
 
-	*made = link;
+	*result = link;
 	if (!link)
 		return error_raise(err, ERR_MEMORY);
 	memcpy(link->id, row->id, sizeof(link->id));
@@ -184,7 +183,7 @@ static int login(
 	return rc;
 }
 
-static int keep(
+static int cache_link(
     struct estate *estate, const struct key_store *row, struct link *link, struct error *err)
 {
 	struct link **at = find_link(estate, link->id);
@@ -205,15 +204,15 @@ static int check_user(struct connection *connection, char error[48], struct erro
 {
 	struct user_view *users = NULL;
 	size_t count = 0;
-	const char *word = "USER_NOT_FOUND";
+	const char *code = "USER_NOT_FOUND";
 	int rc = user_list(connection, &users, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (strcmp(users[i].username, KMS_USER) == 0 && users[i].role == ROLE_CRYPTO_USER)
-			word = users[i].locked == USER_UNLOCKED ? "" : "USER_LOCKED_OUT";
+			code = users[i].locked == USER_UNLOCKED ? "" : "USER_LOCKED_OUT";
 	}
 	free(users);
-	(void)snprintf(error, 48, "%s", word);
+	(void)snprintf(error, 48, "%s", code);
 	return rc;
 }
 
@@ -256,7 +255,7 @@ static int change_password(
 	    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789ab";
 	struct store *store = estate_store(estate);
 	struct secret password = SECRET_INIT;
-	int rc = secret_resize(&password, NEW_PASSWORD) == 0 ? 0 : error_raise(err, ERR_MEMORY);
+	int rc = secret_resize(&password, NEW_PASSWORD_LEN) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 
 	if (rc == 0)
 		rc = ports_random(store_ports(store), password.data, password.len, err);
@@ -277,7 +276,7 @@ int key_store_connect(
 	struct error reason = ERROR_INIT;
 	struct link *link = NULL;
 	int rc = open_link(estate, row, &link, &reason);
-	bool is_reached = rc == 0;
+	bool is_connected = rc == 0;
 
 	/* Discard any cached login, which another process may have ended. */
 	key_store_disconnect(estate, row->id);
@@ -294,7 +293,7 @@ int key_store_connect(
 			rc = change_password(estate, row, link, &reason);
 	}
 	if (rc == 0 && error[0] == '\0')
-		return keep(estate, row, link, err);
+		return cache_link(estate, row, link, err);
 	if (error[0] == '\0')
 		(void)snprintf(error, 48, "%s", connection_error_code(rc));
 	if (link)
@@ -303,7 +302,7 @@ int key_store_connect(
 	 * Return local failures, such as write errors, so that the caller rolls back. They don't
 	 * indicate a problem with the cluster, and the password may already have changed.
 	 */
-	if (rc == 0 || !is_reached || !error_is_fault((enum error_code)rc))
+	if (rc == 0 || !is_connected || !error_is_fault((enum error_code)rc))
 		return 0;
 	*err = reason;
 	return rc;
@@ -367,7 +366,7 @@ static int get_connection(struct estate *estate, const struct key_store *row,
 	if (rc == 0)
 		rc = login(estate, row, link, err);
 	if (rc == 0)
-		rc = keep(estate, row, link, err);
+		rc = cache_link(estate, row, link, err);
 	if (rc == 0)
 		*connection = link->connection;
 	else if (link)
@@ -427,7 +426,7 @@ int key_store_make_key(
 	    {.attribute = ATTR_DECRYPT, .text = "true", .binary = BYTES_INIT, .flag = true}};
 	const struct attribute_list attributes = {values, ARRAY_LENGTH(values)};
 	struct connection *connection = NULL;
-	struct key_view made;
+	struct key_view result;
 	char arn[KMS_ARN_SIZE];
 	struct key_template template = {.attributes = &attributes};
 	int rc = connection_if_connected(estate, row, key, &connection, err);
@@ -436,12 +435,12 @@ int key_store_make_key(
 		return rc;
 	kms_arn(key, arn);
 	template.label = arn;
-	if (key_generate(connection, SECRET_SPEC(KEY_AES, KMS_SYMMETRIC_LEN), &template, &made,
+	if (key_generate(connection, SECRET_SPEC(KEY_AES, KMS_SYMMETRIC_LEN), &template, &result,
 		NULL, NULL, err) != 0)
 		return refuse(key, err);
 	memcpy(key->key_store, row->id, sizeof(key->key_store));
-	key->handle = made.reference;
-	key_view_done(&made);
+	key->handle = result.reference;
+	key_view_done(&result);
 	return 0;
 }
 

@@ -28,7 +28,7 @@ static const struct api_shape store_type = {.type = JSON_STRING,
 
 static int refuse_external(const struct json *value UNUSED, struct error *err)
 {
-	return kms_refuse_missing("External key stores are", err);
+	return kms_refuse_unsimulated("External key stores are", err);
 }
 
 static const struct api_shape xks_text = {.type = JSON_STRING, .check = refuse_external};
@@ -66,8 +66,8 @@ static const struct api_member create_members[] = {
  * store, because each key store would change the kmsuser password. If a disconnected key store has
  * the same name and cluster, its ID is copied to 'same'.
  */
-static int check_others(struct estate *estate, const char *name, const struct cluster_row *cluster,
-    struct key_store *same, struct error *err)
+static int check_existing_stores(struct estate *estate, const char *name,
+    const struct cluster_row *cluster, struct key_store *same, struct error *err)
 {
 	struct key_store *rows = NULL;
 	size_t count = 0;
@@ -105,14 +105,14 @@ static int check_others(struct estate *estate, const char *name, const struct cl
 
 static int new_id(struct store *store, char id[KMS_STORE_ID_LEN + 1], struct error *err)
 {
-	unsigned char chance[ID_DIGITS];
-	int rc = ports_random(store_ports(store), chance, sizeof(chance), err);
+	unsigned char random_bytes[ID_DIGITS];
+	int rc = ports_random(store_ports(store), random_bytes, sizeof(random_bytes), err);
 
 	if (rc != 0)
 		return rc;
 	memcpy(id, "cks-", 4);
 	for (size_t i = 0; i < ID_DIGITS; i++)
-		id[4 + i] = "0123456789abcdef"[chance[i] & 15U];
+		id[4 + i] = "0123456789abcdef"[random_bytes[i] & 15U];
 	id[KMS_STORE_ID_LEN] = '\0';
 	return 0;
 }
@@ -135,16 +135,16 @@ static int check_same_password(
 {
 	const char *given = input_text(input, "KeyStorePassword");
 	struct store *store = estate_store(estate);
-	struct secret kept = SECRET_INIT;
+	struct secret stored = SECRET_INIT;
 	struct key_store row = {.password = BYTES_INIT};
 	int rc = key_store_find(store, estate_chosen_region(estate), id, &row, err);
 
 	if (rc == 0)
-		rc = key_store_unseal(store, &row, &kept, err);
+		rc = key_store_unseal(store, &row, &stored, err);
 	if (rc == 0 &&
-	    (kept.len != strlen(given) || !secret_bytes_equal(kept.data, given, kept.len)))
+	    (stored.len != strlen(given) || !secret_bytes_equal(stored.data, given, stored.len)))
 		rc = refuse_name(row.name, err);
-	secret_done(&kept);
+	secret_done(&stored);
 	key_store_done(&row);
 	return rc;
 }
@@ -155,13 +155,14 @@ static int create_row(
 	const char *name = input_text(input, "CustomKeyStoreName");
 	struct store *store = estate_store(estate);
 	struct cluster_row cluster;
-	int rc = key_store_cluster(estate, input_text(input, "CloudHsmClusterId"), &cluster, err);
+	int rc =
+	    key_store_find_cluster(estate, input_text(input, "CloudHsmClusterId"), &cluster, err);
 
 	if (rc != 0)
 		return rc;
 	rc = key_store_check_anchor(input_text(input, "TrustAnchorCertificate"), &cluster, err);
 	if (rc == 0)
-		rc = check_others(estate, name, &cluster, row, err);
+		rc = check_existing_stores(estate, name, &cluster, row, err);
 	/* If an identical key store already exists, return it instead of creating another. */
 	if (rc == 0 && row->id[0] != '\0')
 		rc = check_same_password(estate, input, row->id, err);
@@ -320,7 +321,7 @@ static int change_row(
 	if (rc == 0 && input_text(input, "KeyStorePassword"))
 		rc = set_password(estate_store(estate), input, row, err);
 	if (rc == 0 && cluster) {
-		rc = key_store_cluster(estate, cluster, &found, err);
+		rc = key_store_find_cluster(estate, cluster, &found, err);
 		if (rc != 0)
 			return rc;
 		rc = key_store_check_relation(estate, row, &found, err);

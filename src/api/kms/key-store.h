@@ -29,7 +29,7 @@ MUST_CHECK int key_store_check_hsms(struct store *store, const char *cluster, st
  * Loads a cluster, and checks that it can host a custom key store. On success, the caller must free
  * *row.
  */
-MUST_CHECK int key_store_cluster(
+MUST_CHECK int key_store_find_cluster(
     struct estate *estate, const char *id, struct cluster_row *row, struct error *err);
 /* Checks that 'given' is the cluster's CA certificate, ignoring differences in PEM formatting. */
 MUST_CHECK int key_store_check_anchor(

@@ -49,7 +49,7 @@ static int read_spec(const struct json *input, struct kms_key *key, struct error
 	key->spec = (enum kms_spec)text_index(name, kms_spec_names, KMS_SPECS);
 	if (key->spec != KMS_SPECS)
 		return 0;
-	return kms_refuse_missing(
+	return kms_refuse_unsimulated(
 	    strcmp(name, "SM2") == 0 ? "SM2 keys are" : "ML-KEM keys are", err);
 }
 
@@ -78,7 +78,7 @@ static int read_origin(const struct json *input, struct kms_key *key, struct err
 	key->origin = name ? (enum kms_origin)text_index(name, kms_origin_names, KMS_ORIGINS)
 			   : KMS_ORIGIN_AWS_KMS;
 	if (key->origin == KMS_ORIGINS || input_text(input, "XksKeyId"))
-		return kms_refuse_missing("External key stores are", err);
+		return kms_refuse_unsimulated("External key stores are", err);
 	if ((key->origin == KMS_ORIGIN_AWS_CLOUDHSM) != !!input_text(input, "CustomKeyStoreId"))
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "CustomKeyStoreId and the origin AWS_CLOUDHSM need each other.");
@@ -89,7 +89,7 @@ static int read_origin(const struct json *input, struct kms_key *key, struct err
 		return error_raisef(err, ERR_KMS_UNSUPPORTED, "%s",
 		    "A custom key store cannot have multi-Region keys.");
 	if (key->origin == KMS_ORIGIN_EXTERNAL &&
-	    !kms_spec_takes(key->spec, kms_key_spec(key->spec)))
+	    !kms_spec_can_import(key->spec, kms_key_spec(key->spec)))
 		return error_raisef(err, ERR_KMS_UNSUPPORTED,
 		    "Key material cannot be imported for KeySpec %s", kms_spec_names[key->spec]);
 	return 0;
@@ -111,7 +111,7 @@ static int read_key(
 		rc = kms_key_make_id(
 		    estate_store(estate), key, input_flag(input, "MultiRegion"), err);
 	if (rc == 0)
-		rc = kms_take_declared_id(estate, key, err);
+		rc = kms_apply_declared_id(estate, key, err);
 	if (rc == 0)
 		rc = estate_account(estate, key->account, err);
 	if (rc != 0)
@@ -136,7 +136,7 @@ static int put_key(struct store *store, const struct json *input, struct kms_key
 	if (rc == 0 && material->len > 0)
 		rc = kms_material_add(store, key, material, NULL, err);
 	if (rc == 0 && key->key_store[0] != '\0')
-		rc = kms_material_name(store, key, err);
+		rc = kms_material_add_reference(store, key, err);
 	if (rc == 0 && key->has_material)
 		rc = kms_key_put(store, key, err);
 	if (rc == 0)
@@ -208,7 +208,8 @@ static const struct api_member describe_members[] = {
  * The creation is rolled back if 'name' still can't be resolved, for example because it is an ARN
  * in another account.
  */
-static int associate(struct estate *estate, const char *name, const char *alias, struct error *err)
+static int create_managed_key(
+    struct estate *estate, const char *name, const char *alias, struct error *err)
 {
 	const char *region = estate_chosen_region(estate);
 	struct store *store = estate_store(estate);
@@ -233,13 +234,13 @@ static int associate(struct estate *estate, const char *name, const char *alias,
 static int begin_describing(
     struct estate *estate, const struct json *input, struct kms_key *key, struct error *err)
 {
-	const char *name = input_text(input, "KeyId"), *alias = strstr(name, KMS_MANAGED_START);
+	const char *name = input_text(input, "KeyId"), *alias = strstr(name, KMS_MANAGED_PREFIX);
 	int rc = kms_begin_read(estate, input, KMS_BY_ANY_NAME, key, err);
 
 	if (rc != ERR_API_ACCESS_DENIED || !alias || !kms_is_predefined(alias))
 		return rc;
 	error_clear(err);
-	rc = associate(estate, name, alias, err);
+	rc = create_managed_key(estate, name, alias, err);
 	return rc == 0 ? kms_begin_read(estate, input, KMS_BY_ANY_NAME, key, err) : rc;
 }
 

@@ -30,10 +30,10 @@ static int find_region(
 		return rc;
 	error_raisef(err, ERR_KMS_UNSUPPORTED, "%s is not a Region of the AWS partition of %s.",
 	    region, own);
-	return kms_guess_exception(err);
+	return kms_apply_exception_guess(err);
 }
 
-static int check_movable(const struct kms_key *key, struct error *err)
+static int check_is_primary(const struct kms_key *key, struct error *err)
 {
 	char arn[KMS_ARN_SIZE];
 
@@ -51,18 +51,18 @@ static int check_movable(const struct kms_key *key, struct error *err)
  * affected keys will spend in the Creating or Updating state.
  */
 static int begin(struct estate *estate, const struct json *input, enum kms_action action,
-    struct kms_key *key, int64_t *lasts, struct error *err)
+    struct kms_key *key, int64_t *duration, struct error *err)
 {
 	int rc = kms_begin(estate, input, KMS_ACTIONS, key, err);
 
 	if (rc == 0)
 		rc = kms_check_customer_key(key, err);
 	if (rc == 0)
-		rc =
-		    action == KMS_REPLICATE ? kms_check_primary(key, err) : check_movable(key, err);
+		rc = action == KMS_REPLICATE ? kms_check_primary(key, err)
+					     : check_is_primary(key, err);
 	if (rc == 0)
 		rc = kms_check_state(key, action, err);
-	return rc == 0 ? estate_kms_lag(estate, lasts, err) : rc;
+	return rc == 0 ? estate_kms_lag(estate, duration, err) : rc;
 }
 
 /*
@@ -185,8 +185,8 @@ static int replicate_key(
 {
 	struct kms_key primary, replica = {.public_key = BYTES_INIT};
 	struct remote_call call;
-	int64_t lasts = 0;
-	int rc = begin(estate, input, KMS_REPLICATE, &primary, &lasts, err);
+	int64_t duration = 0;
+	int rc = begin(estate, input, KMS_REPLICATE, &primary, &duration, err);
 
 	remote_call_init(&call);
 	if (rc == 0)
@@ -194,7 +194,7 @@ static int replicate_key(
 	if (rc == 0)
 		rc = read_replica(call.estate, input, &replica, err);
 	if (rc == 0)
-		rc = kms_replicate(estate_store(estate), &primary, &replica, lasts, err);
+		rc = kms_replicate(estate_store(estate), &primary, &replica, duration, err);
 	if (rc == 0)
 		rc = kms_check_policy(estate, input, &replica, err);
 	if (rc == 0)
@@ -218,14 +218,14 @@ static int update_primary_region(struct estate *estate, const struct json *input
 	const char *region = input_text(input, "PrimaryRegion");
 	struct remote_call call;
 	struct kms_key key;
-	int64_t lasts = 0;
-	int rc = begin(estate, input, KMS_USE, &key, &lasts, err);
+	int64_t duration = 0;
+	int rc = begin(estate, input, KMS_USE, &key, &duration, err);
 
 	remote_call_init(&call);
 	if (rc == 0)
 		rc = find_region(estate, region, &call.estate, err);
 	if (rc == 0)
-		rc = kms_move_primary(estate_store(estate), &key, region, lasts, err);
+		rc = kms_move_primary(estate_store(estate), &key, region, duration, err);
 	json_write_text(&call.input, "KeyId", key.id);
 	json_write_text(&call.input, "PrimaryRegion", region);
 	return remote_call_end(&call, "UpdatePrimaryRegion", kms_end(estate, rc, &key, err));

@@ -66,7 +66,7 @@ static const struct {
 struct test {
 	enum comparison comparison;
 	bool is_negated;
-	bool holds_without_key;
+	bool is_true_if_absent;
 };
 
 static bool skip(const char **text, const char *prefix)
@@ -182,7 +182,7 @@ static enum truth compare(enum comparison comparison, const struct json *given, 
 	return TRUTH_UNKNOWN;
 }
 
-static enum truth key_holds(
+static enum truth evaluate_key(
     const struct test *test, const struct json *key, const struct policy_request *request)
 {
 	enum truth any = TRUTH_NO;
@@ -191,7 +191,7 @@ static enum truth key_holds(
 	if (!look_up(json_name(key), request, &value))
 		return TRUTH_UNKNOWN;
 	if (!value && test->comparison != IS_NULL)
-		return truth_of(test->holds_without_key);
+		return truth_of(test->is_true_if_absent);
 	for (const struct json *at = policy_first(key); at; at = policy_next(key, at)) {
 		enum truth one = compare(test->comparison, at, value);
 
@@ -211,7 +211,7 @@ enum truth policy_conditions_hold(
 		if (!read_operator(json_name(at), &test))
 			return TRUTH_UNKNOWN;
 		for (const struct json *key = json_first(at); key; key = json_next(key)) {
-			enum truth one = key_holds(&test, key, request);
+			enum truth one = evaluate_key(&test, key, request);
 
 			all = one < all ? one : all;
 		}

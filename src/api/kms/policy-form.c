@@ -155,16 +155,17 @@ static int check_statement(
     const struct json *object, const struct policy_request *request, struct error *err)
 {
 	const struct json_reader reader = {refuse_fault, err, JSON_STRICT};
-	struct statement it = {.conditions = NULL};
+	struct statement parsed = {.conditions = NULL};
 	int rc = json_read_object(
-	    &reader, object, statement_fields, ARRAY_LENGTH(statement_fields), &it);
+	    &reader, object, statement_fields, ARRAY_LENGTH(statement_fields), &parsed);
 
 	if (rc != 0)
 		return rc;
-	if ((it.principal[0] && it.principal[1]) || (it.action[0] && it.action[1]) ||
-	    (it.resource[0] && it.resource[1]))
+	if ((parsed.principal[0] && parsed.principal[1]) ||
+	    (parsed.action[0] && parsed.action[1]) || (parsed.resource[0] && parsed.resource[1]))
 		return refuse("Policy contains a statement with an element and its negation.", err);
-	return check_principals(it.principal[0] ? it.principal[0] : it.principal[1], request, err);
+	return check_principals(
+	    parsed.principal[0] ? parsed.principal[0] : parsed.principal[1], request, err);
 }
 
 static const char *const versions[] = {"2012-10-17", "2008-10-17", NULL};

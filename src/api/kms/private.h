@@ -39,12 +39,12 @@ extern const struct api_group kms_key_operations, kms_change_operations, kms_imp
  * Raises UnsupportedOperationException for a feature that localhsm doesn't simulate. 'feature'
  * names the feature, and is inserted into the message.
  */
-int kms_refuse_missing(const char *what, struct error *err);
+int kms_refuse_unsimulated(const char *feature, struct error *err);
 /*
  * Converts ERR_LIBRARY, which means that OpenSSL doesn't support an algorithm, into
  * UnsupportedOperationException. Returns any other code unchanged.
  */
-int kms_code_of_library(int rc, struct error *err);
+int kms_map_library_error(int rc, struct error *err);
 
 /* Shapes of common request fields (shapes.c). */
 
@@ -73,7 +73,7 @@ const char *const *kms_algorithms(enum kms_spec spec, enum kms_usage usage);
 const char *kms_algorithms_member(enum kms_usage usage);
 const struct key_spec *kms_key_spec(enum kms_spec spec);
 /* Returns true if 'material' can be imported into a key with this KeySpec. */
-bool kms_spec_takes(enum kms_spec spec, const struct key_spec *material);
+bool kms_spec_can_import(enum kms_spec spec, const struct key_spec *material);
 enum hash_function kms_mac_hash(enum kms_spec spec);
 /* Generates key material. For a key pair, also returns the public key. */
 MUST_CHECK int kms_generate(struct store *store, enum kms_spec spec, struct secret *material,
@@ -159,7 +159,7 @@ void kms_page_end(struct json_writer *answer, int64_t last);
  * Encrypts 'plain' with a symmetric key, and appends a KMS ciphertext blob to 'blob'. 'context' is
  * the encryption context, or NULL.
  */
-MUST_CHECK int kms_seal(struct estate *estate, const struct kms_key *key,
+MUST_CHECK int kms_encrypt_blob(struct estate *estate, const struct kms_key *key,
     const struct secret *material, const struct json *context, const struct secret *plain,
     struct bytes *blob, struct error *err);
 
@@ -171,7 +171,7 @@ bool kms_is_blob(const struct secret *blob);
 /* Appends the hexadecimal ID of the key material that encrypted the blob. */
 void kms_blob_material(const struct secret *blob, struct bytes *id);
 /* Decrypts a KMS ciphertext blob. Raises InvalidCiphertextException if authentication fails. */
-MUST_CHECK int kms_unseal(struct estate *estate, const struct kms_key *key,
+MUST_CHECK int kms_decrypt_blob(struct estate *estate, const struct kms_key *key,
     const struct secret *material, const struct json *context, const struct secret *blob,
     struct secret *plain, struct error *err);
 /* Raises InvalidCiphertextException. As on AWS, the exception has no message. */
@@ -215,7 +215,7 @@ MUST_CHECK int kms_put_tags(
 extern const struct api_shape kms_tags;
 
 /* Replaces the ID of a new key with the ID from api_kms_declare_key_id(), if one was declared. */
-MUST_CHECK int kms_take_declared_id(struct estate *estate, struct kms_key *key, struct error *err);
+MUST_CHECK int kms_apply_declared_id(struct estate *estate, struct kms_key *key, struct error *err);
 
 /* Key policies (policy.c). */
 

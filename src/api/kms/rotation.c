@@ -57,7 +57,7 @@ static int check_rotation(const struct kms_key *key, enum request request, struc
 		rc = check_spec(key, err);
 	if (rc != 0 || !key->is_replica)
 		return rc;
-	return kms_check_primary(key, err) != 0 ? kms_guess_exception(err) : 0;
+	return kms_check_primary(key, err) != 0 ? kms_apply_exception_guess(err) : 0;
 }
 
 static int set_rotation(
@@ -169,13 +169,13 @@ static int rotate_to_imported(struct store *store, struct kms_key *key, struct e
 	if (!found)
 		return error_raise_known(err, ERR_KMS_STATE,
 		    "No available key material pending rotation for the key: %s.", arn);
-	rc = kms_material_is_everywhere(store, key, pending.id, &is_ready, err);
+	rc = kms_material_in_all_regions(store, key, pending.id, &is_ready, err);
 	if (rc == 0 && !is_ready) {
 		error_raisef(err, ERR_KMS_STATE,
 		    "No available key material pending rotation for the key: %s. Import key "
 		    "material %s into the key of each Region first.",
 		    arn, pending.id);
-		rc = kms_guess_exception(err);
+		rc = kms_apply_exception_guess(err);
 	}
 	if (rc == 0)
 		rc = kms_material_promote(store, key, &pending, err);
@@ -216,20 +216,20 @@ static const struct api_member list_members[] = {
 };
 
 static const char *state_of(
-    const struct kms_key *key, const struct kms_material *material, bool is_everywhere)
+    const struct kms_key *key, const struct kms_material *material, bool in_all_regions)
 {
 	if (material->is_pending)
-		return is_everywhere ? "PENDING_ROTATION"
-				     : "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
+		return in_all_regions ? "PENDING_ROTATION"
+				      : "PENDING_MULTI_REGION_IMPORT_AND_ROTATION";
 	return strcmp(material->id, key->material) == 0 ? "CURRENT" : "NON_CURRENT";
 }
 
 static int put_rotation(struct json_writer *answer, struct store *store, const struct kms_key *key,
     const struct kms_material *material, struct error *err)
 {
-	bool is_everywhere = true;
+	bool in_all_regions = true;
 	int rc = material->is_pending
-		     ? kms_material_is_everywhere(store, key, material->id, &is_everywhere, err)
+		     ? kms_material_in_all_regions(store, key, material->id, &in_all_regions, err)
 		     : 0;
 
 	json_write_object(answer, NULL);
@@ -240,7 +240,7 @@ static int put_rotation(struct json_writer *answer, struct store *store, const s
 	if (key->origin == KMS_ORIGIN_EXTERNAL)
 		json_write_text(answer, "ImportState",
 		    material->sealed.len > 0 ? "IMPORTED" : "PENDING_IMPORT");
-	json_write_text(answer, "KeyMaterialState", state_of(key, material, is_everywhere));
+	json_write_text(answer, "KeyMaterialState", state_of(key, material, in_all_regions));
 	if (key->origin == KMS_ORIGIN_EXTERNAL && material->sealed.len > 0)
 		kms_put_expiry(answer, store, material);
 	if (material->rotated != 0) {

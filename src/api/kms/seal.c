@@ -31,7 +31,7 @@
 #define INNER_LEN 11 /* Number of random bytes inside the envelope. */
 #define REST_AT (HEAD_LEN + OUTER_LEN + 4)
 #define TAG_BITS 128
-static const unsigned char start[] = {0x01, 0x02, 0x02, 0x00, 0x78};
+static const unsigned char magic[] = {0x01, 0x02, 0x02, 0x00, 0x78};
 
 /* The IV and ciphertext of a parsed blob. Both point into the blob's buffer. */
 struct sealed {
@@ -78,31 +78,31 @@ static int seal_in_cluster(struct estate *estate, const struct kms_key *key,
     const struct bytes *aad, const struct secret *plain, unsigned char iv[WRAP_IV_LEN],
     struct bytes *sealed, struct error *err)
 {
-	struct bytes made = BYTES_INIT;
-	int rc = key_store_crypt(estate, key, true, aad, plain->data, plain->len, &made, err);
+	struct bytes output = BYTES_INIT;
+	int rc = key_store_crypt(estate, key, true, aad, plain->data, plain->len, &output, err);
 
 	if (rc == 0) {
-		memcpy(iv, made.data, WRAP_IV_LEN);
-		bytes_append(sealed, made.data + WRAP_IV_LEN, made.len - WRAP_IV_LEN);
+		memcpy(iv, output.data, WRAP_IV_LEN);
+		bytes_append(sealed, output.data + WRAP_IV_LEN, output.len - WRAP_IV_LEN);
 	}
-	bytes_done(&made);
+	bytes_done(&output);
 	return rc;
 }
 
 static int unseal_in_cluster(struct estate *estate, const struct kms_key *key,
     const struct bytes *aad, const struct sealed *parts, struct secret *plain, struct error *err)
 {
-	struct bytes sealed = BYTES_INIT, made = BYTES_INIT;
+	struct bytes sealed = BYTES_INIT, output = BYTES_INIT;
 	int rc;
 
 	bytes_append(&sealed, parts->iv, WRAP_IV_LEN);
 	bytes_append(&sealed, parts->data, parts->len);
 	rc = bytes_failed(&sealed)
 		 ? error_raise(err, ERR_MEMORY)
-		 : key_store_crypt(estate, key, false, aad, sealed.data, sealed.len, &made, err);
-	if (rc == 0 && secret_set(plain, made.data, made.len) != 0)
+		 : key_store_crypt(estate, key, false, aad, sealed.data, sealed.len, &output, err);
+	if (rc == 0 && secret_set(plain, output.data, output.len) != 0)
 		rc = error_raise(err, ERR_MEMORY);
-	bytes_wipe(&made);
+	bytes_wipe(&output);
 	bytes_done(&sealed);
 	return rc;
 }
@@ -120,7 +120,7 @@ static int begin_blob(
 	if (rc != 0)
 		return rc;
 	filler[OUTER_LEN - 1] |= 1U;
-	bytes_append(aad, start, sizeof(start));
+	bytes_append(aad, magic, sizeof(magic));
 	if (!bytes_from_hex(aad, key->material, strlen(key->material)))
 		return error_raise(err, ERR_INTERNAL, "a key has no material");
 	bytes_append_u8(aad, 1);
@@ -141,8 +141,9 @@ static int write_blob(const struct bytes *aad, const unsigned char iv[WRAP_IV_LE
 	return bytes_failed(blob) || bytes_failed(sealed) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-int kms_seal(struct estate *estate, const struct kms_key *key, const struct secret *material,
-    const struct json *context, const struct secret *plain, struct bytes *blob, struct error *err)
+int kms_encrypt_blob(struct estate *estate, const struct kms_key *key,
+    const struct secret *material, const struct json *context, const struct secret *plain,
+    struct bytes *blob, struct error *err)
 {
 	struct bytes aad = BYTES_INIT, sealed = BYTES_INIT;
 	unsigned char iv[WRAP_IV_LEN];
@@ -173,7 +174,7 @@ bool kms_is_blob(const struct secret *blob)
 {
 	struct bytes_reader reader;
 
-	if (blob->len < REST_AT || memcmp(blob->data, start, sizeof(start)) != 0)
+	if (blob->len < REST_AT || memcmp(blob->data, magic, sizeof(magic)) != 0)
 		return false;
 	bytes_reader_init(&reader, blob->data + REST_AT - 4, 4);
 	return bytes_read_u32(&reader) == blob->len - REST_AT;
@@ -203,8 +204,9 @@ static int read_blob(
 	return 0;
 }
 
-int kms_unseal(struct estate *estate, const struct kms_key *key, const struct secret *material,
-    const struct json *context, const struct secret *blob, struct secret *plain, struct error *err)
+int kms_decrypt_blob(struct estate *estate, const struct kms_key *key,
+    const struct secret *material, const struct json *context, const struct secret *blob,
+    struct secret *plain, struct error *err)
 {
 	struct bytes aad = BYTES_INIT;
 	struct sealed parts;
@@ -225,5 +227,5 @@ int kms_unseal(struct estate *estate, const struct kms_key *key, const struct se
 
 void kms_blob_material(const struct secret *blob, struct bytes *id)
 {
-	bytes_append_hex(id, blob->data + sizeof(start), KMS_MATERIAL_ID_LEN / 2);
+	bytes_append_hex(id, blob->data + sizeof(magic), KMS_MATERIAL_ID_LEN / 2);
 }

@@ -59,13 +59,13 @@ static const char *exception_name(enum error_code code)
 	return "KMSInternalException";
 }
 
-int kms_refuse_missing(const char *what, struct error *err)
+int kms_refuse_unsimulated(const char *feature, struct error *err)
 {
 	return error_raisef(
-	    err, ERR_KMS_UNSUPPORTED, "%s not simulated by this version of localhsm", what);
+	    err, ERR_KMS_UNSUPPORTED, "%s not simulated by this version of localhsm", feature);
 }
 
-int kms_code_of_library(int rc, struct error *err)
+int kms_map_library_error(int rc, struct error *err)
 {
 	return rc == ERR_LIBRARY ? error_raise(err, ERR_KMS_UNSUPPORTED, err->text) : rc;
 }
@@ -73,7 +73,7 @@ int kms_code_of_library(int rc, struct error *err)
 static int refuse(struct estate *estate UNUSED, const struct json *input UNUSED,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	return kms_refuse_missing("This operation is", err);
+	return kms_refuse_unsimulated("This operation is", err);
 }
 
 /*
@@ -92,19 +92,19 @@ static const struct api_member decapsulate_members[] = {
     {"SharedSecretCiphertextBlob", &kms_ciphertext, true},
     KMS_USE_MEMBERS,
 };
-static const struct api_operation missing[] = {
+static const struct api_operation unsimulated[] = {
     {"Decapsulate", false, INPUT(decapsulate_members), refuse},
     {"Encapsulate", false, INPUT(encapsulate_members), refuse},
     {"GetKeyLastUsage", false, INPUT(usage_members), refuse},
 };
-static const struct api_group missing_operations = {missing, ARRAY_LENGTH(missing)};
+static const struct api_group unsimulated_operations = {unsimulated, ARRAY_LENGTH(unsimulated)};
 
 /* Operations are looked up in this order, so the most frequently called ones come first. */
 static const struct api_group *const groups[] = {&kms_encrypt_operations, &kms_sign_operations,
     &kms_mac_operations, &kms_data_key_operations, &kms_key_operations, &kms_change_operations,
     &kms_import_operations, &kms_alias_operations, &kms_tag_operations, &kms_policy_operations,
     &kms_rotation_operations, &kms_key_store_operations, &kms_grant_operations,
-    &kms_multi_region_operations, &missing_operations};
+    &kms_multi_region_operations, &unsimulated_operations};
 
 const struct api_service api_kms = {
     .name = "kms",

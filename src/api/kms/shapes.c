@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#define SMALL 4096
-#define LARGE 6144
+#define PLAINTEXT_MAX 4096
+#define CIPHERTEXT_MAX 6144
 /*
  * Maximum total size of the keys and values in an encryption context, in bytes. AWS doesn't
  * document this limit, which was measured with a single key-value pair.
@@ -20,15 +20,15 @@ const struct api_shape kms_any_text = {.type = JSON_STRING};
 const struct api_shape kms_description = {.type = JSON_STRING, .max = 8192};
 const struct api_shape kms_store_id = {.type = JSON_STRING, .min = 1, .max = 64};
 const struct api_shape kms_message = {
-    .type = JSON_STRING, .min = 1, .max = SMALL, .flags = API_BLOB | API_SECRET};
+    .type = JSON_STRING, .min = 1, .max = PLAINTEXT_MAX, .flags = API_BLOB | API_SECRET};
 const struct api_shape kms_plaintext = {
-    .type = JSON_STRING, .min = 1, .max = SMALL, .flags = API_BLOB | API_SECRET};
+    .type = JSON_STRING, .min = 1, .max = PLAINTEXT_MAX, .flags = API_BLOB | API_SECRET};
 const struct api_shape kms_message_type = {
     .type = JSON_STRING, .words = (const char *const[]){"RAW", "DIGEST", "EXTERNAL_MU", NULL}};
 const struct api_shape kms_signature = {
-    .type = JSON_STRING, .min = 1, .max = LARGE, .flags = API_BLOB};
+    .type = JSON_STRING, .min = 1, .max = CIPHERTEXT_MAX, .flags = API_BLOB};
 const struct api_shape kms_ciphertext = {
-    .type = JSON_STRING, .min = 1, .max = LARGE, .flags = API_BLOB};
+    .type = JSON_STRING, .min = 1, .max = CIPHERTEXT_MAX, .flags = API_BLOB};
 /*
  * AWS's API model uses this range for every list operation, even where the documentation states a
  * lower limit.
@@ -58,7 +58,7 @@ const struct api_shape kms_context = {
 
 static int refuse_recipient(const struct json *value UNUSED, struct error *err)
 {
-	return kms_refuse_missing("Recipient is", err);
+	return kms_refuse_unsimulated("Recipient is", err);
 }
 
 const struct api_shape kms_recipient = {.type = JSON_OBJECT, .check = refuse_recipient};

@@ -102,16 +102,16 @@ static int make_signature(const struct kms_key *key, const struct sign_parameter
     const struct secret *material, const struct secret *message, struct bytes *signature,
     struct error *err)
 {
-	struct bytes halves = BYTES_INIT;
+	struct bytes raw_signature = BYTES_INIT;
 	int rc;
 
 	if (kms_key_spec(key->spec)->type != KEY_EC || parameters->mechanism != SIGN_ECDSA)
 		return crypto_sign(
 		    parameters, material, message->data, message->len, signature, err);
-	rc = crypto_sign(parameters, material, message->data, message->len, &halves, err);
+	rc = crypto_sign(parameters, material, message->data, message->len, &raw_signature, err);
 	if (rc == 0)
-		rc = crypto_ecdsa_to_der(halves.data, halves.len, signature, err);
-	bytes_done(&halves);
+		rc = crypto_ecdsa_to_der(raw_signature.data, raw_signature.len, signature, err);
+	bytes_done(&raw_signature);
 	return rc;
 }
 
@@ -131,7 +131,7 @@ static int sign(
 	if (rc == 0)
 		rc = read_parameters(input, &key, &message, &parameters, err);
 	if (rc == 0)
-		rc = kms_code_of_library(
+		rc = kms_map_library_error(
 		    make_signature(&key, &parameters, &material, &message, &signature, err), err);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
@@ -161,21 +161,21 @@ static const struct api_member verify_members[] = {
 static int check_signature(const struct kms_key *key, const struct sign_parameters *parameters,
     const struct secret *message, const struct secret *signature, struct error *err)
 {
-	struct bytes halves = BYTES_INIT;
+	struct bytes raw_signature = BYTES_INIT;
 	const void *data = signature->data;
 	size_t len = signature->len;
 	int rc = 0;
 
 	if (parameters->mechanism == SIGN_ECDSA) {
-		rc = crypto_ecdsa_from_der(
-		    data, len, key_curve_rows[kms_key_spec(key->spec)->curve].bytes, &halves, err);
-		data = halves.data;
-		len = halves.len;
+		rc = crypto_ecdsa_from_der(data, len,
+		    key_curve_rows[kms_key_spec(key->spec)->curve].bytes, &raw_signature, err);
+		data = raw_signature.data;
+		len = raw_signature.len;
 	}
 	if (rc == 0)
 		rc = crypto_verify(parameters, key->public_key.data, key->public_key.len,
 		    message->data, message->len, data, len, err);
-	bytes_done(&halves);
+	bytes_done(&raw_signature);
 	return rc == ERR_SIGNATURE ? error_raise_known(err, ERR_KMS_SIGNATURE, "%s", "") : rc;
 }
 
@@ -196,7 +196,7 @@ static int verify(
 	if (rc == 0)
 		rc = read_parameters(input, &key, &message, &parameters, err);
 	if (rc == 0)
-		rc = kms_code_of_library(
+		rc = kms_map_library_error(
 		    check_signature(&key, &parameters, &message, &signature, err), err);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
@@ -227,7 +227,7 @@ static int get_public_key(
 
 	if (rc != 0)
 		return rc;
-	rc = kms_check_state(&key, KMS_SHOW, err);
+	rc = kms_check_state(&key, KMS_GET_PUBLIC_KEY, err);
 	if (rc == 0 && key.public_key.len == 0) {
 		kms_arn(&key, arn);
 		rc = error_raise_advice(err, ERR_KMS_UNSUPPORTED,
@@ -264,25 +264,25 @@ static int derive(const struct kms_key *key, const struct secret *material,
 {
 	const struct key_spec *info = kms_key_spec(key->spec);
 	struct derive_parameters parameters = {.mechanism = DERIVE_ECDH};
-	struct crypto_public_info theirs = {.type = KEY_RSA};
-	int rc = crypto_public_info(peer->data, peer->len, &theirs, err);
+	struct crypto_public_info peer_info = {.type = KEY_RSA};
+	int rc = crypto_public_info(peer->data, peer->len, &peer_info, err);
 
 	if (rc == ERR_MEMORY)
 		return rc;
 	if (rc != 0) {
 		/* AWS returns this exception without a message. */
 		rc = error_raise_known(err, ERR_API_INVALID_REQUEST, "%s", "");
-	} else if (theirs.type != KEY_EC || theirs.curve != info->curve) {
+	} else if (peer_info.type != KEY_EC || peer_info.curve != info->curve) {
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
 		    "PublicKey must be a DER-encoded public key of the curve of KeySpec %s.",
 		    kms_spec_names[key->spec]);
 	} else {
-		parameters.point = theirs.ec_point.data;
-		parameters.point_len = theirs.ec_point.len;
+		parameters.point = peer_info.ec_point.data;
+		parameters.point_len = peer_info.ec_point.len;
 		rc = crypto_derive(
 		    material, &parameters, key_curve_rows[info->curve].bytes, shared, err);
 	}
-	crypto_public_info_done(&theirs);
+	crypto_public_info_done(&peer_info);
 	return rc;
 }
 

@@ -71,7 +71,7 @@ const struct key_spec *kms_key_spec(enum kms_spec spec)
 	return &specs[spec].key;
 }
 
-bool kms_spec_takes(enum kms_spec spec, const struct key_spec *material)
+bool kms_spec_can_import(enum kms_spec spec, const struct key_spec *material)
 {
 	const struct key_spec *key = &specs[spec].key;
 
@@ -98,7 +98,7 @@ bool api_kms_next_import(const struct key_spec *material, struct kms_import *imp
 		const enum kms_spec spec = (enum kms_spec)(import->next / KMS_USAGES);
 		const enum kms_usage usage = (enum kms_usage)(import->next++ % KMS_USAGES);
 
-		if (specs[spec].algorithms[usage] && kms_spec_takes(spec, material)) {
+		if (specs[spec].algorithms[usage] && kms_spec_can_import(spec, material)) {
 			import->spec = kms_spec_names[spec];
 			import->usage = kms_usage_names[usage];
 			import->attributes = uses[usage];
@@ -126,5 +126,5 @@ int kms_generate(struct store *store, enum kms_spec spec, struct secret *materia
 		rc = error_raise(err, ERR_MEMORY);
 	else
 		rc = ports_random(store_ports(store), material->data, material->len, err);
-	return kms_code_of_library(rc, err);
+	return kms_map_library_error(rc, err);
 }

@@ -45,13 +45,13 @@ static int refuse(const char *text, struct error *err)
  */
 static const struct {
 	uint32_t first, last;
-} marks[] = {{0x00, 0x1f}, {'!', '*'}, {',', ','}, {';', '<'}, {'>', '?'}, {'[', '^'}, {'`', '`'},
-    {'{', 0x9f}, {0xa1, 0xa9}, {0xab, 0xb1}, {0xb4, 0xb4}, {0xb6, 0xb8}, {0xbb, 0xbb}, {0xbf, 0xbf},
-    {0xd7, 0xd7}, {0xf7, 0xf7}, {0x200b, 0x2027}, {0x2030, 0x205e}, {0x20a0, 0x20cf},
+} invalid_ranges[] = {{0x00, 0x1f}, {'!', '*'}, {',', ','}, {';', '<'}, {'>', '?'}, {'[', '^'},
+    {'`', '`'}, {'{', 0x9f}, {0xa1, 0xa9}, {0xab, 0xb1}, {0xb4, 0xb4}, {0xb6, 0xb8}, {0xbb, 0xbb},
+    {0xbf, 0xbf}, {0xd7, 0xd7}, {0xf7, 0xf7}, {0x200b, 0x2027}, {0x2030, 0x205e}, {0x20a0, 0x20cf},
     {0x2122, 0x2122}, {0x2190, 0x245f}, {0x2500, 0x2775}, {0x2794, 0x2bff}, {0x3001, 0x3003},
     {0x1f300, 0x1faff}};
 
-static bool has_mark(const char *text)
+static bool has_invalid_character(const char *text)
 {
 	size_t len = strlen(text), step;
 
@@ -62,8 +62,8 @@ static bool has_mark(const char *text)
 		if (step == 0)
 			return true;
 		code = utf8_code(text + at, step);
-		for (size_t i = 0; i < ARRAY_LENGTH(marks); i++) {
-			if (code >= marks[i].first && code <= marks[i].last)
+		for (size_t i = 0; i < ARRAY_LENGTH(invalid_ranges); i++) {
+			if (code >= invalid_ranges[i].first && code <= invalid_ranges[i].last)
 				return true;
 		}
 	}
@@ -74,7 +74,8 @@ static int check_characters(const struct json *tags, struct error *err)
 {
 	const struct json *at = json_first(tags);
 
-	while (at && !has_mark(input_text(at, "TagKey")) && !has_mark(input_text(at, "TagValue")))
+	while (at && !has_invalid_character(input_text(at, "TagKey")) &&
+	       !has_invalid_character(input_text(at, "TagValue")))
 		at = json_next(at);
 	if (!at || leniency_allows(LENIENCY_KMS_TAG_CHARACTERS))
 		return 0;
@@ -119,7 +120,7 @@ static int tag_resource(struct estate *estate, const struct json *input,
 
 	if (rc != 0)
 		return rc;
-	rc = kms_begin(estate, input, KMS_CHANGE, &key, err);
+	rc = kms_begin(estate, input, KMS_MODIFY, &key, err);
 	if (rc == 0)
 		rc = kms_put_tags(estate_store(estate), &key, tags, err);
 	return kms_end(estate, rc, &key, err);
@@ -130,7 +131,7 @@ static int untag_resource(struct estate *estate, const struct json *input,
 {
 	const struct json *at = json_first(input_value(input, "TagKeys"));
 	struct kms_key key;
-	int rc = kms_begin(estate, input, KMS_CHANGE, &key, err);
+	int rc = kms_begin(estate, input, KMS_MODIFY, &key, err);
 
 	for (; at && rc == 0; at = json_next(at))
 		rc = kms_tag_remove(estate_store(estate), &key, json_string(at), err);

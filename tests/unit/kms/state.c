@@ -40,15 +40,17 @@ END_TEST
 START_TEST(a_scheduled_key_can_only_be_kept_or_lose_its_material)
 {
 	for (enum kms_action action = 0; action < KMS_ACTIONS; action++) {
-		const int expected =
-		    action == KMS_KEEP || action == KMS_DELETE_MATERIAL ? 0 : ERR_KMS_STATE;
+		const int expected = action == KMS_CANCEL_DELETION || action == KMS_DELETE_MATERIAL
+					 ? 0
+					 : ERR_KMS_STATE;
 
 		ck_assert_int_eq(
 		    kms_check_state(&keys[KMS_PENDING_DELETION], action, &err), expected);
 		ck_assert_int_eq(
 		    kms_check_state(&keys[KMS_PENDING_REPLICA_DELETION], action, &err), expected);
 	}
-	ck_assert_int_eq(kms_check_state(&keys[KMS_DISABLED], KMS_KEEP, &err), ERR_KMS_STATE);
+	ck_assert_int_eq(
+	    kms_check_state(&keys[KMS_DISABLED], KMS_CANCEL_DELETION, &err), ERR_KMS_STATE);
 }
 END_TEST
 
