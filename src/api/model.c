@@ -1,6 +1,7 @@
 /* Looks up operations and request fields in a service's API model. */
 #include "localhsm/api-model.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define INTEGER_MAX 2147483647
@@ -10,6 +11,7 @@ size_t api_fields(const struct api_shape *structure, struct json_field fields[AP
 	size_t count =
 	    structure->n_members < API_MEMBERS_MAX ? structure->n_members : API_MEMBERS_MAX;
 
+	assert(count == structure->n_members);
 	for (size_t i = 0; i < count; i++) {
 		const struct api_member *member = &structure->members[i];
 

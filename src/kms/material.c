@@ -6,6 +6,7 @@
 #include "store/rows/kms.h"
 #include "crypto/crypto.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -179,6 +180,7 @@ int kms_material_add(struct store *store, struct kms_key *key, const struct secr
 	char purpose[PURPOSE_MAX];
 	int rc;
 
+	assert(key->number != 0);
 	if (template)
 		material = *template;
 	material.sealed = (struct bytes)BYTES_INIT;

@@ -18,6 +18,7 @@
 #include "localhsm/host.h"
 #include "server/connections.h"
 
+#include <assert.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
@@ -158,6 +159,7 @@ static bool do_job(struct server *server, struct job **link)
 	struct job *job = *link;
 	struct worker *worker = find_worker(server, job);
 
+	assert(worker);
 	*link = job->next;
 	worker->job = job;
 	server->leader_job = job;

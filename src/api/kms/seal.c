@@ -23,6 +23,7 @@
 #include "base/ports.h"
 #include "crypto/crypto.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -191,6 +192,7 @@ static int read_blob(
 	const unsigned char *outer = blob->data + HEAD_LEN;
 	struct envelope envelope;
 
+	assert(kms_is_blob(blob));
 	bytes_append(aad, blob->data, HEAD_LEN);
 	*parts = (struct sealed){outer, blob->data + REST_AT, blob->len - REST_AT};
 	if (memcmp(outer + WRAP_IV_LEN, zeros, sizeof(zeros)) == 0)
@@ -227,5 +229,6 @@ int kms_decrypt_blob(struct estate *estate, const struct kms_key *key,
 
 void kms_blob_material(const struct secret *blob, struct bytes *id)
 {
+	assert(kms_is_blob(blob));
 	bytes_append_hex(id, blob->data + sizeof(magic), KMS_MATERIAL_ID_LEN / 2);
 }
