@@ -216,6 +216,7 @@ void trail_add(struct estate *estate, const struct trail_call *call)
 		rc = write_record(estate, call, &record, &ignored);
 	if (rc != 0)
 		ports_log(store_ports(estate_store(estate)), LOG_LEVEL_WARN, "api",
-		    "%s is not recorded: %s", call->operation->name, ignored.text);
+		    "Could not add the %s call to the API log: %s", call->operation->name,
+		    ignored.text);
 	bytes_done(&record);
 }

@@ -51,7 +51,8 @@ static int decode(const struct kms_row *raw, void *item, struct error *err)
 	row->created = (int64_t)bytes_read_u64(&reader);
 	password = bytes_read_blob(&reader, &len);
 	if (reader.failed || row->state >= KEY_STORE_STATES)
-		return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "a row in the 'kms' table failed its integrity check");
 	bytes_append(&row->password, password, len);
 	return bytes_failed(&row->password) ? error_raise(err, ERR_MEMORY) : 0;
 }
@@ -84,7 +85,7 @@ int key_store_find(struct store *store, const char *region, const char *id, stru
 	if (rc != 0 || found)
 		return rc;
 	return error_raise_advice(
-	    err, ERR_KMS_STORE_MISSING, "There is no custom key store %s.", id);
+	    err, ERR_KMS_STORE_MISSING, "Custom key store %s does not exist in this Region.", id);
 }
 
 static void item_done(void *item)

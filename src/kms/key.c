@@ -56,7 +56,8 @@ static void write_key(const struct kms_key *key, struct bytes *record)
 
 static int damaged(struct error *err)
 {
-	return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
+	return error_raise(
+	    err, ERR_ESTATE_ALTERED, "a row in the 'kms' table failed its integrity check");
 }
 
 /* Reads the fields that were added in schema version 10. */

@@ -144,8 +144,8 @@ int kms_refuse_managed(const char *arn, struct error *err)
 {
 	return error_raisef(err, ERR_API_ACCESS_DENIED,
 	    "The caller is not authorized to perform this action on resource: %s because no "
-	    "resource-based policy allows it. Only its AWS service can use or change an AWS "
-	    "managed key: make your own with CreateKey.",
+	    "resource-based policy allows it. Only an AWS service can use or change an AWS managed "
+	    "key. To create your own key, call CreateKey.",
 	    arn);
 }
 

@@ -123,7 +123,8 @@ static int read_material(
 	material->is_pending = bytes_read_u32(&reader) != 0;
 	description = bytes_read_blob(&reader, &description_len);
 	if (reader.failed || description_len >= sizeof(material->description))
-		return error_raise(err, ERR_ESTATE_ALTERED, "a row of table kms");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "a row in the 'kms' table failed its integrity check");
 	if (description_len > 0)
 		memcpy(material->description, description, description_len);
 	if (len > 0)

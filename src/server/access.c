@@ -12,8 +12,8 @@
 #include <strings.h>
 
 #define UNKNOWN_HOST                                                                               \
-	"The name in the header Host is not allowed. Give it to 'localhsm serve --allow-host', "   \
-	"or use an IP address."
+	"The host name in the request's Host header is not allowed. Add the name with 'localhsm "  \
+	"serve --allow-host', or connect by IP address."
 
 /*
  * Maps each signature failure to AWS's error code and HTTP status, for both the JSON and XML
@@ -43,7 +43,7 @@ bool access_open(const struct host *host UNUSED, const struct server_access *acc
     const struct request *request, struct answer *answer)
 {
 	return !request->headers[HEADER_ORIGIN] ||
-	       deny(answer, "Web pages cannot use this endpoint.");
+	       deny(answer, "This endpoint does not accept requests from web pages.");
 }
 
 /* Returns the length of a host name, excluding any port and trailing dot. */
@@ -159,15 +159,17 @@ static const char *page_refusal(const struct server_access *access, const struct
 	const char *token = fields_find(&request->query, STATUS_PAGE_TOKEN);
 
 	if (origin && !is_own_origin(origin, host))
-		return "Web pages cannot use this endpoint.";
+		return "This endpoint does not accept requests from web pages.";
 	if (host && !is_known_host(access, host))
 		return UNKNOWN_HOST;
 	if (!access->page_token)
-		return "This endpoint has no page. 'localhsm serve' has one.";
+		return "This endpoint has no status page. To get a status page, run 'localhsm "
+		       "serve'.";
 	if (!token || strlen(token) != strlen(access->page_token) ||
 	    !secret_bytes_equal(token, access->page_token, strlen(token)))
-		return "This page needs its token. Open the address that 'localhsm serve' printed "
-		       "on standard error: it is new at each start.";
+		return "The status page requires a valid access token. Open the URL that 'localhsm "
+		       "serve' printed to standard error. The token changes each time the server "
+		       "starts.";
 	return NULL;
 }
 

@@ -71,13 +71,14 @@ static int add(struct server_addresses *addresses, struct server_address address
 		if (includes(&addresses->items[i], &address) ||
 		    includes(&address, &addresses->items[i]))
 			return error_raise(err, ERR_USAGE,
-			    "--listen has overlapping addresses: 0.0.0.0 includes every IPv4 "
-			    "address, and :: every address. Leave out the others, or give them "
-			    "another port");
+			    "--listen has overlapping addresses. The address 0.0.0.0 includes "
+			    "every IPv4 address, and :: includes every IPv4 and IPv6 address. "
+			    "Remove the redundant addresses, or use a different port for them");
 	}
 	if (addresses->count == SERVER_ADDRESSES_MAX)
 		return error_raisef(err, ERR_USAGE,
-		    "--listen takes at most %d addresses; 0.0.0.0 and :: stand for all",
+		    "--listen accepts at most %d addresses. To listen on all addresses, specify "
+		    "0.0.0.0 or ::",
 		    SERVER_ADDRESSES_MAX);
 	addresses->items[addresses->count++] = address;
 	return 0;
@@ -117,8 +118,8 @@ int server_addresses_add(
 			return add(addresses, address, err);
 	}
 	return error_raisef(err, ERR_USAGE,
-	    "invalid value '%s' for '--listen': give an IP address or localhost, with or without a "
-	    "port, such as 0.0.0.0, 10.0.0.5:4577, :: or [::1]:4577",
+	    "invalid value '%s' for '--listen': specify an IP address or localhost with an "
+	    "optional port, such as 0.0.0.0, 10.0.0.5:4577, or [::1]:4577",
 	    text);
 }
 

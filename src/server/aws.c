@@ -32,16 +32,16 @@ static bool is_refused(const struct request *request, bool has_target, struct an
 		    "The path must end in /service/NAME/operation/NAME.");
 	else if (!has_target)
 		answer_refuse(answer, MHD_HTTP_NOT_FOUND, "UnknownOperationException",
-		    "The header X-Amz-Target is missing.");
+		    "The X-Amz-Target header is missing.");
 	else if (encoding && strcmp(encoding, "identity") != 0)
 		answer_refuse(answer, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE, "SerializationException",
-		    "The body must not be compressed.");
+		    "The request body must not be compressed.");
 	else if (bytes_failed(&request->body))
 		answer_refuse(
 		    answer, MHD_HTTP_INTERNAL_SERVER_ERROR, "InternalFailure", "Out of memory");
 	else if (!answer->is_cbor && strlen(bytes_text(&request->body)) < request->body.len)
 		answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "SerializationException",
-		    "The body has a zero byte.");
+		    "The request body must not contain a NUL byte.");
 	else
 		return false;
 	return true;
@@ -111,9 +111,10 @@ int handle_aws(struct host *host, const struct server_access *access, const stru
 		return 0;
 	if (!service) {
 		answer_refuse(answer, MHD_HTTP_BAD_REQUEST, "UnknownOperationException",
-		    answer->is_cbor
-			? "This endpoint has the services kms and cloudhsmv2 in CBOR."
-			: "This endpoint has the services kms, cloudhsmv2 and cloudhsm.");
+		    answer->is_cbor ? "This endpoint supports CBOR requests only for the kms and "
+				      "cloudhsmv2 services."
+				    : "This endpoint supports only the kms, cloudhsmv2, and "
+				      "cloudhsm services.");
 		return 0;
 	}
 	if (!read_region(request, region, answer))

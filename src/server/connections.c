@@ -199,7 +199,8 @@ static void append_body_chunk(
 		request->is_too_large = true;
 		drop_body(connections, request);
 	} else if (before + len > SMALL_BODY && connections->body_bytes + len > BODIES_MAX) {
-		refuse_unavailable(job, "Too many large requests at once. Try again.");
+		refuse_unavailable(
+		    job, "The server is handling too many large requests. Try again later.");
 		drop_body(connections, request);
 	} else {
 		bytes_append(&request->body, data, len);

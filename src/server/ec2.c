@@ -101,9 +101,8 @@ static int look_up_subnet(const struct api_caller *caller, struct estate *estate
 		rc = apply_response(estate, caller->region, subnet_id, bytes_text(&answer), err);
 	else if (!leniency_allows(LENIENCY_UNCONFIRMED_SUBNET))
 		rc = error_raisef(err, ERR_API_INVALID_REQUEST,
-		    "localhsm cannot ask %s about %s: %s. Start the emulator of EC2, or declare "
-		    "the "
-		    "subnet with localhsm apply.",
+		    "localhsm cannot query the EC2 emulator at %s for subnet %s: %s. Start the "
+		    "emulator, or declare the subnet with 'localhsm apply'.",
 		    lookup->url, subnet_id, failure);
 	bytes_done(&answer);
 	return rc;

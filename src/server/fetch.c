@@ -14,7 +14,7 @@
 
 #define TIMEOUT_SECONDS 10
 #define RESPONSE_MAX ((size_t)256 * 1024)
-#define TIMED_OUT "it does not answer in time"
+#define TIMED_OUT "the request timed out"
 
 /*
  * Resolves the host and port at the start of 'authority', such as "name", "name:80", or "[::1]:80".
@@ -49,11 +49,11 @@ static const char *receive(int fd, struct bytes *response)
 			return failure_of(errno);
 		bytes_append(response, part, len > 0 ? (size_t)len : 0);
 		if (bytes_failed(response) || response->len > RESPONSE_MAX)
-			return "its answer is too long";
+			return "the response is too large";
 		if (deadline_has_passed(&deadline))
 			return TIMED_OUT;
 	}
-	return response->len > 0 ? NULL : "it closed the connection";
+	return response->len > 0 ? NULL : "the server closed the connection without responding";
 }
 
 static const char *exchange(

@@ -20,9 +20,9 @@ int handle_health(struct host *host, const struct server_access *access UNUSED,
 		rc = estate_settle(host->estate, &err);
 	answer->type = "application/json";
 	answer->status = rc == 0 ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE;
-	bytes_append_text(
-	    &answer->body, rc == 0 ? "{\"status\":\"ok\"}\n"
-				   : "{\"status\":\"unavailable\",\"message\":\"The estate cannot "
-				     "be read. 'localhsm status' says why.\"}\n");
+	bytes_append_text(&answer->body,
+	    rc == 0 ? "{\"status\":\"ok\"}\n"
+		    : "{\"status\":\"unavailable\",\"message\":\"The simulated account cannot be "
+		      "read. Run 'localhsm status' for details.\"}\n");
 	return rc;
 }

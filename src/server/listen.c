@@ -121,8 +121,9 @@ static int refuse(const struct server_address *address, int failure, struct erro
 	return error_raisef(err, ERR_SERVE, "Cannot listen on port %u of %s: %s. %s", address->port,
 	    name, strerror(failure),
 	    failure == EADDRINUSE || failure == EACCES
-		? "Choose another with --port, or 0 for any"
-		: "Give --listen an address of this machine, or 0.0.0.0 for all");
+		? "Specify a different port with --port, or use --port 0 to pick any free port"
+		: "Specify one of this machine's addresses with --listen, or use 0.0.0.0 to listen "
+		  "on all IPv4 addresses");
 }
 
 int listeners_open(

@@ -26,8 +26,8 @@ int mhd_load(struct error *err)
 	if (failure[0] == '\0')
 		return 0;
 	return error_raisef(err, ERR_SERVE,
-	    "The HTTP server needs libmicrohttpd: %s. Install it (libmicrohttpd12 on Debian and "
-	    "Ubuntu, libmicrohttpd elsewhere)",
+	    "The HTTP server needs libmicrohttpd: %s. Install it from the libmicrohttpd12 package "
+	    "on Debian or Ubuntu, or from the libmicrohttpd package on other systems",
 	    failure);
 }
 

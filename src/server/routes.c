@@ -15,7 +15,8 @@ static int handle_unknown(struct host *host UNUSED, const struct server_access *
     const struct request *request UNUSED, struct answer *answer)
 {
 	answer_refuse(answer, MHD_HTTP_METHOD_NOT_ALLOWED, "UnknownOperationException",
-	    "This is localhsm, an endpoint for AWS CLI and SDKs: they send POST.");
+	    "This is the localhsm endpoint for the AWS CLI and SDKs. API requests must use the "
+	    "POST method.");
 	return 0;
 }
 
@@ -102,7 +103,7 @@ void server_answer(struct host *host, const struct server_access *access,
 	/* An oversized body was discarded, so the request can't be verified or parsed. */
 	if (request->is_too_large)
 		answer_refuse(answer, HTTP_TOO_LARGE, "RequestEntityTooLargeException",
-		    "The body is longer than 1 MiB.");
+		    "The request body is larger than the limit of 1 MiB.");
 	else if (route->allows(host, access, request, answer))
 		dispatch(route, host, access, request, answer);
 	host_judge_leniencies(NULL);

@@ -147,9 +147,9 @@ static bool next_token(struct reader *reader, struct token *token)
 	result = cbor_stream_decode(
 	    reader->body->data + reader->end, reader->body->len - reader->end, &callbacks, token);
 	if (result.status == CBOR_DECODER_NEDATA)
-		return fail(reader, "the body ends too early");
+		return fail(reader, "the request body is truncated");
 	if (result.status != CBOR_DECODER_FINISHED)
-		return fail(reader, "no item begins with this byte");
+		return fail(reader, "this byte is not a valid start of a data item");
 	reader->end += result.read;
 	return token->kind == TOKEN_BREAK || ++reader->items <= SMITHY_ITEMS_MAX ||
 	       fail(reader, "the body has more than 10,000 items");
@@ -179,10 +179,10 @@ static bool check_text(struct reader *reader, const struct token *token)
 
 	for (size_t i = 0, n; i < len; i += n) {
 		if (text[i] == '\0')
-			return fail(reader, "this text has the character NUL");
+			return fail(reader, "the text string contains a NUL character");
 		n = (unsigned char)text[i] < 0x80 ? 1 : utf8_length(text + i, len - i);
 		if (n == 0)
-			return fail(reader, "this text is not UTF-8");
+			return fail(reader, "the text string is not valid UTF-8");
 	}
 	return true;
 }
@@ -195,7 +195,8 @@ static bool skip_string(struct reader *reader, struct token *string)
 		return string->kind == TOKEN_BYTES || check_text(reader, string);
 	while (next_child(reader, string, &chunk)) {
 		if (chunk.kind != string->kind || chunk.is_indefinite)
-			return fail(reader, "this is no chunk of the string that it is in");
+			return fail(
+			    reader, "an indefinite-length string contains an invalid chunk");
 		if (chunk.kind == TOKEN_TEXT)
 			(void)check_text(reader, &chunk);
 	}
@@ -211,7 +212,7 @@ static bool skip(struct reader *reader, struct token *token, unsigned depth)
 	struct token child;
 
 	if (token->kind == TOKEN_BREAK)
-		return fail(reader, "a break stands in place of an item");
+		return fail(reader, "expected a data item, but found a break code");
 	if (token->kind == TOKEN_BYTES || token->kind == TOKEN_TEXT)
 		return skip_string(reader, token);
 	if (token->kind != TOKEN_ARRAY && token->kind != TOKEN_MAP && token->kind != TOKEN_TAG)
@@ -221,7 +222,7 @@ static bool skip(struct reader *reader, struct token *token, unsigned depth)
 	if (token->kind == TOKEN_TAG)
 		return next_token(reader, &child) && skip(reader, &child, depth + 1);
 	if (token->argument > reader->body->len - reader->end)
-		return fail(reader, "this length is greater than the body");
+		return fail(reader, "the declared length exceeds the size of the request body");
 	while (next_child(reader, token, &child)) {
 		if (skip(reader, &child, depth + 1) && token->kind == TOKEN_MAP &&
 		    next_token(reader, &child))
@@ -262,8 +263,9 @@ static struct json *read_string(
 	struct json *string = NULL;
 
 	if (is_blob != ((shape->flags & API_BLOB) != 0) && shape->type == JSON_STRING)
-		return fail_with_null(reader, is_blob ? "this member is a text, not a byte string"
-						      : "this member is a byte string, not a text");
+		return fail_with_null(
+		    reader, is_blob ? "expected a text string, but found a byte string"
+				    : "expected a byte string, but found a text string");
 	append_string(reader, token, &content);
 	if (is_blob)
 		bytes_append_base64(&base64, content.data, content.len);
@@ -280,11 +282,12 @@ static struct json *read_number(
 	const bool is_timestamp = token->kind == TOKEN_TAG;
 
 	if (is_timestamp && !(shape->flags & API_TIME))
-		return fail_with_null(reader, "this member takes no tag");
+		return fail_with_null(reader, "this field must not have a tag");
 	if ((shape->flags & API_TIME) &&
 	    !(is_timestamp && token->argument == SMITHY_TAG_TIMESTAMP &&
 		next_token(reader, token) && token->kind == TOKEN_NUMBER))
-		return fail_with_null(reader, "this member is a timestamp: tag 1 and a number");
+		return fail_with_null(
+		    reader, "expected a timestamp, which is tag 1 followed by a number");
 	if (!isfinite(token->number))
 		return fail_with_null(reader, "this number is not finite");
 	return json_new_number(token->number);
@@ -299,7 +302,7 @@ static bool read_member(
 	bool ok;
 
 	if (key->kind != TOKEN_TEXT)
-		return fail(reader, "this key is not a text");
+		return fail(reader, "the map key is not a text string");
 	append_string(reader, key, &name);
 	shape = api_member_shape(parent, bytes_text(&name));
 	if (bytes_failed(&name) || !next_token(reader, &value))
@@ -320,7 +323,7 @@ static bool check_keys(struct reader *reader, size_t start, const struct json *m
 		return false;
 	if (has_duplicates)
 		reader->start = start;
-	return !has_duplicates || fail(reader, "this map has a key twice");
+	return !has_duplicates || fail(reader, "the map contains a duplicate key");
 }
 
 /*
@@ -379,7 +382,8 @@ static bool check_body(struct reader *reader)
 	if (!next_token(reader, &token) || !skip(reader, &token, 0))
 		return false;
 	reader->start = reader->end;
-	return reader->end == reader->body->len || fail(reader, "the body goes on after its item");
+	return reader->end == reader->body->len ||
+	       fail(reader, "the request body has extra data after the top-level item");
 }
 
 struct json *smithy_read(
@@ -397,7 +401,7 @@ struct json *smithy_read(
 			input = read_value(&reader, &token, shape);
 	}
 	if (!input)
-		(void)snprintf(reason, reason_size, "CBOR at offset %zu: %s", reader.start,
+		(void)snprintf(reason, reason_size, "Invalid CBOR at offset %zu: %s", reader.start,
 		    reader.fault ? reader.fault : "out of memory");
 	return input;
 }

@@ -148,8 +148,8 @@ static void refuse_call(const struct call *call, struct answer *answer)
 	char text[TEXT_SIZE + 2 * NAME_SIZE];
 
 	(void)snprintf(text, sizeof(text),
-	    "localhsm does not simulate %s%s%s. This endpoint has the services kms, cloudhsmv2 and "
-	    "cloudhsm, and GetCallerIdentity of sts.",
+	    "localhsm does not simulate %s%s%s. This endpoint supports only kms, cloudhsmv2, "
+	    "cloudhsm, and sts:GetCallerIdentity.",
 	    call->service, call->service[0] && call->action[0] ? ":" : "", call->action);
 	if (expects_xml(call))
 		refuse_in_xml(answer, MHD_HTTP_BAD_REQUEST, call->service, "InvalidAction", text);

@@ -26,10 +26,10 @@ LOCKED_OUT = json.dumps({"Version": "2012-10-17", "Statement": [
 KMS_PROBES = {
     **dict.fromkeys(["KeyId", "TargetKeyId", "SourceKeyId", "DestinationKeyId"], (NO_KEY, "NotFoundException")),
     **dict.fromkeys(["XksProxyUriEndpoint", "XksProxyUriPath", "XksProxyVpcEndpointServiceName",
-                     "XksProxyVpcEndpointServiceOwner", "XksProxyConnectivity", "XksKeyId"], ("x", "not simulated")),
+                     "XksProxyVpcEndpointServiceOwner", "XksProxyConnectivity", "XksKeyId"], ("x", "not simulate")),
     **dict.fromkeys(["EncryptionAlgorithm", "SourceEncryptionAlgorithm", "DestinationEncryptionAlgorithm"],
                     ("RSAES_OAEP_SHA_1", "InvalidKeyUsage")),
-    "XksProxyAuthenticationCredential": ({"AccessKeyId": "A" * 20, "RawSecretAccessKey": "a" * 43}, "not simulated"),
+    "XksProxyAuthenticationCredential": ({"AccessKeyId": "A" * 20, "RawSecretAccessKey": "a" * 43}, "not simulate"),
     "CiphertextBlob": (b"x", "InvalidCiphertext"),
     "CloudHsmClusterId": (NO_CLUSTER, "CloudHsmClusterNotFound"),
     "CustomKeyStoreId": ("cks-0123456789abcdef0", "CustomKeyStoreNotFound"),
@@ -41,7 +41,7 @@ KMS_PROBES = {
     "Marker": ("x", "InvalidMarker"),
     "Policy": ("{", "MalformedPolicyDocument"),
     "PolicyName": ("other", "NotFoundException"),
-    "Recipient": ({"KeyEncryptionAlgorithm": "RSAES_OAEP_SHA_256"}, "not simulated"),
+    "Recipient": ({"KeyEncryptionAlgorithm": "RSAES_OAEP_SHA_256"}, "not simulate"),
     "Tags": ([{"TagKey": "aws:a", "TagValue": ""}], "TagException"),
 }
 CLOUDHSM_PROBES = {
@@ -118,7 +118,7 @@ class KmsTest(MembersCase):
                      self.data_keys, self.signatures, self.imports, self.grants, self.key_stores):
             part()
         for operation in "GetKeyLastUsage", "Encapsulate", "Decapsulate":
-            self.refused("UnsupportedOperationException", "not simulated", self.call, operation=operation, **self.key(),
+            self.refused("UnsupportedOperationException", "not simulate", self.call, operation=operation, **self.key(),
                          EncapsulationAlgorithm="ML_KEM", SharedSecretCiphertextBlob=b"x")
             self.probed.add(operation)
         self.assert_all_probed()
@@ -202,7 +202,7 @@ class KmsTest(MembersCase):
                        NumberOfBytes=(9, "9 bytes"), KeySpec=("AES_128", "16 bytes", {"NumberOfBytes": None}))
             self.probe(f"GenerateDataKeyPair{blind}", {**key, "KeyPairSpec": "ECC_NIST_P256"},
                        self.opened("PrivateKeyCiphertextBlob"), EncryptionContext=bound,
-                       KeyPairSpec=("SM2", "not simulated"))
+                       KeyPairSpec=("SM2", "not simulate"))
         self.probe("GenerateRandom", {"NumberOfBytes": 3}, NumberOfBytes=(1, "=="))
 
     def signatures(self):
@@ -236,7 +236,7 @@ class KmsTest(MembersCase):
         asked = {**key, "WrappingAlgorithm": "RSAES_OAEP_SHA_1", "WrappingKeySpec": "RSA_2048"}
         self.do("ImportKeyMaterial", **import_with(self.probe(
             "GetParametersForImport", asked, WrappingAlgorithm=("RSAES_PKCS1_V1_5", "not supported"),
-            WrappingKeySpec=("SM2", "not simulated"))))
+            WrappingKeySpec=("SM2", "not simulate"))))
         # Strict mode takes each token once.
         base = import_with(self.do("GetParametersForImport", **asked))
         self.probe("ImportKeyMaterial", base, ImportToken=(b"x", "InvalidImportToken"),
@@ -271,7 +271,7 @@ class KmsTest(MembersCase):
         store = self.do("CreateCustomKeyStore", **base)
         self.probe("CreateCustomKeyStore", base, CustomKeyStoreName=("other", "CloudHsmClusterInUse"),
                    TrustAnchorCertificate=("x", "IncorrectTrustAnchor"), KeyStorePassword=("Passw0rd2", "NameInUse"),
-                   CustomKeyStoreType=("EXTERNAL_KEY_STORE", "not simulated"))
+                   CustomKeyStoreType=("EXTERNAL_KEY_STORE", "not simulate"))
         self.probe("DescribeCustomKeyStores", {}, CustomKeyStoreName=("other", "CustomKeyStoreNotFound"),
                    Limit=(1001, "ValidationException"))
         self.probe("UpdateCustomKeyStore", {**store, "NewCustomKeyStoreName": "store"},

@@ -268,7 +268,7 @@ class CryptoTest(EndpointTest):
         both = {"ImportToken": parameters["ImportToken"], "EncryptedKeyMaterial": wrapped}
         self.refused("ValidationException", "A validTo date must be set if the ExpirationModel is KEY_MATERIAL_EXPIRES",
                      bring, KeyId=key, **both)
-        self.refused("InvalidImportTokenException", "made for another key", bring, KeyId=other, **both, **FOREVER)
+        self.refused("InvalidImportTokenException", "a different KMS key", bring, KeyId=other, **both, **FOREVER)
         self.refused("InvalidImportTokenException", "", bring, KeyId=key, ImportToken=b"x",
                      EncryptedKeyMaterial=wrapped, **FOREVER)
         damaged = bytes([wrapped[0] ^ 1]) + wrapped[1:]
@@ -281,7 +281,7 @@ class CryptoTest(EndpointTest):
         self.refused("IncorrectKeyMaterialException", "not the same", self.bring, key=key,
                      material=self.private_key("EC", "ec_paramgen_curve:prime256v1"))
         self.assertEqual("Enabled", self.state(key))
-        for algorithm, spec, text in ("RSAES_PKCS1_V1_5", "RSA_2048", "supported"), ("SM2PKE", "SM2", "simulated"):
+        for algorithm, spec, text in ("RSAES_PKCS1_V1_5", "RSA_2048", "supported"), ("SM2PKE", "SM2", "simulate"):
             self.refused("UnsupportedOperationException", "not " + text, self.parameters, key=key,
                          algorithm=algorithm, spec=spec)
         rsa, _ = self.make(Origin="EXTERNAL", KeySpec="RSA_2048", KeyUsage="SIGN_VERIFY")

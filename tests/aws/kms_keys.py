@@ -49,7 +49,7 @@ class KeyTest(EndpointTest):
         self.refused("ValidationException", "2 validation errors detected: Value 'X' at 'keyUsage'", create,
                      KeySpec="X", KeyUsage="X")
         self.refused("ValidationException", "need each other", create, Origin="AWS_CLOUDHSM")
-        self.refused("UnsupportedOperationException", "not simulated", create, KeySpec="SM2", KeyUsage="SIGN_VERIFY")
+        self.refused("UnsupportedOperationException", "not simulate", create, KeySpec="SM2", KeyUsage="SIGN_VERIFY")
 
     def test_names(self):
         key, arn = self.make(**EC)
@@ -220,7 +220,7 @@ class KeyTest(EndpointTest):
         self.refused("UnsupportedOperationException", None, self.kms.enable_key_rotation, KeyId=self.make(**EC)[0])
 
     def test_what_is_missing(self):
-        self.refused("UnsupportedOperationException", "not simulated", self.call, operation="GetKeyLastUsage",
+        self.refused("UnsupportedOperationException", "not simulate", self.call, operation="GetKeyLastUsage",
                      KeyId=self.make()[0])
 
 

@@ -240,7 +240,7 @@ class ImportTest(RegionsTest):
                      KeyMaterialDescription="what?", **at_home)
         created = self.call("ReplicateKey", KeyId=key, ReplicaRegion=WEST)["ReplicaKeyMetadata"]["CreationDate"]
         self.assertEqual(["Enabled", "PendingImport"], self.states(key, HOME, WEST))
-        self.refused("InvalidImportTokenException", "another key", self.call, operation="ImportKeyMaterial",
+        self.refused("InvalidImportTokenException", "different KMS key", self.call, operation="ImportKeyMaterial",
                      region=WEST, **at_home)
         other = self.wrapped(key, WEST, os.urandom(32))
         for kind in ("NEW_KEY_MATERIAL", "EXISTING_KEY_MATERIAL"):

@@ -152,7 +152,7 @@ class RefusalsTest(EndpointTest):
             ("ImportKeyMaterial", {"KeyId": self.make(Origin="EXTERNAL")[0], "ImportToken": b"x", "ValidTo": 1,
                                    "EncryptedKeyMaterial": b"x"}, "Validation", "ValidTo must be in the future"),
             ("CreateKey", {"KeySpec": "ML_KEM_768", "KeyUsage": "ENCAPSULATE_DECAPSULATE"}, "UnsupportedOperation",
-             "ML-KEM keys are not simulated"),
+             "does not simulate ML-KEM keys"),
             ("CreateKey", {"KeySpec": "RSA_2048", "KeyUsage": "ENCAPSULATE_DECAPSULATE"}, "Validation", "RSA_2048."),
         ]:
             with self.subTest(operation, **members):
@@ -175,12 +175,12 @@ class RefusalsTest(EndpointTest):
         store = {"CustomKeyStoreName": "a", "CloudHsmClusterId": "cluster-abcdefghijk", "TrustAnchorCertificate": "a",
                  "KeyStorePassword": "password"}
         cases = [
-            ("ImportKeyMaterial", {**load, "KeyId": key}, "InvalidCiphertext", "was not encrypted"),
-            ("ImportKeyMaterial", {**load, "KeyId": other}, "InvalidImportToken", "another key"),
+            ("ImportKeyMaterial", {**load, "KeyId": key}, "InvalidCiphertext", "could not be decrypted"),
+            ("ImportKeyMaterial", {**load, "KeyId": other}, "InvalidImportToken", "a different KMS key"),
             ("GetPublicKey", {"KeyId": self.aes}, "UnsupportedOperation", "no public key"),
-            ("CreateCustomKeyStore", store, "CloudHsmClusterNotFound", "no cluster"),
-            ("ConnectCustomKeyStore", {"CustomKeyStoreId": "a"}, "CustomKeyStoreNotFound", "no custom key store"),
-            ("DescribeCustomKeyStores", store, "CustomKeyStoreNotFound", "no custom key store"),
+            ("CreateCustomKeyStore", store, "CloudHsmClusterNotFound", "does not exist"),
+            ("ConnectCustomKeyStore", {"CustomKeyStoreId": "a"}, "CustomKeyStoreNotFound", "does not exist"),
+            ("DescribeCustomKeyStores", store, "CustomKeyStoreNotFound", "does not exist"),
             ("DescribeCustomKeyStores", {**store, "CustomKeyStoreId": "a"}, "Validation", "not both"),
             ("DescribeCustomKeyStores", {"Marker": "a"}, "InvalidMarker", "Invalid marker"),
             ("Forget", {}, "UnknownOperation", "no operation"),

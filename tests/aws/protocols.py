@@ -187,23 +187,25 @@ class BodyTest(CborCase):
             self.assertAlmostEqual(seconds, shown.timestamp(), delta=30)
         for value in tomorrow, cbor2.CBORTag(0, "2030-01-01T00:00:00Z"), cbor2.CBORTag(1, "x"):
             self.assert_refusal(self.send("ImportKeyMaterial", cbor2.dumps({**members, "ValidTo": value})),
-                                400, "SerializationException", "tag 1 and a number")
+                                400, "SerializationException", "tag 1 followed by a number")
 
     def test_bodies_that_are_refused(self):
         huge = b"\xff" * 8
         for body, text in [
-                (b"\xa1\x65KeyId", "offset 7: the body ends too early"), (b"\xbf", "ends too early"),
-                (b"\x5b" + huge, "ends too early"), (b"\x7a\x7f\xff\xff\xffx", "ends too early"),
-                (b"\x9b" + huge, "greater than the body"), (b"\xba\x7f\xff\xff\xff\x00", "greater than the body"),
+                (b"\xa1\x65KeyId", "offset 7: the request body is truncated"), (b"\xbf", "truncated"),
+                (b"\x5b" + huge, "truncated"), (b"\x7a\x7f\xff\xff\xffx", "truncated"),
+                (b"\x9b" + huge, "exceeds the size"), (b"\xba\x7f\xff\xff\xff\x00", "exceeds the size"),
                 (b"\x81" * 500000, "nested"), (b"\xc1" * 500000, "nested"), (b"\xbf\x60" * 500000, "nested"),
                 (b"\x9f" + bytes(1000000) + b"\xff", "10,000 items"), (b"\x7f" + b"\x60" * 20000, "10,000 items"),
-                (b"\xa0\xa0", "offset 1: the body goes on"), (b"\x1c", "no item begins"), (b"\xff", "a break"),
-                (b"\xbf\x60\xff", "a break"), (b"\x7f\x41x\xff", "no chunk"), (b"\x5f\x5f\xff\xff", "no chunk"),
-                (b"\xa1\x65KeyId\x61\xff", "not UTF-8"), (b"\xa1\x65KeyId\x7f\x61\xc3\x61\xa4\xff", "not UTF-8"),
+                (b"\xa0\xa0", "offset 1: the request body has extra"), (b"\x1c", "valid start"), (b"\xff", "a break"),
+                (b"\xbf\x60\xff", "a break"), (b"\x7f\x41x\xff", "invalid chunk"),
+                (b"\x5f\x5f\xff\xff", "invalid chunk"),
+                (b"\xa1\x65KeyId\x61\xff", "valid UTF-8"), (b"\xa1\x65KeyId\x7f\x61\xc3\x61\xa4\xff", "valid UTF-8"),
                 (b"\xa1\x65KeyId\x62a\x00", "NUL"), (b"\xa1\x01\x01", "key is not a text"),
-                (b"\xa1\x71EncryptionContext\xa3\x61a\x60\x61b\x60\x61a\x60", "offset 19: this map has a key twice"),
-                (b"\xa2" + b"\x65KeyId\x61a" * 2, "twice"), (b"\xa1\x65KeyId\x41a", "not a byte string"),
-                (b"\xa1\x69Plaintext\x64YQ==", "not a text"), (b"\xa1\x65KeyId\xc1\x01", "takes no tag"),
+                (b"\xa1\x71EncryptionContext\xa3\x61a\x60\x61b\x60\x61a\x60", "offset 19: the map contains a dup"),
+                (b"\xa2" + b"\x65KeyId\x61a" * 2, "duplicate key"), (b"\xa1\x65KeyId\x41a", "found a byte string"),
+                (b"\xa1\x69Plaintext\x64YQ==", "found a text string"),
+                (b"\xa1\x65KeyId\xc1\x01", "must not have a tag"),
                 (b"\xa1\x65KeyId\xf9\x7e\x00", "not finite"), (b"\x80", "Expected a structure"),
                 (b'{"KeyId": "a"}', "CBOR at offset 0")]:
             with self.subTest(body=body[:20]):
@@ -238,7 +240,7 @@ class RequestTest(CborCase):
                 ({"X-Amz-Target": "TrentService.ListKeys"}, 400, "SerializationException", "must not have"),
                 ({"X-Amzn-Target": "TrentService.ListKeys"}, 400, "SerializationException", "must not have"),
                 ({"Content-Encoding": "gzip"}, 415, "SerializationException", "compressed"),
-                ({"Origin": "http://example.org"}, 403, "AccessDeniedException", "Web pages"),
+                ({"Origin": "http://example.org"}, 403, "AccessDeniedException", "web pages"),
                 ({"Authorization": "x"}, 400, "IncompleteSignatureException", "Credential"),
                 (scope("kms", "mars-1"), 400, "UnrecognizedClientException", "mars-1")]:
             with self.subTest(headers):

@@ -85,7 +85,7 @@ class SubnetTest(EndpointTest):
             closed.bind(("127.0.0.1", 0))
             dead = f"http://127.0.0.1:{closed.getsockname()[1]}"
             for url, name, text in [(self.ec2, "CloudHsmResourceNotFoundException", "does not exist"),
-                                    (dead, "CloudHsmInvalidRequestException", f"cannot ask {dead}")]:
+                                    (dead, "CloudHsmInvalidRequestException", f"EC2 emulator at {dead}")]:
                 self.serve("on", AWS_ENDPOINT_URL=url)
                 self.refused(name, text, self.create, subnets=[made := subnet()])
                 self.create(["subnet-0000000000000001a"])

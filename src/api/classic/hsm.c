@@ -104,7 +104,8 @@ static int terminate(struct classic_call *call)
 		    "HSM %s is not zeroized. Zeroize it before you delete it.",
 		    call->resource.row.name);
 		error_advise(call->err,
-		    "This erases all its keys: LOCALHSM_LUNA=%s lunash hsm factoryReset",
+		    "Zeroizing an HSM erases all of its keys. To zeroize this HSM, run: "
+		    "LOCALHSM_LUNA=%s lunash hsm factoryReset",
 		    appliance.address);
 	}
 	if (rc == 0)

@@ -15,7 +15,8 @@ int classic_run(
 
 	if (!classic_has_region(region)) {
 		rc = error_raise(call->err, ERR_API_ENDPOINT, api_cloudhsm.name, region);
-		error_advise(call->err, "CloudHSM Classic is not in this region. Try us-east-1.");
+		error_advise(call->err, "CloudHSM Classic is not available in this Region. Specify "
+					"a supported Region, such as us-east-1.");
 		return rc;
 	}
 	call->store = estate_store(call->estate);

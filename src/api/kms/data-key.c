@@ -133,7 +133,7 @@ static int make_pair(struct estate *estate, const struct json *input, const char
 		rc = error_raisef(err, ERR_KMS_UNSUPPORTED, "%s",
 		    "Keys in a custom key store cannot protect key pairs.");
 	if (rc == 0 && wanted == KMS_SPECS)
-		rc = kms_refuse_unsimulated("SM2 pairs are", err);
+		rc = kms_refuse_unsimulated("SM2 key pairs", err);
 	if (rc == 0)
 		rc = kms_check_dry_run(input, err);
 	if (rc == 0)

@@ -46,7 +46,8 @@ static int read_material(struct store *store, const struct kms_key *key, const c
 	if (rc != 0)
 		return rc;
 	if (!found)
-		return error_raise(err, ERR_ESTATE_ALTERED, "the material of a key is missing");
+		return error_raise(
+		    err, ERR_ESTATE_ALTERED, "the key material of a KMS key is missing");
 	rc = kms_material_open(store, &row, material, err);
 	kms_material_done(&row);
 	return rc;

@@ -44,9 +44,9 @@ int import_token_seal(
 	return rc;
 }
 
-static int refuse_token(const char *why, struct error *err)
+static int refuse_token(const char *message, struct error *err)
 {
-	return error_raise_advice(err, ERR_KMS_IMPORT_TOKEN, "The import token %s", why);
+	return error_raise_advice(err, ERR_KMS_IMPORT_TOKEN, "%s", message);
 }
 
 static int read_token(const struct secret *plain, const struct kms_key *key,
@@ -63,10 +63,14 @@ static int read_token(const struct secret *plain, const struct kms_key *key,
 	token->expires = (int64_t)bytes_read_u64(&reader);
 	private_key = bytes_read_blob(&reader, &private_len);
 	if (!bytes_reader_at_end(&reader) || token->wrapping >= WRAPPINGS)
-		return refuse_token("is damaged.", err);
+		return refuse_token(
+		    "The import token is corrupt. Call GetParametersForImport to get a new token.",
+		    err);
 	if (id_len != strlen(kms_unique_name(key, name)) || memcmp(id, name, id_len) != 0)
 		return refuse_token(
-		    "was made for another key: call GetParametersForImport for this one.", err);
+		    "The import token was issued for a different KMS key. Call "
+		    "GetParametersForImport for the key that you are importing into.",
+		    err);
 	return secret_set(&token->private_key, private_key, private_len) == 0
 		   ? 0
 		   : error_raise(err, ERR_MEMORY);
@@ -84,7 +88,9 @@ int import_token_open(struct store *store, const struct json *input, const struc
 	if (rc == 0)
 		rc = read_token(&plain, key, token, err);
 	else if (rc == ERR_ESTATE_ALTERED)
-		rc = refuse_token("is none that GetParametersForImport has given.", err);
+		rc = refuse_token("The import token is not valid. Use the ImportToken value that "
+				  "GetParametersForImport returned.",
+		    err);
 	if (rc == 0 && token->expires < store_monotonic_now(store)) {
 		guess_record(GUESS_KMS_IMPORT_MESSAGES);
 		rc = error_raisef(err, ERR_KMS_IMPORT_EXPIRED, "%s",
@@ -108,9 +114,10 @@ int import_token_unwrap(const struct json *input, const struct import_token *tok
 								: crypto_unwrap_rsa_oaep)(
 		    &token->private_key, hash, hash, wrapped.data, wrapped.len, material, err);
 	secret_done(&wrapped);
-	return rc == ERR_UNWRAP_FAILED ? error_raise_advice(err, ERR_KMS_CIPHERTEXT,
-					     "The key material was not encrypted with the public "
-					     "key of this import token by %s.",
-					     import_wrapping_names[token->wrapping])
-				       : rc;
+	return rc == ERR_UNWRAP_FAILED
+		   ? error_raise_advice(err, ERR_KMS_CIPHERTEXT,
+			 "The key material could not be decrypted. Encrypt it with the %s "
+			 "algorithm and the public key that was returned with this import token.",
+			 import_wrapping_names[token->wrapping])
+		   : rc;
 }

@@ -30,7 +30,7 @@ int api_kms_wrap(const char *spec, const char *public_key, const struct secret *
 	int rc;
 
 	if (!bytes_from_base64(&spki, public_key, strlen(public_key)))
-		rc = error_raise(err, ERR_INTERNAL, "the wrapping key is not base64");
+		rc = error_raise(err, ERR_INTERNAL, "the public wrapping key is not valid base64");
 	else if (is_pair(spec))
 		rc = crypto_wrap_rsa_aes(spki.data, spki.len, HASH_SHA256, HASH_SHA256, AES_BITS,
 		    material, &wrapped, err);

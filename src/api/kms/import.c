@@ -43,7 +43,7 @@ static int check_wrapping(const struct kms_key *key, const char *name, const cha
 
 	*wrapping = (enum import_wrapping)text_index(name, import_wrapping_names, WRAPPINGS);
 	if (strcmp(name, "SM2PKE") == 0 || strcmp(spec, "SM2") == 0)
-		return kms_refuse_unsimulated("Wrapping with SM2 is", err);
+		return kms_refuse_unsimulated("SM2 key wrapping", err);
 	if (*wrapping == WRAPPINGS)
 		return error_raisef(
 		    err, ERR_KMS_UNSUPPORTED, "WrappingAlgorithm %s is not supported.", name);
@@ -272,9 +272,10 @@ static int refuse_different_material(const struct kms_key *key, struct error *er
 	else
 		rc = error_raisef(err, ERR_KMS_MATERIAL, "%s",
 		    "The key material is not the same as the one that was imported before.");
-	error_advise(err, "To use other material, %s.",
-	    key->spec == KMS_SYMMETRIC_DEFAULT ? "set the ImportType NEW_KEY_MATERIAL"
-					       : "create another key");
+	error_advise(err, "%s",
+	    key->spec == KMS_SYMMETRIC_DEFAULT
+		? "To import different key material, set ImportType to NEW_KEY_MATERIAL."
+		: "To import different key material, create a new KMS key.");
 	return rc;
 }
 
@@ -287,7 +288,8 @@ static int refuse_duplicate_material(const struct kms_key *key, const char *id, 
 	    "Key material (id: %s) being imported as NEW_KEY_MATERIAL is already associated with "
 	    "KMS key %s.",
 	    id, arn);
-	error_advise(err, "To import it again, set the ImportType EXISTING_KEY_MATERIAL.");
+	error_advise(
+	    err, "To import the same key material again, set ImportType to EXISTING_KEY_MATERIAL.");
 	return ERR_KMS_MATERIAL;
 }
 

@@ -56,7 +56,7 @@ int key_store_find_cluster(
 	}
 	if (!found)
 		return error_raise_advice(
-		    err, ERR_KMS_CLUSTER_MISSING, "There is no cluster %s in this region.", id);
+		    err, ERR_KMS_CLUSTER_MISSING, "Cluster %s does not exist in this Region.", id);
 	if (row->state != CLUSTER_ACTIVE)
 		rc = error_raise_known(
 		    err, ERR_KMS_CLUSTER_INACTIVE, "%s", "Cluster is not active.");

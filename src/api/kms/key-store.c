@@ -28,7 +28,7 @@ static const struct api_shape store_type = {.type = JSON_STRING,
 
 static int refuse_external(const struct json *value UNUSED, struct error *err)
 {
-	return kms_refuse_unsimulated("External key stores are", err);
+	return kms_refuse_unsimulated("external key stores", err);
 }
 
 static const struct api_shape xks_text = {.type = JSON_STRING, .check = refuse_external};
@@ -454,7 +454,7 @@ static int describe_in_transaction(
 	key_stores_free(rows, count);
 	return rc == 0 && listed == 0 && (id || name)
 		   ? error_raise_advice(err, ERR_KMS_STORE_MISSING,
-			 "There is no custom key store %s.", id ? id : name)
+			 "Custom key store %s does not exist in this Region.", id ? id : name)
 		   : rc;
 }
 

@@ -49,8 +49,7 @@ static int read_spec(const struct json *input, struct kms_key *key, struct error
 	key->spec = (enum kms_spec)text_index(name, kms_spec_names, KMS_SPECS);
 	if (key->spec != KMS_SPECS)
 		return 0;
-	return kms_refuse_unsimulated(
-	    strcmp(name, "SM2") == 0 ? "SM2 keys are" : "ML-KEM keys are", err);
+	return kms_refuse_unsimulated(strcmp(name, "SM2") == 0 ? "SM2 keys" : "ML-KEM keys", err);
 }
 
 static int read_usage(const struct json *input, struct kms_key *key, struct error *err)
@@ -78,7 +77,7 @@ static int read_origin(const struct json *input, struct kms_key *key, struct err
 	key->origin = name ? (enum kms_origin)text_index(name, kms_origin_names, KMS_ORIGINS)
 			   : KMS_ORIGIN_AWS_KMS;
 	if (key->origin == KMS_ORIGINS || input_text(input, "XksKeyId"))
-		return kms_refuse_unsimulated("External key stores are", err);
+		return kms_refuse_unsimulated("external key stores", err);
 	if ((key->origin == KMS_ORIGIN_AWS_CLOUDHSM) != !!input_text(input, "CustomKeyStoreId"))
 		return error_raisef(err, ERR_API_INVALID_REQUEST, "%s",
 		    "CustomKeyStoreId and the origin AWS_CLOUDHSM need each other.");

@@ -37,7 +37,7 @@ static int check_spec(const struct kms_key *key, struct error *err)
 	if (key->spec == KMS_SYMMETRIC_DEFAULT)
 		return 0;
 	error_raise_known(err, ERR_KMS_UNSUPPORTED, "%s", "");
-	error_advise(err, "Only symmetric encryption keys rotate.");
+	error_advise(err, "Only symmetric encryption keys can be rotated.");
 	return ERR_KMS_UNSUPPORTED;
 }
 
@@ -152,7 +152,7 @@ static int check_count(struct store *store, const struct kms_key *key, struct er
 	    "The on-demand rotations limit has been reached for the given keyId. No more on-demand "
 	    "rotations can be performed for this key: %s",
 	    arn);
-	error_advise(err, "A key can be rotated on demand %d times.", ON_DEMAND_MAX);
+	error_advise(err, "You can rotate a KMS key on demand at most %d times.", ON_DEMAND_MAX);
 	return rc;
 }
 

@@ -123,7 +123,7 @@ static int begin_blob(
 	filler[OUTER_LEN - 1] |= 1U;
 	bytes_append(aad, magic, sizeof(magic));
 	if (!bytes_from_hex(aad, key->material, strlen(key->material)))
-		return error_raise(err, ERR_INTERNAL, "a key has no material");
+		return error_raise(err, ERR_INTERNAL, "the KMS key has no valid key material ID");
 	bytes_append_u8(aad, 1);
 	bytes_append(aad, filler, sizeof(filler));
 	return 0;

@@ -62,7 +62,7 @@ static const char *exception_name(enum error_code code)
 int kms_refuse_unsimulated(const char *feature, struct error *err)
 {
 	return error_raisef(
-	    err, ERR_KMS_UNSUPPORTED, "%s not simulated by this version of localhsm", feature);
+	    err, ERR_KMS_UNSUPPORTED, "This version of localhsm does not simulate %s.", feature);
 }
 
 int kms_map_library_error(int rc, struct error *err)
@@ -73,7 +73,7 @@ int kms_map_library_error(int rc, struct error *err)
 static int refuse(struct estate *estate UNUSED, const struct json *input UNUSED,
     struct json_writer *answer UNUSED, struct error *err)
 {
-	return kms_refuse_unsimulated("This operation is", err);
+	return kms_refuse_unsimulated("this operation", err);
 }
 
 /*

@@ -58,7 +58,7 @@ const struct api_shape kms_context = {
 
 static int refuse_recipient(const struct json *value UNUSED, struct error *err)
 {
-	return kms_refuse_unsimulated("Recipient is", err);
+	return kms_refuse_unsimulated("the Recipient parameter", err);
 }
 
 const struct api_shape kms_recipient = {.type = JSON_OBJECT, .check = refuse_recipient};

@@ -231,7 +231,7 @@ static int get_public_key(
 	if (rc == 0 && key.public_key.len == 0) {
 		kms_arn(&key, arn);
 		rc = error_raise_advice(err, ERR_KMS_UNSUPPORTED,
-		    "%s is a symmetric key, which has no public key.", arn);
+		    "Key %s is a symmetric key, so it has no public key.", arn);
 	}
 	if (rc == 0) {
 		kms_put_arn(answer, "KeyId", &key);
