@@ -12,30 +12,37 @@
 
 struct arn {
 	char partition[ARN_PART_SIZE], service[ARN_PART_SIZE];
-	char region[ARN_PART_SIZE], account[ARN_PART_SIZE]; /* may be "" */
-	const char *resource;                               /* points into the text */
+	char region[ARN_PART_SIZE], account[ARN_PART_SIZE]; /* either may be empty */
+	const char *resource;                               /* points into the parsed string */
 };
-/* False if the text does not have the six parts. It does not check what they say. */
+/*
+ * Splits an ARN into its six parts, without validating them. Returns false if a part is missing or
+ * too long.
+ */
 bool arn_parse(const char *text, struct arn *arn);
 
-/* Where a resource is. The partition follows from the region. */
+/* The service, Region, and account of an ARN. The partition is derived from the Region. */
 struct arn_scope {
 	const char *service, *region, *account;
 };
-/* The resource is prefix and name: "key/" and an id. */
+/* Formats an ARN whose resource is 'prefix' (such as "key/") followed by 'name'. */
 void arn_format(
     const struct arn_scope *scope, const char *prefix, const char *name, char *arn, size_t size);
-/* An ARN of IAM has no region, only its partition. resource: "root", "user/admin". */
+/*
+ * Formats an IAM ARN for a resource such as "root" or "user/admin". IAM ARNs have no Region, so
+ * 'region' only selects the partition.
+ */
 void arn_format_iam(
     const char *region, const char *account, const char *resource, char arn[ARN_IAM_SIZE]);
 
 /*
- * Whether the ARN has this region and its partition. Earlier releases wrote the partition aws in
- * GovCloud, and to accept such ARNs is a leniency.
+ * Returns true if the ARN names this Region and the Region's partition. Earlier releases wrote
+ * "aws" as the partition of GovCloud ARNs, so those ARNs are also accepted unless strict mode is
+ * on.
  */
 bool arn_is_in_region(const struct arn *arn, const char *region);
 
-/* Twelve digits. */
+/* Returns true if the string is a 12-digit AWS account ID. */
 bool account_is_valid(const char *text);
 
 #endif

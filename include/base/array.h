@@ -1,4 +1,4 @@
-/* Arrays that grow by one item at a time, and their order. */
+/* Provides growable arrays, and helpers for sorting and searching them. */
 #ifndef LOCALHSM_BASE_ARRAY_H
 #define LOCALHSM_BASE_ARRAY_H
 
@@ -7,28 +7,33 @@
 #include <stddef.h>
 
 /*
- * Makes room for one more item in an array of count items, size bytes each. Returns the array,
- * which may have moved, for free(); NULL if memory runs out, and then items is as it was. The room
- * is always a power of two: an array that this function has not made must not be passed.
+ * Makes room for one more item in an array of 'count' items of 'size' bytes each. Returns the
+ * array, which may have moved, or NULL if memory runs out. After a failure, 'items' is still valid.
+ *
+ * The capacity is derived from 'count', so 'items' must be NULL or come from this function. Release
+ * the array with free().
  */
 MUST_CHECK void *array_grow(void *items, size_t count, size_t size);
-/* The same, and the item is there: of zeros, and counted. */
+/* Like array_grow(), but also zeroes the new item and increments '*count'. */
 MUST_CHECK void *array_add(void *items, size_t *count, size_t size);
 
-/* qsort and bsearch, for arrays that are NULL while they are empty. */
+/* Wrappers for qsort() and bsearch() that accept NULL for an empty array. */
 void array_sort(void *items, size_t count, size_t size, int (*compare)(const void *, const void *));
 void *array_find(const void *wanted, const void *items, size_t count, size_t size,
     int (*compare)(const void *, const void *));
 
-/* In a sorted array, the index of the first item that is not before wanted; or count. */
+/*
+ * Returns the index of the first item in a sorted array that is not less than 'wanted', or 'count'
+ * if there is no such item.
+ */
 size_t array_lower_bound(const void *wanted, const void *items, size_t count, size_t size,
     int (*compare)(const void *wanted, const void *item));
 
-/* -1, 0 or 1, for two numbers. It evaluates them twice. */
+/* Compares two numbers and yields -1, 0, or 1. Both arguments are evaluated twice. */
 #define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
-/* Orders items that are, or begin with, a key's reference or handle: a uint64_t. */
+/* Comparison function for items that start with a uint64_t, such as a key reference or handle. */
 int compare_references(const void *a, const void *b);
-/* Orders items that are, or begin with, a pointer to a string. */
+/* Comparison function for items that start with a pointer to a string. */
 int compare_texts(const void *a, const void *b);
 
 #endif

@@ -1,15 +1,15 @@
-/* Compiler attributes that every layer uses, under names that say what they mean. */
+/* Defines readable names for the compiler attributes that the project uses. */
 #ifndef LOCALHSM_BASE_ATTRIBUTES_H
 #define LOCALHSM_BASE_ATTRIBUTES_H
 
-/* The caller must look at the result. */
+/* Makes the compiler warn if a caller ignores the return value. */
 #define MUST_CHECK __attribute__((warn_unused_result))
-/* Arguments are checked against the format like those of printf. */
+/* Makes the compiler check the arguments against a printf-style format string. */
 #define PRINTF_LIKE(text, first) __attribute__((format(printf, text, first)))
-/* The variable argument list ends with a null pointer. */
+/* Makes the compiler check that the variable argument list ends with a null pointer. */
 #define NULL_TERMINATED __attribute__((sentinel))
 #define UNUSED __attribute__((unused))
-/* Seen by programs that load the shared library. What is not marked is hidden. */
+/* Exports a symbol from a shared library. All other symbols are hidden. */
 #define EXPORTED __attribute__((visibility("default")))
 
 #define ARRAY_LENGTH(array) (sizeof(array) / sizeof((array)[0]))

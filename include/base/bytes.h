@@ -1,9 +1,10 @@
 /*
- * Byte buffers, and the texts made of bytes: hex (0x…) and base64 (RFC 4648, padded).
+ * Provides growable byte buffers, hex and base64 conversion (RFC 4648, with padding), and a simple
+ * binary serialization format.
  *
- * A struct bytes grows as it is appended to. When memory runs out it keeps what it holds, remembers
- * the failure and ignores further appends: check once, at the end, with bytes_failed. For secrets
- * use struct secret.
+ * Append functions don't return errors. If memory runs out, the buffer keeps its contents, sets a
+ * flag, and ignores further appends. Call bytes_failed() once before you use the result. Store
+ * secrets in a struct secret instead, because a buffer isn't wiped when it grows.
  */
 #ifndef LOCALHSM_BASE_BYTES_H
 #define LOCALHSM_BASE_BYTES_H
@@ -15,7 +16,7 @@
 #include <stdint.h>
 
 struct bytes {
-	unsigned char *data; /* NUL-terminated behind len; NULL when nothing was appended */
+	unsigned char *data; /* NUL-terminated; NULL until the first append */
 	size_t len;
 	size_t capacity;
 	bool failed;
@@ -27,39 +28,56 @@ struct bytes {
 	}
 
 void bytes_init(struct bytes *bytes);
-void bytes_done(struct bytes *bytes);  /* frees, leaves it empty and usable; takes NULL */
-void bytes_wipe(struct bytes *bytes);  /* the same for what may be a secret: overwrites it first */
-void bytes_clear(struct bytes *bytes); /* empties, keeps the memory */
+/* Frees the contents, and leaves the buffer empty and reusable. Accepts NULL. */
+void bytes_done(struct bytes *bytes);
+/* Like bytes_done(), but first overwrites the contents, which may be sensitive. */
+void bytes_wipe(struct bytes *bytes);
+/* Empties the buffer and clears its failure flag, but keeps the allocated memory. */
+void bytes_clear(struct bytes *bytes);
 bool bytes_failed(const struct bytes *bytes);
-const char *bytes_text(const struct bytes *bytes); /* "" when empty; borrowed */
+/* Returns the contents as a string that the buffer owns, or "" if the buffer is empty. */
+const char *bytes_text(const struct bytes *bytes);
 
 void bytes_append(struct bytes *bytes, const void *data, size_t len);
 void bytes_append_text(struct bytes *bytes, const char *text);
 void bytes_append_char(struct bytes *bytes, char c);
 void bytes_append_format(struct bytes *bytes, const char *format, ...) PRINTF_LIKE(2, 3);
-void bytes_append_hex(struct bytes *bytes, const void *data, size_t len);    /* no 0x, lower case */
-void bytes_append_base64(struct bytes *bytes, const void *data, size_t len); /* one line */
-/* Big-endian integers and length-prefixed (u32) blobs, for what is sealed or MACed. */
+/* Appends the data as lowercase hex, without a 0x prefix. */
+void bytes_append_hex(struct bytes *bytes, const void *data, size_t len);
+/* Appends the data as base64, without line breaks. */
+void bytes_append_base64(struct bytes *bytes, const void *data, size_t len);
+/*
+ * These functions serialize data before it is encrypted or authenticated. Integers are big-endian,
+ * and a blob is preceded by its 32-bit length.
+ */
 void bytes_append_u8(struct bytes *bytes, uint8_t value);
 void bytes_append_u32(struct bytes *bytes, uint32_t value);
 void bytes_append_u64(struct bytes *bytes, uint64_t value);
 void bytes_append_blob(struct bytes *bytes, const void *data, size_t len);
 void bytes_append_text_blob(struct bytes *bytes, const char *text);
 
-/* Hands the memory over to the caller, who frees it; NULL if the buffer failed. *len may be NULL.
+/*
+ * Returns the contents and leaves the buffer empty. The caller must free the result. Returns NULL
+ * if memory ran out. 'len' may be NULL.
  */
 char *bytes_detach(struct bytes *bytes, size_t *len);
 
 /*
- * Decoding appends to out. hex takes an optional 0x and either case; an odd number of digits gets a
- * leading 0. Returns false, with out unchanged, when a character does not belong there.
+ * Decodes hex and appends the bytes to 'out'. The 0x prefix is optional, case is ignored, and an
+ * odd number of digits gets a leading zero. Returns false, and leaves 'out' unchanged, if a
+ * character is invalid.
  */
 MUST_CHECK bool bytes_from_hex(struct bytes *out, const char *text, size_t len);
-/* Standard alphabet, padding required, white space between the characters skipped. */
+/*
+ * Decodes padded base64 and appends the bytes to 'out'. Whitespace is ignored. Returns false, and
+ * leaves 'out' unchanged, if the input is invalid.
+ */
 MUST_CHECK bool bytes_from_base64(struct bytes *out, const char *text, size_t len);
 
-/* Reads what bytes_append_u32, _u64 and _blob wrote. After a read past the end failed is true and
- * all is 0. */
+/*
+ * Reads integers and blobs that the bytes_append functions serialized. Reading past the end sets
+ * 'failed', and all further reads return zero.
+ */
 struct bytes_reader {
 	const unsigned char *data;
 	size_t len, at;
@@ -68,14 +86,20 @@ struct bytes_reader {
 void bytes_reader_init(struct bytes_reader *reader, const void *data, size_t len);
 uint32_t bytes_read_u32(struct bytes_reader *reader);
 uint64_t bytes_read_u64(struct bytes_reader *reader);
-/* Borrowed from the reader's data; NULL with *len 0 on failure. */
+/*
+ * Returns a pointer to the next blob inside the reader's data. On failure, returns NULL and sets
+ * '*len' to 0.
+ */
 const unsigned char *bytes_read_blob(struct bytes_reader *reader, size_t *len);
-/* These copy a blob, and fail the reader if it does not fit. bytes_read_up_to returns its length.
+/*
+ * These functions copy the next blob to 'to', and mark the reader as failed if the blob doesn't
+ * fit. bytes_read_up_to() returns the blob's length.
  */
 size_t bytes_read_up_to(struct bytes_reader *reader, void *to, size_t size);
 void bytes_read_exactly(struct bytes_reader *reader, void *to, size_t size);
 void bytes_read_text(struct bytes_reader *reader, char *to, size_t size);
 void bytes_read_appending(struct bytes_reader *reader, struct bytes *to);
-bool bytes_reader_at_end(const struct bytes_reader *reader); /* all read and nothing failed */
+/* Returns true if all data was consumed and no read failed. */
+bool bytes_reader_at_end(const struct bytes_reader *reader);
 
 #endif

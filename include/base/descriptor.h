@@ -1,10 +1,12 @@
 /*
- * Files that stay open between calls. A library shares its descriptor table with an application
- * that may fork, close descriptors that it did not open, or open the same files. So:
+ * Manages file descriptors that stay open between calls. Our libraries run inside applications that
+ * may fork, close descriptors that they didn't open, or open the same files. This module therefore
+ * guarantees the following:
  *
- * - A forked child does not inherit these descriptors, nor the locks that belong to them.
- * - A number that now belongs to another file is neither used nor closed.
- * - Closing keeps the POSIX locks that other code in the process holds on the same file.
+ * - A forked child doesn't inherit these descriptors or their locks.
+ * - A descriptor number that was reused for another file is neither used nor closed.
+ * - Closing a descriptor doesn't release POSIX locks that other code in the process holds on the
+ *   same file.
  */
 #ifndef LOCALHSM_BASE_DESCRIPTOR_H
 #define LOCALHSM_BASE_DESCRIPTOR_H
@@ -16,32 +18,44 @@
 
 struct descriptor;
 
-/* As open(2), close-on-exec and never with a number below 3. NULL with errno set. */
+/*
+ * Like open(2), but the descriptor is close-on-exec and is never 0, 1, or 2. On failure, returns
+ * NULL and sets errno.
+ */
 MUST_CHECK struct descriptor *descriptor_open(const char *path, int flags, mode_t mode);
 /*
- * For a descriptor that a library opens and closes: a child does not inherit it, and
- * descriptor_verify works. descriptor_disown forgets it without closing it, and takes NULL.
+ * Starts tracking a descriptor that a third-party library opens and closes. Forked children then
+ * don't inherit the descriptor, and descriptor_verify() can check it.
  */
 MUST_CHECK struct descriptor *descriptor_adopt(int fd);
+/* Stops tracking a descriptor without closing it. Accepts NULL. */
 void descriptor_disown(struct descriptor *descriptor);
-/* Between these two calls nothing gets a number below 3, which the application may print to. */
+/*
+ * Dummy descriptors that occupy the numbers of any closed standard streams. Otherwise, a newly
+ * opened file could become descriptor 1 or 2, and the application's output would corrupt the file.
+ */
 struct descriptor_fillers {
 	int fds[3];
 };
 struct descriptor_fillers descriptor_fill_standard(void);
-void descriptor_free_standard(const struct descriptor_fillers *fillers); /* keeps errno */
+/* Closes the dummy descriptors that descriptor_fill_standard() opened. Preserves errno. */
+void descriptor_free_standard(const struct descriptor_fillers *fillers);
 
-/* Releases its locks. Takes NULL, and keeps errno. */
+/* Releases the descriptor's locks and closes it. Accepts NULL, and preserves errno. */
 void descriptor_close(struct descriptor *descriptor);
 
 /*
- * Whether this process has opened it and still has it. False for NULL. Ask each time that the
- * application has had control.
+ * Returns true if this process opened the descriptor and it still refers to the same file. Returns
+ * false for NULL. Call this function whenever application code has run, because the application may
+ * have closed the descriptor.
  */
 bool descriptor_verify(struct descriptor *descriptor);
-/* The number. -1 for NULL, in a child, and after descriptor_verify has failed. */
+/*
+ * Returns the descriptor's number. Returns -1 for NULL, in a forked child, and after
+ * descriptor_verify() has failed.
+ */
 int descriptor_fd(const struct descriptor *descriptor);
-/* Whether path still names the file that was opened. */
+/* Returns true if 'path' still refers to the file that was opened. */
 bool descriptor_is_at(const struct descriptor *descriptor, const char *path);
 
 #endif

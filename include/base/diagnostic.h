@@ -1,7 +1,8 @@
 /*
  * A diagnostic is an error or a warning that the PKCS #11, JCE, or OpenSSL library reports to
- * localhsm run. Each run creates an empty file and names it in a variable. The libraries append one
- * line for each diagnostic, and run summarizes the file if its command fails.
+ * 'localhsm run'. That command creates an empty file and passes its path in an environment
+ * variable. The libraries append one line for each diagnostic, and 'localhsm run' summarizes the
+ * file if the application fails.
  *
  * The client's log can't serve this purpose: users can move it or turn it off, and other
  * applications write to it at the same time.
@@ -19,17 +20,21 @@
 
 enum diagnostic_kind {
 	DIAGNOSTIC_ERROR,
-	DIAGNOSTIC_SECONDARY_ERROR, /* usually the consequence of another failure, or ignored */
+	/* An error that usually results from an earlier failure, or that applications ignore. */
+	DIAGNOSTIC_SECONDARY_ERROR,
 	DIAGNOSTIC_WARNING,
 };
 
 /* No field is NULL, and no field may contain a secret. */
 struct diagnostic {
 	enum diagnostic_kind kind;
-	const char *library; /* "PKCS #11" */
-	const char *failure; /* "C_SignInit returned CKR_FUNCTION_FAILED"; empty for a warning */
+	const char *library; /* library name, such as "PKCS #11" */
+	/*
+	 * The failed call, such as "C_SignInit returned CKR_FUNCTION_FAILED". Empty for a warning.
+	 */
+	const char *failure;
 	const char *cause;
-	const char *fix; /* may be empty */
+	const char *fix; /* suggested fix; may be empty */
 };
 
 /* Appends a line to the file, if it exists. Failures are ignored, and errno is preserved. */

@@ -1,12 +1,13 @@
 /*
- * Errors: one number, one text, one exit status for each thing that can go wrong.
+ * Defines how errors are raised and reported. errors.def lists every error with its code, message,
+ * and default hint. A hint tells the user how to fix the problem.
  *
- * The list is errors.def. A function that can fail returns 0 or an enum error_code and, on failure
- * only, fills the caller's struct error. Context is added where it is known, and the error is shown
- * once, by the shell.
+ * A function that can fail returns 0 or an enum error_code, and fills the caller's struct error
+ * only on failure. Callers may add context as the error propagates. Only the front end prints the
+ * error.
  *
- * An error is data. Callers decide by its code, cause and number, and reach its arguments and its
- * advice through the functions below. The text is only for people: nothing may search it.
+ * Messages are for people, so code must never parse them. Check the 'code', 'cause', and 'number'
+ * fields instead, and use the functions below to extract a message's arguments or its hint.
  */
 #ifndef LOCALHSM_BASE_ERROR_H
 #define LOCALHSM_BASE_ERROR_H
@@ -20,12 +21,16 @@
 
 struct bytes;
 
-/* How an error reaches the user. */
+/* Determines how an error is printed, and the exit status. */
 enum error_class {
-	CLASS_USAGE, /* the words of the command line: text on stderr, exit 2 (AWS commands: 252) */
-	CLASS_START, /* before a command can run: `Error: "text"` on stderr, exit 1 */
-	CLASS_ANSWER, /* the command's answer: error_code 1 and the text as data, exit 1 */
-	CLASS_API, /* an exception of the control plane: "An error occurred (Name) …", exit 254 */
+	/* Invalid command line. Printed to stderr, with exit status 2 (252 for AWS commands). */
+	CLASS_USAGE,
+	/* Startup failure. Printed to stderr as `Error: "text"`, with exit status 1. */
+	CLASS_START,
+	/* Failed command. Printed as a response with error_code 1, with exit status 1. */
+	CLASS_ANSWER,
+	/* AWS API exception. Printed as "An error occurred (Name) ...", with exit status 254. */
+	CLASS_API,
 };
 
 enum error_code {
@@ -37,18 +42,26 @@ enum error_code {
 #undef ERROR
 };
 
-/* Tells apart what has one released code, where a caller must know which it is. */
+/* Distinguishes failures that share an error code, for callers that handle them differently. */
 enum error_cause {
 	CAUSE_NONE,
-	CAUSE_CA_FILE, /* ERR_CONFIG_FILE: that of the cluster's CA, not one for mutual TLS */
-	CAUSE_HOLDER_STOPPED, /* ERR_ESTATE_BUSY: a signal has stopped the process that holds it */
-	CAUSE_SCHEMA_OLDER,   /* ERR_DATABASE_SCHEMA: the estate needs an upgrade, not this host */
-	CAUSE_KNOWN_MESSAGE,  /* CLASS_API: a public source has the text from AWS */
-	CAUSE_VALIDATION,     /* ERR_API_INVALID_REQUEST: the input violates the API's model */
-	CAUSE_NO_BACKUP,      /* ERR_API_INVALID_REQUEST: there is none to fill a new HSM from */
-	CAUSE_NO_MESSAGE,     /* CLASS_API: AWS sends no message, and the text is our advice */
-	CAUSE_REGION_UNKNOWN, /* ERR_LAB */
-	CAUSE_USER_ABSENT,    /* ERR_LAB: an HSM lacks the owner or a sharee of a key */
+	/* With ERR_CONFIG_FILE: the file is the cluster's CA certificate, not a mutual TLS file. */
+	CAUSE_CA_FILE,
+	/* With ERR_ESTATE_BUSY: the process that holds the lock was stopped by a signal. */
+	CAUSE_HOLDER_STOPPED,
+	/* With ERR_DATABASE_SCHEMA: the database schema is older than this version of localhsm. */
+	CAUSE_SCHEMA_OLDER,
+	/* With an API error: a public source confirms that AWS sends this exact message. */
+	CAUSE_KNOWN_MESSAGE,
+	/* With ERR_API_INVALID_REQUEST: the input violates a constraint in the API model. */
+	CAUSE_VALIDATION,
+	/* With ERR_API_INVALID_REQUEST: there is no backup from which to create the new HSM. */
+	CAUSE_NO_BACKUP,
+	/* With an API error: AWS sends no message, so the text is localhsm's own advice. */
+	CAUSE_NO_MESSAGE,
+	CAUSE_REGION_UNKNOWN, /* With ERR_LAB: the requested AWS Region doesn't exist. */
+	/* With ERR_LAB: a key's owner or one of its shared users is missing from an HSM. */
+	CAUSE_USER_ABSENT,
 };
 
 #define ERROR_TEXT_MAX 1024
@@ -57,17 +70,23 @@ enum error_cause {
 struct error {
 	enum error_code code;
 	char text[ERROR_TEXT_MAX];
-	char hint[ERROR_HINT_MAX]; /* what helps in this situation; "": what errors.def says */
+	/* Advice for this specific failure. If empty, the default hint from errors.def applies. */
+	char hint[ERROR_HINT_MAX];
 	enum error_cause cause;
 	/*
-	 * ERR_ESTATE_BUSY: the process that holds it, or 0. ERR_KEY_NOT_SINGLE: how many keys
-	 * match. ERR_LUNA_REFUSED: its enum luna_code.
+	 * An extra value whose meaning depends on the error code:
+	 * - ERR_ESTATE_BUSY: the ID of the process that holds the lock, or 0.
+	 * - ERR_KEY_NOT_SINGLE: the number of matching keys.
+	 * - ERR_LUNA_REFUSED: an enum luna_code.
 	 */
 	int number;
 	struct places text_places, hint_places;
 };
 
-/* A text that a function returns by value. It lasts to the end of the caller's expression. */
+/*
+ * Lets a function return a string by value. Unless the struct is assigned to a variable, the string
+ * is valid only until the end of the calling expression.
+ */
 struct error_words {
 	char text[ERROR_TEXT_MAX];
 };
@@ -78,14 +97,14 @@ struct error_words {
 	}
 
 /*
- * Fills err (which may be NULL) with code and its text from errors.def, each "{}" of which is
- * replaced by the next argument, a string. Returns code, so that a caller can write
+ * Fills 'err', which may be NULL, with an error code and its message from errors.def. Each "{}" in
+ * the message is replaced by the next string argument. Returns the code, so that a caller can write
  * `return error_raise(err, ERR_KEY_NOT_SINGLE, count);`.
  */
 #define error_raise(err, ...)                                                                      \
 	error_never_ok(error_raise_list((err), __VA_ARGS__, (const char *)NULL))
 int error_raise_list(struct error *err, enum error_code code, ...) NULL_TERMINATED;
-/* clang's analyzer has to be told that what is raised is an error. */
+/* Tells Clang's static analyzer that raising an error never returns 0. */
 static inline int error_never_ok(int code)
 {
 #ifdef __clang_analyzer__
@@ -96,88 +115,108 @@ static inline int error_never_ok(int code)
 }
 
 /*
- * The same with a text of the caller's own, for codes whose text in errors.def is "{}". This and
- * the other formats here may have placeholders. Long values are shortened: see sentence.h.
+ * Like error_raise(), but formats the text that replaces "{}" in the message. Format strings in
+ * this header may contain placeholders such as {up}. Long arguments are shortened as described in
+ * sentence.h.
  */
 int error_raisef(struct error *err, enum error_code code, const char *format, ...)
     PRINTF_LIKE(3, 4);
 int error_vraisef(struct error *err, enum error_code code, const char *format, va_list args)
     PRINTF_LIKE(3, 0);
-/* Gives an error that has been raised its cause and number. Returns rc. */
+/* Sets the 'cause' and 'number' fields of 'err' if 'rc' is nonzero. Returns 'rc'. */
 int error_classify(struct error *err, int rc, enum error_cause cause, int number);
 /*
- * error_raisef for an exception that AWS sends without a message. The text is our advice, and
- * strict mode makes it the hint: see api_call_tree.
+ * Like error_raisef(), for an exception that AWS sends without a message. The text is localhsm's
+ * own advice. In strict mode, api_call_tree() moves the text to the hint.
  */
 #define error_raise_advice(err, ...)                                                               \
 	error_classify((err), error_raisef((err), __VA_ARGS__), CAUSE_NO_MESSAGE, 0)
 /*
- * error_raisef for an exception whose message is known from AWS. All other messages of the APIs
- * count as guesses, in reports and in docs/fidelity.md.
+ * Like error_raisef(), for an exception whose exact AWS message is known. Reports and
+ * docs/fidelity.md count all other API messages as guessed.
  */
 #define error_raise_known(err, ...)                                                                \
 	error_classify((err), error_raisef((err), __VA_ARGS__), CAUSE_KNOWN_MESSAGE, 0)
 
-/* Puts "prefix: " before the text of an error that has been raised. */
+/* Prepends 'prefix' and a colon to the error's message. */
 void error_prefix(struct error *err, const char *prefix);
-/* Appends to its text. */
+/* Appends formatted text to the error's message. */
 void error_append(struct error *err, const char *format, ...) PRINTF_LIKE(2, 3);
-/* Gives it another code, and keeps its text and advice. Returns the code. */
+/* Changes the error's code, but keeps its message and hint. Returns the new code. */
 int error_recode(struct error *err, enum error_code code);
-/* Gives it another text, and keeps all else. */
+/* Replaces the error's message, and leaves the other fields unchanged. */
 void error_replace_text(struct error *err, const char *text);
-/* For a caller that has changed something in an earlier step: the error makes no promise. */
+/*
+ * Removes "Nothing was changed" and "Try again" from the error. Call this function if an earlier
+ * step has already changed something, which makes those statements false.
+ */
 void error_after_change(struct error *err);
 
-/*
- * Says what helps in the situation at hand, in the place of the hint of errors.def. Raising an
- * error anew forgets it.
- */
+/* Sets a hint that overrides the default hint from errors.def. Raising a new error clears it. */
 void error_advise(struct error *err, const char *format, ...) PRINTF_LIKE(2, 3);
-/* The same with a template of our own that has no arguments. The second appends it. */
+/*
+ * These functions replace the hint or append to it. 'template' may contain placeholders, so it must
+ * not come from user input.
+ */
 void error_set_hint(struct error *err, const char *template);
 void error_add_hint(struct error *err, const char *template);
-/* Appends what error_advice says of another error. */
+/* Appends the hint of 'other' to the hint of 'err'. */
 void error_add_hint_of(struct error *err, const struct error *other);
-/* The hint of the situation, or else that of errors.def; "" where there is nothing to add. */
+/* Returns the error's own hint, or else the default hint from errors.def, which may be empty. */
 struct error_words error_advice(const struct error *err);
 
-/* Whether the text may have more than our own words: anywhere, or in the byte at that index. */
+/* Returns true if the message contains substituted arguments, which may come from user input. */
 bool error_has_values(const struct error *err);
+/* Returns true if the message's byte at 'index' might belong to a substituted argument. */
 bool error_may_quote(const struct error *err, size_t index);
-/* Whether the text or the hint of the situation has this placeholder. */
+/* Returns true if the error's message or its own hint contains the given placeholder. */
 bool error_has_placeholder(const struct error *err, enum placeholder kind);
-/* Replaces the words of that placeholder in both. */
+/* Substitutes 'words' for the given placeholder in both the message and the hint. */
 void error_fill(struct error *err, enum placeholder kind, const char *words);
 
-/* Appends the subject of an error of the form "{}: {}", such as a path. False if it has none. */
+/*
+ * For a message of the form "subject: reason", appends the subject, such as a path, to 'subject'.
+ * Returns false if the message has another form.
+ */
 bool error_subject(const struct error *err, struct bytes *subject);
-/* What an error of the form "{}: {}" says after the subject; the text if it has another subject. */
+/*
+ * For a message of the form "subject: reason", returns the reason. Returns the whole message if its
+ * subject differs from 'subject'.
+ */
 struct error_words error_reason(const struct error *err, const char *subject);
-/* For a caller with advice of its own: ends the text before {advice} or {unchanged}. */
+/*
+ * Truncates the message at the {advice} or {unchanged} placeholder, so that the caller can add
+ * different advice.
+ */
 void error_drop_advice(struct error *err);
-/* The text as that would leave it. */
+/* Returns a copy of the message without the advice that error_drop_advice() removes. */
 struct error_words error_fact(const struct error *err);
-/* What stands between the text and a sentence that follows it: ". " or " ". */
+/*
+ * Returns the separator to put between the message and a following sentence: ". ", or " " if the
+ * message already ends with a period.
+ */
 const char *error_joint(const struct error *err);
 
 void error_clear(struct error *err);
 
-/* What errors.def says of a code; for an unknown code, of ERR_INTERNAL. */
-const char *error_name(enum error_code code); /* "KEY_NOT_SINGLE" */
-const char *error_text(enum error_code code); /* with its "{}" and placeholders */
-const char *error_hint(enum error_code code); /* the same; "" where there is nothing to add */
-bool error_is_guess(enum error_code code);    /* whether the text is our guess at the service's */
+/* These functions look up an error code in errors.def. Unknown codes map to ERR_INTERNAL. */
+const char *error_name(enum error_code code); /* such as "KEY_NOT_SINGLE" */
+/* Returns the message template, with its "{}" markers and placeholders unexpanded. */
+const char *error_text(enum error_code code);
+/* Returns the template of the default hint, or "" if the error has no hint. */
+const char *error_hint(enum error_code code);
+/* Returns true if the message is only an unconfirmed guess at AWS's wording. */
+bool error_is_guess(enum error_code code);
 enum error_class error_class_of(enum error_code code);
 int error_exit_status(enum error_code code);
 
 /*
- * Whether an error says that this process or its files failed, rather than that somebody was
- * refused: a request cannot go on after it.
+ * Returns true for a system failure, such as running out of memory or a damaged file, as opposed to
+ * a rejected request. A request can't continue after a system failure.
  */
 bool error_is_fault(enum error_code code);
 
-/* Walks the list: the code at index, or ERR_OK behind the last. */
+/* Returns the error code at 'index' in errors.def, or ERR_OK if the index is past the end. */
 enum error_code error_at(size_t index);
 
 #endif

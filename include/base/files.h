@@ -1,4 +1,4 @@
-/* Whole files: read with a limit, written all or not at all. */
+/* Reads files with a size limit, writes files atomically, and manipulates paths. */
 #ifndef LOCALHSM_BASE_FILES_H
 #define LOCALHSM_BASE_FILES_H
 
@@ -16,9 +16,9 @@ struct secret;
 struct source;
 
 /*
- * Who owns what is created: under sudo, the user who called it. NULL leaves the process's own.
- * With for_all everybody may read it, whatever the umask: files have the mode 0644, directories
- * 0755.
+ * The owner of newly created files, such as the user who ran sudo. Functions that take this struct
+ * accept NULL to keep the default owner. If 'for_all' is set, files get mode 0644 and directories
+ * get mode 0755, regardless of the umask.
  */
 struct file_owner {
 	uid_t user;
@@ -27,20 +27,23 @@ struct file_owner {
 };
 
 /*
- * Appends the contents of a file, pipe or device to out, at most max bytes: for what a user names
- * and is read once. Waits for who writes to a pipe or types, but not for a FIFO that nobody opens
- * within 5 s. ERR_FILE_READ (with the path and the reason; "File is too large" above max, or
- * where memory ends before; a directory is refused).
+ * Appends the contents of a file, pipe, or device to 'out'. Use these functions for paths that the
+ * user specifies and that are read only once. They wait for input from a pipe or terminal, but give
+ * up on a FIFO that has no writer after 5 seconds.
+ *
+ * They return ERR_FILE_READ if the path can't be read, is a directory, is larger than 'max' bytes,
+ * or doesn't fit in memory.
  */
 MUST_CHECK int file_read(const char *path, size_t max, struct bytes *out, struct error *err);
 MUST_CHECK int file_read_secret_any(
     const char *path, size_t max, struct secret *out, struct error *err);
-/* The same of the rest of standard input. After an error, out may hold a part. */
+/* The name that error messages use for stdin. */
 #define STANDARD_INPUT "standard input"
+/* Reads the rest of stdin into 'out'. After an error, 'out' may contain partial data. */
 MUST_CHECK int file_read_secret_stdin(size_t max, struct secret *out, struct error *err);
 /*
- * The same of a regular file, and of nothing else. For files that are named in a configuration or
- * that are ours: they are read again and again. ERR_FILE_READ ("It is not a regular file: …").
+ * Like file_read(), but these functions accept only regular files. Use them for files that are read
+ * repeatedly, such as those named in a configuration, because a pipe can be read only once.
  */
 MUST_CHECK int file_read_regular(
     const char *path, size_t max, struct bytes *out, struct error *err);
@@ -48,112 +51,149 @@ MUST_CHECK int file_read_secret(
     const char *path, size_t max, struct secret *out, struct error *err);
 
 /*
- * As file_read, but holds nothing: take gets each piece. It raises its errors, except ERR_MEMORY,
- * which it only returns. With max SIZE_MAX, a device such as /dev/zero still ends at 1 GiB.
+ * A callback that receives each chunk of a file. The callback must fill 'err' when it fails, except
+ * that it may return ERR_MEMORY without doing so.
  */
 typedef int file_chunk_fn(void *context, const void *chunk, size_t len, struct error *err);
+/*
+ * Like file_read(), but passes each chunk to 'consume' instead of storing it. If 'max' is SIZE_MAX,
+ * a character device such as /dev/zero is still limited to 1 GiB.
+ */
 MUST_CHECK int file_read_pieces(
     const char *path, size_t max, file_chunk_fn *consume, void *context, struct error *err);
 
 /*
- * Opens what a user names, as file_read does, for reading in pieces. Once there are len bytes, or
- * all of a shorter file, check says whether to read on; its error is the caller's. A pipe is then
- * read to its end, and held. path is borrowed until file_source_close.
+ * Validates the start of a file before the rest is read. 'check' is called after 'len' bytes, or at
+ * the end of a shorter file. If it returns an error, reading stops with that error.
  */
 struct file_beginning {
 	size_t len;
 	int (*check)(const char *path, const struct secret *prefix, struct error *err);
 };
+/*
+ * Opens a user-specified file for random access. A pipe isn't seekable, so it is read into memory.
+ * 'path' must remain valid until file_source_close() is called.
+ */
 MUST_CHECK int file_source_open(const char *path, size_t max,
     const struct file_beginning *beginning, struct source *source, struct error *err);
-void file_source_close(struct source *source); /* takes one that is closed, or all zeros */
+/* Closes a source. Does nothing if the source is already closed or is zero-initialized. */
+void file_source_close(struct source *source);
 
 /*
- * Replaces the file: written beside it, synced, renamed, so that nobody sees half of it and a
- * failure leaves what was there. A symbolic link is followed. A path that exists and is not a
- * regular file (/dev/stdout, a FIFO) is written to as it is. mode is subject to the umask.
- * What a killed process has left beside it is removed. ERR_FILE_WRITE.
+ * Replaces a file atomically, by writing a temporary file in the same directory, syncing it, and
+ * renaming it. A failure leaves the old contents intact and returns ERR_FILE_WRITE.
+ *
+ * Symbolic links are followed. A special file, such as /dev/stdout or a FIFO, is written directly.
+ * The umask applies to 'mode'. Temporary files that killed processes left in the directory are
+ * removed.
  */
 MUST_CHECK int file_write(const char *path, const void *data, size_t len, mode_t mode,
     const struct file_owner *owner, struct error *err);
 
 /*
- * The same in two steps, for who may do something else only once the file is sure to be written.
- * What is made is on the disk, and can be found by nobody; what was at path is still there. data is
- * borrowed until it is placed, because what cannot be replaced is written to only then.
+ * A draft is a file that has been written to disk but isn't yet visible at its path. It lets a
+ * caller make sure that the write succeeds before doing something irreversible.
  */
 struct file_draft;
+/*
+ * Writes a draft, and leaves any existing file at 'path' untouched. 'data' must remain valid until
+ * file_draft_place() is called, because a special file such as a FIFO is written only then.
+ */
 MUST_CHECK int file_draft_make(const char *path, const void *data, size_t len, mode_t mode,
     const struct file_owner *owner, struct file_draft **draft, struct error *err);
-/* Puts it at its path, and frees it, also when that fails. */
+/* Moves the draft to its final path. Frees the draft, even on failure. */
 MUST_CHECK int file_draft_place(struct file_draft *draft, struct error *err);
-void file_draft_drop(struct file_draft *draft); /* takes NULL */
+void file_draft_drop(struct file_draft *draft); /* discards the draft; accepts NULL */
 
 /*
- * The same in pieces, for what is long. What cannot be replaced is written to as they come.
- * file_draft_end puts the file at its path, and frees the draft, also when that fails; without
- * replacing, whatever is there stays as it is ("File exists").
+ * Starts a draft for a large file that is written in chunks with file_draft_append(). A special
+ * file such as a FIFO receives each chunk immediately.
  */
 MUST_CHECK int file_draft_begin(const char *path, mode_t mode, const struct file_owner *owner,
     struct file_draft **draft, struct error *err);
 MUST_CHECK int file_draft_append(
     struct file_draft *draft, const void *data, size_t len, struct error *err);
+/*
+ * Moves the draft to its final path, and frees the draft even on failure. If 'replacing' is false
+ * and a file already exists, that file is kept and the call fails.
+ */
 MUST_CHECK int file_draft_end(struct file_draft *draft, bool replacing, struct error *err);
 
 /*
- * A directory whose group may write, and whose files get its group (S_ISGID), is shared with that
- * group. What is made there by these functions is, too; what others make there is for file_share.
+ * Returns true if the directory is shared with its group, which means that it is group-writable and
+ * has the setgid bit. Files that this module creates there are shared automatically. For other
+ * files, call file_share().
  */
 bool directory_is_shared(const char *path);
-/* Lets the group do with an open file what its owner may, if the directory that path is in is
- * shared. */
+/*
+ * Gives the group the same permissions on an open file as its owner has, if the directory that
+ * contains 'path' is shared with the group.
+ */
 void file_share(int fd, const char *path);
 
-/* Makes the directory and its parents, mode 0700 each unless for_all, owned by owner.
- * ERR_HOME_UNUSABLE. */
+/*
+ * Creates a directory and any missing parents, with mode 0700 unless 'owner->for_all' is set.
+ * Returns ERR_HOME_UNUSABLE on failure.
+ */
 MUST_CHECK int directory_make(const char *path, const struct file_owner *owner, struct error *err);
 
-/* Raises ERR_HOME_UNUSABLE, or ERR_MEMORY, for a directory that cannot be used, and returns it.
- * number is errno: where it is EACCES, the text names the directory that is closed, its owner, and
- * this user. */
+/*
+ * Raises and returns ERR_HOME_UNUSABLE (or ERR_MEMORY) for a directory that can't be used. 'number'
+ * is the errno value. For EACCES, the message also names the inaccessible directory, its owner, and
+ * the current user.
+ */
 int directory_refuse(struct error *err, const char *path, int number);
 
-/* Makes the name of a new file last through a crash, where the file system can do that. */
+/* Syncs the directory that contains 'target', so that a new file's name survives a crash. */
 void file_sync_directory(const char *target);
 
 bool file_exists(const char *path);
 bool file_exists_in(const char *dir, const char *name);
-/* Whether it is a regular file that this user may run. */
+/* Returns true if the path is a regular file that the current user can execute. */
 bool file_is_program(const char *path);
 
-/* The identity of a file, whatever its name. */
+/* Identifies a file by its device and inode, independent of its name. */
 struct file_id {
-	unsigned major, minor; /* of its device */
+	unsigned major, minor; /* device numbers */
 	uint64_t inode;
 };
 
-/* dir and path are those of openat(2). With the path "", dir is the descriptor of the file. */
+/*
+ * These functions interpret 'dir' and 'path' as openat(2) does. If 'path' is empty, 'dir' is a
+ * descriptor for the file itself.
+ */
 bool file_id_read(int dir, const char *path, struct file_id *id);
 bool file_id_matches(const struct file_id *id, int dir, const char *path);
 
-/* Length of the directory part with its slash: 0 when there is none. */
+/* Returns the length of the path up to and including its last slash, or 0 if it has no slash. */
 size_t file_directory_length(const char *path);
 
-/* "dir/name" in fresh memory for the caller to free; NULL when memory runs out. */
+/* Returns "dir/name" in a string that the caller must free, or NULL if memory runs out. */
 char *path_join(const char *dir, const char *name);
-/* What follows dir in path: "" or "/name". NULL if path is not in it. dir may end in a slash. */
+/*
+ * Returns the part of 'path' that follows 'dir', such as "/name" or "". Returns NULL if 'path' is
+ * outside 'dir'. 'dir' may end in a slash.
+ */
 const char *path_within(const char *dir, const char *path);
-/* Such as /dev/stdin and /proc/self/fd/3, which mean another file, or none, to the next command. */
+/*
+ * Returns true for paths such as /dev/stdin and /proc/self/fd/3, which won't refer to the same file
+ * in a later command.
+ */
 bool path_is_transient(const char *path);
 
 /*
- * path as it stands, or behind the working directory if it is relative, in fresh memory. Links are
- * not followed, and there need be no such file. NULL with errno set.
+ * Makes a path absolute by prepending the working directory. Symbolic links aren't resolved, and
+ * the file doesn't have to exist. The caller must free the result. On failure, returns NULL and
+ * sets errno.
  */
 char *path_absolute(const char *path);
 
-/* Finds a program as a shell does. list is the value of PATH, or NULL. found may be relative. */
+/* The search path to use if PATH is not set. */
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
+/*
+ * Searches for a program as a shell does. 'list' is the value of PATH, or NULL for the default. The
+ * path stored in 'found' may be relative.
+ */
 bool path_search(const char *list, const char *name, char found[PATH_MAX]);
 
 #endif

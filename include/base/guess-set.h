@@ -1,4 +1,7 @@
-/* A set of guesses and leniencies. Its size is fixed, so that a new one rebuilds few files. */
+/*
+ * Defines a set of entries from guesses.def and leniencies.def. The set has a fixed size, so that
+ * adding an entry doesn't rebuild every file that includes this header.
+ */
 #ifndef LOCALHSM_BASE_GUESS_SET_H
 #define LOCALHSM_BASE_GUESS_SET_H
 

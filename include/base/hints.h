@@ -1,9 +1,9 @@
 /*
- * Fits the hint of an error to its reader: the program, the component, the role and the command.
+ * Adapts an error's hint to the program, role, and command that the user is running.
  *
- * The engine does not know who reads a hint. It leaves placeholders (placeholders.def) for what
- * depends on that, which read as in a session of cloudhsm-cli. A front end calls hint_fit once,
- * before it shows the error.
+ * The code that raises an error doesn't know which program will print it, so hints contain
+ * placeholders (see placeholders.def). Their default text suits an interactive cloudhsm-cli
+ * session. A front end calls hint_fit() once, just before it prints the error.
  */
 #ifndef LOCALHSM_BASE_HINTS_H
 #define LOCALHSM_BASE_HINTS_H
@@ -14,32 +14,36 @@ struct bytes;
 struct error;
 
 enum hint_situation {
-	HINT_SESSION = 1U << 0, /* an interactive session of cloudhsm-cli */
+	HINT_SESSION = 1U << 0, /* the user is in an interactive cloudhsm-cli session */
 	HINT_LOGGED_IN = 1U << 1,
 	HINT_CRYPTO_USER = 1U << 2,
-	HINT_NO_APPROVAL = 1U << 3,      /* the command has no --approval */
-	HINT_TWO_APPROVALS = 1U << 4,    /* it has --payload-approval and --wrapping-approval */
-	HINT_DESTINATION = 1U << 5,      /* the login to its destination cluster is at fault */
-	HINT_SEVERAL_CLUSTERS = 1U << 6, /* in the configuration file */
+	HINT_NO_APPROVAL = 1U << 3, /* the command has no --approval option */
+	/* The command has both the --payload-approval and --wrapping-approval options. */
+	HINT_TWO_APPROVALS = 1U << 4,
+	HINT_DESTINATION = 1U << 5,      /* the login to the destination cluster failed */
+	HINT_SEVERAL_CLUSTERS = 1U << 6, /* the configuration file lists several clusters */
 };
 
 struct hint_reader {
-	const char *program;    /* NULL in a library */
-	const char *component;  /* "pkcs11" for configure-pkcs11; NULL: that of cloudhsm-cli */
-	const char *cluster_id; /* what commands of cloudhsm-cli need as --cluster-id, or NULL */
-	const char *foreign_config; /* the file in use, if no configure tool edits it; or NULL */
+	const char *program; /* program name, or NULL in a library */
+	/* The configure tool's suffix, such as "pkcs11". NULL selects configure-cli. */
+	const char *component;
+	/* The --cluster-id value to add to suggested cloudhsm-cli commands, or NULL. */
+	const char *cluster_id;
+	/* The path of the configuration file if no configure tool can edit it. Otherwise, NULL. */
+	const char *foreign_config;
 	unsigned situation;
 };
 
-/* Chooses the hint, and fills the placeholders of hint and text. */
+/* Selects the best hint for this user, and fills the placeholders in the hint and the message. */
 void hint_fit(struct error *err, const struct hint_reader *reader);
-/* Whether the text or the hint of the situation sends the reader to a configure tool. */
+/* Returns true if the error's message or hint tells the user to run a configure tool. */
 bool hint_names_tool(const struct error *err);
 
 #define HINT_DETAIL_VARIABLE "LOCALHSM_ERROR_DETAIL"
-/* Whether that variable's value, or NULL, asks for the code, the name and the hint of errors. */
+/* Returns true if this value of LOCALHSM_ERROR_DETAIL turns on detailed errors. Accepts NULL. */
 bool hint_wants_detail(const char *value);
-/* Appends them as the lines "Detail: …" and, if there is a hint, "Hint: …". */
+/* Appends a "Detail:" line with the error's code and name, and a "Hint:" line if it has a hint. */
 void hint_append_detail(struct bytes *out, const struct error *err);
 
 #endif

@@ -1,4 +1,7 @@
-/* The IAM identity that makes the calls of an estate. Credentials never choose it. */
+/*
+ * Describes the IAM identity to which the simulated account attributes API calls. The caller's AWS
+ * credentials never affect this identity.
+ */
 #ifndef LOCALHSM_BASE_IDENTITY_H
 #define LOCALHSM_BASE_IDENTITY_H
 
@@ -9,7 +12,7 @@
 #define IDENTITY_DEFAULT_RESOURCE "user/admin"
 #define IDENTITY_DEFAULT "arn:aws:iam::111122223333:" IDENTITY_DEFAULT_RESOURCE
 
-/* IAM's limits. */
+/* IAM's maximum lengths for names and paths. */
 #define IDENTITY_NAME_MAX 64
 #define IDENTITY_PATH_MAX 512
 #define IDENTITY_ARN_SIZE (ARN_IAM_SIZE + IDENTITY_PATH_MAX)
@@ -17,19 +20,22 @@
 struct identity {
 	enum identity_kind { IDENTITY_USER, IDENTITY_ROLE, IDENTITY_ROOT } kind;
 	char account[ACCOUNT_SIZE];
-	char name[IDENTITY_NAME_MAX + 1];  /* of the user or the role */
-	char arn[IDENTITY_ARN_SIZE];       /* as STS shows it: for a role, that of its session */
-	char principal[IDENTITY_ARN_SIZE]; /* of the user or the role itself */
-	bool is_path_unknown;              /* a session's ARN does not show the path of its role */
-	char id[ARN_IAM_SIZE];             /* STS's UserId */
+	char name[IDENTITY_NAME_MAX + 1]; /* name of the user or role */
+	/* The ARN that STS reports. For a role, this is the ARN of the assumed-role session. */
+	char arn[IDENTITY_ARN_SIZE];
+	char principal[IDENTITY_ARN_SIZE]; /* IAM ARN of the user or role itself */
+	/* True if the identity was parsed from a session ARN, which omits the role's path. */
+	bool is_path_unknown;
+	char id[ARN_IAM_SIZE]; /* the UserId that STS reports */
 };
 
-/* The id of every role, from AWS's documentation. */
+/* The unique ID that every simulated role has. The value is an example from AWS's documentation. */
 #define IDENTITY_ROLE_ID "AROADBQP57FF2AEXAMPLE"
 
 /*
- * Reads the ARN of a user, a role, a role's session or an account's root. The identity gets the
- * region's partition and this account in place of the ARN's. False for another text.
+ * Parses the ARN of an IAM user, a role, an assumed-role session, or an account's root user. The
+ * ARN's partition and account are replaced with the partition of 'region' and with 'account'.
+ * Returns false if 'text' is not such an ARN.
  */
 bool identity_read(
     const char *text, const char *region, const char *account, struct identity *identity);

@@ -1,7 +1,12 @@
 /*
- * The leniencies of leniencies.def. The code that is lenient asks here, at the moment when it would
- * accept what AWS does not. Only then is the estate's setting read, by the judge that the front end
- * has given the thread: see host_judge_leniencies. Include this header only in .c files.
+ * A leniency is a request that localhsm accepts by default, although AWS rejects it or might reject
+ * it. Strict mode rejects all leniencies. They are listed in leniencies.def.
+ *
+ * Code calls leniency_allows() or leniency_check() just before it accepts such a request. Only then
+ * is the strict mode setting read, through a per-thread callback that the front end installs with
+ * host_judge_leniencies().
+ *
+ * Include this header only from .c files, so that editing leniencies.def rebuilds few files.
  */
 #ifndef LOCALHSM_BASE_LENIENCY_H
 #define LOCALHSM_BASE_LENIENCY_H
@@ -28,31 +33,47 @@ struct leniency {
 const struct leniency *leniency_of(enum leniency_id id);
 
 /*
- * Whether the caller may be lenient. If so, the leniency is recorded for the journal. If not, the
- * caller refuses as AWS would. The client's log names it in both cases.
+ * Returns true if the caller may accept a request that AWS might reject, and records that for the
+ * command history. Returns false in strict mode, and the caller must then fail as AWS would. The
+ * decision is written to the client's log in both cases.
  */
 MUST_CHECK bool leniency_allows(enum leniency_id id);
-/* The same as 0 or ERR_STRICT, whose text says what AWS does. err may be NULL. */
+/*
+ * Like leniency_allows(), but returns 0 or ERR_STRICT. The error's message explains what AWS does.
+ * 'err' may be NULL.
+ */
 MUST_CHECK int leniency_check(enum leniency_id id, struct error *err);
-/* After AWS's own error was raised: its hint names strict mode as the cause. Returns its code. */
+/*
+ * Adds a hint to an existing error, to explain that strict mode caused it. Returns the error's
+ * code.
+ */
 int leniency_blame(enum leniency_id id, struct error *err);
 
-/* The last leniency that this thread was refused without an error that says so; NULL: none. */
+/*
+ * Returns and clears this thread's last strict mode rejection that no error message has explained
+ * yet. Returns NULL if there is none.
+ */
 const struct leniency *leniency_take_unexplained(void);
 
-/* The format of the rejection message. Its arguments are a leniency's 'what' and 'aws'. */
+/* The format of strict mode's error message. Its arguments are the 'what' and 'aws' fields. */
 #define LENIENCY_REFUSAL "Strict mode rejects this. %s %s"
 
-/* Reads the setting, and writes the log. */
+/* A callback that checks the strict mode setting to decide on a request, and logs the decision. */
 struct leniency_judge {
 	bool (*allows)(void *context, enum leniency_id id);
 	void *context;
 };
 
-/* Allows everything, and nothing is recorded: for localhsm's own work, such as that of 'up'. */
+/*
+ * An empty callback, with which every request is allowed and nothing is recorded. localhsm uses it
+ * for its own operations, such as 'localhsm up'.
+ */
 #define LENIENCY_NO_JUDGE ((struct leniency_judge){0})
 
-/* Sets the judge of this thread, which has none at first. Returns the previous one. */
+/*
+ * Installs this thread's strict mode callback, and returns the previous one. A new thread has no
+ * callback.
+ */
 struct leniency_judge leniency_set_judge(struct leniency_judge judge);
 bool leniency_has_judge(void);
 

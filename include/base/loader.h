@@ -1,4 +1,4 @@
-/* Shared libraries that are loaded when they are first needed, so that programs start faster. */
+/* Loads shared libraries on first use, so that programs start faster. */
 #ifndef LOCALHSM_BASE_LOADER_H
 #define LOCALHSM_BASE_LOADER_H
 
@@ -8,12 +8,12 @@
 
 struct loader_symbol {
 	const char *name;
-	void *place; /* of a pointer to the function */
+	void *place; /* address of the function pointer to set */
 };
 
 /*
- * Loads the library for the life of the process, and fills the places. If it or a symbol is
- * missing, failure says so. Otherwise failure is not changed.
+ * Loads a library permanently, and sets the function pointer for each symbol. If the library or a
+ * symbol is missing, writes an error message to 'failure'. Otherwise, leaves 'failure' unchanged.
  */
 void loader_load(const char *soname, const struct loader_symbol *symbols, size_t count,
     char failure[LOADER_FAILURE_SIZE]);

@@ -1,4 +1,4 @@
-/* Names: the one that is nearest to a misspelt word, and their hashes. */
+/* Suggests corrections for misspelled names, and hashes names. */
 #ifndef LOCALHSM_BASE_NAMES_H
 #define LOCALHSM_BASE_NAMES_H
 
@@ -6,13 +6,15 @@
 #include <stdint.h>
 
 /*
- * The candidate nearest to word by Damerau-Levenshtein distance, ignoring case, or NULL when none
- * is near enough to have been meant (more than a third of the longer one's letters differ, unless
- * word is a part of the candidate). Borrowed from candidates.
+ * Returns the candidate with the smallest case-insensitive Damerau-Levenshtein distance to 'word',
+ * or NULL if none is close. A candidate is close if it contains 'word', or if at most a third of
+ * the letters differ.
  */
 const char *names_nearest(const char *word, const char *const *candidates, size_t count);
 
-/* FNV-1a of 32 bits. Stored data depends on its values. */
+/*
+ * Returns the 32-bit FNV-1a hash of a name. Stored data depends on the result, so don't change it.
+ */
 uint32_t names_hash(const char *name, size_t len);
 
 #endif

@@ -1,4 +1,4 @@
-/* Words that depend on a number. */
+/* Formats counts with singular or plural nouns. */
 #ifndef LOCALHSM_BASE_PLURAL_H
 #define LOCALHSM_BASE_PLURAL_H
 
@@ -10,13 +10,20 @@ static inline const char *plural(uint64_t count, const char *one, const char *ma
 	return count == 1 ? one : many;
 }
 
-/* The two arguments of "%zu %s", for a literal noun whose plural ends in "s": 1 key, 2 keys. */
+/*
+ * Expands to the two arguments for "%zu %s", to print "1 key" or "2 keys". 'noun' must be a string
+ * literal whose plural ends in "s".
+ */
 #define COUNTED(count, noun) (size_t)(count), plural((uint64_t)(count), noun, noun "s")
 
-/* " and 7 more", or "" if all are shown. The text lasts to the end of the caller's expression. */
+/*
+ * Lets and_more() return a string by value. The string is valid until the end of the calling
+ * expression.
+ */
 struct more_words {
 	char text[sizeof(" and 18446744073709551615 more")];
 };
+/* Returns a suffix such as " and 7 more" for a truncated list, or "" if all items are shown. */
 struct more_words and_more(uint64_t total, uint64_t shown);
 
 #endif

@@ -1,9 +1,10 @@
 /*
- * Texts and arrays that die together. pool_done frees them all.
+ * A pool owns strings and arrays that are freed together by pool_done(). A zero-initialized pool is
+ * empty, and a pool can be moved by assignment.
  *
- * A pool of zeros is empty, and can be moved by assignment. When memory runs out, the pool
- * remembers the failure and gives no more: go on, and call pool_check once, before a result is
- * used. Memory is not wiped, so a pool must hold no secrets.
+ * If memory runs out, the pool sets a flag, and most allocation functions return a dummy value
+ * instead of NULL. Call pool_check() once before you use the result. Pool memory is not wiped when
+ * it is freed, so never store a secret in it.
  */
 #ifndef LOCALHSM_BASE_POOL_H
 #define LOCALHSM_BASE_POOL_H
@@ -19,29 +20,38 @@ struct error;
 
 struct pool {
 	struct pool_block *blocks;
-	char *room; /* for texts, in one of the blocks */
+	char *room; /* unused space in the block that short strings are allocated from */
 	size_t room_len;
-	bool failed; /* set it if memory runs out elsewhere */
+	/*
+	 * True if an allocation failed. Callers may also set this flag if their own allocation
+	 * fails.
+	 */
+	bool failed;
 };
 
-void pool_done(struct pool *pool); /* leaves it empty and usable */
-/* ERR_MEMORY if the pool has failed. */
+/* Frees all memory in the pool, and leaves the pool empty and reusable. */
+void pool_done(struct pool *pool);
+/* Returns ERR_MEMORY if any allocation from the pool has failed, and otherwise 0. */
 MUST_CHECK int pool_check(const struct pool *pool, struct error *err);
 
-/* These return "" if the pool has failed. */
-const char *pool_text(struct pool *pool, const char *text); /* a copy; NULL gives NULL */
+/* These functions allocate a string in the pool. They return "" if memory has run out. */
+const char *pool_text(struct pool *pool, const char *text); /* returns NULL if 'text' is NULL */
 const char *pool_copy(struct pool *pool, const void *data, size_t len); /* appends a NUL */
 const char *pool_format(struct pool *pool, const char *format, ...) PRINTF_LIKE(2, 3);
 const char *pool_vformat(struct pool *pool, const char *format, va_list values) PRINTF_LIKE(2, 0);
-/* Takes the buffer's text, or its failure, and calls bytes_done. */
+/*
+ * Copies a buffer's contents into the pool, and frees the buffer. If the buffer ran out of memory,
+ * the pool is marked as failed.
+ */
 const char *pool_take(struct pool *pool, struct bytes *text);
 
-/* An array of zeros. count may be 0. NULL only if the pool has failed. */
+/* Allocates a zeroed array. 'count' may be 0. Returns NULL only if memory has run out. */
 MUST_CHECK void *pool_array(struct pool *pool, size_t count, size_t size);
 
 /*
- * Appends an item of zeros to an array, which is NULL or of this pool, and may move. Returns the
- * item, and never NULL: if the pool has failed, it returns a spare item that is in no array.
+ * Appends a zeroed item to an array, and returns a pointer to the item. 'items' must be NULL or
+ * allocated from this pool, and it may be moved. If memory has run out, the result points to a
+ * dummy item, so it is never NULL.
  */
 #define POOL_ADD(pool, items, count)                                                               \
 	__extension__({                                                                            \

@@ -1,8 +1,9 @@
 /*
- * Words of command lines that are printed to be run. Whatever text of users they hold stays text in
- * bash, in zsh and in the interactive session, and a terminal shows all of it. What such a text
- * must not show as it is (utf8_is_unsafe, and bytes that are no UTF-8) is written as $'\xHH', which
- * all three read alike. dash, and other shells that are POSIX and no more, have no $'…'.
+ * Quotes arguments in commands that are printed for the user to run. Quoted input is taken
+ * literally by bash, zsh, and the interactive cloudhsm-cli session.
+ *
+ * Control characters, invisible characters, and invalid UTF-8 are written as $'\xHH', so that a
+ * terminal displays them safely. Strictly POSIX shells such as dash don't support that syntax.
  */
 #ifndef LOCALHSM_BASE_QUOTED_H
 #define LOCALHSM_BASE_QUOTED_H
@@ -15,30 +16,31 @@
 
 struct bytes;
 
-/* Appends word, in quotes where it needs them. */
+/* Appends a shell argument, and quotes it if necessary. */
 void quoted_append_word(struct bytes *line, const char *word);
-/* Appends words, each a string, with a blank before each that is not the first of its line. */
+/* Appends several shell arguments, separated by spaces and quoted where necessary. */
 #define quoted_append_words(line, ...) quoted_append_list((line), __VA_ARGS__, (const char *)NULL)
 void quoted_append_list(struct bytes *line, ...) NULL_TERMINATED;
 /*
- * The same for an option and its value: one that looks like an option itself is taken after "="
- * alone.
+ * Appends an option and its value. A value that starts with a hyphen is joined with "=", so that it
+ * isn't mistaken for another option.
  */
 void quoted_append_option(struct bytes *line, const char *option, const char *value);
 /*
- * Appends word to a command that stands in a sentence, in '…'. The command means the same without
- * these, and does no harm with them.
+ * Appends an argument to a command that a message shows inside single quotes. The argument is
+ * escaped so that pasting the command is safe, with or without the surrounding quotes.
  */
 void quoted_append_inner(struct bytes *sentence, const char *word);
 
-/* Whether text can be shown as it is. */
+/* Returns true if the string is valid UTF-8 without control or invisible characters. */
 bool quoted_is_printable(const char *text);
 
-/* Characters of UTF-8 have so many bytes at most. */
 /*
- * Reads the escape of $'…' at text, which begins with \: \n and its like, \xHH (a byte), \NNN (a
- * byte, octal), \uHHHH and \UHHHHHHHH. Returns how long the escape is; *n: of how many bytes what
- * it stands for is, 0 when it stands for nothing that a word can hold, or differs between shells.
+ * Parses one backslash escape in a $'...' string: a letter such as \n, \xHH, octal \NNN, \uHHHH, or
+ * \UHHHHHHHH. Returns the number of input bytes consumed.
+ *
+ * Stores the decoded bytes in 'character' and their count in '*n'. The count is 0 if the escape is
+ * invalid, decodes to NUL, or has different meanings in different shells.
  */
 size_t quoted_read_escape(const char *text, size_t len, char character[UTF8_LENGTH_MAX], size_t *n);
 

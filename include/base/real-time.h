@@ -1,4 +1,7 @@
-/* Time for leases and timeouts, which faketime does not stop, slow down, speed up or set back. */
+/*
+ * Provides clocks and sleeps for leases and timeouts. They bypass preloaded libraries such as
+ * libfaketime, so they always use real time.
+ */
 #ifndef LOCALHSM_BASE_REAL_TIME_H
 #define LOCALHSM_BASE_REAL_TIME_H
 
@@ -6,8 +9,9 @@
 #include <stdint.h>
 #include <time.h>
 
-int64_t real_time(clockid_t clock); /* microseconds */
-void real_sleep(long microseconds); /* less than a second; signals do not shorten it */
+int64_t real_time(clockid_t clock); /* returns microseconds */
+/* Sleeps for the full duration, even if a signal arrives. The duration must be under a second. */
+void real_sleep(long microseconds);
 int real_poll(struct pollfd *file, int milliseconds);
 
 #endif

@@ -1,6 +1,10 @@
 /*
- * The rule for everything that records input: what was not understood is not stored, because it may
- * be a misplaced password. A refusal is stored without it. SECURITY.md has the rule for users.
+ * Keeps possible secrets out of stored commands and error messages. Input that wasn't recognized is
+ * never stored, because it might be a password that was typed in the wrong position. SECURITY.md
+ * describes this rule for users.
+ *
+ * Pass each value of a command to redaction_admit(). Then call redaction_append_refusal() or
+ * redaction_apply() to get an error message without the withheld values.
  */
 #ifndef LOCALHSM_BASE_REDACT_H
 #define LOCALHSM_BASE_REDACT_H
@@ -13,46 +17,62 @@
 
 struct bytes;
 
-/* What is stored in the place of a value, and of a whole message. */
+/* The strings that replace a redacted value and a fully redacted message. */
 #define REDACTED "..."
 #define REDACTED_MESSAGE "The message was not saved, because it might contain a secret"
 
 /* No tool accepts a password with fewer characters than this. */
 #define SHORTEST_PASSWORD 7
 
-/* What a parser made of a word of a command, or of a value of a request. */
+/* How the parser classified a command-line argument or a request field. */
 enum value_kind {
 	VALUE_UNKNOWN,
 	VALUE_SECRET,
-	VALUE_CHECKED, /* a name from a table, or a valid number */
-	VALUE_NAMED,   /* free text after the name of its option or member */
-	VALUE_UNNAMED, /* free text that has its meaning by position, as in a list */
+	VALUE_CHECKED, /* a known keyword or a valid number */
+	VALUE_NAMED,   /* free text that follows an option or field name */
+	VALUE_UNNAMED, /* free text in a positional argument or a list */
 };
 
-/* One command or request. Zero it to begin. */
+/* The redaction state for one command or request. Zero-initialize it before use. */
 struct redaction {
-	const struct error *refusal; /* NULL: it was carried out */
-	bool takes_secret;           /* a secret may have swapped places with any value */
-	struct secret withheld;      /* values, each with its NUL */
+	const struct error *refusal; /* the command's error, or NULL if the command succeeded */
+	/*
+	 * True if the command accepts a secret, which the user may have swapped with another value.
+	 */
+	bool takes_secret;
+	/* The values that must not be stored, as consecutive NUL-terminated strings. */
+	struct secret withheld;
 	size_t n_examined;
-	bool is_incomplete; /* too much was withheld to remember it */
+	/*
+	 * True if some values didn't fit in 'withheld', so they can't be searched for in messages.
+	 */
+	bool is_incomplete;
 };
 
 void redaction_done(struct redaction *redaction);
 
-/* Whether the value may be stored. If not, it is withheld. */
+/*
+ * Returns true if the value is safe to store. Otherwise, remembers the value so that it can be
+ * removed from the error message.
+ */
 bool redaction_admit(struct redaction *redaction, enum value_kind kind, const char *value);
-/* Keeps the value out of the stored refusal. */
+/* Marks a value for removal from the stored error message. */
 void redaction_withhold(struct redaction *redaction, const char *value);
 
-/* Appends the text of the refusal, without what was withheld. */
+/* Appends the command's error message to 'out', with the withheld values replaced by "...". */
 void redaction_append_refusal(const struct redaction *redaction, struct bytes *out);
-/* Takes what was withheld out of err, which is the refusal. */
+/* Removes the withheld values from 'err', which must be the error in 'redaction->refusal'. */
 void redaction_apply(const struct redaction *redaction, struct error *err);
-/* Whether other output of a refused command may repeat what was withheld. */
+/*
+ * Returns true if 'text', which is other output of the failed command, might contain a withheld
+ * value.
+ */
 bool redaction_affects(const struct redaction *redaction, const char *text);
 
-/* Where a password may begin in a URL or a connection string; NULL if the value shows none. */
+/*
+ * Returns the position at which a password might start in a URL or connection string, or NULL if
+ * the value doesn't appear to contain one.
+ */
 const char *redact_password_at(const char *value);
 
 #endif

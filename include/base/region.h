@@ -1,15 +1,18 @@
-/* The regions of AWS, and the partition that each belongs to. */
+/* Lists the AWS Regions, and the partition that each one belongs to. */
 #ifndef LOCALHSM_BASE_REGION_H
 #define LOCALHSM_BASE_REGION_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* NULL after the last one. The first is the default, and a region never changes its index. */
+/*
+ * Returns the Region at 'index', or NULL if the index is past the end. Index 0 is the default
+ * Region. A Region's index never changes.
+ */
 const char *region_at(size_t index);
-/* -1 if there is no such region. */
+/* Returns the index of a Region, or -1 if the Region is unknown. */
 int region_index(const char *region);
-/* As in ARNs: "aws", "aws-us-gov", "aws-cn". */
+/* Returns the Region's partition as it appears in ARNs, such as "aws" or "aws-us-gov". */
 const char *region_partition(const char *region);
 bool region_same_partition(const char *region, const char *other);
 

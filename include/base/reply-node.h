@@ -1,4 +1,7 @@
-/* What an answer consists of, as those who give it declare it for those who show it. */
+/*
+ * Describes the structure of a command's response. Commands declare the structure, and the output
+ * code uses it to validate and format the response.
+ */
 #ifndef LOCALHSM_BASE_REPLY_NODE_H
 #define LOCALHSM_BASE_REPLY_NODE_H
 
@@ -7,8 +10,8 @@
 #include <stddef.h>
 
 /*
- * REPLY_MAP: an object whose names are data ("us-west-2a"); its one child is the type of each
- * value. REPLY_JSON: any value, which somebody else has declared.
+ * The type of a response field. REPLY_MAP is an object with arbitrary keys, such as Availability
+ * Zone names. REPLY_JSON is any JSON value whose structure is defined elsewhere.
  */
 enum reply_type {
 	REPLY_OBJECT,
@@ -22,13 +25,15 @@ enum reply_type {
 
 enum reply_flag {
 	REPLY_OPTIONAL = 1U << 0,
-	REPLY_OR_STRING = 1U << 1, /* a string may replace the value */
+	REPLY_OR_STRING = 1U << 1, /* the field may contain a string instead of its declared type */
 };
 
-/* The declared answer: names, order, types. An array or map has one child, the type of its
- * elements. */
+/*
+ * Declares a response field with its name, type, and ordered children. An array or map has a single
+ * child, which describes its elements.
+ */
 struct reply_node {
-	const char *name; /* "" for the root and for elements */
+	const char *name; /* empty for the root and for array elements */
 	enum reply_type type;
 	unsigned flags;
 	const struct reply_node *children;
@@ -40,14 +45,17 @@ struct reply_node {
 		.name = (member), .type = REPLY_STRING, .flags = REPLY_OPTIONAL                    \
 	}
 
-/* An object with the fields of an array; "" for the root and for the elements of a list. */
+/*
+ * Declares an object whose children are in the array 'fields'. Use "" as the name of the root
+ * object or of an array element.
+ */
 #define OBJECT_NODE(node_name, fields)                                                             \
 	{                                                                                          \
 		.name = (node_name), .type = REPLY_OBJECT, .children = (fields),                   \
 		.n_children = ARRAY_LENGTH(fields),                                                \
 	}
 
-/* A list; element points to the node of each of its elements. */
+/* Declares an array. 'element' points to the node that describes each element. */
 #define LIST_NODE(node_name, element)                                                              \
 	{                                                                                          \
 		.name = (node_name), .type = REPLY_ARRAY, .children = (element), .n_children = 1,  \

@@ -1,6 +1,6 @@
 /*
- * A state of an estate, to compare with a later one. Every commit changes it, except those in which
- * other processes change only logins and logs.
+ * A revision identifies a version of the stored data, so that a process can detect changes. Every
+ * commit changes the revision, except another process's commit that affects only logins and logs.
  */
 #ifndef LOCALHSM_BASE_REVISION_H
 #define LOCALHSM_BASE_REVISION_H
@@ -10,10 +10,10 @@
 
 struct revision {
 	bool is_known;
-	uint64_t number; /* the store's driver chooses it */
+	uint64_t number; /* opaque value that the database driver chooses */
 };
 
-/* An unknown revision is equal to none. */
+/* Returns true if both revisions are known and have the same number. */
 static inline bool revision_equal(const struct revision *a, const struct revision *b)
 {
 	return a->is_known && b->is_known && a->number == b->number;

@@ -1,17 +1,27 @@
-/* The other answer to the guesses about the texts of refusals. */
+/*
+ * Replaces error messages whose AWS wording is unconfirmed, so that users can test whether their
+ * scripts depend on that wording.
+ */
 #ifndef LOCALHSM_BASE_REWORD_H
 #define LOCALHSM_BASE_REWORD_H
 
 struct error;
 
 /*
- * A front end calls one of these before it shows an error. If the text is guessed, they record
- * that, and replace it if the other answer is in effect. The code and the hint stay.
+ * If the error's wording is only a guess at AWS's, records that fact. If the alternative behavior
+ * is selected, also replaces the message, but keeps the code and hint. Front ends call one of the
+ * reword functions before they print an error.
  */
 void reword_refusal(struct error *err);
-/* For an answer of cloudhsm-cli. Other clients have known texts where it has guessed ones. */
+/*
+ * Like reword_refusal(), for cloudhsm-cli. This variant also covers the error for a filter that
+ * matches no key, whose wording is unconfirmed only in cloudhsm-cli.
+ */
 void reword_answer(struct error *err);
-/* For an exception of cloudhsmv2 or KMS whose message the caller has found to be guessed. */
+/*
+ * Like reword_refusal(), for a cloudhsmv2 or KMS exception. The caller must have determined that
+ * the message is unconfirmed.
+ */
 void reword_exception(struct error *err);
 
 #endif

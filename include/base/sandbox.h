@@ -1,8 +1,11 @@
 /*
- * The temporary estate of a drill's trial or of localhsm run, as the processes under it find it.
- * A process can lose its variables, but not its ancestors. One of those, the keeper, says by its
- * name that it has a sandbox. That is a directory with the estate and with a description: the
- * variables with which the command began, and the places of the user that it must not use.
+ * A sandbox is the temporary directory that 'localhsm run' or 'localhsm drill' creates for a
+ * command. This module lets the command's processes find the sandbox even if they have lost their
+ * environment variables.
+ *
+ * One ancestor process, called the keeper, advertises the sandbox in its process name. The sandbox
+ * contains the simulated account and a description file. That file lists the command's original
+ * environment variables, and the user's own directories, which the command must not use.
  */
 #ifndef LOCALHSM_BASE_SANDBOX_H
 #define LOCALHSM_BASE_SANDBOX_H
@@ -15,43 +18,74 @@
 
 struct bytes;
 
-/* The names of places. Each may occur several times. */
-#define SANDBOX_ESTATE "estate"   /* of the user */
-#define SANDBOX_CLIENT "client"   /* a client host of the user */
-#define SANDBOX_MOUNTED "mounted" /* a directory over which a copy is mounted */
+/* The types of directory that a sandbox's description lists. Each type may occur several times. */
+#define SANDBOX_ESTATE "estate"   /* a directory with the user's own simulated account */
+#define SANDBOX_CLIENT "client"   /* a directory with the user's own client configuration */
+#define SANDBOX_MOUNTED "mounted" /* a directory over which a private copy is mounted */
 
-/* The keepers get it when a process is refused a place. Its default action is none. */
+/*
+ * The signal that tells the processes that own the enclosing sandboxes that access to a directory
+ * was denied. SIGURG is ignored by default.
+ */
 #define SANDBOX_REFUSAL SIGURG
 
-/* Adds a path, without its links, to a list of places. */
+/*
+ * Resolves symbolic links in 'path', and adds it to the list as "name=path" unless it is a
+ * duplicate.
+ */
 void sandbox_add_place(struct bytes *places, const char *name, const char *path);
-/* The next path of this name in the list, or NULL. previous is NULL for the first. */
+/*
+ * Returns the next path in the list with the given name, or NULL at the end. Pass NULL as
+ * 'previous' to get the first path.
+ */
 const char *sandbox_next_place(const struct bytes *places, const char *name, const char *previous);
-/* As realpath, but the end of the path need not exist. False if it is too long. */
+/*
+ * Like realpath(3), but the last components of the path don't have to exist. Returns false if the
+ * path is too long.
+ */
 MUST_CHECK bool sandbox_resolve(const char *path, char resolved[PATH_MAX]);
 
-/* The keeper. These return false with errno set. */
+/*
+ * The next two functions are for the process that creates a sandbox. On failure, they return false
+ * and set errno.
+ */
 
-/* Writes the description, with the variables that this process has now. */
+/*
+ * Writes the sandbox's description file, with 'places' and the current localhsm environment
+ * variables.
+ */
 MUST_CHECK bool sandbox_describe(const char *directory, const struct bytes *places);
-/* Makes this process, which must have one thread, the keeper and the parent of all orphans. */
+/*
+ * Advertises the sandbox in this process's name, and makes the process adopt orphaned descendants.
+ * The process must be single-threaded.
+ */
 MUST_CHECK bool sandbox_keep(const char *directory);
 
-/* Its descendants. They look for the keeper once. */
+/* Whether this process runs inside a sandbox. The result is determined once and then cached. */
 
 enum sandbox_state {
 	SANDBOX_NONE,
 	SANDBOX_ACCESSIBLE,
-	SANDBOX_INACCESSIBLE, /* there is a keeper, but its description is not for this process */
+	/*
+	 * The process is inside a sandbox, but can't read or trust the sandbox's description file.
+	 */
+	SANDBOX_INACCESSIBLE,
 };
 enum sandbox_state sandbox_state(void);
 
-/* The description, as a list of places and variables. It is empty unless the sandbox is open. */
+/*
+ * Returns the sandbox's description as a list of NUL-terminated "name=value" entries. The list is
+ * empty unless the state is SANDBOX_ACCESSIBLE.
+ */
 const struct bytes *sandbox_description(void);
-/* The first value of a name in it, or NULL. "directory" is the sandbox itself. */
+/*
+ * Returns the first value for 'name' in the sandbox's description, or NULL. The name "directory"
+ * returns the path of the sandbox itself.
+ */
 const char *sandbox_value(const char *name);
-/* As secure_getenv, but a variable of the description that the process has lost is still there. */
+/* Like secure_getenv(3), but falls back to the sandbox's description if the variable is unset. */
 const char *sandbox_variable(const char *name);
+/* Sends SANDBOX_REFUSAL to each ancestor process that owns a sandbox. */
 void sandbox_report_refusal(void);
 
 #endif

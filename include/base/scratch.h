@@ -1,7 +1,7 @@
 /*
- * Temporary directories that do not outlast a killed process for long. Each has a marker file, and
- * is locked while it is in use. The kernel drops the lock with the process, and whoever makes the
- * next directory removes those that have the marker and no lock.
+ * Creates temporary directories that are cleaned up even if their process is killed. Each directory
+ * contains a marker file, and is locked while it is in use. The kernel releases the lock when the
+ * process dies. Creating a new directory removes any that are marked but unlocked.
  */
 #ifndef LOCALHSM_BASE_SCRATCH_H
 #define LOCALHSM_BASE_SCRATCH_H
@@ -13,34 +13,42 @@
 struct file_owner;
 
 struct scratch_kind {
-	const char *prefix; /* of the name, before six random characters */
-	/* The parent is an estate's own directory, so what other users left is swept too. */
+	const char *prefix; /* start of the directory name; six random characters follow */
+	/*
+	 * True if other users' abandoned directories are also removed. Use it only when the parent
+	 * directory belongs to localhsm.
+	 */
 	bool of_any_user;
 	/*
-	 * Earlier releases wrote no marker. Their directories have names that match this pattern of
-	 * fnmatch(3), and contain unmarked_file if it is set. May be NULL.
+	 * These fields identify directories from earlier releases, which wrote no marker file. The
+	 * directory's name must match the fnmatch(3) pattern 'unmarked_name', and the directory
+	 * must contain 'unmarked_file'. Either field may be NULL.
 	 */
 	const char *unmarked_name, *unmarked_file;
 };
 
-/* All zeros while there is no directory. */
+/* A temporary directory. All fields are zero until the directory is created. */
 struct scratch {
 	char *path;
-	struct descriptor *directory; /* holds the lock */
+	struct descriptor *directory; /* open descriptor that holds the lock */
 };
 
-/* Sweeps parent, and makes a directory in it as directory_make does. False with errno set. */
+/*
+ * Removes abandoned directories from 'parent', and creates a new one with the permissions that
+ * directory_make() uses. On failure, returns false and sets errno.
+ */
 MUST_CHECK bool scratch_make(struct scratch *scratch, const struct scratch_kind *kind,
     const char *parent, const struct file_owner *owner);
 /*
- * Removes the directory, if there is one, and all in it. It follows no links and enters no mounts.
- * False with errno set if something is left, which a later sweep tries again.
+ * Removes the directory and its contents, without following symbolic links or entering mount
+ * points. If anything remains, returns false and sets errno, and a later scratch_sweep() tries
+ * again.
  */
 bool scratch_remove(const struct scratch *scratch);
 /* Unlocks the directory and frees the path. */
 void scratch_done(struct scratch *scratch);
 
-/* Removes the abandoned directories of a kind. */
+/* Removes the directories of the given kind in 'parent' that no running process has locked. */
 void scratch_sweep(const struct scratch_kind *kind, const char *parent);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Times and durations are microseconds in an int64_t; times count from 1970, in UTC. Nothing here
- * reads a clock: see ports.h.
+ * Formats and parses times. Times and durations are int64_t microseconds, and times count from the
+ * Unix epoch in UTC. To read the current time, see ports.h.
  */
 #ifndef LOCALHSM_BASE_TIME_H
 #define LOCALHSM_BASE_TIME_H
@@ -16,16 +16,19 @@
 #define TIME_RFC3339 "%Y-%m-%dT%H:%M:%SZ"
 #define TIME_TEXT_SIZE 32
 
-/* The microseconds since the last whole second. Never negative. */
+/* Returns the microseconds since the last whole second. The result is never negative. */
 int64_t time_fraction(int64_t time);
-/* 0 is Sunday. */
+/* Returns the day of the week, where 0 is Sunday. */
 int time_weekday(int64_t time);
 
-/* Formats a time like strftime(3), and returns text. It is empty if the result does not fit. */
+/*
+ * Formats a time like strftime(3), and returns 'text'. The string is empty if the result doesn't
+ * fit.
+ */
 const char *time_format(int64_t time, const char *format, char text[TIME_TEXT_SIZE]);
 /*
- * Reads a date like strptime(3), and returns the rest of the text. Returns NULL if the text does
- * not match or the day does not exist.
+ * Parses a date like strptime(3), and returns the rest of the string. Returns NULL if the string
+ * doesn't match the format or the date doesn't exist.
  */
 const char *time_parse(const char *text, const char *format, int64_t *time);
 

@@ -1,6 +1,7 @@
 /*
- * A trial of localhsm drill, as the engine sees it. Each change and each read that a front end asks
- * for goes through a port, which writes it down and gives one of them a fault.
+ * Connects the simulator to 'localhsm drill', which runs a command repeatedly with injected faults.
+ * Each run is called a trial. During a trial, every request passes through a struct trial_port,
+ * which records the request and selects the one that fails.
  */
 #ifndef LOCALHSM_BASE_TRIAL_H
 #define LOCALHSM_BASE_TRIAL_H
@@ -12,11 +13,12 @@
 struct secret;
 
 enum trial_fault {
-	TRIAL_UNREACHABLE, /* one HSM is away; for a read, all are, or the endpoint is */
-	TRIAL_REFUSES,     /* one HSM refuses */
+	/* One HSM is unreachable. For a read, all HSMs or the API endpoint are unreachable. */
+	TRIAL_UNREACHABLE,
+	TRIAL_REFUSES,     /* one HSM rejects the change */
 	TRIAL_LOST_WRITE,  /* one HSM loses the write */
-	TRIAL_LOST_ANSWER, /* the change is made, and its answer is lost */
-	TRIAL_THROTTLED,   /* beyond the client's retries */
+	TRIAL_LOST_ANSWER, /* the change is applied, but the response is lost */
+	TRIAL_THROTTLED,   /* the request is throttled until the client stops retrying */
 	TRIAL_KILLED,      /* the whole command is killed just after the change */
 	TRIAL_FAULTS,
 	TRIAL_NO_FAULT = TRIAL_FAULTS
@@ -30,49 +32,84 @@ static inline const char *trial_fault_name(enum trial_fault fault)
 	return names[fault];
 }
 
-/* The variables that tell the processes of a trial about it. */
-#define TRIAL_DIRECTORY "LOCALHSM_TRIAL"    /* with a final slash; it has the files below */
-#define TRIAL_TARGET "LOCALHSM_TRIAL_FAULT" /* "GROUP KIND:ORDINAL:FAULT"; unset: no fault */
+/* Environment variables that 'localhsm drill' sets for the command under test. */
+/*
+ * The environment variable with the directory that contains the files below. Its value ends in a
+ * slash.
+ */
+#define TRIAL_DIRECTORY "LOCALHSM_TRIAL"
+/*
+ * The environment variable that selects the fault to inject, in the form "PROCESS_GROUP
+ * KIND:ORDINAL:FAULT". If it is unset, no fault is injected.
+ */
+#define TRIAL_TARGET "LOCALHSM_TRIAL_FAULT"
 #define TRIAL_ESTATE "estate"
-#define TRIAL_COUNTER "counter" /* a byte for each change of the target's kind */
-/* A line for each change or read, with tabs: kind, is_call, is_read, is_made, met the fault, entry,
- * program, subject. */
+/* This file counts the requests of the targeted kind. Each request appends one byte. */
+#define TRIAL_COUNTER "counter"
+/*
+ * This file has one line for each request. The tab-separated fields are 'kind', 'is_call',
+ * 'is_read', 'is_made', whether the fault was injected, 'entry', the program name, and 'subject'.
+ */
 #define TRIAL_CHANGES "changes"
-#define TRIAL_MADE "made"           /* a byte for each change that was made */
-#define TRIAL_PASSWORDS "passwords" /* a struct trial_password for each use of one */
-#define TRIAL_WRAPS "wraps"         /* the same for each form of each wrapped key */
-#define TRIAL_ELSEWHERE "elsewhere" /* the kind of a change in another estate than the trial's */
+/* This file counts the changes that were applied. Each change appends one byte. */
+#define TRIAL_MADE "made"
+/* This file contains a struct trial_password for each use of a password. */
+#define TRIAL_PASSWORDS "passwords"
+/* This file contains a struct trial_password for each encoding of each wrapped key. */
+#define TRIAL_WRAPS "wraps"
+/*
+ * The request kind that is recorded when a command uses a simulated account other than the test's
+ * own.
+ */
+#define TRIAL_ELSEWHERE "elsewhere"
 
 struct trial_change {
-	const char *kind;       /* one word, without a colon */
-	bool is_call;           /* of the control plane or KMS */
-	bool is_read;           /* a list, a login or the like: throttled or unreachable at most */
-	const char *subject;    /* or NULL */
-	int64_t entry;          /* of the journal; 0: none */
-	enum trial_fault fault; /* set by begin */
+	const char *kind; /* request type, as one word without a colon */
+	bool is_call;     /* true for a control plane or KMS API call */
+	/*
+	 * True for a read-only request, such as a list or a login. Only throttling and connection
+	 * failures can be injected into these requests.
+	 */
+	bool is_read;
+	const char *subject;    /* name of the affected resource, or NULL */
+	int64_t entry;          /* ID of the command's entry in the command history, or 0 */
+	enum trial_fault fault; /* the fault to simulate; set by the 'begin' callback */
 };
 
 enum password_use { PASSWORD_SET, PASSWORD_ACCEPTED, PASSWORD_REFUSED };
 
-/* Enough to find a password in the command's files, and too little to tell what it is. */
+/*
+ * A fingerprint of a password. It lets 'localhsm drill' search the command's files for the password
+ * without storing the password itself.
+ */
 struct trial_password {
-	uint64_t verifier;    /* the first bytes of the salt, by which the HSM's record is known */
-	uint64_t fingerprint; /* PASSWORD_FINGERPRINT of the sum of its bytes */
+	/* The first bytes of the password's salt, which identify the user's record in the HSM. */
+	uint64_t verifier;
+	uint64_t fingerprint; /* PASSWORD_FINGERPRINT() of the password's rolling hash */
 	uint32_t len;
 	uint32_t use; /* an enum password_use */
 };
-/* Each byte adds to the sum so far, times this factor. A search can roll such a sum. */
+/*
+ * The multiplier for a rolling hash, which is updated as sum = sum * PASSWORD_FACTOR + byte. A
+ * rolling hash makes searching a file fast.
+ */
 #define PASSWORD_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 #define PASSWORD_FINGERPRINT(sum) ((sum)*PASSWORD_FACTOR >> 24)
 
 struct trial_port {
 	void (*begin)(struct trial_change *change);
-	/* Does not return after TRIAL_KILLED. Call it outside of transactions. */
+	/*
+	 * Records the result of a request. Call it outside any transaction, because it doesn't
+	 * return if the fault is TRIAL_KILLED.
+	 */
 	void (*end)(const struct trial_change *change, bool is_made);
-	/* Any new password, and those of admins who log in. May be NULL. */
+	/* Records a password that is being set, or that an admin uses to log in. May be NULL. */
 	void (*password)(
 	    enum password_use use, const struct secret *password, const unsigned char *salt);
-	/* A key has been wrapped. Its notes have the reference as their verifier. May be NULL. */
+	/*
+	 * Records a fingerprint of a wrapped key, with the key reference in its 'verifier' field.
+	 * May be NULL.
+	 */
 	void (*wrapped)(uint64_t reference, const unsigned char *data, size_t len);
 };
 

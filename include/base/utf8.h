@@ -1,4 +1,4 @@
-/* Telling characters of UTF-8 (RFC 3629) from bytes that are none. */
+/* Validates, decodes, and encodes UTF-8 (RFC 3629). */
 #ifndef LOCALHSM_BASE_UTF8_H
 #define LOCALHSM_BASE_UTF8_H
 
@@ -6,29 +6,36 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The length of the character at at, of which len bytes are there; 0 when it is not one. */
+/*
+ * Returns the length in bytes of the character at 'at', or 0 if it isn't valid UTF-8. At most 'len'
+ * bytes are read.
+ */
 size_t utf8_length(const char *at, size_t len);
 
-/* The number of characters in len bytes of text. */
+/* Returns the number of characters in the first 'len' bytes of 'text'. */
 size_t utf8_count(const char *text, size_t len);
 
-/* Whether text is characters from end to end. */
+/* Returns true if the whole string is valid UTF-8. */
 bool utf8_is_text(const char *text);
 
-/* Whether a character of len bytes is a control: U+0000 to U+001F, or U+007F to U+009F. */
+/*
+ * Returns true if the 'len'-byte character is a control character (U+0000 to U+001F, or U+007F to
+ * U+009F).
+ */
 bool utf8_is_control(const char *at, size_t len);
 
-/* The code point of a character of len bytes. */
+/* Returns the code point of a valid character that is 'len' bytes long. */
 uint32_t utf8_code(const char *at, size_t len);
 
-/* Writes the character of a code point, up to U+10FFFF, and returns its length. */
+/* The maximum length of a UTF-8 character, in bytes. */
 #define UTF8_LENGTH_MAX 4
+/* Encodes a code point up to U+10FFFF as UTF-8, and returns the length in bytes. */
 size_t utf8_write(uint32_t code, char character[UTF8_LENGTH_MAX]);
 
 /*
- * Whether a character of len bytes must not reach a terminal, a log or a command line as it is: a
- * control, a line break of any kind, or one that is not seen or changes how the text around it is
- * seen (U+202E, U+200B). Bytes that are no character (utf8_length is 0) are as unsafe.
+ * Returns true if a character must be escaped in a terminal, log, or command line. That applies to
+ * control characters, line separators, invisible characters such as U+200B, and bidirectional
+ * overrides such as U+202E. Callers must also escape invalid UTF-8.
  */
 bool utf8_is_unsafe(const char *at, size_t len);
 

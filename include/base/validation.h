@@ -1,6 +1,7 @@
 /*
- * Checks values against the constraints of AWS's models, and reports violations in AWS's words. It
- * is below the API because the control plane also checks what `up` and `apply` pass to it directly.
+ * Checks values against the constraints in AWS's API models, and reports violations with AWS's
+ * wording. This module is below the API layer because 'localhsm up' and 'localhsm apply' call the
+ * control plane directly, and their input needs the same checks.
  */
 #ifndef LOCALHSM_BASE_VALIDATION_H
 #define LOCALHSM_BASE_VALIDATION_H
@@ -13,38 +14,48 @@
 
 struct error;
 
-/* How a message names the value that is checked. */
+/* Describes how the value being validated appears in an error message. */
 struct validated {
-	const char *place; /* "tagList.member.key" */
-	const char *shown; /* the value in a message; NULL: it is not shown */
-	bool is_element;   /* the message is about the list that has the value */
+	const char *place; /* field path, such as "tagList.member.key" */
+	const char *shown; /* the value to quote, or NULL to omit it from the message */
+	/* true if the value is a list element, so the message refers to the list */
+	bool is_element;
 };
 
-/* The violations so far. */
+/* Accumulates constraint violations until validation_end() is called. */
 struct validation {
 	struct bytes text;
 	unsigned count;
 };
 
-/* regex is a POSIX extended expression. Returns 0, REG_NOMATCH, or an error of regcomp. */
+/*
+ * Matches 'text' against a POSIX extended regular expression. Returns 0, REG_NOMATCH, or an error
+ * from regcomp().
+ */
 int pattern_match(const char *regex, const char *text);
 
-/* pattern is the regex as the model writes it. */
+/*
+ * Adds a violation unless 'text' matches 'regex'. The message quotes 'pattern', which is the same
+ * expression as AWS's model writes it.
+ */
 void validate_pattern(struct validation *validation, const struct validated *subject,
     const char *text, const char *pattern, const char *regex);
-/* words is NULL-terminated. */
+/* Adds a violation unless 'text' is in the NULL-terminated array 'words'. */
 void validate_word(struct validation *validation, const struct validated *subject, const char *text,
     const char *const *words);
-/* max 0: no upper limit. */
+/* Adds a violation if 'length' is out of range. A 'max' of 0 means that there is no upper limit. */
 void validate_length(struct validation *validation, const struct validated *subject,
     uint64_t length, uint64_t min, uint64_t max);
 
-/* Violations that the caller has found. measure is "value" or "length". */
+/* Adds a range violation that the caller has detected. 'measure' is "value" or "length". */
 void validation_add_bound(struct validation *validation, const struct validated *subject,
     const char *measure, bool is_max, uint64_t bound);
 void validation_add_missing(struct validation *validation, const char *place);
 
-/* Frees the text. ERR_API_INVALID_REQUEST with all violations, if there are any. ERR_MEMORY */
+/*
+ * Frees the accumulated text. Returns 0 if there were no violations, ERR_API_INVALID_REQUEST with a
+ * message that lists them, or ERR_MEMORY.
+ */
 MUST_CHECK int validation_end(struct validation *validation, struct error *err);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * Text of users as a terminal or a log shows it: it obeys nothing in it, and hides nothing. What is
- * unsafe (utf8_is_unsafe) is written as in a Rust string, \u{202e}, and a byte that is no character
- * as U+FFFD. Whoever prints such text does it with this, or as JSON, which has escapes of its own.
+ * Escapes untrusted text for terminals and logs, so that it can't contain control sequences or
+ * hidden characters. Unsafe characters are written in Rust syntax, such as \u{202e}, and invalid
+ * bytes become U+FFFD. Always print user input through this module or as JSON.
  */
 #ifndef LOCALHSM_BASE_VISIBLE_H
 #define LOCALHSM_BASE_VISIBLE_H
@@ -11,14 +11,17 @@
 struct bytes;
 
 enum visible_form {
-	VISIBLE_LINE,   /* line breaks and tabs are escapes, too: \n */
-	VISIBLE_LINES,  /* they stay, for messages of ours that have several lines */
-	VISIBLE_RECORD, /* VISIBLE_LINE in which \ is \\, and no character a byte \xff: it can be
-			   read back */
+	VISIBLE_LINE,  /* escapes newlines and tabs, so the output is a single line */
+	VISIBLE_LINES, /* preserves newlines and tabs, for multiline messages */
+	/*
+	 * Like VISIBLE_LINE, but reversible: backslashes are doubled, and invalid bytes are written
+	 * as \xHH.
+	 */
+	VISIBLE_RECORD,
 };
 
 void visible_append(struct bytes *out, enum visible_form form, const char *text, size_t len);
-/* VISIBLE_LINE of a string. */
+/* Appends a NUL-terminated string, escaped so that it prints safely on a single line. */
 void visible_append_line(struct bytes *out, const char *text);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Reads a JSON object into a struct, by a table of the members that it may have. What is wrong with
- * it is handed to a function of the caller, which says it in the words of its own users.
+ * Reads a JSON object into a struct, using a table that describes the allowed members. Errors are
+ * passed to a callback, so that each caller can word its own messages. For example:
  *
  *	struct server { const char *hostname; uint64_t port; const struct json *options; };
  *
@@ -22,63 +22,81 @@
 
 enum json_field_flag {
 	JSON_REQUIRED = 1U << 0,
-	JSON_ANY_TYPE = 1U << 1, /* type does not count, and the value itself is stored */
+	JSON_ANY_TYPE = 1U << 1, /* accept any type, and store a pointer to the JSON node */
 };
 
 #define JSON_NOWHERE SIZE_MAX
 
-/* A member that an object may have. */
+/* Describes one member that a JSON object may have, and where to store its value. */
 struct json_field {
 	const char *name;
 	enum json_type type;
 	unsigned flags;
 	/*
-	 * The offset in the struct, or JSON_NOWHERE: the value is only checked. The struct has a
-	 * const char * for a string, a bool, a uint64_t for a number, and a const struct json * for
-	 * all else. Pointers are borrowed from the tree. What the object does not have is left as
-	 * it is in the struct.
+	 * The offset of the destination field in the struct, or JSON_NOWHERE to validate the value
+	 * without storing it. The field is left unchanged if the member is missing.
+	 *
+	 * The field's type is const char * for a string, bool for a boolean, uint64_t for a number,
+	 * and const struct json * otherwise. Stored pointers point into the JSON tree.
 	 */
 	size_t place;
-	/* A number is whole and from min to max; an array has so many elements. max 0: no limit */
+	/*
+	 * The allowed range for an integer, or for an array's length. If 'max' is 0, neither limit
+	 * is checked.
+	 */
 	uint64_t min, max;
-	const char *const *words; /* a string is one of these, NULL-terminated; NULL: any */
-	/* Stores the value in another form, such as an enum. False: there is no such value. */
+	/*
+	 * The allowed values for a string, as a NULL-terminated array. If NULL, any string is
+	 * allowed.
+	 */
+	const char *const *words;
+	/*
+	 * An optional callback that converts and stores the value, for example as an enum. It
+	 * returns false if the value is invalid.
+	 */
 	bool (*take)(const struct json *value, void *place);
-	const char *reason; /* for the caller's fault function, if it has a text for this member */
+	/* An optional error message for this member, which the caller's error callback can use. */
+	const char *reason;
 };
 
 enum json_fault_kind {
-	JSON_FAULT_MISSING, /* a required member */
-	JSON_FAULT_UNKNOWN, /* a member that the table does not have; see JSON_STRICT */
-	JSON_FAULT_TYPE,    /* a value of another type than the table says */
-	JSON_FAULT_VALUE,   /* a value beyond a limit, none of the words, or refused by take */
+	JSON_FAULT_MISSING, /* a required member is missing */
+	JSON_FAULT_UNKNOWN, /* a member isn't in the table (only with JSON_STRICT) */
+	JSON_FAULT_TYPE,    /* a value has the wrong type */
+	/* A value is out of range, isn't in 'words', or was rejected by the 'take' callback. */
+	JSON_FAULT_VALUE,
 };
 
 struct json_fault {
 	enum json_fault_kind kind;
-	const char *name;               /* the member's; NULL: what was given is no object at all */
-	const struct json_field *field; /* NULL: there is none */
-	const struct json *value;       /* NULL: there is none */
+	const char *name; /* The member's name, or NULL if the input isn't an object. */
+	const struct json_field *field; /* the member's table entry, or NULL if it has none */
+	const struct json *value;       /* the invalid value, or NULL if it is missing */
 };
 
 enum json_reader_flag {
 	/*
-	 * Members that the table does not have are faults. Members are read in the order of the
-	 * document, so that the first fault is the first in the file; what is missing comes last.
-	 * Without this flag they are read in the order of the table.
+	 * Reports unknown members as errors. With this flag, members are read in document order,
+	 * and missing members are reported last. Without it, members are read in table order.
 	 */
 	JSON_STRICT = 1U << 0,
-	JSON_NULL_IS_NONE = 1U << 1, /* a member that is null counts as one that is not there */
+	JSON_NULL_IS_NONE = 1U << 1, /* treat a null member as missing */
 };
 
 struct json_reader {
-	/* An error code ends the reading; after 0 it goes on, without that member. */
+	/*
+	 * Called for each validation error. Return an error code to stop reading, or 0 to skip the
+	 * member and continue.
+	 */
 	int (*fault)(void *context, const struct json_fault *fault);
 	void *context;
 	unsigned flags;
 };
 
-/* into is NULL if nothing is to be stored. Returns 0, or what fault returned. */
+/*
+ * Validates an object and stores its members in 'into', which may be NULL to only validate. Returns
+ * 0, or the error code that the reader's 'fault' callback returned.
+ */
 MUST_CHECK int json_read_object(const struct json_reader *reader, const struct json *object,
     const struct json_field *fields, size_t count, void *into);
 

@@ -1,4 +1,7 @@
-/* Twins are two members of one object that have the same name. json.h lets no tree have them. */
+/*
+ * Handles JSON objects with duplicate member names, which the function names call twins. The
+ * functions in json.h never allow duplicates.
+ */
 #ifndef LOCALHSM_JSON_JSON_TWINS_H
 #define LOCALHSM_JSON_JSON_TWINS_H
 
@@ -8,12 +11,21 @@
 
 struct json;
 
-/* As json_parse, for a text that localhsm has stored, but twins stay. NULL without memory. */
+/*
+ * Like json_parse(), but allows duplicate member names, which earlier releases could store. Returns
+ * NULL if the text is invalid or memory runs out.
+ */
 struct json *json_parse_with_twins(const char *text);
 
-/* As json_set, but in constant time, because it does not look for a member of this name. */
+/*
+ * Like json_set(), but runs in constant time, because it doesn't check for an existing member with
+ * the same name.
+ */
 MUST_CHECK bool json_add_member(struct json *object, const char *name, struct json *value);
-/* Among the members of this object, and not of those in it. False without memory. */
+/*
+ * Sets '*found' if the object has duplicate member names. Nested objects aren't checked. Returns
+ * false if memory runs out.
+ */
 MUST_CHECK bool json_find_twins(const struct json *object, bool *found);
 
 #endif

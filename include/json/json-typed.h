@@ -1,6 +1,7 @@
 /*
- * Values that JSON has no type for. A blob is a string of base64, and a timestamp is a number of
- * seconds since 1970. A tree remembers which values they are, for formats that tell them apart.
+ * Represents blobs and timestamps in JSON. A blob is a base64 string, and a timestamp is a number
+ * of seconds since the Unix epoch. Their nodes are tagged, so that other output formats can encode
+ * them natively.
  */
 #ifndef LOCALHSM_JSON_TYPED_H
 #define LOCALHSM_JSON_TYPED_H
@@ -13,7 +14,7 @@ struct json;
 struct json_writer;
 
 void json_write_blob(struct json_writer *writer, const char *name, const void *data, size_t len);
-/* It keeps the milliseconds. */
+/* Writes a timestamp as seconds since the Unix epoch, with millisecond precision. */
 void json_write_timestamp(struct json_writer *writer, const char *name, int64_t microseconds);
 
 bool json_is_blob(const struct json *json);

@@ -1,6 +1,6 @@
 /*
- * Certificates that applications keep beside their keys: objects of the cluster, which are nobody's
- * secret and need no login.
+ * Stores certificate objects in a cluster for applications. Certificates are public, so no login is
+ * required to access them.
  */
 #ifndef LOCALHSM_CERTIFICATE_H
 #define LOCALHSM_CERTIFICATE_H
@@ -14,27 +14,35 @@
 struct connection;
 struct error;
 
-#define CERTIFICATES_MAX 60 /* of a cluster */
+#define CERTIFICATES_MAX 60 /* maximum number of certificates in a cluster */
 
 struct certificate {
-	uint32_t reference;      /* from 1 */
-	struct bytes attributes; /* as the application's library writes them */
+	uint32_t reference;      /* ID within the cluster, starting at 1 */
+	struct bytes attributes; /* opaque data, serialized by the client library */
 };
-void certificates_free(struct certificate *certificates, size_t count); /* takes NULL */
+void certificates_free(struct certificate *certificates, size_t count); /* accepts NULL */
 
-/*
- * Counts one call of an application, where the estate has the delays of the service. All clients of
- * a cluster share the calls that its HSMs serve in a second. ERR_CERTIFICATE_RATE.
- */
+/* The type of a certificate operation, for rate limiting. */
 enum certificate_call { CERTIFICATE_READ, CERTIFICATE_WRITE };
+/*
+ * Counts one call against the cluster's rate limit, which all clients share. Returns
+ * ERR_CERTIFICATE_RATE if the limit is exceeded. The limit applies only when AWS's delays are
+ * simulated.
+ */
 MUST_CHECK int certificate_count_call(
     struct connection *connection, enum certificate_call call, struct error *err);
 
-/* In order of reference; *certificates is for certificates_free. ERR_POLICY. */
+/*
+ * Lists the certificates, sorted by reference. Free the result with certificates_free(). Returns
+ * ERR_POLICY if the cluster can't store certificates.
+ */
 MUST_CHECK int certificate_list(struct connection *connection, struct certificate **certificates,
     size_t *count, struct error *err);
-/* Replaces the one of that reference, or with reference 0 adds one, and sets it. ERR_POLICY,
- * ERR_KEY_LIMIT. */
+/*
+ * Replaces the certificate that has the same reference. If the reference is 0, adds the certificate
+ * and sets its reference. Returns ERR_POLICY if the cluster can't store certificates, or
+ * ERR_KEY_LIMIT if it is full.
+ */
 MUST_CHECK int certificate_put(
     struct connection *connection, struct certificate *certificate, struct error *err);
 MUST_CHECK int certificate_remove(

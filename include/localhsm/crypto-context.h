@@ -1,6 +1,9 @@
 /*
- * An OpenSSL library context for the engine, in an application that uses OpenSSL itself. Between
- * enter and leave, the engine neither sees nor changes the application's providers and settings.
+ * Gives localhsm a private OpenSSL library context when it is loaded into an application that also
+ * uses OpenSSL. Call crypto_context_start() once, and surround each request with
+ * crypto_context_enter() and crypto_context_leave().
+ *
+ * Between those calls, localhsm neither sees nor changes the application's providers and settings.
  * OpenSSL's error queue is empty after entering, and leaving restores its entries and marks.
  */
 #ifndef LOCALHSM_CRYPTO_CONTEXT_H
@@ -17,24 +20,39 @@ struct error;
 	"process is exiting. Make this call earlier. If an exit handler makes the call, "          \
 	"register that handler after the first use of OpenSSL"
 
-/* Once OpenSSL has been shut down, the engine must not be called, not even to close something. */
+/*
+ * Returns true if OpenSSL has been shut down. After that, localhsm must not be called, even to
+ * release resources.
+ */
 bool crypto_context_is_gone(void);
-/* The same as an error. */
+/* Returns an error if OpenSSL has been shut down, and otherwise 0. */
 MUST_CHECK int crypto_context_check(struct error *err);
 
-/* Makes OpenSSL read the configuration of the process, if it has not. Starting does it, too. */
+/*
+ * Makes OpenSSL load the process's configuration file, if it hasn't yet. crypto_context_start()
+ * also does this.
+ */
 void crypto_context_load_config(void);
-/* Call it first, and without a lock: a configuration of OpenSSL may load this library again. */
+/*
+ * Creates the private OpenSSL context. Call this function first, and without holding a lock,
+ * because loading OpenSSL's configuration may load this library recursively.
+ */
 MUST_CHECK int crypto_context_start(struct error *err);
-/* What to hand to crypto_context_leave, in the same thread. */
+/*
+ * Switches this thread to the private OpenSSL context. Pass the result to crypto_context_leave() on
+ * the same thread.
+ */
 void *crypto_context_enter(void);
 void crypto_context_leave(void *before);
-/* After the last use of the engine. */
+/*
+ * Frees the cached keys and, if only one thread used it, the private OpenSSL context. Call this
+ * function after all other localhsm calls.
+ */
 void crypto_context_end(void);
 
 /*
- * For a server, before it starts threads: passwords are then hashed one at a time, because each
- * hash takes 16 MiB.
+ * Makes threads hash passwords one at a time, because each hash needs 16 MiB of memory. A server
+ * calls this function before it starts its threads.
  */
 void crypto_queue_password_hashes(void);
 

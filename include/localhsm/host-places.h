@@ -1,4 +1,6 @@
-/* The estates and client hosts that the user's programs can find on this machine. */
+/*
+ * Lists the user's own localhsm directories, so that a sandboxed command can be kept out of them.
+ */
 #ifndef LOCALHSM_HOST_PLACES_H
 #define LOCALHSM_HOST_PLACES_H
 
@@ -9,8 +11,9 @@ struct error;
 struct host;
 
 /*
- * Adds them to a list of places (base/sandbox.h): those that variables name, and those that a
- * program finds after it has lost the variables. They need not exist. ERR_MEMORY.
+ * Adds every state and client directory that the user's programs could use to 'places' (see
+ * base/sandbox.h). That includes the defaults that apply if a program loses its environment
+ * variables. The directories don't have to exist. Returns 0 or ERR_MEMORY.
  */
 MUST_CHECK int host_list_places(const struct host *host, struct bytes *places, struct error *err);
 

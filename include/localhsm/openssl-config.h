@@ -1,4 +1,7 @@
-/* What the OpenSSL of applications would read and load on this machine. Nothing is loaded here. */
+/*
+ * Inspects the system's OpenSSL configuration to find the providers and engines that applications
+ * would load. Nothing is actually loaded.
+ */
 #ifndef LOCALHSM_OPENSSL_CONFIG_H
 #define LOCALHSM_OPENSSL_CONFIG_H
 
@@ -10,21 +13,31 @@ struct error;
 
 enum openssl_kind { OPENSSL_KIND_PROVIDER, OPENSSL_KIND_ENGINE };
 
-/* Where OpenSSL looks for that kind if no variable says so. NULL if it has no such directory. */
+/* Returns OpenSSL's default directory for providers or engines, or NULL if it has none. */
 const char *openssl_default_directory(enum openssl_kind kind);
-/* OPENSSL_CONF, or else the system's file, for the caller to free. NULL without memory. */
+/*
+ * Returns the value of OPENSSL_CONF, or else the path of the system's configuration file. The
+ * caller must free the result. Returns NULL if memory runs out.
+ */
 char *openssl_config_path(void);
 
-/* A provider or an engine that a configuration names. */
+/* A provider or an engine that is listed in an OpenSSL configuration file. */
 struct openssl_module {
 	enum openssl_kind kind;
 	const char *name, *section;
-	const char *path; /* NULL: OpenSSL looks for the name in its directory */
-	bool is_ignored;  /* it is in [provider_sect], which the configuration does not use */
+	const char *path; /* NULL if OpenSSL searches its default directory for 'name' */
+	/*
+	 * True if the module is listed in [provider_sect], but the configuration never refers to
+	 * that section.
+	 */
+	bool is_ignored;
 };
 typedef void openssl_module_fn(void *context, const struct openssl_module *module);
 
-/* Calls take with each one that is not built in. ERR_FILE_READ, which names a wrong line. */
+/*
+ * Calls 'take' for each provider or engine in the configuration file, except OpenSSL's built-in
+ * ones. Returns ERR_FILE_READ, with the line number, if the file can't be parsed.
+ */
 MUST_CHECK int openssl_config_read(
     const char *path, openssl_module_fn *take, void *context, struct error *err);
 

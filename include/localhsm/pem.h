@@ -1,4 +1,4 @@
-/* Files with certificates and private keys, as people bring them: read in one way everywhere. */
+/* Reads and validates certificate and private key files that users provide. */
 #ifndef LOCALHSM_PEM_H
 #define LOCALHSM_PEM_H
 
@@ -10,16 +10,19 @@ struct bytes;
 struct error;
 
 /*
- * Appends the certificates of a trust anchor's files, in their order, to pem; nothing else of the
- * files. Pipes are read, too. ERR_FILE_READ; ERR_MTLS_OVERSIZED; ERR_MTLS_INVALID, naming the file,
- * what it is instead, and what helps.
+ * Reads a trust anchor from one or more files or pipes, and appends their certificates to 'pem' in
+ * order. Other content in the files is ignored.
+ *
+ * Returns ERR_FILE_READ, ERR_MTLS_OVERSIZED, or ERR_MTLS_INVALID. The last error explains what the
+ * file contains and how to convert it.
  */
 MUST_CHECK int pem_read_anchor(
     const char *const *paths, size_t count, struct bytes *pem, struct error *err);
 
 /*
- * Whether the file that a configuration is to name is there to stay, and holds a certificate, or
- * one private key that is not encrypted. ERR_CONFIG_OPTION, in the same way.
+ * These functions check a file before its path is saved in a configuration. It must be a permanent
+ * file that contains a certificate, or a single unencrypted private key. Otherwise, they return
+ * ERR_CONFIG_OPTION with an explanation.
  */
 MUST_CHECK int pem_check_certificate(const char *path, struct error *err);
 MUST_CHECK int pem_check_private_key(const char *path, struct error *err);

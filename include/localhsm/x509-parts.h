@@ -1,4 +1,4 @@
-/* Takes X.509 certificates apart, for those who store them. */
+/* Extracts the fields of X.509 certificates, for code that stores them. */
 #ifndef LOCALHSM_X509_PARTS_H
 #define LOCALHSM_X509_PARTS_H
 
@@ -10,21 +10,25 @@ struct error;
 #define X509_FINGERPRINT_SIZE 48
 
 struct x509_parts {
-	struct bytes whole, subject, issuer, serial; /* DER */
-	char common_name[257];                       /* "" if it has none */
-	char fingerprint[X509_FINGERPRINT_SIZE];     /* MD5, as Luna shows it: "0A:1B:…" */
+	struct bytes whole, subject, issuer, serial; /* all DER-encoded */
+	char common_name[257];                       /* empty if the subject has no common name */
+	/* The MD5 fingerprint in the format that Luna tools print, such as "0A:1B:...". */
+	char fingerprint[X509_FINGERPRINT_SIZE];
 };
 /*
- * Reads the first certificate of PEM, or DER. Always call x509_parts_done afterwards.
- * ERR_CERTIFICATE_INVALID.
+ * Parses a DER certificate, or the first certificate in PEM data. Returns ERR_CERTIFICATE_INVALID
+ * if there is none. Always call x509_parts_done() afterward, even on failure.
  */
 MUST_CHECK int x509_read(const void *data, size_t len, struct x509_parts *parts, struct error *err);
 void x509_parts_done(struct x509_parts *parts);
 
-/* Appends the SubjectPublicKeyInfo of a file of PEM or DER. Errors say what the file is instead. */
+/*
+ * Parses a public key in PEM or DER format, and appends its SubjectPublicKeyInfo to 'spki'. On
+ * failure, the error explains what the file at 'path' contains instead.
+ */
 MUST_CHECK int x509_read_public_key(
     const char *path, const void *data, size_t len, struct bytes *spki, struct error *err);
-/* Appends DER as PEM with a label such as "CERTIFICATE". */
+/* Encodes DER data as a PEM block with a label such as "CERTIFICATE", and appends it to 'pem'. */
 MUST_CHECK int x509_write_pem(
     const char *label, const struct bytes *der, struct bytes *pem, struct error *err);
 

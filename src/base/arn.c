@@ -9,7 +9,7 @@
 
 #define START "arn:"
 
-/* Copies the text before the next colon, and moves past the colon. */
+/* Copies the text before the next colon to 'part', and advances '*at' past the colon. */
 static bool read_part(const char **at, char part[ARN_PART_SIZE])
 {
 	size_t len = strcspn(*at, ":");

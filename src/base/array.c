@@ -1,4 +1,4 @@
-/* Arrays that grow by one item at a time, and their order. */
+/* Implements growable arrays, and helpers for sorting and searching them. */
 #include "base/array.h"
 
 #include <stdint.h>

@@ -1,4 +1,7 @@
-/* The list of descriptors that stay open, and the fork handlers that close them in a child. */
+/*
+ * Tracks long-lived file descriptors, and installs fork handlers that close them in child
+ * processes.
+ */
 #include "base/descriptor.h"
 
 #include "base/files.h"
@@ -17,7 +20,8 @@ struct descriptor {
 	int flags;
 	pid_t process;
 	struct file_id file;
-	bool is_unused; /* its user has closed it: see close_unused */
+	/* True after descriptor_close(), while close_unused() still has to keep the file open. */
+	bool is_unused;
 	struct descriptor *next;
 };
 
@@ -40,7 +44,10 @@ static bool refers_to_same_file(const struct descriptor *descriptor)
 	return descriptor->fd >= 0 && file_id_matches(&descriptor->file, descriptor->fd, "");
 }
 
-/* Never unlocks: a child would release the locks of its parent. */
+/*
+ * Closes the descriptor without unlocking it, because unlocking in a forked child would release the
+ * parent's locks.
+ */
 static void invalidate(struct descriptor *descriptor)
 {
 	if (refers_to_same_file(descriptor))
@@ -56,15 +63,18 @@ static void invalidate_all_in_child(void)
 }
 
 /*
- * fork runs the oldest handler last. This one is older than those of our libraries, so fork takes
- * their locks before the list's, as every call does.
+ * Registers the fork handlers at load time, before our libraries register theirs. fork() runs
+ * prepare handlers in reverse order, so it locks the list last. That matches the lock order of
+ * normal calls, and avoids deadlocks.
  */
 __attribute__((constructor)) static void watch_forks(void)
 {
 	atfork_error = pthread_atfork(lock_list, unlock_list, invalidate_all_in_child);
 }
 
-/* A child of _Fork or clone has run no handler. */
+/*
+ * Checks the process ID as well as the file, because _Fork() and clone() don't run fork handlers.
+ */
 static bool is_valid(const struct descriptor *descriptor)
 {
 	return descriptor->process == getpid() && refers_to_same_file(descriptor);
@@ -93,7 +103,10 @@ static struct descriptor *add(int fd, int flags)
 		free(opened);
 		return NULL;
 	}
-	/* The number was free, so the application has closed any descriptor that had it. */
+	/*
+	 * If an existing entry has the same number, the application must have closed that
+	 * descriptor.
+	 */
 	for (struct descriptor *other = list; other; other = other->next) {
 		if (other->fd == fd)
 			other->fd = -1;
@@ -147,8 +160,9 @@ struct descriptor *descriptor_open(const char *path, int flags, mode_t mode)
 }
 
 /*
- * close(2) releases every POSIX lock of the process on that file, such as those of the
- * application's own SQLite. While there is one, the descriptor stays open for reuse.
+ * Closes the descriptors that are no longer in use. close(2) releases all of the process's POSIX
+ * locks on the file, including any held by the application's own SQLite. While such a lock exists,
+ * the descriptor stays open for reuse.
  */
 static void close_unused(void)
 {

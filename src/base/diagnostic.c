@@ -1,4 +1,7 @@
-/* Writes and parses diagnostics. Each is one line of tab-separated, escaped fields. */
+/*
+ * Writes and parses the errors that libraries report to 'localhsm run'. Each error is one line of
+ * tab-separated, escaped fields.
+ */
 #include "base/diagnostic.h"
 
 #include "base/bytes.h"
@@ -53,7 +56,9 @@ bool diagnostic_parse(char *line, struct diagnostic *diagnostic)
 	diagnostic->failure = strsep(&line, "\t");
 	diagnostic->cause = strsep(&line, "\t");
 	diagnostic->fix = strsep(&line, "\n");
-	/* If the disk was full, a line may lack its end, and the next line may follow directly. */
+	/*
+	 * Reject a line that was truncated by a full disk, and possibly merged with the next line.
+	 */
 	if (!line || strchr(diagnostic->fix, '\t'))
 		return false;
 	for (size_t i = 0; i < ARRAY_LENGTH(kinds); i++) {

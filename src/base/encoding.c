@@ -1,4 +1,4 @@
-/* Texts in the encodings that programs save them in. */
+/* Detects UTF-16 and UTF-32 input, and converts it to UTF-8. */
 #include "base/encoding.h"
 
 #include "base/utf8.h"
@@ -10,13 +10,17 @@
 static const unsigned char utf8_bom[] = {0xef, 0xbb, 0xbf};
 
 #define BYTE_ORDER_MARK 0xfeffU
-#define LONE_SURROGATE 0xd800U /* a surrogate, which UTF-8 has no place for */
+/*
+ * Replaces invalid input. A lone surrogate is invalid in UTF-8, so later validation reports its
+ * position.
+ */
+#define LONE_SURROGATE 0xd800U
 
-/* Units of UTF-16 or UTF-32 as they lie in memory. */
+/* A cursor over UTF-16 or UTF-32 code units. */
 struct units {
 	const unsigned char *at;
-	size_t remaining; /* bytes */
-	size_t size;      /* of one: 2 or 4 */
+	size_t remaining; /* number of bytes left to read */
+	size_t size;      /* size of a code unit: 2 or 4 bytes */
 	bool is_little_endian;
 };
 
@@ -39,9 +43,9 @@ static uint32_t read_unit(struct units *units)
 }
 
 /*
- * Is it UTF-16 or UTF-32? Its mark says so, and so do NULs beside the first character, which no
- * text in UTF-8 has there and each that begins with a character of ASCII has here. The longer units
- * come first: in little-endian their mark begins with that of the shorter ones.
+ * Returns true and initializes 'units' if the data is UTF-16 or UTF-32. The encoding is recognized
+ * by a byte-order mark, or by the zero bytes in an initial ASCII character. UTF-32 is tried first,
+ * because its little-endian byte-order mark starts with that of UTF-16.
  */
 static bool detect_encoding(const unsigned char *data, size_t len, struct units *units)
 {
@@ -58,7 +62,7 @@ static bool detect_encoding(const unsigned char *data, size_t len, struct units 
 	return false;
 }
 
-/* The next character; HALF where it is none. */
+/* Returns the next code point, or LONE_SURROGATE if the input is invalid. */
 static uint32_t read_character(struct units *units)
 {
 	uint32_t c;

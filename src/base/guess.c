@@ -1,4 +1,4 @@
-/* The list of guesses, and the record of those that a thread has acted on. */
+/* Defines the table of assumptions about AWS, and records which ones each thread has relied on. */
 #include "base/guess.h"
 
 #include "base/bytes.h"
@@ -29,11 +29,14 @@ static const struct {
 #include "base/guesses.def"
 };
 
-/* The leniencies follow the guesses. */
+/* The record has one flag for each enum guess_id, followed by one for each enum leniency_id. */
 #define RECORD_SIZE ((size_t)GUESS_COUNT + LENIENCY_COUNT)
 static_assert(RECORD_SIZE <= sizeof(struct guess_set), "a set has room for each");
 
-/* As journals store them. Pointers would have to be relocated at each start. */
+/*
+ * The names that are stored in the command history. Fixed-size arrays are used because pointers
+ * would need relocation at every program start.
+ */
 static const char names[RECORD_SIZE][48] = {
 #undef STANDING
 #undef RECORDED
@@ -104,7 +107,10 @@ bool guess_is_other(enum guess_id id)
 
 bool guess_holds(enum guess_id id)
 {
-	/* Only the drill reads these, and it need not try what cannot change. */
+	/*
+	 * Don't record a STANDING assumption during localhsm's own operations. Only 'localhsm
+	 * drill' reads those records, and it can't change the behavior of these operations.
+	 */
 	if (!guesses[id].is_standing || leniency_has_judge())
 		guess_record(id);
 	return !guess_is_other(id);

@@ -1,11 +1,11 @@
-/* A hash table: each bucket is a doubly linked list. */
+/* Implements an intrusive hash table in which each bucket is a doubly linked list. */
 #include "base/hash-table.h"
 
 #include <stdlib.h>
 
 #define FIRST_SIZE 16
 
-/* Fibonacci hashing, which scatters consecutive numbers. */
+/* Selects a bucket with Fibonacci hashing, which spreads out consecutive integers. */
 static size_t bucket_of(const struct hash_table *table, uint64_t hash)
 {
 	return (size_t)(hash * UINT64_C(0x9e3779b97f4a7c15) >> 32) & (table->size - 1);

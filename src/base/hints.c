@@ -1,4 +1,4 @@
-/* Fits the hint of an error to its reader. */
+/* Adapts an error's hint to the program and command that the user is running. */
 #include "base/hints.h"
 
 #include "base/bytes.h"
@@ -22,7 +22,7 @@ static const struct {
 #undef HINT
 };
 
-/* The programs that cannot use what a plain localhsm up makes. */
+/* Programs that need an older HSM type than the one that 'localhsm up' creates by default. */
 static const struct {
 	const char *program, *hsm_type;
 } older_programs[] = {
@@ -35,7 +35,10 @@ static const struct {
     {"key_mgmt_util", "hsm1.medium"},
 };
 
-/* Afterwards the error has a hint of its own, whose placeholders can be filled. */
+/*
+ * Selects a program-specific hint, or else the default hint. The hint is stored in 'err', so that
+ * its placeholders can be filled.
+ */
 static void choose(struct error *err, const struct hint_reader *reader)
 {
 	for (size_t i = 0; reader->program && i < ARRAY_LENGTH(variants); i++) {
@@ -50,7 +53,10 @@ static void choose(struct error *err, const struct hint_reader *reader)
 		error_set_hint(err, error_hint(err->code));
 }
 
-/* What the reader has to type around each command of cloudhsm-cli. */
+/*
+ * Adds the program name and the --cluster-id option to suggested cloudhsm-cli commands, where they
+ * are needed.
+ */
 static void fill_commands(struct error *err, const struct hint_reader *reader)
 {
 	struct bytes option = BYTES_INIT;
@@ -72,7 +78,7 @@ static void fill_tool(struct error *err, const char *component)
 	(void)snprintf(tool, sizeof(tool), "configure-%s", component);
 	error_fill(err, PLACEHOLDER_CONFIGURE, tool);
 	error_fill(err, PLACEHOLDER_CONFIGURE_SETTING, tool);
-	/* Another library has several clusters only through the file of cloudhsm-cli. */
+	/* Only configure-pkcs11 and configure-cli can add and remove clusters. */
 	if (strcmp(component, "pkcs11") == 0)
 		error_fill(err, PLACEHOLDER_CONFIGURE_CLUSTERS, tool);
 }

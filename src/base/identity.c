@@ -1,4 +1,4 @@
-/* IAM identities, from their ARNs. */
+/* Parses the ARNs of IAM identities. */
 #include "base/identity.h"
 
 #include "base/region.h"
@@ -8,9 +8,9 @@
 #include <string.h>
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+=,.@_-"
-/* That of every user, from AWS's documentation. */
+/* The unique ID that every simulated user has. The value is an example from AWS's documentation. */
 #define USER_ID "AIDACKCEVSQ6C2EXAMPLE"
-/* For a role that is given without a session. */
+/* The session name to use for a role ARN, which doesn't contain one. */
 #define SESSION "localhsm"
 
 static bool read_name(const char *text, size_t len, char name[IDENTITY_NAME_MAX + 1])
@@ -22,7 +22,7 @@ static bool read_name(const char *text, size_t len, char name[IDENTITY_NAME_MAX 
 	return true;
 }
 
-/* The last part of "user/path/name". */
+/* Validates a resource of the form "user/path/name", and copies its last component to 'name'. */
 static bool read_last_name(const char *resource, char name[IDENTITY_NAME_MAX + 1])
 {
 	const char *path = strchr(resource, '/'), *last = strrchr(resource, '/');
@@ -30,7 +30,10 @@ static bool read_last_name(const char *resource, char name[IDENTITY_NAME_MAX + 1
 	if (!path || !last || last - path >= IDENTITY_PATH_MAX)
 		return false;
 	for (; path < last; path++) {
-		/* IAM allows more, but STS's answer is XML and policies have wildcards. */
+		/*
+		 * IAM allows these characters, but they are special in STS's XML responses and in
+		 * policies.
+		 */
 		if (*path <= ' ' || *path > '~' || strchr("<>&*?", *path))
 			return false;
 	}
@@ -54,7 +57,7 @@ static void begin_session(struct identity *identity, const char *region, const c
 	(void)snprintf(identity->id, sizeof(identity->id), IDENTITY_ROLE_ID ":%s", session);
 }
 
-/* names: "role/session" */
+/* Parses the "role/session" part of an assumed-role ARN. */
 static bool read_session(const char *names, const char *region, struct identity *identity)
 {
 	const size_t len = strcspn(names, "/");
@@ -96,6 +99,6 @@ bool identity_read(
 		return false;
 	if (is_iam && starts_with(arn.resource, "role/"))
 		begin_session(identity, region, SESSION);
-	/* The user of moto has the service sts. */
+	/* User ARNs may have the service "sts", because the moto emulator reports them that way. */
 	return identity->kind == IDENTITY_ROLE || starts_with(arn.resource, "user/");
 }

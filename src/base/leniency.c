@@ -1,4 +1,7 @@
-/* The list of leniencies, and the judge that a thread asks about them. */
+/*
+ * Decides whether to accept a request that AWS might reject, by calling the thread's strict mode
+ * callback.
+ */
 #include "base/leniency.h"
 
 #include "base/error.h"
@@ -38,7 +41,10 @@ bool leniency_allows(enum leniency_id id)
 
 	if (!current.allows)
 		return true;
-	/* The judge may read files, and must not be asked about those. */
+	/*
+	 * Uninstall the callback while it runs, because reading the configuration could call it
+	 * recursively.
+	 */
 	judge = leniency_set_judge(LENIENCY_NO_JUDGE);
 	is_allowed = judge.allows(judge.context, id);
 	leniency_set_judge(judge);

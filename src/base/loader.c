@@ -1,4 +1,4 @@
-/* Loads a shared library, and finds its functions. */
+/* Loads a shared library, and resolves its functions. */
 #include "base/loader.h"
 
 #include <dlfcn.h>
@@ -8,7 +8,7 @@
 void loader_load(const char *soname, const struct loader_symbol *symbols, size_t count,
     char failure[LOADER_FAILURE_SIZE])
 {
-	/* Never unloaded: libpq leaves callbacks in OpenSSL. */
+	/* The library is never unloaded, because libpq registers callbacks with OpenSSL. */
 	void *library = dlopen(soname, RTLD_LAZY | RTLD_LOCAL | RTLD_NODELETE);
 
 	if (!library)

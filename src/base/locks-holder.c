@@ -1,4 +1,4 @@
-/* Finds the holders of file locks in /proc. */
+/* Searches /proc for the process that holds a file lock. */
 #include "base/locks.h"
 
 #include "base/bytes.h"
@@ -20,14 +20,22 @@
 
 struct search {
 	struct file_id file;
-	bool is_for_posix; /* any POSIX lock; otherwise any lock that covers byte */
+	/* If true, match any POSIX lock. Otherwise, match any lock that covers 'byte'. */
+	bool is_for_posix;
 	off_t byte;
-	long pid; /* result: the process that took the lock, which may have ended */
+	/*
+	 * The result of the search: the process that acquired the lock, which may have exited
+	 * since.
+	 */
+	long pid;
 };
 
 enum outcome { NOT_FOUND, FOUND, UNREADABLE };
 
-/* Reads a line such as "1: POSIX  ADVISORY  WRITE 812 fe:00:1155 120 120": proc_locks(5). */
+/*
+ * Returns true if a line describes the lock that is being searched for. The format is that of
+ * proc_locks(5), such as "1: POSIX  ADVISORY  WRITE 812 fe:00:1155 120 120".
+ */
 static bool matches(struct search *search, const char *line, const char *wanted_file)
 {
 	char kind[16], pid[16], file[64], first[24], last[24];
@@ -43,7 +51,10 @@ static bool matches(struct search *search, const char *line, const char *wanted_
 	       (strcmp(last, "EOF") == 0 || strtoll(last, NULL, 10) >= search->byte);
 }
 
-/* Searches the lines that begin with prefix. file is NULL if all of them are about our file. */
+/*
+ * Searches the lines that start with 'prefix' in a /proc file for a matching lock. 'file' is the
+ * "major:minor:inode" string to match, or NULL to match any file.
+ */
 static enum outcome search_lines(
     struct search *search, const char *path, const char *prefix, const char *file)
 {
@@ -60,7 +71,7 @@ static enum outcome search_lines(
 	return found ? FOUND : NOT_FOUND;
 }
 
-/* Searches the locks of a process's descriptors, except those of skipped_fd. */
+/* Searches a process's open descriptors, except 'skipped_fd', for a matching lock. */
 static enum outcome search_process(struct search *search, const char *process, int skipped_fd)
 {
 	enum outcome outcome = NOT_FOUND;
@@ -93,7 +104,10 @@ bool lock_has_posix(int fd)
 	       search_process(&search, "thread-self", fd) != NOT_FOUND;
 }
 
-/* Also finds OFD locks and inherited ones, but only in processes that this user may inspect. */
+/*
+ * Searches the descriptors of all processes that this user can inspect. Unlike /proc/locks, this
+ * identifies the holders of OFD locks and inherited locks.
+ */
 static long find_by_descriptors(struct search *search, int own_fd)
 {
 	DIR *dir = opendir("/proc");
@@ -122,7 +136,7 @@ static long find_in_kernel_list(struct search *search)
 	return search_lines(search, "/proc/locks", "", file) == FOUND ? search->pid : 0;
 }
 
-/* Adds nothing if it has ended. */
+/* Fills 'holder' with the process's ID, name, and state. Does nothing if the process has exited. */
 static void describe(long pid, struct lock_holder *holder)
 {
 	struct bytes name = BYTES_INIT;

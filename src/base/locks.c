@@ -1,4 +1,4 @@
-/* Taking file locks, and waiting for them. */
+/* Acquires file locks, with timeouts. */
 #include "base/locks.h"
 
 #include "base/real-time.h"

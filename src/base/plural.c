@@ -1,4 +1,4 @@
-/* Words that depend on a number. */
+/* Formats the " and N more" suffix of a truncated list. */
 #include "base/plural.h"
 
 #include <inttypes.h>

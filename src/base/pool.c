@@ -1,4 +1,4 @@
-/* Texts and arrays that die together. Each array has a block of its own; short texts share one. */
+/* Implements memory pools. Each array has its own heap block, and short strings share blocks. */
 #include "base/pool.h"
 
 #include "base/bytes.h"
@@ -15,7 +15,10 @@
 #endif
 #endif
 
-/* AddressSanitizer sees the end of each text, and the unused room of an array. */
+/*
+ * Under AddressSanitizer, allocate each string separately and poison unused array capacity, so that
+ * overflows are detected.
+ */
 #if defined(HAS_ASAN) || defined(__SANITIZE_ADDRESS__)
 #include <sanitizer/asan_interface.h>
 #define SHORT_TEXT_MAX 0
@@ -38,7 +41,10 @@ static struct pool_block *block_of(char *data)
 	return (void *)(data - offsetof(struct pool_block, data));
 }
 
-/* Makes its neighbours point to a block that is new, or has moved. */
+/*
+ * Links a new or reallocated block into the pool's list. If 'block' is NULL, marks the pool as
+ * failed.
+ */
 static char *link_block(struct pool *pool, struct pool_block *block, size_t size)
 {
 	if (!block) {
@@ -71,7 +77,7 @@ void *pool_array(struct pool *pool, size_t count, size_t size)
 	return link_block(pool, block, count * size);
 }
 
-/* Doubles the room of a full array. */
+/* Doubles the capacity of a full array. */
 static char *grow(struct pool *pool, char *items, size_t count, size_t size)
 {
 	const size_t room = count > 0 ? 2 * count : 1;
@@ -102,7 +108,10 @@ void *pool_add(struct pool *pool, void *array, size_t *count, size_t size, void 
 	return memset(added, 0, size);
 }
 
-/* Zeros for a text of this length, and its NUL. NULL if the pool has failed. */
+/*
+ * Allocates zeroed memory for a string of 'len' bytes and its terminator. Returns NULL if memory
+ * has run out.
+ */
 static char *allocate_text(struct pool *pool, size_t len)
 {
 	char *text;

@@ -1,4 +1,4 @@
-/* Reads /proc/PID/stat. */
+/* Parses /proc/PID/stat. */
 #include "base/process.h"
 
 #include <fcntl.h>
@@ -20,7 +20,10 @@ bool process_read_status(pid_t pid, struct process_status *status)
 		return false;
 	(void)!read(file, text, sizeof(text) - 1);
 	(void)close(file);
-	/* "17 (name) S 16 17 9 …": the name, the state, the parent, the group and the session. */
+	/*
+	 * The format is "PID (name) state parent group session ...". The name may contain
+	 * parentheses.
+	 */
 	name = strchr(text, '(');
 	end = name ? strrchr(name, ')') : NULL;
 	if (!end || strlen(end) <= 4)

@@ -1,4 +1,4 @@
-/* Quotes text for a shell, and reads the escapes of such quotes. */
+/* Quotes arguments for a shell, and parses the escapes in $'...' strings. */
 #include "base/quoted.h"
 
 #include "base/bytes.h"
@@ -23,9 +23,10 @@ bool quoted_is_printable(const char *text)
 	return true;
 }
 
-/* Writing */
-
-/* zsh reads a word that begins with = as the path of a program. */
+/*
+ * Returns true if the argument needs no quoting. A leading "=" must be quoted, because zsh expands
+ * it to a program's path.
+ */
 static bool is_plain(const char *word)
 {
 	return *word != '\0' && *word != '=' && word[strspn(word, plain)] == '\0';
@@ -55,9 +56,12 @@ static void append_bytes(struct bytes *line, const char *at, size_t len)
 }
 
 /*
- * In bytes and not as \uHHHH, which bash writes as it stands where the locale is C. Nor does any
- * quote stand in it, or a ! that an interactive bash would replace: both would need more of a
- * reader than each has. all: whatever is not plain is an escape.
+ * Appends an argument in $'...' syntax. If 'escapes_all' is true, every character outside the
+ * 'plain' set is escaped.
+ *
+ * Characters are escaped as bytes, because bash doesn't expand \uHHHH in the C locale. Single
+ * quotes and "!" are also hex-escaped, so that all shells read them the same way and history
+ * expansion can't occur.
  */
 static void append_escaped(struct bytes *line, const char *word, bool escapes_all)
 {
@@ -114,8 +118,6 @@ void quoted_append_inner(struct bytes *sentence, const char *word)
 		append_escaped(sentence, word, true);
 }
 
-/* Reading */
-
 static int digit_of(char c)
 {
 	static const char digits[] = "0123456789abcdef";
@@ -125,7 +127,7 @@ static int digit_of(char c)
 	return at ? (int)(at - digits) : 16;
 }
 
-/* A number of at most max digits; returns how many there are. */
+/* Parses up to 'max' digits in the given base, and returns the number of digits read. */
 static size_t read_number(const char *text, size_t len, unsigned base, size_t max, uint32_t *number)
 {
 	size_t n = 0;
@@ -136,7 +138,10 @@ static size_t read_number(const char *text, size_t len, unsigned base, size_t ma
 	return n;
 }
 
-/* As UTF-8. 0 for what is no character. */
+/*
+ * Encodes a code point as UTF-8, and returns its length. Returns 0 for NUL or an invalid code
+ * point.
+ */
 static size_t write_code(uint32_t code, char character[UTF8_LENGTH_MAX])
 {
 	if (code == 0 || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))

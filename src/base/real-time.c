@@ -1,4 +1,7 @@
-/* Calls libc's own functions: a search that begins there passes over preloaded libraries. */
+/*
+ * Calls libc's time functions directly. Looking them up in libc itself bypasses preloaded libraries
+ * such as libfaketime.
+ */
 #include "base/real-time.h"
 
 #include "base/time.h"

@@ -1,4 +1,4 @@
-/* Decides which values may be stored, and takes the others out of messages. */
+/* Decides which command arguments are safe to store, and removes the others from error messages. */
 #include "base/redact.h"
 
 #include "base/bytes.h"
@@ -12,12 +12,18 @@
 #define WITHHELD_MAX 16384
 #define EXAMINED_MAX 256
 #define IDENTIFIER_MAX 512
-/* A match of this length counts inside a longer word, and for the start of a longer value. */
+/*
+ * A match of at least this many bytes is redacted even inside a longer word, or if it is only a
+ * prefix of the value.
+ */
 #define DISTINCT_LENGTH 7
-/* A message may quote the part of a value between two of these, or escape them. */
+/*
+ * A message may split a value at these characters, or escape them, so the parts between them are
+ * searched for separately.
+ */
 #define SEPARATORS " =,:\"'\\[]{}"
 
-/* Forms that say what a value is, even if nothing has that name. */
+/* Patterns for values that are clearly identifiers or settings, and so are safe to store. */
 static const char *const identifiers[] = {
     "^[0-9]{0,6}$", /* shorter than any password */
     "^0x[0-9a-fA-F]{1,16}$",
@@ -35,12 +41,13 @@ static const char *const identifiers[] = {
     "^[^ ]+\\.(bin|cfg|crt|csr|der|json|pem|snapshot|token|txt)$",
 };
 
-/* What a refusal tells about the free text of its command. */
+/* What a command's error reveals about the names in its arguments. */
 enum verdict {
 	NO_VERDICT,
 	NAME_EXISTS,
 	NAME_UNKNOWN,
-	QUOTES_INPUT, /* also unknown, and quoted in a way that no search for the value finds */
+	/* The name is unknown, and the message quotes it in a form that a search can't find. */
+	QUOTES_INPUT,
 };
 
 static enum verdict verdict_of(const struct error *refusal)
@@ -92,7 +99,10 @@ static bool is_short_word(const char *value)
 	return len < SHORTEST_PASSWORD && value[len] == '\0';
 }
 
-/* The length of the value up to the first character that a message may split it at, or escape. */
+/*
+ * Returns the length of the value up to the first separator or the first character that a message
+ * would escape.
+ */
 static size_t part_length(const char *value)
 {
 	size_t len = 0;
@@ -107,7 +117,10 @@ static size_t part_length(const char *value)
 	return len;
 }
 
-/* How many bytes at text[at] repeat the value, whose first part has part_len bytes; or 0. */
+/*
+ * Returns how many bytes at 'text[at]' match the start of 'value', or 0 if they don't count as a
+ * match. 'part_len' is the length of the value up to its first separator.
+ */
 static size_t match_length(const char *text, size_t at, const char *value, size_t part_len)
 {
 	const unsigned char *here = (const unsigned char *)text + at;
@@ -120,11 +133,16 @@ static size_t match_length(const char *text, size_t at, const char *value, size_
 		return n;
 	if (n < part_len || isalnum(here[part_len]) || isalnum(before))
 		return 0;
-	/* A short word in the middle of a sentence is the message's own. */
+	/*
+	 * A short word between spaces probably belongs to the message itself, so don't redact it.
+	 */
 	return before == ' ' && here[part_len] == ' ' ? 0 : part_len;
 }
 
-/* The end of a value that was shortened may begin in the middle of a part. */
+/*
+ * Searches for the end of the value after each "..." in the text. That finds values whose middle
+ * was removed to shorten the message.
+ */
 static bool find_shortened_tail(const char *text, const char *value, bool *marks)
 {
 	const char *end = value + strlen(value);
@@ -143,7 +161,10 @@ static bool find_shortened_tail(const char *text, const char *value, bool *marks
 	return found;
 }
 
-/* Whether text repeats a part of the value. marks, unless NULL, gets the bytes that do. */
+/*
+ * Returns true if the text contains any part of the value. If 'marks' isn't NULL, sets its entry
+ * for each matching byte.
+ */
 static bool find_value(const char *text, const char *value, bool *marks)
 {
 	bool found = find_shortened_tail(text, value, marks);
@@ -194,7 +215,9 @@ const char *redact_password_at(const char *value)
 	return found;
 }
 
-/* Free text of a refused command. */
+/*
+ * Returns true if a free-text argument of a failed command is unlikely to be a misplaced password.
+ */
 static bool is_safe_to_store(struct redaction *redaction, bool is_named, const char *value)
 {
 	const struct error *refusal = redaction->refusal;

@@ -1,11 +1,14 @@
-/* The regions of AWS. */
+/* Lists the AWS Regions and their partitions. */
 #include "base/region.h"
 
 #include "base/attributes.h"
 
 #include <string.h>
 
-/* A region's index is in the ids and addresses of its network: append only. */
+/*
+ * Add new Regions only at the end, because a Region's index is encoded in its network IDs and IP
+ * addresses.
+ */
 static const char *const regions[] = {
     "us-east-1",
     "us-east-2",
@@ -55,7 +58,7 @@ static const char *const regions[] = {
     "us-isof-south-1",
 };
 
-/* All other regions are in the partition aws. */
+/* Maps Region name prefixes to partitions. All other Regions are in the "aws" partition. */
 static const struct {
 	const char *region_start, *name;
 } partitions[] = {

@@ -1,4 +1,6 @@
-/* Gives refusals with guessed texts other words. */
+/*
+ * Replaces error messages whose AWS wording is unconfirmed, to test whether scripts depend on them.
+ */
 #include "base/reword.h"
 
 #include "base/error.h"
@@ -6,7 +8,7 @@
 
 #include <stdio.h>
 
-/* No word of the old text remains, because a script may search for any part of it. */
+/* Replaces the entire message, because a script might search for any part of it. */
 static void reword(struct error *err)
 {
 	char text[32];
@@ -29,7 +31,10 @@ void reword_answer(struct error *err)
 	reword_refusal(err);
 }
 
-/* REFUSAL_TEXTS covers these too. It is not recorded, or the drill would try the same twice. */
+/*
+ * GUESS_REFUSAL_TEXTS also rewords API exceptions. It isn't recorded here, because 'localhsm drill'
+ * would then test the same change twice.
+ */
 void reword_exception(struct error *err)
 {
 	if (!guess_holds(GUESS_API_MESSAGE) || guess_is_other(GUESS_REFUSAL_TEXTS))

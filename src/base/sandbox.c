@@ -1,4 +1,6 @@
-/* Writes the description of a sandbox, and finds it again through /proc. */
+/*
+ * Writes a sandbox's description file, and lets descendant processes find that file through /proc.
+ */
 #include "base/sandbox.h"
 
 #include "base/bytes.h"
@@ -17,9 +19,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The keeper's descriptor of the directory follows. Anyone may read the name of a process. */
+/*
+ * The process that owns a sandbox sets its name to this prefix followed by the descriptor number of
+ * the sandbox directory. Any user can read a process's name.
+ */
 #define KEEPER_NAME "localhsm:"
-#define DESCRIPTION ".localhsm-sandbox" /* "name=value", each with a null character after it */
+/* The file that describes a sandbox. It contains NUL-terminated "name=value" entries. */
+#define DESCRIPTION ".localhsm-sandbox"
 #define DESCRIPTION_MAX 65536
 #define ANCESTORS_MAX 1024
 
@@ -28,10 +34,8 @@ static struct {
 	enum sandbox_state state;
 	struct bytes description;
 } cached = {.once = PTHREAD_ONCE_INIT};
-/* Not on the heap: a library can be unloaded. */
+/* This buffer is static, because heap memory would leak when the library is unloaded. */
 static unsigned char description_buffer[DESCRIPTION_MAX];
-
-/* Places */
 
 bool sandbox_resolve(const char *path, char resolved[PATH_MAX])
 {
@@ -87,7 +91,7 @@ void sandbox_add_place(struct bytes *places, const char *name, const char *path)
 	add_entry(places, name, resolved);
 }
 
-/* The keeper */
+/* Appends the environment variables that localhsm's programs need inside a sandbox. */
 
 static void add_variables(struct bytes *text)
 {
@@ -125,7 +129,10 @@ bool sandbox_describe(const char *directory, const struct bytes *places)
 
 bool sandbox_keep(const char *directory)
 {
-	/* It stays open until the process ends. */
+	/*
+	 * Keep this descriptor open until the process exits, because descendants access it through
+	 * /proc.
+	 */
 	const int directory_fd = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	char name[32];
 
@@ -134,12 +141,13 @@ bool sandbox_keep(const char *directory)
 	return directory_fd >= 0 && prctl(PR_SET_NAME, name) == 0;
 }
 
-/* Its descendants */
+/* A cursor for walking up the process tree. */
 
 struct ancestor {
-	pid_t process; /* 0: this one */
+	pid_t process; /* 0 for the current process */
 	pid_t parent;
-	long directory_fd; /* the descriptor of a keeper, or -1 */
+	/* The process's descriptor for its sandbox directory, or -1 if it doesn't own a sandbox. */
+	long directory_fd;
 	unsigned steps;
 };
 
@@ -156,7 +164,10 @@ static bool read_status(struct ancestor *at)
 	return true;
 }
 
-/* Goes up to the next keeper. at begins with zeros. */
+/*
+ * Advances to the next ancestor that owns a sandbox, and returns false if there is none.
+ * Zero-initialize 'at' before the first call.
+ */
 static bool next_keeper(struct ancestor *at)
 {
 	if (at->steps == 0 && !read_status(at))
@@ -170,7 +181,10 @@ static bool next_keeper(struct ancestor *at)
 				return true;
 			continue;
 		}
-		/* It is hidden from this user, or it has just ended and its child is adopted. */
+		/*
+		 * The parent is either hidden from this user or has just exited. Read the child's
+		 * status again, in case it was reparented.
+		 */
 		at->process = child;
 		if (!read_status(at)) {
 			at->process = 0;
@@ -199,7 +213,10 @@ static bool read_description(const char *path, uid_t owner)
 	return len > 0;
 }
 
-/* Anyone can put a file beside an estate in /tmp, so all three must have one owner. */
+/*
+ * Reads the description file from the parent of the directory 'estate'. Anyone can create files in
+ * /tmp, so the file and both directories must have the same owner.
+ */
 static bool read_description_next_to(const char *estate)
 {
 	struct stat status, parent;
@@ -214,8 +231,9 @@ static bool read_description_next_to(const char *estate)
 }
 
 /*
- * The description names a process group to kill. Another user's process, such as root's under sudo,
- * accepts it only if it was allowed to keep the variables.
+ * Finds the enclosing sandbox, and caches its description. The description names a process group to
+ * kill, so another user's process must not trust it blindly. Such a process, for example under
+ * sudo, accepts the description only if it has inherited LOCALHSM_HOME.
  */
 static void find_sandbox(void)
 {
@@ -229,7 +247,10 @@ static void find_sandbox(void)
 		cached.state =
 		    read_description(path, geteuid()) ? SANDBOX_ACCESSIBLE : SANDBOX_INACCESSIBLE;
 	}
-	/* A PID namespace hides the keeper. */
+	/*
+	 * Fall back to the environment, because a PID namespace or a change of user can hide the
+	 * sandbox's owner.
+	 */
 	if ((cached.state == SANDBOX_INACCESSIBLE ||
 		(cached.state == SANDBOX_NONE && secure_getenv(TRIAL_DIRECTORY))) &&
 	    read_description_next_to(secure_getenv("LOCALHSM_HOME")))

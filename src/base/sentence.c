@@ -1,4 +1,6 @@
-/* Composes messages that keep their words, however long their values are. */
+/*
+ * Builds messages in fixed-size buffers, and shortens long values so that the literal text is kept.
+ */
 #include "base/sentence.h"
 
 #include <stdbool.h>
@@ -37,7 +39,10 @@ void sentence_add(struct sentence *sentence, enum placeholder kind, const char *
 	add(sentence, kind, text, strlen(text));
 }
 
-/* Other braces than those of a placeholder are words. */
+/*
+ * Adds literal text, and expands the placeholders in it. Braces that aren't part of a known
+ * placeholder are kept.
+ */
 static void add_literal_text(struct sentence *sentence, const char *words, const char *end)
 {
 	for (const char *at = words; (at = memchr(at, '{', (size_t)(end - at))) != NULL; at++) {
@@ -62,7 +67,10 @@ const char *sentence_add_template(struct sentence *sentence, const char *templat
 	return mark ? mark + strlen("{}") : NULL;
 }
 
-/* How much the first len bytes of the format print. So printf alone needs to know the types. */
+/*
+ * Returns the length of the output for the first 'len' bytes of the format. This locates an
+ * argument in the output without having to know the argument types.
+ */
 static size_t printed_length(const char *format, size_t len, va_list args)
 {
 	char start[FORMAT_MAX];
@@ -91,12 +99,15 @@ void sentence_add_format(struct sentence *sentence, const char *format, va_list 
 	len = vasprintf(&text, format, copy);
 	va_end(copy);
 	if (len < 0) {
-		/* Without memory, our words are still of use. */
+		/*
+		 * If memory runs out, the unexpanded format string is still more useful than
+		 * nothing.
+		 */
 		add_literal_text(sentence, format, format + strlen(format));
 		return;
 	}
 	sentence->formatted = text;
-	/* Most are short and have no placeholder. They need not be taken apart. */
+	/* Fast path: a short string without placeholders doesn't need to be split into parts. */
 	if ((size_t)len < sentence->size / 4 && !strchr(format, '{')) {
 		add(sentence, PLACEHOLDER_VALUE, text, (size_t)len);
 		return;
@@ -138,7 +149,10 @@ void sentence_fill(struct sentence *sentence, enum placeholder kind, const char 
 	}
 }
 
-/* The length of the message if no value or placeholder is longer than limit. */
+/*
+ * Returns the length that the message would have if each value and placeholder were shortened to
+ * 'limit' bytes.
+ */
 static size_t length_within(const struct sentence *sentence, size_t limit)
 {
 	size_t len = 0;
@@ -151,7 +165,10 @@ static size_t length_within(const struct sentence *sentence, size_t limit)
 	return len;
 }
 
-/* A message that has to be shortened leaves room, because it may become the value of another. */
+/*
+ * Returns the length to which values must be shortened for the message to fit. A shortened message
+ * leaves some space free, because it may later be embedded in another message.
+ */
 static size_t value_length_limit(const struct sentence *sentence, size_t room)
 {
 	size_t limit = room;
@@ -168,7 +185,10 @@ static bool is_inside_character(char byte)
 	return ((unsigned char)byte & 0xc0) == 0x80;
 }
 
-/* Appends whole characters, as many as fit into most bytes and before the end of out. */
+/*
+ * Copies at most 'max_len' bytes without splitting a UTF-8 character or writing past 'end'. Returns
+ * the new write position.
+ */
 static char *put(char *at, const char *end, const char *text, size_t len, size_t max_len)
 {
 	size_t n = max_len < (size_t)(end - at) ? max_len : (size_t)(end - at);

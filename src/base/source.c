@@ -1,10 +1,10 @@
-/* Passing long contents on, piece by piece. */
+/* Passes large data to a callback in chunks. */
 #include "base/source.h"
 
 #include "base/error.h"
 #include "base/secret.h"
 
-/* Few calls, and nothing that counts in memory. */
+/* The chunk size is large enough to need few calls, and small enough to use little memory. */
 #define CHUNK_SIZE ((size_t)256 * 1024)
 
 int source_pass(const struct source *source, uint64_t at, uint64_t len,

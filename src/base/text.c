@@ -1,4 +1,4 @@
-/* What string.h lacks. */
+/* Implements string helpers that the C library doesn't have. */
 #include "base/text.h"
 
 #include "base/error.h"

@@ -23,7 +23,7 @@ int time_weekday(int64_t time)
 	return split(time, &fields) ? fields.tm_wday : 0;
 }
 
-/* strftime takes no further arguments that a format could mismatch. */
+/* A nonliteral format is safe here, because strftime() has no variable arguments to mismatch. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 const char *time_format(int64_t time, const char *format, char text[TIME_TEXT_SIZE])
@@ -45,6 +45,6 @@ const char *time_parse(const char *text, const char *format, int64_t *time)
 	if (!rest)
 		return NULL;
 	*time = (int64_t)timegm(&fields) * USEC_PER_SEC;
-	/* timegm turns the 30th of February into a day of March. */
+	/* Reject dates such as February 30, which timegm() normalizes to a different day. */
 	return fields.tm_mday == day ? rest : NULL;
 }

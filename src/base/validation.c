@@ -1,4 +1,4 @@
-/* The constraints of AWS's models, and the messages for values that violate them. */
+/* Checks the constraints in AWS's API models, and builds AWS's messages for violations. */
 #include "base/validation.h"
 
 #include "base/error.h"
@@ -10,10 +10,10 @@
 #include <string.h>
 
 #define FAILED "at '%s' failed to satisfy constraint: Member must "
-#define COUNT_MAX 48 /* bytes of the words before the first violation */
+#define COUNT_MAX 48 /* buffer size for the "N validation errors detected" prefix */
 /*
- * The text is words and values in turn, with a NUL between them, so that only values are shortened.
- * The words of this many violations fill an error, so those after them are not seen.
+ * Quoted values are delimited with NUL bytes, so that they can be shortened separately from the
+ * literal text. Only this many violations need delimiters, because no more fit in an error message.
  */
 #define DELIMITED_MAX 20
 
@@ -22,7 +22,10 @@ static void add_violation(struct validation *validation)
 	bytes_append_text(&validation->text, validation->count++ > 0 ? "; Value " : "Value ");
 }
 
-/* The caller appends what the member must do, and calls end_violation. */
+/*
+ * Starts the message for a violation. The caller appends the constraint, and then calls
+ * end_violation().
+ */
 static void begin_violation(struct validation *validation, const struct validated *subject)
 {
 	struct bytes *text = &validation->text;

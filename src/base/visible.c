@@ -1,4 +1,4 @@
-/* Escapes what text of users must not do to a terminal or a log. */
+/* Escapes untrusted text, so that it is safe to print to a terminal or a log. */
 #include "base/visible.h"
 
 #include "base/bytes.h"
@@ -7,7 +7,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* The escapes of one letter; NULL for a character that has none in that form. */
+/*
+ * Returns the output for a character that has a short escape, such as \n. Returns NULL for all
+ * other characters.
+ */
 static const char *short_escape(enum visible_form form, char c)
 {
 	switch (c) {

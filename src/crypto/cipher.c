@@ -1,4 +1,7 @@
-/* Ciphers: keys that are open, at work on one message each. */
+/*
+ * Encrypts, decrypts, and authenticates messages with a key that is already open. A struct cipher
+ * handles one message at a time.
+ */
 #include "crypto/use.h"
 
 #include "base/bytes.h"
@@ -19,8 +22,8 @@
 enum family { FAMILY_BLOCKS, FAMILY_GCM, FAMILY_RSA, FAMILY_MAC };
 
 static const struct {
-	const char *name; /* OpenSSL's; of AES without the size of the key */
-	size_t block;     /* what comes out is a multiple of it; 1: what goes in, comes out */
+	const char *name; /* OpenSSL's algorithm name; for AES, only the mode */
+	size_t block;     /* block size in bytes, or 1 if the length isn't restricted */
 	enum family family;
 	bool pads;
 } mechanisms[CIPHER_MECHANISMS] = {
@@ -42,11 +45,15 @@ static const struct {
 
 struct cipher {
 	struct key_use *use;
-	struct cipher_parameters parameters; /* aad is in: */
+	/*
+	 * A copy of the caller's parameters. The additional authenticated data is stored separately
+	 * in 'aad'.
+	 */
+	struct cipher_parameters parameters;
 	struct bytes aad;
-	EVP_CIPHER_CTX *context; /* FAMILY_BLOCKS */
+	EVP_CIPHER_CTX *context; /* used only for FAMILY_BLOCKS */
 	EVP_MAC_CTX *mac;
-	uint64_t input_len; /* bytes of the message so far */
+	uint64_t input_len; /* number of message bytes processed so far */
 };
 
 static enum family family_of(const struct cipher *cipher)
@@ -76,8 +83,6 @@ static int refuse_excess(struct error *err, size_t len, size_t limit)
 	    err, ERR_DATA_LENGTH, "the data has %zu bytes, but the limit is %zu", len, limit);
 }
 
-/* Blocks */
-
 static int make_context(struct cipher *cipher, struct error *err)
 {
 	const struct key_use *use = cipher->use;
@@ -100,7 +105,7 @@ static int make_context(struct cipher *cipher, struct error *err)
 	return ok ? 0 : crypto_fail(err, "could not initialize the cipher");
 }
 
-/* From the beginning, with the same key. */
+/* Resets a block cipher to its initial IV, and keeps the key. */
 static int restart_blocks(struct cipher *cipher, struct error *err)
 {
 	cipher->input_len = 0;
@@ -109,7 +114,10 @@ static int restart_blocks(struct cipher *cipher, struct error *err)
 	return 0;
 }
 
-/* To make a context takes longer than to encrypt a short message. */
+/*
+ * Starts a block cipher, and reuses the key's cached context if possible. Creating a context takes
+ * longer than encrypting a short message.
+ */
 static int start_blocks(struct cipher *cipher, struct error *err)
 {
 	int rc;
@@ -123,7 +131,7 @@ static int start_blocks(struct cipher *cipher, struct error *err)
 	return rc;
 }
 
-/* CTR: whether len more bytes would bring the counter back to where it began. */
+/* Returns true if processing 'len' more bytes would overflow the counter in CTR mode. */
 static bool counter_would_wrap(const struct cipher *cipher, uint64_t len)
 {
 	const struct cipher_parameters *parameters = &cipher->parameters;
@@ -182,7 +190,7 @@ static int end_blocks(struct cipher *cipher, struct bytes *out, struct error *er
 	return rc;
 }
 
-/* From the beginning, with the same key and IV. */
+/* Processes a complete message with a block cipher, starting from the initial IV. */
 static int whole_blocks(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err)
 {
@@ -193,8 +201,6 @@ static int whole_blocks(
 	return rc == 0 ? end_blocks(cipher, out, err) : rc;
 }
 
-/* GCM */
-
 static int seal_gcm(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err)
 {
@@ -204,9 +210,9 @@ static int seal_gcm(
 	unsigned char iv[WRAP_IV_LEN] = {0};
 	int rc = 0;
 
-	/* It is only read. */
+	/* Use memcpy() to drop the const qualifier. The data is never modified. */
 	memcpy(&plain.data, &data, sizeof(plain.data));
-	/* The place of the IV is kept until that is known. */
+	/* Reserve space for the IV, which is generated during encryption. */
 	if (cipher->use->cipher == CIPHER_CLOUDHSM_AES_GCM)
 		rc = append_output(out, iv, sizeof(iv), err);
 	if (rc == 0)
@@ -247,8 +253,6 @@ static int open_gcm(
 	return rc;
 }
 
-/* RSA */
-
 static struct rsa_scheme scheme_of(const struct cipher *cipher)
 {
 	static const int paddings[CIPHER_MECHANISMS] = {
@@ -261,8 +265,10 @@ static struct rsa_scheme scheme_of(const struct cipher *cipher)
 	    cipher->parameters.mgf, cipher->parameters.label, cipher->parameters.label_len};
 }
 
-/* With zeros in front, which change no number. ERR_DATA_LENGTH for one that is not below the
- * modulus. */
+/*
+ * Copies the input to 'block', and left-pads it with zeros for raw RSA. Returns ERR_DATA_LENGTH if
+ * the input is longer than the modulus.
+ */
 static int fill_block(const struct cipher *cipher, const void *data, size_t len,
     struct secret *block, struct error *err)
 {
@@ -305,8 +311,6 @@ static int whole_rsa(
 	return rc;
 }
 
-/* Codes */
-
 static int start_mac(struct cipher *cipher, struct error *err)
 {
 	const struct key_use *use = cipher->use;
@@ -340,7 +344,10 @@ static int end_mac(struct cipher *cipher, struct bytes *out, struct error *err)
 	return append_output(out, code, len, err);
 }
 
-/* With no key given it begins again with the one that it has. */
+/*
+ * Computes the MAC of a complete message. Calling EVP_MAC_init() without a key resets the context
+ * and keeps the current key.
+ */
 static int whole_mac(
     struct cipher *cipher, const void *data, size_t len, struct bytes *out, struct error *err)
 {
@@ -350,8 +357,6 @@ static int whole_mac(
 	cipher->input_len = 1;
 	return end_mac(cipher, out, err);
 }
-
-/* All of them */
 
 int cipher_begin(struct key_use *use, const struct cipher_parameters *parameters,
     struct cipher **cipher, struct error *err)
@@ -455,7 +460,9 @@ int cipher_add(
 		   : crypto_fail(err, "could not compute the MAC");
 }
 
-/* Padding may be in the last block: it is not given before it is known to be no padding. */
+/*
+ * When decrypting with padding, the last block is held back, because it might contain the padding.
+ */
 size_t cipher_add_length(const struct cipher *cipher, size_t len)
 {
 	size_t block = mechanisms[cipher->use->cipher].block, buffered, ready;

@@ -1,4 +1,7 @@
-/* OpenSSL for libraries in other people's processes: see crypto-context.h. */
+/*
+ * Manages the private OpenSSL context that our libraries use inside applications. See
+ * crypto-context.h.
+ */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -8,7 +11,7 @@
 #include <openssl/crypto.h>
 #include <pthread.h>
 
-/* NULL: this process is ours. */
+/* NULL in localhsm's own programs, which use OpenSSL's default context. */
 static OSSL_LIB_CTX *private_context;
 static pthread_t first_thread;
 static _Atomic bool has_other_threads;
@@ -30,7 +33,10 @@ int crypto_context_check(struct error *err)
 
 void crypto_context_load_config(void)
 {
-	/* If we are the first to use OpenSSL, it stays usable for exit handlers and destructors. */
+	/*
+	 * If we are the first to initialize OpenSSL, disable its cleanup at exit, so that exit
+	 * handlers and destructors can still use it.
+	 */
 	OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 	crypto_borrow_error_queue();
 	OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
@@ -44,8 +50,8 @@ int crypto_context_start(struct error *err)
 	if (rc != 0 || private_context)
 		return rc;
 	/*
-	 * OpenSSL reads the configuration of the process when it is used first, by the process or
-	 * by us, and into the context of the moment: that has to happen before the context is ours.
+	 * On first use, OpenSSL loads the process's configuration into the current default context.
+	 * Trigger that now, so that the configuration isn't loaded into our private context.
 	 */
 	crypto_context_load_config();
 	first_thread = pthread_self();
@@ -73,7 +79,9 @@ void crypto_context_leave(void *before)
 void crypto_context_end(void)
 {
 	crypto_close_keys();
-	/* When a thread ends, OpenSSL looks into each context that it has used, even a freed one.
+	/*
+	 * Don't free the context if other threads used it. OpenSSL accesses it when those threads
+	 * exit, even if it has been freed.
 	 */
 	if (has_other_threads)
 		return;

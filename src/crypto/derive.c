@@ -1,4 +1,4 @@
-/* Deriving secret keys: agreement on a curve, and a counter that runs through a function. */
+/* Derives secret keys with ECDH or with a counter-mode key derivation function. */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -14,8 +14,8 @@
 #include <string.h>
 
 /*
- * All curves have a prime order, so a point on one is in its group. OpenSSL's full check would
- * take as long as the agreement.
+ * Returns true if the public point is on its curve. That check is sufficient because all supported
+ * curves have prime order. OpenSSL's full check would take as long as the key agreement itself.
  */
 static bool is_on_curve(EVP_PKEY *key)
 {
@@ -26,7 +26,9 @@ static bool is_on_curve(EVP_PKEY *key)
 	return is_valid;
 }
 
-/* The other side's key, on the curve of ours. */
+/*
+ * Loads the peer's public point on the same curve as 'key'. Returns NULL if the point is invalid.
+ */
 static EVP_PKEY *load_peer(const EVP_PKEY *key, const struct derive_parameters *parameters)
 {
 	const struct key_number given = {parameters->point, parameters->point_len};
@@ -81,7 +83,7 @@ static int run_x963(const struct secret *shared, const struct derive_parameters 
 
 	(void)snprintf(
 	    hash, sizeof(hash), "%s", EVP_MD_get0_name(crypto_digest_of(parameters->hash)));
-	/* It is only read. */
+	/* Use memcpy() to drop the const qualifier. OpenSSL only reads the data. */
 	memcpy(&info, &parameters->shared_info, sizeof(info));
 	*next++ = OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, hash, 0);
 	*next++ =
@@ -96,7 +98,10 @@ static int run_x963(const struct secret *shared, const struct derive_parameters 
 	return ok ? 0 : crypto_fail(err, "could not run the key derivation function");
 }
 
-/* Without a function the key is the end of the number, as PKCS #11 has it. */
+/*
+ * Derives a key with ECDH. Without a key derivation function, the key is the last bytes of the
+ * shared secret, as PKCS #11 specifies.
+ */
 static int derive_ecdh(const struct secret *material, const struct derive_parameters *parameters,
     struct secret *out, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* Hashes for applications. */
+/* Computes hashes and HMACs with OpenSSL. */
 #include "localhsm/digest.h"
 
 #include "base/error.h"
@@ -7,7 +7,7 @@
 
 #include <openssl/evp.h>
 
-/* OpenSSL's context under a name of ours. */
+/* A struct digest is an opaque alias for OpenSSL's EVP_MD_CTX. */
 static EVP_MD_CTX *context_of(struct digest *digest)
 {
 	return (EVP_MD_CTX *)(void *)digest;

@@ -1,18 +1,19 @@
 /*
- * The only code that reads or empties OpenSSL's error queue.
+ * Contains the only code that reads or clears OpenSSL's error queue.
  *
- * In an application's process the queue is the application's. ERR_set_mark is not enough to share
- * it: the queue is a ring in which new entries replace the oldest, and some functions of OpenSSL
- * read or empty all of it. So the application's entries are moved aside while the engine works.
+ * When localhsm is loaded as a library, the queue belongs to the application. ERR_set_mark() can't
+ * protect the application's entries, because new entries overwrite the oldest ones, and some
+ * OpenSSL functions clear the whole queue. The entries are therefore saved before each request and
+ * restored afterward.
  */
-#define OPENSSL_SUPPRESS_DEPRECATED /* ERR_get_state */
+#define OPENSSL_SUPPRESS_DEPRECATED /* ERR_get_state() is deprecated */
 
 #include "crypto/private.h"
 
 #include <openssl/err.h>
 #include <stdlib.h>
 
-/* How often this thread has borrowed the queue and not returned it. */
+/* The nesting depth of this thread's calls to crypto_borrow_error_queue(). */
 static _Thread_local unsigned depth;
 
 #if OPENSSL_VERSION_MAJOR < 4
@@ -35,7 +36,9 @@ static void restore_entries(void)
 
 	if (!queue)
 		return;
-	/* That frees all but the buffers for texts. */
+	/*
+	 * ERR_clear_error() keeps the message buffers, so free them before overwriting the queue.
+	 */
 	ERR_clear_error();
 	for (size_t i = 0; i < ERR_NUM_ERRORS; i++)
 		OPENSSL_free(queue->err_data[i]);
@@ -43,9 +46,9 @@ static void restore_entries(void)
 	is_saved = false;
 }
 
-#else /* ERR_STATE is opaque, and the functions that copy entries drop their marks. */
+#else /* In OpenSSL 4, ERR_STATE is opaque, and copying entries loses their marks. */
 
-/* The entries between two marks. The list begins with the oldest. */
+/* The saved error queue, as a list of the segments between marks. The oldest segment is first. */
 static _Thread_local struct segment {
 	ERR_STATE *entries;
 	struct segment *next;

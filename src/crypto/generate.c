@@ -1,4 +1,4 @@
-/* Generates the material of a key of any type. */
+/* Generates key material for all supported key types. */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -13,7 +13,7 @@
 #define GROUP_NAME_MAX 64
 #define DSA_ORDER_BITS 256
 
-/* params may be NULL. */
+/* Generates a key pair with OpenSSL. 'params' may be NULL. Returns NULL on failure. */
 static EVP_PKEY *generate(const char *algorithm, const OSSL_PARAM *params)
 {
 	EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(NULL, algorithm, NULL);
@@ -67,7 +67,7 @@ static EVP_PKEY *generate_ec(enum key_curve curve)
 		return generate("ED25519", NULL);
 	if (!group)
 		return NULL;
-	/* The parameter wants a string that it could write to. */
+	/* Copy the group name, because OSSL_PARAM requires a writable string. */
 	params[0].data_size = (size_t)snprintf(name, sizeof(name), "%s", group);
 	return generate("EC", params);
 }
@@ -109,7 +109,7 @@ static int generate_secret(const struct key_spec *spec, struct secret *material,
 	return rc;
 }
 
-/* Encodes and frees the pair. If it is NULL, the error says that the action failed. */
+/* Encodes and frees a key pair. If 'pair' is NULL, raises an error with the message in 'action'. */
 static int store_pair(EVP_PKEY *pair, const char *action, struct secret *material,
     struct bytes *spki, struct error *err)
 {
@@ -164,7 +164,10 @@ int crypto_generate(
 int crypto_generate_stand_in(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err)
 {
-	/* What OpenSSL may refuse is left to it. */
+	/*
+	 * Only RSA keys with common parameters get a fast dummy key. OpenSSL generates or rejects
+	 * all others.
+	 */
 	if (spec->type != KEY_RSA || !is_rsa_spec(spec->size, spec->public_exponent) ||
 	    spec->public_exponent < RSA_EXPONENT_DEFAULT)
 		return crypto_generate(spec, material, spki, err);

@@ -1,6 +1,7 @@
 /*
- * Each is a symbolic link in the drill's private directory, which one call makes or reads. Its name
- * is a fast hash of scrypt's input, and its target is the output.
+ * Stores cached password hashes as symbolic links in a private directory, so that each one is
+ * written or read with a single system call. A link's name is a fast hash of scrypt's input, and
+ * its target is scrypt's output in hex.
  */
 #include "crypto/known-hashes.h"
 

@@ -1,4 +1,7 @@
-/* The hashes of passwords that the runs of a drill share, because each repeats the same logins. */
+/*
+ * Caches password hashes across the runs of 'localhsm drill', because every run repeats the same
+ * logins and scrypt is slow.
+ */
 #ifndef LOCALHSM_CRYPTO_KNOWN_HASHES_H
 #define LOCALHSM_CRYPTO_KNOWN_HASHES_H
 
@@ -7,13 +10,16 @@
 #include <limits.h>
 
 struct known_hash {
-	char path[PATH_MAX]; /* "" outside of a drill */
+	char path[PATH_MAX]; /* path of the cache entry, or empty if caching is off */
 };
 
-/* Sets known in any case, and verifier if it returns true. */
+/*
+ * Looks up a password hash. If it is cached, fills 'verifier' and returns true. Always initializes
+ * 'known' for a later call to known_hash_add().
+ */
 bool known_hash_find(struct known_hash *known, const struct secret *password,
     const unsigned char salt[16], uint64_t cost, unsigned char verifier[32]);
-/* The same with the hashes of a directory, and not those of the drill. */
+/* Like known_hash_find(), but uses the cache in the given directory. */
 bool known_hash_find_in(struct known_hash *known, const char *directory,
     const struct secret *password, const unsigned char salt[16], uint64_t cost,
     unsigned char verifier[32]);

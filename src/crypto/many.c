@@ -1,4 +1,4 @@
-/* Many keys at once, on all processors. */
+/* Generates many keys in parallel, with one thread per processor. */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -15,13 +15,13 @@
 struct work {
 	struct crypto_job *jobs;
 	size_t count;
-	atomic_size_t next; /* the first job that no thread has taken yet */
+	atomic_size_t next; /* index of the next unclaimed job */
 	atomic_size_t done;
 	atomic_bool stop;
 	atomic_bool no_memory;
 };
 
-/* Does the next job; false if there is none, or the work was stopped. */
+/* Generates the next key. Returns false if no jobs remain or the work was stopped. */
 static bool run_next_job(struct work *work)
 {
 	size_t index = atomic_fetch_add(&work->next, 1);
@@ -51,7 +51,9 @@ static void *run(void *context)
 	return NULL;
 }
 
-/* This thread works as well, and reports after each of its keys how many are done. */
+/*
+ * Runs jobs on the calling thread, and reports progress and checks for interrupts after each one.
+ */
 static int run_with_progress(struct work *work, const struct ports *ports, struct error *err)
 {
 	int rc = 0;
@@ -74,7 +76,7 @@ int crypto_generate_many(
 	size_t n = 0;
 	int rc;
 
-	/* With fewer threads than processors it only takes longer. */
+	/* If a thread can't be created, continue with fewer threads. */
 	while (n < WORKERS_MAX && (long)n + 1 < processors && n + 1 < count &&
 	       pthread_create(&workers[n], NULL, run, &work) == 0)
 		n++;

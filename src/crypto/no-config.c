@@ -1,7 +1,7 @@
 /*
- * Keeps a statically linked OpenSSL from reading the system's configuration. The engines and
- * providers that it names belong to the system's OpenSSL, and one of them may be loading us.
- * packaging/meson.build adds this file to the targets that have their own OpenSSL.
+ * Prevents a statically linked OpenSSL from loading the system's configuration. That configuration
+ * lists engines and providers for the system's OpenSSL, and one of them may be the library that is
+ * being loaded. packaging/meson.build adds this file to the targets that link OpenSSL statically.
  */
 #include <openssl/crypto.h>
 

@@ -1,5 +1,7 @@
-/* Keys from their numbers: they are written as PKCS#8 or SubjectPublicKeyInfo, and checked as what
- * comes from a file. */
+/*
+ * Builds keys from their components, such as an RSA modulus and exponents. The components are
+ * encoded as PKCS #8 or SubjectPublicKeyInfo, and then validated like any imported key.
+ */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -7,7 +9,11 @@
 
 #include <openssl/bn.h>
 
-#define CANDIDATES 100 /* each finds the primes with a probability of one half at least */
+/*
+ * The maximum number of attempts to factor a modulus. Each attempt succeeds with a probability of
+ * at least 50%.
+ */
+#define CANDIDATES 100
 
 static const unsigned char rsa_algorithm[] = {
     0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01, 0x05, 0x00};
@@ -18,7 +24,10 @@ static int refuse(struct error *err, const char *what)
 	return error_raise(err, ERR_KEY_NUMBERS, what);
 }
 
-/* An INTEGER is signed, and has no byte too many. */
+/*
+ * Appends an unsigned number as a DER INTEGER. DER integers are signed and have a minimal length,
+ * so leading zeros are removed or added as needed.
+ */
 static void append_integer(struct bytes *out, const unsigned char *data, size_t len)
 {
 	while (len > 1 && *data == 0) {
@@ -43,7 +52,7 @@ static void append_number(struct bytes *out, const BIGNUM *number)
 	secret_wipe(data, sizeof(data));
 }
 
-/* RSA */
+/* The components of an RSA private key. */
 
 struct rsa_numbers {
 	BIGNUM *n, *e, *d, *p, *q, *dp, *dq, *qi;
@@ -60,8 +69,9 @@ static BIGNUM *read_number(BN_CTX *context, const struct key_number *number)
 }
 
 /*
- * The primes of n, from e and d: FIPS 186-4 names the method (SP 800-56B, appendix C). With e·d - 1
- * = 2^t·r, a root of 1 that is neither 1 nor -1 is found among the powers of a random number.
+ * Recovers the primes p and q from n, e, and d (NIST SP 800-56B, appendix C). It writes e*d - 1 as
+ * 2^t * r, and searches the powers of a random number for a nontrivial square root of 1, which
+ * reveals a factor of n.
  */
 static bool find_primes(BN_CTX *context, struct rsa_numbers *rsa)
 {
@@ -122,7 +132,7 @@ static bool read_rsa(BN_CTX *context, const struct key_numbers *numbers, struct 
 	return compute_crt_values(context, rsa);
 }
 
-/* RSAPrivateKey of RFC 8017, A.1.2. */
+/* Encodes an RSAPrivateKey structure (RFC 8017, appendix A.1.2). */
 static int encode_rsa(const struct key_numbers *numbers, struct bytes *out, struct error *err)
 {
 	BN_CTX *context = BN_CTX_secure_new();
@@ -152,7 +162,10 @@ static int encode_rsa(const struct key_numbers *numbers, struct bytes *out, stru
 	return rc;
 }
 
-/* ECPrivateKey of RFC 5915, 3, without what the algorithm tells and OpenSSL computes. */
+/*
+ * Encodes an ECPrivateKey structure (RFC 5915, section 3). The optional fields are omitted, because
+ * the algorithm identifier names the curve and OpenSSL computes the public key.
+ */
 static void encode_ec(const struct key_numbers *numbers, struct bytes *out)
 {
 	struct bytes content = BYTES_INIT;
@@ -163,7 +176,7 @@ static void encode_ec(const struct key_numbers *numbers, struct bytes *out)
 	bytes_wipe(&content);
 }
 
-/* The content of an AlgorithmIdentifier. */
+/* Appends the contents of the AlgorithmIdentifier for an RSA or EC key. */
 static int append_algorithm(
     enum key_type type, enum key_curve curve, struct bytes *out, struct error *err)
 {
@@ -204,7 +217,7 @@ static int make_private(enum key_type type, const struct key_numbers *numbers,
 	return rc;
 }
 
-/* Bytes of a point that stands alone. */
+/* Returns the length in bytes of an uncompressed public point, without a DER wrapper. */
 static size_t point_length(enum key_curve curve)
 {
 	size_t bytes = key_curve_rows[curve].bytes;
@@ -212,7 +225,10 @@ static size_t point_length(enum key_curve curve)
 	return curve == CURVE_ED25519 ? bytes : 1 + 2 * bytes;
 }
 
-/* An uncompressed point begins with 04, as an OCTET STRING does: its length tells them apart. */
+/*
+ * Removes the DER OCTET STRING wrapper from a point, if it has one. Both forms start with 0x04, so
+ * they are distinguished by their length.
+ */
 struct key_number key_bare_point(enum key_curve curve, struct key_number point)
 {
 	const unsigned char *data = point.data;
@@ -226,7 +242,9 @@ struct key_number key_bare_point(enum key_curve curve, struct key_number point)
 	return point;
 }
 
-/* Takes key over, which may be NULL. */
+/*
+ * Validates a public key, appends its encoding to 'spki', and frees 'key'. A NULL key is an error.
+ */
 static int store_public(EVP_PKEY *key, struct bytes *spki, struct error *err)
 {
 	int rc;
@@ -316,7 +334,10 @@ int crypto_generate_plain_rsa(int bits, struct secret *material, struct error *e
 	BN_CTX_start(context);
 	for (size_t i = 0; i < COUNT; i++)
 		x[i] = BN_CTX_get(context);
-	/* OpenSSL sets the two top bits of a prime, so that the product has the full length. */
+	/*
+	 * OpenSSL sets the top two bits of each prime, so the modulus always has the requested
+	 * length.
+	 */
 	ok = x[PHI] && bits <= RSA_BITS_MAX && BN_set_word(x[E], RSA_EXPONENT_DEFAULT) &&
 	     crypto_find_primes(context, bits / 2, &x[P], 2) && BN_mul(x[N], x[P], x[Q], context) &&
 	     BN_sub(x[PHI], x[N], x[P]) && BN_sub(x[PHI], x[PHI], x[Q]) && BN_add_word(x[PHI], 1) &&

@@ -1,8 +1,9 @@
 /*
- * Private keys stay opened while they are used: to decode one takes OpenSSL longer than to sign
- * with it, and an RSA key keeps the numbers that blind it. A key is found by the digest of its
- * encoding, so that it never stands for another. Whether it may still be used is for the callers to
- * know.
+ * Caches decoded private keys. OpenSSL takes longer to decode a key than to sign with it, and a
+ * cached RSA key also keeps its blinding values.
+ *
+ * Keys are looked up by the SHA-256 hash of their encoding, so an entry can never be stale. Callers
+ * must check whether a key may still be used.
  */
 #include "crypto/crypto.h"
 
@@ -13,19 +14,22 @@
 #include <pthread.h>
 #include <string.h>
 
-/* More than an application signs with in turn, and few enough to look at one by one. */
+/*
+ * The cache is large enough for a typical application's active keys, and small enough for a linear
+ * search.
+ */
 #define KEYS_MAX 32
 
 static struct cached_key {
 	unsigned char digest[CRYPTO_SHA256_LEN];
-	EVP_PKEY *key;      /* NULL: a free place */
-	uint64_t last_used; /* the greater, the later */
+	EVP_PKEY *key;      /* NULL if the slot is free */
+	uint64_t last_used; /* value of 'use_counter' when the key was last used */
 } cache[KEYS_MAX];
 
 static uint64_t use_counter;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-/* A reference of the caller's, or NULL. */
+/* Returns a new reference to the cached key with this digest, or NULL if the key isn't cached. */
 static EVP_PKEY *cache_find(const unsigned char *digest)
 {
 	EVP_PKEY *key = NULL;
@@ -42,7 +46,7 @@ static EVP_PKEY *cache_find(const unsigned char *digest)
 	return key;
 }
 
-/* In a free place, or in that of the key that was used the longest time ago. */
+/* Adds a key to the cache. If the cache is full, evicts the least recently used key. */
 static void cache_add(const unsigned char *digest, EVP_PKEY *key)
 {
 	struct cached_key *slot = &cache[0];
@@ -80,7 +84,7 @@ EVP_PKEY *crypto_open_private(const struct secret *material)
 void crypto_close_keys(void)
 {
 	pthread_mutex_lock(&lock);
-	/* OpenSSL wipes the numbers of a private key as it frees them. */
+	/* EVP_PKEY_free() wipes a private key's components. */
 	for (size_t i = 0; i < KEYS_MAX; i++)
 		EVP_PKEY_free(cache[i].key);
 	secret_wipe(cache, sizeof(cache));

@@ -1,4 +1,7 @@
-/* Reads OpenSSL's configuration with its own parser. To load a module would log in to an HSM. */
+/*
+ * Parses OpenSSL's configuration file without applying it, because loading a provider or engine
+ * could log in to an HSM.
+ */
 #include "localhsm/openssl-config.h"
 
 #include "base/error.h"
@@ -9,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The name in the files that OpenSSL and AWS ship. */
+/* The name of the provider section in the configuration files that OpenSSL and AWS ship. */
 #define USUAL_SECTION "provider_sect"
 
 struct reading {

@@ -1,4 +1,4 @@
-/* What the files of this layer share: starting OpenSSL, its errors, its key objects. */
+/* Declares the OpenSSL helpers that are private to src/crypto. */
 #ifndef LOCALHSM_CRYPTO_PRIVATE_H
 #define LOCALHSM_CRYPTO_PRIVATE_H
 
@@ -17,186 +17,223 @@ struct secret;
 #define RSA_BITS_MIN 2048
 #define RSA_BITS_MAX 4096
 
-/* crypto.c */
-
 /*
- * To be called before anything of OpenSSL, as often as one likes. Without it OpenSSL would read the
- * machine's openssl.cnf, which costs time and may change what the algorithms are.
+ * Initializes OpenSSL without loading the system's openssl.cnf, which is slow and can change the
+ * available algorithms. Call this function before any other use of OpenSSL. Repeated calls are
+ * harmless.
  */
 void crypto_start(void);
-/* context.c: whether this process is somebody else's. */
+/* Returns true if we are loaded as a library and use a private OpenSSL context. */
 bool crypto_has_own_context(void);
-/* ERR_CRYPTO naming what failed, or ERR_MEMORY where that was the reason. Empties OpenSSL's queue.
+/*
+ * Raises ERR_CRYPTO with the message 'what', or ERR_MEMORY if OpenSSL ran out of memory. Clears
+ * OpenSSL's error queue.
  */
 int crypto_fail(struct error *err, const char *what);
-/* ERR_UNWRAP_FAILED, whatever is wrong with the data, or ERR_MEMORY. Empties OpenSSL's queue. */
+/*
+ * Raises ERR_UNWRAP_FAILED without revealing the cause, or ERR_MEMORY if OpenSSL ran out of memory.
+ * Clears OpenSSL's error queue.
+ */
 int crypto_unwrap_fail(struct error *err);
-/* ERR_LIBRARY: what needs this version of OpenSSL. Empties OpenSSL's queue. */
+/*
+ * Raises ERR_LIBRARY to say that the feature 'what' requires the given OpenSSL version. Clears
+ * OpenSSL's error queue.
+ */
 int crypto_library_fail(struct error *err, const char *what, const char *version);
-/* NULL for what is none. */
+/* Returns OpenSSL's implementation of a hash function, or NULL if 'hash' is invalid. */
 const EVP_MD *crypto_digest_of(enum hash_function hash);
-/* Moves the first len bytes of from, which is used up, to payload. */
+/* Moves the first 'len' bytes of 'from' to 'payload', and leaves 'from' empty. */
 MUST_CHECK int crypto_hand_over(
     struct secret *from, size_t len, struct secret *payload, struct error *err);
 
-/* errors.c */
-
-/* Between these two, which nest, OpenSSL's error queue has no entry of the application. */
+/*
+ * These functions save and restore the application's entries in OpenSSL's error queue. The calls
+ * can be nested.
+ */
 void crypto_borrow_error_queue(void);
 void crypto_return_error_queue(void);
-/* These treat an application's queue as empty unless it is borrowed. 0: there is no error. */
+/*
+ * These functions read or clear OpenSSL's error queue, and 0 means that there is no error. In a
+ * library, they treat the queue as empty unless crypto_borrow_error_queue() has been called.
+ */
 unsigned long crypto_first_error(void);
 int crypto_last_error_reason(void);
 void crypto_clear_errors(void);
-/* Whether the queue says so. Empties it. */
+/* Returns true if OpenSSL's error queue contains an allocation failure. Clears the queue. */
 bool crypto_ran_out_of_memory(void);
-
-/* gcm.c */
 
 #define GCM_IV_LEN 12
 
-/* AES-GCM (SP 800-38D) under a key of 16, 24 or 32 bytes and an IV of GCM_IV_LEN. All borrowed. */
+/*
+ * Parameters for AES-GCM (NIST SP 800-38D). The key is 16, 24, or 32 bytes long, and the IV is
+ * GCM_IV_LEN bytes long. The caller owns all buffers.
+ */
 struct gcm {
 	const unsigned char *key, *iv;
 	size_t key_len;
 	const void *aad;
 	size_t aad_len;
-	size_t tag_len; /* bytes */
+	size_t tag_len; /* in bytes */
 };
-/* Writes ciphertext ‖ tag, len + tag_len bytes. All lengths must be less than INT_MAX. */
+/*
+ * Encrypts 'len' bytes, and writes the ciphertext followed by the tag to 'out'. All lengths must be
+ * less than INT_MAX.
+ */
 MUST_CHECK bool crypto_gcm_encrypt(
     const struct gcm *gcm, const void *plain, size_t len, unsigned char *out);
 /*
- * len: of the ciphertext and so of plain; the tag follows in data. After a failure, *is_tried says
- * whether the tag differs: otherwise memory ran out.
+ * Decrypts 'len' bytes of ciphertext, which are followed by the tag in 'data'. After a failure,
+ * '*is_tried' is true if the tag didn't match, and false if memory ran out.
  */
 MUST_CHECK bool crypto_gcm_open(
     const struct gcm *gcm, const void *data, size_t len, unsigned char *plain, bool *is_tried);
 
 /*
- * keyfile/pkcs8.c. PKCS#8 of version 1 or 2 (RFC 5958). The key is the caller's, for EVP_PKEY_free;
- * NULL when the encoding is wrong, or a public key in it is not that of the private one.
+ * Decodes a PKCS #8 private key of version 1 or 2 (RFC 5958). Free the result with EVP_PKEY_free().
+ * Returns NULL if the encoding is invalid, or if an embedded public key doesn't match the private
+ * key.
  */
 EVP_PKEY *crypto_load_private(const struct secret *material);
 
 /*
- * open.c. The same for a key that is used again and again: it stays opened until
- * crypto_close_keys, or until others have been used since.
+ * Like crypto_load_private(), but caches the decoded key until it is evicted or crypto_close_keys()
+ * is called.
  */
 EVP_PKEY *crypto_open_private(const struct secret *material);
 
-/* key.c */
-
-/* The caller's, for EVP_PKEY_free; NULL when the encoding is wrong. */
+/*
+ * Decodes a SubjectPublicKeyInfo. Free the result with EVP_PKEY_free(). Returns NULL if the
+ * encoding is invalid.
+ */
 EVP_PKEY *crypto_load_public(const void *spki, size_t len);
 /*
- * The same from what a SubjectPublicKeyInfo holds: the content of its AlgorithmIdentifier, and the
- * key that is in its BIT STRING.
+ * Like crypto_load_public(), but takes the contents of the AlgorithmIdentifier and of the key's BIT
+ * STRING separately.
  */
 EVP_PKEY *crypto_load_public_parts(
     const void *algorithm, size_t algorithm_len, const void *public_key, size_t public_key_len);
-/* Replaces material by the PKCS#8 of key. */
+/* Encodes a private key as PKCS #8, and replaces 'material' with the result. */
 MUST_CHECK int crypto_store_private(EVP_PKEY *key, struct secret *material, struct error *err);
-/* Appends the SubjectPublicKeyInfo. */
+/* Encodes a public key as a SubjectPublicKeyInfo, and appends it to 'spki'. */
 MUST_CHECK int crypto_store_public(EVP_PKEY *key, struct bytes *spki, struct error *err);
-/* Makes points be encoded uncompressed, in private keys too, whatever key was made from. */
+/*
+ * Makes an EC key encode its public point uncompressed, and include the point in its private key
+ * encoding. Other key types are unchanged.
+ */
 MUST_CHECK bool crypto_make_canonical(EVP_PKEY *key);
 
-/* check.c */
-
-/* What OpenSSL calls it; NULL for Ed25519, which is no curve to it, and for none. */
+/*
+ * Returns OpenSSL's name for a curve. Returns NULL for CURVE_NONE, and for Ed25519, which OpenSSL
+ * treats as a separate key type.
+ */
 const char *crypto_curve_group(enum key_curve curve);
-/* CURVE_NONE for a key that is not EC, or on a curve that is not ours; Ed25519 is not among them.
+/*
+ * Returns the curve of an EC key. Returns CURVE_NONE for unsupported curves and for other key
+ * types, including Ed25519.
  */
 enum key_curve crypto_curve_of(const EVP_PKEY *key);
 bool crypto_is_ed25519(const EVP_PKEY *key);
-/* Of a supported size and of two primes: PKCS#11 has no numbers for more. */
-bool crypto_is_rsa(const EVP_PKEY *key);
-bool crypto_is_dsa(const EVP_PKEY *key); /* of the supported size */
 /*
- * Ed25519, or on a supported curve that is named by its OID: an explicit copy of its parameters is
- * no named curve.
+ * Returns true for an RSA key that has a supported size and exactly two primes. PKCS #11 can't
+ * represent more primes.
+ */
+bool crypto_is_rsa(const EVP_PKEY *key);
+bool crypto_is_dsa(const EVP_PKEY *key); /* Returns true for a DSA key of the supported size. */
+/*
+ * Returns true for an Ed25519 key, or for an EC key on a supported named curve. Keys with explicit
+ * curve parameters are rejected.
  */
 bool crypto_is_ec(const EVP_PKEY *key);
-/* Whether its numbers can be a key's at all: an even modulus or a point off the curve cannot. */
+/*
+ * Returns true if the key is mathematically valid. For example, an even RSA modulus or a point that
+ * isn't on the curve is invalid.
+ */
 bool crypto_is_consistent(EVP_PKEY *key, enum key_class class);
 
-/* wrap/rsa.c */
-
-/* How a block is padded. */
+/* An RSA padding scheme and its parameters. */
 struct rsa_scheme {
-	int padding; /* OpenSSL's number */
+	int padding; /* an OpenSSL constant, such as RSA_PKCS1_PADDING */
 	enum hash_function hash, mgf;
-	const void *label; /* of OAEP */
+	const void *label; /* the OAEP label */
 	size_t label_len;
 };
-/* The most bytes that a block takes. */
+/* Returns the maximum number of bytes that the key can encrypt with this padding scheme. */
 size_t crypto_rsa_limit(const EVP_PKEY *key, const struct rsa_scheme *scheme);
-/* Appends the block. ERR_WRAP_TOO_LARGE. */
+/*
+ * Encrypts the payload with RSA, and appends the result to 'wrapped'. Returns ERR_WRAP_TOO_LARGE if
+ * the payload doesn't fit.
+ */
 MUST_CHECK int crypto_rsa_encrypt(EVP_PKEY *key, const struct rsa_scheme *scheme,
     const struct secret *payload, struct bytes *wrapped, struct error *err);
-/* ERR_UNWRAP_FAILED. */
+/* Decrypts an RSA block into 'payload'. Returns ERR_UNWRAP_FAILED if the data is invalid. */
 MUST_CHECK int crypto_rsa_decrypt(EVP_PKEY *key, const struct rsa_scheme *scheme,
     const void *wrapped, size_t wrapped_len, struct secret *payload, struct error *err);
 
-/* sign/ed25519.c */
-
-/* Whether the public half is a point of the curve (RFC 8032, 5.1.3), which OpenSSL does not ask. */
+/*
+ * Returns true if an Ed25519 public key is a point on the curve (RFC 8032, section 5.1.3). OpenSSL
+ * doesn't check this.
+ */
 bool crypto_is_ed25519_point(const EVP_PKEY *key);
 
-/* sign/ml-dsa.c */
-
-/* For crypto_library_fail. */
+/* The feature name and minimum OpenSSL version to pass to crypto_library_fail(). */
 #define ML_DSA_NAME "ML-DSA"
 #define ML_DSA_SINCE "3.5"
 
 bool crypto_has_ml_dsa(void);
-/* By its object identifier, which needs no library that knows it. MLDSA_NONE for what is none. */
+/*
+ * Returns the ML-DSA parameter set for an OID, or MLDSA_NONE for any other OID. This works even if
+ * OpenSSL doesn't support ML-DSA.
+ */
 enum mldsa_algorithm crypto_ml_dsa_of_object(const ASN1_OBJECT *object);
 enum mldsa_algorithm crypto_ml_dsa_of(const EVP_PKEY *key);
 
-/* sign/ecdsa.c */
-
-/* Appends the r ‖ s, each of width bytes, of an ECDSA signature in DER. */
+/*
+ * Converts a DER ECDSA signature to r followed by s, each 'width' bytes long, and appends the
+ * result to 'signature'.
+ */
 bool crypto_ecdsa_halves(
     const unsigned char *der, size_t len, size_t width, struct bytes *signature);
-/* The DER, for OPENSSL_free, of r ‖ s, each of width bytes; NULL when memory ran out. */
+/*
+ * Converts an ECDSA signature from r followed by s, each 'width' bytes long, to DER. Free the
+ * result with OPENSSL_free(). Returns NULL if memory runs out.
+ */
 unsigned char *crypto_ecdsa_der(const unsigned char *halves, size_t width, size_t *len);
 
-/* encode.c */
-
-/* Identifier octets (X.690, 8.1.2): class, whether constructed, and number. */
+/* DER identifier octets (X.690, section 8.1.2). */
 #define DER_INTEGER 0x02
 #define DER_BIT_STRING 0x03
 #define DER_OCTET_STRING 0x04
 #define DER_SEQUENCE 0x30
-#define DER_CONTEXT(number) (0x80 | (number))             /* primitive */
-#define DER_CONTEXT_CONSTRUCTED(number) (0xa0 | (number)) /* explicit, or implicit of a SET */
+#define DER_CONTEXT(number) (0x80 | (number)) /* a primitive context-specific tag */
+/* A constructed context-specific tag, for explicit tagging or an implicitly tagged SET. */
+#define DER_CONTEXT_CONSTRUCTED(number) (0xa0 | (number))
 
-/* Appends what stands before the len bytes of an element's content. */
+/* Appends the tag and length of a DER element whose content is 'len' bytes long. */
 void crypto_append_der_header(struct bytes *out, unsigned char tag, size_t len);
-/* Appends an element. */
+/* Appends a complete DER element, with its tag, length, and content. */
 void crypto_append_der(struct bytes *out, unsigned char tag, const void *content, size_t len);
-/* Appends what a memory BIO holds. */
+/* Appends the contents of a memory BIO to 'out'. */
 MUST_CHECK int crypto_take_bio(BIO *bio, struct bytes *out, struct error *err);
-/* Appends a PEM block (RFC 7468). */
+/* Encodes DER data as a PEM block (RFC 7468), and appends it to 'pem'. */
 MUST_CHECK int crypto_append_pem(
     const char *label, const void *der, size_t len, struct bytes *pem, struct error *err);
 
-/* sign/data.c */
-
 /*
- * Whether OpenSSL is given a digest (EVP_PKEY_sign), as for all mechanisms whose hash function is
- * chosen apart, or the message or mu itself (EVP_DigestSign).
+ * Returns true if the mechanism passes a digest to EVP_PKEY_sign(). Returns false if it passes the
+ * message or ML-DSA's mu value to EVP_DigestSign().
  */
 bool crypto_signs_digest(const struct sign_parameters *parameters);
-/* Fills digest, of EVP_MAX_MD_SIZE bytes, from data that crypto_check_sign_data has passed. */
+/*
+ * Computes or extracts the digest to sign. 'digest' must have room for EVP_MAX_MD_SIZE bytes, and
+ * the data must have passed crypto_check_sign_data().
+ */
 MUST_CHECK int crypto_sign_digest(const struct sign_parameters *parameters, const void *data,
     size_t len, unsigned char *digest, size_t *digest_len, struct error *err);
 
 /*
- * OpenSSL 3.4 has these, for Ed25519ph of a digest. They are weak so that what was built with older
- * headers uses them where it meets a newer library; NULL where there are none.
+ * Ed25519ph with a precomputed digest needs these functions from OpenSSL 3.4. They are weak
+ * symbols, so a build with older headers can still use them at run time. They are NULL if the
+ * library doesn't have them.
  */
 int EVP_PKEY_sign_init_ex2(EVP_PKEY_CTX *context, EVP_SIGNATURE *signature,
     const OSSL_PARAM params[]) __attribute__((weak));
@@ -204,8 +241,8 @@ int EVP_PKEY_verify_init_ex2(EVP_PKEY_CTX *context, EVP_SIGNATURE *signature,
     const OSSL_PARAM params[]) __attribute__((weak));
 
 /*
- * crypto-sign.c: the steps of crypto_sign and crypto_verify. The key is checked first, and data is
- * what crypto_check_sign_data takes.
+ * These functions are the steps of crypto_sign() and crypto_verify(). Call crypto_check_sign_key()
+ * and crypto_check_sign_data() before signing or verifying.
  */
 MUST_CHECK int crypto_check_sign_key(
     const struct sign_parameters *parameters, const EVP_PKEY *key, struct error *err);
@@ -214,12 +251,20 @@ MUST_CHECK int crypto_sign_with(const struct sign_parameters *parameters, EVP_PK
 MUST_CHECK int crypto_verify_with(const struct sign_parameters *parameters, EVP_PKEY *key,
     const void *data, size_t len, const void *signature, size_t signature_len, struct error *err);
 
-/* stand-in.c: a pair whose public half passes for an RSA key. NULL if it fails. */
+/*
+ * Quickly creates a dummy RSA key pair whose public key looks valid, but whose private key doesn't
+ * work. Returns NULL on failure.
+ */
 EVP_PKEY *crypto_rsa_stand_in(int bits, uint64_t exponent);
-/* generate.c: like crypto_generate, but an RSA key is such a pair. */
+/*
+ * Like crypto_generate(), but creates RSA keys with crypto_rsa_stand_in(), so they can't be used.
+ */
 MUST_CHECK int crypto_generate_stand_in(
     const struct key_spec *spec, struct secret *material, struct bytes *spki, struct error *err);
-/* generate.c: primes p for which p - 1 has no factor in common with the default exponent. */
+/*
+ * Generates 'count' primes for an RSA key. For each prime p, p - 1 is coprime to the default public
+ * exponent.
+ */
 bool crypto_find_primes(BN_CTX *context, int bits, BIGNUM *const *primes, size_t count);
 
 #endif

@@ -1,11 +1,14 @@
-/* RSA keys that only look like keys, for an estate in which nobody uses one. */
+/* Creates dummy RSA keys, which are fast to generate but can't be used for cryptography. */
 #include "crypto/private.h"
 
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
 #include <openssl/param_build.h>
 
-/* A check of a public key refuses a modulus with a smaller factor (SP 800-89, 5.3.3). */
+/*
+ * Public key validation rejects a modulus with a factor below this value (NIST SP 800-89, section
+ * 5.3.3).
+ */
 #define SMALLEST_FACTOR 752
 
 static bool has_small_factor(const BIGNUM *number)
@@ -17,7 +20,10 @@ static bool has_small_factor(const BIGNUM *number)
 	return false;
 }
 
-/* In the place of a prime, which takes a thousand times as long to find. */
+/*
+ * Picks a random odd number without small factors. Finding a real prime would take about a thousand
+ * times as long.
+ */
 static bool choose_factor(BIGNUM *factor, int bits)
 {
 	do {

@@ -1,4 +1,4 @@
-/* Keys that are opened once, and used by several threads. */
+/* Implements reference-counted keys that are decoded once and can be used by several threads. */
 #include "crypto/use.h"
 
 #include "base/error.h"
@@ -7,9 +7,9 @@
 
 #include <stdlib.h>
 
-#define PKCS1_PADDING 11 /* bytes at least: RFC 8017, 8.2.1 */
+#define PKCS1_PADDING 11 /* minimum padding length in bytes (RFC 8017, section 8.2.1) */
 
-/* Takes key over. */
+/* Creates a struct key_use for signing or verifying. Takes ownership of 'key', even on failure. */
 static int new_signature_use(const struct sign_parameters *parameters, EVP_PKEY *key,
     struct key_use **use, struct error *err)
 {
@@ -92,7 +92,10 @@ size_t key_use_length(const struct key_use *use)
 	return (size_t)EVP_PKEY_get_size(use->key);
 }
 
-/* PKCS #1 pads any bytes that leave it room. */
+/*
+ * Checks that the data can be signed. PKCS #1 v1.5 accepts any data that leaves enough room for the
+ * padding.
+ */
 static int check_data(const struct key_use *use, const void *data, size_t len, struct error *err)
 {
 	const struct sign_parameters *parameters = &use->sign;

@@ -1,4 +1,4 @@
-/* A key that is open to be used: see use.h. */
+/* Defines the internals of an opened key. include/localhsm/use.h declares the interface. */
 #ifndef LOCALHSM_CRYPTO_USE_H
 #define LOCALHSM_CRYPTO_USE_H
 
@@ -11,12 +11,18 @@
 struct key_use {
 	_Atomic unsigned reference_count;
 	enum key_purpose purpose;
-	EVP_PKEY *key;          /* of an asymmetric key */
-	struct secret material; /* of a secret key */
-	/* One or the other, by how it was opened. */
+	EVP_PKEY *key;          /* set only for an asymmetric key */
+	struct secret material; /* set only for a symmetric key */
+	/*
+	 * 'sign' is set if the key was opened for signatures, and 'cipher' if it was opened for a
+	 * cipher or MAC.
+	 */
 	struct sign_parameters sign;
 	enum cipher_mechanism cipher;
-	/* A block cipher that has the key already, and that no message uses; or NULL. */
+	/*
+	 * An idle cipher context that is already initialized with this key, or NULL. It is cached
+	 * for the next message.
+	 */
 	EVP_CIPHER_CTX *_Atomic spare_context;
 };
 

@@ -1,4 +1,4 @@
-/* Sends a library's errors and warnings to localhsm run and to the journal. */
+/* Sends a library's errors and warnings to 'localhsm run' and to the command history. */
 #include "localhsm/application-report.h"
 
 #include "base/diagnostic.h"
@@ -14,7 +14,10 @@
 #include <string.h>
 
 #define CALL_TEXT_SIZE 128
-/* The usual hint says how to turn off strict mode, which doesn't fix the application. */
+/*
+ * Replaces the usual hint for ERR_STRICT, because turning off strict mode wouldn't fix the
+ * application.
+ */
 #define STRICT_FIX                                                                                 \
 	"Change the application so that it doesn't make this request. localhsm accepts the "       \
 	"request "                                                                                 \
@@ -40,7 +43,10 @@ static void send_to_run(const struct application *application, struct diagnostic
 	diagnostic_append(application->diagnostics_path, &diagnostic);
 }
 
-/* If the estate itself failed, a write would only fail again, possibly after a long wait. */
+/*
+ * Returns false if the database itself has failed, because writing the error to it would fail
+ * again, possibly after a long wait.
+ */
 static bool can_write_journal(const struct application *application, enum error_code code)
 {
 	const bool estate_works =
@@ -50,12 +56,18 @@ static bool can_write_journal(const struct application *application, enum error_
 	       !crypto_context_is_gone();
 }
 
-/* The entry's output has the return code on its first line, and any fix on its second line. */
+/*
+ * Records a failed call in the command history. The entry's output has the return code on its first
+ * line, and any suggested fix on its second line.
+ */
 static void add_to_journal(struct application *application, const char *call,
     const struct diagnostic *diagnostic, const struct error *err)
 {
 	char line[CALL_TEXT_SIZE], output[CALL_TEXT_SIZE + sizeof("\nFix: ") + sizeof(err->hint)];
-	/* ERR_LAB keeps reports from listing the cause as a guessed message of cloudhsm-cli. */
+	/*
+	 * Use ERR_LAB, so that reports don't mistake the message for one that imitates
+	 * cloudhsm-cli.
+	 */
 	const struct journal_entry entry = {.program = JOURNAL_LIBRARY,
 	    .line = line,
 	    .status = 1,

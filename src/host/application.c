@@ -1,4 +1,7 @@
-/* The connection of an application to its clusters, shared by all its threads. */
+/*
+ * Manages a library's connections to its clusters, which all of the application's threads share.
+ * application.h describes the call order and the locks.
+ */
 #include "localhsm/application.h"
 
 #include "base/bytes.h"
@@ -26,27 +29,35 @@
 #include <sanitizer/tsan_interface.h>
 #endif
 
-/* Fork handlers take no argument. Each library has its own copy of this variable. */
+/*
+ * The state that the fork handlers use, because they can't take an argument. Each library has its
+ * own copy of this variable.
+ */
 static struct application *fork_application;
-/* Milliseconds by which the answer to this thread's request is late. */
+/* The simulated delay that this thread will sleep for when its current request ends. */
 static _Thread_local unsigned pending_delay_ms;
 
 #define CONFIG_VARIABLE "CLOUDHSM_CONFIG_FILENAME"
 
-/* The application whose mutex this thread holds. */
+/* The application whose mutex this thread holds, or NULL. */
 static _Thread_local struct application *locked_application;
-/* This thread ends the process, and the library's destructor has run. */
+/* True if this thread is running exit handlers, and the library's destructor has already run. */
 static _Thread_local bool is_exiting;
 
-/* How long the end of the process waits for the request of another thread. */
+/* How long an exiting process waits for another thread's request to finish. */
 #define EXIT_WAIT_SECONDS 5
 
 void application_init(struct application *application, const struct application_options *options)
 {
-	/* The variable is read now, because servers clear the environment of their workers. */
+	/*
+	 * Read the variable now, because servers clear the environment of their worker processes.
+	 */
 	const char *diagnostics = sandbox_variable(DIAGNOSTICS_VARIABLE);
 
-	/* The mutex is held for microseconds: a thread that waits should not sleep at once. */
+	/*
+	 * The mutex is adaptive, because it is held so briefly that spinning is faster than
+	 * sleeping.
+	 */
 	*application = (struct application){.options = *options,
 	    .gate = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP,
 	    .mutex = PTHREAD_ADAPTIVE_MUTEX_INITIALIZER_NP};
@@ -57,7 +68,10 @@ void application_init(struct application *application, const struct application_
 	    diagnostics ? diagnostics : "");
 }
 
-/* A leniency can be met with or without the mutex, which guards the estate and the log. */
+/*
+ * Checks the strict mode setting. The check needs the mutex, which the calling thread may or may
+ * not already hold.
+ */
 static bool allows_leniency(void *context, enum leniency_id id)
 {
 	struct application *application = context;
@@ -76,8 +90,6 @@ static struct leniency_judge install_judge(struct application *application)
 	return leniency_set_judge((struct leniency_judge){allows_leniency, application});
 }
 
-/* Locks and forks */
-
 void application_begin(struct application *application)
 {
 	pthread_rwlock_rdlock(&application->gate);
@@ -92,7 +104,10 @@ void application_begin_exclusive(struct application *application)
 
 void application_leave(struct application *application)
 {
-	/* What was recorded after the mutex was released. */
+	/*
+	 * Save any assumptions about AWS that were recorded after the mutex was released.
+	 * application_unlock() writes them to the command history.
+	 */
 	if (guess_any_recorded() && application->is_usable && !locked_application) {
 		application_lock(application);
 		application_unlock(application);
@@ -127,7 +142,10 @@ static void postpone(unsigned milliseconds)
 	pending_delay_ms += milliseconds;
 }
 
-/* The thread keeps its share of the gate, so that nobody closes the client under it. */
+/*
+ * Sleeps without the mutex. The thread keeps its shared lock on 'gate', so that no other thread can
+ * close the client.
+ */
 static void pause_unlocked(unsigned milliseconds)
 {
 	pthread_mutex_unlock(&locked_application->mutex);
@@ -144,7 +162,10 @@ void application_lock(struct application *application)
 	client_set_waiter(&waiter);
 }
 
-/* A library runs no commands, so its guesses get an entry of their own, without changes. */
+/*
+ * Saves the assumptions about AWS that this thread relied on. A library runs no commands, so they
+ * get their own entry in the command history.
+ */
 static void journal_guesses(struct application *application)
 {
 	const struct journal_entry entry = {.program = JOURNAL_LIBRARY,
@@ -184,11 +205,14 @@ static void after_fork_in_parent(void)
 	application_end(fork_application);
 }
 
-/* The gate knows its writer by a thread id, and the child has another. */
+/*
+ * Reinitializes the 'gate' lock instead of unlocking it. The lock identifies its writer by thread
+ * ID, and the child has a different ID.
+ */
 static void after_fork_in_child(void)
 {
 #ifdef __SANITIZE_THREAD__
-	/* The sanitizer does not take an assignment for the release that it is. */
+	/* Tell ThreadSanitizer that reinitializing the lock releases it. */
 	__tsan_mutex_pre_unlock(&fork_application->gate, 0);
 	__tsan_mutex_post_unlock(&fork_application->gate, 0);
 #endif
@@ -204,8 +228,6 @@ bool application_watch_forks(struct application *application)
 	fork_application = application;
 	return pthread_atfork(before_fork, after_fork_in_parent, after_fork_in_child) == 0;
 }
-
-/* Opening and closing */
 
 void application_reset(struct application *application)
 {
@@ -232,7 +254,9 @@ void application_exit(struct application *application)
 {
 	struct timespec limit = {0};
 
-	/* The estate of a child is its parent's. A signal handler may call exit during a request.
+	/*
+	 * Do nothing in a forked child, because the database connection belongs to the parent. Also
+	 * avoid a deadlock if a signal handler called exit() during a request.
 	 */
 	if (application->process != getpid() || locked_application)
 		return;
@@ -306,7 +330,10 @@ void application_ensure_log(struct application *application)
 	host_ensure_log(&application->host, getenv(CONFIG_VARIABLE));
 }
 
-/* An application may show only a return code, and a CI job loses the log. */
+/*
+ * Prints the error to stderr, because applications often show only a return code, and CI jobs
+ * discard the log.
+ */
 static void print_detail(const struct application *application, const struct error *err)
 {
 	struct error fitted = *err;
@@ -321,7 +348,9 @@ static void print_detail(const struct application *application, const struct err
 	bytes_done(&lines);
 }
 
-/* A server may call chroot after it has loaded the library. The cause is then not a missing file.
+/*
+ * Replaces a missing-file error with a clearer one if the application called chroot() after it
+ * loaded the library.
  */
 static int explain_chroot(const struct application *application, int rc, struct error *err)
 {
@@ -339,7 +368,10 @@ static int explain_chroot(const struct application *application, int rc, struct 
 
 int application_open(struct application *application, struct error *err)
 {
-	/* The caller may be outside the gate. */
+	/*
+	 * Install the strict mode callback here, because the caller may not have called
+	 * application_begin().
+	 */
 	const struct leniency_judge outer = install_judge(application);
 	const char *warning = NULL;
 	int rc = open_clusters(application, &warning, err);
@@ -356,7 +388,10 @@ int application_open(struct application *application, struct error *err)
 	return rc;
 }
 
-/* The caller shares the gate, before and after. */
+/*
+ * Opens the connections if necessary. The caller must hold the 'gate' lock in shared mode, which is
+ * temporarily released to acquire it exclusively.
+ */
 static int ensure_open(struct application *application, struct error *err)
 {
 	int rc = 0;
@@ -371,8 +406,6 @@ static int ensure_open(struct application *application, struct error *err)
 	}
 	return rc;
 }
-
-/* Requests */
 
 bool application_note_result(struct application *application, int rc)
 {
@@ -400,7 +433,10 @@ static int refresh(struct application *application, struct error *err)
 		application->options.on_refresh();
 	if (failures == 0 || failures < application->n_clusters)
 		return 0;
-	/* The cause may be outside the estate, such as a missing file: try again each time. */
+	/*
+	 * Force a retry on the next request, because the cause may be outside the database, such as
+	 * a missing file.
+	 */
 	application->revision.is_known = false;
 	*err = application->clusters[0].error;
 	return (int)err->code;
@@ -410,7 +446,7 @@ static int enter_once(struct application *application, bool resumes, struct erro
 {
 	int rc = ensure_open(application, err);
 	struct client *client = application->host.client;
-	/* This takes longer than all the rest, and does not need the mutex. */
+	/* client_is_settled() is the slowest step, so call it before locking the mutex. */
 	bool is_settled = rc == 0 && (resumes || client_is_settled(client));
 
 	application_lock(application);
@@ -446,7 +482,7 @@ int application_login(struct connection *connection, const char *pin, struct err
 	char *username = NULL;
 	int rc = user_pin_split(pin, &username, &password, err);
 
-	/* A name this long is not sent, so no HSM counts a failure. */
+	/* Reject an overlong username locally, so that the HSMs don't count a failed login. */
 	if (rc == 0 && strlen(username) > USERNAME_MAX + 1)
 		rc = error_raise(err, ERR_CREDENTIALS);
 	if (rc == 0)

@@ -1,9 +1,10 @@
 /*
- * Lets a group of the machine's users into an estate, or nobody but its owner.
+ * Grants or revokes a Unix group's access to the simulated account's files.
  *
- * The mode of estate.key decides who can use an estate, and a key that a group can read is refused
- * unless its directory is shared. So the key is closed first and opened last: wherever the process
- * is killed, the owner can go on. After a failure, the steps are undone in reverse order.
+ * The permissions of estate.key control access, and a group-readable key file is rejected unless
+ * its directory is also shared. Access to the key file is therefore revoked first and granted last,
+ * so that the owner keeps access even if the process is killed. After a failure, the steps are
+ * undone in reverse order.
  */
 #include "host/home-private.h"
 
@@ -38,8 +39,8 @@ struct step {
 
 struct change {
 	gid_t group;
-	uid_t owner;        /* of the estate's directory */
-	struct step *steps; /* those that were begun */
+	uid_t owner;        /* owner of the state directory */
+	struct step *steps; /* the changes attempted so far, for rollback */
 	size_t n_steps;
 };
 
@@ -70,13 +71,19 @@ static struct rights wanted_rights(const struct change *change, const struct sta
 		rights.mode |=
 		    (rights.mode & S_IRWXU) >> 3 | (S_ISDIR(status->st_mode) ? S_ISGID : 0);
 	}
-	/* The owner could use a member's file only through the group. */
+	/*
+	 * When running as root, give shared files to the directory's owner, who could otherwise
+	 * lose access to files that other group members created.
+	 */
 	if (geteuid() == 0 && change->owner != 0 && (status->st_mode & shared))
 		rights.user = change->owner;
 	return rights;
 }
 
-/* Follows no link that a member may have put there. Sets errno. */
+/*
+ * Sets a file's owner and mode without following symbolic links, which a group member could have
+ * planted. On failure, returns false and sets errno.
+ */
 static bool set_rights(const char *path, struct rights rights)
 {
 	struct stat status;
@@ -89,12 +96,19 @@ static bool set_rights(const char *path, struct rights rights)
 	    fchmodat(AT_FDCWD, path, rights.mode, AT_SYMLINK_NOFOLLOW) != 0 ||
 	    lstat(path, &status) != 0)
 		return false;
-	/* For a user outside the group, the kernel drops S_ISGID and reports success. */
+	/*
+	 * Verify the result, because the kernel silently drops S_ISGID if the user isn't in the
+	 * group.
+	 */
 	errno = EPERM;
 	return has_rights(&status, rights);
 }
 
-/* Leaves links alone. A file that is not vital may stay with a member: its directory is closed. */
+/*
+ * Changes one file's permissions, and records the old ones for rollback. Symbolic links are
+ * skipped. When access is revoked, another user's file is also skipped unless 'is_required' is
+ * true, because its directory's permissions protect it.
+ */
 static int change_file(struct change *change, const char *path, bool is_required, struct error *err)
 {
 	struct stat status;
@@ -132,7 +146,7 @@ static int change_in(
 	return rc;
 }
 
-/* All files of a directory, and then the directory. */
+/* Changes the permissions of all files in a directory, and then of the directory itself. */
 static int change_all(struct change *change, const char *dir, struct error *err)
 {
 	DIR *open_dir = opendir(dir);
@@ -161,7 +175,10 @@ static int change_client(struct change *change, const char *client, struct error
 	return rc == 0 ? change_in(change, client, "", true, err) : rc;
 }
 
-/* The name "" stands for the directory itself, even if its path is a link. */
+/*
+ * Changes the permissions of the state and client directories. An empty file name selects the
+ * directory itself, even if its path is a symbolic link.
+ */
 static int change_home(
     struct change *change, const struct home *home, gid_t group, struct error *err)
 {
@@ -174,13 +191,16 @@ static int change_home(
 		return refuse(home->estate, err);
 	change->owner = status.st_uid;
 	change->group = NO_GROUP;
-	/* A group that keeps its access goes on working meanwhile. */
+	/*
+	 * Revoke access to the key file only if the group changes, so that current members aren't
+	 * interrupted.
+	 */
 	if (status.st_gid != group)
 		rc = change_in(change, home->estate, "estate.key", true, err);
 	change->group = group;
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(files); i++)
 		rc = change_in(change, home->estate, files[i], false, err);
-	/* A client host that all users share is open to them anyway. */
+	/* Skip the system-wide client directory, which all users can already read. */
 	if (rc == 0 && !home_is_shared(home))
 		rc = change_client(change, home->client, err);
 	if (rc == 0)
@@ -188,7 +208,10 @@ static int change_home(
 	return rc == 0 ? change_in(change, home->estate, "estate.key", true, err) : rc;
 }
 
-/* Stops at a failure, which leaves what a kill would. */
+/*
+ * Restores the old permissions in reverse order. Stops at the first failure, because every
+ * intermediate state is safe.
+ */
 static bool undo(const struct change *change)
 {
 	for (size_t i = change->n_steps; i-- > 0;) {
@@ -198,7 +221,10 @@ static bool undo(const struct change *change)
 	return true;
 }
 
-/* As chgrp: a name comes before a number, except after "+". */
+/*
+ * Resolves a group name or ID as chgrp(1) does. A name takes precedence, unless the argument starts
+ * with "+".
+ */
 static int find_group(const char *name, gid_t *group, struct error *err)
 {
 	const struct group *entry = name[0] == '+' ? NULL : getgrnam(name);
@@ -220,7 +246,10 @@ int host_set_group(const struct host *host, const char *name, struct error *err)
 
 	if (rc != 0)
 		return rc;
-	/* A client host outside the estate would be private if it was made later. */
+	/*
+	 * Create an external client directory now, because it would be private if it were created
+	 * later.
+	 */
 	if (name && !home_is_own(&host->home))
 		(void)!directory_make(host->home.client, home_client_owner(&host->home), NULL);
 	rc = change_home(&change, &host->home, group, err);

@@ -1,4 +1,4 @@
-/* Chooses the client host: the one that all users of the machine share, or the user's own. */
+/* Chooses between the system-wide client configuration and the user's private one. */
 #include "host/home-private.h"
 
 #include "base/error.h"
@@ -11,13 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Whether a prefix is a client host, too, as the service's package leaves it, or a script. */
+/* Returns true if an installation prefix has the layout of a CloudHSM client directory. */
 static bool has_client(const char *prefix)
 {
 	if (file_exists_in(prefix, "etc/cloudhsm-cli.cfg") ||
 	    file_exists_in(prefix, CONFIG_CA_FILE))
 		return true;
-	/* The root directory has both, and they are not a client's. */
+	/* The root directory also contains etc and run, but it isn't a client directory. */
 	return strcmp(prefix, "/") != 0 && file_exists_in(prefix, "etc") &&
 	       file_exists_in(prefix, "run");
 }
@@ -34,7 +34,7 @@ static bool may_write(const char *prefix)
 	return may;
 }
 
-/* Returns home->prefix or home->own. */
+/* Returns the client directory to use, which is either 'home->prefix' or 'home->own'. */
 static const char *choose_client(const struct home *home, enum home_use use)
 {
 	enum config_state own, prefix;
@@ -49,7 +49,10 @@ static const char *choose_client(const struct home *home, enum home_use use)
 		return home->prefix;
 	if (prefix == CONFIG_CONFIGURED)
 		return use == HOME_ADD || use == HOME_MAKE ? home->own : home->prefix;
-	/* Nothing is configured: the template says so in the service's words. */
+	/*
+	 * If nothing is configured, read the system-wide template, which produces the same error as
+	 * AWS's client.
+	 */
 	return use == HOME_READ && own == CONFIG_ABSENT && prefix == CONFIG_UNCONFIGURED
 		   ? home->prefix
 		   : home->own;
@@ -94,7 +97,7 @@ bool home_is_own(const struct home *home)
 
 bool home_has_real_sdk(const struct home *home)
 {
-	/* One for each of AWS's packages. */
+	/* The list has one program from each of AWS's packages. */
 	static const char *const programs[] = {"bin/cloudhsm-cli", "bin/configure-pkcs11",
 	    "bin/configure-jce", "bin/configure-dyn", "bin/configure-openssl-provider",
 	    "bin/cloudhsm_client"};

@@ -1,4 +1,4 @@
-/* Lists the places of the user, and keeps the processes of a sandbox away from them. */
+/* Lists the user's own localhsm directories, and keeps sandboxed processes out of them. */
 #include "localhsm/host-places.h"
 
 #include "base/bytes.h"
@@ -14,11 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ENTRY_MAX 16384 /* of the user database */
+#define ENTRY_MAX 16384 /* buffer size for getpwuid_r() */
 
-/* The places of the user */
-
-/* Frees the path. */
+/* Adds a path to the list, and frees 'path'. Does nothing if 'path' is NULL. */
 static void add_place(struct bytes *places, const char *name, char *path)
 {
 	if (path)
@@ -26,7 +24,7 @@ static void add_place(struct bytes *places, const char *name, char *path)
 	free(path);
 }
 
-/* Frees the path. */
+/* Adds a state directory and its client subdirectory to the list, and frees 'path'. */
 static void add_estate(struct bytes *places, char *path)
 {
 	if (path)
@@ -78,9 +76,10 @@ int host_list_places(const struct host *host, struct bytes *places, struct error
 	return bytes_failed(places) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* In a sandbox */
-
-/* Whether two directories have the same file of this name, as they do after a mount. */
+/*
+ * Returns true if 'name' refers to the same file in both directories, as it does after a bind
+ * mount.
+ */
 static bool have_same_file(const char *one, const char *other, const char *name)
 {
 	char *first = path_join(one, name), *second = path_join(other, name);
@@ -115,7 +114,10 @@ const char *home_sandbox_estate(const char *default_estate)
 	return is_replaced ? sandbox_value(HOME_VARIABLE) : NULL;
 }
 
-/* A trial can use only its own directory, and the private directories that are mounted for it. */
+/*
+ * Returns true if a sandboxed process may use the directory. Under 'localhsm drill', only the
+ * test's own directory and its private mounts are allowed.
+ */
 static bool is_allowed(const char *name, const char *path)
 {
 	const struct bytes *places = sandbox_description();

@@ -1,7 +1,7 @@
 /*
- * Notices that sudo removed variables that name another estate or client host: the front end would
- * use the wrong one without a word. The process of sudo still has the environment that it was
- * called with.
+ * Detects that sudo removed environment variables that select localhsm's directories. Without this
+ * check, a program would silently use the wrong directories. The original values are read from the
+ * environment of the sudo process.
  */
 #include "host/home-private.h"
 
@@ -20,10 +20,10 @@
 #define ANCESTORS_MAX 64
 #define PROC_PATH_MAX 64
 
-/* What sudo removed that makes a difference. */
+/* The variables that sudo removed, formatted for an error message. */
 struct dropped {
-	struct bytes names;       /* "LOCALHSM_HOME and LOCALHSM_CLIENT" */
-	struct bytes assignments; /* as sudo takes them */
+	struct bytes names;       /* such as "LOCALHSM_HOME and LOCALHSM_CLIENT" */
+	struct bytes assignments; /* "NAME=value" arguments to pass to sudo */
 };
 
 static long find_sudo(void)
@@ -40,7 +40,10 @@ static long find_sudo(void)
 	return 0;
 }
 
-/* The value in a list of "name=value", each with a null character after it. */
+/*
+ * Looks up a variable in a list of NUL-terminated "name=value" entries. Returns a copy of its
+ * value, or NULL.
+ */
 static char *value_in(const struct secret *environment, const char *name)
 {
 	const char *at = (const char *)environment->data;
@@ -57,11 +60,13 @@ static char *value_in(const struct secret *environment, const char *name)
 	return NULL;
 }
 
-/* The value that a variable had when sudo was called, in fresh memory; NULL if it had none, or if
- * that cannot be read. */
+/*
+ * Returns the value that a variable had when sudo was started, or NULL if it was unset or can't be
+ * read. The caller must free the result.
+ */
 static char *value_before_sudo(const char *name)
 {
-	struct secret environment = SECRET_INIT; /* it may contain passwords */
+	struct secret environment = SECRET_INIT; /* the environment may contain passwords */
 	long sudo = find_sudo();
 	char path[PROC_PATH_MAX], *value = NULL;
 
@@ -74,13 +79,16 @@ static char *value_before_sudo(const char *name)
 	return value;
 }
 
-/* Adds a variable if it named another place than `found` before sudo was called. */
+/*
+ * Adds a variable to 'dropped' if its value before sudo selected a directory other than 'found'.
+ * 'below' is a subdirectory to append to the value, or NULL.
+ */
 static void check_variable(
     struct dropped *dropped, const char *name, const char *below, const char *found)
 {
 	char *value = value_before_sudo(name), *dir = NULL, *place = NULL;
 
-	/* An empty variable means nothing, nor does a relative one of XDG. */
+	/* Ignore an empty value, and ignore XDG_STATE_HOME if it is a relative path. */
 	if (value && value[0] != '\0' && (!below || value[0] == '/'))
 		dir = home_resolve(value);
 	if (dir)

@@ -1,4 +1,4 @@
-/* Finds the estate and who owns its files, from the environment. */
+/* Determines localhsm's state directory and the owner of its files from the environment. */
 #include "host/home-private.h"
 
 #include "base/error.h"
@@ -11,12 +11,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ENTRY_MAX 16384 /* of the user database */
+#define ENTRY_MAX 16384 /* buffer size for getpwuid_r() */
 
-/* The user who called sudo. */
+/* The user who ran sudo. */
 struct sudo_user {
 	struct file_owner owner;
-	char *home; /* absolute; NULL: nobody called sudo */
+	char *home; /* the user's absolute home directory, or NULL if not running under sudo */
 };
 
 const char *home_variable(const char *name)
@@ -78,7 +78,7 @@ char *home_resolve(const char *path)
 	return resolved;
 }
 
-/* Who owns a directory, or the nearest existing one above it. */
+/* Returns the owner of a directory, or of its nearest existing ancestor. */
 static uid_t owner_of(const char *path)
 {
 	char *at = strdup(path);
@@ -102,7 +102,10 @@ static int find_named_estate(struct home *home, const char *named, struct error 
 		return error_raise(err, ERR_MEMORY);
 	if (!home->estate)
 		return error_raise(err, ERR_HOME_UNUSABLE, named, strerror(errno));
-	/* Files of the caller in a directory of root's would be out of the caller's reach. */
+	/*
+	 * Give files to the user who ran sudo only if that user owns the directory. Otherwise, the
+	 * user couldn't access them anyway.
+	 */
 	if (home->has_owner && owner_of(home->estate) != home->owner.user)
 		home->has_owner = false;
 	return 0;
@@ -113,7 +116,7 @@ static int find_default_estate(struct home *home, const struct sudo_user *sudo_u
 	const char *state = home_variable(STATE_VARIABLE);
 	const char *dir = sudo_user->home ? sudo_user->home : home_variable("HOME");
 
-	/* The XDG Base Directory Specification: a relative path here is to be ignored. */
+	/* The XDG Base Directory Specification requires relative paths to be ignored. */
 	if (state && state[0] == '/')
 		home->estate = path_join(state, BELOW_STATE);
 	else if (dir && dir[0] == '/')

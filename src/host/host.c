@@ -1,4 +1,7 @@
-/* Opens what a front end needs, in order, and explains why something cannot be opened. */
+/*
+ * Opens the configuration, log, simulated account, and client for a program or library, and
+ * explains failures. host.h describes the call order.
+ */
 #include "host/home-private.h"
 
 #include "base/bytes.h"
@@ -43,7 +46,10 @@ void host_reset(struct host *host)
 	host->client = NULL;
 	estate_close(host->estate);
 	host->estate = NULL;
-	/* A daemon may have given up root since it found its home. */
+	/*
+	 * A daemon may have dropped its root privileges, and then it can't change file owners
+	 * anymore.
+	 */
 	if (geteuid() != 0)
 		host->home.has_owner = false;
 	if (host->is_config_adopted)
@@ -108,7 +114,10 @@ int host_open_estate(struct host *host, bool create, struct error *err)
 
 void host_begin_entry(struct host *host)
 {
-	/* To count on from a random number is as unique, and faster. */
+	/*
+	 * Only the first ID is random. Incrementing it is faster, and is just as unlikely to
+	 * collide.
+	 */
 	host->entry = host->entry > 0 && host->entry < INT64_MAX ? host->entry + 1
 								 : journal_new_number(&host->ports);
 	if (host->estate)
@@ -119,11 +128,17 @@ int host_add_entry(struct host *host, const struct journal_entry *entry, struct 
 {
 	struct error ignored = ERROR_INIT;
 
-	/* The user has waited for the database once already. */
+	/*
+	 * Don't try to connect to the database again, because the command has already waited for it
+	 * and failed.
+	 */
 	if (!host->estate &&
 	    (entry->error == ERR_DATABASE_CONNECT || entry->error == ERR_DATABASE_FULL))
 		return 0;
-	/* What is wrong with an estate is for those to say who need it. */
+	/*
+	 * Ignore errors here, because commands that need the database report those errors
+	 * themselves.
+	 */
 	if (host_open_estate(host, false, &ignored) != 0)
 		return 0;
 	return estate_journal_add(host->estate, entry, err);
@@ -147,7 +162,7 @@ int host_save_config(const struct host *host, struct error *err)
 	return config_save(host->config, home_client_owner(&host->home), err);
 }
 
-/* The cluster may be in any region. */
+/* Reads a cluster's CA certificate, after finding the Region that contains the cluster. */
 static int read_trust_anchor(
     struct estate *estate, const char *cluster_id, struct bytes *pem, struct error *err)
 {
@@ -267,7 +282,10 @@ static int note_cluster(void *found, const struct cluster_view *cluster, struct 
 	return 0;
 }
 
-/* Whether the estate has a cluster that a client can use. Opens nothing in the host. */
+/*
+ * Returns true if any Region has an initialized cluster with at least one HSM. The host's own state
+ * isn't changed.
+ */
 static bool has_usable_cluster(const struct host *host)
 {
 	struct error ignored = ERROR_INIT;
@@ -286,14 +304,21 @@ static bool has_usable_cluster(const struct host *host)
 	return found;
 }
 
-/* In the text, not in a hint: a container has no terminal. */
+/*
+ * Suggests 'localhsm join' if clusters already exist. The advice goes in the message, because hints
+ * aren't shown without a terminal, as in a container.
+ */
 static void explain_missing_config(const struct host *host, struct error *err)
 {
 	if (config_state_at(host->home.client) == CONFIG_ABSENT && has_usable_cluster(host))
 		error_append(err, ". To use the estate's existing clusters, run 'localhsm join'");
 }
 
-/* Neither configure-cli nor localhsm up changes the template in a library's own file. */
+/*
+ * Raises the error for a configuration file that still contains the placeholder address. A
+ * library's file needs its own hint, because configure-cli and 'localhsm up' don't change that
+ * file.
+ */
 static int refuse_template(const struct host *host, struct error *err)
 {
 	int rc = error_raise(err, ERR_CONFIG_HOSTNAME, CONFIG_PLACEHOLDER);
@@ -321,7 +346,9 @@ int host_open_client(
 		else if (rc == ERR_CONFIG_MISSING && err)
 			explain_missing_config(host, err);
 	}
-	/* A host that was never configured needs no estate to be told so. */
+	/*
+	 * Report a missing configuration before opening the database, which might not exist either.
+	 */
 	if (rc == 0 && config_is_template(host->config))
 		rc = refuse_template(host, err);
 	if (rc == 0)
@@ -335,7 +362,7 @@ int host_open_client(
 int host_open_sdk3(struct host *host, const char *file, struct error *err)
 {
 	const char *ignored = NULL;
-	/* The client host that configure writes to. */
+	/* HOME_EDIT selects the same client directory that the 'configure' tool writes to. */
 	int rc = host_find(host, HOME_EDIT, err);
 
 	if (rc == 0 && !host->config) {

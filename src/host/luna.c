@@ -1,4 +1,4 @@
-/* Which client of Luna appliances this process is. */
+/* Determines the client name that this process presents to Luna appliances. */
 #include "localhsm/luna.h"
 
 #include <stdlib.h>

@@ -1,4 +1,6 @@
-/* The machine as the engine's ports: its clocks, its waiting, and OpenSSL's randomness. */
+/*
+ * Implements the callbacks in struct ports with the system's clocks and OpenSSL's random numbers.
+ */
 #include "localhsm/host.h"
 
 #include "base/error.h"
@@ -39,7 +41,7 @@ static void discard_log_line(void *context UNUSED, enum log_level level UNUSED,
 {
 }
 
-/* Signals that the application handles do not shorten it. */
+/* Sleeps for the full duration, even if the application handles a signal. */
 static bool machine_sleep(void *context UNUSED, unsigned milliseconds)
 {
 	struct timespec left = {.tv_sec = milliseconds / MILLISECONDS,
@@ -50,7 +52,7 @@ static bool machine_sleep(void *context UNUSED, unsigned milliseconds)
 	return true;
 }
 
-/* Reads the first line of a small file of /proc; "" if there is none. */
+/* Reads a small /proc file into a string. The string is empty if the file can't be read. */
 static void read_line(const char *path, char *line, size_t size)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -61,7 +63,7 @@ static void read_line(const char *path, char *line, size_t size)
 		close(fd);
 }
 
-/* FNV-1a. */
+/* Adds data to a 64-bit FNV-1a hash. */
 static uint64_t fnv1a(uint64_t hash, const void *data, size_t len)
 {
 	const unsigned char *byte = data;
@@ -71,11 +73,16 @@ static uint64_t fnv1a(uint64_t hash, const void *data, size_t len)
 	return hash;
 }
 
-/* Returns a number of this start of the machine, or of the container, which may have an uptime of
- * its own; 0 if that cannot be read. */
+/*
+ * Returns a number that identifies the current boot and PID namespace, or 0 on failure. The
+ * namespace is included because a container can have its own uptime.
+ */
 static uint64_t read_boot_number(void)
 {
-	/* Earlier versions read another uptime, which began with the container in some. */
+	/*
+	 * Hash the name of the uptime source too. Earlier releases used another source, whose
+	 * values aren't comparable in some containers.
+	 */
 	static const char uptime_of[] = "sysinfo";
 	uint64_t hash = UINT64_C(0xcbf29ce484222325);
 	struct stat pid_namespace;
@@ -90,8 +97,9 @@ static uint64_t read_boot_number(void)
 }
 
 /*
- * In whole seconds. Not CLOCK_BOOTTIME: tools that give programs a false time change that clock,
- * too. Not /proc/uptime: each transaction asks, and reading a file takes several times as long.
+ * Gets the uptime from sysinfo(), which has a resolution of one second. CLOCK_BOOTTIME is
+ * unsuitable because tools such as faketime change it. Reading /proc/uptime is too slow, because
+ * every transaction calls this function.
  */
 static bool machine_uptime(void *context UNUSED, int64_t *microseconds, uint64_t *start)
 {

@@ -1,4 +1,4 @@
-/* Finds the prefix of a front end from where it lies. */
+/* Finds the installation prefix of the running program or library from its path. */
 #include "localhsm/host.h"
 
 #include <dlfcn.h>
@@ -8,8 +8,10 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
-/* Removes the last component of a path. Returns false if there is none, or if it is not `name`
- * (NULL: any). */
+/*
+ * Removes the last component of a path. Returns false if the path has no slash, or if 'name' isn't
+ * NULL and differs from that component.
+ */
 static bool strip_component(char *path, const char *name)
 {
 	char *slash = strrchr(path, '/');
@@ -29,12 +31,15 @@ bool host_program_directory(char directory[PATH_MAX])
 		directory[len] = '\0';
 		return strip_component(directory, NULL);
 	}
-	/* Without /proc, the kernel still passes the path that was executed. */
+	/* If /proc isn't mounted, use the executable path from the kernel's auxiliary vector. */
 	executed = (const char *)getauxval(AT_EXECFN); /* NOLINT(performance-no-int-to-ptr) */
 	return executed && realpath(executed, directory) && strip_component(directory, NULL);
 }
 
-/* Whether the programs under a prefix are these, and not those of AWS's package. */
+/*
+ * Returns true if the prefix's cloudhsm-cli resolves to a file in 'directory', which means that it
+ * is ours and not AWS's.
+ */
 static bool has_our_programs(const char *prefix, const char *directory)
 {
 	char program[PATH_MAX], *path = path_join(prefix, "bin/cloudhsm-cli");
@@ -58,7 +63,10 @@ char *host_program_prefix(void)
 	return strdup(directory[0] != '\0' ? directory : "/");
 }
 
-/* <prefix>/lib/x.so, or one directory further down: its own name is cut off. */
+/*
+ * Truncates a library's path to the directory that contains "lib". If there is no such directory,
+ * frees 'path' and returns NULL.
+ */
 static char *prefix_above_lib(char *path)
 {
 	while (strip_component(path, NULL)) {

@@ -1,4 +1,4 @@
-/* Judges leniencies by the estate's setting, and names them in the client's log. */
+/* Applies the strict mode setting to requests that AWS might reject, and logs each decision. */
 #include "host/home-private.h"
 
 #include "base/error.h"
@@ -12,7 +12,10 @@
 static_assert(LENIENCY_COUNT <= sizeof(((struct host *)0)->logged_leniencies),
     "struct host has room for each");
 
-/* A leniency can be met before the estate and the log are open. The probe opens them then. */
+/*
+ * Returns true if strict mode is on. If 'host' hasn't opened the database yet, the temporary host
+ * 'probe' opens it instead.
+ */
 static bool is_strict(const struct host *host, struct host *probe)
 {
 	struct error ignored = ERROR_INIT;
@@ -26,7 +29,10 @@ static const struct ports *find_log(const struct host *host, struct host *probe)
 {
 	if (host->log)
 		return &host->ports;
-	/* cloudhsm-cli may be refused this variable. */
+	/*
+	 * Only libraries read CLOUDHSM_CONFIG_FILENAME here, because strict mode may forbid it for
+	 * cloudhsm-cli.
+	 */
 	host_ensure_log(probe, host->program ? getenv("CLOUDHSM_CONFIG_FILENAME") : NULL);
 	return probe->log ? &probe->ports : NULL;
 }
@@ -52,7 +58,10 @@ static void log_verdict(struct host *host, struct host *probe, enum leniency_id 
 	host->logged_leniencies[id] = true;
 }
 
-/* Nothing is opened in the host: its command may have yet to say which client host it uses. */
+/*
+ * Initializes a temporary host for reading the setting. Opening 'host' itself would be premature,
+ * because its command may not have chosen a client directory yet.
+ */
 static void probe_begin(const struct host *host, struct host *probe)
 {
 	host_init(probe, host->find_prefix);
@@ -81,7 +90,10 @@ bool host_allows_leniency(struct host *host, unsigned id)
 	return is_allowed;
 }
 
-/* The judge must not be asked about the files that the probe reads. */
+/*
+ * Logs that a new HSM or backup was copied from HSMs whose contents differ. The strict mode
+ * callback is uninstalled meanwhile, because opening the log could trigger it.
+ */
 static void log_copy(void *context, enum copy_kind kind, const char *warning)
 {
 	const struct leniency_judge judge = leniency_set_judge(LENIENCY_NO_JUDGE);

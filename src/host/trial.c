@@ -1,4 +1,7 @@
-/* Counts the requests of a trial, across its processes, and says which one meets the fault. */
+/*
+ * Records the requests of a command that runs under 'localhsm drill', and selects the request that
+ * fails. The counts are kept in files, so that they cover all of the command's processes.
+ */
 #include "base/trial.h"
 
 #include "base/bytes.h"
@@ -18,9 +21,16 @@
 #include <unistd.h>
 
 #define KILL_WAIT_SECONDS 60
-#define WRAPPED_START 15 /* whole groups of base64, and less than a block */
+/*
+ * The number of bytes of a wrapped key to fingerprint. It is a multiple of 3, so that the base64
+ * encoding has no padding, and it is shorter than an AES block.
+ */
+#define WRAPPED_START 15
 
-/* Returns the size of the file with these bytes, or 0. The drill has made it. */
+/*
+ * Appends to one of the files that 'localhsm drill' has created. Returns the file offset after the
+ * write, or 0 on failure.
+ */
 static off_t append(const char *name, const char *bytes, size_t len)
 {
 	const char *directory = sandbox_variable(TRIAL_DIRECTORY);
@@ -59,8 +69,8 @@ static void begin_change(struct trial_change *change)
 }
 
 /*
- * The drill ends what has left the command's group, parents first. This process waits for that,
- * or its parent would go on for a moment.
+ * Kills the command's process group. If this process has left the group, it waits for 'localhsm
+ * drill' to kill it, because exiting first would let its parent continue briefly.
  */
 static void kill_trial(void)
 {
@@ -111,7 +121,7 @@ static void record_password(
 	record_fingerprint(TRIAL_PASSWORDS, record, password->data, password->len);
 }
 
-/* Its first bytes as they are, in base64 and in hex. */
+/* Records fingerprints of a wrapped key's first bytes in binary, base64, and hex. */
 static void record_wrapped_key(uint64_t reference, const unsigned char *data, size_t len)
 {
 	static void (*const forms[])(struct bytes *, const void *, size_t) = {

@@ -1,4 +1,4 @@
-/* Trees of what a writer is given. */
+/* Builds a JSON tree from calls to a struct json_writer. */
 #include "json/builder.h"
 
 #include "base/bytes.h"
@@ -25,7 +25,7 @@ struct json *json_writer_take(struct json_writer *writer)
 	return NULL;
 }
 
-/* Characters of text, with U+FFFD for each byte that is none. */
+/* Appends the text, and replaces each byte that isn't valid UTF-8 with U+FFFD. */
 static void append_characters(struct bytes *out, const char *text, size_t len)
 {
 	size_t start = 0, n;
@@ -42,7 +42,9 @@ static void append_characters(struct bytes *out, const char *text, size_t len)
 	bytes_append(out, text + start, len - start);
 }
 
-/* Takes value over, and puts it where the writer is. */
+/*
+ * Adds 'value' to the innermost open container, or makes it the root. Takes ownership of 'value'.
+ */
 static void add(struct json_writer *writer, const char *name, struct json *value)
 {
 	bool is_inner = !writer->failed && writer->depth > 0;
@@ -85,7 +87,7 @@ void builder_add_text(struct json_writer *writer, const char *name, const char *
 	bytes_done(&characters);
 }
 
-/* A number keeps its text, as those do that are read. */
+/* Creates a number node that preserves the literal's exact text, as the parser does. */
 static struct json *new_number(const char *literal)
 {
 	cJSON *number = cJSON_CreateRaw(literal);

@@ -1,6 +1,6 @@
 /*
- * The cause of a mistake in a JSON text, as its author knows it: a comma too many, a comment,
- * quotes of a word processor, another encoding, another format.
+ * Explains JSON syntax errors in terms of their likely cause, such as a trailing comma, a comment,
+ * curly quotes, or the wrong file format.
  */
 #include "json/mistake.h"
 
@@ -28,7 +28,10 @@ struct known_prefix {
 #define COMMENT "JSON doesn't allow comments. Remove the comment"
 #define NOT_FINITE "JSON doesn't allow NaN or Infinity. Use a finite number or null"
 
-/* Of files that are something else altogether; the longer of two that begin alike comes first. */
+/*
+ * Prefixes that identify other file formats. If one prefix starts with another, the longer one must
+ * come first.
+ */
 static const struct known_prefix formats[] = {
     {"-----BEGIN", "this is PEM" CHECK_FILE},
     {"---", YAML},
@@ -42,7 +45,7 @@ static const struct known_prefix formats[] = {
     {"\x1f\x8b", "this is a gzip archive" CHECK_FILE},
 };
 
-/* Of what stands outside of strings and is never JSON. */
+/* Common mistakes that are never valid outside a JSON string. */
 static const struct known_prefix invalid_tokens[] = {
     {"'", "names and strings must be in double quotes (\"), not single quotes"},
     {"\xe2\x80\x9c", TYPOGRAPHIC},
@@ -54,8 +57,9 @@ static const struct known_prefix invalid_tokens[] = {
     {"\xc2\xab", TYPOGRAPHIC},
     {"\xc2\xbb", TYPOGRAPHIC},
     {"\xc2\xa0", SPECIAL_SPACE},
-    {"\xe2\x80", SPECIAL_SPACE},     /* U+2000 to U+203F, of which the quotes are above */
-    {"\xe3\x80\x80", SPECIAL_SPACE}, /* the wide one of East Asia */
+    /* U+2000 to U+203F, except for the curly quotes, which are matched above. */
+    {"\xe2\x80", SPECIAL_SPACE},
+    {"\xe3\x80\x80", SPECIAL_SPACE}, /* U+3000, the ideographic space */
     {"\xef\xbb\xbf", "a byte-order mark is allowed only at the start of the file. Remove this one"},
     {"//", COMMENT},
     {"/*", COMMENT},
@@ -82,7 +86,7 @@ static bool is_blank(char c)
 	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-/* CR LF ends one line. */
+/* Returns true if a line break starts at offset 'i'. CR LF counts as a single line break. */
 static bool ends_line(const char *text, size_t i)
 {
 	return text[i] == '\n' ? i == 0 || text[i - 1] != '\r' : text[i] == '\r';
@@ -97,7 +101,7 @@ size_t json_lines_between(const char *text, size_t from, size_t to)
 	return lines;
 }
 
-/* Counts characters, not bytes. */
+/* Returns the 1-based column of an offset, counted in characters instead of bytes. */
 static size_t column_of(const char *text, size_t at)
 {
 	size_t from = at;
@@ -107,7 +111,7 @@ static size_t column_of(const char *text, size_t at)
 	return 1 + utf8_count(text + from, at - from);
 }
 
-/* A first line such as "clusters:" or "name: one". */
+/* Returns true if the text starts with a YAML key, such as "clusters:" or "name: one". */
 static bool is_yaml(const char *text, size_t len)
 {
 	size_t i = 0;
@@ -117,7 +121,7 @@ static bool is_yaml(const char *text, size_t len)
 	return i > 0 && i + 1 < len && text[i] == ':' && is_blank(text[i + 1]);
 }
 
-/* Bytes that are no character. */
+/* Writes the error message for a byte that isn't valid UTF-8. */
 static void describe_byte(const char *at, size_t len, char cause[CAUSE_MAX])
 {
 	unsigned char byte = (unsigned char)at[0];
@@ -135,7 +139,7 @@ static void describe_byte(const char *at, size_t len, char cause[CAUSE_MAX])
 		    "the byte 0x%02x is not valid UTF-8. Save the file as UTF-8", byte);
 }
 
-/* The text ends where more is wanted. */
+/* Writes the error message for an unexpected end of input. */
 static void describe_end(const struct json_mistake *mistake, char cause[CAUSE_MAX])
 {
 	if (mistake->closer)
@@ -165,7 +169,7 @@ static const char *cause_at_comma(const struct json_mistake *mistake, char c)
 	return "expected a comma or a closing bracket";
 }
 
-/* By what is wanted; at a character that has no other explanation. */
+/* Returns a generic error message, based on the token that the parser expected. */
 static const char *cause_at(const struct json_mistake *mistake)
 {
 	char c = mistake->text[mistake->at];
@@ -195,7 +199,10 @@ static const char *cause_at(const struct json_mistake *mistake)
 	return "a value is missing here";
 }
 
-/* A comma before the end of a list is the mistake, not the end. */
+/*
+ * If the error is a closing bracket after a trailing comma, reports the comma instead of the
+ * bracket.
+ */
 static void step_back_to_comma(struct json_mistake *mistake)
 {
 	size_t at = mistake->at;

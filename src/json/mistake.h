@@ -1,32 +1,40 @@
-/* What is wrong with a text that is no JSON, and where; inside this floor only. */
+/* Describes JSON syntax errors for users. This header is private to src/json. */
 #ifndef LOCALHSM_JSON_MISTAKE_H
 #define LOCALHSM_JSON_MISTAKE_H
 
 #include <stddef.h>
 
-/* What the grammar wants at a place. */
+/* The token that the parser expected at the position of an error. */
 enum json_wanted {
 	WANTED_VALUE,
 	WANTED_NAME,
 	WANTED_COLON,
-	WANTED_COMMA, /* or the closing bracket */
+	WANTED_COMMA, /* a comma or a closing bracket */
 	WANTED_END,
 };
 
-/* Where a text stops being JSON. */
+/* The position and context of a JSON syntax error. */
 struct json_mistake {
 	const char *text;
 	size_t len, at;
 	enum json_wanted wanted;
-	const char *what; /* the cause, if the place alone does not tell it; else NULL */
-	char closer;      /* of the innermost object or array that is open; NUL: none */
-	size_t opened;    /* where that begins */
+	/*
+	 * A specific error message, or NULL to derive the message from the text at the error
+	 * position.
+	 */
+	const char *what;
+	/* The closing bracket of the innermost open object or array, or NUL at the top level. */
+	char closer;
+	size_t opened; /* offset of the innermost opening bracket */
 };
 
-/* Writes "line 3, column 14: " with the cause and, where it is not plain, what to do. */
+/*
+ * Writes an error message that starts with the position, such as "line 3, column 14: ", and
+ * explains the cause.
+ */
 void json_mistake_format(const struct json_mistake *mistake, char *reason, size_t reason_size);
 
-/* How many lines end from one place up to another: with LF, CR LF or CR. */
+/* Counts the line breaks (LF, CR LF, or CR) between two offsets. */
 size_t json_lines_between(const char *text, size_t from, size_t to);
 
 #endif

@@ -1,4 +1,4 @@
-/* Reads objects by tables of their members. */
+/* Reads a JSON object into a struct, using a table that describes the allowed members. */
 #include "json/json-object.h"
 
 #include <string.h>
@@ -30,7 +30,10 @@ static bool is_within(uint64_t number, const struct json_field *field)
 	return field->max == 0 || (number >= field->min && number <= field->max);
 }
 
-/* number is set if the value is one. */
+/*
+ * Returns true if the value satisfies the field's constraints. For a numeric field, also sets
+ * '*number'.
+ */
 static bool is_allowed(const struct json *value, const struct json_field *field, uint64_t *number)
 {
 	if (field->flags & JSON_ANY_TYPE)

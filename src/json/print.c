@@ -9,7 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The shortest text that reads as the same number. */
+/*
+ * Writes a double with the lowest precision, from 15 to 17 digits, that parses back to the same
+ * value.
+ */
 static void write_double(struct json_writer *writer, const char *name, double value)
 {
 	char text[40];
@@ -23,7 +26,7 @@ static void write_double(struct json_writer *writer, const char *name, double va
 		if (!islessgreater(strtod(text, NULL), value))
 			break;
 	}
-	/* Whole numbers without an exponent, as far as a double counts them one by one. */
+	/* Print integers below 2^53, which a double represents exactly, without an exponent. */
 	if (fabs(value) < 9007199254740992.0 && !islessgreater((double)(int64_t)value, value))
 		(void)snprintf(text, sizeof(text), "%.0f", value);
 	json_write_raw(writer, name, text);
@@ -37,7 +40,7 @@ static void write_number(struct json_writer *writer, const char *name, const cJS
 		write_double(writer, name, node->valuedouble);
 }
 
-/* As deep as the tree is. */
+/* The recursion depth is limited by the depth of the tree. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 void json_write_value(struct json_writer *writer, const char *name, const struct json *json)
 {

@@ -1,4 +1,4 @@
-/* Strict checking of a JSON text, with the place of what is wrong; inside this floor only. */
+/* Validates JSON syntax more strictly than cJSON does. This header is private to src/json. */
 #ifndef LOCALHSM_JSON_SCAN_H
 #define LOCALHSM_JSON_SCAN_H
 
@@ -7,13 +7,15 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Objects and arrays inside one another. */
+/* The maximum nesting depth of objects and arrays. */
 #define JSON_DEPTH_MAX 32
 
 /*
- * Is text one JSON text of RFC 8259, in UTF-8, without escaped NULs, lone surrogates and numbers
- * beyond a double? If not, reason says where and why. takes_wrapped: strings of base64 may be
- * broken into lines, which cJSON takes, too.
+ * Returns true if 'text' is a single valid UTF-8 JSON value (RFC 8259). Escaped NULs, lone
+ * surrogates, and numbers that overflow a double are rejected. On failure, writes the position and
+ * cause to 'reason'.
+ *
+ * If 'takes_wrapped' is true, base64 strings may contain raw line breaks, which cJSON also accepts.
  */
 MUST_CHECK bool json_scan(
     const char *text, size_t len, bool takes_wrapped, char *reason, size_t reason_size);

@@ -1,4 +1,4 @@
-/* Blobs and timestamps. */
+/* Writes blobs and timestamps, and tags their JSON nodes. */
 #include "json/json-typed.h"
 
 #include "base/bytes.h"
@@ -10,7 +10,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Bits of a node's type that cJSON ignores, and keeps in a copy. */
+/*
+ * These tags are stored in unused bits of a node's type. cJSON ignores the bits, and preserves them
+ * when it copies a node.
+ */
 #define BLOB (1 << 16)
 #define TIMESTAMP (1 << 17)
 

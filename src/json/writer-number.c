@@ -1,4 +1,4 @@
-/* Writes numbers exactly, without going through a double. */
+/* Writes numbers exactly, without converting them to a double. */
 #include "json/writer.h"
 
 #include <inttypes.h>
@@ -21,7 +21,7 @@ void json_write_decimal(struct json_writer *writer, const char *name, int64_t mi
 	int len = snprintf(literal, sizeof(literal), "%s%" PRIu64 ".%06" PRIu64,
 	    millionths < 0 ? "-" : "", size / MILLION, size % MILLION);
 
-	/* Zeros at the end say nothing; one digit stays after the point. */
+	/* Remove trailing zeros, but keep one digit after the decimal point. */
 	while (literal[len - 1] == '0' && literal[len - 2] != '.')
 		literal[--len] = '\0';
 	json_write_raw(writer, name, literal);

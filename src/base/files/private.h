@@ -1,4 +1,4 @@
-/* What reading and writing of files share; inside this layer only. */
+/* Declares the file helpers that are private to src/base. */
 #ifndef LOCALHSM_BASE_FILES_PRIVATE_H
 #define LOCALHSM_BASE_FILES_PRIVATE_H
 
@@ -8,36 +8,51 @@
 
 struct file_owner;
 
-/* code with path and strerror(number), or ERR_MEMORY. Returns it. */
+/*
+ * Raises and returns 'code', with a message that contains the path and strerror(number). ENOMEM is
+ * raised as ERR_MEMORY instead.
+ */
 int file_raise_errno(struct error *err, enum error_code code, const char *path, int number);
 
-/* close, for a descriptor that may be -1, without losing errno. */
+/* Closes a descriptor and preserves errno. Does nothing if 'fd' is -1. */
 void file_close_quietly(int fd);
 
-/* The number in a path that means one of our own descriptors (/dev/stdout leads to one), or -1. */
+/* Returns N if the path is /dev/fd/N or /proc/self/fd/N, and otherwise -1. */
 int file_descriptor_named(const char *path);
 
 /*
- * The path behind all symbolic links, in fresh memory, though there be no file yet; NULL with errno
- * set. Not realpath, which wants the file, and which would lead through /proc/self/fd/1 to the file
- * that stdout was opened on: replacing that would part it from our stdout.
+ * Follows symbolic links, and returns the final path, which the caller must free. On failure,
+ * returns NULL and sets errno.
+ *
+ * Unlike realpath(3), this function doesn't require the file to exist, and it stops at
+ * /proc/self/fd/N. Following that link and replacing its target would disconnect the file from our
+ * stdout.
  */
 char *file_resolve(const char *path);
 
-/* Where path lies: "dir/", or ".". In fresh memory; NULL when there is none. */
+/*
+ * Returns the directory part of a path, such as "dir/" or ".". The caller must free the result.
+ * Returns NULL if memory runs out.
+ */
 char *file_directory(const char *path);
 
-/* Gives a new directory to its owner, and shares it if its parent is. 0, or -1 with errno set. */
+/*
+ * Sets a new directory's owner, and gives it group permissions if its parent is shared with a
+ * group. Returns 0, or -1 with errno set.
+ */
 int directory_hand_over(const char *path, const struct file_owner *owner);
 
-/* temporary.c */
-
-/* A name beside target that this process has not had yet, in fresh memory; NULL with errno set. */
+/*
+ * Returns a new temporary file name in the same directory as 'target'. The caller must free the
+ * result. On failure, returns NULL and sets errno.
+ */
 char *file_temporary_name(const char *target);
-/* Creates a file beside target, and locks it; its name is the caller's to free. -1 with errno set.
+/*
+ * Creates and locks a temporary file in the same directory as 'target'. Returns its descriptor, or
+ * -1 with errno set. The caller must free '*name'.
  */
 int file_temporary_open(const char *target, mode_t mode, char **name);
-/* Removes what killed processes have left beside target, and nothing that a living one writes. */
+/* Removes temporary files that killed processes left in the same directory as 'target'. */
 void file_temporary_sweep(const char *target);
 
 #endif

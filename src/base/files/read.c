@@ -1,7 +1,4 @@
-/*
- * Whole files, read with a limit, and long ones in pieces; pipes, too, where somebody names what is
- * to be read.
- */
+/* Reads files and pipes with a size limit, either into memory or in chunks. */
 #include "base/files.h"
 
 #include "base/bytes.h"
@@ -23,10 +20,13 @@
 #define READ_CHUNK 16384
 #define WRITER_WAIT_MS 5000
 #define DEVICE_MAX ((size_t)1 << 30)
-/* If less than this does not fit in memory, the file is not to blame. */
+/*
+ * If memory runs out after this many bytes, the error says that the file is too large. Below this
+ * size, it says that memory ran out.
+ */
 #define LARGE_FILE ((size_t)1 << 20)
 
-/* Where a file is read to: one of the three. */
+/* The destination for data that is read. Exactly one of 'bytes', 'secret', and 'consume' is set. */
 struct sink {
 	struct bytes *bytes;
 	struct secret *secret;
@@ -44,19 +44,25 @@ static int sink_append(const struct sink *sink, const void *data, size_t len, st
 	return bytes_failed(sink->bytes) ? ERR_MEMORY : 0;
 }
 
-/* What may be read: a file that somebody names, or one of ours. */
+/* The types of file that a caller accepts. */
 enum readable {
-	READABLE_ANY,     /* pipes and devices too */
-	READABLE_REGULAR, /* what is read again later, when a pipe would be empty */
+	READABLE_ANY,     /* regular files, pipes, and devices */
+	READABLE_REGULAR, /* only regular files, which can be read more than once */
 };
 
 struct input {
 	const char *path;
 	size_t max;
 	int fd;
-	bool can_wait;                          /* for somebody who writes to it or types */
-	bool needs_writer;                      /* a FIFO that nobody may ever write to */
-	const struct file_beginning *beginning; /* NULL: all of it is read; with a secret only */
+	/* True for a pipe, socket, or terminal, where a read should wait for more input. */
+	bool can_wait;
+	/* True for a FIFO that was opened by name, and so might never get a writer. */
+	bool needs_writer;
+	/*
+	 * An optional check of the file's first bytes. It is supported only when reading into a
+	 * struct secret.
+	 */
+	const struct file_beginning *beginning;
 };
 
 static int refuse(const struct input *input, const char *reason, struct error *err)
@@ -86,8 +92,9 @@ static int refuse_memory(const struct input *input, size_t bytes_read, struct er
 }
 
 /*
- * A copy of one of our own descriptors that path means, if it is a pipe or a socket; else -1. Those
- * cannot be opened again by everybody, or at all.
+ * If the path refers to a pipe or socket that this process has open, returns a duplicate of that
+ * descriptor. Otherwise, returns -1. Reopening such a path can fail, for example if another user
+ * created the pipe.
  */
 static int copy_descriptor(const char *path)
 {
@@ -141,7 +148,10 @@ static int open_input(struct input *input, enum readable readable, struct error 
 
 	input->fd = readable == READABLE_ANY ? copy_descriptor(input->path) : -1;
 	if (input->fd < 0) {
-		/* Without O_NONBLOCK the open itself would wait for a FIFO's writer, or a modem. */
+		/*
+		 * Without O_NONBLOCK, open() would block on a FIFO without a writer, or on a serial
+		 * line.
+		 */
 		input->fd = open(input->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 		input->needs_writer = true;
 	}
@@ -157,7 +167,7 @@ static int open_input(struct input *input, enum readable readable, struct error 
 	return rc;
 }
 
-/* Waits for the first bytes, for a time; false when there are none. */
+/* Waits for a FIFO to become readable. Returns false after a timeout. */
 static bool await_writer(const struct input *input)
 {
 	struct pollfd ready = {.fd = input->fd, .events = POLLIN};
@@ -165,7 +175,7 @@ static bool await_writer(const struct input *input)
 	return poll(&ready, 1, WRITER_WAIT_MS) != 0;
 }
 
-/* read, which waits where somebody is at the other end. */
+/* Like read(2), but retries after EINTR, and waits for input on a pipe, socket, or terminal. */
 static ssize_t read_some(const struct input *input, void *chunk, size_t size)
 {
 	struct pollfd ready = {.fd = input->fd, .events = POLLIN};
@@ -180,7 +190,10 @@ static ssize_t read_some(const struct input *input, void *chunk, size_t size)
 	}
 }
 
-/* Whether what has been read so far is worth the rest of it; asked at the end, too. */
+/*
+ * Runs the caller's check on the start of the file, as soon as enough bytes are available or the
+ * file has ended.
+ */
 static int check_beginning(
     struct input *input, const struct sink *sink, bool is_end, struct error *err)
 {
@@ -254,7 +267,7 @@ static int read_bytes(
 	int rc = read_into(path, max, readable, &sink, err);
 
 	if (rc == 0 && out->len == 0 && !bytes_failed(out)) {
-		/* No second copy of what may be large. */
+		/* Move the buffer instead of copying it, because the file may be large. */
 		bytes_done(out);
 		*out = contents;
 		return 0;
@@ -310,11 +323,11 @@ int file_read_secret_stdin(size_t max, struct secret *out, struct error *err)
 	return read_all(&input, &sink, err);
 }
 
-/* Files that are read in pieces */
+/* The state of a struct source that reads from a file. */
 
 struct source_file {
 	struct input input;
-	struct secret contents; /* of what can be read only once */
+	struct secret contents; /* the buffered data, if the file isn't seekable */
 };
 
 static int read_range(void *context, uint64_t at, void *data, size_t len, struct error *err)
@@ -348,7 +361,7 @@ static int read_contents(void *context, uint64_t at, void *data, size_t len, str
 	return 0;
 }
 
-/* Of a regular file the beginning alone. */
+/* Reads only the first bytes of a regular file, and runs the caller's check on them. */
 static int check_regular(struct source_file *file, uint64_t file_len, struct error *err)
 {
 	size_t len = file->input.beginning->len;

@@ -1,4 +1,6 @@
-/* Why a directory cannot be used: which one on the way to it is closed to this user. */
+/*
+ * Explains why a directory can't be used, by finding the ancestor that denies access to this user.
+ */
 #include "base/files.h"
 
 #include "base/error.h"
@@ -16,7 +18,9 @@
 
 #define REASON_MAX 512
 
-/* Shortens path to what can be looked at: itself, or the nearest directory above it. */
+/*
+ * Truncates 'path' to its longest prefix for which stat() succeeds. Returns false if there is none.
+ */
 static bool find_visible(char *path, struct stat *status)
 {
 	while (stat(path, status) != 0) {

@@ -1,4 +1,7 @@
-/* Works with descriptors, not paths: root may sweep a tree in which its owner swaps links. */
+/*
+ * Creates and removes temporary directories. Removal uses directory descriptors instead of paths,
+ * so that a directory's owner can't redirect root's deletions by swapping in symbolic links.
+ */
 #include "base/scratch.h"
 
 #include "base/descriptor.h"
@@ -15,7 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Earlier releases of localhsm run write this name and look for it. */
+/* Don't change the marker file's name, because earlier releases also write it and look for it. */
 #define MARKER ".made-by-localhsm-run"
 #define RANDOM_PART "XXXXXX"
 #define OPEN_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
@@ -23,7 +26,10 @@
 /* NOLINTBEGIN(misc-no-recursion) */
 static int remove_contents(int parent, const char *name, const char *skipped_name);
 
-/* Returns 0 or an errno. rmdir says EBUSY of any mount point, so that none is entered. */
+/*
+ * Removes a file or directory tree, and returns 0 or an errno value. Mount points are never
+ * entered, because removing one fails with EBUSY.
+ */
 static int remove_entry(int parent, const char *name)
 {
 	int failure;
@@ -41,7 +47,10 @@ static int remove_entry(int parent, const char *name)
 	return failure != 0 || unlinkat(parent, name, AT_REMOVEDIR) == 0 ? failure : errno;
 }
 
-/* Continues after a failure, because the other files may hold secrets. */
+/*
+ * Removes everything in a directory except 'skipped_name'. Continues after a failure, because the
+ * remaining files may contain secrets.
+ */
 static int remove_contents(int parent, const char *name, const char *skipped_name)
 {
 	int fd = openat(parent, name, OPEN_DIRECTORY);
@@ -66,7 +75,10 @@ static int remove_contents(int parent, const char *name, const char *skipped_nam
 }
 /* NOLINTEND(misc-no-recursion) */
 
-/* The marker stays until the rest has gone, so that a later sweep can finish the work. */
+/*
+ * Removes a temporary directory. The marker file is removed last, so that a later cleanup can
+ * finish the job after a failure.
+ */
 static int remove_tree(int parent, const char *name)
 {
 	int failure = unlinkat(parent, name, AT_REMOVEDIR) == 0 ? ENOENT : errno;
@@ -78,7 +90,10 @@ static int remove_tree(int parent, const char *name)
 	return failure == ENOENT ? 0 : failure;
 }
 
-/* The file that a directory of this name has if we made it. NULL if the name is not ours. */
+/*
+ * Returns the name of a file that must exist in the directory to prove that localhsm created it.
+ * Returns NULL if the directory's name doesn't match our patterns.
+ */
 static const char *required_file_of(const struct scratch_kind *kind, const char *name)
 {
 	const size_t len = strlen(kind->prefix);
@@ -116,7 +131,10 @@ void scratch_sweep(const struct scratch_kind *kind, const char *parent)
 	closedir(dir);
 }
 
-/* The lock comes before the marker, so that no sweep takes a new directory for abandoned. */
+/*
+ * Locks a new directory, and then creates its marker file. In the reverse order, another process
+ * could remove the directory as abandoned.
+ */
 static bool lock_and_mark(struct scratch *scratch)
 {
 	int fd, marker;
@@ -125,7 +143,10 @@ static bool lock_and_mark(struct scratch *scratch)
 	if (!scratch->directory)
 		return false;
 	fd = descriptor_fd(scratch->directory);
-	/* On a file system without locks it gets no marker, and is never swept. */
+	/*
+	 * If the file system has no locks, omit the marker, so that no other process removes the
+	 * directory.
+	 */
 	if (flock(fd, LOCK_EX) != 0)
 		return true;
 	marker = openat(fd, MARKER, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR);

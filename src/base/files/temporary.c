@@ -1,6 +1,6 @@
 /*
- * Files that wait beside the one whose place they take. Each is locked as long as its process
- * lives, so that what a killed one has left can be told, and removed.
+ * Manages the temporary files that are used for atomic writes. Each file is locked while it is in
+ * use, so an unlocked file was left by a killed process and can be removed.
  */
 #include "base/files/private.h"
 
@@ -40,7 +40,10 @@ char *file_temporary_name(const char *target)
 	return NULL;
 }
 
-/* Whether the file is ours: nobody has taken it for a leftover before it was locked. */
+/*
+ * Locks a new temporary file. Returns false if another process's cleanup locked or deleted the file
+ * first.
+ */
 static bool lock_new_file(int fd)
 {
 	struct stat status;
@@ -72,7 +75,7 @@ int file_temporary_open(const char *target, mode_t mode, char **name)
 	return -1;
 }
 
-/* Digits, a hyphen, digits. */
+/* Returns true if the name has the form ".localhsm-PID-NUMBER.tmp". */
 static bool is_temporary_name(const char *name)
 {
 	static const char digits[] = "0123456789";
@@ -96,7 +99,10 @@ static void remove_leftover(int dir, const char *name)
 
 	if (fd < 0)
 		return;
-	/* It may have taken its place, and ended its lock, since it was opened. */
+	/*
+	 * Check that the name still refers to the opened file, because its writer may have renamed
+	 * and unlocked it since.
+	 */
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &opened) == 0 &&
 	    S_ISREG(opened.st_mode) && fstatat(dir, name, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
 	    named.st_ino == opened.st_ino && named.st_dev == opened.st_dev)

@@ -1,4 +1,7 @@
-/* Whole files, written all or not at all: first made, without a place, and then put there. */
+/*
+ * Writes files atomically. The data goes to an unnamed or temporary file, which is then linked or
+ * renamed to the final path.
+ */
 #include "base/files.h"
 
 #include "base/error.h"
@@ -18,16 +21,22 @@
 #define FILE_MODE_FOR_ALL 0644
 
 struct file_draft {
-	char *path, *target; /* as the user named it, and behind all links */
+	char *path, *target; /* the path before and after resolving symbolic links */
 	int fd;
-	char *name;     /* where it waits; NULL: it has no name yet */
-	bool is_direct; /* it cannot be replaced, and is written to as it is */
-	/* What is written to such a file when it is placed; borrowed. */
+	char *name; /* the temporary file's path, or NULL if the file is unnamed */
+	/*
+	 * True for a special file, such as a FIFO, which is written directly instead of being
+	 * replaced.
+	 */
+	bool is_direct;
+	/*
+	 * The caller's data, which is written to a special file only when the draft is committed.
+	 */
 	const void *data;
 	size_t len;
 };
 
-/* 0, or -1 with errno set. */
+/* Writes the whole buffer, retrying after partial writes. Returns 0, or -1 with errno set. */
 static int write_all(int fd, const void *data, size_t len)
 {
 	const unsigned char *from = data;
@@ -45,7 +54,7 @@ static int write_all(int fd, const void *data, size_t len)
 	return 0;
 }
 
-/* 0, or -1 with errno set. */
+/* Applies the requested owner and permissions to an open file. Returns 0, or -1 with errno set. */
 static int set_owner(int fd, const struct file_owner *owner)
 {
 	if (owner && fchown(fd, owner->user, owner->group) != 0)
@@ -53,15 +62,16 @@ static int set_owner(int fd, const struct file_owner *owner)
 	return owner && owner->for_all ? fchmod(fd, FILE_MODE_FOR_ALL) : 0;
 }
 
-/* Where an open file can be taken hold of by a path, as long as /proc is there. */
+/* Formats the /proc path that refers to an open file descriptor. */
 static void proc_path_of(int fd, char proc_path[PROC_PATH_SIZE])
 {
 	(void)snprintf(proc_path, PROC_PATH_SIZE, "/proc/self/fd/%d", fd);
 }
 
 /*
- * A file beside target that has no name, and can be given one. -1 where that does not go: the file
- * system cannot do it, or there is no /proc, as in many a chroot.
+ * Creates an unnamed file in the same directory as 'target'. Returns -1 if the file system doesn't
+ * support O_TMPFILE. Also returns -1 if /proc isn't mounted, because linking the file later
+ * requires it.
  */
 static int open_unnamed(const char *target, mode_t mode)
 {
@@ -75,13 +85,16 @@ static int open_unnamed(const char *target, mode_t mode)
 		close(fd);
 		return -1;
 	}
-	/* Locked before it has a name: nobody takes it for a leftover. */
+	/* Lock the file before it has a name, so that no other process removes it as abandoned. */
 	if (fd >= 0)
 		(void)flock(fd, LOCK_EX | LOCK_NB);
 	return fd;
 }
 
-/* In a sticky directory a file is replaced by its owner and by the directory's, and by root. */
+/*
+ * Checks that a rename can replace the file. In a sticky directory, only root, the file's owner,
+ * and the directory's owner can do so.
+ */
 static bool can_be_replaced(const char *target, const struct stat *file)
 {
 	char *path = file_directory(target);
@@ -95,7 +108,10 @@ static bool can_be_replaced(const char *target, const struct stat *file)
 	return false;
 }
 
-/* 0, or -1 with errno set. */
+/*
+ * Opens a special file, such as a FIFO or /dev/stdout, for direct writing. Returns 0, or -1 with
+ * errno set.
+ */
 static int open_direct(struct file_draft *draft)
 {
 	int descriptor = file_descriptor_named(draft->target);
@@ -106,7 +122,10 @@ static int open_direct(struct file_draft *draft)
 	return draft->fd < 0 ? -1 : 0;
 }
 
-/* 0, or -1 with errno set. */
+/*
+ * Opens the file that will receive the data, which is normally a temporary file. Returns 0, or -1
+ * with errno set.
+ */
 static int open_draft(struct file_draft *draft, mode_t mode, const struct file_owner *owner)
 {
 	struct stat status;
@@ -119,7 +138,7 @@ static int open_draft(struct file_draft *draft, mode_t mode, const struct file_o
 		return -1;
 	if (exists && !S_ISREG(status.st_mode))
 		return open_direct(draft);
-	/* A rename would not ask whether the file itself may be written. */
+	/* Check write permission explicitly, because rename() would replace a read-only file. */
 	if (exists &&
 	    (access(draft->target, W_OK) != 0 || !can_be_replaced(draft->target, &status)))
 		return -1;
@@ -179,7 +198,7 @@ int file_draft_append(struct file_draft *draft, const void *data, size_t len, st
 	return write_all(draft->fd, data, len) == 0 ? 0 : fail(draft, err);
 }
 
-/* All that was written gets to the disk. */
+/* Syncs the temporary file to disk. Special files, such as FIFOs, aren't synced. */
 static int flush(struct file_draft *draft, struct error *err)
 {
 	return draft->is_direct || fsync(draft->fd) == 0 ? 0 : fail(draft, err);
@@ -220,7 +239,7 @@ void file_sync_directory(const char *target)
 	free(dir);
 }
 
-/* Gives an open file a name that nothing has. 0, or -1 with errno set. */
+/* Links an unnamed file to 'name', which must not exist yet. Returns 0, or -1 with errno set. */
 static int link_as(int fd, const char *name)
 {
 	char proc_path[PROC_PATH_SIZE];
@@ -229,7 +248,10 @@ static int link_as(int fd, const char *name)
 	return linkat(AT_FDCWD, proc_path, AT_FDCWD, name, AT_SYMLINK_FOLLOW);
 }
 
-/* A name beside the target, for a file that has none. 0, or -1 with errno set. */
+/*
+ * Links an unnamed file to a temporary name in the target's directory. Returns 0, or -1 with errno
+ * set.
+ */
 static int link_as_temporary(struct file_draft *draft)
 {
 	int rc = -1;
@@ -247,7 +269,7 @@ static int link_as_temporary(struct file_draft *draft)
 	return rc;
 }
 
-/* The new file takes the target's place. 0, or -1 with errno set. */
+/* Renames the new file over the target. Returns 0, or -1 with errno set. */
 static int replace(struct file_draft *draft)
 {
 	int rc = draft->name ? 0 : link_as_temporary(draft);
@@ -261,7 +283,7 @@ static int replace(struct file_draft *draft)
 	return rc;
 }
 
-/* 0, or -1 with errno set. */
+/* Makes the new contents visible at the target path. Returns 0, or -1 with errno set. */
 static int commit(struct file_draft *draft, bool replacing)
 {
 	int rc;
@@ -274,7 +296,7 @@ static int commit(struct file_draft *draft, bool replacing)
 		}
 		return rc;
 	}
-	/* Where there is nothing to replace, it needs no other name meanwhile. */
+	/* If the target doesn't exist yet, an unnamed file can be linked to it directly. */
 	if (!draft->name)
 		rc = link_as(draft->fd, draft->target);
 	else

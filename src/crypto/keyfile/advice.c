@@ -1,4 +1,7 @@
-/* The causes that users are told, and the commands that help. Each command is run by tests. */
+/*
+ * Builds the messages and conversion commands for unusable key and certificate files. The tests run
+ * each command.
+ */
 #include "crypto/keyfile/advice.h"
 
 #include "base/bytes.h"
@@ -10,19 +13,20 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What an error's text has room for: the sentence, the path before it, and the words around them.
- */
+/* The space in an error message that is available for the advice and the file's path. */
 #define MESSAGE_BUDGET (ERROR_TEXT_MAX - 120)
 
 /*
- * ssh-keygen does not convert Ed25519. This makes DER of the line of a public key: the head of a
- * SubjectPublicKeyInfo, and the last 32 bytes. No command here has a backslash or a double quote,
- * which the JSON of an answer would double.
+ * ssh-keygen can't convert Ed25519 keys, so these commands build the DER from a fixed
+ * SubjectPublicKeyInfo header and the key's last 32 bytes. Commands in this file avoid backslashes
+ * and double quotes, which would be escaped in JSON output.
  */
 #define ED25519_HEAD "{ echo MCowBQYDK2VwAyEA | base64 -d; "
 #define ED25519_TAIL " | base64 -d | tail -c 32; } | openssl pkey -pubin -inform DER"
 
-/* The same for a JSON Web Key: a head, and numbers whose padding is put back. 65537 ends RSA keys.
+/*
+ * These commands convert a JSON Web Key to DER, by prepending a fixed header to its decoded
+ * numbers. RSA keys end with the exponent 65537.
  */
 #define JWK_HEAD(head) "{ echo " head " | base64 -d; "
 #define JWK_NUMBER(name, padding)                                                                  \
@@ -34,15 +38,20 @@
 	JWK_HEAD(head) JWK_NUMBER("x", padding) JWK_NUMBER("y", padding) JWK_TAIL
 #define WEB_KEY "a JSON Web Key"
 
-/* All of them, if there are several: a certificate and its key. */
+/*
+ * This command decodes every base64-encoded PEM block in the file, such as a certificate and its
+ * key.
+ */
 #define EXTRACT_EMBEDDED_PEM "grep -o 'LS0tLS1CRUdJTi[[:alnum:]+/=]*' {file} | base64 -d"
 
 #define CONVERT_SSH "ssh-keygen -e -m PKCS8 -f "
 
 /*
- * What a piece is called, and the command for each thing that may be wanted; NULL where none helps.
- * "{der}" and "{in}" become options of openssl for the input, "{file}" the file's name, and "{new}"
- * that of a file beside it.
+ * For each type of file content, this table has its singular and plural names, and a conversion
+ * command for each enum wanted. A NULL command means that no conversion is possible.
+ *
+ * In commands, "{der}" and "{in}" expand to OpenSSL's input options, "{file}" to the file's path,
+ * and "{new}" to the path of an output file.
  */
 static const struct {
 	const char *name, *names;
@@ -126,12 +135,12 @@ static const struct {
     [WANTED_PRIVATE] = {"a private key", "key"},
 };
 
-/* As a shell takes it for one word that is a file's name. */
+/* Appends the path followed by the suffix 'end', quoted as a single shell argument. */
 static void append_name(struct bytes *out, const char *path, const char *end)
 {
 	struct bytes name = BYTES_INIT;
 
-	/* What comes through a pipe has no name that a second command could use. */
+	/* A pipe's path can't be reused in another command, so print a placeholder instead. */
 	if (!*path || path_is_transient(path))
 		path = "FILE";
 	bytes_append_format(&name, "%s%s%s", path[0] == '-' ? "./" : "", path, end);
@@ -152,7 +161,7 @@ static void append_command(
 			bytes_append_text(out, wrapping == WRAPPING_PEM ? "" : " -inform DER");
 			command += 5;
 		} else if (strncmp(command, "{in}", 4) == 0) {
-			/* Base64 comes through a pipe. */
+			/* Base64 input is piped from 'base64 -d', so it needs no -in option. */
 			if (wrapping != WRAPPING_BASE64) {
 				bytes_append_text(out, " -in ");
 				append_name(out, path, "");
@@ -170,7 +179,7 @@ static void append_command(
 	}
 }
 
-/* "the file contains 3 certificates", "the file is a certificate in DER format, not PEM". */
+/* Describes the file's contents, as in "the file is a certificate in DER format, not PEM". */
 static void append_cause(
     struct bytes *out, enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count)
 {
@@ -239,7 +248,10 @@ void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrappin
 	struct bytes out = BYTES_INIT;
 
 	append_advice(&out, wanted, piece, wrapping, count, path);
-	/* A command that is cut off would do harm. */
+	/*
+	 * If the message is too long, replace the path with a placeholder, because a truncated
+	 * command could be harmful.
+	 */
 	if (out.len >= ADVICE_MAX || out.len + strlen(path) > MESSAGE_BUDGET) {
 		bytes_clear(&out);
 		append_advice(&out, wanted, piece, wrapping, count, "");

@@ -1,5 +1,4 @@
-/* What is said of a file that does not hold what is wanted: what it holds, and what turns it into
- * that. */
+/* Explains why a key or certificate file can't be used, and suggests a command to convert it. */
 #ifndef LOCALHSM_CRYPTO_KEYFILE_ADVICE_H
 #define LOCALHSM_CRYPTO_KEYFILE_ADVICE_H
 
@@ -7,14 +6,14 @@
 
 enum wanted { WANTED_PUBLIC, WANTED_CERTIFICATE, WANTED_PRIVATE };
 
-/* What a piece lay in. */
+/* The encoding in which a key or certificate was found. */
 enum wrapping { WRAPPING_PEM, WRAPPING_DER, WRAPPING_BASE64 };
 
 #define ADVICE_MAX 900
 
 /*
- * Writes a sentence about "it", the file, and a command for a shell that names the file as a shell
- * wants it. count: of such pieces in the file.
+ * Writes a message that says what the file contains and, if possible, which shell command converts
+ * it to the wanted format. 'count' is the number of items of the type 'piece' in the file.
  */
 void key_file_advice(enum wanted wanted, enum piece piece, enum wrapping wrapping, size_t count,
     const char *path, char advice[ADVICE_MAX]);

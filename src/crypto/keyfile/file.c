@@ -1,4 +1,4 @@
-/* Takes files apart into keys and certificates. */
+/* Splits a file into the keys and certificates that it contains. */
 #include "crypto/keyfile/file.h"
 
 #include "base/array.h"
@@ -17,7 +17,7 @@ static void refuse(struct key_file *file, const char *reason)
 		(void)snprintf(file->reason, sizeof(file->reason), "%s", reason);
 }
 
-/* Takes der over. */
+/* Adds an item to the file's list, and takes ownership of the contents of 'der'. */
 static void add_piece(struct key_file *file, enum piece piece, struct secret *der)
 {
 	struct key_file_piece *pieces = array_grow(file->pieces, file->count, sizeof(*pieces));
@@ -54,7 +54,9 @@ static void add_block(struct key_file *file, const struct pem_block *block)
 		    block->label);
 		return;
 	}
-	/* These are not base64 alone. */
+	/*
+	 * Don't decode encrypted keys and PGP blocks, because they contain more than plain base64.
+	 */
 	if (piece == PIECE_ENCRYPTED || piece == PIECE_PGP) {
 		add_piece(file, piece, &der);
 		return;
@@ -72,7 +74,9 @@ static void add_block(struct key_file *file, const struct pem_block *block)
 	if (piece == PIECE_UNKNOWN)
 		piece = piece_of_der(der.data, der.len);
 	file->has_wrong_label |= !label_fits(block->label, piece);
-	/* Other things may stand beside what is wanted. */
+	/*
+	 * An unrecognized block is an error only if its label says that it is a key or certificate.
+	 */
 	if (piece == PIECE_UNKNOWN &&
 	    (strstr(block->label, "KEY") || strstr(block->label, "CERTIFICATE")))
 		(void)snprintf(
@@ -82,7 +86,10 @@ static void add_block(struct key_file *file, const struct pem_block *block)
 	secret_done(&der);
 }
 
-/* Base64 as AWS CLI prints keys: DER without the lines around it. */
+/*
+ * Tries to parse the text as base64-encoded DER without PEM's BEGIN and END lines, which is how the
+ * AWS CLI prints keys.
+ */
 static bool add_bare_base64(struct key_file *file, const struct secret *text)
 {
 	const struct pem_block block = {.body = secret_text(text), .body_len = text->len};
@@ -162,7 +169,10 @@ void key_file_done(struct key_file *file)
 	file->count = 0;
 }
 
-/* Says what the file holds instead: of several things the first. */
+/*
+ * Sets 'file->reason' to a description of the file's first item and how to convert it, unless a
+ * reason is already set.
+ */
 static void advise(struct key_file *file, enum wanted wanted)
 {
 	size_t count = 0;
@@ -179,7 +189,10 @@ static void advise(struct key_file *file, enum wanted wanted)
 	    wanted, file->pieces[0].piece, file->wrapping, count, file->path, file->reason);
 }
 
-/* For a file in which so many pieces were found that are wanted. */
+/*
+ * Returns false and sets 'file->reason' if strict mode rejects the file's format. 'found' is the
+ * number of items that the caller will use.
+ */
 static bool passes_strict_mode(struct key_file *file, size_t found)
 {
 	if (!file->is_plain && !leniency_allows(LENIENCY_PEM_FORM))
@@ -195,10 +208,13 @@ static bool passes_strict_mode(struct key_file *file, size_t found)
 	return !file->reason[0];
 }
 
-/* PKCS#1: the numbers alone, which an SPKI has in its BIT STRING. */
+/*
+ * Loads a public key. A PKCS #1 key has no algorithm identifier, so it is first wrapped in a
+ * SubjectPublicKeyInfo.
+ */
 static EVP_PKEY *load_public(const struct key_file_piece *piece)
 {
-	/* rsaEncryption, and NULL for its parameters (RFC 8017, A.1). */
+	/* The rsaEncryption OID, followed by NULL parameters (RFC 8017, appendix A.1). */
 	static const unsigned char algorithm[] = {
 	    0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x01, 0x01, 0x05, 0x00};
 
@@ -221,7 +237,10 @@ static X509 *load_certificate(const struct key_file_piece *piece)
 	return d2i_X509(NULL, &at, (long)piece->der.len);
 }
 
-/* The key that another piece is about; NULL when it has none that can be read. */
+/*
+ * Returns the key in a certificate, certificate request, or private key. Returns NULL for other
+ * items, or if the key can't be read.
+ */
 static EVP_PKEY *key_of_other(const struct key_file_piece *piece)
 {
 	const unsigned char *at = piece->der.data;
@@ -243,7 +262,9 @@ static EVP_PKEY *key_of_other(const struct key_file_piece *piece)
 	return key;
 }
 
-/* Beside a public key there may be what belongs to it: its private half, its certificate's chain.
+/*
+ * Returns true if the file's other items belong to the public key, such as its private key or its
+ * certificate chain.
  */
 static bool other_pieces_match(const struct key_file *file, const EVP_PKEY *key)
 {
@@ -267,7 +288,10 @@ static bool other_pieces_match(const struct key_file *file, const EVP_PKEY *key)
 
 typedef EVP_PKEY *load_fn(const struct key_file_piece *piece);
 
-/* The one key of these pieces; the same key may be there twice. */
+/*
+ * Loads the file's only key of the type 'piece' or 'or_piece'. Identical copies are allowed, but
+ * different keys are an error.
+ */
 static EVP_PKEY *only_key(
     struct key_file *file, enum piece piece, enum piece or_piece, load_fn *load, const char *name)
 {
@@ -299,7 +323,10 @@ static EVP_PKEY *only_key(
 	return NULL;
 }
 
-/* Takes over the key that was found, or NULL. Returns it unless the file is refused. */
+/*
+ * Returns 'key' if the file is acceptable. Otherwise, frees 'key', sets 'file->reason', and returns
+ * NULL. 'key' may be NULL.
+ */
 static EVP_PKEY *accept_or_advise(struct key_file *file, EVP_PKEY *key, enum wanted wanted)
 {
 	if (key && !file->reason[0] && passes_strict_mode(file, 1))

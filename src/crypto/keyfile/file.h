@@ -1,6 +1,9 @@
 /*
- * The one place that reads files with keys and certificates: every PEM block of them, whatever it
- * is labelled as, told by its content.
+ * Parses key and certificate files. Each PEM block, called a piece, is identified by its content
+ * instead of its label.
+ *
+ * Call key_file_read(), then one of the functions that extract a key or certificates, and then
+ * key_file_done().
  */
 #ifndef LOCALHSM_CRYPTO_KEYFILE_FILE_H
 #define LOCALHSM_CRYPTO_KEYFILE_FILE_H
@@ -16,28 +19,34 @@
 #include <stddef.h>
 
 struct key_file {
-	const char *path; /* borrowed */
+	const char *path; /* owned by the caller */
 	struct key_file_piece {
 		enum piece piece;
 		struct secret der;
-	} * pieces; /* without parameters; empty when reason says why */
+		/* The keys, certificates, and other items in the file. Parameter blocks are
+		 * omitted. */
+	} * pieces;
 	size_t count;
 	enum wrapping wrapping;
-	bool is_plain, has_wrong_label; /* of PEM */
-	char reason[ADVICE_MAX];        /* "" or a sentence about "it", the file */
+	/*
+	 * Whether the file is in OpenSSL's exact PEM format, and whether any block has a label that
+	 * doesn't match its content.
+	 */
+	bool is_plain, has_wrong_label;
+	char reason[ADVICE_MAX]; /* why the file is unusable, or an empty string */
 };
 
 /*
- * Always to be followed by key_file_done. What cannot be read leaves a reason; so does memory that
- * ran out, for callers that ask crypto_ran_out_of_memory first.
+ * Parses a file's contents. On failure, sets 'file->reason'. That includes running out of memory,
+ * which callers can detect with crypto_ran_out_of_memory(). Always call key_file_done() afterward.
  */
 void key_file_read(struct key_file *file, const char *path, const void *data, size_t len);
 void key_file_done(struct key_file *file);
 
 /*
- * What the file is wanted for; the caller's, for EVP_PKEY_free or sk_X509_pop_free. NULL with the
- * reason when it is not there, is damaged, or there are two that differ. Certificates are in the
- * order of the file.
+ * These functions extract the file's public key, private key, or certificates (in file order). Free
+ * the result with EVP_PKEY_free() or sk_X509_pop_free(). They return NULL and set 'file->reason' if
+ * the item is missing or corrupt, or if there are conflicting keys.
  */
 EVP_PKEY *key_file_public(struct key_file *file);
 EVP_PKEY *key_file_private(struct key_file *file);

@@ -1,5 +1,4 @@
-/* Tells what a piece of a key file is by the elements that it begins with, or by its first words.
- */
+/* Identifies the items in a key file by their first ASN.1 elements or their magic strings. */
 #include "crypto/keyfile/piece.h"
 
 #include "base/attributes.h"
@@ -10,23 +9,28 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define CHILDREN_MAX 10 /* an RSA private key has nine, and one may follow */
+#define CHILDREN_MAX 10 /* an RSA private key has nine elements and an optional tenth */
 #define PKCS12_VERSION 3
 
-/* The tags of what a SEQUENCE holds. */
+/* The ASN.1 tags of the elements in a SEQUENCE. */
 struct children {
 	int tags[CHILDREN_MAX];
 	size_t count;
-	int version; /* the first INTEGER, where it has one byte */
+	int version; /* the first element if it is a one-byte INTEGER, and otherwise -1 */
 };
 
-/* Reads one element's header. False when it is none, or is longer than what is there. */
+/*
+ * Reads an ASN.1 element's tag and length. Returns false if the header is invalid or the length
+ * exceeds the data.
+ */
 static bool open_element(const unsigned char **at, const unsigned char *end, int *tag, long *len)
 {
 	int class = 0;
 	int flags = ASN1_get_object(at, len, tag, &class, (long)(end - *at));
 
-	/* Bit 0x80: an error; bit 1: of indefinite length, which DER has not. */
+	/*
+	 * Flag 0x80 means an error. Flag 0x01 means an indefinite length, which DER doesn't allow.
+	 */
 	if ((flags & 0x81) != 0)
 		return false;
 	if (class != V_ASN1_UNIVERSAL)
@@ -69,7 +73,10 @@ static bool all_integers(const struct children *children)
 	return children->count > 0;
 }
 
-/* Three kinds of things are signed, and look alike from outside. */
+/*
+ * Certificates, certificate requests, and CRLs have the same outer structure, so try to parse the
+ * data as each of them.
+ */
 static enum piece piece_of_signed(const unsigned char *data, size_t len)
 {
 	const unsigned char *at = data;
@@ -96,7 +103,10 @@ static bool contains(const void *data, size_t len, const char *word)
 	return data && memmem(data, len, word, strlen(word)) != NULL;
 }
 
-/* By the algorithms that it names: pbeWithSHAAnd… of RFC 7292, appendix C. */
+/*
+ * Detects a legacy PKCS #12 file by searching for the OIDs of its RC2 and RC4 algorithms (RFC 7292,
+ * appendix C).
+ */
 static enum piece piece_of_pkcs12(const unsigned char *data, size_t len)
 {
 	static const char *const old[] = {
@@ -113,7 +123,7 @@ static enum piece piece_of_pkcs12(const unsigned char *data, size_t len)
 	return PIECE_PKCS12;
 }
 
-/* BER of indefinite length, which some programs write for large things. */
+/* Identifies PKCS #7 or PKCS #12 data in indefinite-length BER, which some programs write. */
 static enum piece piece_of_ber(const unsigned char *data)
 {
 	return data[2] == V_ASN1_INTEGER  ? PIECE_PKCS12
@@ -128,7 +138,10 @@ enum piece piece_of_der(const unsigned char *data, size_t len)
 	if (len > 2 && data[0] == 0x30 && data[1] == 0x80)
 		return piece_of_ber(data);
 	if (!read_children(data, len, &children)) {
-		/* openssl x509 -trustout writes what the certificate is trusted for behind it. */
+		/*
+		 * The data may still be a certificate, because 'openssl x509 -trustout' appends
+		 * trust settings to it.
+		 */
 		return len > 0 && len <= INT_MAX && data[0] == 0x30 ? piece_of_signed(data, len)
 								    : PIECE_UNKNOWN;
 	}
@@ -152,7 +165,10 @@ enum piece piece_of_der(const unsigned char *data, size_t len)
 
 bool piece_is_truncated_der(const unsigned char *data, size_t len)
 {
-	/* A SEQUENCE of 128 bytes or more: no text has these two. */
+	/*
+	 * Require a SEQUENCE with a long-form length, because text files don't start with those two
+	 * bytes.
+	 */
 	size_t bytes = len > 1 && data[0] == 0x30 && data[1] > 0x80 ? data[1] & 0x7fU : 0;
 	size_t size = 0;
 
@@ -182,7 +198,7 @@ enum piece piece_of_label(const char *label, const unsigned char *data, size_t l
 	return PIECE_UNKNOWN;
 }
 
-/* Files in a format of their own, by how they begin. */
+/* The magic numbers of binary file formats. */
 static const struct {
 	const char *start;
 	size_t len;
@@ -194,7 +210,10 @@ static const struct {
     {"PK\x03\x04", 4, PIECE_ZIP},
 };
 
-/* "-----BEGIN " in base64; the last character has two bits of what follows. */
+/*
+ * The base64 encoding of "-----BEGIN ". The final character is omitted, because it depends on the
+ * following byte.
+ */
 #define BEGIN_IN_BASE64 "LS0tLS1CRUdJTi"
 
 static const struct {
@@ -212,11 +231,13 @@ static const struct {
     {BEGIN_IN_BASE64, PIECE_PEM_BASE64},
 };
 
-/* Binary PGP packets of a public or secret key, which begin with their version (RFC 9580, 4.2.2).
+/*
+ * Returns true if the data starts with a binary PGP public key or secret key packet (RFC 9580,
+ * section 4.2.2).
  */
 static bool is_pgp(const unsigned char *data, size_t len)
 {
-	/* The length of the packet has one byte, or two. */
+	/* The version byte follows the packet's length field, which is one or two bytes long. */
 	size_t version = len > 3 && (data[0] == 0x98 || data[0] == 0x94)   ? 2
 			 : len > 3 && (data[0] == 0x99 || data[0] == 0x95) ? 3
 									   : 0;
@@ -224,7 +245,7 @@ static bool is_pgp(const unsigned char *data, size_t len)
 	return version > 0 && data[version] >= 3 && data[version] <= 6;
 }
 
-/* How long the string is that a member of a JSON object has; 0 when there is none. */
+/* Returns the length of a JSON member's string value, or 0 if the member isn't found. */
 static size_t length_of_member(const char *text, const char *name)
 {
 	const char *at = strstr(text, name);
@@ -234,7 +255,10 @@ static size_t length_of_member(const char *text, const char *name)
 	return *at == '"' ? strcspn(at + 1, "\"") : 0;
 }
 
-/* JSON Web Keys (RFC 7518, 6), by the length of a number in base64 without padding. */
+/*
+ * Identifies the size of a JSON Web Key (RFC 7518, section 6) by the length of its
+ * base64url-encoded modulus or x coordinate.
+ */
 static const struct {
 	const char *member;
 	size_t len;

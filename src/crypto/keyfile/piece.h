@@ -1,4 +1,7 @@
-/* What a piece of a key file is, told by its content: labels and names of files are often wrong. */
+/*
+ * Identifies the items in a key file by their content, because PEM labels and file names are often
+ * wrong.
+ */
 #ifndef LOCALHSM_CRYPTO_KEYFILE_PIECE_H
 #define LOCALHSM_CRYPTO_KEYFILE_PIECE_H
 
@@ -7,31 +10,31 @@
 
 enum piece {
 	PIECE_UNKNOWN,
-	/* DER, in PEM or alone */
+	/* DER structures, which can appear raw or in a PEM block. */
 	PIECE_PUBLIC,     /* SubjectPublicKeyInfo (RFC 5280) */
-	PIECE_PUBLIC_RSA, /* PKCS#1: the two numbers alone */
-	PIECE_PRIVATE,    /* PKCS#8, PKCS#1, SEC 1 or DSA */
-	PIECE_ENCRYPTED,  /* PKCS#8, encrypted; or any with the header that says so */
+	PIECE_PUBLIC_RSA, /* PKCS #1 RSAPublicKey */
+	PIECE_PRIVATE,    /* private key in PKCS #8, PKCS #1, SEC 1, or DSA format */
+	PIECE_ENCRYPTED,  /* encrypted PKCS #8, or a PEM block with an encryption header */
 	PIECE_CERTIFICATE,
 	PIECE_REQUEST,
 	PIECE_CRL,
-	PIECE_PARAMETERS, /* of EC, DH or DSA: no key */
+	PIECE_PARAMETERS, /* EC, DH, or DSA parameters without a key */
 	PIECE_PKCS7,
 	PIECE_PKCS12,
-	PIECE_PKCS12_LEGACY, /* with RC2 or RC4, which OpenSSL reads when it is told to */
-	/* Formats of their own */
+	PIECE_PKCS12_LEGACY, /* PKCS #12 with RC2 or RC4, which needs OpenSSL's -legacy option */
+	/* Formats that aren't DER. */
 	PIECE_SSH_PUBLIC,
 	PIECE_SSH_ED25519,
-	PIECE_SSH2_PUBLIC, /* RFC 4716 */
+	PIECE_SSH2_PUBLIC, /* SSH2 public key format (RFC 4716) */
 	PIECE_SSH_PRIVATE,
 	PIECE_SSH_PRIVATE_ED25519,
 	PIECE_PUTTY,
-	PIECE_KMS, /* JSON of AWS CLI with a PublicKey, as for keys that are to be imported to KMS
-		    */
+	/* AWS CLI output with a PublicKey field, such as the parameters for a KMS key import. */
+	PIECE_KMS,
 	PIECE_PGP,
-	PIECE_KEYSTORE, /* Java's */
+	PIECE_KEYSTORE, /* Java keystore */
 	PIECE_JWK,
-	/* Those that a command can turn into DER by putting a head before their numbers. */
+	/* JSON Web Keys that a shell command can convert to DER by prepending a fixed header. */
 	PIECE_JWK_RSA_2048,
 	PIECE_JWK_RSA_3072,
 	PIECE_JWK_RSA_4096,
@@ -41,19 +44,26 @@ enum piece {
 	PIECE_HTML,
 	PIECE_GZIP,
 	PIECE_ZIP,
-	PIECE_PEM_BASE64,          /* the whole text, with its lines BEGIN and END */
-	PIECE_EMBEDDED_PEM_BASE64, /* the same within other text, as Kubernetes keeps it */
+	PIECE_PEM_BASE64, /* a complete PEM file that was base64-encoded again */
+	/* Base64-encoded PEM inside other text, such as a Kubernetes secret. */
+	PIECE_EMBEDDED_PEM_BASE64,
 	PIECE_EMPTY,
 };
 #define N_PIECES (PIECE_EMPTY + 1)
 
-/* Of one DER element that fills data; PIECE_UNKNOWN for what is none of the above. */
+/* Identifies the DER structure in 'data'. Returns PIECE_UNKNOWN if it isn't recognized. */
 enum piece piece_of_der(const unsigned char *data, size_t len);
-/* Whether data begins as one SEQUENCE that is longer than data. */
+/* Returns true if the data starts with a DER SEQUENCE whose declared length exceeds the data. */
 bool piece_is_truncated_der(const unsigned char *data, size_t len);
-/* Of a PEM block that is not DER, or is not to be looked into: by its label. */
+/*
+ * Identifies parameters, PGP keys, and OpenSSH keys by their PEM label. Returns PIECE_UNKNOWN for
+ * other labels.
+ */
 enum piece piece_of_label(const char *label, const unsigned char *data, size_t len);
-/* Of a file without PEM blocks: by how it begins, raw and as text. */
+/*
+ * Identifies a file that has no PEM blocks by its first bytes. 'text' is the file's content
+ * converted to ASCII.
+ */
 enum piece piece_of_file(const unsigned char *data, size_t len, const char *text);
 
 #endif

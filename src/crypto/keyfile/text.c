@@ -1,4 +1,4 @@
-/* Makes plain ASCII of text in which keys and certificates come, and finds the PEM blocks in it. */
+/* Converts key and certificate files to ASCII, and finds the PEM blocks in them. */
 #include "crypto/keyfile/text.h"
 
 #include "base/encoding.h"
@@ -13,9 +13,16 @@
 #define DASHES "-----"
 #define BASE64_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 #define OTHER '?'
-#define ESCAPES_MAX 4 /* backslashes before one letter: a string in a string in a string */
+/*
+ * The maximum number of backslashes in an escape sequence. Four allows for three levels of nested
+ * string quoting.
+ */
+#define ESCAPES_MAX 4
 
-/* One character of UTF-8, or one byte where it is none: of a code page, as Windows has them. */
+/*
+ * Reads one UTF-8 character. An invalid byte is returned unchanged, because it probably comes from
+ * a Windows code page.
+ */
 static uint32_t read_utf8(const unsigned char **at, const unsigned char *end)
 {
 	const unsigned char *data = *at;
@@ -25,7 +32,7 @@ static uint32_t read_utf8(const unsigned char **at, const unsigned char *end)
 	return len > 0 ? utf8_code((const char *)data, len) : data[0];
 }
 
-/* The ASCII character that stands for c; 0 for what has no width. */
+/* Returns the ASCII replacement for a code point, or 0 for a zero-width character. */
 static char to_ascii(uint32_t c)
 {
 	switch (c) {
@@ -35,7 +42,7 @@ static char to_ascii(uint32_t c)
 	case 0x2028:
 	case 0x2029:
 		return '\n';
-	case 0xa0: /* the non-breaking blank of web pages */
+	case 0xa0: /* no-break space, which is common in web pages */
 	case 0x1680:
 	case 0x202f:
 	case 0x205f:
@@ -43,7 +50,7 @@ static char to_ascii(uint32_t c)
 		return ' ';
 	case 0xad:
 	case 0x2060:
-	case 0xfeff: /* a byte-order mark, where two files were joined, too */
+	case 0xfeff: /* byte-order mark, which concatenated files can have in the middle */
 		return 0;
 	default:
 		if (c >= 0x2000 && c <= 0x200a)
@@ -57,9 +64,9 @@ static char to_ascii(uint32_t c)
 }
 
 /*
- * "\n" and "\r" as two characters, "\\n" where that was quoted once more, "\/" as PHP writes it,
- * and a backslash that continues a line. Returns how much of text was used, 0 when it is none of
- * these.
+ * Decodes an escape sequence that was left over from string quoting: \n, \r, \t, \/ (as PHP writes
+ * it), or a line continuation. The backslash may be repeated. Returns the number of bytes consumed,
+ * or 0 if there is no such sequence.
  */
 static size_t unescape(const char *text, size_t len, char *c)
 {
@@ -77,7 +84,9 @@ static size_t unescape(const char *text, size_t len, char *c)
 	return n + 1;
 }
 
-/* In place: escapes are resolved, and CR LF and a lone CR become a newline. */
+/*
+ * Decodes escape sequences and converts all line endings to LF, in place. Returns the new length.
+ */
 static size_t normalize(char *text, size_t len)
 {
 	size_t out = 0;
@@ -140,7 +149,7 @@ static bool is_body(const char *line, size_t len)
 
 bool key_text_is_plain(const void *data, size_t len)
 {
-	/* An empty file has no buffer. */
+	/* 'data' is NULL if the file is empty. */
 	const char *line = data ? data : "", *end = line + len;
 	bool is_inside = false;
 
@@ -164,8 +173,8 @@ static const char *skip(const char *text, const char *characters)
 }
 
 /*
- * The next line "-----WORD LABEL-----", though it need be no line of its own. Returns where it
- * begins, and sets *behind; NULL when there is none.
+ * Finds the next PEM marker, such as "-----BEGIN LABEL-----", which may be in the middle of a line.
+ * Returns its start and sets '*after' to its end, or returns NULL if there is none.
  */
 static const char *find_marker(
     const char *text, const char *word, char label[PEM_LABEL_MAX], const char **after)
@@ -193,7 +202,10 @@ static const char *find_marker(
 	return NULL;
 }
 
-/* Header lines, such as DEK-Info, stand before the body and have a colon, which base64 has not. */
+/*
+ * Skips PEM header lines such as DEK-Info. They are recognized by their colon, which never occurs
+ * in base64.
+ */
 static void skip_headers(struct pem_block *block)
 {
 	const char *colon = memrchr(block->body, ':', block->body_len);
@@ -231,7 +243,7 @@ bool pem_block_next(const char **at, struct pem_block *block)
 	return true;
 }
 
-/* Base64 without blanks, padded as it should be. */
+/* Returns true if the text is correctly padded base64 without whitespace. */
 static bool is_base64(const char *text, size_t len)
 {
 	size_t n = strspn(text, BASE64_DIGITS);

@@ -1,7 +1,7 @@
 /*
- * The text of keys and certificates as people bring it: in other encodings, indented, pasted on one
- * line, out of a JSON string or a web page. It becomes ASCII, and PEM blocks (RFC 7468) are found
- * in it wherever they stand.
+ * Converts key and certificate files to ASCII, and finds the PEM blocks (RFC 7468) in them. The
+ * input may be in UTF-16, indented, pasted onto one line, or copied from a JSON string or a web
+ * page.
  */
 #ifndef LOCALHSM_CRYPTO_KEYFILE_TEXT_H
 #define LOCALHSM_CRYPTO_KEYFILE_TEXT_H
@@ -13,30 +13,40 @@
 #include <stddef.h>
 
 /*
- * Replaces text by the characters of data in ASCII: UTF-16 and UTF-32 are decoded, with a
- * byte-order mark or without; all line ends become newlines, among them the two characters "\n";
- * all blanks become blanks; what has no width goes; anything else becomes '?'. 0 or ERR_MEMORY.
+ * Converts 'data' to ASCII, and stores the result in 'text'. Returns 0 or ERR_MEMORY.
+ *
+ * UTF-16 and UTF-32 are decoded. All line endings, including the escape sequence "\n", become
+ * newlines. Unicode spaces become ASCII spaces, zero-width characters are removed, and other
+ * non-ASCII characters become '?'.
  */
 MUST_CHECK int key_text_read(const void *data, size_t len, struct secret *text);
 
-/* Whether data has only PEM blocks as OpenSSL writes them, and empty lines. CR LF may end a line.
+/*
+ * Returns true if the data contains only empty lines and PEM blocks in OpenSSL's exact format. CR
+ * LF line endings are allowed.
  */
 bool key_text_is_plain(const void *data, size_t len);
 
 #define PEM_LABEL_MAX 64
 
 struct pem_block {
-	char label[PEM_LABEL_MAX]; /* "PUBLIC KEY" */
-	const char *body; /* borrowed from the text; without the header lines of RFC 1421 */
+	char label[PEM_LABEL_MAX]; /* such as "PUBLIC KEY" */
+	/* Points to the base64 body in the input text, after any RFC 1421 header lines. */
+	const char *body;
 	size_t body_len;
-	bool encrypted; /* as the header says: Proc-Type: 4,ENCRYPTED */
-	bool is_whole;  /* whether its END line is there */
+	bool encrypted; /* true if the block has a "Proc-Type: 4,ENCRYPTED" header */
+	bool is_whole;  /* false if the END line is missing */
 };
 
-/* Finds the next block at or after *at, which moves behind it. False when there is none. */
+/*
+ * Finds the next PEM block, and advances '*at' past it. Returns false if there are no more blocks.
+ */
 bool pem_block_next(const char **at, struct pem_block *block);
 
-/* Replaces der by what the body says in base64. False when that is damaged, or memory runs out. */
+/*
+ * Decodes the block's base64 body into 'der'. Returns false if the body is invalid or memory runs
+ * out.
+ */
 MUST_CHECK bool pem_block_decode(const struct pem_block *block, struct secret *der);
 
 #endif

@@ -1,4 +1,7 @@
-/* The two forms of ECDSA signatures: r ‖ s, as HSMs give them, and DER (RFC 3279, 2.2.3). */
+/*
+ * Converts ECDSA signatures between the raw form that HSMs use (r followed by s) and DER (RFC 3279,
+ * section 2.2.3).
+ */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -7,9 +10,8 @@
 #include <openssl/bn.h>
 #include <openssl/ec.h>
 
-#define ORDER_MAX 66 /* bytes of the order of the largest curve */
+#define ORDER_MAX 66 /* length in bytes of the order of P-521, the largest curve */
 
-/* Appends the r ‖ s, each of width bytes, of an ECDSA signature in DER. */
 bool crypto_ecdsa_halves(
     const unsigned char *der, size_t len, size_t width, struct bytes *signature)
 {
@@ -25,7 +27,6 @@ bool crypto_ecdsa_halves(
 	return ok;
 }
 
-/* The DER, for OPENSSL_free, of r ‖ s, each of width bytes; NULL when memory ran out. */
 unsigned char *crypto_ecdsa_der(const unsigned char *halves, size_t width, size_t *len)
 {
 	BIGNUM *r = BN_bin2bn(halves, (int)width, NULL);
@@ -35,7 +36,7 @@ unsigned char *crypto_ecdsa_der(const unsigned char *halves, size_t width, size_
 	int der_len = -1;
 
 	if (r && s && pair && ECDSA_SIG_set0(pair, r, s) == 1) {
-		r = s = NULL; /* the pair's now */
+		r = s = NULL; /* 'pair' now owns both numbers */
 		der_len = i2d_ECDSA_SIG(pair, &der);
 	}
 	ECDSA_SIG_free(pair);

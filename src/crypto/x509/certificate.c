@@ -1,4 +1,4 @@
-/* Reads, writes and verifies certificates, for the files that have rules about them. */
+/* Reads, writes, and verifies X.509 certificates. */
 #include "crypto/x509/certificate.h"
 
 #include "base/error.h"
@@ -45,7 +45,7 @@ STACK_OF(X509) * certificate_read_chain(const char *pem)
 		if (!ok)
 			X509_free(certificate);
 	}
-	/* The end of the text is told by an error of its own. */
+	/* OpenSSL reports the normal end of the input as PEM_R_NO_START_LINE. */
 	ok = ok && crypto_last_error_reason() == PEM_R_NO_START_LINE && sk_X509_num(chain) > 0;
 	crypto_clear_errors();
 	BIO_free(bio);
@@ -79,7 +79,10 @@ int certificate_write(X509 *certificate, struct bytes *pem, struct error *err)
 
 bool certificate_may_be_ca(X509 *certificate)
 {
-	/* 3: a root of version 1, which had no extension to say so. */
+	/*
+	 * X509_check_ca() returns 3 for a version 1 root certificate, which has no basicConstraints
+	 * extension.
+	 */
 	return X509_check_ca(certificate) == 3 ||
 	       (X509_get_extension_flags(certificate) & EXFLAG_CA) != 0;
 }

@@ -1,4 +1,4 @@
-/* What the files about certificates share: reading, writing and verifying them. */
+/* Declares the certificate helpers that are private to src/crypto/x509. */
 #ifndef LOCALHSM_CRYPTO_X509_CERTIFICATE_H
 #define LOCALHSM_CRYPTO_X509_CERTIFICATE_H
 
@@ -12,32 +12,51 @@
 struct bytes;
 struct error;
 
-/* ERR_CERTIFICATE_INVALID: "subject rule". Empties OpenSSL's queue. */
+/*
+ * Raises ERR_CERTIFICATE_INVALID with a message that consists of 'subject' followed by 'rule'.
+ * Clears OpenSSL's error queue.
+ */
 int certificate_invalid(struct error *err, const char *subject, const char *rule);
 
-/* The first certificate of a text; NULL if there is none. */
+/* Parses the first certificate in a PEM string. Returns NULL if there is none. */
 X509 *certificate_read(const char *pem);
-/* All certificates of a text; NULL when there is none, or one that cannot be read. */
+/*
+ * Parses all certificates in a PEM string. Returns NULL if there are none, or if any of them is
+ * invalid.
+ */
 STACK_OF(X509) * certificate_read_chain(const char *pem);
-/* A certificate request; NULL if the text has none. */
+/* Parses a certificate signing request in a PEM string. Returns NULL if there is none. */
 X509_REQ *certificate_read_request(const char *pem);
-/* Appends the PEM. */
+/* Encodes a certificate as PEM, and appends it to 'pem'. */
 MUST_CHECK int certificate_write(X509 *certificate, struct bytes *pem, struct error *err);
 
-/* A v1 certificate cannot say that it is a CA's; a v3 one has to. */
+/*
+ * Returns true if the certificate has CA:TRUE, or is a version 1 root certificate, which can't have
+ * extensions.
+ */
 bool certificate_may_be_ca(X509 *certificate);
 
-/* Whether it is valid at now, in seconds since 1970. ERR_CERTIFICATE_INVALID. */
+/*
+ * Returns ERR_CERTIFICATE_INVALID if the certificate isn't valid at 'now', which is in seconds
+ * since the Unix epoch.
+ */
 MUST_CHECK int certificate_check_time(
     const X509 *certificate, const char *subject, int64_t now, struct error *err);
 
 struct certificate_check {
-	unsigned long flags; /* X509_V_FLAG_* */
+	unsigned long flags; /* a combination of OpenSSL's X509_V_FLAG constants */
 	const int64_t
-	    *now;    /* seconds since 1970; NULL: the machine's time, unless flags say none */
-	int purpose; /* X509_PURPOSE_*; 0: any */
+	    /*
+	     * The verification time in seconds since the Unix epoch, or NULL to use the system
+	     * clock.
+	     */
+	    *now;
+	int purpose; /* an X509_PURPOSE constant, or 0 for any purpose */
 };
-/* Under trusted certificates; X509_V_OK, or OpenSSL's number with the depth that it is at. */
+/*
+ * Verifies a certificate against the 'trusted' certificates, with 'others' as intermediates.
+ * Returns X509_V_OK, or an OpenSSL error code with its position in the chain in '*depth'.
+ */
 int certificate_verify(X509 *certificate, STACK_OF(X509) * trusted, STACK_OF(X509) * others,
     const struct certificate_check *check, int *depth);
 

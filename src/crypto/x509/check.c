@@ -1,4 +1,4 @@
-/* The rules for a cluster's certificates: the signed one and its trust anchor. */
+/* Validates a cluster's certificate and its trust anchor. */
 #include "crypto/crypto.h"
 
 #include "base/error.h"
@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#define CHAIN_MAX 4           /* certificates in a trust anchor */
-#define CHAIN_BYTES_MAX 16384 /* of its PEM text */
+#define CHAIN_MAX 4           /* maximum number of certificates in a trust anchor */
+#define CHAIN_BYTES_MAX 16384 /* maximum size of a trust anchor in PEM format */
 
 static bool is_sha2_signed(X509 *certificate)
 {
@@ -35,7 +35,7 @@ static bool has_allowed_key(X509 *certificate)
 	       curve == CURVE_SECP521R1;
 }
 
-/* The rules for every certificate: its key, its signature's digest, its time. */
+/* Checks a certificate's key type, signature algorithm, and validity period. */
 static int check_one(X509 *certificate, const char *subject, int64_t now, struct error *err)
 {
 	if (!has_allowed_key(certificate))
@@ -55,7 +55,9 @@ static int check_anchor(STACK_OF(X509) * chain, int64_t now, struct error *err)
 
 	if (last >= CHAIN_MAX)
 		return certificate_invalid(err, subject, "has more than 4 certificates");
-	/* The mark that X509_self_signed sets asks for equal names; the signature is looked at too.
+	/*
+	 * The argument 1 makes X509_self_signed() verify the signature as well as compare the
+	 * names.
 	 */
 	if (X509_self_signed(sk_X509_value(chain, last), 1) != 1)
 		return certificate_invalid(err, subject,
@@ -74,7 +76,7 @@ static int check_anchor(STACK_OF(X509) * chain, int64_t now, struct error *err)
 	return 0;
 }
 
-/* Does certificate verify up to the root of chain? */
+/* Verifies that the certificate chains to the root, which is the last certificate in 'chain'. */
 static int check_signed(X509 *certificate, STACK_OF(X509) * chain, int64_t now, struct error *err)
 {
 	const struct certificate_check check = {.now = &now};
@@ -83,7 +85,7 @@ static int check_signed(X509 *certificate, STACK_OF(X509) * chain, int64_t now, 
 
 	if (root && sk_X509_push(root, sk_X509_value(chain, sk_X509_num(chain) - 1)) > 0)
 		number = certificate_verify(certificate, root, chain, &check, &depth);
-	/* Not pop_free: the certificate belongs to the chain. */
+	/* Free only the stack, because 'chain' still owns the root certificate. */
 	sk_X509_free(root);
 	if (number == X509_V_OK)
 		return 0;
@@ -133,7 +135,7 @@ int crypto_check_cluster_certificate(const char *csr, const char *signed_certifi
 	return rc;
 }
 
-/* Removes every copy of certificate from list, and returns true if there was one. */
+/* Removes every copy of 'certificate' from 'list', and returns true if there was one. */
 static bool remove_copies(STACK_OF(X509) * list, const X509 *certificate)
 {
 	const int before = sk_X509_num(list);
@@ -171,7 +173,10 @@ int crypto_verify_certificate(
 	} else if (!trusted) {
 		rc = certificate_invalid(err, "The CA certificate", "is not a PEM certificate");
 	} else {
-		/* With X509_V_FLAG_PARTIAL_CHAIN, OpenSSL would accept it as its own anchor. */
+		/*
+		 * Remove the certificate from the trusted list, because X509_V_FLAG_PARTIAL_CHAIN
+		 * would let it act as its own trust anchor.
+		 */
 		if (X509_self_signed(subject, 0) != 1)
 			(void)remove_copies(trusted, subject);
 		number = certificate_verify(subject, trusted, NULL, &check, &depth);

@@ -1,4 +1,4 @@
-/* Reads certificates and public keys as PEM or DER, and writes them as PEM. */
+/* Reads certificates and public keys in PEM or DER format, and writes them as PEM. */
 #include "localhsm/x509-parts.h"
 
 #include "base/error.h"

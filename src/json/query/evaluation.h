@@ -1,8 +1,8 @@
 /*
- * The evaluation of a query expression; inside this floor only.
+ * Evaluates JMESPath expressions. This header is private to src/json.
  *
- * Every value is a tree of its own, to be freed, and NULL is the language's null: projections drop
- * it, and a part that is not there is null. NULL is the value of what failed, too.
+ * Every result is a separate tree that the caller must free. A NULL pointer represents JSON null.
+ * NULL is also returned after an error, so check the 'failed' flag.
  */
 #ifndef LOCALHSM_JSON_QUERY_EVALUATION_H
 #define LOCALHSM_JSON_QUERY_EVALUATION_H
@@ -17,8 +17,11 @@ struct json_expression;
 
 struct json_evaluation {
 	bool failed;
-	size_t spent; /* nodes visited and copied: a short query can ask for more than there is
-			 memory */
+	/*
+	 * The number of nodes visited or copied so far. It is limited, because a short query can
+	 * produce enough data to exhaust memory.
+	 */
+	size_t spent;
 	char *reason;
 	size_t reason_size;
 };
@@ -26,15 +29,21 @@ struct json_evaluation {
 struct json *json_evaluate(struct json_evaluation *evaluation,
     const struct json_expression *expression, const struct json *current);
 
-/* Keeps the first reason, "character 12: what". Both return NULL. */
+/*
+ * These functions mark the evaluation as failed and return NULL. Only the first error message is
+ * kept.
+ */
 struct json *json_evaluation_fail(
     struct json_evaluation *evaluation, size_t place, const char *format, ...) PRINTF_LIKE(3, 4);
 struct json *json_evaluation_no_memory(struct json_evaluation *evaluation);
 
 struct json *json_evaluation_copy(struct json_evaluation *evaluation, const struct json *json);
-/* A value that was just made, which is NULL if there was no memory for it. */
+/* Returns the newly allocated node 'json'. If it is NULL, also records an out-of-memory error. */
 struct json *json_evaluation_made(struct json_evaluation *evaluation, struct json *json);
-/* Appends value, which is taken over; NULL is appended as null, or dropped. */
+/*
+ * These functions append 'value' to an array and take ownership of it. If 'value' is NULL, the
+ * first function appends a JSON null, and the second appends nothing.
+ */
 void json_evaluation_append(
     struct json_evaluation *evaluation, struct json *array, struct json *value);
 void json_evaluation_append_some(

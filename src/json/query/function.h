@@ -1,5 +1,4 @@
-/* The functions of the query language (jmespath.org, "built-in functions"); inside this floor only.
- */
+/* Looks up and calls JMESPath's built-in functions. This header is private to src/json. */
 #ifndef LOCALHSM_JSON_QUERY_FUNCTION_H
 #define LOCALHSM_JSON_QUERY_FUNCTION_H
 
@@ -12,7 +11,10 @@
 struct json_evaluation;
 struct json_expression;
 
-/* What an argument may be: one bit a type, arrays of one type, or an expression. */
+/*
+ * Flags for the types that a function argument accepts. TAKES_NUMBERS and TAKES_STRINGS are arrays
+ * of those types, and TAKES_REFERENCE is an unevaluated expression.
+ */
 enum json_takes {
 	TAKES_NULL = 1U << JSON_NULL,
 	TAKES_BOOL = 1U << JSON_BOOL,
@@ -27,13 +29,16 @@ enum json_takes {
 	TAKES_REFERENCE = 1U << 10
 };
 
-/* A value, which the function may take and leave NULL behind, or an expression. */
+/*
+ * A function argument, which is either a value or an unevaluated expression. A function can take
+ * ownership of 'value' by setting the field to NULL.
+ */
 struct json_argument {
 	struct json *value;
 	const struct json_expression *reference;
 };
 
-/* A call whose arguments are right. */
+/* A function call whose arguments have been evaluated and type-checked. */
 struct json_call {
 	struct json_evaluation *evaluation;
 	const struct json_expression *expression;
@@ -46,14 +51,18 @@ struct json_function {
 	struct json *(*run)(struct json_call *call);
 	unsigned n_takes;
 	unsigned takes[2];
-	bool is_variadic; /* the last argument may be there more than once */
+	bool is_variadic; /* true if the last argument can be repeated */
 };
 
-const struct json_function *json_function_find(const char *name); /* NULL: none */
-const char *json_function_nearest(const char *name);              /* NULL: none is near */
+/* Returns the function with the given name, or NULL if there is none. */
+const struct json_function *json_function_find(const char *name);
+/*
+ * Returns the function name that is most similar to a misspelled name, or NULL if none is similar.
+ */
+const char *json_function_nearest(const char *name);
 bool json_function_takes_reference(const struct json_function *function, unsigned index);
 
-/* The value of an EXPRESSION_CALL. */
+/* Evaluates an EXPRESSION_CALL node, and returns the function's result. */
 struct json *json_function_call(struct json_evaluation *evaluation,
     const struct json_expression *expression, const struct json *current);
 

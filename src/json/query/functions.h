@@ -1,4 +1,7 @@
-/* Each function of the query language; inside this floor only. See struct json_function. */
+/*
+ * Declares the implementations of JMESPath's built-in functions. This header is private to
+ * src/json.
+ */
 #ifndef LOCALHSM_JSON_QUERY_FUNCTIONS_H
 #define LOCALHSM_JSON_QUERY_FUNCTIONS_H
 

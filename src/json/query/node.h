@@ -1,4 +1,4 @@
-/* The nodes of a parsed query expression, as its parser makes them; inside this floor only. */
+/* Creates syntax tree nodes for the JMESPath parser. This header is private to src/json. */
 #ifndef LOCALHSM_JSON_QUERY_NODE_H
 #define LOCALHSM_JSON_QUERY_NODE_H
 
@@ -8,16 +8,21 @@
 
 struct json_parser;
 
-/* A node that takes left and right over; both are freed and NULL returned when there can be none.
+/*
+ * Creates a node that takes ownership of 'left' and 'right'. On failure, frees both and returns
+ * NULL.
  */
 struct json_expression *json_node(struct json_parser *parser, enum expression_kind kind,
     struct json_expression *left, struct json_expression *right);
 
-/* A node that carries the name, or the literal, that is the token at hand; the token is taken. */
+/*
+ * These functions create a node from the current name or literal token, and advance to the next
+ * token.
+ */
 struct json_expression *json_node_named(struct json_parser *parser, enum expression_kind kind);
 struct json_expression *json_node_literal(struct json_parser *parser);
 
-/* A node that carries the numbers of `[start:stop:step]`, up to its bracket and with it. */
+/* Parses an index or a [start:stop:step] slice, including the closing bracket. */
 struct json_expression *json_node_index_or_slice(struct json_parser *parser);
 
 #endif

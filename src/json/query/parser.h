@@ -1,4 +1,6 @@
-/* The state of reading a query expression, and its words; inside this floor only. */
+/*
+ * Declares the tokenizer and parser state for JMESPath queries. This header is private to src/json.
+ */
 #ifndef LOCALHSM_JSON_QUERY_PARSER_H
 #define LOCALHSM_JSON_QUERY_PARSER_H
 
@@ -12,12 +14,12 @@ struct json;
 
 enum json_token {
 	TOKEN_END,
-	TOKEN_NAME,    /* value: the name */
-	TOKEN_QUOTED,  /* value: the name, without its quotes */
-	TOKEN_NUMBER,  /* value: its digits */
-	TOKEN_LITERAL, /* literal: its value */
-	TOKEN_FILTER,  /* [? */
-	TOKEN_FLATTEN, /* [] */
+	TOKEN_NAME,    /* an unquoted identifier, stored in 'value' */
+	TOKEN_QUOTED,  /* a quoted identifier, stored in 'value' without its quotes */
+	TOKEN_NUMBER,  /* an integer, whose digits are stored in 'value' */
+	TOKEN_LITERAL, /* a JSON literal or raw string, stored in 'literal' */
+	TOKEN_FILTER,  /* the "[?" that starts a filter */
+	TOKEN_FLATTEN, /* the "[]" operator */
 	TOKEN_EQUAL,
 	TOKEN_UNEQUAL,
 	TOKEN_LESS,
@@ -27,7 +29,7 @@ enum json_token {
 	TOKEN_OR,
 	TOKEN_AND,
 	TOKEN_PIPE,
-	TOKEN_SIGN, /* any other character, in sign */
+	TOKEN_SIGN, /* any other character, stored in 'sign' */
 };
 
 struct json_parser {
@@ -43,18 +45,23 @@ struct json_parser {
 	bool failed;
 };
 
-/* Reads the next token; none when something was refused. */
+/* Reads the next token. Does nothing after a syntax error. */
 void json_parser_advance(struct json_parser *parser);
-/* Keeps the first reason, "character 12: what". Returns false. */
+/*
+ * Records a syntax error at the position 'place', and returns false. Only the first error is kept.
+ */
 bool json_parser_refuse(struct json_parser *parser, size_t place, const char *format, ...)
     PRINTF_LIKE(3, 4);
 
-/* Whether the token at hand is this sign; it is taken, or refused if it is another one. */
+/* Returns true if the current token is the punctuation character 'sign'. */
 bool json_parser_at_sign(const struct json_parser *parser, char sign);
+/*
+ * Consumes the current token if it is the character 'sign', and otherwise records a syntax error.
+ */
 void json_parser_expect(struct json_parser *parser, char sign);
-/* Refuses the token at hand, which has no place there. */
+/* Records a syntax error that says that the current token is unexpected. */
 void json_parser_refuse_token(struct json_parser *parser);
-/* The first character of the token behind the one at hand; '\0' at the end. */
+/* Returns the first character of the next token, or NUL at the end of the query. */
 char json_parser_peek(const struct json_parser *parser);
 
 #endif

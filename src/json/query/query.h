@@ -1,8 +1,9 @@
 /*
- * JMESPath (jmespath.org), as AWS CLI takes it with --query: all of its grammar and functions.
- * Strings are in order too (CreateTimestamp > '2026'), and `text` in backticks that is not JSON is
- * a string, both as AWS CLI has it. What is no function, and what a function cannot take, is
- * refused; so is a query that would make far more of the answer than there is.
+ * Implements the full JMESPath language (jmespath.org) for the AWS CLI's --query option.
+ *
+ * As in the AWS CLI, strings can be compared with < and >, and a backtick literal that isn't valid
+ * JSON is treated as a string. Unknown functions, invalid arguments, and queries that produce
+ * excessive data are rejected.
  */
 #ifndef LOCALHSM_JSON_QUERY_QUERY_H
 #define LOCALHSM_JSON_QUERY_QUERY_H
@@ -15,17 +16,22 @@
 struct bytes;
 struct json;
 
-/* A new tree with the answer; NULL, with a reason that names the place, where there is none. */
+/*
+ * Runs a query, and returns the result as a new tree. On failure, returns NULL and writes a message
+ * that includes the position in the query.
+ */
 struct json *json_query(
     const struct json *json, const char *expression, char *reason, size_t reason_size);
 
-/* Whether the expression can be read, with the reason why not. It may have no answer all the same.
+/*
+ * Returns true if the query's syntax is valid, and otherwise writes the reason. A valid query can
+ * still fail when it is evaluated.
  */
 bool json_query_readable(const char *expression, char *reason, size_t reason_size);
 
 /*
- * AWS CLI's --output text: scalars by tabs, lists line by line, objects' members in name order,
- * null as None.
+ * Formats a tree like the AWS CLI's --output text. Scalars are separated by tabs, object members
+ * are sorted by name, and null is printed as "None".
  */
 void json_print_text(const struct json *json, struct bytes *out);
 

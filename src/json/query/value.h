@@ -1,4 +1,7 @@
-/* What the query language says of values; inside this floor only. NULL is null. */
+/*
+ * Implements JMESPath's rules for truth and comparison. A NULL pointer represents JSON null. This
+ * header is private to src/json.
+ */
 #ifndef LOCALHSM_JSON_QUERY_VALUE_H
 #define LOCALHSM_JSON_QUERY_VALUE_H
 
@@ -9,12 +12,17 @@
 #include <stddef.h>
 
 enum json_type json_type_of_value(const struct json *json);
-/* null, false and all that is empty are false. */
+/*
+ * Returns false for null, false, and empty strings, arrays, or objects. All other values are true.
+ */
 bool json_is_true(const struct json *json);
 bool json_is_equal(const struct json *a, const struct json *b);
-/* Whether both are numbers, or both strings; *order is then below, equal to or above 0. */
+/*
+ * Compares two numbers or two strings, and sets '*order' as strcmp() would. Returns false for any
+ * other combination of types.
+ */
 bool json_compare(const struct json *a, const struct json *b, int *order);
-/* Of an array or object, or the characters of a string. */
+/* Returns the number of elements in an array or object, or the number of characters in a string. */
 size_t json_length(const struct json *json);
 
 #endif
