@@ -1,4 +1,4 @@
-# Errors, secrets, buffers, files and ports. Uses only libc.
+# Errors, secrets, buffers, files, and other utilities. This layer depends only on libc.
 
 sources = files(
   'arn.c',

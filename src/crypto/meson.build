@@ -1,4 +1,4 @@
-# Algorithms and encodings: the engine's only OpenSSL code.
+# Cryptographic algorithms and key encodings. This is the only layer under src that calls OpenSSL.
 
 sources = files(
   'check.c',

@@ -1,4 +1,4 @@
-# Finds files, provides the ports, and opens what a front end needs.
+# Finds localhsm's directories, and opens the configuration, log, and database for a program or library.
 
 sources = files(
   'application.c',

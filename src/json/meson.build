@@ -1,4 +1,4 @@
-# JSON trees, readers, the writer and queries: the only cJSON code.
+# Parses, writes, and queries JSON. This is the only layer that uses cJSON.
 
 sources = files(
   'builder.c',
