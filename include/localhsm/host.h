@@ -161,9 +161,9 @@ void host_reset(struct host *host);
 void host_judge_leniencies(struct host *host);
 
 /*
- * Sets 'host->home' from the environment and the installation prefix, unless it is already set. The
- * functions that open resources call it with HOME_READ. Under sudo, the default directory is in the
- * home of the user who ran sudo.
+ * Sets 'host->home' from the environment and the installation prefix, unless it is already set.
+ * Most functions that open resources call it with HOME_READ. Under sudo, the default directory is
+ * in the home of the user who ran sudo.
  *
  * Returns ERR_HOME_UNKNOWN if there is no home directory, or ERR_SUDO_DROPPED if sudo removed a
  * variable that selected another directory.

@@ -45,7 +45,7 @@ struct json_parser {
 	bool failed;
 };
 
-/* Reads the next token. Does nothing after a syntax error. */
+/* Reads the next token, and records a syntax error if the token is malformed. */
 void json_parser_advance(struct json_parser *parser);
 /*
  * Records a syntax error at the position 'place', and returns false. Only the first error is kept.
