@@ -1,6 +1,7 @@
 /* Implements an intrusive hash table in which each bucket is a doubly linked list. */
 #include "base/hash-table.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define FIRST_SIZE 16
@@ -15,6 +16,7 @@ void hash_table_add(struct hash_table *table, struct hash_link *link, uint64_t h
 {
 	struct hash_link **bucket = &table->buckets[bucket_of(table, hash)];
 
+	assert(table->count < table->size);
 	*link = (struct hash_link){.next = *bucket, .back = bucket, .hash = hash};
 	if (link->next)
 		link->next->back = &link->next;

@@ -6,6 +6,7 @@
 
 #include "base/time.h"
 
+#include <assert.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <gnu/lib-names.h>
@@ -41,6 +42,7 @@ void real_sleep(long microseconds)
 {
 	struct timespec left = {0, microseconds * 1000};
 
+	assert(microseconds < USEC_PER_SEC);
 	pthread_once(&once, find_libc_functions);
 	while (libc_nanosleep(&left, &left) != 0 && errno == EINTR)
 		continue;

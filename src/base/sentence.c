@@ -3,6 +3,7 @@
  */
 #include "base/sentence.h"
 
+#include <assert.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,6 +96,7 @@ void sentence_add_format(struct sentence *sentence, const char *format, va_list 
 	char *text;
 	int len;
 
+	assert(!sentence->formatted);
 	va_copy(copy, args);
 	len = vasprintf(&text, format, copy);
 	va_end(copy);

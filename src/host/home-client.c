@@ -5,6 +5,7 @@
 #include "base/sandbox.h"
 #include "localhsm/config.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -73,6 +74,7 @@ int home_find_client(
 {
 	const char *named = home_variable(CLIENT_VARIABLE);
 
+	assert(home->estate);
 	home->own = path_join(home->estate, "client");
 	if (!home->own)
 		return error_raise(err, ERR_MEMORY);
