@@ -1,4 +1,4 @@
-/* twin: an estate of the shape that lists of real clusters show. */
+/* Implements 'localhsm twin', which creates local replicas of real clusters from an inventory. */
 #include "lab/twin.h"
 
 #include "base/error.h"
@@ -204,7 +204,10 @@ static int take_passwords(const struct app *app, const struct args *args,
 	return path ? twin_read_passwords(path, passwords, err) : 0;
 }
 
-/* The clusters are there: that they have no journal is no reason to fail. */
+/*
+ * Starts recording the command history. A failure is only a warning, because the clusters have
+ * already been created.
+ */
 static void start_journal(struct command_context *context, struct estate *estate)
 {
 	struct error err = ERROR_INIT;
@@ -258,7 +261,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 		rc = lists_read(args_text(args, OPT_DIRECTORY), &twin, err);
 	if (rc == 0)
 		rc = twin_give_passwords(&twin, &passwords, err);
-	/* Until here Ctrl-C ends the command at once. */
+	/* Defer Ctrl-C from here on, so that partial changes can be rolled back. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)
 		rc = make(context, args, &twin, reply, err);
@@ -318,6 +321,8 @@ const struct command command_twin = {
     .style = ANSWER_CLOUDHSM,
     .is_text = output_is_text,
     .progress = "Reading the inventory",
-    /* Needs nothing beforehand: the lists are read before anything is opened. */
+    /*
+     * No 'needs' flags are set, so that the inventory is validated before any database is opened.
+     */
     .run = run,
 };

@@ -1,6 +1,13 @@
 /*
- * A key as the tools compare it: one record in which a value can be unknown, one rule for "the same
- * material", and one pairing of keys with their copies.
+ * Describes and compares keys for the tools that check clusters and migrations.
+ *
+ * A struct key_record describes one key. Any of its values can be unknown, because a saved
+ * inventory of a real cluster may be incomplete. key_same_material() decides whether two records
+ * refer to the same key material. A struct key_index searches many records by that rule, and
+ * key_pair_rounds() matches original keys with their copies.
+ *
+ * Records don't own their strings. The strings are allocated from a pool or borrowed from other
+ * records, and must outlive the record.
  */
 #ifndef LOCALHSM_LAB_KEY_H
 #define LOCALHSM_LAB_KEY_H
@@ -15,11 +22,15 @@
 struct error;
 struct pool;
 
-/* What can be known of a key: each enum key_attribute, and these. */
+/*
+ * In this module, a "fact" is one property of a key. Every enum key_attribute is a fact, and this
+ * enum adds the properties that aren't key attributes.
+ */
 enum { FACT_OWNER = ATTR_COUNT, FACT_SHAREES, FACT_MANAGE_QUORUM, FACT_USE_QUORUM, KEY_FACTS };
-const char *key_fact_name(unsigned fact); /* "manage-quorum" */
+/* Returns the display name of a key property, such as "label" or "manage-quorum". */
+const char *key_fact_name(unsigned fact);
 
-/* Sets of facts. */
+/* A set of key properties is a 64-bit mask with one bit for each property. */
 #define FACT(fact) ATTRIBUTE_BIT(fact)
 #define ALL_FACTS (FACT(KEY_FACTS) - 1)
 #define KIND_FACTS (FACT(ATTR_KEY_TYPE) | FACT(ATTR_CLASS))
@@ -27,76 +38,121 @@ const char *key_fact_name(unsigned fact); /* "manage-quorum" */
 #define MATERIAL_FACTS                                                                             \
 	(FACT(ATTR_CHECK_VALUE) | FACT(ATTR_MODULUS) | FACT(ATTR_PUBLIC_EXPONENT) |                \
 	    FACT(ATTR_EC_POINT))
-/* A key that is unwrapped or imported cannot keep these. */
+/* Attributes that a key loses when it is unwrapped or imported into another cluster. */
 #define ORIGIN_FACTS (FACT(ATTR_LOCAL) | FACT(ATTR_ALWAYS_SENSITIVE) | FACT(ATTR_NEVER_EXTRACTABLE))
 #define FLAG_FACT(constant, value, name, kind, ...)                                                \
 	| (ATTRIBUTE_##kind == ATTRIBUTE_BOOL ? FACT(constant) : 0)
 #define FLAG_FACTS (0 EACH_KEY_ATTRIBUTE(FLAG_FACT))
-/* What a faithful copy has of its original, besides kind, material, label and owner. */
+/*
+ * Settings that an exact copy of a key must share with the original. The type, class, key material,
+ * label, and owner are compared separately.
+ */
 #define SETTING_FACTS                                                                              \
 	((FLAG_FACTS & ~ORIGIN_FACTS) | FACT(ATTR_ID) | FACT(FACT_SHAREES) | QUORUM_FACTS)
 
+/* Where a key came from, which determines whether its values can be trusted. */
 enum key_provenance {
-	PROVENANCE_OWN,        /* made or imported in this estate: all of it is a fact */
-	PROVENANCE_LISTED,     /* it is in lists, or a twin made it for a key of the lists */
-	PROVENANCE_COPY,       /* a rehearsal copied it from such a key, in whatever way */
-	PROVENANCE_UNRECORDED, /* it is in a twin without facts, so it may be any of these */
+	/* The key was created or imported in the simulator, so all its values are known. */
+	PROVENANCE_OWN,
+	/* The key is a real key from a saved inventory, or the dummy key that represents one. */
+	PROVENANCE_LISTED,
+	/* The key is a copy of a dummy key, created during a practice migration. */
+	PROVENANCE_COPY,
+	/*
+	 * The origin is unknown, because an older release built the cluster without recording it.
+	 */
+	PROVENANCE_UNRECORDED,
 };
 
 #define KEY_FINGERPRINT_LEN 16
 #define KEY_TEXTS 16
 
-/* Its texts are in a pool. A member is a fact only if known has its bit. */
+/*
+ * Describes one key. A field is valid only if its bit is set in 'known'. The strings are allocated
+ * from a pool.
+ */
 struct key_record {
-	uint64_t reference; /* first, for compare_references */
+	uint64_t reference; /* Must be the first field, for compare_references(). */
 	uint64_t known;
-	uint64_t presumed; /* attributes that the lists lack, and for which a default stands */
-	uint64_t disputed; /* attributes that the lists show as inconsistent */
-	uint64_t flags;    /* as in struct key_view; a template counts as a true attribute */
+	/* Attributes that the saved inventory omits, so default values are assumed. */
+	uint64_t presumed;
+	/* Attributes that the saved inventory reports as inconsistent across HSMs. */
+	uint64_t disputed;
+	/*
+	 * Bit mask of the Boolean attributes that are true. The bit for a wrap or unwrap template
+	 * is set if the key has that template.
+	 */
+	uint64_t flags;
 	struct key_spec spec;
 	enum key_class class;
 	unsigned manage_quorum, use_quorum;
 	enum key_provenance provenance;
 	const char *label, *owner;
 	const char
-	    *name; /* its label; without one its reference, which a migration makes the label */
-	const char *const *sharees; /* sorted; NULL follows the last */
+	    /*
+	     * The key's label. If the label is empty, this is the key reference as text, because a
+	     * migration uses the reference as the new label.
+	     */
+	    *name;
+	/* Sorted, NULL-terminated names of the users that the key is shared with. */
+	const char *const *sharees;
 	size_t n_sharees;
-	bool is_generated;    /* by an HSM, and not unwrapped or imported */
-	bool is_inconsistent; /* the HSMs disagree about it */
-	bool has_conflict;    /* the lists do */
-	bool is_omitted;      /* the lists show it, and a twin lacks it */
-	/* Of the material that an estate has for it, whatever the type and class. Zeros: none. */
+	/* True if an HSM generated the key, false if it was unwrapped or imported. */
+	bool is_generated;
+	bool is_inconsistent; /* True if the key differs between the cluster's HSMs. */
+	bool has_conflict;    /* True if the saved inventory files disagree about the key. */
+	/* True if the key is in the saved inventory but couldn't be added to the local replica. */
+	bool is_omitted;
+	/*
+	 * A MAC of the simulated key material, independent of the key's type and class. It is all
+	 * zeros if no fingerprint was computed.
+	 */
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
-	/* In an estate: the key of the lists that it stands for, or is a copy of. Otherwise NULL.
+	/*
+	 * For a dummy key or a copy of one, the real key in the saved inventory that it represents.
+	 * NULL for all other keys.
 	 */
 	const struct key_record *listed;
-	/* For the functions below. */
+	/* These fields are private. Read them with key_value() and key_evidence(). */
 	const char *texts[KEY_TEXTS], *public_digits;
 };
 
-/* record.c */
-
-/* Of the facts in known, it keeps those that such a key has. Its provenance is PROVENANCE_OWN. */
+/*
+ * Initializes 'key' from 'view', with the provenance PROVENANCE_OWN. 'known' selects the valid
+ * properties. Properties that don't apply to the key's type are marked as unknown.
+ */
 void key_record_make(
     struct pool *pool, struct key_record *key, const struct key_view *view, uint64_t known);
-/* Takes those of these facts that only other knows. It borrows their texts. */
+/*
+ * Fills in unknown properties of 'key' from 'other'. Only the properties in the mask 'facts' are
+ * copied. Strings are borrowed from 'other'.
+ */
 void key_record_complete(struct key_record *key, const struct key_record *other, uint64_t facts);
-/* These borrow the text. */
+/* These setters store the string pointer without copying the string. */
 void key_record_set_label(struct key_record *key, const char *label);
 void key_record_set_owner(struct key_record *key, const char *owner);
 /*
- * Forgets the values that differ between two lists of one key, or tell nothing, and gives numbers
- * one spelling.
+ * Normalizes a record so that it can be compared with a record from another type of HSM. Removes
+ * leading zeros from RSA numbers and the DER header from an EC point. Marks the length and key
+ * check value as unknown if they aren't comparable.
  */
 void key_record_normalize(struct pool *pool, struct key_record *key);
-/* For filters and the rules of HSMs. The caller calls key_view_done, also on failure. */
+/*
+ * Converts a record to a struct key_view, which key filters and HSM policy checks require. The
+ * caller must call key_view_done(), even on failure.
+ */
 MUST_CHECK int key_record_view(
     const struct key_record *key, struct key_view *view, struct error *err);
 
-/* As 'key list' prints it, and sharees with commas. NULL: unknown. */
+/*
+ * Returns a property's value as 'key list' prints it, or NULL if the value is unknown. The names of
+ * shared users are joined with commas.
+ */
 const char *key_value(const struct key_record *key, unsigned fact);
-/* Those of these facts that are known of both keys, and differ. */
+/*
+ * Returns the properties in the mask 'facts' that differ between two keys. A property that is
+ * unknown for either key is ignored.
+ */
 uint64_t key_differences(const struct key_record *a, const struct key_record *b, uint64_t facts);
 /*
  * Returns the attributes in which a copy has more protection against export, change, or deletion
@@ -104,7 +160,10 @@ uint64_t key_differences(const struct key_record *a, const struct key_record *b,
  * that 'localhsm check' advises turning off on a wrapping key.
  */
 uint64_t key_stricter_facts(const struct key_record *original, const struct key_record *copy);
-/* An order by these facts, in which unknown is a value of its own. */
+/*
+ * Compares two keys for sorting, by the properties in the mask 'facts'. An unknown value equals
+ * only another unknown value.
+ */
 int key_order(const struct key_record *a, const struct key_record *b, uint64_t facts);
 
 static inline bool key_knows(const struct key_record *key, uint64_t facts)
@@ -117,97 +176,122 @@ static inline bool key_flag(const struct key_record *key, enum key_attribute att
 	return (key->flags & FACT(attribute)) != 0;
 }
 
-/* Otherwise only an admin's list has the key, with its reference and its label. */
+/*
+ * Returns true if the key's type, class, and owner are known. They are unknown if only an admin
+ * listed the key, because an admin sees just the reference and the label.
+ */
 static inline bool key_is_described(const struct key_record *key)
 {
 	return key_knows(key, KIND_FACTS | FACT(FACT_OWNER));
 }
 
-/* Whether it is a key of a real cluster, and not one that was made or copied here. */
+/*
+ * Returns true if the record represents a key of a real cluster, and false if the key was created
+ * or copied in the simulator.
+ */
 static inline bool key_is_from_lists(const struct key_record *key)
 {
 	return key->provenance == PROVENANCE_LISTED || key->provenance == PROVENANCE_UNRECORDED;
 }
 
-/* material.c */
-
-/* What shows something of a key's real material. */
+/* A non-secret value that identifies a key's material: a public key or a key check value. */
 struct key_evidence {
-	const char *digits; /* hexadecimal; NULL: nothing does */
-	bool is_public;     /* a modulus or a point; otherwise a check value */
+	const char *digits; /* The value in hexadecimal, or NULL if none is available. */
+	bool is_public;     /* True for an RSA modulus or EC point, false for a key check value. */
 };
 struct key_evidence key_evidence(const struct key_record *key);
-/* Whether a listed check value tells anything. Zeros may stand for one that was not computed. */
+/*
+ * Returns true if the key has a usable key check value. A value of all zeros isn't usable, because
+ * it may mean that the HSM didn't compute one.
+ */
 bool key_has_check_value(const struct key_view *view);
 
 enum key_match { MATCH_DIFFERENT, MATCH_UNKNOWN, MATCH_SAME };
 /*
- * Whether two keys have the same class and material. Fingerprints decide between keys of an estate,
- * and a rehearsal's copy is the same as its original. In lists, an equal modulus or point proves
- * it. A check value has only 24 bits, so the name or the reference must be equal, too. Nothing
- * proves it of two listed generic secrets.
+ * Determines whether two keys have the same class and key material.
  *
- * For MATCH_UNKNOWN, *reason is a static sentence without full stop. reason may be NULL.
+ * Simulated keys are compared by fingerprint. Keys from a saved inventory match if their RSA moduli
+ * or EC points are equal. A key check value has only 24 bits, so the key names or references must
+ * also be equal. Two generic secrets from saved inventories can never be proved equal.
+ *
+ * If the result is MATCH_UNKNOWN and 'reason' isn't NULL, *reason is set to a static explanation
+ * that has no final period.
  */
 enum key_match key_same_material(
     const struct key_record *a, const struct key_record *b, const char **reason);
 
-/* index.c */
+/* How closely the material of two keys must match in a search. */
 
 enum material_test {
-	POSSIBLE_MATERIAL, /* not MATCH_DIFFERENT */
-	ALIKE_MATERIAL,    /* that, and their evidence is equal */
-	SAME_MATERIAL,     /* MATCH_SAME */
-	EQUAL_FINGERPRINT, /* the same in the estate, also if a twin has made it up */
+	POSSIBLE_MATERIAL, /* key_same_material() doesn't return MATCH_DIFFERENT. */
+	/* The keys may be the same, and their public keys or key check values are equal. */
+	ALIKE_MATERIAL,
+	SAME_MATERIAL, /* key_same_material() returns MATCH_SAME. */
+	/* The simulated key material is identical, even if it is only dummy material. */
+	EQUAL_FINGERPRINT,
 	ANY_MATERIAL,
 };
 
-/* These can stand among the facts of a round. */
+/* Extra bits for key_round.facts that require equal key names or equal key references. */
 #define BY_NAME FACT(KEY_FACTS)
 #define BY_REFERENCE FACT(KEY_FACTS + 1)
 
-/* What two keys must have in common. */
+/* The criteria that two keys must meet to match in one round of pairing. */
 struct key_round {
-	uint64_t facts; /* equal, or unknown of both */
+	uint64_t facts; /* Properties that must be equal, or unknown for both keys. */
 	enum material_test material;
-	unsigned purpose; /* for the tool's own use */
+	unsigned purpose; /* Caller-defined tag, which the pairing callbacks can read. */
 };
 
-/* Keys among which to search, which it borrows. Zeros are an empty index for any search. */
+/*
+ * A searchable set of keys. The index borrows the key records. A zero-initialized index is empty
+ * and supports every type of search.
+ */
 struct key_index {
 	struct key_round round;
 	struct key_entry *entries;
 	size_t count;
-	unsigned groups; /* a bit for each that has entries */
+	unsigned groups; /* Bit mask of the internal groups that contain entries. */
 };
-/* Add all keys, then sort. */
+/* Adds a key to the index. Call key_index_sort() after adding keys and before searching. */
 void key_index_add(struct pool *pool, struct key_index *index, const struct key_record *key);
 void key_index_sort(struct key_index *index);
-/* A key of which key_same_material says match, which is not MATCH_DIFFERENT; or NULL. */
+/*
+ * Returns an indexed key for which key_same_material() returns 'match', or NULL if there is none.
+ * 'match' must be MATCH_SAME or MATCH_UNKNOWN.
+ */
 const struct key_record *key_index_find(const struct key_index *index, const struct key_record *key,
     enum key_match match, const char **reason);
 
-/* pair.c */
+/* Links a key to its counterpart in the other cluster, once the two keys are paired. */
 
 struct key_slot {
-	const struct key_record *key; /* NULL: it takes no part */
+	const struct key_record *key; /* NULL excludes this slot from pairing. */
 	struct key_slot *partner;
 };
 
-/* Keys and their copies, one to one. Among equals, those that come first in the arrays pair first.
+/*
+ * The state of a one-to-one matching of original keys with their copies. If several keys match
+ * equally well, the earliest keys in the arrays are paired first.
  */
 struct key_pairing {
 	struct key_slot *originals, *copies;
 	size_t n_originals, n_copies;
-	/* Further conditions of the tool; either may be NULL. */
+	/*
+	 * Optional callbacks that restrict the pairing. offers() returns false to exclude a copy
+	 * from a round, and accepts() returns false to reject a proposed pair.
+	 */
 	bool (*offers)(void *context, const struct key_round *round, size_t copy);
 	bool (*accepts)(void *context, const struct key_round *round, size_t original, size_t copy);
 	void *context;
 };
-/* A slot for each key of an array. NULL if the pool has failed. */
+/* Allocates an unpaired slot for each key in an array. Returns NULL if memory runs out. */
 struct key_slot *key_slots(struct pool *pool, const struct key_record *keys, size_t count);
 void key_pair(struct key_slot *original, struct key_slot *copy);
-/* Each round pairs what the earlier ones have left. If memory runs out, the pool fails. */
+/*
+ * Runs the matching rounds in order. Each round considers only the keys that are still unpaired. If
+ * memory runs out, the pool is marked as failed.
+ */
 void key_pair_rounds(
     struct pool *pool, struct key_pairing *pairing, const struct key_round *rounds, size_t count);
 

@@ -1,6 +1,13 @@
 /*
- * The lists of real clusters: the answers of `cloudhsm-cli` and of AWS's control plane, as
- * scripts/collect writes them to a directory, or as people save them. Reading needs no estate.
+ * Reads a saved inventory of real CloudHSM clusters. An inventory is a directory of output from
+ * cloudhsm-cli and the AWS CLI, saved by scripts/collect or by hand. Identifiers call it "lists".
+ *
+ * Initialize a struct lists with LISTS_INIT, fill it with lists_read(), and free it with
+ * lists_done(). Malformed or missing input is not an error: the reader records each problem as a
+ * note. A note that makes the inventory incomplete is called a gap.
+ *
+ * The result can be checked directly, or used to build a twin, which is a local replica of the
+ * cluster with dummy keys.
  */
 #ifndef LOCALHSM_LAB_LISTS_H
 #define LOCALHSM_LAB_LISTS_H
@@ -27,45 +34,72 @@ struct secret;
 
 struct listed_user {
 	char name[USERNAME_MAX + 1];
-	enum user_role role;      /* ROLE_ADMIN or ROLE_CRYPTO_USER */
-	unsigned id, failures;    /* only Client SDK 3 lists them; 0 otherwise */
-	unsigned fewest_failures; /* of its HSMs, where failures has the most */
-	uint64_t servers; /* a bit for each of cloudhsm_mgmt_util that has listed the user */
+	enum user_role role; /* Either ROLE_ADMIN or ROLE_CRYPTO_USER. */
+	/*
+	 * The user ID and the highest failed-login count on any HSM. Both are 0 unless the output
+	 * came from Client SDK 3.
+	 */
+	unsigned id, failures;
+	unsigned fewest_failures; /* Lowest failed-login count on any HSM. */
+	uint64_t servers; /* Bit mask of the HSMs on which cloudhsm_mgmt_util listed the user. */
 	bool is_locked;
-	bool lock_differs;    /* only some HSMs have locked the user; the twin's have not */
-	bool is_inconsistent; /* HSMs disagree about the user */
-	bool is_partial;      /* some HSMs lack it */
+	bool lock_differs;    /* True if the user is locked on only some of the HSMs. */
+	bool is_inconsistent; /* True if the user's settings differ between HSMs. */
+	bool is_partial;      /* True if the user is missing from some HSMs. */
 	bool mfa_differs, quorum_differs;
-	bool is_presumed;              /* its role, lock or registration is no fact */
-	bool is_unlisted;              /* no list has all keys of the user */
-	bool mfa, quorum;              /* what the public key is registered for */
-	size_t material;               /* of that key pair; 0: there is none */
-	const struct secret *password; /* borrowed; NULL until twin_write */
+	/* True if the user's role, lock state, or signing key registration had to be assumed. */
+	bool is_presumed;
+	bool is_unlisted; /* True if the inventory has no complete key list for the user. */
+	/*
+	 * True if the user registered a signing key for MFA or for quorum approval, respectively.
+	 */
+	bool mfa, quorum;
+	/* 1-based index of the user's dummy signing key, or 0 if the user has none. */
+	size_t material;
+	/* Borrowed pointer, which is NULL until twin_give_passwords() sets it. */
+	const struct secret *password;
 };
 
-/* A key as it was read, and as a twin makes it. Tools compare its record. */
+/*
+ * A key as it was parsed from a saved inventory. To compare keys, first convert them with
+ * listed_key_record().
+ */
 struct listed_key {
-	/* With the real check value, modulus and point. owner is "" if no list shows it. */
-	struct key_view view;   /* first, for compare_references */
-	uint64_t absent;        /* bit 1 << ATTR_x for each attribute whose default is presumed */
-	bool has_quorum_values; /* clients before 5.14 do not list them */
-	bool is_inconsistent;   /* HSMs disagree about it */
-	bool has_conflict;      /* lists do */
-	bool is_omitted;        /* the twin lacks it */
-	/* Of the material that the twin has made up for it; zeros until it has. */
+	/*
+	 * The real key's attributes. The owner is an empty string if it is unknown. This field must
+	 * be first, for compare_references().
+	 */
+	struct key_view view;
+	/*
+	 * Bit mask of the attributes that are missing from the inventory and have default values.
+	 */
+	uint64_t absent;
+	/* False for output from clients before version 5.14, which omit key quorum values. */
+	bool has_quorum_values;
+	bool is_inconsistent; /* True if the key differs between HSMs. */
+	bool has_conflict;    /* True if the inventory files disagree about the key. */
+	bool is_omitted;      /* True if the key is left out of the local replica. */
+	/* Fingerprint of the dummy key material. It is all zeros until the key is stored. */
 	unsigned char fingerprint[KEY_FINGERPRINT_LEN];
-	/* Only in struct lists: */
-	size_t material;     /* keys of one number get the same: halves of a pair, and copies */
-	const char *refusal; /* what keeps it out of the twin; NULL: nothing */
-	bool has_der_point;  /* the list has view.ec_point within an OCTET STRING */
+	/* The remaining fields are temporary. They aren't stored with the local replica. */
+	/*
+	 * 1-based index of the key's dummy material. Copies of a key share an index, and so do the
+	 * public and private keys of a pair.
+	 */
+	size_t material;
+	/* Why the key can't be added to the local replica, or NULL if it can. */
+	const char *refusal;
+	/* True if the saved output wrapped the EC point in a DER OCTET STRING. */
+	bool has_der_point;
 };
+/* Converts a parsed key to a key record. The record's strings are allocated from 'pool'. */
 void listed_key_record(struct pool *pool, const struct listed_key *key, struct key_record *record);
 
-/* A custom key store of KMS that is bound to a cluster. */
+/* A KMS custom key store that is backed by a cluster. */
 struct listed_key_store {
 	char id[64], name[257];
-	char state[32]; /* "CONNECTED"; "": not known */
-	char error[48]; /* why it has FAILED: "USER_LOCKED_OUT" */
+	char state[32]; /* Connection state, such as "CONNECTED". Empty if unknown. */
+	char error[48]; /* Error code of a failed connection, such as "USER_LOCKED_OUT". */
 };
 
 /* A KMS custom key store whose cluster is not among the clusters of the inventory. */
@@ -74,38 +108,43 @@ struct unmatched_key_store {
 	bool is_orphaned; /* The inventory proves that the cluster no longer exists. */
 };
 
-/* What the lists of a cluster may lack. The twin then has a default, which is no fact. */
+/*
+ * Flags for the cluster properties that a saved inventory contains. If a flag isn't set, the
+ * property has an assumed default value.
+ */
 enum shown_fact {
 	SHOWN_TYPE = 1U << 0,
 	SHOWN_MODE = 1U << 1,
 	SHOWN_REGION = 1U << 2,
-	SHOWN_HSMS = 1U << 3, /* their number */
+	SHOWN_HSMS = 1U << 3, /* The number of HSMs is known. */
 	SHOWN_SUBNETS = 1U << 4,
 	SHOWN_SECURITY_GROUP = 1U << 5,
 	SHOWN_RETENTION = 1U << 6,
 	SHOWN_TAGS = 1U << 7,
 	SHOWN_USERS = 1U << 8,
-	SHOWN_QUORUM = 1U << 9, /* the values of all services that the type has */
+	SHOWN_QUORUM = 1U << 9, /* The quorum value of every supported service is known. */
 	SHOWN_ANCHORS = 1U << 10,
 	SHOWN_MTLS = 1U << 11,
 	SHOWN_KEY_STORES = 1U << 12,
-	SHOWN_CLONES = 1U << 13, /* unless only equal keys suggest that it is a clone */
+	/* Set unless the cluster is assumed to be a clone only because it has matching keys. */
+	SHOWN_CLONES = 1U << 13,
 	SHOWN_NETWORK_TYPE = 1U << 14,
 };
 
 struct listed_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1];
 	char zone[32], eni_id[32], ip[16];
-	enum hsm_state state;      /* of the real HSM. Those of a twin are ACTIVE. */
-	const char *state_message; /* may be NULL */
+	/* State of the real HSM. Its simulated counterpart is always ACTIVE. */
+	enum hsm_state state;
+	const char *state_message; /* May be NULL. */
 };
 
 struct listed_backup {
 	char backup_id[RESOURCE_ID_MAX + 1];
-	int64_t created; /* microseconds since 1970 */
+	int64_t created; /* Creation time in microseconds since 1970. */
 	bool never_expires;
-	bool is_copy;                /* from another region */
-	char region[REGION_MAX + 1]; /* "": not known */
+	bool is_copy;                /* True if the backup was copied from another Region. */
+	char region[REGION_MAX + 1]; /* Empty if the Region is unknown. */
 };
 
 struct listed_cluster {
@@ -115,7 +154,7 @@ struct listed_cluster {
 	enum cluster_mode mode;
 	bool is_dual_stack;
 	int64_t created;
-	unsigned retention_days; /* 0: not known */
+	unsigned retention_days; /* Backup retention period, or 0 if unknown. */
 	char source_backup_id[RESOURCE_ID_MAX + 1];
 	char security_group[32], vpc_id[32];
 	struct subnet_view *subnets;
@@ -128,47 +167,61 @@ struct listed_cluster {
 	size_t n_users;
 	struct listed_key *keys;
 	size_t n_keys;
-	size_t n_refused; /* of keys: how many the HSMs refused */
+	size_t n_refused; /* Number of keys that the simulated HSMs rejected. */
 	struct listed_key
-	    *omitted; /* token keys of which the lists show too little, by reference */
+	    /*
+	     * Token keys whose data is too incomplete to create dummy keys, sorted by key
+	     * reference.
+	     */
+	    *omitted;
 	size_t n_omitted;
 	struct listed_backup *backups;
 	size_t n_backups;
-	bool skips_backups;             /* nobody will restore them, so twin_write makes none */
-	unsigned quorum[QUORUM_VALUES]; /* QUORUM_OFF, or how many must approve */
-	const char **anchors;           /* trust anchors for clients, PEM */
+	bool skips_backups; /* If true, twin_write() doesn't create the cluster's backups. */
+	/* Number of approvals that each service requires, or QUORUM_OFF. */
+	unsigned quorum[QUORUM_VALUES];
+	const char **anchors; /* Trust anchors for mutual TLS, in PEM format. */
 	size_t n_anchors;
 	enum mtls_level mtls_level;
 	bool has_mtls_level;
 	struct listed_key_store *key_stores;
 	size_t n_key_stores;
-	bool has_key_stores;             /* a list shows them, or that there are none */
-	const char *certificate;         /* its PEM text without white space; NULL: not known */
-	int64_t listed_at;               /* when the lists were saved; 0: not known */
-	unsigned shown;                  /* enum shown_fact; set after all files are read */
-	size_t lineage;                  /* clones have the same number */
-	struct lists_evidence *evidence; /* for the readers of lists, and the inventory */
+	/* True if the inventory shows whether the cluster has a KMS custom key store. */
+	bool has_key_stores;
+	/* The cluster certificate as PEM with whitespace removed, or NULL if unknown. */
+	const char *certificate;
+	int64_t listed_at; /* When the inventory was collected, or 0 if unknown. */
+	unsigned shown; /* Bit mask of enum shown_fact. It is set after all files have been read. */
+	size_t lineage; /* Clusters that are clones of each other have the same lineage number. */
+	/* Internal parser state, defined in lab/lists/evidence.h. */
+	struct lists_evidence *evidence;
 };
 
-/* Why the lists have a gap. */
+/* The reason why data is missing from a saved inventory. */
 enum gap_cause {
-	GAP_DAMAGED,     /* a file is empty, cut off or contradicted, or a command has failed */
-	GAP_UNCOLLECTED, /* nobody has asked for the keys of a user */
-	GAP_PRESUMED,    /* the twin makes something up; the members of the cluster show what */
+	GAP_DAMAGED,     /* A file is empty, truncated, or contradictory, or a command failed. */
+	GAP_UNCOLLECTED, /* A user's keys were never requested. */
+	GAP_PRESUMED,    /* A missing value was replaced with an assumed one. */
 };
 
-/* Something in the lists that the twin does not have, or has in another way. */
+/*
+ * A message about inventory data that was missing, skipped, or assumed, or that the local replica
+ * can't reproduce.
+ */
 struct lists_note {
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* "" if it is of none */
-	const char *what;                     /* "key 0x0000000000000107" */
-	const char *reason;                   /* a sentence without full stop */
-	bool is_gap;                          /* it makes the twin incomplete */
+	/* Empty if the note isn't about a specific cluster. */
+	char cluster_id[RESOURCE_ID_MAX + 1];
+	const char *what;   /* The affected item, such as "key 0x0000000000000107". */
+	const char *reason; /* The explanation, as a sentence with no final period. */
+	bool is_gap;        /* True if the problem makes the inventory incomplete. */
 	enum gap_cause cause;
-	bool is_of_backups; /* it is only about what backups there are, or hold */
+	bool is_of_backups; /* True if the note concerns only backups. */
 	/*
-	 * Of a gap that leaves open nothing but keys that one crypto user owns: that user, in lower
-	 * case. Otherwise "". Nobody can list the keys of KMS_USER while a key store is connected,
-	 * so its gaps may be all that whole lists have. In gaps.json this is "keys-of".
+	 * If the only missing data is one crypto user's keys, this is that user's name in
+	 * lowercase. Otherwise it is empty. It corresponds to the "keys-of" field in gaps.json.
+	 *
+	 * Callers use this field to tolerate missing kmsuser keys, which can't be listed while a
+	 * KMS key store is connected.
 	 */
 	char keys_of[USERNAME_MAX + 1];
 };
@@ -179,9 +232,18 @@ struct lists {
 	size_t n_clusters;
 	struct lists_note *notes;
 	size_t n_notes;
-	bool has_stand_ins; /* nobody will use its keys, so twin_write may skip the slow primes */
-	bool has_backups;   /* a list shows them, or that there are none */
-	const char **idle;  /* ids of clusters that are left out because they do not serve */
+	/*
+	 * True if the dummy keys will never be used, so twin_write() can skip slow prime
+	 * generation.
+	 */
+	bool has_stand_ins;
+	/* True if the inventory shows which backups exist, even if there are none. */
+	bool has_backups;
+	/*
+	 * IDs of the clusters that were skipped because they are not yet active or are being
+	 * deleted.
+	 */
+	const char **idle;
 	size_t n_idle;
 	const char **deleted; /* The IDs of clusters in the DELETED state. */
 	size_t n_deleted;
@@ -194,16 +256,25 @@ struct lists {
 		.n_clusters = 0                                                                    \
 	}
 void lists_done(struct lists *lists);
-/* Each appends a note; a gap makes the twin incomplete. cluster may be NULL. */
+/*
+ * Both functions append a note about the item 'what'. lists_gap() also marks the inventory as
+ * incomplete. 'reason' is a format string, and 'cluster' may be NULL.
+ */
 void lists_note(struct lists *lists, const struct listed_cluster *cluster, const char *what,
     const char *reason, ...) PRINTF_LIKE(4, 5);
 void lists_gap(struct lists *lists, const struct listed_cluster *cluster, const char *what,
     const char *reason, ...) PRINTF_LIKE(4, 5);
-/* NULL if they show none with that id. */
+/* Returns the cluster with the given ID, or NULL if the inventory doesn't contain it. */
 struct listed_cluster *lists_find_cluster(const struct lists *lists, const char *cluster_id);
-/* Whether they have its users or keys: describe-clusters also shows those that nobody collected. */
+/*
+ * Returns true if the inventory has the cluster's users or keys. It may have neither, because
+ * describe-clusters also lists clusters that weren't collected.
+ */
 bool listed_cluster_has_contents(const struct listed_cluster *cluster);
-/* The gaps of a cluster, with those that may concern any; all if cluster is NULL. */
+/*
+ * Counts the missing-data notes that apply to a cluster, including the notes that name no cluster.
+ * If 'cluster' is NULL, counts the missing-data notes of all clusters.
+ */
 size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *cluster);
 
 /*
@@ -213,32 +284,50 @@ size_t lists_count_gaps(const struct lists *lists, const struct listed_cluster *
 struct json *lists_parse_json(struct pool *pool, const void *text, size_t len);
 
 struct lists_file {
-	const char *path; /* within the directory of lists; it may name the cluster and the user */
+	/*
+	 * Path relative to the inventory directory. The parser looks for a cluster ID and a
+	 * username in the path.
+	 */
+	const char *path;
 	struct bytes data;
-	int64_t modified; /* microseconds since 1970; 0: not known */
+	int64_t modified; /* Modification time in microseconds since 1970, or 0 if unknown. */
 };
 /*
- * Loads all files under directory, with a note in twin for each entry that it leaves out.
- * ERR_FILE_READ. The caller calls lists_files_free before lists_done, also on failure.
+ * Loads every file under 'directory' into memory, and adds a note to 'lists' for each skipped
+ * entry. Returns ERR_FILE_READ if reading fails. Even on failure, the caller must call
+ * lists_files_free() and then lists_done().
  */
 MUST_CHECK int lists_load_files(const char *directory, struct lists *lists,
     struct lists_file **files, size_t *count, struct error *err);
 void lists_files_free(struct lists_file *files, size_t count);
 /*
- * Reads the lists in files, whose data it may free, and adds what clusters need besides. Everything
- * that is skipped, missing or presumed gets a note. ERR_MEMORY. The caller calls lists_done, also
- * on failure.
+ * Parses the loaded files into 'lists', and fills in default values for missing cluster settings.
+ * Adds a note for everything that is skipped, missing, or assumed. The files' data may be freed
+ * during parsing.
+ *
+ * Fails only with ERR_MEMORY. The caller must call lists_done(), even on failure.
  */
 MUST_CHECK int lists_read_files(
     struct lists_file *files, size_t count, struct lists *lists, struct error *err);
-/* The same with all files under directory. ERR_FILE_READ; ERR_LAB if they show no cluster. */
+/*
+ * Loads and parses every file under 'directory'. Returns ERR_FILE_READ if reading fails, and
+ * ERR_LAB if the files describe no clusters. The caller must call lists_done(), even on failure.
+ */
 MUST_CHECK int lists_read(const char *directory, struct lists *lists, struct error *err);
-/* Appends the ids of the first few clusters, and returns that text. */
+/*
+ * Appends the first few cluster IDs to 'ids', separated by commas, and returns the buffer's text.
+ */
 const char *lists_name_clusters(const struct lists *lists, struct bytes *ids);
-/* Raises code unless cluster_id is NULL or in the lists. */
+/*
+ * Fails with the error 'code' if the inventory doesn't contain the cluster. A NULL 'cluster_id' is
+ * accepted.
+ */
 MUST_CHECK int lists_require_cluster(
     const struct lists *lists, const char *cluster_id, enum error_code code, struct error *err);
-/* As estate_resolve_name, among the clusters of the lists. */
+/*
+ * Resolves a cluster name to a cluster ID. It works like estate_resolve_name(), but searches the
+ * clusters in the saved inventory.
+ */
 MUST_CHECK int lists_resolve_name(const struct lists *lists, struct cluster_choice *choice,
     const char **cluster_id, struct error *err);
 

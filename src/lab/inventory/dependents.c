@@ -1,4 +1,7 @@
-/* What this host's client and KMS would find at each HSM of a cluster. Nobody connects. */
+/*
+ * Predicts whether this host's client and KMS could connect to each HSM of a cluster. It inspects
+ * the stored state and makes no connections.
+ */
 #include "lab/inventory/private.h"
 
 #include "base/array.h"
@@ -18,7 +21,7 @@
 
 #define CERTIFICATE_FILE_MAX ((size_t)1 << 20)
 
-/* The client */
+/* Records which of the cluster's HSMs have their address in the client configuration. */
 
 static void find_known_hsms(struct inventory *cluster, const struct config *config)
 {
@@ -33,7 +36,10 @@ static void find_known_hsms(struct inventory *cluster, const struct config *conf
 	}
 }
 
-/* Reads the client's certificate file into chain. Only a lack of memory is an error. */
+/*
+ * Reads the client's certificate file into 'chain'. An unreadable file is only recorded, so the
+ * function fails only if memory runs out.
+ */
 static int read_chain(
     struct inventory *cluster, const char *path, struct bytes *chain, struct error *err)
 {
@@ -88,9 +94,10 @@ static int find_refusals(struct inventory *cluster, const struct config *config,
 	return rc;
 }
 
-/* KMS */
-
-/* Hashing is slow, so each record is tried once. */
+/*
+ * Finds the HSMs on which 'password' is wrong for the user. Password hashing is slow, so HSMs that
+ * store the same password hash are tested only once.
+ */
 static int try_password(struct inventory *cluster, const struct inventory_user *user,
     const struct secret *password, struct error *err)
 {
@@ -213,7 +220,7 @@ int inventory_read_dependents(
 		find_known_hsms(inventory, config);
 		rc = find_refusals(inventory, config, err);
 	}
-	/* A cluster has at most one. */
+	/* A cluster can have at most one KMS custom key store. */
 	if (rc == 0 && inventory->n_key_stores > 0)
 		rc = read_password(inventory, inventory->key_stores->id, err);
 	if (rc == 0 && inventory->n_key_stores > 0)

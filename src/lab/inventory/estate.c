@@ -1,4 +1,4 @@
-/* Reads what the control plane of an estate, and a client, know of a cluster. */
+/* Reads a simulated cluster's control plane data and client configuration into an inventory. */
 #include "lab/inventory/private.h"
 
 #include "base/time.h"
@@ -11,8 +11,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* Step 1 */
 
 static int read_hsms(struct inventory *inventory, struct error *err)
 {
@@ -122,8 +120,6 @@ int inventory_open_active(struct pool *pool, struct estate *estate, const char *
 	return count_keys(inventory, err);
 }
 
-/* Step 2 */
-
 static int read_tags(struct inventory *inventory, struct error *err)
 {
 	struct tag *rows = NULL, *tags = NULL;
@@ -167,7 +163,11 @@ static struct listed_backup describe_backup(
 	return backup;
 }
 
-/* The retention of its own cluster applies, but not to that cluster's last backup. */
+/*
+ * Records the backup that the cluster was restored from, and when that backup expires. The backup
+ * follows the retention policy of the cluster that it was taken from. A cluster's most recent
+ * backup never expires.
+ */
 static int take_source_backup(struct inventory *inventory, const struct backup_row *source,
     const struct backup_row *rows, size_t count, struct error *err)
 {
@@ -292,13 +292,11 @@ int inventory_read_surroundings(struct inventory *inventory, struct estate *esta
 	inventory->is_strict = estate_is_strict(estate);
 	inventory->client_has_others = config && !config_is_template(config) &&
 				       config_cluster_count(config) > inventory->client.is_known;
-	/* A client that was configured by an HSM's address refuses --cluster-id. */
+	/* A client that was configured with an HSM's IP address rejects --cluster-id. */
 	if (rc == 0 && !inventory->client.is_by_address)
 		inventory->option_id = pool_text(inventory->pool, inventory->cluster_id);
 	return rc == 0 ? pool_check(inventory->pool, err) : rc;
 }
-
-/* Step 3 */
 
 void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts)
 {

@@ -1,4 +1,7 @@
-/* Finds in the audit logs what was meant where the HSMs of a cluster disagree. */
+/*
+ * Explains inconsistencies between a cluster's HSMs. The audit logs show whether a missing user or
+ * key was deleted, and which HSMs have its latest version.
+ */
 #include "lab/inventory/private.h"
 
 #include "base/array.h"
@@ -10,11 +13,14 @@
 
 #define USER_LIVES                                                                                 \
 	(AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) | AUDIT_BIT(AUDIT_DELETE_USER))
-/* Only replication brings a deleted key back under its reference. */
+/*
+ * Events that delete or restore a key. Only replication can restore a deleted key with its original
+ * reference.
+ */
 #define KEY_LIVES (AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT) | AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT))
 #define KEY_CHANGES (AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT))
 
-/* The successful events of one cluster: by user or key, then the newest first. */
+/* The successful audit events of one cluster. */
 struct changes {
 	struct audit_row *rows;
 	size_t count;
@@ -51,7 +57,10 @@ static int by_key_then_age(const void *a, const void *b)
 	return by_key(a, b) != 0 ? by_key(a, b) : by_age(a, b);
 }
 
-/* The newest come first. The caller frees the rows, also on failure. */
+/*
+ * Reads the cluster's successful audit events that match 'opcodes', newest first. The caller must
+ * free changes->rows, even on failure.
+ */
 static int read_changes(
     const struct inventory *cluster, uint64_t opcodes, struct changes *changes, struct error *err)
 {
@@ -86,8 +95,12 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
 }
 
 /*
- * The last change alone does not tell which HSMs are right: it may have reached all. The rows of
- * one change have the same time. A younger HSM has inherited the change, but that is less certain.
+ * Finds the HSMs that have the latest version of a user or key. 'rows' contains the audit events
+ * for that user or key, newest first. Events with the same timestamp belong to one change.
+ *
+ * The latest change may have reached every HSM, so earlier changes are examined too. An HSM that
+ * was created after a change is assumed to have inherited it, but HSMs that logged the change are
+ * preferred.
  */
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)

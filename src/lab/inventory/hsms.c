@@ -1,4 +1,4 @@
-/* Reads the users and the policies of a cluster from its ACTIVE HSMs. */
+/* Reads a cluster's users, quorum values, and mutual TLS settings from its ACTIVE HSMs. */
 #include "lab/inventory/private.h"
 
 #include "base/secret.h"
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Users */
+/* Records the user's role, lock state, and signing key registration for the HSMs in 'hsms'. */
 
 static void take_account(struct inventory_user *user, const struct user_row *row, uint64_t hsms)
 {
@@ -19,7 +19,10 @@ static void take_account(struct inventory_user *user, const struct user_row *row
 	user->quorum_on |= row->quorum ? hsms : 0;
 }
 
-/* rows has one for each partition. */
+/*
+ * Determines which HSMs have the same password hash and the same signing key for a user. 'rows'
+ * contains the user's record from each ACTIVE HSM.
+ */
 static void compare_accounts(
     const struct inventory *cluster, const struct user_row *rows, struct inventory_user *user)
 {
@@ -86,8 +89,6 @@ static int add_user(struct inventory *cluster, const struct merged_user *merged,
 	user->quorum = has_one_key && user->quorum_on == spread->held_by;
 	return rc;
 }
-
-/* Policies */
 
 static void add_anchor(struct inventory *cluster, size_t hsm, const struct anchor_row *row)
 {

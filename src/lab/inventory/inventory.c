@@ -1,4 +1,6 @@
-/* What the inventories of estates and of lists have in common. */
+/*
+ * Implements the lookups and helpers that work on inventories of both simulated and real clusters.
+ */
 #include "lab/inventory/private.h"
 
 #include "base/array.h"

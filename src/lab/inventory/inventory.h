@@ -1,7 +1,19 @@
 /*
- * What is known of one cluster, from an estate or from lists, and what is not. Bit i of a mask
- * stands for hsms[i]. Lists do not say which HSM differs, so their masks have only the two bits
- * of LISTED_HSMS. Times are microseconds since 1970.
+ * A struct inventory describes one cluster: its HSMs, users, keys, and settings. It also records
+ * which values are unknown.
+ *
+ * inventory_from_lists() fills it from the saved output of a real cluster. A simulated cluster is
+ * read in steps, inside one transaction, so that each tool reads only what it needs. Call the steps
+ * in this order. Only the first is required.
+ *
+ * 1. inventory_open() or inventory_open_active()
+ * 2. inventory_read_surroundings(), then optionally inventory_read_dependents()
+ * 3. inventory_use_facts()
+ * 4. inventory_read_keys(), then optionally inventory_read_history()
+ *
+ * A set of HSMs is a 64-bit mask in which bit i represents hsms[i]. Saved output doesn't show which
+ * HSM is inconsistent, so its masks use only the two bits of LISTED_HSMS. Times are in microseconds
+ * since 1970.
  */
 #ifndef LOCALHSM_LAB_INVENTORY_INVENTORY_H
 #define LOCALHSM_LAB_INVENTORY_INVENTORY_H
@@ -18,11 +30,14 @@
 
 struct cluster_row;
 
-/* Copies text into an array of char, and cuts what does not fit. */
+/* Copies a string into a char array, truncating the string if necessary. */
 #define SET_TEXT(array, text)                                                                      \
 	((void)snprintf((array), sizeof(array), "%.*s", (int)sizeof(array) - 1, (text)))
 
-/* Two groups of unknown HSMs: those that have a user or a trait, and those that may lack it. */
+/*
+ * Saved output doesn't identify individual HSMs, so two placeholder bits represent them.
+ * SOME_LISTED_HSMS means "some of the HSMs", and LISTED_HSMS means "all of the HSMs".
+ */
 #define SOME_LISTED_HSMS (UINT64_C(1) << 62)
 #define LISTED_HSMS (UINT64_C(3) << 62)
 
@@ -30,10 +45,11 @@ struct inventory_hsm {
 	char hsm_id[RESOURCE_ID_MAX + 1], zone[32], address[16];
 	enum hsm_state state;
 	struct hsm_faults faults;
-	int64_t partition;              /* in an estate; 0: it has no contents yet */
-	int64_t created;                /* in an estate */
-	const char *state_message;      /* may be NULL */
-	unsigned quorum[QUORUM_VALUES]; /* in an estate */
+	/* ID of the simulated HSM's storage, or 0 if the HSM has no contents yet. */
+	int64_t partition;
+	int64_t created;                /* Creation time. Set only for simulated HSMs. */
+	const char *state_message;      /* May be NULL. */
+	unsigned quorum[QUORUM_VALUES]; /* This HSM's quorum values. Set only for simulated HSMs. */
 };
 
 struct key_share {
@@ -41,65 +57,87 @@ struct key_share {
 	uint64_t shared_on;
 };
 
-/* How the HSMs that have a key differ. */
+/* Describes how the copies of a key differ between HSMs. */
 struct key_variance {
-	uint64_t attributes;      /* ATTRIBUTE_BIT of each */
-	struct key_share *shares; /* with each user whom any HSM shares it with */
+	uint64_t attributes; /* Bit mask of the attributes that differ. */
+	/* One entry for each user that the key is shared with on any HSM. */
+	struct key_share *shares;
 	size_t n_shares;
 };
 
-/* Which ACTIVE HSMs of an estate have a user or a key. */
+/* Describes which ACTIVE HSMs have a user or key, and whether their copies are identical. */
 struct spread {
 	uint64_t held_by, missing_on;
-	bool differs; /* among the HSMs that have it */
-	/* After inventory_read_history, if they disagree: */
-	bool is_deleted;    /* that is the last that any HSM was told of it */
-	bool is_tangled;    /* those of newest_on have missed an earlier change */
-	unsigned n_missed;  /* changes since then that others have missed */
-	uint64_t newest_on; /* they have missed no change for the longest time; 0: not known */
-	const struct key_variance *variance; /* of a key that differs; otherwise NULL */
-	/* How to make them agree, after check_find_repairs: */
+	bool differs; /* True if the copies on the HSMs are not identical. */
+	/* inventory_read_history() sets the next four fields if the HSMs are inconsistent. */
+	bool is_deleted; /* True if the last logged event for the user or key was its deletion. */
+	/* True if the HSMs in 'newest_on' also missed a change, so no HSM received every change. */
+	bool is_tangled;
+	/* Number of changes that reached the HSMs in 'newest_on' but not all other HSMs. */
+	unsigned n_missed;
+	uint64_t newest_on; /* The HSMs that are most up to date, or 0 if unknown. */
+	/* Describes the differences if a key's copies differ. Otherwise NULL. */
+	const struct key_variance *variance;
+	/*
+	 * check_find_repairs() sets the remaining fields, which describe how to fix the
+	 * inconsistency.
+	 */
 	struct repair_terms terms;
-	const char *command; /* or NULL */
-	const char *advice;  /* who runs it and what comes first, or why there is none */
+	const char *command; /* The command that repairs the inconsistency, or NULL. */
+	/* Explains who must run the command and its prerequisites, or why there is no command. */
+	const char *advice;
 };
 
 struct inventory_user {
 	char name[USERNAME_MAX + 1];
-	enum user_role role; /* ROLE_INCONSISTENT if the HSMs disagree */
-	bool is_locked;      /* on any HSM, which prevents every login */
+	enum user_role role; /* ROLE_INCONSISTENT if the role differs between HSMs. */
+	bool is_locked;      /* True if any HSM has locked the user, which blocks every login. */
 	bool lock_differs;
-	bool mfa, quorum;      /* registered on all HSMs that have the user */
-	bool is_inconsistent;  /* in what 'user list' shows */
-	bool password_differs; /* and nothing else does */
-	bool is_disputed;      /* the lists show it as inconsistent, which a twin is not */
-	bool is_presumed;      /* the lists do not show its role, lock or registration */
-	bool is_unlisted;      /* no list has all of its keys */
+	/*
+	 * True if the same signing key is registered for that purpose on every HSM that has the
+	 * user.
+	 */
+	bool mfa, quorum;
+	bool is_inconsistent;  /* True if 'user list' would report the user as inconsistent. */
+	bool password_differs; /* True if only the password differs between HSMs. */
+	/* True if the user is inconsistent on the real cluster, according to the saved output. */
+	bool is_disputed;
+	/* True if the user's role, lock state, or signing key registration had to be assumed. */
+	bool is_presumed;
+	bool is_unlisted; /* True if no complete key list was saved for the user. */
 	uint64_t admin_on, crypto_user_on, locked_on, mfa_on, quorum_on;
-	/* For each HSM, those with the same record of the password, or public key. NULL: all. */
+	/*
+	 * Element i is the mask of the HSMs that have the same password hash, or the same signing
+	 * key, as HSM i. A NULL array means that all HSMs agree.
+	 */
 	uint64_t *same_password, *same_key;
 	struct spread spread;
 };
 
 struct inventory_anchor {
-	unsigned reference; /* 0: not known */
-	int64_t expires;    /* 0: it cannot be read */
+	unsigned reference; /* The certificate reference, or 0 if unknown. */
+	int64_t expires;    /* Expiration time, or 0 if the certificate can't be parsed. */
 	bool is_inconsistent;
 	uint64_t held_by;
 };
 
-/* A KMS key of the cluster's key store, unless it is to be deleted. */
+/* A KMS key in the cluster's custom key store. Keys that are pending deletion are excluded. */
 struct inventory_kms_key {
-	uint64_t handle; /* first, for compare_references */
+	uint64_t handle; /* Must be the first field, for compare_references(). */
 	const char *id;
 };
 
-/* Of each kind the newest. backup_id is "" if there is none. */
+/* The cluster's newest backup in each category. An empty backup ID means that there is none. */
 struct inventory_backups {
-	struct listed_backup own, copy; /* READY, in the cluster's region and in another */
-	struct listed_backup deleted;   /* in the cluster's region, and it can still be restored */
-	struct listed_backup source;    /* READY, and the cluster was made from it */
-	int64_t source_expires;         /* 0: it does not, or that is not known */
+	/*
+	 * The newest READY backups in the cluster's Region and in any other Region, respectively.
+	 */
+	struct listed_backup own, copy;
+	/* The newest deleted backup in the cluster's Region that can still be restored. */
+	struct listed_backup deleted;
+	struct listed_backup source; /* The READY backup that the cluster was restored from. */
+	/* When the source backup expires, or 0 if it never expires or the time is unknown. */
+	int64_t source_expires;
 	bool has_unfinished;
 	bool has_undated; /* A saved inventory has a backup without a valid creation time. */
 };
@@ -117,60 +155,81 @@ struct inventory_client_certificate {
 	int64_t ca_expires; /* The earliest expiration time of the CA certificates in the file. */
 };
 
-/* How the lists of a cluster were made. */
+/* Describes how and when a real cluster's inventory files were collected. */
 struct inventory_lists {
-	int64_t saved_at;           /* 0: not known */
-	const char *const *serials; /* of the HSMs that the client reached */
-	size_t n_serials;           /* 0: not known */
-	bool is_inactive;           /* the control plane shows another state than ACTIVE */
-	bool relies_on_admin;       /* for the keys of a user without a list */
-	const char *only_unlisted;  /* the crypto user without a list, if there is one; or "" */
-	bool has_admin_list;        /* of keys, which shows those of all users by reference */
-	bool lacks_users;           /* although a file should have them all */
-	/* Of all clusters of the lists. It answers for those of no cluster if is_first. */
+	int64_t saved_at;           /* Collection time, or 0 if unknown. */
+	const char *const *serials; /* Serial numbers of the HSMs that the client reached. */
+	size_t n_serials;           /* Number of serial numbers, or 0 if they weren't saved. */
+	bool is_inactive; /* True if describe-clusters reported a state other than ACTIVE. */
+	/*
+	 * True if a crypto user's key list is missing, and the admin's key list was used instead.
+	 */
+	bool relies_on_admin;
+	/*
+	 * If exactly one crypto user has no key list, this is the user's name. Otherwise it is
+	 * empty.
+	 */
+	const char *only_unlisted;
+	bool has_admin_list; /* True if an admin's key list was saved. */
+	/* True if the user list should have been saved, but is missing or truncated. */
+	bool lacks_users;
+	/*
+	 * The parser's notes for all clusters in the saved inventory. Notes that name no cluster
+	 * are reported only for the cluster that has 'is_first' set.
+	 */
 	const struct lists_note *notes;
 	size_t n_notes;
 	bool is_first;
-	bool are_of_sdk3; /* its tools have listed the users */
+	bool are_of_sdk3; /* True if the users were listed with the Client SDK 3 tools. */
 	int64_t modified; /* When the newest file was last modified, or 0 if that is unknown. */
 };
 
 struct inventory {
-	struct pool *pool; /* has its arrays and texts */
+	struct pool *pool; /* Owns the inventory's arrays and strings. */
 	char cluster_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
 	enum hsm_type type;
 	enum cluster_mode mode;
 	enum cluster_state state;
-	const char *state_message; /* may be NULL */
+	const char *state_message; /* May be NULL. */
 	int64_t now, created;
 	struct inventory_hsm *hsms;
 	size_t n_hsms;
 
-	/* What is a fact, and what is made up */
+	/* The next fields show whether the cluster's values are real or assumed. */
 	bool is_from_lists, is_twin;
 	struct inventory_lists lists;
-	const struct twin_record *twin; /* after inventory_use_facts; NULL: it stands for itself */
-	unsigned shown;                 /* enum shown_fact: the members that are facts */
+	/*
+	 * The real values behind a replica cluster, set by inventory_use_facts(). NULL for an
+	 * ordinary cluster.
+	 */
+	const struct twin_record *twin;
+	unsigned shown; /* Bit mask of enum shown_fact, for the fields that have known values. */
 
-	bool has_contents;            /* the members below were read */
-	uint64_t serving;             /* the HSMs whose contents they are */
-	struct inventory_user *users; /* by name */
+	bool has_contents;            /* True if the cluster's users and keys are available. */
+	uint64_t serving;             /* The HSMs from which the users and keys were read. */
+	struct inventory_user *users; /* Sorted by name. */
 	size_t n_users;
-	/* By reference. n_omitted more follow, which the lists of a twin show and the twin lacks.
+	/*
+	 * The first 'n_keys' keys are sorted by reference. They are followed by 'n_omitted' keys
+	 * that exist on the real cluster but not on its local replica.
 	 */
 	struct key_record *keys;
-	struct spread *key_spreads; /* of each key; NULL for lists */
+	struct spread *key_spreads; /* The HSM coverage of each key. NULL for a saved inventory. */
 	size_t n_keys, n_omitted;
-	unsigned quorum[QUORUM_VALUES]; /* the highest on its HSMs */
+	unsigned quorum[QUORUM_VALUES]; /* The highest quorum value of each service on any HSM. */
 	uint64_t quorum_lower_on[QUORUM_VALUES];
-	unsigned last_quorum[QUORUM_VALUES]; /* that was set, after inventory_read_history; or 0 */
+	/*
+	 * The most recently set quorum value of each service, or 0 if unknown. Set by
+	 * inventory_read_history().
+	 */
+	unsigned last_quorum[QUORUM_VALUES];
 	enum mtls_level mtls_level;
 	uint64_t mtls_enforced_on;
 
-	/* Its surroundings */
+	/* For a simulated cluster, inventory_read_surroundings() sets the following fields. */
 	struct inventory_anchor *anchors;
 	size_t n_anchors;
-	const char *name; /* its tag Name, or "" */
+	const char *name; /* Value of the cluster's Name tag, or an empty string. */
 	const struct tag *tags;
 	size_t n_tags;
 	struct subnet_view *subnets;
@@ -182,114 +241,170 @@ struct inventory {
 	struct inventory_backups backups;
 	struct listed_key_store *key_stores;
 	size_t n_key_stores;
-	const char *certificate, *ca_certificate;  /* PEM; NULL: not known */
-	char certificate_sha256[TWIN_SHA256_SIZE]; /* of the real cluster; "": not known */
-	int64_t certificate_expires, ca_expires;   /* 0: not known */
+	/* Certificates in PEM format, or NULL if unknown. */
+	const char *certificate, *ca_certificate;
+	/* Digest of the real cluster's certificate. Empty if unknown. */
+	char certificate_sha256[TWIN_SHA256_SIZE];
+	int64_t certificate_expires, ca_expires; /* Expiration times, or 0 if unknown. */
 	bool is_strict, has_lag;
 	struct inventory_quotas quotas;
 	struct client_entry client;
-	bool client_has_others; /* clusters, so that configure-cli changes no setting */
-	const char *option_id;  /* for --cluster-id; NULL: commands need none */
+	bool client_has_others; /* True if the client is also configured for other clusters. */
+	/* The --cluster-id value for suggested commands, or NULL if they must omit the option. */
+	const char *option_id;
 
-	/* After inventory_read_dependents */
-	uint64_t client_knows;      /* the HSMs whose addresses it has */
-	uint64_t client_refused_on; /* by mutual TLS */
-	uint64_t kms_refused_on;    /* kmsuser has another password there than the key store */
+	/* inventory_read_dependents() sets the following fields. */
+	uint64_t client_knows; /* The HSMs whose addresses are in the client configuration. */
+	/* The HSMs that would reject the client because of mutual TLS. */
+	uint64_t client_refused_on;
+	/* The HSMs on which kmsuser's password differs from the one that KMS has. */
+	uint64_t kms_refused_on;
 	struct inventory_client_certificate client_certificate;
-	struct inventory_kms_key *kms_keys; /* by handle */
+	struct inventory_kms_key *kms_keys; /* Sorted by key handle. */
 	size_t n_kms_keys;
 
-	/* Of an estate, while its transaction lasts: to ask the rules of the HSMs */
+	/*
+	 * The remaining fields apply only to a simulated cluster, and are valid only until the
+	 * transaction ends.
+	 */
 	struct store *store;
 	unsigned char lineage[16];
-	struct partition *partitions;  /* of the ACTIVE HSMs */
-	size_t *places;                /* of each of them in hsms */
-	struct key_counts *key_counts; /* of each of them, after inventory_open_active */
+	struct partition *partitions; /* The storage of each ACTIVE HSM. */
+	size_t *places; /* For each entry in 'partitions', the index of its HSM in 'hsms'. */
+	/* Key counts for each entry in 'partitions'. Set by inventory_open_active(). */
+	struct key_counts *key_counts;
 	size_t n_partitions;
-	struct merged_users merged_users; /* in the order of users */
-	struct merged_keys merged_keys;   /* in the order of keys */
-	const struct inventory *clone;    /* after inventory_share_keys */
+	struct merged_users merged_users; /* Has the same order as 'users'. */
+	struct merged_keys merged_keys;   /* Has the same order as 'keys'. */
+	/* The cluster that shares key records with this one. Set by inventory_share_keys(). */
+	const struct inventory *clone;
 	const struct twin_facts *facts;
 	struct twin_gaps gaps;
 };
-/* It leaves what is in the pool. The caller calls it also after a failure. */
+/* Frees the memory that the inventory allocated outside its pool. Call it even after a failure. */
 void inventory_done(struct inventory *inventory);
 
-/* The mask of the HSMs in that state. */
+/* Returns the bit mask of the HSMs that are in the given state. */
 uint64_t inventory_hsms(const struct inventory *inventory, enum hsm_state state);
-/* Whether the client that made the lists reached only some ACTIVE HSMs. */
+/* Returns true if the client that collected the inventory reached only some of the ACTIVE HSMs. */
 bool inventory_is_partly_listed(const struct inventory *inventory);
-/* The first ACTIVE HSM that does not take what it is told, or does not keep it; or NULL. */
+/*
+ * Returns the first ACTIVE HSM that has an injected fault which makes it reject or lose changes.
+ * Returns NULL if there is no such HSM.
+ */
 const struct inventory_hsm *inventory_faulty_hsm(const struct inventory *inventory);
-/* These return NULL if there is none. The second finds no omitted key. */
+/*
+ * These lookups return NULL if nothing is found. inventory_key() searches only the first 'n_keys'
+ * keys.
+ */
 const struct inventory_user *inventory_user(const struct inventory *inventory, const char *name);
 const struct key_record *inventory_key(const struct inventory *inventory, uint64_t reference);
-/* Whether these HSMs have the same, by a user's same_password or same_key. */
+/*
+ * Returns true if all HSMs in the mask 'hsms' have the same password or signing key for a user.
+ * 'same' is the user's 'same_password' or 'same_key' array.
+ */
 bool inventory_agree(const uint64_t *same, uint64_t hsms);
-/* Whether all of these enum shown_fact are facts. */
+/* Returns true if every property in 'facts', a mask of enum shown_fact, has a known value. */
 bool inventory_shows(const struct inventory *inventory, unsigned facts);
-bool inventory_are_clones(const struct inventory *a, const struct inventory *b); /* of estates */
+/* Returns true if two simulated clusters are clones. Don't use it for saved inventories. */
+bool inventory_are_clones(const struct inventory *a, const struct inventory *b);
 
-/* lists.c. The inventory borrows from the lists. ERR_MEMORY. */
+/*
+ * Builds an inventory from the saved output of a real cluster. The inventory borrows data from
+ * 'lists', which must outlive it. Fails if memory runs out.
+ */
 MUST_CHECK int inventory_from_lists(struct pool *pool, const struct lists *lists,
     const struct listed_cluster *cluster, int64_t now, struct inventory *inventory,
     struct error *err);
 
-/* An estate is read in a transaction, and in steps, so that a tool pays only for what it uses. */
-
-/* estate.c, step 1: its HSMs, its users, its policies, and which keys there are. */
+/*
+ * Opens a simulated cluster, and reads its HSMs, users, policies, and key references. Call it
+ * inside a transaction, before the other functions that read a simulated cluster.
+ */
 MUST_CHECK int inventory_open(struct pool *pool, struct estate *estate,
     const struct cluster_row *row, struct inventory *inventory, struct error *err);
-/* The same by its id. ERR_LAB unless it is ACTIVE and has an HSM: it "cannot be <purpose>". */
+/*
+ * Like inventory_open(), but looks up the cluster by ID and also counts its keys. Fails with
+ * ERR_LAB unless the cluster is ACTIVE and has an HSM. 'purpose' completes the error message
+ * "Cluster ... can't be <purpose>".
+ */
 MUST_CHECK int inventory_open_active(struct pool *pool, struct estate *estate, const char *id,
     const char *purpose, bool in_snapshot, struct inventory *inventory, struct error *err);
-/* Step 2. config is of the client that is to use the cluster, and may be NULL. */
+/*
+ * Reads the cluster's tags, subnets, backups, key stores, certificates, and quotas. 'config' is the
+ * configuration of the client that will use the cluster, or NULL.
+ */
 MUST_CHECK int inventory_read_surroundings(struct inventory *inventory, struct estate *estate,
     const struct config *config, struct error *err);
 /*
- * Step 3, after which a twin stands for its real cluster: the disagreements that its lists showed
- * count, and what it has made up does not. Keys that were copied from a twin are recognized.
+ * Makes the inventory of a local replica describe the real cluster. Assumed values are marked as
+ * unknown, and the real cluster's inconsistencies are restored. For any cluster, it also lets
+ * inventory_read_keys() recognize keys that were copied from a replica.
  */
 void inventory_use_facts(struct inventory *inventory, const struct twin_facts *facts);
 /*
- * Before step 4, for two clusters of one estate and one pool. A key that both store in the same
- * version is then opened once, and gets no fingerprint. Twins share nothing: their facts differ.
+ * Lets two clusters share key records, so that a key that is identical in both is decrypted only
+ * once. Such a key gets no fingerprint. Both inventories must use the same database and pool, and
+ * their keys must not have been read yet.
+ *
+ * Does nothing if the account has replicas of real clusters, because the real values may differ.
  */
 void inventory_share_keys(struct inventory *a, struct inventory *b);
-/* Whether the key of that index is such a key. */
+/*
+ * Returns true if inventory_share_keys() was called and the key at 'index' is identical in both
+ * clusters.
+ */
 bool inventory_key_is_shared(const struct inventory *inventory, size_t index);
 /*
- * keys.c, step 4: opens each key once. With a store, the keys get fingerprints that can be compared
- * with others of that store. Facts need them.
+ * Decrypts each key once, and builds its record. If 'fingerprints' isn't NULL, each key also gets a
+ * fingerprint that is computed with that database's secret. Only fingerprints from the same
+ * database can be compared.
  */
 MUST_CHECK int inventory_read_keys(
     struct inventory *inventory, struct store *fingerprints, struct error *err);
-/* dependents.c, after step 2: what the client and KMS would find if they connected. */
+/*
+ * Determines whether the client and KMS could connect to each HSM. Call it after
+ * inventory_read_surroundings() and before inventory_use_facts().
+ */
 MUST_CHECK int inventory_read_dependents(
     struct inventory *inventory, const struct config *config, struct error *err);
 /*
- * dependents.c: finds the estate's key stores whose cluster has been deleted. The array is in the
- * pool. Call it inside a transaction.
+ * Finds the KMS custom key stores whose cluster has been deleted. The array is allocated from
+ * 'pool'. Call it inside a transaction.
  */
 MUST_CHECK int inventory_read_orphaned_stores(struct pool *pool, struct store *store,
     struct unmatched_key_store **orphans, size_t *count, struct error *err);
-/* history.c, after step 4: what the audit logs say about each disagreement. */
+/*
+ * Searches the audit logs for the cause of each inconsistency between the HSMs. Call it after
+ * inventory_read_keys().
+ */
 MUST_CHECK int inventory_read_history(struct inventory *inventory, struct error *err);
-/* All steps but 3, for a cluster as it is. Commands need no id for the only one of an estate. */
+/*
+ * Reads everything about a simulated cluster, but doesn't call inventory_use_facts(). Set
+ * 'is_only_cluster' if the account has no other cluster, so that suggested commands can omit
+ * --cluster-id.
+ */
 MUST_CHECK int inventory_read(struct pool *pool, struct estate *estate,
     const struct cluster_row *row, bool is_only_cluster, const struct config *config,
     struct inventory *inventory, struct error *err);
 
-/* The record of a key as one of its HSMs has it. */
+/*
+ * Builds a key record from one HSM's copy of a key. 'fingerprints' has the same meaning as in
+ * inventory_read_keys().
+ */
 MUST_CHECK int inventory_describe_key(const struct inventory *inventory,
     const struct key_object *object, struct store *fingerprints, struct key_record *key,
     struct error *err);
-/* Opens the key of that index on the first HSM that has it. */
+/*
+ * Decrypts the key at 'index', using the first HSM that has the key. On success, the caller must
+ * call key_object_done().
+ */
 MUST_CHECK int inventory_open_key(
     const struct inventory *inventory, size_t index, struct key_object *object, struct error *err);
 /*
- * The key without its material and its templates, which is enough for most rules of the HSMs and
- * takes no reading. The caller calls key_object_done, also on failure.
+ * Builds a key object from the record at 'index', without reading the database. The object has no
+ * key material or templates, but is sufficient for most HSM policy checks. The caller must call
+ * key_object_done(), even on failure.
  */
 MUST_CHECK int inventory_outline_key(
     const struct inventory *inventory, size_t index, struct key_object *object, struct error *err);

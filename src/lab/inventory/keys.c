@@ -1,4 +1,7 @@
-/* Reads the keys of a cluster from its ACTIVE HSMs, and tells facts from what a twin made up. */
+/*
+ * Reads a cluster's keys from its ACTIVE HSMs. For the dummy keys of a replica cluster, it
+ * substitutes the real keys' values.
+ */
 #include "lab/inventory/private.h"
 
 #include "base/array.h"
@@ -8,9 +11,9 @@
 
 #include <string.h>
 
-/* What a twin derives from the material that it makes up. */
+/* Properties that depend on the key material, so a dummy key has the wrong values for them. */
 #define MADE_UP_FACTS (MATERIAL_FACTS | FACT(ATTR_KEY_LENGTH_BYTES))
-/* What each key has, whatever the lists showed. */
+/* Properties that every dummy key has, even if the saved inventory was incomplete. */
 #define STRUCTURE_FACTS (KIND_FACTS | FACT(ATTR_LABEL) | FACT(FACT_OWNER) | FACT(FACT_SHAREES))
 
 static uint64_t real_facts(const struct key_record *origin)
@@ -114,7 +117,10 @@ static void note_shares(
 	}
 }
 
-/* As in 'key list', a key has the users whom any HSM shares it with. */
+/*
+ * Records how a key differs between the HSMs that have it. Like 'key list', it treats the key as
+ * shared with a user if any HSM shares the key with that user.
+ */
 static int compare_holders(const struct inventory *cluster, size_t first, struct key_object *key,
     struct spread *spread, struct error *err)
 {
@@ -153,7 +159,10 @@ void inventory_share_keys(struct inventory *a, struct inventory *b)
 	b->clone = a;
 }
 
-/* The clone's entry for the same stored version, or NULL. */
+/*
+ * Returns the clone's entry for the key at 'index' if both clusters store the same version of the
+ * key. Otherwise returns NULL.
+ */
 static const struct merged_key *find_shared(const struct inventory *cluster, size_t index)
 {
 	const struct merged_key *ours, *theirs;
@@ -174,7 +183,10 @@ bool inventory_key_is_shared(const struct inventory *inventory, size_t index)
 	return find_shared(inventory, index) != NULL;
 }
 
-/* The record of a shared key, if the clone has been read; otherwise NULL. */
+/*
+ * Returns the clone's record for an identical key, so that the record can be reused. Returns NULL
+ * if the key differs or the clone's keys haven't been read yet.
+ */
 static const struct key_record *find_record(const struct inventory *cluster, size_t index)
 {
 	const struct merged_key *shared = find_shared(cluster, index);
@@ -219,7 +231,7 @@ static int add_key(struct inventory *cluster, struct store *fingerprints, struct
 	return rc;
 }
 
-/* So that one query reads the next keys. */
+/* Tells the database which keys will be read next, so that it can fetch them in one query. */
 static void expect_keys(const struct inventory *cluster, size_t first)
 {
 	const struct merged_key *keys = &cluster->merged_keys.keys[first];

@@ -1,4 +1,7 @@
-/* The inventory of a real cluster, by its lists. What a twin would presume counts as not shown. */
+/*
+ * Builds a struct inventory from the saved output of a real cluster. Values that the parser had to
+ * assume are marked as unknown.
+ */
 #include "lab/inventory/private.h"
 
 #include "base/array.h"
@@ -8,7 +11,7 @@
 
 #include <string.h>
 
-/* A mask has no more bits below LISTED_HSMS. AWS allows 28. */
+/* An HSM bit mask has 62 bits available below LISTED_HSMS. AWS allows only 28 HSMs in a cluster. */
 #define HSMS_MAX 62
 
 static int by_name(const void *a, const void *b)
@@ -17,7 +20,10 @@ static int by_name(const void *a, const void *b)
 	    ((const struct inventory_user *)a)->name, ((const struct inventory_user *)b)->name);
 }
 
-/* A twin has such a user only if it has keys, and then as a presumed crypto user. */
+/*
+ * Adds a user whose role differs between HSMs. If the user has keys, the parser has already added
+ * an assumed crypto user with this name, and that entry is replaced.
+ */
 static void take_two_roles(struct inventory *inventory, const char *name)
 {
 	struct inventory_user *user = NULL;
@@ -45,7 +51,10 @@ static uint64_t listed_hsms(bool is_so, bool differs)
 	return is_so ? LISTED_HSMS : 0;
 }
 
-/* Client SDK 3 lists the failed logins, and not the lock. */
+/*
+ * Returns true if this many failed logins lock a user out. Client SDK 3 reports the number of
+ * failed logins, but not the lock state.
+ */
 static bool locks(unsigned failures)
 {
 	return partition_user_is_locked(&(struct user_row){.failures = failures});
@@ -53,7 +62,10 @@ static bool locks(unsigned failures)
 
 static void take_user(struct inventory *inventory, const struct listed_user *user)
 {
-	/* A client that misses an HSM lists every user as partial. */
+	/*
+	 * If the client couldn't reach an HSM, it reported every user as inconsistent, so ignore
+	 * that status.
+	 */
 	const uint64_t held_by =
 	    listed_hsms(true, user->is_partial && !inventory_is_partly_listed(inventory));
 	const bool lock_differs =
@@ -90,7 +102,7 @@ static void take_users(struct inventory *inventory, const struct listed_cluster 
 	array_sort(inventory->users, inventory->n_users, sizeof(*inventory->users), by_name);
 }
 
-/* With those of which the lists show too little for a twin. */
+/* Adds the cluster's keys, including the keys whose saved data is incomplete. */
 static void take_keys(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	const size_t count = cluster->n_keys + cluster->n_omitted;
@@ -126,7 +138,7 @@ static void take_hardware(struct inventory *inventory, const struct listed_clust
 
 static void take_control_plane(struct inventory *inventory, const struct listed_cluster *cluster)
 {
-	/* Only the control plane tells the id. */
+	/* The cluster ID is unknown if the inventory has no describe-clusters output. */
 	SET_TEXT(inventory->cluster_id,
 	    cluster->cluster_id[0] != '\0' ? cluster->cluster_id : "cluster-unknown");
 	SET_TEXT(inventory->region, cluster->shown & SHOWN_REGION ? cluster->region : "");
@@ -138,7 +150,10 @@ static void take_control_plane(struct inventory *inventory, const struct listed_
 		inventory->backups.has_undated |= cluster->backups[i].created == 0;
 		inventory->shows_backups &= !inventory->backups.has_undated;
 	}
-	/* The clock of the control plane may be ahead of this host's. */
+	/*
+	 * AWS's clock may be ahead of this host's clock, so don't let a backup appear to be in the
+	 * future.
+	 */
 	if (inventory->backups.own.created > inventory->now)
 		inventory->now = inventory->backups.own.created;
 }
@@ -166,7 +181,10 @@ static void assume_quotas(
 	}
 }
 
-/* collect always saves the users, unless no HSM answers. */
+/*
+ * Returns true if the user list is truncated, or if it is missing even though the collect script
+ * ran. That script always saves the user list unless no HSM responds.
+ */
 static bool lacks_users(const struct listed_cluster *cluster)
 {
 	const struct lists_evidence *evidence = cluster->evidence;

@@ -1,4 +1,7 @@
-/* Whether two keys have the same material, also where only lists show them. */
+/*
+ * Decides whether two keys have the same key material. For keys of real clusters, it has to rely on
+ * public keys, key check values, and attributes.
+ */
 #include "lab/key/private.h"
 
 #include <string.h>
@@ -19,7 +22,10 @@ struct key_evidence key_evidence(const struct key_record *key)
 
 	if (real->known & (FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT)))
 		return (struct key_evidence){real->public_digits, real->public_digits != NULL};
-	/* The check value of these pairs depends on how an HSM encodes them. */
+	/*
+	 * Ignore the key check value of an RSA or EC key, because it depends on how the HSM encodes
+	 * the key.
+	 */
 	if (!check_value || strcmp(check_value, ZERO_CHECK_VALUE) == 0 ||
 	    real->spec.type == KEY_RSA || real->spec.type == KEY_EC)
 		return (struct key_evidence){NULL, false};
@@ -33,7 +39,10 @@ static enum key_match unknown(const char **reason, const char *text)
 	return MATCH_UNKNOWN;
 }
 
-/* What tells keys of one type apart; 0: not known. */
+/*
+ * Returns the key's curve, ML-DSA parameter set, or size, depending on its type. Returns 0 if the
+ * value is unknown.
+ */
 static uint64_t size_of(const struct key_spec *spec)
 {
 	if (spec->type == KEY_EC)
@@ -41,7 +50,10 @@ static uint64_t size_of(const struct key_spec *spec)
 	return spec->type == KEY_ML_DSA ? spec->mldsa_algorithm : spec->size;
 }
 
-/* A secret can be unwrapped as any type of its length. */
+/*
+ * Returns true if the classes, types, and sizes of two keys allow their material to be equal.
+ * Secret keys may differ in type, because a secret can be unwrapped as any type of the same length.
+ */
 static bool may_fit(const struct key_record *a, const struct key_record *b)
 {
 	const struct key_spec *x = &key_real(a)->spec, *y = &key_real(b)->spec;
@@ -57,7 +69,11 @@ bool key_has_fingerprint(const struct key_record *key)
 	return memcmp(key->fingerprint, none, sizeof(none)) != 0;
 }
 
-/* A twin gives clones equal material under one reference, even if the lists show none. */
+/*
+ * Returns true if equal fingerprints prove that two keys are the same. Equal dummy material isn't
+ * always proof: keys with the same reference in cloned clusters get the same dummy material, even
+ * if the inventory doesn't show that the real keys are equal.
+ */
 static bool fingerprints_prove(const struct key_record *a, const struct key_record *b)
 {
 	if (memcmp(a->fingerprint, b->fingerprint, KEY_FINGERPRINT_LEN) != 0 ||
@@ -84,7 +100,10 @@ static bool was_never_wrapped(const struct key_record *key)
 	       key->class != KEY_CLASS_PUBLIC;
 }
 
-/* An HSM generates a key once, and replication keeps its reference. */
+/*
+ * Returns true if two keys can't be copies of each other because they were generated separately. A
+ * generated key can exist twice only through replication, which preserves its reference and type.
+ */
 static bool were_generated_apart(const struct key_record *a, const struct key_record *b)
 {
 	const struct key_record *x = key_real(a), *y = key_real(b);

@@ -1,7 +1,9 @@
 /*
- * Pairs keys with their copies. A wrapped key has a new reference, and labels need not be unique.
- * So each tool has rounds from the closest match to the loosest, and a key that was changed cannot
- * take the copy of another.
+ * Pairs original keys with their copies in another cluster.
+ *
+ * An unwrapped copy has a new key reference, and labels need not be unique, so no single value
+ * identifies a copy. Callers therefore pass a series of rounds, from the strictest criteria to the
+ * loosest. Exact matches are paired first, so a modified key can't claim another key's copy.
  */
 #include "lab/key/private.h"
 
@@ -27,6 +29,7 @@ static bool is_free(const struct key_slot *slot)
 	return slot->key && !slot->partner;
 }
 
+/* The context for searching for one original key's copy during a round. */
 struct turn {
 	const struct key_pairing *pairing;
 	const struct key_round *round;

@@ -1,10 +1,13 @@
-/* What the rule, the index and the pairing of keys share. */
+/* Declares the internals that key comparison, the key index, and key pairing share. */
 #ifndef LOCALHSM_LAB_KEY_PRIVATE_H
 #define LOCALHSM_LAB_KEY_PRIVATE_H
 
 #include "lab/key.h"
 
-/* The record that has what is known of the real material. */
+/*
+ * Returns the record of the real key if 'key' is a dummy key or a copy of one. Otherwise returns
+ * 'key' itself.
+ */
 static inline const struct key_record *key_real(const struct key_record *key)
 {
 	return key->listed ? key->listed : key;
@@ -14,26 +17,36 @@ bool key_has_fingerprint(const struct key_record *key);
 
 struct key_entry {
 	const struct key_record *key;
-	uint64_t facts; /* those of the index, because qsort passes no context */
+	/*
+	 * The properties to sort by. Each entry stores them because qsort() has no context
+	 * argument.
+	 */
+	uint64_t facts;
 	unsigned group;
 	unsigned char mark[KEY_FINGERPRINT_LEN];
-	size_t position; /* it decides among equals */
-	size_t taken;    /* so many entries from this one on are known to be KEY_TAKEN */
+	size_t position; /* Breaks ties between entries that are otherwise equal. */
+	/* Number of consecutive entries, starting with this one, that are known to be paired. */
+	size_t taken;
 };
 
 enum key_verdict { KEY_REFUSED, KEY_FOUND, KEY_TAKEN };
 
 struct key_search {
 	const struct key_record *key;
-	enum material_test material; /* the search may pass over keys that fail it */
-	/* An entry that is KEY_TAKEN is not offered to any search again. */
+	enum material_test material; /* The search may skip keys that fail this test. */
+	/*
+	 * Evaluates a candidate. If it returns CANDIDATE_PAIRED, all later searches skip the entry.
+	 */
 	enum key_verdict (*judge)(const struct key_search *search, const struct key_entry *entry);
 	void *context;
 };
 
 void key_index_add_at(
     struct pool *pool, struct key_index *index, const struct key_record *key, size_t position);
-/* The first entry that is KEY_FOUND, among those that have the facts of the key; or NULL. */
+/*
+ * Returns the first entry that has the same properties as the search key and that the callback
+ * accepts. Returns NULL if there is none.
+ */
 const struct key_entry *key_index_search(
     const struct key_index *index, const struct key_search *search);
 

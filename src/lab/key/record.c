@@ -1,4 +1,7 @@
-/* The record of a key, and each of its values as text. */
+/*
+ * Builds, modifies, and compares key records. A record stores its Boolean attributes as flags, and
+ * its other values as the strings that 'key list' prints.
+ */
 #include "lab/key.h"
 
 #include "base/array.h"
@@ -22,7 +25,7 @@
 _Static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS,
     "KEY_TEXTS must equal the number of bits in TEXT_FACTS");
 
-/* Of a fact in TEXT_FACTS: its place in texts. */
+/* Returns a property's index in key_record.texts. The property must be in TEXT_FACTS. */
 #define PLACE(fact) __builtin_popcountll(TEXT_FACTS &(FACT(fact) - 1))
 
 const char *key_fact_name(unsigned fact)
@@ -33,7 +36,7 @@ const char *key_fact_name(unsigned fact)
 				 : names[fact - FACT_OWNER];
 }
 
-/* From a view */
+/* Returns the mask of the properties that apply to the key's type and have a value in 'view'. */
 
 static uint64_t facts_of_view(const struct key_view *view)
 {
@@ -139,7 +142,10 @@ static const char *significant_digits(const char *text)
 	return text;
 }
 
-/* hsm1.medium prints the bare point, and hsm2m.medium puts a DER header before it. */
+/*
+ * Returns the significant hexadecimal digits of the public key, or NULL if it is unknown. The DER
+ * header of an EC point is skipped, because hsm2m.medium prints the header and hsm1.medium doesn't.
+ */
 static const char *find_public_digits(const struct key_record *key, const struct key_view *view)
 {
 	const struct key_number point = {view->ec_point.data, view->ec_point.len};
@@ -175,13 +181,14 @@ void key_record_make(
 		if (key->known & TEXT_FACTS & FACT(fact))
 			key->texts[PLACE(fact)] = text_of(pool, key, view, fact);
 	}
-	/* The texts of a pool that has failed lack their prefix. */
+	/*
+	 * After an allocation failure, the strings are placeholders without a "0x" prefix, so mark
+	 * every value as unknown.
+	 */
 	if (pool->failed)
 		key->known = 0;
 	key->public_digits = find_public_digits(key, view);
 }
-
-/* Changes */
 
 void key_record_set_label(struct key_record *key, const char *label)
 {
@@ -256,14 +263,15 @@ void key_record_normalize(struct pool *pool, struct key_record *key)
 		respell(pool, key, ATTR_EC_POINT, key->public_digits);
 	if (exponent)
 		respell(pool, key, ATTR_PUBLIC_EXPONENT, significant_digits(exponent));
-	/* The length and the check value of a pair depend on how an HSM encodes it. */
+	/*
+	 * The length and key check value of an asymmetric key depend on how the HSM encodes the
+	 * key.
+	 */
 	if (!key_knows(key, FACT(ATTR_CLASS)) || key->class != KEY_CLASS_SECRET)
 		key->known &= ~FACT(ATTR_KEY_LENGTH_BYTES);
 	if (!key_evidence(key).digits || key_evidence(key).is_public)
 		key->known &= ~FACT(ATTR_CHECK_VALUE);
 }
-
-/* To a view */
 
 static void parse_hex(const struct key_record *key, unsigned fact, struct bytes *value)
 {
@@ -273,7 +281,10 @@ static void parse_hex(const struct key_record *key, unsigned fact, struct bytes 
 		value->failed = true;
 }
 
-/* Returns its length, or 0 with a failed buffer. */
+/*
+ * Decodes a hexadecimal property into 'to', and returns its length. Returns 0 if the value is
+ * unknown, invalid, or longer than 'size'.
+ */
 static size_t parse_into(
     const struct key_record *key, unsigned fact, struct bytes *buffer, void *to, size_t size)
 {
@@ -286,7 +297,10 @@ static size_t parse_into(
 	return buffer->len - before;
 }
 
-/* The rules of HSMs go by the spec, also where the lists lack the exponent. */
+/*
+ * Writes the RSA public exponent. If the record has no string for it, the value in key->spec is
+ * used, because HSM policy checks need an exponent.
+ */
 static void put_exponent(const struct key_record *key, struct bytes *exponent)
 {
 	parse_hex(key, ATTR_PUBLIC_EXPONENT, exponent);
@@ -331,8 +345,6 @@ int key_record_view(const struct key_record *key, struct key_view *view, struct 
 	return failed ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-/* Values */
-
 const char *key_value(const struct key_record *key, unsigned fact)
 {
 	if (!(key->known & FACT(fact)))
@@ -342,7 +354,7 @@ const char *key_value(const struct key_record *key, unsigned fact)
 	return key->texts[PLACE(fact)];
 }
 
-/* facts has a bit. */
+/* Compares two keys by the lowest-numbered property in 'facts', which must not be empty. */
 static int order_first_text(const struct key_record *a, const struct key_record *b, uint64_t facts)
 {
 	const int place = PLACE(__builtin_ctzll(facts));

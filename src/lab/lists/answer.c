@@ -1,4 +1,4 @@
-/* Recognises lists and their entries by their members, at any depth of a JSON value. */
+/* Recognizes command responses and their entries by field name, at any depth of a JSON value. */
 #include "lab/lists/private.h"
 
 #include "base/text.h"
@@ -16,14 +16,15 @@ static bool has_array(const struct json *object, const char *member)
 	return has(object, member) && json_type_of(json_member(object, member)) == JSON_ARRAY;
 }
 
-/* Entries */
-
 static void take_key(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	lists_add_key(lists, cluster, object);
 }
 
-/* What HSMs list. An entry has both members. */
+/*
+ * Maps each type of entry in cloudhsm-cli output to its parser. An object must have both of the
+ * named fields to match.
+ */
 static const struct {
 	const char *members[2];
 	void (*take)(
@@ -37,7 +38,10 @@ static const struct {
     {{"user", "quorum"}, lists_take_quorum},
 };
 
-/* CI services mask words that equal a secret, and converters mark what they cannot decode. */
+/*
+ * Warns if a key label appears to have been altered. CI services mask strings that match a secret,
+ * and encoding converters replace bytes that they can't decode.
+ */
 static void check_label(struct lists_source *source, const struct json *entry)
 {
 	const char *label = json_text(json_member(entry, "attributes"), "label");
@@ -62,7 +66,7 @@ static bool take_entry(struct lists_source *source, const struct json *object)
 	return false;
 }
 
-/* A cluster or a backup. */
+/* Parses 'object' if it describes a cluster or a backup. Returns false for any other object. */
 static bool take_resource(struct lists_source *source, const struct json *object)
 {
 	bool is_backup =
@@ -81,7 +85,10 @@ static bool take_resource(struct lists_source *source, const struct json *object
 	return true;
 }
 
-/* Lists: what they say besides their entries */
+/*
+ * Records one page of 'key list' output: its key references, its total count, and the users who
+ * listed it. The keys themselves are parsed separately.
+ */
 
 static void take_key_list(struct lists_source *source, const struct json *data)
 {
@@ -185,7 +192,10 @@ static bool take_lists(struct lists_source *source, const struct json *object)
 	return found;
 }
 
-/* Files of collect whose members must not be taken for entries. Keys of KMS are for verify. */
+/*
+ * Handles the collect script's own files, whose fields must not be mistaken for command output. The
+ * list of KMS keys is skipped, because only 'localhsm verify' reads it.
+ */
 static bool take_own_file(struct lists_source *source, const struct json *object)
 {
 	if (has(object, "collect-origin"))
@@ -196,7 +206,10 @@ static bool take_own_file(struct lists_source *source, const struct json *object
 	return true;
 }
 
-/* Errors, logins and logouts of cloudhsm-cli. What an error kept back shows as a gap later. */
+/*
+ * Handles the error, login, and logout responses of cloudhsm-cli. An error adds only a note,
+ * because any data that is missing as a result is reported later.
+ */
 static bool take_status(struct lists_source *source, const struct json *answer)
 {
 	const struct json *data = json_member(answer, "data");
@@ -217,9 +230,9 @@ static bool take_status(struct lists_source *source, const struct json *answer)
 	return json_string(data) != NULL;
 }
 
-/* Output of commands in the answers of SSM, Ansible and log services */
-
-/* Whether a member of this name has one line of output, or an array of lines. */
+/*
+ * Returns true if SSM, Ansible, or a log service uses this field name for lines of command output.
+ */
 static bool holds_lines(const char *name)
 {
 	static const char *const names[] = {"log", "message", "@message", "msg"};
@@ -241,10 +254,10 @@ static bool take_string(struct lists_source *source, const char *text, bool is_l
 	return true;
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): not deeper than the parsers allow */
+/* NOLINTNEXTLINE(misc-no-recursion): the JSON and YAML parsers limit the depth */
 static bool take(struct lists_source *source, const struct json *value, bool is_line)
 {
-	/* Ansible gives the output twice. */
+	/* Ansible includes the same output in both "stdout" and "stdout_lines". */
 	const struct json *repeated =
 	    has(value, "stdout") ? json_member(value, "stdout_lines") : NULL;
 	bool is_used = false;

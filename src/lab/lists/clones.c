@@ -1,4 +1,4 @@
-/* Finds which clusters are clones. */
+/* Determines which clusters in a saved inventory are clones of each other. */
 #include "lab/lists/private.h"
 
 #include "base/array.h"
@@ -11,7 +11,10 @@ struct item {
 	struct listed_key *key;
 };
 
-/* Keys of all clusters; the caller frees them. NULL: no memory. */
+/*
+ * Returns an array of the keys of all clusters, which the caller must free. Returns NULL if memory
+ * runs out.
+ */
 static struct item *list_items(const struct lists *lists, size_t *count)
 {
 	struct item *items;
@@ -37,7 +40,10 @@ static void unite(struct lists *lists, size_t one, size_t other)
 	}
 }
 
-/* Whether the cluster was made from a backup of the other, or both from the same one. */
+/*
+ * Returns true if 'cluster' was restored from a backup of 'other', or if both were restored from
+ * the same backup.
+ */
 static bool descends(const struct listed_cluster *cluster, const struct listed_cluster *other)
 {
 	if (cluster->source_backup_id[0] == '\0')
@@ -60,7 +66,9 @@ static int by_identity(const void *a, const void *b)
 	return by ? by : memcmp(one->check_value, other->check_value, sizeof(one->check_value));
 }
 
-/* Clones have one cluster certificate. */
+/*
+ * Returns true if two clusters have the same cluster certificate, which means that they are clones.
+ */
 static bool has_certificate_of(
     const struct listed_cluster *cluster, const struct listed_cluster *other)
 {
@@ -68,7 +76,11 @@ static bool has_certificate_of(
 	       strcmp(cluster->certificate, other->certificate) == 0;
 }
 
-/* A key that was imported into two clusters may have got the same reference by chance. */
+/*
+ * Assumes that two clusters with a matching key are clones, unless both of their certificates are
+ * known. This isn't proof, because a key that was imported into both clusters may have the same
+ * reference by chance.
+ */
 static void presume_clones(struct lists *lists, const struct item *one, const struct item *other)
 {
 	const size_t mine = one->cluster->lineage, yours = other->cluster->lineage;

@@ -1,4 +1,4 @@
-/* Clusters, HSMs and backups, as the control plane describes them. */
+/* Parses the clusters, HSMs, and backups in describe-clusters and describe-backups output. */
 #include "lab/lists/private.h"
 
 #include "base/arn.h"
@@ -9,7 +9,7 @@
 
 #define LISTED_MAX 12
 
-/* What happens where a cluster's description lacks a member. */
+/* Fields that a cluster description should have, and the consequence if each one is missing. */
 static const struct {
 	const char *member;
 	bool is_gap;
@@ -88,7 +88,10 @@ int lists_require_cluster(
 	return rc;
 }
 
-/* Ids become names of files. */
+/*
+ * Returns true if 'text' is a valid resource ID. The check is strict because IDs are used in file
+ * names.
+ */
 static bool is_id(const char *text)
 {
 	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz-" LISTS_DIGITS);
@@ -161,7 +164,11 @@ static void take_tag(struct lists *lists, struct listed_cluster *cluster, const 
 		    "the tag was ignored because its key or value can't be parsed");
 }
 
-/* White space differs between the formats of AWS CLI. Its text format may cut the rest off. */
+/*
+ * Stores the cluster certificate, unless it is truncated, as it may be in the AWS CLI's text
+ * format. A copy without whitespace is kept for comparisons, because whitespace differs between
+ * output formats.
+ */
 static void take_certificate(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
@@ -178,7 +185,10 @@ static void take_certificate(
 	cluster->certificate = pool_take(&lists->pool, &text);
 }
 
-/* What the cluster says of itself; those that never served are left out. */
+/*
+ * Returns false if the cluster state means that the cluster hasn't been activated, is being
+ * deleted, or has been deleted.
+ */
 static bool is_serving(const char *state)
 {
 	static const enum cluster_state without[] = {CLUSTER_CREATE_IN_PROGRESS,
@@ -217,7 +227,7 @@ static void note_members(
 		    json_text(object, "State"));
 }
 
-/* An old AWS CLI leaves it out. */
+/* Reads the NetworkType field, which older versions of the AWS CLI omit. */
 static void take_network_type(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
@@ -314,7 +324,10 @@ static struct listed_backup read_backup(
 	return backup;
 }
 
-/* Records the backups that a twin doesn't get: those that are being created or deleted. */
+/*
+ * Records a backup that is being created or is pending deletion. Such backups aren't added to the
+ * local replica, but 'localhsm check' reports them.
+ */
 static void note_backup(
     struct lists *lists, const struct listed_cluster *cluster, const struct json *object)
 {
@@ -379,7 +392,10 @@ void lists_take_backup(struct lists *lists, const struct json *object)
 		note_backup(lists, cluster, object);
 }
 
-/* It stands in for what the control plane does not show. */
+/*
+ * Parses one HSM in 'cluster hsm-info' output. It supplies the HSM type and cluster mode if the
+ * describe-clusters output doesn't have them.
+ */
 void lists_take_hsm_info(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {

@@ -1,4 +1,4 @@
-/* What scripts/collect writes besides the answers of HSMs, and the key stores of KMS. */
+/* Parses the metadata files that scripts/collect writes, and the list of KMS custom key stores. */
 #include "lab/lists/private.h"
 
 #include "base/files.h"
@@ -19,7 +19,7 @@ void lists_take_origin(struct lists_source *source, const struct json *origin)
 	cluster->evidence->is_collected = true;
 	cluster->evidence->is_by_address = lists_truth(origin, "ConfiguredByAddress");
 	date = lists_time(source->lists, cluster, origin, "Date");
-	/* An inventory is as old as its oldest part. */
+	/* If the files come from several runs, use the date of the oldest run. */
 	if (date > 0 && (cluster->listed_at == 0 || date < cluster->listed_at))
 		cluster->listed_at = date;
 }
@@ -34,7 +34,7 @@ static enum gap_cause cause_of(const char *reason)
 	static const char *const choices[] = {"no credentials were specified for this user",
 	    "the --signing-keys directory has no private key", "KMS has changed the password",
 	    "KMS may have changed the password",
-	    /* Version 0.4.0 and earlier */
+	    /* Version 0.4.0 and earlier of the collect script used these phrases. */
 	    "because the credentials have no line for that user",
 	    "and --signing-keys has no key for it"};
 
@@ -142,7 +142,9 @@ void lists_find_orphaned_stores(const struct lists_reader *reader)
 	}
 }
 
-/* An answer does not name its region, so it is taken for the clusters that are described beside it.
+/*
+ * Returns true if a list of key stores applies to the cluster. The list doesn't name its Region, so
+ * it is assumed to apply to the clusters that are described in the same directory.
  */
 static bool covers(const struct lists_source *source, const struct listed_cluster *cluster)
 {
@@ -163,7 +165,10 @@ void lists_take_key_stores(struct lists_source *source, const struct json *answe
 		struct listed_cluster *cluster =
 		    id[0] != '\0' ? lists_find_cluster(lists, id) : NULL;
 
-		/* A cluster has at most one. */
+		/*
+		 * A cluster can have only one key store, so this entry is enough even if the list
+		 * is truncated.
+		 */
 		if (cluster) {
 			add_key_store(lists, cluster, at);
 			cluster->has_key_stores = true;

@@ -1,10 +1,14 @@
 /*
- * Checks that no key is missing. A crypto user lists the keys that it owns or shares and all public
- * keys, and each page has their number. So the user's list is whole if that many of the known keys
- * are visible to the user, whatever the order, overlap and files of the pages.
+ * Checks that no keys are missing from a saved inventory.
  *
- * That an admin lists the keys of all users is a guess: AWS's help promises only the public ones.
- * So its list stands in for a user's only if it has all known keys, and one is secret or private.
+ * 'key list' shows a crypto user all public keys, plus the keys that the user owns or that are
+ * shared with the user. Every page of output includes the total number of those keys. A user's list
+ * is therefore complete if the inventory has that many keys that are visible to the user. The order
+ * and overlap of the pages don't matter.
+ *
+ * An admin may be able to list the keys of all users, but AWS's help promises only the public keys.
+ * An admin's list therefore replaces a missing user's list only if it contains every known key,
+ * including at least one secret or private key.
  */
 #include "lab/lists/private.h"
 
@@ -15,22 +19,31 @@
 #include <stdlib.h>
 
 struct user_tally {
-	size_t visible;    /* of all keys, without the public ones */
-	size_t on_page;    /* the same of the page at hand */
-	size_t candidates; /* last pages that may be this user's or another's */
-	size_t rivals;     /* how many users those pages may be from */
+	size_t visible; /* Number of non-public keys in the cluster that the user can see. */
+	size_t on_page; /* Number of non-public keys on the current page that the user can see. */
+	size_t candidates; /* Number of final pages that this user might have listed. */
+	/* Largest number of users who might have listed one of the candidate pages. */
+	size_t rivals;
 	bool is_listed;
-	uint64_t reported; /* the total of a list that was named as short */
+	/*
+	 * The total of the last key list that was reported as incomplete, to avoid duplicate
+	 * reports.
+	 */
+	uint64_t reported;
 };
 
 struct census {
 	struct lists *lists;
 	const struct listed_cluster *cluster;
-	struct user_tally *users; /* in the order of the cluster's */
-	struct user_tally all;    /* for lists that have the keys of all users */
+	struct user_tally *users; /* Has the same order as cluster->users. */
+	struct user_tally all;    /* Counts the keys of all users together. */
 	size_t public_keys;
 	bool has_admin_list;
-	bool *admin_saw; /* for each key: it is in a list of an admin that counts all known keys */
+	/*
+	 * For each key, true if the key appears in an admin's list whose total matches the known
+	 * keys.
+	 */
+	bool *admin_saw;
 	bool is_admin_whole;
 };
 
@@ -75,7 +88,7 @@ static struct user_tally *find_tally(const struct census *census, const char *na
 	return user ? &census->users[user - census->cluster->users] : NULL;
 }
 
-/* Counts a key that is not public for each user who sees it. */
+/* Increments the count of every user who can see the key. Public keys are not counted. */
 static void count_key(struct census *census, const struct key_view *key)
 {
 	if (!key || key->class == KEY_CLASS_PUBLIC)
@@ -122,7 +135,10 @@ static bool sees_page(const struct census *census, size_t user)
 	       census->users[user].on_page == census->all.on_page;
 }
 
-/* Names the list if keys of it are missing. Returns whether it has just the keys of the tally. */
+/*
+ * Reports missing keys if the page's total exceeds the number of known keys. Returns true if the
+ * page is unfiltered and the two numbers are equal.
+ */
 static bool check_total(
     const struct census *census, const struct lists_page *page, struct user_tally *tally)
 {
@@ -139,7 +155,10 @@ static bool check_total(
 	return page->total == known && !page->is_filtered;
 }
 
-/* The user whom the login or the path names, or NULL. */
+/*
+ * Returns the user who listed the page, according to the login command or the file path. Returns
+ * NULL if neither names a user.
+ */
 static const struct listed_user *named_user(
     const struct listed_cluster *cluster, const struct lists_page *page)
 {
@@ -160,7 +179,10 @@ static bool has_admin_list(const struct listed_cluster *cluster)
 	return false;
 }
 
-/* The tally of that user, if the page can be that user's. */
+/*
+ * Returns the counters of the user that the page's login or path names. Returns NULL if no user is
+ * named, or if that user couldn't have listed the page.
+ */
 static struct user_tally *named_lister(struct census *census, const struct lists_page *page)
 {
 	const struct listed_cluster *cluster = census->cluster;
@@ -185,7 +207,10 @@ static void take_admin_page(struct census *census, const struct lists_page *page
 	}
 }
 
-/* A key without an owner may belong to any user who lacks a list. */
+/*
+ * Returns true if the admin's list proves that no keys are missing. Every key must have a known
+ * owner, because a key without one could belong to a user whose list is missing.
+ */
 static bool is_admin_whole(const struct census *census)
 {
 	bool is_wide = false;
@@ -202,7 +227,10 @@ static bool is_admin_whole(const struct census *census)
 	return is_wide;
 }
 
-/* No crypto user sees all of the page: it is an admin's, or several lists were merged. */
+/*
+ * Checks a page that doesn't belong to a single crypto user. Either an admin listed it, or it
+ * combines several users' lists.
+ */
 static void check_common_page(struct census *census, const struct lists_page *page)
 {
 	if (check_total(census, page, &census->all) &&
@@ -210,7 +238,10 @@ static void check_common_page(struct census *census, const struct lists_page *pa
 		take_admin_page(census, page);
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
-	/* A key that only its owner sees comes from the owner's list. */
+	/*
+	 * Only the owner can see an unshared secret or private key, so the page includes that
+	 * owner's list.
+	 */
 	for (size_t i = 0; i < page->count; i++) {
 		const struct key_view *key = find_key(census->cluster, page->references[i]);
 		struct user_tally *owner = key ? find_tally(census, key->owner) : NULL;
@@ -226,7 +257,7 @@ static bool fits_page(const struct census *census, const struct lists_page *page
 	       known_keys(census, &census->users[user]) == page->total;
 }
 
-/* Whether an admin who sees only the public keys may have listed it. */
+/* Returns true if the page could have come from an admin who can see only public keys. */
 static bool fits_admin(const struct census *census, const struct lists_page *page)
 {
 	return !census->has_admin_list && !page->is_verbose && page->total == census->public_keys;
@@ -260,7 +291,10 @@ static void check_unnamed_page(struct census *census, const struct lists_page *p
 	}
 }
 
-/* Lists of several times add up, so a key that was deleted would still seem to be there. */
+/*
+ * Reports a complete key list that is missing keys which other files show. The files were then
+ * saved at different times, and merging them would make deleted keys appear to exist.
+ */
 static void check_listers(const struct census *census, const struct lists_page *page)
 {
 	const struct listed_cluster *cluster = census->cluster;
@@ -354,7 +388,10 @@ static void check_user(
 	lists_mark_cause(census->lists, GAP_UNCOLLECTED);
 }
 
-/* Keys whose owner no list shows must be those of a user who has no whole list. */
+/*
+ * If exactly one crypto user has no complete key list, records that user's name. Any key with an
+ * unknown owner must belong to that user.
+ */
 static void find_only_unlisted(const struct census *census)
 {
 	const struct listed_cluster *cluster = census->cluster;

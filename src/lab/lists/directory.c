@@ -1,4 +1,4 @@
-/* Loads the files of a directory of lists, and names each entry that it leaves out. */
+/* Loads the files in an inventory directory, and adds a note for each entry that it skips. */
 #include "lab/lists/private.h"
 
 #include "base/error.h"
@@ -21,9 +21,11 @@ struct loader {
 	size_t count, entries, bytes;
 };
 
-/* A directory that is being read. */
+/*
+ * A directory that is being traversed. The chain of parents is used to detect symbolic link loops.
+ */
 struct folder {
-	const char *name; /* relative to the root; NULL for the root itself */
+	const char *name; /* Path relative to the root directory, or NULL for the root itself. */
 	struct stat status;
 	const struct folder *parent;
 };
@@ -53,7 +55,10 @@ static int load_file(struct loader *loader, const char *path, const char *name,
 	return rc;
 }
 
-/* A broken link is part of the inventory. Other errors of stat() are failures of this host. */
+/*
+ * Handles a stat() failure. A broken symbolic link is reported as missing inventory data. Any other
+ * error indicates a problem with this host, and is returned.
+ */
 static int report_unreadable(
     struct lists *lists, const char *path, const char *name, struct error *err)
 {
@@ -68,7 +73,7 @@ static int is_entry(const struct dirent *entry)
 	return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
 }
 
-/* NOLINTBEGIN(misc-no-recursion): the longest path limits it */
+/* NOLINTBEGIN(misc-no-recursion): the maximum path length limits the depth */
 static int load_folder(
     struct loader *loader, const char *path, const struct folder *folder, struct error *err);
 

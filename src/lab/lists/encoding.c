@@ -1,25 +1,34 @@
-/* Converts a file to UTF-8 line by line, because programs append to it in their own encodings. */
+/*
+ * Converts a file to UTF-8. The encoding is detected for each line, because several programs may
+ * have appended to the file in different encodings.
+ */
 #include "lab/lists/text.h"
 
 #include "base/encoding.h"
 #include "base/utf8.h"
 
 struct encoding {
-	size_t size;      /* of a code unit */
-	size_t low;       /* where a unit has its lowest byte */
-	const char *mark; /* of the byte order */
+	size_t size;      /* Size of a code unit in bytes. */
+	size_t low;       /* Offset of the least significant byte in a code unit. */
+	const char *mark; /* The byte order mark. */
 };
 
-/* UTF-32 comes first: its little-endian mark begins with that of UTF-16. */
+/*
+ * UTF-32 must be tested first, because its little-endian byte order mark begins with the UTF-16
+ * mark.
+ */
 static const struct encoding wide_encodings[] = {
     {4, 0, "\xff\xfe\0\0"}, {4, 3, "\0\0\xfe\xff"}, {2, 0, "\xff\xfe"}, {2, 1, "\xfe\xff"}};
 
-/* Windows-1252 from 0x80 to 0x9f. Its other characters are those of Latin-1. */
+/*
+ * Unicode code points for the Windows-1252 bytes 0x80 to 0x9f. All other bytes are the same as in
+ * Latin-1.
+ */
 static const uint16_t windows_1252[] = {0x20ac, 0x81, 0x201a, 0x192, 0x201e, 0x2026, 0x2020, 0x2021,
     0x2c6, 0x2030, 0x160, 0x2039, 0x152, 0x8d, 0x17d, 0x8f, 0x90, 0x2018, 0x2019, 0x201c, 0x201d,
     0x2022, 0x2013, 0x2014, 0x2dc, 0x2122, 0x161, 0x203a, 0x153, 0x9d, 0x17e, 0x178};
 
-/* The ASCII character of a code unit, or 0. */
+/* Returns the code unit as an ASCII character, or 0 if it isn't ASCII. */
 static int ascii_at(const struct encoding *encoding, const char *at)
 {
 	unsigned char c = (unsigned char)at[encoding->low];
@@ -36,7 +45,10 @@ static bool has_mark(const struct encoding *encoding, const char *at, size_t len
 	return len >= encoding->size && memcmp(at, encoding->mark, encoding->size) == 0;
 }
 
-/* By a byte-order mark, or by two characters of ASCII. NULL: neither is there. */
+/*
+ * Detects UTF-16 or UTF-32 from a byte order mark, or from two consecutive ASCII characters.
+ * Returns NULL if the text has neither.
+ */
 static const struct encoding *detect_wide(const char *at, size_t len)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(wide_encodings); i++) {
@@ -50,7 +62,10 @@ static const struct encoding *detect_wide(const char *at, size_t len)
 	return NULL;
 }
 
-/* Whether the line has a NUL, if only in its line break. */
+/*
+ * Returns true if the next line, including its line break, contains a NUL byte. That indicates that
+ * the line is still in UTF-16 or UTF-32.
+ */
 static bool stays_wide(const char *at, size_t len)
 {
 	for (size_t i = 0; i < len; i++) {
@@ -62,7 +77,10 @@ static bool stays_wide(const char *at, size_t len)
 	return false;
 }
 
-/* Each of these appends one line, and returns how many bytes it took. */
+/*
+ * Converts one line of UTF-16 or UTF-32 and appends it to 'text'. Returns the number of bytes
+ * consumed.
+ */
 
 static size_t decode_wide(
     const struct encoding *encoding, const char *at, size_t len, struct bytes *text)
@@ -73,7 +91,10 @@ static size_t decode_wide(
 
 	if (len < encoding->size)
 		return len;
-	/* An answer may lack its last line break, so the encoding may also change after a brace. */
+	/*
+	 * JSON output may not end with a newline, so the encoding can also change after a closing
+	 * brace.
+	 */
 	for (int c = 0; c != '\n' && c != '}' && len - end >= encoding->size; end += encoding->size)
 		c = ascii_at(encoding, at + end);
 	if (!has_mark(encoding, at, len))

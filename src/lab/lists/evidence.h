@@ -1,44 +1,69 @@
-/* What the lists of a cluster have shown, and what remains to be put together. */
+/*
+ * Defines the per-cluster state that the inventory parser accumulates. The state is evaluated after
+ * all files have been read.
+ */
 #ifndef LOCALHSM_LAB_LISTS_EVIDENCE_H
 #define LOCALHSM_LAB_LISTS_EVIDENCE_H
 
 #include "lab/lists.h"
 
 struct lists_evidence {
-	bool is_described;                         /* by the control plane */
-	bool is_active, is_migrating, is_degraded; /* by that description */
-	const char *state_message;                 /* may be NULL */
-	bool is_collected;                         /* by scripts/collect */
-	bool is_by_address;                  /* so the client that it used refuses --cluster-id */
-	struct listed_backup deleted_backup; /* the newest one that can still be restored */
+	bool is_described; /* True if the cluster appears in describe-clusters output. */
+	/* The cluster's state, according to describe-clusters. */
+	bool is_active, is_migrating, is_degraded;
+	const char *state_message; /* May be NULL. */
+	bool is_collected;         /* True if scripts/collect saved the cluster's files. */
+	/*
+	 * True if the client was configured by IP address, in which case it rejects --cluster-id.
+	 */
+	bool is_by_address;
+	/* The newest deleted backup that can still be restored. */
+	struct listed_backup deleted_backup;
 	bool has_unfinished_backup;
 	bool has_type, has_mode, has_network_type, has_hsms, has_users, has_anchors;
-	bool users_are_cut, anchors_are_cut; /* so an entry does not stand for a whole list */
-	const char *certificate;             /* the cluster's, as it is described */
-	uint64_t torn_anchors;               /* a bit for each anchor that some HSMs lack */
-	const char **two_roles;              /* users about whose role the HSMs disagree */
+	/* True if the saved list of users or of trust anchors is truncated. */
+	bool users_are_cut, anchors_are_cut;
+	const char *certificate; /* The cluster certificate in its original PEM form. */
+	uint64_t torn_anchors;  /* Bit mask of the trust anchors that are missing from some HSMs. */
+	const char **two_roles; /* Names of the users whose role differs between HSMs. */
 	size_t n_two_roles;
 	size_t described_hsms;
-	unsigned quorum_services; /* a bit for each whose value is known */
+	unsigned quorum_services; /* Bit mask of the services whose quorum value is known. */
 	struct lists_page *pages;
 	size_t n_pages;
-	const char **listed_by; /* users whose keys are known to be all there */
+	const char **listed_by; /* Names of the users whose key lists are known to be complete. */
 	size_t n_listed_by;
-	bool relies_on_admin; /* for the keys of a user without a list */
-	bool has_admin_list;  /* of keys */
-	const char **serials; /* of HSMs */
+	/*
+	 * True if a crypto user's key list is missing, and the admin's key list was used instead.
+	 */
+	bool relies_on_admin;
+	bool has_admin_list;  /* True if an admin's key list was saved. */
+	const char **serials; /* Serial numbers of the HSMs. */
 	size_t n_serials;
-	const char **folders; /* taken for this cluster without having its id */
+	/*
+	 * Directories that are assumed to belong to this cluster, although they aren't named after
+	 * its ID.
+	 */
+	const char **folders;
 	size_t n_folders;
 	const char *
-	    *described_in; /* the folders of the files that describe it, with their last slash */
+	    /*
+	     * Directories that contain describe-clusters output for this cluster. Each path
+	     * includes its trailing slash.
+	     */
+	    *described_in;
 	size_t n_described_in;
-	char only_unlisted[USERNAME_MAX + 1]; /* the crypto user without a list, if there is one */
+	/*
+	 * If exactly one crypto user has no key list, this is the user's name. Otherwise it is
+	 * empty.
+	 */
+	char only_unlisted[USERNAME_MAX + 1];
 	struct sdk3_answer *answers;
 	size_t n_answers;
-	const char *numbered_file; /* one whose name was taken for a handle or a user's id */
-	uint64_t sdk3_users;       /* how many the last listUsers found */
-	uint64_t sdk3_servers;     /* a bit for each whose users are listed */
+	/* The path of a file whose name was interpreted as a key handle or user ID, or NULL. */
+	const char *numbered_file;
+	uint64_t sdk3_users;   /* Number of users in the most recent listUsers output. */
+	uint64_t sdk3_servers; /* Bit mask of the HSMs that have complete listUsers output. */
 };
 
 #endif

@@ -1,4 +1,7 @@
-/* Passes one file through the readers of all formats, and names what they could not use. */
+/*
+ * Runs one inventory file through the parsers for all supported formats, and reports any content
+ * that couldn't be used.
+ */
 #include "lab/lists/private.h"
 
 #include "lab/lists/sdk3.h"
@@ -7,7 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LAYERS_MAX 4 /* such as an answer in SSM's, in Ansible's, in a log */
+/*
+ * Maximum nesting depth of output. For example, a CI log can contain Ansible output, which contains
+ * SSM output, which contains the output of cloudhsm-cli.
+ */
+#define LAYERS_MAX 4
 
 static const struct {
 	bool is_gap;
@@ -70,7 +77,10 @@ void lists_report(struct lists_source *source, enum lists_finding finding, size_
 {
 	if (finding == FINDING_NO_MEMORY)
 		source->lists->pool.failed = true;
-	/* The lines of wrapped output are not those of the file. */
+	/*
+	 * Keep the line number only at the top level, because nested output has its own line
+	 * numbering.
+	 */
 	if (source->findings[finding].count++ == 0 && source->layer == 0)
 		source->findings[finding].line = line;
 }
@@ -92,7 +102,7 @@ static void on_line(void *context, const char *text, size_t line)
 
 	if (source->reader->clusters_only || sdk3_read_line(source, text, line))
 		return;
-	/* Labels in compact JSON may have any words. */
+	/* Don't search JSON lines for commands, because a key label could look like a command. */
 	if (first == '{' || first == '"' || strstr(text, "\"key-reference\":"))
 		return;
 	lists_read_command(source, text);
@@ -127,7 +137,10 @@ static bool contains(const struct bytes *text, const char *word)
 	return memmem(bytes_text(text), text->len, word, strlen(word)) != NULL;
 }
 
-/* This spares the first pass the lists of keys, which are the long ones. Wide text has NULs. */
+/*
+ * Returns true if a file might contain cluster descriptions. This lets the first pass skip the
+ * large key lists. UTF-16 and UTF-32 files, which contain NUL bytes, are never skipped.
+ */
 static bool may_describe_clusters(const struct bytes *data)
 {
 	return strlen(bytes_text(data)) < data->len || strstr(bytes_text(data), "Cluster") ||
@@ -142,7 +155,7 @@ static void read_layers(struct lists_source *source, struct bytes *data)
 
 	if (!source->reader->clusters_only || may_describe_clusters(data))
 		lists_decode(data->data, data->len, &text, &sink);
-	/* The keys of a full cluster take tens of megabytes. */
+	/* Free the raw data early, because a full cluster's key list is tens of megabytes. */
 	if (!source->reader->clusters_only)
 		bytes_done(data);
 	for (; text.len > 0 && source->layer < LAYERS_MAX; source->layer++) {
@@ -161,7 +174,10 @@ static void read_layers(struct lists_source *source, struct bytes *data)
 	bytes_done(&text);
 }
 
-/* Returns whether one of them is a gap. */
+/*
+ * Adds a note for each type of problem in the file. Returns true if any problem makes the inventory
+ * incomplete.
+ */
 static bool note_findings(const struct lists_source *source)
 {
 	bool has_gap = false;
@@ -215,7 +231,10 @@ void lists_read_file(struct lists_reader *reader, struct lists_file *file)
 	else if (source.has_error)
 		lists_gap(source.lists, NULL, file->path,
 		    "the file contains an error message instead of the expected output");
-	/* In that file collect repeats the keys that only an admin saw. Each has its own gap. */
+	/*
+	 * Don't report incomplete.txt. The collect script uses it to repeat key references that are
+	 * already reported individually.
+	 */
 	else if (fnmatch("*/incomplete.txt", file->path, 0) != 0)
 		lists_gap(source.lists, NULL, file->path,
 		    "the file doesn't contain any command output that localhsm recognizes. Save "

@@ -1,6 +1,7 @@
 /*
- * Which cluster a folder of collect is of, if the client has no id for it. Several runs of collect
- * may be read together, each with its own descriptions.
+ * Determines which cluster the files in a directory named "cluster" belong to. The collect script
+ * uses that name when it runs without --cluster-id. An inventory may combine several runs of the
+ * script, each with its own describe-clusters output.
  */
 #include "lab/lists/private.h"
 
@@ -52,7 +53,11 @@ void lists_name_folder(struct lists_source *source, const char *cluster_id)
 	}
 }
 
-/* Whether another run of collect has its lists. Those of the same directory may be old ones. */
+/*
+ * Returns true if another directory already has files for the cluster. Directories from the same
+ * run of the collect script count only if they were assigned to the cluster, because they may be
+ * outdated.
+ */
 static bool is_listed_elsewhere(
     const struct lists_reader *reader, const char *cluster_id, const char *path, size_t run_len)
 {
@@ -69,7 +74,10 @@ static bool is_listed_elsewhere(
 	return false;
 }
 
-/* The only cluster that the same run has described, and no other has listed; or NULL. */
+/*
+ * Identifies a directory's cluster by elimination. Returns the only cluster that was described in
+ * the same run and has no files elsewhere. Returns NULL unless there is exactly one such cluster.
+ */
 static const struct listed_cluster *find_remaining(
     const struct lists_reader *reader, const char *path)
 {

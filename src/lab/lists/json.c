@@ -1,4 +1,4 @@
-/* Members of lists, in the forms that different versions of the clients give them. */
+/* Reads JSON fields whose formats vary between versions of cloudhsm-cli and the AWS CLI. */
 #include "lab/lists/private.h"
 
 #include "base/time.h"
@@ -10,7 +10,10 @@
 #include <strings.h>
 #include <time.h>
 
-/* A larger number would be a date after the year 5000 in seconds, so it must be milliseconds. */
+/*
+ * A timestamp this large must be in milliseconds, because in seconds it would be after the year
+ * 5000.
+ */
 #define MILLISECONDS_MIN 1e11
 #define QUOTED_DATE_MAX 60
 
@@ -72,7 +75,7 @@ static int64_t from_seconds(double seconds)
 		   : 0;
 }
 
-/* Converts seconds or milliseconds since 1970. */
+/* Converts a Unix timestamp in seconds or milliseconds to microseconds. */
 static int64_t from_epoch(double number)
 {
 	return from_seconds(number < MILLISECONDS_MIN ? number : number / 1000);
@@ -95,7 +98,10 @@ static bool read_zone(const char *text, int64_t *offset)
 	return rest && (*rest == '\0' || *rest == ' ');
 }
 
-/* Reads the rest of a timestamp, starting after the seconds. */
+/*
+ * Adds the fractional seconds and the time zone offset in 'rest' to a parsed time. Returns 0 if
+ * they are invalid.
+ */
 static int64_t finish_time(int64_t time, const char *rest)
 {
 	int64_t offset, unit = USEC_PER_SEC;
@@ -109,15 +115,18 @@ static int64_t finish_time(int64_t time, const char *rest)
 	return read_zone(rest, &offset) && time > offset ? time - offset : 0;
 }
 
-/* Returns 0 for an unknown format. Ambiguous formats such as 01/02/2025 are not accepted. */
+/*
+ * Parses a timestamp into microseconds since 1970. Returns 0 for an unknown format. Ambiguous
+ * formats such as 01/02/2025 are not accepted.
+ */
 static int64_t read_time(const char *text)
 {
 	static const char *const formats[] = {
 	    "%Y-%m-%dT%H:%M:%S",     /* RFC 3339, as the AWS CLI prints it */
 	    "%Y-%m-%dt%H:%M:%S",     /* RFC 3339 in lowercase */
-	    "%Y-%m-%d %H:%M:%S",     /* Python, Go, and Ruby */
-	    "%a, %d %b %Y %H:%M:%S", /* HTTP and email */
-	    "%Y%m%dT%H%M%S",         /* the basic format of ISO 8601 */
+	    "%Y-%m-%d %H:%M:%S",     /* Default format of Python, Go, and Ruby */
+	    "%a, %d %b %Y %H:%M:%S", /* Date format of HTTP and email headers */
+	    "%Y%m%dT%H%M%S",         /* ISO 8601 basic format */
 	};
 	static const char powershell[] = "/Date(";
 	int64_t time = 0;

@@ -1,4 +1,4 @@
-/* Keys, as `key list --verbose` prints them. */
+/* Parses the keys in 'key list --verbose' output. */
 #include "lab/lists/private.h"
 
 #include "base/array.h"
@@ -8,7 +8,9 @@
 
 static const char inconsistent[] = "inconsistent";
 
-/* What keeps a key out of the twin; NULL: nothing. */
+/*
+ * A static string that explains why a key is unusable, or NULL if the key was parsed successfully.
+ */
 typedef const char *refusal;
 
 static refusal read_hex(
@@ -123,7 +125,7 @@ static refusal read_words(struct pool *pool, const struct json *attributes, stru
 	return reason;
 }
 
-/* Those that the list does not show are as in a new key. */
+/* Reads the Boolean attributes. A missing attribute gets the default value for a new key. */
 static void read_flags(const struct json *attributes, struct listed_key *key)
 {
 	for (enum key_attribute attribute = 0; attribute < ATTR_COUNT; attribute++) {
@@ -155,7 +157,7 @@ static void find_absent_values(const struct json *attributes, struct listed_key 
 		key->absent |= ATTRIBUTE_BIT(ATTR_LABEL);
 	if (!json_string(json_member(attributes, "id")))
 		key->absent |= ATTRIBUTE_BIT(ATTR_ID);
-	/* Without these, the halves of a pair do not find each other. */
+	/* Without the modulus or EC point, a public key can't be matched with its private key. */
 	if (view->type == KEY_RSA && view->modulus.len == 0)
 		key->absent |= ATTRIBUTE_BIT(ATTR_MODULUS);
 	if (view->type == KEY_EC && view->ec_point.len == 0)
@@ -187,7 +189,7 @@ static refusal read_people(struct lists *lists, const struct json *info, struct 
 			return "the inventory is missing the name of a user that the key is shared "
 			       "with";
 	}
-	/* Clients before 5.14 have no such values. */
+	/* Clients before version 5.14 don't print key quorum values. */
 	key->has_quorum_values = lists_number(values, "manage-key-quorum-value", &manage);
 	if (!lists_number(values, "use-key-quorum-value", &use))
 		key->has_quorum_values = false;
@@ -196,7 +198,10 @@ static refusal read_people(struct lists *lists, const struct json *info, struct 
 	return NULL;
 }
 
-/* Reads all that is there: the estate also keeps what is known of a key that the twin lacks. */
+/*
+ * Parses a key, and returns the reason if it is unusable. Parsing continues after a problem,
+ * because the partial data of an unusable key is stored too.
+ */
 static refusal read_key(struct lists *lists, const struct json *object, struct listed_key *key)
 {
 	const struct json *info = json_member(object, "key-info"),
@@ -220,10 +225,11 @@ static refusal read_key(struct lists *lists, const struct json *object, struct l
 }
 
 /*
- * A label or a username can be that word. Where the HSMs disagree about a label, a list looks the
- * same, and only a search by that label tells.
+ * Returns true if any value in a key's JSON is the string "inconsistent". Labels and usernames are
+ * ignored, because that string is a valid label or username. As a result, inconsistent labels can't
+ * be detected here.
  */
-/* NOLINTNEXTLINE(misc-no-recursion): not deeper than the parsers allow */
+/* NOLINTNEXTLINE(misc-no-recursion): the JSON and YAML parsers limit the depth */
 static bool is_inconsistent(const struct json *value)
 {
 	for (const struct json *at = json_first(value); at; at = json_next(at)) {

@@ -1,4 +1,4 @@
-/* The lists in memory: their notes, their arrays and their end. */
+/* Manages the notes and the memory of a parsed inventory. */
 #include "lab/lists/private.h"
 
 #include "base/sentence.h"
@@ -11,7 +11,7 @@
 
 #define REASON_MAX 600
 
-/* NOLINTNEXTLINE(readability-non-const-parameter): POOL_ADD changes it */
+/* NOLINTNEXTLINE(readability-non-const-parameter): POOL_ADD changes count */
 bool lists_add_text(struct lists *lists, const char ***texts, size_t *count, const char *text)
 {
 	if (text_is_among(text, *texts, *count))

@@ -1,16 +1,25 @@
-/* Makes one key of what several lists show, and names the keys that are left out or presumed. */
+/*
+ * Merges duplicate descriptions of a key, and reports the keys that are unusable or have missing
+ * attributes.
+ */
 #include "lab/lists/private.h"
 
 #include "base/array.h"
 
-/* getAttribute of Client SDK 3 leaves these out when it is asked for all attributes. */
+/*
+ * Client SDK 3's getAttribute command omits these attributes, even when all attributes are
+ * requested.
+ */
 #define OPTIONAL_ATTRIBUTES                                                                        \
 	(ATTRIBUTE_BIT(ATTR_ALWAYS_SENSITIVE) | ATTRIBUTE_BIT(ATTR_NEVER_EXTRACTABLE) |            \
 	    ATTRIBUTE_BIT(ATTR_DERIVE) | ATTRIBUTE_BIT(ATTR_DESTROYABLE) |                         \
 	    ATTRIBUTE_BIT(ATTR_MODIFIABLE) | ATTRIBUTE_BIT(ATTR_TRUSTED) |                         \
 	    ATTRIBUTE_BIT(ATTR_WRAP_WITH_TRUSTED))
 
-/* The less a list shows of a key, the higher. */
+/*
+ * Ranks a description of a key by how much data it is missing. The most complete description has
+ * the lowest rank.
+ */
 static int rank(const struct listed_key *key)
 {
 	if (key->refusal)
@@ -73,7 +82,7 @@ void lists_merge_keys(struct listed_cluster *cluster)
 	cluster->n_keys = kept;
 }
 
-/* Returns whether the twin gets the key. */
+/* Reports any problems with a key. Returns true if the key can be added to the local replica. */
 static bool check_key(
     struct lists *lists, const struct listed_cluster *cluster, const struct listed_key *key)
 {
@@ -129,7 +138,7 @@ static void note_absent(
 	lists_mark_cause(lists, GAP_PRESUMED);
 }
 
-/* Takes the key over. */
+/* Moves an unusable key to cluster->omitted. A session key is freed instead. */
 static void omit_key(struct lists *lists, struct listed_cluster *cluster, struct listed_key *key)
 {
 	const bool is_session_key =

@@ -1,14 +1,20 @@
-/* Which cluster and user a list is from. Answers do not say; commands and file names do. */
+/*
+ * Determines which cluster and user a piece of saved output belongs to. The output itself
+ * identifies neither, so this file examines the saved command lines and the file paths.
+ */
 #include "lab/lists/private.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 
-#define ID_CHARACTERS_MIN 11 /* after "cluster-" */
+#define ID_CHARACTERS_MIN 11 /* Minimum length of a cluster ID after its "cluster-" prefix. */
 
 static const char cluster_prefix[] = "cluster-";
 
-/* Copies the name that follows option in line; "" for a variable. False if option is not there. */
+/*
+ * Copies the word that follows 'option' in a command line. The result is empty if that word is a
+ * shell variable. Returns false if the line doesn't contain 'option'.
+ */
 static bool copy_argument(const char *line, const char *option, char *to, size_t size)
 {
 	const char *at = strstr(line, option);
@@ -35,7 +41,10 @@ bool lists_is_cluster_id(const char *text, size_t len)
 	       start + strspn(text + start, "abcdefghijklmnopqrstuvwxyz" LISTS_DIGITS) == len;
 }
 
-/* In the command, or in a line that continues it. */
+/*
+ * Tracks whether the current 'key list' or findKey command has a filter. A --filter option may be
+ * on a continuation line.
+ */
 static void read_filter(struct lists_source *source, const char *line)
 {
 	const char *options = source->command_continues ? line : strstr(line, "key list");
@@ -84,7 +93,10 @@ const struct listed_user *lists_user_of_path(const struct listed_cluster *cluste
 {
 	const struct listed_user *found = NULL;
 
-	/* "app_2" is not "app". Two other names leave it open. */
+	/*
+	 * Prefer the longer match, such as "app_2" over "app". If two unrelated usernames match,
+	 * the path is ambiguous.
+	 */
 	for (size_t i = 0; i < cluster->n_users; i++) {
 		const struct listed_user *user = &cluster->users[i];
 
@@ -97,7 +109,10 @@ const struct listed_user *lists_user_of_path(const struct listed_cluster *cluste
 	return found;
 }
 
-/* Copies the id of a known cluster that path has, or else a directory's name that is an id. */
+/*
+ * Finds a cluster ID in a file path. It prefers the ID of a known cluster, and otherwise uses a
+ * directory name that has the form of a cluster ID.
+ */
 static void find_id(const struct lists *lists, const char *path, char id[RESOURCE_ID_MAX + 1])
 {
 	for (size_t i = 0; i < lists->n_clusters; i++) {
@@ -140,7 +155,9 @@ struct listed_cluster *lists_source_cluster(struct lists_source *source)
 		find_id(lists, source->path, id);
 	cluster = id[0] == '\0' && lists->n_clusters == 1 ? lists->clusters
 							  : lists_find_cluster(lists, id);
-	/* Without an answer of describe-clusters, the lists themselves tell of their clusters. */
+	/*
+	 * If there is no describe-clusters output, add each cluster when its files are first seen.
+	 */
 	if (!cluster &&
 	    (!lists->clusters || (id[0] != '\0' && !lists->clusters->evidence->is_described)))
 		cluster = lists_add_cluster(lists, id);

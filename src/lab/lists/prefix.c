@@ -1,28 +1,30 @@
-/* Removes the times and names that logs put before each line. */
+/* Removes the timestamps and source names that logging systems add to the start of each line. */
 #include "lab/lists/text.h"
 
 #include <ctype.h>
 #include <errno.h>
 
-#define PREFIX_MAX 200 /* bytes */
+#define PREFIX_MAX 200 /* Maximum length of a log prefix in bytes. */
 
 #define TIME "[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-][0-9:]+)?"
 #define DATE "([0-9]{4}[-/][0-9]{2}[-/][0-9]{2}[T ]|[A-Z][a-z]{2} [ 0-9][0-9] )"
 #define NAME "[A-Za-z0-9_./-]+"
 #define END "([ \t]|$)"
 
-/* Several may follow each other. */
+/*
+ * Regular expressions for the prefixes of common logging systems. A line can have several prefixes.
+ */
 static const char *const known_prefixes[] = {
-    DATE "?" TIME END,                                     /* GitHub Actions, docker logs -t, ts */
-    "[^\t\"]+\t[^\t\"]+\t" DATE TIME "( |$)",              /* gh run view --log */
-    DATE TIME " [0-9a-f]{2}[OE]([ +]|$)",                  /* GitLab */
-    "\\[" DATE "?" TIME "]" END,                           /* Jenkins */
-    DATE TIME " std(out|err) [FP]" END,                    /* containerd */
-    "\\[pod/" NAME "]" END,                                /* kubectl logs --prefix */
-    NAME " +\\|" END,                                      /* docker compose */
-    "#[0-9]+ [0-9]+\\.[0-9]+" END,                         /* docker build */
-    DATE TIME " [a-z]" NAME " " NAME "(\\[[0-9]+])?:" END, /* syslog, journalctl */
-    "\\[ *[0-9]+\\.[0-9]+] " NAME "\\[[0-9]+]:" END,       /* cloud-init on the console */
+    DATE "?" TIME END,                        /* GitHub Actions, 'docker logs -t', and ts(1) */
+    "[^\t\"]+\t[^\t\"]+\t" DATE TIME "( |$)", /* Output of 'gh run view --log' */
+    DATE TIME " [0-9a-f]{2}[OE]([ +]|$)",     /* GitLab CI job logs */
+    "\\[" DATE "?" TIME "]" END,              /* Jenkins logs */
+    DATE TIME " std(out|err) [FP]" END,       /* containerd logs */
+    "\\[pod/" NAME "]" END,                   /* Output of 'kubectl logs --prefix' */
+    NAME " +\\|" END,                         /* Output of 'docker compose' */
+    "#[0-9]+ [0-9]+\\.[0-9]+" END,            /* Output of 'docker build' */
+    DATE TIME " [a-z]" NAME " " NAME "(\\[[0-9]+])?:" END, /* syslog and journalctl output */
+    "\\[ *[0-9]+\\.[0-9]+] " NAME "\\[[0-9]+]:" END,       /* cloud-init console output */
 };
 
 bool lists_compile_prefixes(regex_t *known)
@@ -49,7 +51,10 @@ static size_t known_length(const regex_t *known, const char *line)
 	return regexec(known, head, 1, &match, 0) == 0 ? (size_t)match.rm_eo : 0;
 }
 
-/* A single line that seems to have a prefix is left alone: it may be a label. */
+/*
+ * Removes known log prefixes. A prefix on an isolated line is kept, because the text could be a key
+ * label.
+ */
 static void strip_known(struct lists_lines *lines, const regex_t *known)
 {
 	size_t previous = 0;
@@ -64,14 +69,17 @@ static void strip_known(struct lists_lines *lines, const regex_t *known)
 	}
 }
 
-/* What follows a number and the blanks that align it. NULL if text has none at its start. */
+/* Skips leading blanks and a decimal number. Returns NULL if 'text' doesn't start with a number. */
 static const char *skip_number(const char *text)
 {
 	text = lists_skip_blanks(text);
 	return isdigit((unsigned char)*text) ? text + strspn(text, LISTS_DIGITS) : NULL;
 }
 
-/* What follows prefix in line, where numbers may differ. NULL if line begins otherwise. */
+/*
+ * Skips 'prefix' at the start of 'line', allowing any numbers in it to differ. Returns NULL if the
+ * line doesn't start with the prefix.
+ */
 static const char *skip_similar(const char *line, const char *prefix)
 {
 	line = lists_skip_blanks(line);
@@ -89,7 +97,10 @@ static const char *skip_similar(const char *line, const char *prefix)
 	return line;
 }
 
-/* Text before an opening brace is a prefix if the next line has it before a member. */
+/*
+ * Detects an unfamiliar log prefix. The text before an opening brace is a prefix if the next line
+ * repeats that text before a JSON field name.
+ */
 static void learn(const char *line, const char *next, char prefix[PREFIX_MAX])
 {
 	const char *start = lists_skip_blanks(line), *rest;

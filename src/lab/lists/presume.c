@@ -1,4 +1,7 @@
-/* Adds what a cluster needs and its lists do not show, each with a note. */
+/*
+ * Fills in default values for the cluster settings that are missing from a saved inventory, and
+ * adds a note for each assumption.
+ */
 #include "lab/lists/private.h"
 
 #include "localhsm/hsm-rules.h"
@@ -78,7 +81,7 @@ static void presume_hardware(struct lists *lists, struct listed_cluster *cluster
 		POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 }
 
-/* The region is that of a zone, without its letter. */
+/* Derives the Region by removing the final letter from an Availability Zone name. */
 static void find_region(struct lists *lists, struct listed_cluster *cluster)
 {
 	const char *zone = cluster->n_subnets > 0 ? cluster->subnets[0].zone
@@ -117,7 +120,10 @@ static void presume_policies(struct lists *lists, const struct listed_cluster *c
 		    "localhsm assumes that there are no trust anchors");
 }
 
-/* The twin leaves these out, so that a rehearsal needs no real certificate and no key store. */
+/*
+ * Reports the real cluster's mutual TLS enforcement and KMS key stores. The local replica omits
+ * both, so that it can be used without real client certificates or KMS.
+ */
 static void note_bindings(struct lists *lists, const struct listed_cluster *cluster)
 {
 	if (!(cluster->shown & SHOWN_MTLS))
@@ -149,12 +155,18 @@ static bool shows_quorum(const struct listed_cluster *cluster)
 	return true;
 }
 
-/* Before anything is presumed. */
+/*
+ * Records which cluster properties the inventory contains. Call it before filling in default
+ * values.
+ */
 static void find_shown(struct listed_cluster *cluster)
 {
 	const struct lists_evidence *evidence = cluster->evidence;
 	const bool is_hsm1 = evidence->has_type && cluster->type == HSM_TYPE_HSM1_MEDIUM;
-	/* No client could have listed a cluster that enforces mutual TLS and trusts none. */
+	/*
+	 * A cluster with no trust anchors can't be enforcing mutual TLS, or no client could have
+	 * connected to collect the inventory.
+	 */
 	const bool lacks_anchors = evidence->has_anchors && cluster->n_anchors == 0;
 	const struct {
 		enum shown_fact fact;
@@ -167,7 +179,10 @@ static void find_shown(struct listed_cluster *cluster)
 	    {SHOWN_SUBNETS, cluster->n_subnets > 0},
 	    {SHOWN_SECURITY_GROUP, cluster->security_group[0] != '\0'},
 	    {SHOWN_RETENTION, cluster->retention_days > 0},
-	    /* AWS leaves TagList out if it is empty, so only a whole description shows that. */
+	    /*
+	     * AWS omits an empty TagList, so a missing TagList means "no tags" only if the
+	     * description is otherwise complete.
+	     */
 	    {SHOWN_TAGS, cluster->n_tags > 0 || (cluster->created > 0 && cluster->n_subnets > 0)},
 	    {SHOWN_USERS, evidence->has_users},
 	    {SHOWN_QUORUM, shows_quorum(cluster)},

@@ -1,6 +1,6 @@
 /*
- * What the files that read lists of real clusters share. Their functions do not fail: bad input
- * becomes a note, and a lack of memory is noted in the pool of the lists.
+ * Declares the internals of the inventory parser. These functions don't return errors. Invalid
+ * input is recorded as a note, and an allocation failure marks lists->pool as failed.
  */
 #ifndef LOCALHSM_LAB_LISTS_PRIVATE_H
 #define LOCALHSM_LAB_LISTS_PRIVATE_H
@@ -15,29 +15,32 @@
 
 struct json;
 
-/* One answer of `key list` or findKey that says how many keys the whole list has. */
+/* One page of 'key list' or findKey output. 'total' is the number of keys on all pages together. */
 struct lists_page {
 	const char *path;
-	char login[USERNAME_MAX + 1]; /* who was logged in, if the file shows it */
+	/* The user who was logged in, or empty if the file doesn't show one. */
+	char login[USERNAME_MAX + 1];
 	uint64_t total;
 	uint64_t *references;
 	size_t count;
 	bool is_last, is_verbose, is_filtered;
-	bool is_merged;                 /* by collect, which names the users in it */
-	bool is_admins;                 /* and has seen that an admin's list has all these keys */
-	size_t first_lister, n_listers; /* those users, in listed_by of the evidence */
+	bool is_merged; /* True if the collect script merged several users' lists into this page. */
+	/* True if the collect script verified that an admin's list contains all of these keys. */
+	bool is_admins;
+	/* The range of evidence->listed_by that names the users whose lists were merged. */
+	size_t first_lister, n_listers;
 };
 
-/* Answers of one operation of the control plane. */
+/* Tracks the pagination of one AWS API operation's output. */
 struct lists_paging {
-	const char *continued; /* a file with a NextToken, or NULL */
+	const char *continued; /* Path of a file that contains a NextToken, or NULL. */
 	bool has_last;
 };
 
-/* A folder of collect whose name is no id. */
+/* Maps a directory named "cluster" to the cluster that its files belong to. */
 struct lists_folder {
-	const char *path;                     /* of a file in it */
-	char cluster_id[RESOURCE_ID_MAX + 1]; /* "": not known */
+	const char *path;                     /* Path of any file in the directory. */
+	char cluster_id[RESOURCE_ID_MAX + 1]; /* Empty if the cluster is unknown. */
 };
 
 struct lists_reader {
@@ -46,98 +49,131 @@ struct lists_reader {
 	size_t n_files;
 	struct lists_folder *folders;
 	size_t n_folders;
-	bool clusters_only; /* the first pass: other lists need to know the clusters */
+	/* True during the first pass, which reads only the cluster descriptions. */
+	bool clusters_only;
 	regex_t prefixes;
 	struct lists_paging clusters, backups;
 };
 
-/* A file while it is read. */
+/* The parser's state for the file that is being read. */
 struct lists_source {
 	struct lists_reader *reader;
 	struct lists *lists;
 	const char *path;
 	bool has_list, has_error;
-	struct bytes wrapped; /* output of commands that was found in strings; it is read next */
-	unsigned layer;       /* how often the text at hand was wrapped */
+	/* Command output that was embedded in JSON strings. It is parsed after the current text. */
+	struct bytes wrapped;
+	unsigned layer; /* Nesting depth of the current text, which is 0 for the file itself. */
 	struct {
 		size_t count, line;
 	} findings[FINDING_COUNT];
-	/* What the commands in the file have said so far. */
+	/* The user, cluster, and filter that the file's most recent command lines specified. */
 	char login[USERNAME_MAX + 1];
 	char cluster_id[RESOURCE_ID_MAX + 1], session_cluster_id[RESOURCE_ID_MAX + 1];
 	bool is_filtered, command_continues;
 	struct sdk3_parser *sdk3;
-	struct lists_page parts; /* the keys so far of a list that comes in parts */
+	/* Accumulates the key references of a long list that is parsed in chunks. */
+	struct lists_page parts;
 };
 
-/* lists.c */
+/* Adds a note that concerns only backups. */
 
 void lists_note_backups(
     struct lists *lists, const struct listed_cluster *cluster, const char *reason);
-/* Says of the last note that it is only about the keys of that user. "" changes nothing. */
+/*
+ * Marks the most recent note as concerning only this user's keys. Does nothing if 'username' is
+ * empty.
+ */
 void lists_mark_keys_of(struct lists *lists, const char *username);
-/* Gives the last gap another cause than damage. */
+/* Sets the cause of the most recent note. The default cause is GAP_DAMAGED. */
 void lists_mark_cause(struct lists *lists, enum gap_cause cause);
-/* Adds a gap for something that the twin makes up. */
+/* Reports missing data that was replaced with an assumed value. */
 #define lists_gap_presumed(lists, ...)                                                             \
 	(lists_gap(lists, __VA_ARGS__), lists_mark_cause(lists, GAP_PRESUMED))
-/* What notes call a key or a user. */
+/* Buffer size for the functions below, which format a name such as "user alice" for a note. */
 #define LISTS_NAME_SIZE 80
 const char *lists_key_name(uint64_t reference, char name[LISTS_NAME_SIZE]);
 const char *lists_user_name(const char *username, char name[LISTS_NAME_SIZE]);
-/* Adds a copy of text to a set. Returns whether it is new. */
+/*
+ * Adds a copy of 'text' to an array, unless the array already contains it. Returns true if the
+ * string was added.
+ */
 bool lists_add_text(struct lists *lists, const char ***texts, size_t *count, const char *text);
 
-/* file.c */
+/* Parses one file. It is called once for each file in each of the two passes. */
 void lists_read_file(struct lists_reader *reader, struct lists_file *file);
+/* Records a problem in the current file. 'line' is 0 if the problem affects the whole file. */
 void lists_report(struct lists_source *source, enum lists_finding finding, size_t line);
 
-/* origin.c */
-
-/* Takes the user, the cluster and the filter from a line, if it has a command. */
+/*
+ * If the line contains a command, records the user, cluster ID, and key filter that it specifies.
+ */
 void lists_read_command(struct lists_source *source, const char *line);
-/* The cluster of the list at hand, valid until the next call. NULL, with a finding: not known. */
+/*
+ * Returns the cluster that the current output belongs to. The pointer is valid until the next call.
+ * If the cluster is unknown, reports the problem and returns NULL.
+ */
 struct listed_cluster *lists_source_cluster(struct lists_source *source);
 bool lists_is_cluster_id(const char *text, size_t len);
-/* Whether path has name, and not as a part of a longer word. */
+/* Returns true if 'path' contains 'name' as a whole word, ignoring case. */
 bool lists_has_word(const char *path, const char *name);
-/* The user whom a file or its directory is named after, or NULL. */
+/* Returns the user whose name appears in a file path, or NULL if there is no unique match. */
 const struct listed_user *lists_user_of_path(
     const struct listed_cluster *cluster, const char *path);
 
-/* folder.c */
-
-/* In the first pass: the file at hand describes this cluster, or says whose its folder is. */
+/* Records that the current file's directory contains a description of the cluster. */
 void lists_describe_in(struct lists_source *source, const struct listed_cluster *cluster);
+/* Records that the current file's directory belongs to the cluster with this ID. */
 void lists_name_folder(struct lists_source *source, const char *cluster_id);
-/* Whether a file in the folder that is the first len bytes of path describes the cluster. */
+/*
+ * Returns true if a directory contains a description of the cluster. The directory is the first
+ * 'len' bytes of 'path'.
+ */
 bool lists_is_described_in(const struct listed_cluster *cluster, const char *path, size_t len);
-/* The cluster of a file in collect's folder for a cluster without an id; NULL: not known. */
+/*
+ * For a file in a directory named "cluster", returns the cluster that the directory belongs to.
+ * Returns NULL if the cluster is unknown.
+ */
 struct listed_cluster *lists_cluster_of_folder(struct lists_reader *reader, const char *path);
-/* Whether the file is in collect's folder for the only cluster of a configuration. */
+/*
+ * Returns true if the file is in a directory named "cluster". The collect script uses that name
+ * when it runs without --cluster-id.
+ */
 bool lists_is_in_unnamed_folder(const char *path);
-/* Between the passes: finds the clusters of such folders that do not name theirs. */
+/*
+ * Assigns a cluster to each directory named "cluster" whose files don't identify one. Call it
+ * between the two passes.
+ */
 void lists_presume_folders(struct lists_reader *reader);
 
-/* answer.c: takes the lists in a value. Returns whether it has anything of use. */
+/* Parses any command output in a JSON value. Returns true if it recognized anything. */
 bool lists_take_value(struct lists_source *source, const struct json *value);
 
-/* collected.c */
+/*
+ * These functions parse origin.json, gaps.json, and describe-custom-key-stores output,
+ * respectively.
+ */
 void lists_take_origin(struct lists_source *source, const struct json *origin);
 void lists_take_collect_gaps(struct lists_source *source, const struct json *object);
 void lists_take_key_stores(struct lists_source *source, const struct json *answer);
 
-/* json.c: members of lists, whose forms differ between versions of the client */
-
-/* The first element of a member; NULL if there is none. */
+/*
+ * Returns the first element of an array or object field, or NULL if the field is missing or empty.
+ */
 const struct json *lists_first(const struct json *object, const char *member);
-/* true, or "true": older clients write a string. */
+/* Returns true if the field is the Boolean true or the string "true", which older clients print. */
 bool lists_truth(const struct json *object, const char *member);
-/* Whether the value is true, or false, in one of these forms. */
+/* Returns true if the value equals 'truth', either as a JSON Boolean or as a string. */
 bool lists_is(const struct json *value, bool truth);
-/* A number, or a string of one, in decimal or 0x…; false if it is neither. */
+/*
+ * Reads an unsigned integer from a JSON number, or from a decimal or hexadecimal string. Returns
+ * false if the field has any other value.
+ */
 MUST_CHECK bool lists_number(const struct json *object, const char *member, uint64_t *number);
-/* Copies text that fits; false if it is too long, and *to stays. */
+/*
+ * Copies a string into a buffer. If the string is too long, returns false and leaves the buffer
+ * unchanged.
+ */
 bool lists_copy(const char *text, char *to, size_t size);
 /*
  * Returns a timestamp field as microseconds since 1970, or 0 if the field is missing. If the field
@@ -146,11 +182,13 @@ bool lists_copy(const char *text, char *to, size_t size);
 int64_t lists_time(struct lists *lists, const struct listed_cluster *cluster,
     const struct json *object, const char *member);
 
-/* key.c, user.c, cluster.c: each takes one object of a list */
-
-/* Returns the new key, or NULL. */
+/*
+ * Parses one key and adds it to the cluster. Returns the new key, or NULL if the key reference is
+ * invalid or memory runs out.
+ */
 struct listed_key *lists_add_key(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
+/* Each of the following functions parses one entry of a command's output. */
 void lists_take_user(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
 void lists_take_anchor(
@@ -164,39 +202,50 @@ void lists_take_hsm_info(
 void lists_take_cluster(struct lists *lists, const struct json *object);
 void lists_take_backup(struct lists *lists, const struct json *object);
 
-/* A cluster without anything. With the id "" it gets one later. NULL if memory runs out. */
+/*
+ * Adds an empty cluster. If 'cluster_id' is empty, an ID is generated when the local replica is
+ * created. Returns NULL if memory runs out.
+ */
 struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id);
-/* Adds the user under name, or compares it with the one that has the name already. */
+/*
+ * Adds a user to the cluster. If the cluster already has a user with this name, merges the two
+ * descriptions and reports any conflict.
+ */
 void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const char *name,
     const struct listed_user *user);
-/* Copies a name as HSMs keep it; false if they refuse it. */
+/*
+ * Copies a username in the normalized form that HSMs store. Returns false if the name is invalid.
+ */
 bool lists_copy_username(const char *name, char to[USERNAME_MAX + 1]);
 void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
     enum quorum_service service, uint64_t value);
 
-/* NULL: the lists have shown none so far. */
+/* Looks up a user by name, ignoring case. Returns NULL if the user hasn't been parsed yet. */
 struct listed_user *lists_find_user(const struct listed_cluster *cluster, const char *name);
 
-/* count.c */
-
-/* Begins a page with what the commands of the file have said. */
+/* Starts a new page of a key list, using the login and filter of the file's most recent command. */
 struct lists_page *lists_add_page(
     struct lists_source *source, struct listed_cluster *cluster, uint64_t total);
 void lists_page_add_key(struct lists *lists, struct lists_page *page, uint64_t reference);
 
-/* The steps after all files are read, in their order */
+/*
+ * The remaining functions run after all files have been read, in the order of their declarations.
+ */
 
-/* merge.c: leaves one key for each reference, sorted. */
+/* Sorts the keys by reference, and keeps only the most complete description of each key. */
 void lists_merge_keys(struct listed_cluster *cluster);
-/* presume.c: adds and names what a cluster needs and the lists do not show. */
+/* Fills in default values for missing settings and users, and adds a note for each assumption. */
 void lists_presume(struct lists *lists, struct listed_cluster *cluster);
-/* count.c: names lists that lack keys, and users who lack a list. */
+/* Reports incomplete key lists, and crypto users who have no key list. */
 void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster);
-/* merge.c: removes the keys that cannot be made, and names what is presumed of the others. */
+/*
+ * Removes session keys and unusable keys, and reports the attributes that the remaining keys are
+ * missing.
+ */
 void lists_sift_keys(struct lists *lists, struct listed_cluster *cluster);
-/* collected.c: determines which key stores refer to a cluster that no longer exists. */
+/* Determines which key stores refer to a cluster that no longer exists. */
 void lists_find_orphaned_stores(const struct lists_reader *reader);
-/* clones.c */
+/* Gives clusters that are clones of each other the same lineage number. */
 void lists_find_clones(struct lists *lists);
 
 #endif

@@ -1,4 +1,10 @@
-/* Reads the lists in files, step by step. Nothing here touches the disk or an estate. */
+/*
+ * Parses the files of a saved inventory. The files are already in memory, so this code does no I/O.
+ *
+ * The first pass reads only the cluster descriptions, because all other output must be assigned to
+ * a cluster. The second pass reads everything else. finish() then merges duplicate keys, fills in
+ * default values, and checks that no keys are missing.
+ */
 #include "lab/lists/private.h"
 
 #include "base/error.h"
@@ -6,7 +12,10 @@
 
 #include <stdlib.h>
 
-/* A page does not say which token it answers, so only a missing last page is certain. */
+/*
+ * Reports paginated output that has no last page. A missing page in the middle can't be detected,
+ * because a page doesn't include the token that requested it.
+ */
 static void check_paging(
     struct lists *lists, const struct lists_paging *paging, const char *command)
 {

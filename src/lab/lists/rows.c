@@ -1,6 +1,6 @@
 /*
- * Rebuilds the answers of describe-clusters and describe-backups from --output text. Its columns
- * have no names, and depend on the version of AWS CLI, so each value is known by its form.
+ * Converts the '--output text' form of describe-clusters and describe-backups to JSON. The columns
+ * are unnamed and vary between AWS CLI versions, so each value is identified by a pattern.
  */
 #include "lab/lists/text.h"
 
@@ -12,18 +12,22 @@
 
 #define WORD_MAX 64
 
-/* The first value of a form counts, unless last is set. */
+/*
+ * Maps value patterns to JSON field names. If several values in a row match, the first one is used,
+ * unless 'last' is set.
+ */
 static const struct text_column {
-	const char *row; /* NULL: any */
+	const char *row; /* The row type, or NULL to match any row. */
 	const char *pattern;
-	const char *member; /* NULL: not needed */
+	const char *member; /* The JSON field name, or NULL to ignore the value. */
 	bool last;
 } columns[] = {
     {NULL, "cluster-*", "ClusterId"},
     {NULL, "hsm[0-9]*.*", "HsmType"},
     {NULL, "*FIPS", "Mode"},
     {"BACKUPS", "backup-*", "BackupId"},
-    {"BACKUPS", "[0-9][0-9][0-9][0-9]*", "CreateTimestamp", true}, /* after CopyTimestamp */
+    /* Use the last timestamp, because CopyTimestamp comes before CreateTimestamp. */
+    {"BACKUPS", "[0-9][0-9][0-9][0-9]*", "CreateTimestamp", true},
     {"BACKUPS", "True", "NeverExpires"},
     {"BACKUPS", "[[:upper:]][[:upper:]]*", "BackupState"},
     {"CLUSTERS", "[0-9][0-9][0-9][0-9]*", "CreateTimestamp"},
@@ -46,7 +50,8 @@ struct parser {
 	const struct lists_sink *sink;
 	size_t line;
 	struct json *answer;
-	struct json *cluster; /* in answer: the one whose rows follow; or NULL */
+	/* The cluster that the following rows belong to, or NULL. It is owned by 'response'. */
+	struct json *cluster;
 };
 
 static void report(const struct parser *parser, enum lists_finding finding)
@@ -54,7 +59,10 @@ static void report(const struct parser *parser, enum lists_finding finding)
 	parser->sink->finding(parser->sink->context, finding, parser->line);
 }
 
-/* Takes over value, and returns it; NULL if memory has run out, now or before. */
+/*
+ * Sets a field of 'object', and takes ownership of 'value'. Returns 'value', or NULL if this or an
+ * earlier allocation failed.
+ */
 static struct json *set(
     const struct parser *parser, struct json *object, const char *member, struct json *value)
 {
@@ -79,7 +87,10 @@ static struct json *add_element(const struct parser *parser, struct json *object
 	return NULL;
 }
 
-/* Spaces separate words too: a copy from a terminal has no tabs. */
+/*
+ * Reads the next word of a row. Spaces are separators too, because copying text from a terminal
+ * converts tabs to spaces.
+ */
 static bool next_word(const char **at, char word[WORD_MAX])
 {
 	const char *start = lists_skip_blanks(*at);
@@ -114,7 +125,10 @@ static void fill(const struct parser *parser, struct json *object, const char *r
 	}
 }
 
-/* The zone of an HSM in the subnet, or of the first HSM if subnet is NULL. NULL: there is none. */
+/*
+ * Returns the Availability Zone of an HSM in the subnet, or of the first HSM if 'subnet' is NULL.
+ * Returns NULL if there is no such HSM.
+ */
 static const char *find_zone(const struct json *cluster, const char *subnet)
 {
 	for (const struct json *at = json_first(json_member(cluster, "Hsms")); at;
@@ -127,7 +141,10 @@ static const char *find_zone(const struct json *cluster, const char *subnet)
 	return NULL;
 }
 
-/* The row has the subnets in the order of their zones, without the zones. */
+/*
+ * Parses a SUBNETMAPPING row. The row lists the subnets in Availability Zone order but omits the
+ * zone names, so they are inferred from the HSMs.
+ */
 static void read_subnets(const struct parser *parser, const char *at)
 {
 	struct json *map = set(parser, parser->cluster, "SubnetMapping", json_new_object());
@@ -154,7 +171,7 @@ static void read_tag(const struct parser *parser, const char *at)
 	const char *value = lists_skip_blanks(start + len);
 	char *key = strndup(start, len);
 
-	/* Without a tab, any space could be the end of the key. */
+	/* Without a tab separator, it is ambiguous which space ends the tag key. */
 	if (*at != '\t' && strchr(value, ' '))
 		report(parser, FINDING_DAMAGED);
 	set(parser, tag, "Key", key ? json_new_string(key) : NULL);
@@ -162,7 +179,10 @@ static void read_tag(const struct parser *parser, const char *at)
 	free(key);
 }
 
-/* SUBNETMAPPING follows a cluster's HSMs: without it, some may be lost. */
+/*
+ * Finishes the current cluster. The SUBNETMAPPING row comes after the HSM rows, so if it is
+ * missing, the output was truncated and HSMs may be missing too.
+ */
 static void end_cluster(struct parser *parser)
 {
 	if (parser->cluster && !json_member(parser->cluster, "SubnetMapping"))
@@ -204,7 +224,10 @@ static void read_cluster_part(const struct parser *parser, const char *row, cons
 		read_tag(parser, at);
 }
 
-/* Ids of EC2 have 8 or 17 digits. Another number at the end shows that a row is cut or wrapped. */
+/*
+ * Returns true if a row ends in the middle of a VPC or subnet ID, which means that the row was
+ * truncated or wrapped. Complete IDs have 8 or 17 digits.
+ */
 static bool ends_within_id(const char *at)
 {
 	char word[WORD_MAX];

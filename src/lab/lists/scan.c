@@ -1,6 +1,7 @@
 /*
- * Finds JSON among other text. It follows the grammar to tell which lines belong to a JSON text,
- * and gives those to the parser without their line breaks, which undoes a terminal's wrapping.
+ * Extracts JSON documents from text that also contains other output, such as a terminal log. The
+ * scanner follows the JSON grammar to determine which lines belong to a document. It joins those
+ * lines before parsing, which undoes any line wrapping by the terminal.
  */
 #include "lab/lists/text.h"
 
@@ -10,24 +11,27 @@
 
 #include <ctype.h>
 
-#define DEPTH_MAX 32 /* the parser's */
+#define DEPTH_MAX 32 /* Matches the JSON parser's nesting limit. */
 #define PART_BYTES 16384
 
 static const char no_break_space[] = "\xc2\xa0";
 
 enum expected { EXPECT_VALUE, EXPECT_NAME, EXPECT_COLON, EXPECT_COMMA };
 
-/* The position in the grammar. A copy of it undoes a line. */
+/* The scanner's position in the JSON grammar. Restoring a saved copy undoes the last line. */
 struct state {
 	char closers[DEPTH_MAX];
-	size_t depth; /* 0: outside of JSON */
+	size_t depth; /* Nesting depth, or 0 outside a JSON document. */
 	enum expected expected;
 	bool in_string, in_escape, in_number;
-	const char *literal; /* what is left of true, false or null; or NULL */
+	/* The remaining characters of "true", "false", or "null". NULL outside a literal. */
+	const char *literal;
 	bool has_member;
-	size_t array_depth; /* of the outermost open array; 0: there is none */
-	size_t array_start; /* the length of the text up to its first element */
-	/* Where the last whole element of such an array ends, and the depth there. */
+	size_t array_depth; /* Depth of the outermost open array, or 0 if no array is open. */
+	size_t array_start; /* Text offset of the first element of the outermost open array. */
+	/*
+	 * Text offset and nesting depth at the end of the outermost array's last complete element.
+	 */
 	size_t whole_len, whole_depth;
 };
 
@@ -36,7 +40,10 @@ struct scanner {
 	struct state state;
 	struct bytes text;
 	size_t line, first_line;
-	/* In characters: the widest line, and the narrowest that ends within a string. */
+	/*
+	 * Widths in characters of the document's widest line, and of its narrowest line that ends
+	 * inside a string. They are used to detect uneven line wrapping.
+	 */
 	size_t widest, narrowest_wrapped;
 };
 
@@ -45,7 +52,7 @@ static void report(const struct scanner *scanner, enum lists_finding finding, si
 	scanner->sink->finding(scanner->sink->context, finding, line);
 }
 
-/* The grammar. Each function returns whether the character can stand here. */
+/* Starts an object or array. Returns false if the nesting is too deep. */
 
 static bool open_container(struct state *state, char c, size_t len)
 {
@@ -112,7 +119,10 @@ static bool begin_token(struct state *state, char c, size_t len)
 	return begin_value(state, c, len);
 }
 
-/* len is that of the text before c. */
+/*
+ * Advances the state by one character. 'len' is the text offset of 'c'. Returns false if JSON
+ * doesn't allow the character at this position.
+ */
 static bool advance(struct state *state, char c, size_t len)
 {
 	if (state->in_string) {
@@ -129,7 +139,10 @@ static bool advance(struct state *state, char c, size_t len)
 	return c == '}' || c == ']' ? close_container(state, c, len) : begin_token(state, c, len);
 }
 
-/* Takes characters up to the end of the line or of the JSON text. False at one that cannot be. */
+/*
+ * Consumes characters until the line or the JSON document ends. Returns false if it stops at an
+ * invalid character.
+ */
 static bool feed(struct scanner *scanner, const char **cursor)
 {
 	struct state *state = &scanner->state;
@@ -151,20 +164,26 @@ static bool feed(struct scanner *scanner, const char **cursor)
 	return ok;
 }
 
-/* Texts */
+/* Parses a JSON document and passes it to the sink's callback. */
 
 static void deliver(const struct scanner *scanner, const void *text, size_t len)
 {
 	struct json *json = lists_parse_json(scanner->sink->pool, text, len);
 	bool is_used = json && scanner->sink->value(scanner->sink->context, json);
 
-	/* Without a member it is other text, such as "[1]". */
+	/*
+	 * Don't report text that has no object fields. Text such as "[1]" is probably not meant as
+	 * JSON.
+	 */
 	if (!is_used && scanner->state.has_member)
 		report(scanner, json ? FINDING_UNKNOWN_JSON : FINDING_DAMAGED, scanner->first_line);
 	json_free(json);
 }
 
-/* A tree takes ten times the memory of its text, so a list of keys never becomes one tree. */
+/*
+ * Parses and discards the complete keys at the start of a long key list. A JSON tree needs ten
+ * times as much memory as its text, so a long list is never parsed in one piece.
+ */
 static void deliver_part(struct scanner *scanner)
 {
 	static const char head[] = "\"" LISTS_KEYS_MEMBER "\": [";
@@ -184,7 +203,7 @@ static void deliver_part(struct scanner *scanner)
 	bytes_done(&part);
 	if (text->failed)
 		report(scanner, FINDING_NO_MEMORY, 0);
-	/* A number takes the place of those keys, because a comma may follow. */
+	/* Replace the parsed keys with a 0, so that the array is still valid if a comma follows. */
 	text->data[start] = '0';
 	state->whole_len = start + 1;
 	memmove(text->data + start + 1, text->data + end, text->len - end);
@@ -221,7 +240,7 @@ static void end_text(struct scanner *scanner)
 	scanner->narrowest_wrapped = SIZE_MAX;
 }
 
-/* Lines */
+/* Updates the line widths that are used to detect uneven line wrapping. */
 
 static void measure(struct scanner *scanner, const char *line)
 {
@@ -236,7 +255,10 @@ static void measure(struct scanner *scanner, const char *line)
 		scanner->narrowest_wrapped = width;
 }
 
-/* Whether a line is, or stands for, a part of a JSON text, so that skipping it loses something. */
+/*
+ * Returns true if a line looks like a piece of JSON, or is an ellipsis that replaces some JSON.
+ * Skipping such a line would lose data.
+ */
 static bool is_fragment(const char *line)
 {
 	const char *start = lists_skip_blanks(line);
@@ -245,13 +267,18 @@ static bool is_fragment(const char *line)
 	       (*start != '\0' && start[strlen(start) - 1] == '{');
 }
 
-/* Returns the rest of the line after the open text; NULL if the line is no part of that. */
+/*
+ * Adds a line to the open JSON document. Returns the unconsumed rest of the line, or NULL if the
+ * line isn't part of the document.
+ */
 static const char *continue_text(struct scanner *scanner, const char *line)
 {
 	const struct state before = scanner->state;
 	const size_t len = scanner->text.len;
 	const size_t indent = before.in_string ? 0 : strspn(line, " ");
-	/* One blank divides as well as many, and they are a third of a list. */
+	/*
+	 * Reduce the indentation to one space, because indentation makes up a third of a key list.
+	 */
 	const char *at = line + (indent > 0 ? indent - 1 : 0);
 
 	if (feed(scanner, &at)) {
@@ -278,7 +305,10 @@ static void find_texts(struct scanner *scanner, const char *at)
 	}
 }
 
-/* Whether a line that is outside of JSON is the rest of a text whose beginning is lost. */
+/*
+ * Returns true if a line outside any JSON document looks like part of a document whose beginning is
+ * missing.
+ */
 static bool is_orphan(const char *start)
 {
 	if (*start == '"')
@@ -286,7 +316,10 @@ static bool is_orphan(const char *start)
 	return strcmp(start, "},") == 0 || strcmp(start, "]") == 0 || strcmp(start, "],") == 0;
 }
 
-/* A string on a line of its own may hold a whole answer. */
+/*
+ * Checks a line that is outside any JSON document. A quoted string on its own line is parsed,
+ * because it may contain a whole command response.
+ */
 static void check_outside(const struct scanner *scanner, const char *line)
 {
 	const char *start = lists_skip_blanks(line);

@@ -1,4 +1,7 @@
-/* Joins the answers of Client SDK 3 about each key into the object that `key list` would print. */
+/*
+ * Combines the Client SDK 3 responses for each key into the JSON object that 'key list' would
+ * print, so that the regular key parser can read it.
+ */
 #include "lab/lists/sdk3.h"
 
 #include "base/utf8.h"
@@ -7,15 +10,16 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* What the answers say of one key. */
+/* The combined data from all responses for one key. */
 struct facts {
 	uint64_t handle, owner;
-	const struct sdk3_answer *info; /* of getKeyInfo, or NULL */
-	const char *values[ATTR_COUNT]; /* as they are printed, or NULL */
+	const struct sdk3_answer *info; /* The getKeyInfo response, or NULL. */
+	/* The unparsed attribute values. Missing values are NULL. */
+	const char *values[ATTR_COUNT];
 	bool has_conflict, is_owner_listed;
 };
 
-/* "" if no user has the id. */
+/* Returns the name of the crypto user with this ID, or an empty string if there is none. */
 static const char *user_name(const struct listed_cluster *cluster, uint64_t id)
 {
 	for (size_t i = 0; id > 0 && i < cluster->n_users; i++) {
@@ -31,8 +35,6 @@ static void mark_listed(struct lists *lists, const struct listed_cluster *cluste
 	    user_name(cluster, id));
 }
 
-/* Subjects */
-
 static int by_file(const void *a, const void *b)
 {
 	return strcmp(((const struct sdk3_answer *)a)->subject.file,
@@ -47,7 +49,7 @@ static int by_number(const void *a, const void *b)
 	return (one > other) - (one < other);
 }
 
-/* Sorts the answers, and calls visit for each group of equal ones. */
+/* Sorts the responses, and calls visit() for each group of responses that compare as equal. */
 static void each_group(struct lists *lists, struct listed_cluster *cluster,
     int (*compare)(const void *, const void *),
     void (*visit)(struct lists *, struct listed_cluster *, struct sdk3_answer *, size_t))
@@ -63,7 +65,11 @@ static void each_group(struct lists *lists, struct listed_cluster *cluster,
 	}
 }
 
-/* That of the commands that wrote the file, or else the only number in its name. 0: not known. */
+/*
+ * Returns the key handle or user ID that an output file describes, or 0 if it is unknown. The
+ * number comes from the commands that wrote the file, or else from the file name if that contains
+ * exactly one number.
+ */
 static uint64_t subject_of_file(const struct sdk3_answer *answers, size_t count, bool *is_by_name)
 {
 	const char *name = answers->subject.file;
@@ -105,14 +111,20 @@ static void resolve_file(
 	}
 }
 
-/* Adds an answer for each handle of a list, which moves the answers. */
+/*
+ * Adds an SDK3_HANDLE response for each handle in a key list. The list is passed by value, because
+ * adding responses can reallocate their array.
+ */
 static void expand_list(
     struct lists *lists, const struct listed_cluster *cluster, struct sdk3_answer list)
 {
 	const char *at = bytes_text(&list.numbers);
 	const bool is_whole = list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
 
-	/* The owner of a key that is marked (o) tells better than a file name whose list it is. */
+	/*
+	 * If the list marks owned keys with "(o)", its user is identified later from those keys'
+	 * owner, which is more reliable than a file name.
+	 */
 	if (is_whole && !strstr(at, "(o"))
 		mark_listed(lists, cluster, list.subject.number);
 	for (size_t i = 0; is_whole && list.subject.is_all_users && i < cluster->n_users; i++)
@@ -128,9 +140,10 @@ static void expand_list(
 	}
 }
 
-/* Facts */
-
-/* Values are hexadecimal. UINT64_MAX if this one is absent, or no number. */
+/*
+ * Parses a hexadecimal attribute value. Returns UINT64_MAX if the value is missing or isn't a
+ * number.
+ */
 static uint64_t number_of(const char *value)
 {
 	char *end = NULL;
@@ -139,7 +152,10 @@ static uint64_t number_of(const char *value)
 	return end && end > value && *lists_skip_blanks(end) == '\0' ? number : UINT64_MAX;
 }
 
-/* One attribute is printed as 0x00000001, and among all as 0x01. */
+/*
+ * Compares two attribute values. Numbers are compared numerically, because getAttribute prints
+ * 0x00000001 for a single attribute but 0x01 when it lists all attributes.
+ */
 static bool is_same(enum key_attribute attribute, const char *one, const char *other)
 {
 	return strcmp(one, other) == 0 ||
@@ -171,7 +187,7 @@ static void gather(struct facts *facts, const struct sdk3_answer *answer)
 	}
 }
 
-/* The object of `key list`, as text */
+/* Appends an attribute to 'out' as a JSON field. */
 
 static void put_attribute(struct bytes *out, enum key_attribute attribute, const char *value)
 {
@@ -181,7 +197,10 @@ static void put_attribute(struct bytes *out, enum key_attribute attribute, const
 	json_print_string(value, out);
 }
 
-/* Appends the bytes of an escape such as \n, \xff or \u{1}, and returns what follows it. */
+/*
+ * Decodes one escape sequence, such as \n, \xff, or \u{1}, and appends its bytes to 'out'. Returns
+ * a pointer to the text after the sequence.
+ */
 static const char *unescape(const char *at, struct bytes *out)
 {
 	static const char letters[] = "ntr\\", characters[] = "\n\t\r\\";
@@ -216,7 +235,10 @@ static void put_id(struct bytes *out, const char *text)
 	bytes_done(&hex);
 }
 
-/* An EC key has its point as MODULUS, and its curve as MODULUS_BITS. */
+/*
+ * Converts a Client SDK 3 attribute to its cloudhsm-cli form. For an EC key, SDK 3 reports the
+ * point as MODULUS and the curve as MODULUS_BITS.
+ */
 static void put_value(
     struct bytes *out, enum key_attribute attribute, const char *value, bool is_ec)
 {

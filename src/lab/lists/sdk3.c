@@ -1,4 +1,6 @@
-/* Splits the output of the tools of Client SDK 3 into answers, and takes their users. */
+/*
+ * Splits the output of the Client SDK 3 tools into individual responses, and parses the user lists.
+ */
 #include "lab/lists/sdk3.h"
 
 #include "base/utf8.h"
@@ -10,9 +12,9 @@
 #include <strings.h>
 
 #define WORDS_MAX 24
-#define ROW_MAX 512    /* bytes of a command, or of a row of listUsers */
-#define COLUMNS_MIN 30 /* of a terminal */
-#define SERVERS_MAX 64 /* bits of a mask */
+#define ROW_MAX 512    /* Maximum length of a command line or listUsers row, in bytes. */
+#define COLUMNS_MIN 30 /* Narrowest terminal width that is considered. */
+#define SERVERS_MAX 64 /* Limited by the number of bits in a mask. */
 #define USER_MANAGEMENT_SERVICE 3
 #define QUORUM_SERVICE 4
 
@@ -70,7 +72,9 @@ size_t sdk3_count_numbers(const char *text)
 	return count;
 }
 
-/* Whether text is heading and then a number. */
+/*
+ * Returns true if 'text' starts with 'heading' and contains a number, which is stored in *number.
+ */
 static bool read_heading(const char *text, const char *heading, uint64_t *number)
 {
 	return strncasecmp(text, heading, strlen(heading)) == 0 && sdk3_next_number(&text, number);
@@ -83,7 +87,10 @@ static void copy_file_name(const char *path, struct sdk3_subject *subject)
 	lists_copy(slash ? slash + 1 : path, subject->file, sizeof(subject->file));
 }
 
-/* These tools work only with hsm1.medium. */
+/*
+ * Returns the cluster that the current output belongs to. If its HSM type is unknown, sets the type
+ * to hsm1.medium, the only type that Client SDK 3 supports.
+ */
 static struct listed_cluster *find_cluster(struct lists_source *source)
 {
 	struct listed_cluster *cluster = lists_source_cluster(source);
@@ -94,8 +101,6 @@ static struct listed_cluster *find_cluster(struct lists_source *source)
 	}
 	return cluster;
 }
-
-/* Answers */
 
 static void answer_done(struct sdk3_answer *answer)
 {
@@ -136,7 +141,10 @@ static void end_users(
 		    "the twin has all of the users");
 	evidence->sdk3_users = count;
 	evidence->has_users = true;
-	/* A list that is cut off does not show that its HSM lacks a user. */
+	/*
+	 * Count this HSM only if its user list is complete. A truncated list doesn't prove that a
+	 * user is missing.
+	 */
 	if (parser->users >= count)
 		evidence->sdk3_servers |= parser->server;
 }
@@ -151,7 +159,10 @@ void sdk3_compare_servers(struct listed_cluster *cluster)
 	}
 }
 
-/* findKey shows the same keys as `key list`. */
+/*
+ * Records findKey output as a page of a key list, because findKey shows the same keys as 'key
+ * list'.
+ */
 static void add_page(
     struct lists_source *source, struct listed_cluster *cluster, const struct sdk3_answer *answer)
 {
@@ -202,11 +213,11 @@ static struct sdk3_answer *begin_answer(
 	return &parser->answer;
 }
 
-/* Commands */
+/* The commands whose arguments identify a key or user. */
 
 static const struct {
 	const char *name;
-	size_t file; /* which positional argument is the output file */
+	size_t file; /* Index of the positional argument that names the output file. */
 } commands[] = {{"getKeyInfo", 1}, {"getAttribute", 2}, {"findAllKeys", 2}};
 
 static struct sdk3_subject read_arguments(const struct sdk3_words *words, size_t at, size_t file)
@@ -244,7 +255,10 @@ static void read_command_at(
 		if (strcmp(shown.file, subject->file) != 0)
 			*subject = shown;
 	}
-	/* "findAllKeys success on server 0" is no command. */
+	/*
+	 * Skip a command name that is followed by a word, as in the status message "findAllKeys
+	 * success on server 0".
+	 */
 	for (size_t i = 0; i < ARRAY_LENGTH(commands) && !isalpha((unsigned char)next[0]); i++) {
 		if (strcasecmp(words->items[at], commands[i].name) != 0)
 			continue;
@@ -255,9 +269,10 @@ static void read_command_at(
 	}
 }
 
-/* The lines of answers. Each function returns whether it took the line. */
-
-/* [Index] User Id, User Type, User Name, MofnPubKey, LoginFailureCnt, 2FA */
+/*
+ * Parses a row of listUsers output, and returns false if the text isn't such a row. The columns are
+ * an optional index, User Id, User Type, User Name, MofnPubKey, LoginFailureCnt, and 2FA.
+ */
 static bool read_user_row(struct lists_source *source, const char *row)
 {
 	struct listed_cluster *cluster;
@@ -285,7 +300,10 @@ static bool read_user_row(struct lists_source *source, const char *row)
 	return true;
 }
 
-/* Rows are wider than 80 columns, so a line may be the second half of one. */
+/*
+ * Parses a line of listUsers output. Rows are wider than 80 columns, so the line may be the second
+ * half of a wrapped row.
+ */
 static bool read_user(struct lists_source *source, const char *text)
 {
 	struct bytes *row = &source->sdk3->value;
@@ -325,7 +343,10 @@ static bool read_key_info(struct sdk3_answer *answer, const char *text)
 	return read_heading(text, "also, shared to following", &answer->count);
 }
 
-/* Whether a line may be the next part of a value that filled all lines before it. */
+/*
+ * Returns true if a line might continue an attribute value that the terminal wrapped. That requires
+ * all earlier lines of the value to have the same width.
+ */
 static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
 {
 	const size_t width = utf8_count(bytes_text(&parser->value), parser->value.len);
@@ -336,7 +357,10 @@ static bool may_be_overflow(const struct sdk3_parser *parser, const char *text)
 	       utf8_count(bytes_text(&parser->overflow), parser->overflow.len) % width == 0;
 }
 
-/* Only a further attribute of the same answer shows that those lines were no prompt or heading. */
+/*
+ * Appends the pending continuation lines to the attribute value. It does so only if another
+ * attribute of the same key follows, which proves that the lines weren't a prompt or a heading.
+ */
 static void join_overflow(struct lists_source *source, const char *next_attribute, size_t line)
 {
 	struct sdk3_parser *parser = source->sdk3;
@@ -386,7 +410,10 @@ static bool read_attribute_name(struct lists_source *source, const char *text, s
 		return false;
 	name = key_attribute_name(row->attribute);
 	join_overflow(source, name, line);
-	/* The line of an empty value may have been dropped. */
+	/*
+	 * If the previous attribute has no value line, treat its value as empty, because logs may
+	 * drop blank lines.
+	 */
 	parser->value_lines++;
 	end_value(source);
 	if (parser->answer.kind != SDK3_ATTRIBUTES || json_member(parser->answer.attributes, name))
@@ -413,7 +440,10 @@ static bool continue_answer(struct lists_source *source, const char *text)
 	}
 }
 
-/* MValue of service 3[USER_MGMT_SVC] on server 0 : [2] */
+/*
+ * Parses a line of getMValue output, such as "MValue of service 3[USER_MGMT_SVC] on server 0 :
+ * [2]".
+ */
 static void read_m_value(struct lists_source *source, uint64_t service, const char *text)
 {
 	struct listed_cluster *cluster = find_cluster(source);

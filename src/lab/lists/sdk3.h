@@ -1,6 +1,7 @@
 /*
- * Reads what key_mgmt_util and cloudhsm_mgmt_util print. A key is spread over several answers,
- * and none of them has its handle: that is in the command, or in the name of the file.
+ * Parses the output of the Client SDK 3 tools key_mgmt_util and cloudhsm_mgmt_util. The data for
+ * one key is spread over several responses. The responses don't include the key handle, so it is
+ * read from the command line or the file name.
  */
 #ifndef LOCALHSM_LAB_LISTS_SDK3_H
 #define LOCALHSM_LAB_LISTS_SDK3_H
@@ -9,62 +10,90 @@
 
 #include <limits.h>
 
-/* What a command asked about: the handle of a key, or the id of a user. */
+/* The key or user that a command queried. */
 struct sdk3_subject {
-	uint64_t number;         /* 0: not known yet */
-	bool is_all_users;       /* findAllKeys with the id 0 */
-	char file[NAME_MAX + 1]; /* that the answer was written to, without directory */
+	uint64_t number; /* The key handle or user ID, or 0 if it isn't known yet. */
+	/* True if findAllKeys was run with user ID 0, which selects all users. */
+	bool is_all_users;
+	char file[NAME_MAX + 1]; /* Base name of the file that the response was written to. */
 };
 
 enum sdk3_kind {
 	SDK3_NONE,
-	SDK3_USERS,      /* listUsers, which is taken at once */
-	SDK3_FOUND_KEYS, /* findKey */
-	SDK3_USER_KEYS,  /* findAllKeys */
-	SDK3_OUTPUT,     /* a command that wrote its answer to a file */
-	/* About one key */
+	SDK3_USERS,      /* Output of listUsers, which is processed immediately. */
+	SDK3_FOUND_KEYS, /* Output of findKey. */
+	SDK3_USER_KEYS,  /* Output of findAllKeys. */
+	SDK3_OUTPUT,     /* A command that wrote its response to a file. */
+	/*
+	 * The remaining types describe a single key. They must stay last, because code compares
+	 * with SDK3_KEY_INFO.
+	 */
 	SDK3_KEY_INFO,
 	SDK3_ATTRIBUTES,
-	SDK3_HANDLE, /* an entry of findKey or findAllKeys */
+	SDK3_HANDLE, /* One key handle from findKey or findAllKeys output. */
 };
 
 struct sdk3_answer {
 	enum sdk3_kind kind;
 	struct sdk3_subject subject;
 	const char *path;
-	uint64_t count;          /* of users, keys or sharees, as the heading has it */
-	struct bytes numbers;    /* handles or ids of sharees, as they are printed */
-	uint64_t owner, quorum;  /* 0: none is shown */
-	bool is_owner_listed;    /* SDK3_HANDLE: it is marked (o) in a whole list */
-	struct json *attributes; /* values as they are printed, by the names of cloudhsm-cli */
+	uint64_t count; /* Number of users or keys, according to the response's heading. */
+	/* The key handles, or the IDs of the users that share a key, as unparsed text. */
+	struct bytes numbers;
+	/* The owner's user ID and the key's quorum value. Each is 0 if it isn't shown. */
+	uint64_t owner, quorum;
+	/*
+	 * True if a complete key list marks this handle with "(o)", meaning that the queried user
+	 * owns the key.
+	 */
+	bool is_owner_listed;
+	/* The unparsed attribute values, keyed by their cloudhsm-cli attribute names. */
+	struct json *attributes;
 };
 
-/* The state within one text. */
+/* The parser's state while it reads one piece of Client SDK 3 output. */
 struct sdk3_parser {
-	struct sdk3_subject subject;  /* of the last command */
-	struct sdk3_answer answer;    /* that is being read */
-	size_t line;                  /* where it began */
-	size_t users;                 /* rows of listUsers so far */
-	uint64_t next_server, server; /* bits of those that headings of listUsers name; 0: none */
-	const char *attribute;        /* whose value is being read, or NULL */
+	struct sdk3_subject subject; /* The key or user that the most recent command queried. */
+	struct sdk3_answer answer;   /* The response that is being parsed. */
+	size_t line;                 /* Line number at which the response began. */
+	size_t users;                /* Number of listUsers rows that have been read. */
+	/*
+	 * The mask bits of the HSMs that the next and the current listUsers responses come from.
+	 * Each is 0 if no heading named an HSM.
+	 */
+	uint64_t next_server, server;
+	const char *attribute; /* Name of the attribute whose value is being read, or NULL. */
 	size_t value_lines;
-	bool is_padded; /* blanks follow its name, so those after its value are not part of it */
-	struct bytes value;    /* of that attribute, or the beginning of a row of listUsers */
-	struct bytes overflow; /* lines after the value, which a terminal may have wrapped */
+	/*
+	 * True if the attribute name had trailing blanks, so the value's trailing blanks are
+	 * padding too.
+	 */
+	bool is_padded;
+	/* The current attribute value, or the first part of a wrapped listUsers row. */
+	struct bytes value;
+	/*
+	 * Lines after the value that might be its continuation, if the terminal wrapped the value.
+	 */
+	struct bytes overflow;
 };
 
-/* sdk3.c: returns whether the line is a part of an answer. */
+/* Parses one line. Returns true if the line is part of a Client SDK 3 response. */
 bool sdk3_read_line(struct lists_source *source, const char *text, size_t line);
-/* Also at the end of a text. */
+/* Finishes the current response. The caller must also call it at the end of the input. */
 void sdk3_end_answer(struct lists_source *source);
-/* After all files: marks the users whom listUsers shows on some HSMs only. */
+/*
+ * Marks the users that listUsers shows on only some HSMs. Call it after all files have been read.
+ */
 void sdk3_compare_servers(struct listed_cluster *cluster);
 void sdk3_answers_done(struct sdk3_answer *answers, size_t count);
-/* Reads the next decimal number of a text, and leaves *at after it. False if there is none. */
+/*
+ * Reads the next decimal number in a string, and advances *at past it. Returns false if there are
+ * no more numbers.
+ */
 bool sdk3_next_number(const char **at, uint64_t *number);
 size_t sdk3_count_numbers(const char *text);
 
-/* sdk3-key.c: adds the keys that the answers of a cluster show. */
+/* Combines the cluster's Client SDK 3 responses into keys, and adds the keys to the cluster. */
 void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster);
 
 #endif

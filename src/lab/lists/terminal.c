@@ -1,6 +1,6 @@
 /*
- * Splits the log of a terminal into lines. It replays the controls (ECMA-48) with which line
- * editors change a recalled command, and drops all others.
+ * Splits a terminal log into lines. It applies the ECMA-48 control sequences that line editors use
+ * to edit a command, and discards all other control sequences.
  */
 #include "lab/lists/text.h"
 
@@ -8,13 +8,17 @@
 
 #include <stdlib.h>
 
-#define COLUMNS_MAX 512 /* that one control moves over */
+#define COLUMNS_MAX 512 /* Maximum number of columns that one control sequence can affect. */
 #define INSERT_MODE 4
 
 struct replayed_screen {
-	struct bytes *out;  /* up to the cursor. A NUL ends a line */
-	struct bytes ahead; /* the rest of the line, last byte first */
-	bool has_return;    /* a CR waits: what follows shows whether it ends the line */
+	struct bytes *out; /* The text before the cursor. Each line ends with a NUL. */
+	/* The text after the cursor on the current line, in reverse byte order. */
+	struct bytes ahead;
+	/*
+	 * True if a carriage return is pending. The next input determines whether it ends the line.
+	 */
+	bool has_return;
 	bool is_inserting;
 };
 
@@ -36,7 +40,7 @@ static void move_left(struct replayed_screen *screen, size_t count)
 	}
 }
 
-/* Removes the character at the cursor, and appends it to kept unless that is NULL. */
+/* Removes the character at the cursor, and appends it to 'kept' unless 'kept' is NULL. */
 static void take_character(struct replayed_screen *screen, struct bytes *kept)
 {
 	while (screen->ahead.len > 0) {
@@ -70,7 +74,10 @@ static void end_line(struct replayed_screen *screen)
 	screen->has_return = false;
 }
 
-/* Text that is overwritten from its start, such as a pager's prompt, becomes a line. */
+/*
+ * Handles a pending carriage return. Text that it would overwrite, such as a pager's prompt, is
+ * kept as a separate line.
+ */
 static void finish_return(struct replayed_screen *screen)
 {
 	if (screen->has_return && last_byte(screen->out) != '\0')
@@ -131,12 +138,15 @@ static const char *skip_range(const char *at, char first, char last)
 	return at;
 }
 
-/* at is what follows ESC. No sequence goes beyond its line. */
+/*
+ * Applies the escape sequence that starts at 'at', just after the ESC byte. Returns the position
+ * after the sequence, which never extends past the end of the line.
+ */
 static const char *apply_escape(struct replayed_screen *screen, const char *at)
 {
 	const char *end;
 
-	/* Window titles, and the notes that Jenkins conceals in its logs. */
+	/* Skip window titles, and the hidden annotations that Jenkins adds to its logs. */
 	if ((*at != '\0' && strchr("]P_k", *at)) || starts_with(at, "[8mha:"))
 		return at + strcspn(at, "\a\033\n");
 	end = *at == '[' ? skip_range(at + 1, ' ', '?') : skip_range(at, ' ', '/');
@@ -147,7 +157,7 @@ static const char *apply_escape(struct replayed_screen *screen, const char *at)
 	return end + 1;
 }
 
-/* Acts on the control character at at, and returns what follows it. */
+/* Applies one control character, and returns the position at which to continue. */
 static const char *apply_control(struct replayed_screen *screen, const char *at)
 {
 	switch (*at) {

@@ -1,6 +1,6 @@
 /*
- * Finds the answers of programs in text that people saved. These functions know formats, and
- * nothing about twins. Each takes linear time.
+ * Extracts command output from saved text, such as terminal and CI logs. These functions handle
+ * only encodings and formats, and pass what they find to callbacks. Each runs in linear time.
  */
 #ifndef LOCALHSM_LAB_LISTS_TEXT_H
 #define LOCALHSM_LAB_LISTS_TEXT_H
@@ -20,7 +20,7 @@
 struct json;
 struct pool;
 
-/* What a reader skipped or presumed in a file. file.c has the messages. */
+/* Problems that a parser can find in a file. The corresponding messages are in file.c. */
 enum lists_finding {
 	FINDING_DAMAGED,
 	FINDING_TRUNCATED,
@@ -38,25 +38,32 @@ enum lists_finding {
 	FINDING_COUNT
 };
 
-/* A long array of keys comes in parts, which have the second member. Its answer has the rest. */
+/*
+ * The scanner splits a long "matched_keys" array into chunks, and marks each chunk with the field
+ * LISTS_PART_MEMBER. The remaining keys arrive with the full response.
+ */
 #define LISTS_KEYS_MEMBER "matched_keys"
 #define LISTS_PART_MEMBER "more_keys_follow"
-/* The scanner adds it beside an array whose end is lost. */
+/* The scanner adds this field next to an array that was truncated. */
 #define LISTS_CUT_MEMBER "array_is_cut_off"
 
-/* Receives what is found. Lines count from 1; 0 stands for the whole text. */
+/*
+ * Callbacks that receive the parsers' results. Line numbers start at 1, and 0 refers to the whole
+ * text.
+ */
 struct lists_sink {
-	/* Returns whether the value was of use. */
+	/* Receives a parsed JSON value. Returns true if the value was recognized. */
 	bool (*value)(void *context, const struct json *value);
-	/* A line that does not continue a JSON text. */
+	/* Receives each line that doesn't continue a JSON document. */
 	void (*line)(void *context, const char *text, size_t line);
 	void (*finding)(void *context, enum lists_finding finding, size_t line);
 	void *context;
-	struct pool *pool; /* It is marked as failed if the JSON parser runs out of memory. */
+	/* This pool is marked as failed if the JSON parser runs out of memory. */
+	struct pool *pool;
 };
 
 struct lists_lines {
-	const char **items; /* point into text */
+	const char **items; /* Pointers to the start of each line in 'text'. */
 	size_t count;
 	struct bytes text;
 };
@@ -66,7 +73,7 @@ static inline const char *lists_skip_blanks(const char *text)
 	return text + strspn(text, LISTS_BLANKS);
 }
 
-/* The length of text without the blanks at its end. */
+/* Returns the length of a string, excluding trailing spaces and tabs. */
 static inline size_t lists_trimmed_length(const char *text)
 {
 	size_t len = strlen(text);
@@ -76,25 +83,37 @@ static inline size_t lists_trimmed_length(const char *text)
 	return len;
 }
 
-/* encoding.c: appends data as UTF-8. Each line may have another encoding. */
+/* Converts 'data' to UTF-8 and appends it to 'text'. Each line may have a different encoding. */
 void lists_decode(const void *data, size_t len, struct bytes *text, const struct lists_sink *sink);
 
-/* terminal.c: the lines of text, without controls of terminals. False without memory. */
+/*
+ * Splits text into lines, and removes terminal control sequences. Returns false if memory runs out.
+ * The caller must call lists_lines_done(), even on failure.
+ */
 MUST_CHECK bool lists_split_lines(const struct bytes *text, struct lists_lines *lines);
 void lists_lines_done(struct lists_lines *lines);
 
 /*
- * prefix.c: removes the prefixes that logs put before each line. The caller frees known with
- * regfree(). Both functions return false if memory runs out.
+ * These functions remove the prefixes that logging systems add to each line. Compile the pattern
+ * 'known' first, and free it with regfree(). Both functions return false if memory runs out.
  */
 MUST_CHECK bool lists_compile_prefixes(regex_t *known);
 MUST_CHECK bool lists_strip_prefixes(struct lists_lines *lines, const regex_t *known);
 
-/* scan.c: JSON among other lines. Of a damaged text, the whole elements of arrays are kept. */
+/*
+ * Finds the JSON documents among the lines. If a document is truncated, the complete elements of
+ * its array are still delivered.
+ */
 void lists_scan_json(const struct lists_lines *lines, const struct lists_sink *sink);
-/* yaml.c: YAML in block style. All scalars but null become strings. */
+/*
+ * Finds block-style YAML documents among the lines, and converts them to JSON. Every scalar except
+ * null becomes a string.
+ */
 void lists_scan_yaml(const struct lists_lines *lines, const struct lists_sink *sink);
-/* rows.c: describe-clusters and describe-backups with --output text. */
+/*
+ * Finds the '--output text' form of describe-clusters and describe-backups, and converts it to
+ * JSON.
+ */
 void lists_scan_rows(const struct lists_lines *lines, const struct lists_sink *sink);
 
 #endif

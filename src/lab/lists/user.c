@@ -1,4 +1,4 @@
-/* Users, policies and trust anchors, as cloudhsm-cli lists them. */
+/* Parses the users, quorum values, and mutual TLS settings in cloudhsm-cli output. */
 #include "lab/lists/private.h"
 
 #include "base/error.h"
@@ -9,7 +9,10 @@
 
 static const char inconsistent[] = "inconsistent";
 
-/* Of a strategy: "mfa": [{"strategy": "token-sign", "status": "enabled"}]. */
+/*
+ * Returns true if any entry in an array field has the given status. An example of such a field is
+ * "mfa": [{"strategy": "token-sign", "status": "enabled"}].
+ */
 static bool has_status(const struct json *object, const char *member, const char *status)
 {
 	for (const struct json *at = lists_first(object, member); at; at = json_next(at)) {
@@ -35,7 +38,10 @@ bool lists_copy_username(const char *name, char to[USERNAME_MAX + 1])
 	return user_name_normalise(name, to, &refusal) == 0;
 }
 
-/* Returns whether both lists say the same. Only listUsers has ids. */
+/*
+ * Merges a second description of a user into 'known'. Returns true if the two descriptions agree.
+ * The user ID is 0 unless the description came from listUsers.
+ */
 static bool merge_user(struct listed_user *known, const struct listed_user *user)
 {
 	if (known->id == 0) {
@@ -57,7 +63,10 @@ static bool merge_user(struct listed_user *known, const struct listed_user *user
 	       known->quorum == user->quorum && (user->id == 0 || user->id == known->id);
 }
 
-/* It is the HSMs that disagree, and not two lists of them. */
+/*
+ * Handles conflicting descriptions of a user that came from different HSMs. The cluster is then
+ * inconsistent, but the inventory files are not damaged.
+ */
 static void take_other_server(struct lists *lists, const struct listed_cluster *cluster,
     struct listed_user *known, const struct listed_user *user)
 {
@@ -150,7 +159,10 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 	char what[LISTS_NAME_SIZE], kept[USERNAME_MAX + 1];
 
 	lists_user_name(name, what);
-	/* Every HSM has its own. A list that still shows it was not filtered. */
+	/*
+	 * Skip the appliance user, which every HSM has built in. Its presence shows that the user
+	 * list wasn't filtered.
+	 */
 	if (strcmp(role, user_role_name(ROLE_APPLIANCE_USER)) == 0) {
 		cluster->evidence->has_users |= !cluster->evidence->users_are_cut;
 	} else if (user.role == ROLE_NONE && strcmp(role, inconsistent) != 0) {

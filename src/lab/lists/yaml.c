@@ -1,6 +1,7 @@
 /*
- * The YAML that AWS CLI writes: block mappings, block sequences, and plain or quoted scalars.
- * A document begins and ends among other lines, where a full YAML parser would refuse the file.
+ * Parses the subset of YAML that the AWS CLI writes: block mappings, block sequences, and plain or
+ * quoted scalars. A full YAML parser can't be used, because the documents are mixed with other
+ * text.
  */
 #include "lab/lists/text.h"
 
@@ -12,12 +13,17 @@
 
 #define DEPTH_MAX 16
 #define KEY_MAX 64
-#define MEMBERS_MAX 128 /* no answer has more, and each new one is compared with all others */
+/*
+ * Limits the fields in a mapping, because each new field is compared with all earlier ones. No real
+ * response has this many.
+ */
+#define MEMBERS_MAX 128
 
 struct yaml_parser {
 	const struct lists_lines *lines;
 	size_t line;
-	const char *at; /* in that line; "" after the last */
+	/* Current position in the line, or an empty string at the end of the input. */
+	const char *at;
 	bool no_memory;
 	bool is_damaged;
 };
@@ -32,7 +38,7 @@ static size_t column(const struct yaml_parser *parser)
 	return at_end(parser) ? 0 : (size_t)(parser->at - parser->lines->items[parser->line]);
 }
 
-/* Goes to the next line that has text. Returns the number of empty lines before it. */
+/* Advances to the next non-empty line. Returns the number of empty lines that it skipped. */
 static size_t next_line(struct yaml_parser *parser)
 {
 	for (size_t empty = 0;; empty++) {
@@ -44,7 +50,7 @@ static size_t next_line(struct yaml_parser *parser)
 	}
 }
 
-/* The length of the key that text begins with, or 0. */
+/* Returns the length of the mapping key at the start of 'text', or 0 if there is no key. */
 static size_t key_length(const char *text)
 {
 	size_t len = 0;
@@ -61,9 +67,10 @@ static bool is_item(const char *text)
 	return starts_with(text, "- ");
 }
 
-/* Scalars */
-
-/* at is what follows a backslash. Returns what follows the escape. */
+/*
+ * Decodes the escape sequence that starts at 'at', just after the backslash. Returns the position
+ * after the sequence.
+ */
 static const char *unescape(const char *at, struct bytes *out)
 {
 	static const char letters[] = "abtnvfreN_LP";
@@ -82,7 +89,7 @@ static const char *unescape(const char *at, struct bytes *out)
 	return at + 1 + digits;
 }
 
-/* Goes on with a quoted scalar in the next line. False if that line is not indented. */
+/* Continues a quoted scalar on the next line. Returns false if that line isn't indented. */
 static bool fold(struct yaml_parser *parser, struct bytes *out)
 {
 	bool is_escaped = *parser->at == '\\';
@@ -128,7 +135,10 @@ static void read_plain(struct yaml_parser *parser, size_t indent, struct bytes *
 	} while (column(parser) > indent && key_length(parser->at) == 0);
 }
 
-/* indent is the column of the key or dash that the scalar belongs to. */
+/*
+ * Parses a scalar. 'indent' is the column of the mapping key or sequence dash that the scalar
+ * belongs to.
+ */
 static struct json *read_scalar(struct yaml_parser *parser, size_t indent)
 {
 	bool is_plain = *parser->at != '"' && *parser->at != '\'';
@@ -149,9 +159,7 @@ static struct json *read_scalar(struct yaml_parser *parser, size_t indent)
 	return value;
 }
 
-/* Collections. Each function returns NULL if memory runs out. */
-
-/* NOLINTBEGIN(misc-no-recursion): DEPTH_MAX limits it */
+/* NOLINTBEGIN(misc-no-recursion): DEPTH_MAX limits the depth */
 static struct json *read_node(struct yaml_parser *parser, size_t indent, unsigned depth);
 
 static struct json *read_sequence(struct yaml_parser *parser, unsigned depth)
@@ -187,7 +195,7 @@ static struct json *read_mapping(struct yaml_parser *parser, unsigned depth)
 		char key[KEY_MAX] = "";
 
 		memcpy(key, parser->at, len);
-		/* A key that comes again begins the next answer. */
+		/* A repeated key marks the start of the next document. */
 		if (len == 0 || json_member(object, key))
 			break;
 		parser->at = lists_skip_blanks(parser->at + len + 1);

@@ -1,4 +1,7 @@
-/* New twins as a document: their clusters, and how they differ from the real ones. */
+/*
+ * Writes the report of 'localhsm twin', which lists the new replica clusters and how they differ
+ * from the real ones.
+ */
 #include "lab/twin.h"
 
 #include "base/plural.h"

@@ -1,4 +1,4 @@
-/* Passwords of the users of a twin. */
+/* Reads a credentials file, and assigns passwords to the users of replica clusters. */
 #include "lab/twin.h"
 
 #include "base/array.h"
@@ -43,7 +43,7 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
 	struct twin_password person = {.role = role}, *items;
 	const struct twin_password *known;
 
-	/* No cluster has such a user, and a line for an unknown user is no error. */
+	/* Ignore an invalid username, as lines for all other nonexistent users are ignored. */
 	if (user_name_normalise(name, person.username, &(struct error)ERROR_INIT) != 0)
 		return 0;
 	known = find_person(passwords, role, person.username);
@@ -61,7 +61,10 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
 	return secret_set_text(&items->password, password) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
-/* "ROLE USERNAME:PASSWORD". It cuts line into these. Its messages quote no input. */
+/*
+ * Parses a line of the form "ROLE USERNAME:PASSWORD", modifying the line in place. Error messages
+ * never quote the line, because it contains a password.
+ */
 static int read_person(struct twin_passwords *passwords, char *line, struct error *err)
 {
 	char *after_role = line + strcspn(line, BLANKS);
@@ -103,7 +106,7 @@ static int read_line(struct twin_passwords *passwords, char *line, bool is_utf16
 	return read_person(passwords, line, err);
 }
 
-/* Without its zeros, ASCII in UTF-16 is ASCII. */
+/* Removes all NUL bytes, which converts ASCII text from UTF-16 to single bytes. */
 static void remove_zeros(struct secret *file)
 {
 	size_t kept = 0;
@@ -156,7 +159,10 @@ static const struct secret *find_password(
 	return passwords->common.len > 0 ? &passwords->common : NULL;
 }
 
-/* Whether it has what other files of settings would strip. */
+/*
+ * Returns true if the password has surrounding blanks, surrounding quotes, or a trailing comment.
+ * Many file formats strip those, so the user may not have meant them as part of the password.
+ */
 static bool looks_decorated(const struct secret *password)
 {
 	const char *text = secret_text(password);

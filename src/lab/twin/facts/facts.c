@@ -1,4 +1,7 @@
-/* Keeps what the lists of a twin showed, in a setting named "twin-facts:<cluster id>". */
+/*
+ * Stores and loads the real values that a replica cluster was built from. They are kept in the
+ * database setting "twin-facts:<cluster ID>", as a Base64-encoded binary record.
+ */
 #include "lab/twin.h"
 
 #include "base/array.h"
@@ -15,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The value is base64. A later format may add to its end without another number. */
+/* Version of the record format. New fields can be appended without changing the version. */
 #define FORMAT 1
 #define NAME_SIZE (sizeof("twin-facts:") + RESOURCE_ID_MAX)
 #define DER_OCTET_STRING 0x04
@@ -52,7 +55,7 @@ int twin_certificate_sha256(const char *pem, char sha256[TWIN_SHA256_SIZE], stru
 	return rc;
 }
 
-/* Writing */
+/* Appends a key's EC point, restoring the DER header if the saved inventory had one. */
 
 static void put_point(struct bytes *out, const struct listed_key *key)
 {
@@ -145,7 +148,7 @@ int twin_write_facts(struct estate *estate, const struct listed_cluster *cluster
 	return estate_finish(estate, rc, err);
 }
 
-/* Reading. What does not fit fails the reader. */
+/* Reads a 32-bit number, and marks the reader as failed unless the number is less than 'limit'. */
 
 static uint32_t get_below(struct bytes_reader *in, size_t limit)
 {
@@ -180,7 +183,7 @@ static void get_numbers(struct bytes_reader *in, struct listed_key *key)
 	view->use_quorum = bytes_read_u32(in);
 }
 
-/* Returns false if memory runs out. */
+/* Decodes one key. Returns false if memory runs out. */
 static bool get_listed_key(struct bytes_reader *in, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
@@ -233,12 +236,15 @@ static void get_cluster(struct bytes_reader *in, struct pool *pool, struct twin_
 		listed_key_record(pool, &key, &record->keys[record->n_keys++]);
 		key_view_done(&key.view);
 	}
-	/* The facts of earlier releases end here. */
+	/* Records from earlier releases end here, without the certificate's expiration time. */
 	if (!bytes_reader_at_end(in))
 		record->certificate_expires = (int64_t)bytes_read_u64(in);
 }
 
-/* Facts in a format of a later version count as none. */
+/*
+ * Reads the stored record of one replica cluster. A record with an unknown format version is
+ * treated as missing.
+ */
 static int read_record(
     struct store *store, struct pool *pool, struct twin_record *record, struct error *err)
 {
@@ -283,7 +289,7 @@ static int add_record(struct store *store, struct pool *pool, struct twin_facts 
 	return rc;
 }
 
-/* Those of one material are in the order of their references. */
+/* Orders keys by fingerprint, and then by key reference. */
 static int by_fingerprint(const void *a, const void *b)
 {
 	const struct key_record *x = *(const struct key_record *const *)a;

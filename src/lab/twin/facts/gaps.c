@@ -1,4 +1,7 @@
-/* Keeps what a twin lacks or has smoothed over, in settings named "<fact>:<cluster id>". */
+/*
+ * Stores and loads the missing data and inconsistencies that a replica cluster doesn't reproduce.
+ * Each category is kept in a database setting named "<category>:<cluster ID>".
+ */
 #include "lab/twin.h"
 
 #include "base/array.h"
@@ -11,7 +14,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The values after FACT_GAPS are lists, with a blank before and after each word. */
+/*
+ * The categories of stored data. FACT_GAPS is a count. The other values are lists in which every
+ * item has a space before and after it.
+ */
 enum fact { FACT_GAPS, FACT_KEYS, FACT_USERS, FACT_UNLISTED, FACT_PRESUMED, FACTS };
 
 #define NAME_SIZE 64

@@ -1,4 +1,6 @@
-/* Finds the key of the lists for which a twin has made up some material. */
+/*
+ * Finds the real key that a dummy key represents, using the fingerprint of the dummy key material.
+ */
 #include "lab/twin.h"
 
 #include "base/array.h"

@@ -1,4 +1,6 @@
-/* Clusters that are like real ones: written as a whole, with the ids and addresses that lists show.
+/*
+ * Creates one replica cluster in the database, with the IDs, IP addresses, users, keys, and backups
+ * from the saved inventory.
  */
 #include "lab/twin/write/private.h"
 
@@ -23,11 +25,10 @@ struct cluster_making {
 	const struct twin_materials *materials;
 	const struct twin_refusals *refusals;
 	struct cluster_row row;
-	struct partition partition;  /* of the first HSM */
-	struct subnet_choice chosen; /* for lists without subnets */
+	/* Storage of the first HSM, which is copied to the other HSMs. */
+	struct partition partition;
+	struct subnet_choice chosen; /* Default subnets, used if the inventory has none. */
 };
-
-/* The network */
 
 static bool has_subnet(const struct subnet_row *rows, size_t count, const char *subnet_id)
 {
@@ -38,7 +39,10 @@ static bool has_subnet(const struct subnet_row *rows, size_t count, const char *
 	return false;
 }
 
-/* Around the address of an HSM in the zone; lists do not show the range of a subnet. */
+/*
+ * Chooses a /24 CIDR block around the address of an HSM in the Availability Zone, because the
+ * inventory doesn't include subnet ranges.
+ */
 static void guess_range(const struct listed_cluster *shape, const char *zone, char cidr[20])
 {
 	const char *ip = "10.0.0.0", *end;
@@ -74,7 +78,10 @@ static int add_subnets(struct cluster_making *making, struct error *err)
 	return rc;
 }
 
-/* The subnet of the zone, or one of the others; the caller has made sure that there is one. */
+/*
+ * Returns the subnet in the given Availability Zone, or uses 'index' to pick another subnet if the
+ * zone has none. 'count' must not be 0.
+ */
 static const struct subnet_row *choose_subnet(
     const struct subnet_row *rows, size_t count, const char *zone, size_t index)
 {
@@ -84,8 +91,6 @@ static const struct subnet_row *choose_subnet(
 	}
 	return &rows[index % count];
 }
-
-/* Users */
 
 static int hash_password(struct cluster_making *making, const struct secret *password,
     struct user_row *row, struct error *err)
@@ -120,7 +125,10 @@ static int make_user(struct cluster_making *making, const struct listed_user *us
 		memcpy(row->public_key, key->data, key->len);
 		row->public_key_len = key->len;
 	}
-	/* Hashing is slow on purpose: users of one password share the hash. */
+	/*
+	 * Password hashing is deliberately slow, so reuse the previous user's hash if the password
+	 * is the same.
+	 */
 	if (before && password_before == user->password)
 		row->verifier = before->verifier;
 	else
@@ -147,7 +155,7 @@ static int fill_users(struct cluster_making *making, struct error *err)
 	return rc;
 }
 
-/* Keys */
+/* Builds a key object that has the real key's attributes and dummy key material. */
 
 static int make_key(struct cluster_making *making, const struct listed_key *from,
     struct key_object *key, struct error *err)
@@ -158,7 +166,7 @@ static int make_key(struct cluster_making *making, const struct listed_key *from
 	int rc = key_view_copy(&key->view, &from->view, err);
 
 	key->view.inconsistent = 0;
-	/* What is derived of the new material takes the place of these. */
+	/* Discard the real public key values. They are recomputed from the dummy key material. */
 	bytes_done(&key->view.ec_point);
 	bytes_done(&key->view.modulus);
 	bytes_done(&key->view.public_exponent);
@@ -176,7 +184,9 @@ static int make_key(struct cluster_making *making, const struct listed_key *from
 	return rc;
 }
 
-/* Hints say more about what is full or not allowed. */
+/*
+ * Returns the error's hint if it has one, because the hint is more specific than the error message.
+ */
 static const char *reason_of(const struct error *refusal)
 {
 	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
@@ -192,7 +202,7 @@ static void refuse_key(struct cluster_making *making, struct listed_key *key, co
 	making->refusals->refuse(making->refusals->to, making->shape, name, reason);
 }
 
-/* A key that the HSMs refuse is left out, and reported. */
+/* Stores one dummy key. If the HSM rejects the key, the key is skipped and reported. */
 static int fill_key(struct cluster_making *making, struct listed_key *from, struct error *err)
 {
 	const char *refusal = making->materials->items[from->material - 1].refusal;
@@ -261,9 +271,10 @@ static int fill(struct cluster_making *making, struct error *err)
 	return rc;
 }
 
-/* HSMs */
-
-/* The address of the lists, unless another HSM of the estate has it. */
+/*
+ * Gives the simulated HSM the real HSM's IP address, unless another simulated HSM already uses that
+ * address.
+ */
 static int keep_address(
     struct cluster_making *making, const char *ip, struct hsm_row *row, struct error *err)
 {
@@ -335,13 +346,18 @@ static int add_hsms(struct cluster_making *making, struct error *err)
 	return rc;
 }
 
-/* A time that the estate's clock shows, as rows have it. */
+/*
+ * Converts a wall-clock time to the monotonic time that the database stores. A time of 0 means now.
+ */
 static int stamp(struct store *store, int64_t shown, int64_t *monotonic, struct error *err)
 {
 	return store_stamp(store, shown > 0 ? shown - store_now(store) : 0, monotonic, err);
 }
 
-/* Backups: what they held is not known, so they hold what the cluster does. */
+/*
+ * Creates the cluster's backups. The contents of the real backups are unknown, so each backup gets
+ * the cluster's current users and keys.
+ */
 static int add_backups(struct cluster_making *making, struct error *err)
 {
 	const struct listed_cluster *shape = making->shape;
@@ -369,9 +385,7 @@ static int add_backups(struct cluster_making *making, struct error *err)
 	return rc;
 }
 
-/* The cluster itself */
-
-/* The certificate that a customer's CA signs when a cluster is initialised. */
+/* Issues the cluster certificate, as a customer's CA does when a cluster is initialized. */
 static int claim(struct estate *estate, struct hsm_identity *identity, struct cluster_row *row,
     struct error *err)
 {
@@ -443,7 +457,10 @@ static int make_row(struct cluster_making *making, const char *clone_of,
 	    shape->n_subnets > 0 ? shape->subnets[0].subnet_id : making->chosen.ids[0], row, err);
 }
 
-/* The subnets of the lists, or those of the region where there are none. */
+/*
+ * Attaches the subnets from the inventory to the cluster, or the Region's default subnets if the
+ * inventory has none.
+ */
 static int add_network(struct cluster_making *making, struct error *err)
 {
 	int rc;
@@ -489,7 +506,10 @@ static int add(struct cluster_making *making, const char *clone_of, struct hsm_i
 		rc = add_hsms(making, err);
 	if (rc == 0 && !making->shape->skips_backups)
 		rc = add_backups(making, err);
-	/* A client has connected to the real cluster to make the lists. */
+	/*
+	 * Record a client connection, because a client connected to the real cluster to collect the
+	 * inventory.
+	 */
 	if (rc == 0)
 		rc = estate_record_client(estate, &making->row, err);
 	if (rc == 0)

@@ -1,4 +1,7 @@
-/* New key material for a twin: keys that are one key on the real clusters are one here. */
+/*
+ * Generates the dummy key material for replica clusters. Keys that share material on the real
+ * clusters also share their dummy material.
+ */
 #include "lab/twin/write/private.h"
 
 #include "base/error.h"
@@ -30,7 +33,10 @@ static struct key_spec spec_of(const struct key_view *view)
 	return spec;
 }
 
-/* The number that a user of this name has in an earlier cluster, or 0: a person has one key. */
+/*
+ * Returns the index of the signing key that was already assigned to this username in any cluster,
+ * or 0 if there is none. A user gets the same signing key in every cluster.
+ */
 static size_t find_material(const struct lists *twin, const char *name)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {
@@ -45,7 +51,10 @@ static size_t find_material(const struct lists *twin, const char *name)
 	return 0;
 }
 
-/* Numbers the keys of users after the others; returns the last number. */
+/*
+ * Assigns key material indexes to the users' signing keys, starting after 'last'. Returns the
+ * highest index in use.
+ */
 static size_t number_users(struct lists *twin, size_t last)
 {
 	for (size_t i = 0; i < twin->n_clusters; i++) {

@@ -1,18 +1,22 @@
 /*
- * Writes a twin into an estate. The control plane's operations choose ids and addresses themselves,
- * so these files write rows, with the estate's private functions.
+ * Declares the internals that create replica clusters. These files write database rows directly,
+ * because the control plane operations would generate new IDs and IP addresses.
  */
 #ifndef LOCALHSM_TWIN_WRITE_PRIVATE_H
 #define LOCALHSM_TWIN_WRITE_PRIVATE_H
 
 #include "lab/twin.h"
 
-/* New key material, by the number that keys and users have for it, from 1. */
+/*
+ * The generated dummy key material. The 'material' field of a key or user is a 1-based index into
+ * 'items'.
+ */
 struct twin_materials {
 	struct twin_material {
-		struct secret secret;     /* of a secret or private key */
-		struct bytes public_half; /* SubjectPublicKeyInfo; empty for a secret key */
-		char *refusal;            /* why it cannot be made here; NULL: it was made */
+		struct secret secret; /* The secret key or private key. */
+		/* The public key as a SubjectPublicKeyInfo. Empty for a secret key. */
+		struct bytes public_half;
+		char *refusal; /* Why the key couldn't be generated, or NULL on success. */
 	} * items;
 	size_t count;
 };
@@ -23,13 +27,14 @@ struct twin_materials {
 void twin_materials_done(struct twin_materials *materials);
 
 /*
- * material.c: makes the material of all keys, and RSA keys for the users who have one
- * registered, which get their numbers. All processors work. ERR_INTERRUPTED.
+ * Generates the dummy material for all keys, in parallel. It also generates an RSA signing key for
+ * each user who had registered one, and sets the user's 'material' index. Returns ERR_INTERRUPTED
+ * if the user cancels.
  */
 MUST_CHECK int twin_make_materials(
     struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err);
 
-/* Called with each thing that the HSMs refuse, and their reason. */
+/* A callback that receives each item that the simulated HSMs reject, along with the reason. */
 struct twin_refusals {
 	void (*refuse)(
 	    void *to, const struct listed_cluster *cluster, const char *what, const char *reason);
@@ -37,9 +42,11 @@ struct twin_refusals {
 };
 
 /*
- * cluster.c: adds the cluster with its HSMs and backups, in the estate's region. clone_of is a
- * cluster of the same lineage that was added before, or NULL. A cluster without an id gets one.
- * Keys that the HSMs refuse are left out, and reported to refusals. ERR_LAB if the cluster exists.
+ * Creates a cluster with its HSMs and backups in the estate's current Region. 'clone_of' is the ID
+ * of an already created clone of the cluster, or NULL. If the cluster has no ID, one is generated.
+ *
+ * Items that the HSMs reject are skipped and reported to 'rejections'. Returns ERR_LAB if the
+ * cluster already exists.
  */
 MUST_CHECK int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
     const struct twin_materials *materials, const char *clone_of,

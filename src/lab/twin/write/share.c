@@ -1,4 +1,7 @@
-/* Finds the keys that get the same new material: the halves of a pair, replicas and copies. */
+/*
+ * Determines which keys must get the same dummy material: the public and private keys of a pair,
+ * replicated keys, and other copies.
+ */
 #include "lab/twin.h"
 
 #include "base/array.h"
@@ -12,7 +15,10 @@ struct shared_key {
 	size_t *material;
 };
 
-/* By what the lists show of the material. Both halves of a pair compare as equal. */
+/*
+ * Orders keys by type, size, and public key or key check value. The public and private keys of a
+ * pair compare as equal.
+ */
 static int by_evidence(const struct key_record *a, const struct key_record *b)
 {
 	const struct key_evidence one = key_evidence(a), other = key_evidence(b);
@@ -28,7 +34,7 @@ static int by_evidence(const struct key_record *a, const struct key_record *b)
 			  : strcmp(one.digits ? one.digits : "", other.digits ? other.digits : "");
 }
 
-/* Keys that compare as equal get the same material. */
+/* Orders keys so that those which must share dummy material compare as equal. */
 static int by_material(const void *left, const void *right)
 {
 	const struct shared_key *a = left, *b = right;
@@ -38,7 +44,10 @@ static int by_material(const void *left, const void *right)
 	if (order != 0 || evidence.is_public)
 		return order;
 	order = COMPARE(a->lineage, b->lineage);
-	/* Of DSA and ML-DSA keys nothing but the check value is shown that both halves have. */
+	/*
+	 * For DSA and ML-DSA, the key check value is the only value that links a public key to its
+	 * private key.
+	 */
 	if (order != 0 || (evidence.digits && a->record.class != KEY_CLASS_SECRET))
 		return order;
 	return COMPARE(a->record.reference, b->record.reference);
@@ -52,7 +61,10 @@ static int by_name(const void *left, const void *right)
 	return order != 0 ? order : key_order(&a->record, &b->record, BY_NAME | FACT(ATTR_CLASS));
 }
 
-/* leaders has for each number of a material a lower one that is the same, or itself. */
+/*
+ * Returns the root of a set in a union-find structure. Each element of 'parents' is a lower index
+ * with the same key material, or its own index for a root.
+ */
 static size_t find_leader(size_t *leaders, size_t number)
 {
 	while (leaders[number] != number) {

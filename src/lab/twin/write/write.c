@@ -1,4 +1,10 @@
-/* Writes a twin into the estate and the configuration of the client host, as one change. */
+/*
+ * Creates all replica clusters in one transaction, and adds them to the client configuration.
+ *
+ * The dummy keys are generated before the transaction begins. The configuration file is replaced
+ * after the transaction commits. If the transaction fails, the certificate and key files that were
+ * already written are removed.
+ */
 #include "lab/twin/write/private.h"
 
 #include "base/array.h"
@@ -21,8 +27,9 @@ struct making {
 	const struct lab *lab;
 	struct lists *twin;
 	struct twin_materials materials;
-	size_t n_user_keys; /* written so far, in the order of clusters and users */
-	char **files;       /* written so far, to be removed if a later step fails */
+	/* Number of signing key files written so far, in cluster and user order. */
+	size_t n_user_keys;
+	char **files; /* Paths of the CA certificate files to remove if a later step fails. */
 	size_t n_files;
 };
 
@@ -32,7 +39,7 @@ static void refuse(
 	lists_gap(to, cluster, what, "%s", reason);
 }
 
-/* Takes over path. */
+/* Remembers a file so that it can be removed on failure. Takes ownership of 'path'. */
 static int keep_file(struct making *making, char *path, struct error *err)
 {
 	char **files = array_add(making->files, &making->n_files, sizeof(*files));
@@ -47,7 +54,10 @@ static int keep_file(struct making *making, char *path, struct error *err)
 	return 0;
 }
 
-/* The real estate has the quotas that it needs. */
+/*
+ * Raises the simulated account's quotas to fit the cluster, because the real account evidently
+ * allows a cluster of this size.
+ */
 static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 {
 	struct estate_quotas quotas;
@@ -85,7 +95,7 @@ static void replace_unknown_region(struct lists *twin, struct listed_cluster *cl
 	cluster->shown &= ~(unsigned)SHOWN_REGION;
 }
 
-/* The private keys of users who have one registered, to sign tokens with. */
+/* Saves the private signing keys that the cluster's users need for MFA and quorum approval. */
 static int write_user_keys(
     struct making *making, const struct listed_cluster *cluster, struct error *err)
 {
@@ -103,7 +113,10 @@ static int write_user_keys(
 	return rc;
 }
 
-/* The directories may also have the keys of an earlier twin. */
+/*
+ * Removes the signing key files that this run wrote. Their directories may also contain keys of
+ * other replica clusters, which must be kept.
+ */
 static void remove_user_keys(struct making *making)
 {
 	for (const struct listed_cluster *at = making->twin->clusters; making->n_user_keys > 0;
@@ -117,7 +130,10 @@ static void remove_user_keys(struct making *making)
 	}
 }
 
-/* A cluster of the same lineage that has been made; NULL: none. */
+/*
+ * Returns the ID of an already created cluster that is a clone of 'cluster', or NULL if there is
+ * none.
+ */
 static const char *find_clone(const struct lists *twin, const struct listed_cluster *cluster)
 {
 	for (const struct listed_cluster *at = twin->clusters; at < cluster; at++) {
@@ -187,7 +203,10 @@ static int make_at_once(struct making *making, struct error *err)
 		    err->text);
 	} else if (rc != 0) {
 		file_draft_drop(config);
-		/* The twin may exist, and these are the only copies of its users' keys. */
+		/*
+		 * If the outcome of the commit is unknown, keep the files. The clusters may exist,
+		 * and these files are the only copies of the users' signing keys.
+		 */
 		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < making->n_files; i++)
 			(void)unlink(making->files[i]);
 		if (rc != ERR_ESTATE_DOUBT)
@@ -204,7 +223,10 @@ int twin_write(const struct lab *lab, struct lists *twin, struct error *err)
 
 	if (rc == 0)
 		rc = twin_number_materials(twin, err);
-	/* The slow part first: nobody else can use the estate during the change. */
+	/*
+	 * Generate the keys before the transaction begins, because generation is slow and the
+	 * transaction blocks other processes.
+	 */
 	if (rc == 0)
 		rc = twin_make_materials(lab->estate, twin, &making.materials, err);
 	if (rc == 0)
