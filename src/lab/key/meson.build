@@ -1,3 +1,3 @@
-# The record of a key that the tools compare, the rule for the same material, and the pairing.
+# Describes keys, compares their material, and pairs original keys with their copies.
 
 key = static_library('lab-key', files('index.c', 'material.c', 'pair.c', 'record.c'), kwargs: layer)

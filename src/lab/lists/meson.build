@@ -1,4 +1,4 @@
-# Reads the lists of real clusters.
+# Parses the saved inventory of real clusters.
 
 sources = files(
   'answer.c',

@@ -1,4 +1,4 @@
-# Writes local copies of real clusters, and keeps what their lists showed.
+# Creates local replicas of real clusters, and stores the real values that they were built from.
 
 sources = files(
   'page.c',
