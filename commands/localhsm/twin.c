@@ -135,7 +135,7 @@ static void show_notes(struct reply *reply, const struct lists *twin, bool gaps)
 	}
 }
 
-static void warn_of_gaps(struct command_context *context, const struct lists *twin, bool is_text)
+static void warn_about_gaps(struct command_context *context, const struct lists *twin, bool is_text)
 {
 	const size_t gaps = lists_count_gaps(twin, NULL);
 	char text[1024];
@@ -191,7 +191,7 @@ static void show(const struct args *args, struct reply *reply, const struct list
 	output_end(&output, reply);
 }
 
-static int take_passwords(const struct app *app, const struct args *args,
+static int read_passwords(const struct app *app, const struct args *args,
     struct twin_passwords *passwords, struct error *err)
 {
 	const struct secret *common = args_secret(args, OPT_PASSWORD);
@@ -219,8 +219,8 @@ static void start_journal(struct command_context *context, struct estate *estate
 	context_warn(context, err.text);
 }
 
-static int make(struct command_context *context, const struct args *args, struct lists *twin,
-    struct reply *reply, struct error *err)
+static int create_twins(struct command_context *context, const struct args *args,
+    struct lists *twin, struct reply *reply, struct error *err)
 {
 	struct app *app = context->app;
 	char *keys = path_join(app->host.home.estate, KEPT_KEYS_DIRECTORY);
@@ -239,7 +239,7 @@ static int make(struct command_context *context, const struct args *args, struct
 	if (rc == ERR_INTERRUPTED)
 		rc = error_raise(err, ERR_LAB, "Interrupted. No clusters were created");
 	if (rc == 0) {
-		warn_of_gaps(context, twin, output_is_text(args));
+		warn_about_gaps(context, twin, output_is_text(args));
 		start_journal(context, app->host.estate);
 		show(args, reply, twin, has_user_keys(twin) ? keys : NULL,
 		    config_path(app->host.config));
@@ -255,7 +255,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	struct twin_passwords passwords = TWIN_PASSWORDS_INIT;
 	struct app *app = context->app;
 	struct lists twin = LISTS_INIT;
-	int rc = take_passwords(app, args, &passwords, err);
+	int rc = read_passwords(app, args, &passwords, err);
 
 	if (rc == 0)
 		rc = lists_read(args_text(args, OPT_DIRECTORY), &twin, err);
@@ -264,7 +264,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 	/* Defer Ctrl-C from here on, so that partial changes can be rolled back. */
 	interrupt_hold(&app->host.ports);
 	if (rc == 0)
-		rc = make(context, args, &twin, reply, err);
+		rc = create_twins(context, args, &twin, reply, err);
 	lists_done(&twin);
 	twin_passwords_done(&passwords);
 	return rc;

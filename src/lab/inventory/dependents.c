@@ -63,14 +63,15 @@ static int read_chain(
 	if (rc != 0 || !issuers)
 		return 0;
 	issuers += strlen(end_line);
-	certificate->expires = inventory_expiry(
+	certificate->expires = inventory_certificate_expiry(
 	    cluster->pool, pool_copy(cluster->pool, text, (size_t)(issuers - text)));
-	certificate->ca_expires = inventory_expiry(cluster->pool, issuers);
+	certificate->ca_expires = inventory_certificate_expiry(cluster->pool, issuers);
 	return 0;
 }
 
 /* Finds the HSMs that would reject this host's client. */
-static int find_refusals(struct inventory *cluster, const struct config *config, struct error *err)
+static int find_rejecting_hsms(
+    struct inventory *cluster, const struct config *config, struct error *err)
 {
 	struct bytes chain = BYTES_INIT;
 	bool has_certificate = false, is_mutual = false;
@@ -84,7 +85,7 @@ static int find_refusals(struct inventory *cluster, const struct config *config,
 		rc = partition_admit(&cluster->partitions[i],
 		    has_certificate ? bytes_text(&chain) : NULL, &is_mutual, &refusal);
 		if (rc == ERR_CERTIFICATE_INVALID) {
-			cluster->client_refused_on |= inventory_bit(cluster, i);
+			cluster->client_refused_on |= inventory_hsm_bit(cluster, i);
 			rc = 0;
 		} else if (rc != 0) {
 			*err = refusal;
@@ -110,7 +111,7 @@ static int try_password(struct inventory *cluster, const struct inventory_user *
 		bool found = false, is_right = false;
 		struct user_row row;
 
-		if (!(untried & inventory_bit(cluster, i)))
+		if (!(untried & inventory_hsm_bit(cluster, i)))
 			continue;
 		rc = store_user_get(
 		    cluster->store, cluster->partitions[i].row.id, user->name, &row, &found, err);
@@ -218,7 +219,7 @@ int inventory_read_dependents(
 
 	if (inventory->client.is_known) {
 		find_known_hsms(inventory, config);
-		rc = find_refusals(inventory, config, err);
+		rc = find_rejecting_hsms(inventory, config, err);
 	}
 	/* A cluster can have at most one KMS custom key store. */
 	if (rc == 0 && inventory->n_key_stores > 0)

@@ -128,7 +128,7 @@ static int read_tags(struct inventory *inventory, struct error *err)
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		*POOL_ADD(inventory->pool, tags, n_tags) = rows[i];
-	inventory_take_tags(inventory, tags, n_tags);
+	inventory_set_tags(inventory, tags, n_tags);
 	free(rows);
 	return rc;
 }
@@ -168,7 +168,7 @@ static struct listed_backup describe_backup(
  * follows the retention policy of the cluster that it was taken from. A cluster's most recent
  * backup never expires.
  */
-static int take_source_backup(struct inventory *inventory, const struct backup_row *source,
+static int record_source_backup(struct inventory *inventory, const struct backup_row *source,
     const struct backup_row *rows, size_t count, struct error *err)
 {
 	struct cluster_row owner;
@@ -190,13 +190,13 @@ static int take_source_backup(struct inventory *inventory, const struct backup_r
 	return rc;
 }
 
-static void take_own_backup(struct inventory *inventory, const struct backup_row *row)
+static void record_own_backup(struct inventory *inventory, const struct backup_row *row)
 {
 	const struct listed_backup backup = describe_backup(inventory, row);
 	struct inventory_backups *backups = &inventory->backups;
 
 	if (row->state == BACKUP_READY)
-		inventory_take_backup(inventory, &backup);
+		inventory_record_backup(inventory, &backup);
 	if (backup.is_copy)
 		return;
 	backups->has_unfinished |= row->state == BACKUP_CREATE_IN_PROGRESS;
@@ -215,10 +215,10 @@ static int read_backups(struct inventory *inventory, struct error *err)
 	inventory->backups = (struct inventory_backups){0};
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		if (strcmp(rows[i].cluster_id, inventory->cluster_id) == 0)
-			take_own_backup(inventory, &rows[i]);
+			record_own_backup(inventory, &rows[i]);
 		else if (rows[i].state == BACKUP_READY &&
 			 strcmp(rows[i].backup_id, source.backup_id) == 0)
-			rc = take_source_backup(inventory, &rows[i], rows, count, err);
+			rc = record_source_backup(inventory, &rows[i], rows, count, err);
 	}
 	free(rows);
 	return rc;
@@ -247,8 +247,10 @@ static int read_key_stores(struct inventory *inventory, struct error *err)
 
 static int read_certificates(struct inventory *inventory, struct error *err)
 {
-	inventory->certificate_expires = inventory_expiry(inventory->pool, inventory->certificate);
-	inventory->ca_expires = inventory_expiry(inventory->pool, inventory->ca_certificate);
+	inventory->certificate_expires =
+	    inventory_certificate_expiry(inventory->pool, inventory->certificate);
+	inventory->ca_expires =
+	    inventory_certificate_expiry(inventory->pool, inventory->ca_certificate);
 	return inventory->certificate ? twin_certificate_sha256(inventory->certificate,
 					    inventory->certificate_sha256, err)
 				      : 0;

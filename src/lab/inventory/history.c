@@ -11,13 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define USER_LIVES                                                                                 \
+#define USER_LIFECYCLE_EVENTS                                                                      \
 	(AUDIT_BIT(AUDIT_CREATE_USER) | AUDIT_BIT(AUDIT_CREATE_CO) | AUDIT_BIT(AUDIT_DELETE_USER))
 /*
  * Events that delete or restore a key. Only replication can restore a deleted key with its original
  * reference.
  */
-#define KEY_LIVES (AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT) | AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT))
+#define KEY_LIFECYCLE_EVENTS                                                                       \
+	(AUDIT_BIT(AUDIT_TOMBSTONE_OBJECT) | AUDIT_BIT(AUDIT_INSERT_MASKED_OBJECT))
 #define KEY_CHANGES (AUDIT_BIT(AUDIT_MODIFY_OBJECT) | AUDIT_BIT(AUDIT_SHARE_OBJECT))
 
 /* The successful audit events of one cluster. */
@@ -80,7 +81,7 @@ static uint64_t hsm_of(const struct inventory *cluster, const struct audit_row *
 {
 	for (size_t i = 0; i < cluster->n_partitions; i++) {
 		if (cluster->partitions[i].row.id == row->partition)
-			return inventory_bit(cluster, i);
+			return inventory_hsm_bit(cluster, i);
 	}
 	return 0;
 }
@@ -105,26 +106,26 @@ static uint64_t created_after(const struct inventory *cluster, int64_t time)
 static void find_newest(const struct inventory *cluster, const struct audit_row *rows, size_t count,
     struct spread *spread)
 {
-	uint64_t candidates = spread->held_by, witnesses = 0, told = 0;
+	uint64_t candidates = spread->held_by, preferred = 0, logged_by = 0;
 
 	for (size_t i = 0; i < count && !spread->is_tangled; i++) {
 		uint64_t reached;
 
-		told |= hsm_of(cluster, &rows[i]);
+		logged_by |= hsm_of(cluster, &rows[i]);
 		if (i + 1 < count && rows[i + 1].at == rows[i].at)
 			continue;
-		reached = (told | created_after(cluster, rows[i].at)) & spread->held_by;
+		reached = (logged_by | created_after(cluster, rows[i].at)) & spread->held_by;
 		spread->is_tangled = reached != 0 && !(reached & candidates);
 		if ((reached & candidates) && reached != spread->held_by) {
 			candidates &= reached;
 			spread->n_missed++;
 		}
-		if (!(witnesses & candidates) && !spread->is_tangled)
-			witnesses = told;
-		told = 0;
+		if (!(preferred & candidates) && !spread->is_tangled)
+			preferred = logged_by;
+		logged_by = 0;
 	}
-	if (candidates & witnesses)
-		candidates &= witnesses;
+	if (candidates & preferred)
+		candidates &= preferred;
 	spread->newest_on = candidates == spread->held_by ? 0 : candidates;
 }
 
@@ -144,10 +145,10 @@ static void find_newest_of(const struct inventory *cluster, const struct changes
 
 static int read_users(struct inventory *cluster, struct error *err)
 {
-	struct audit_words lives = {NULL, 0};
+	struct audit_words lifecycle = {NULL, 0};
 	struct changes changes = {NULL, 0};
 	int rc = store_audit_words_of_users(
-	    cluster->store, cluster->partitions->row.id, USER_LIVES, &lives, err);
+	    cluster->store, cluster->partitions->row.id, USER_LIFECYCLE_EVENTS, &lifecycle, err);
 
 	if (rc == 0)
 		rc = read_changes(cluster, GATHER_USER_CHANGES, &changes, err);
@@ -157,27 +158,27 @@ static int read_users(struct inventory *cluster, struct error *err)
 		struct audit_row subject = {0};
 
 		SET_TEXT(subject.username, user->name);
-		user->spread.is_deleted =
-		    user->spread.missing_on != 0 && gathering_was_deleted(&lives, user->name, 0);
+		user->spread.is_deleted = user->spread.missing_on != 0 &&
+					  gathering_was_deleted(&lifecycle, user->name, 0);
 		if (user->spread.differs)
 			find_newest_of(cluster, &changes, &subject, by_user, &user->spread);
 	}
-	free(lives.items);
+	free(lifecycle.items);
 	free(changes.rows);
 	return rc;
 }
 
-static int read_key_lives(struct inventory *cluster, struct error *err)
+static int read_key_deletions(struct inventory *cluster, struct error *err)
 {
-	struct audit_words lives = {NULL, 0};
+	struct audit_words lifecycle = {NULL, 0};
 	int rc = store_audit_words_of_keys(
-	    cluster->store, cluster->partitions->row.id, KEY_LIVES, &lives, err);
+	    cluster->store, cluster->partitions->row.id, KEY_LIFECYCLE_EVENTS, &lifecycle, err);
 
 	for (size_t i = 0; rc == 0 && i < cluster->n_keys; i++)
 		cluster->key_spreads[i].is_deleted =
 		    cluster->key_spreads[i].missing_on != 0 &&
-		    gathering_was_deleted(&lives, NULL, cluster->keys[i].reference);
-	free(lives.items);
+		    gathering_was_deleted(&lifecycle, NULL, cluster->keys[i].reference);
+	free(lifecycle.items);
 	return rc;
 }
 
@@ -230,7 +231,7 @@ int inventory_read_history(struct inventory *inventory, struct error *err)
 	if (users_differ)
 		rc = read_users(inventory, err);
 	if (rc == 0 && lacks_keys)
-		rc = read_key_lives(inventory, err);
+		rc = read_key_deletions(inventory, err);
 	if (rc == 0 && keys_differ)
 		rc = read_key_changes(inventory, err);
 	return rc == 0 && values_differ ? read_quorum_values(inventory, err) : rc;

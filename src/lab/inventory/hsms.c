@@ -9,7 +9,7 @@
 
 /* Records the user's role, lock state, and signing key registration for the HSMs in 'hsms'. */
 
-static void take_account(struct inventory_user *user, const struct user_row *row, uint64_t hsms)
+static void record_user(struct inventory_user *user, const struct user_row *row, uint64_t hsms)
 {
 	user->spread.held_by |= hsms;
 	user->admin_on |= row->role == ROLE_ADMIN ? hsms : 0;
@@ -30,7 +30,7 @@ static void compare_accounts(
 	user->same_key = pool_array(cluster->pool, cluster->n_hsms, sizeof(uint64_t));
 	for (size_t i = 0; !cluster->pool->failed && i < cluster->n_partitions; i++) {
 		for (size_t j = 0; j < cluster->n_partitions; j++) {
-			const uint64_t other = inventory_bit(cluster, j) & user->spread.held_by;
+			const uint64_t other = inventory_hsm_bit(cluster, j) & user->spread.held_by;
 
 			if (partition_same_password(&rows[i], &rows[j]))
 				user->same_password[cluster->places[i]] |= other;
@@ -40,7 +40,7 @@ static void compare_accounts(
 	}
 }
 
-static int ask_each_hsm(
+static int read_user_from_each_hsm(
     const struct inventory *cluster, struct inventory_user *user, struct error *err)
 {
 	struct user_row *rows = calloc(cluster->n_partitions, sizeof(*rows));
@@ -54,7 +54,7 @@ static int ask_each_hsm(
 		rc = store_user_get(cluster->store, cluster->partitions[i].row.id, user->name,
 		    &rows[i], &found, err);
 		if (rc == 0 && found)
-			take_account(user, &rows[i], inventory_bit(cluster, i));
+			record_user(user, &rows[i], inventory_hsm_bit(cluster, i));
 	}
 	if (rc == 0)
 		compare_accounts(cluster, rows, user);
@@ -79,9 +79,9 @@ static int add_user(struct inventory *cluster, const struct merged_user *merged,
 	SET_TEXT(user->name, merged->row.name);
 	user->password_differs = merged->differs && !user->is_inconsistent;
 	if (merged->differs || merged->holders < cluster->n_partitions)
-		rc = ask_each_hsm(cluster, user, err);
+		rc = read_user_from_each_hsm(cluster, user, err);
 	else
-		take_account(user, &merged->row, cluster->serving);
+		record_user(user, &merged->row, cluster->serving);
 	has_one_key = inventory_agree(user->same_key, spread->held_by);
 	user->spread.missing_on = cluster->serving & ~spread->held_by;
 	user->is_locked = user->locked_on != 0;
@@ -92,7 +92,7 @@ static int add_user(struct inventory *cluster, const struct merged_user *merged,
 
 static void add_anchor(struct inventory *cluster, size_t hsm, const struct anchor_row *row)
 {
-	const int64_t expires = inventory_expiry(cluster->pool, row->certificate);
+	const int64_t expires = inventory_certificate_expiry(cluster->pool, row->certificate);
 	struct inventory_anchor *anchor = NULL;
 
 	for (size_t i = 0; !anchor && i < cluster->n_anchors; i++) {
@@ -104,7 +104,7 @@ static void add_anchor(struct inventory *cluster, size_t hsm, const struct ancho
 		anchor = POOL_ADD(cluster->pool, cluster->anchors, cluster->n_anchors);
 		*anchor = (struct inventory_anchor){row->reference, expires};
 	}
-	anchor->held_by |= inventory_bit(cluster, hsm);
+	anchor->held_by |= inventory_hsm_bit(cluster, hsm);
 	anchor->is_inconsistent = anchor->held_by != inventory_hsms(cluster, HSM_ACTIVE);
 }
 
@@ -134,7 +134,7 @@ static void add_quorum(struct inventory *cluster, size_t service)
 	}
 	for (size_t i = 0; i < cluster->n_partitions; i++) {
 		if (cluster->partitions[i].row.quorum[service] < cluster->quorum[service])
-			cluster->quorum_lower_on[service] |= inventory_bit(cluster, i);
+			cluster->quorum_lower_on[service] |= inventory_hsm_bit(cluster, i);
 	}
 }
 
@@ -146,7 +146,7 @@ static void add_policies(struct inventory *cluster)
 		memcpy(cluster->hsms[cluster->places[i]].quorum, cluster->partitions[i].row.quorum,
 		    sizeof(cluster->quorum));
 		if (cluster->partitions[i].row.mtls_level == MTLS_CLUSTER)
-			cluster->mtls_enforced_on |= inventory_bit(cluster, i);
+			cluster->mtls_enforced_on |= inventory_hsm_bit(cluster, i);
 	}
 	if (cluster->mtls_enforced_on != 0)
 		cluster->mtls_level =
@@ -155,7 +155,7 @@ static void add_policies(struct inventory *cluster)
 			: MTLS_INCONSISTENT;
 }
 
-static bool serves(const struct inventory_hsm *hsm)
+static bool is_in_service(const struct inventory_hsm *hsm)
 {
 	return hsm->state == HSM_ACTIVE && hsm->partition != 0;
 }
@@ -169,7 +169,7 @@ static int open_partitions(struct inventory *cluster, struct error *err)
 	cluster->places = pool_array(cluster->pool, cluster->n_hsms, sizeof(*cluster->places));
 	rc = pool_check(cluster->pool, err);
 	for (size_t i = 0; rc == 0 && i < cluster->n_hsms; i++) {
-		if (!serves(&cluster->hsms[i]))
+		if (!is_in_service(&cluster->hsms[i]))
 			continue;
 		cluster->places[cluster->n_partitions] = i;
 		cluster->serving |= UINT64_C(1) << i;

@@ -79,7 +79,7 @@ bool inventory_are_clones(const struct inventory *a, const struct inventory *b)
 	return memcmp(a->lineage, b->lineage, sizeof(a->lineage)) == 0;
 }
 
-int64_t inventory_expiry(struct pool *pool, const char *pem)
+int64_t inventory_certificate_expiry(struct pool *pool, const char *pem)
 {
 	int64_t seconds;
 
@@ -89,14 +89,14 @@ int64_t inventory_expiry(struct pool *pool, const char *pem)
 	return seconds * USEC_PER_SEC;
 }
 
-void inventory_take_tags(struct inventory *inventory, const struct tag *tags, size_t count)
+void inventory_set_tags(struct inventory *inventory, const struct tag *tags, size_t count)
 {
 	inventory->tags = tags;
 	inventory->n_tags = count;
 	inventory->name = cluster_name_in(tags, count);
 }
 
-void inventory_take_backup(struct inventory *inventory, const struct listed_backup *backup)
+void inventory_record_backup(struct inventory *inventory, const struct listed_backup *backup)
 {
 	struct listed_backup *newest =
 	    backup->is_copy ? &inventory->backups.copy : &inventory->backups.own;

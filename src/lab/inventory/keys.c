@@ -12,7 +12,7 @@
 #include <string.h>
 
 /* Properties that depend on the key material, so a dummy key has the wrong values for them. */
-#define MADE_UP_FACTS (MATERIAL_FACTS | FACT(ATTR_KEY_LENGTH_BYTES))
+#define DUMMY_MATERIAL_FACTS (MATERIAL_FACTS | FACT(ATTR_KEY_LENGTH_BYTES))
 /* Properties that every dummy key has, even if the saved inventory was incomplete. */
 #define STRUCTURE_FACTS (KIND_FACTS | FACT(ATTR_LABEL) | FACT(FACT_OWNER) | FACT(FACT_SHAREES))
 
@@ -22,7 +22,7 @@ static uint64_t real_facts(const struct key_record *origin)
 	case PROVENANCE_OWN:
 		break;
 	case PROVENANCE_LISTED:
-		return origin->listed->known & ~MADE_UP_FACTS;
+		return origin->listed->known & ~DUMMY_MATERIAL_FACTS;
 	case PROVENANCE_COPY:
 		return STRUCTURE_FACTS | FLAG_FACTS | FACT(ATTR_ID) | QUORUM_FACTS;
 	case PROVENANCE_UNRECORDED:
@@ -31,9 +31,9 @@ static uint64_t real_facts(const struct key_record *origin)
 	return ALL_FACTS;
 }
 
-static void take_listed(struct key_record *key, const struct key_record *listed)
+static void copy_real_values(struct key_record *key, const struct key_record *listed)
 {
-	key_record_complete(key, listed, MADE_UP_FACTS);
+	key_record_complete(key, listed, DUMMY_MATERIAL_FACTS);
 	key->presumed = listed->presumed;
 	key->disputed = listed->disputed;
 	key->has_conflict = listed->has_conflict;
@@ -60,7 +60,7 @@ int inventory_describe_key(const struct inventory *inventory, const struct key_o
 	key->flags |= (object->wrap_template.len > 0 ? FACT(ATTR_WRAP_TEMPLATE) : 0) |
 		      (object->unwrap_template.len > 0 ? FACT(ATTR_UNWRAP_TEMPLATE) : 0);
 	if (key->provenance == PROVENANCE_LISTED)
-		take_listed(key, key->listed);
+		copy_real_values(key, key->listed);
 	return pool_check(inventory->pool, err);
 }
 
@@ -94,7 +94,7 @@ static int find_holders(const struct inventory *cluster, const struct merged_key
 		if (!found && key->holders > 1)
 			rc = store_key_get(cluster->store, cluster->partitions[i].row.id,
 			    key->handle, &row, &found, err);
-		*(found ? &spread->held_by : &spread->missing_on) |= inventory_bit(cluster, i);
+		*(found ? &spread->held_by : &spread->missing_on) |= inventory_hsm_bit(cluster, i);
 	}
 	return rc;
 }
@@ -130,18 +130,18 @@ static int compare_holders(const struct inventory *cluster, size_t first, struct
 	if (!variance)
 		return error_raise(err, ERR_MEMORY);
 	spread->variance = variance;
-	note_shares(cluster->pool, variance, &key->view, inventory_bit(cluster, first));
+	note_shares(cluster->pool, variance, &key->view, inventory_hsm_bit(cluster, first));
 	for (size_t i = first + 1; rc == 0 && i < cluster->n_partitions; i++) {
 		struct key_object other;
 
-		if (!(spread->held_by & inventory_bit(cluster, i)))
+		if (!(spread->held_by & inventory_hsm_bit(cluster, i)))
 			continue;
 		rc = partition_inspect_key(
 		    &cluster->partitions[i], key->view.reference, &other, err);
 		if (rc != 0)
 			break;
 		variance->attributes |= key_view_differences(&key->view, &other.view);
-		note_shares(cluster->pool, variance, &other.view, inventory_bit(cluster, i));
+		note_shares(cluster->pool, variance, &other.view, inventory_hsm_bit(cluster, i));
 		key_object_done(&other);
 	}
 	for (size_t i = 0; rc == 0 && i < variance->n_shares; i++) {
@@ -196,7 +196,8 @@ static const struct key_record *find_record(const struct inventory *cluster, siz
 		   : NULL;
 }
 
-static int take_key(struct inventory *cluster, const struct key_record *record, struct error *err)
+static int reuse_record(
+    struct inventory *cluster, const struct key_record *record, struct error *err)
 {
 	struct spread *spread = &cluster->key_spreads[cluster->n_keys];
 	struct key_record *key = &cluster->keys[cluster->n_keys];
@@ -232,7 +233,7 @@ static int add_key(struct inventory *cluster, struct store *fingerprints, struct
 }
 
 /* Tells the database which keys will be read next, so that it can fetch them in one query. */
-static void expect_keys(const struct inventory *cluster, size_t first)
+static void prefetch_keys(const struct inventory *cluster, size_t first)
 {
 	const struct merged_key *keys = &cluster->merged_keys.keys[first];
 	uint64_t handles[STORE_KEY_BATCH];
@@ -280,9 +281,9 @@ int inventory_read_keys(struct inventory *inventory, struct store *fingerprints,
 		if (fingerprints)
 			ports_progress(store_ports(fingerprints), "Reading keys", i, count);
 		if (i % STORE_KEY_BATCH == 0)
-			expect_keys(inventory, i);
+			prefetch_keys(inventory, i);
 		rc = record
-			 ? take_key(inventory, record, err)
+			 ? reuse_record(inventory, record, err)
 			 : add_key(inventory, find_shared(inventory, i) ? NULL : fingerprints, err);
 	}
 	store_key_expect(inventory->store, 0, NULL, 0);

@@ -24,7 +24,7 @@ static int by_name(const void *a, const void *b)
  * Adds a user whose role differs between HSMs. If the user has keys, the parser has already added
  * an assumed crypto user with this name, and that entry is replaced.
  */
-static void take_two_roles(struct inventory *inventory, const char *name)
+static void add_mixed_role_user(struct inventory *inventory, const char *name)
 {
 	struct inventory_user *user = NULL;
 
@@ -44,23 +44,23 @@ static void take_two_roles(struct inventory *inventory, const char *name)
 	SET_TEXT(user->name, name);
 }
 
-static uint64_t listed_hsms(bool is_so, bool differs)
+static uint64_t listed_hsms(bool is_set, bool differs)
 {
 	if (differs)
 		return SOME_LISTED_HSMS;
-	return is_so ? LISTED_HSMS : 0;
+	return is_set ? LISTED_HSMS : 0;
 }
 
 /*
  * Returns true if this many failed logins lock a user out. Client SDK 3 reports the number of
  * failed logins, but not the lock state.
  */
-static bool locks(unsigned failures)
+static bool is_lockout(unsigned failures)
 {
 	return partition_user_is_locked(&(struct user_row){.failures = failures});
 }
 
-static void take_user(struct inventory *inventory, const struct listed_user *user)
+static void add_user(struct inventory *inventory, const struct listed_user *user)
 {
 	/*
 	 * If the client couldn't reach an HSM, it reported every user as inconsistent, so ignore
@@ -69,13 +69,13 @@ static void take_user(struct inventory *inventory, const struct listed_user *use
 	const uint64_t held_by =
 	    listed_hsms(true, user->is_partial && !inventory_is_partly_listed(inventory));
 	const bool lock_differs =
-	    user->lock_differs || locks(user->failures) != locks(user->fewest_failures);
+	    user->lock_differs || is_lockout(user->failures) != is_lockout(user->fewest_failures);
 	const uint64_t locked_on =
-	    listed_hsms(user->is_locked || locks(user->failures), lock_differs);
-	struct inventory_user *taken =
+	    listed_hsms(user->is_locked || is_lockout(user->failures), lock_differs);
+	struct inventory_user *added =
 	    POOL_ADD(inventory->pool, inventory->users, inventory->n_users);
 
-	*taken = (struct inventory_user){.role = user->role,
+	*added = (struct inventory_user){.role = user->role,
 	    .is_locked = locked_on != 0,
 	    .lock_differs = lock_differs,
 	    .mfa = user->mfa && !user->mfa_differs,
@@ -90,20 +90,20 @@ static void take_user(struct inventory *inventory, const struct listed_user *use
 	    .mfa_on = held_by & listed_hsms(user->mfa, user->mfa_differs),
 	    .quorum_on = held_by & listed_hsms(user->quorum, user->quorum_differs),
 	    .spread = {held_by, LISTED_HSMS & ~held_by}};
-	SET_TEXT(taken->name, user->name);
+	SET_TEXT(added->name, user->name);
 }
 
-static void take_users(struct inventory *inventory, const struct listed_cluster *cluster)
+static void add_users(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	for (size_t i = 0; i < cluster->n_users; i++)
-		take_user(inventory, &cluster->users[i]);
-	for (size_t i = 0; i < cluster->evidence->n_two_roles; i++)
-		take_two_roles(inventory, cluster->evidence->two_roles[i]);
+		add_user(inventory, &cluster->users[i]);
+	for (size_t i = 0; i < cluster->evidence->n_mixed_role_users; i++)
+		add_mixed_role_user(inventory, cluster->evidence->mixed_role_users[i]);
 	array_sort(inventory->users, inventory->n_users, sizeof(*inventory->users), by_name);
 }
 
 /* Adds the cluster's keys, including the keys whose saved data is incomplete. */
-static void take_keys(struct inventory *inventory, const struct listed_cluster *cluster)
+static void add_keys(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	const size_t count = cluster->n_keys + cluster->n_omitted;
 
@@ -118,7 +118,7 @@ static void take_keys(struct inventory *inventory, const struct listed_cluster *
 		    compare_references);
 }
 
-static void take_hardware(struct inventory *inventory, const struct listed_cluster *cluster)
+static void add_hsms(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	const struct lists_evidence *evidence = cluster->evidence;
 	const bool has_none = evidence->is_described && evidence->has_hsms &&
@@ -136,7 +136,7 @@ static void take_hardware(struct inventory *inventory, const struct listed_clust
 	inventory->shown |= has_none ? SHOWN_HSMS : 0;
 }
 
-static void take_control_plane(struct inventory *inventory, const struct listed_cluster *cluster)
+static void add_control_plane(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	/* The cluster ID is unknown if the inventory has no describe-clusters output. */
 	SET_TEXT(inventory->cluster_id,
@@ -144,9 +144,9 @@ static void take_control_plane(struct inventory *inventory, const struct listed_
 	SET_TEXT(inventory->region, cluster->shown & SHOWN_REGION ? cluster->region : "");
 	SET_TEXT(inventory->vpc_id, cluster->vpc_id);
 	SET_TEXT(inventory->security_group, cluster->security_group);
-	inventory_take_tags(inventory, cluster->tags, cluster->n_tags);
+	inventory_set_tags(inventory, cluster->tags, cluster->n_tags);
 	for (size_t i = 0; i < cluster->n_backups; i++) {
-		inventory_take_backup(inventory, &cluster->backups[i]);
+		inventory_record_backup(inventory, &cluster->backups[i]);
 		inventory->backups.has_undated |= cluster->backups[i].created == 0;
 		inventory->shows_backups &= !inventory->backups.has_undated;
 	}
@@ -158,7 +158,7 @@ static void take_control_plane(struct inventory *inventory, const struct listed_
 		inventory->now = inventory->backups.own.created;
 }
 
-static void take_source_backup(
+static void record_source_backup(
     struct inventory *inventory, const struct lists *lists, const char *backup_id)
 {
 	for (size_t i = 0; i < lists->n_clusters; i++) {
@@ -189,21 +189,21 @@ static bool lacks_users(const struct listed_cluster *cluster)
 {
 	const struct lists_evidence *evidence = cluster->evidence;
 
-	return !evidence->has_users && (evidence->is_collected || evidence->users_are_cut);
+	return !evidence->has_users && (evidence->is_collected || evidence->users_are_truncated);
 }
 
-static void take_policies(struct inventory *inventory, const struct listed_cluster *cluster)
+static void add_policies(struct inventory *inventory, const struct listed_cluster *cluster)
 {
 	if (cluster->mtls_level != MTLS_NONE)
 		inventory->mtls_enforced_on =
 		    listed_hsms(true, cluster->mtls_level != MTLS_CLUSTER);
 	memcpy(inventory->quorum, cluster->quorum, sizeof(inventory->quorum));
 	for (size_t i = 0; i < cluster->n_anchors; i++)
-		*POOL_ADD(inventory->pool, inventory->anchors, inventory->n_anchors) =
-		    (struct inventory_anchor){
-			.expires = inventory_expiry(inventory->pool, cluster->anchors[i]),
-			.is_inconsistent =
-			    i < HSMS_MAX && ((cluster->evidence->torn_anchors >> i) & 1U)};
+		*POOL_ADD(inventory->pool, inventory->anchors,
+		    inventory->n_anchors) = (struct inventory_anchor){
+		    .expires = inventory_certificate_expiry(inventory->pool, cluster->anchors[i]),
+		    .is_inconsistent =
+			i < HSMS_MAX && ((cluster->evidence->inconsistent_anchors >> i) & 1U)};
 }
 
 int inventory_from_lists(struct pool *pool, const struct lists *lists,
@@ -242,18 +242,18 @@ int inventory_from_lists(struct pool *pool, const struct lists *lists,
 	    .key_stores = cluster->key_stores,
 	    .n_key_stores = cluster->n_key_stores,
 	    .certificate = evidence->certificate,
-	    .certificate_expires = inventory_expiry(pool, evidence->certificate),
+	    .certificate_expires = inventory_certificate_expiry(pool, evidence->certificate),
 	    .option_id = cluster->cluster_id[0] != '\0' && !evidence->is_by_address
 			     ? cluster->cluster_id
 			     : NULL};
-	take_hardware(inventory, cluster);
-	take_control_plane(inventory, cluster);
-	take_source_backup(inventory, lists, cluster->source_backup_id);
+	add_hsms(inventory, cluster);
+	add_control_plane(inventory, cluster);
+	record_source_backup(inventory, lists, cluster->source_backup_id);
 	assume_quotas(inventory, lists, cluster->region);
-	take_policies(inventory, cluster);
-	take_keys(inventory, cluster);
+	add_policies(inventory, cluster);
+	add_keys(inventory, cluster);
 	if (inventory->has_contents)
-		take_users(inventory, cluster);
+		add_users(inventory, cluster);
 	rc = cluster->certificate
 		 ? twin_certificate_sha256(cluster->certificate, inventory->certificate_sha256, err)
 		 : 0;

@@ -6,7 +6,7 @@
 #include "lab/inventory/inventory.h"
 
 /* Returns the bit that represents partitions[partition] in a mask of HSMs. */
-static inline uint64_t inventory_bit(const struct inventory *inventory, size_t partition)
+static inline uint64_t inventory_hsm_bit(const struct inventory *inventory, size_t partition)
 {
 	return UINT64_C(1) << inventory->places[partition];
 }
@@ -15,14 +15,14 @@ static inline uint64_t inventory_bit(const struct inventory *inventory, size_t p
  * Returns the earliest expiration time of the certificates in 'pem', or 0 if 'pem' is NULL or
  * invalid. If memory runs out, it marks the pool as failed.
  */
-int64_t inventory_expiry(struct pool *pool, const char *pem);
+int64_t inventory_certificate_expiry(struct pool *pool, const char *pem);
 /* Sets the cluster's tags and its name. The inventory borrows the array. */
-void inventory_take_tags(struct inventory *inventory, const struct tag *tags, size_t count);
+void inventory_set_tags(struct inventory *inventory, const struct tag *tags, size_t count);
 /*
  * Records a READY backup if it is the newest in its category, which is either local or copied to
  * another Region.
  */
-void inventory_take_backup(struct inventory *inventory, const struct listed_backup *backup);
+void inventory_record_backup(struct inventory *inventory, const struct listed_backup *backup);
 
 /*
  * These functions read the contents of the ACTIVE HSMs. inventory->hsms must already be filled in.

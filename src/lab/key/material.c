@@ -17,7 +17,7 @@ bool key_has_check_value(const struct key_view *view)
 
 struct key_evidence key_evidence(const struct key_record *key)
 {
-	const struct key_record *real = key_real(key);
+	const struct key_record *real = key_real_record(key);
 	const char *check_value = key_value(real, ATTR_CHECK_VALUE);
 
 	if (real->known & (FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT)))
@@ -54,9 +54,9 @@ static uint64_t size_of(const struct key_spec *spec)
  * Returns true if the classes, types, and sizes of two keys allow their material to be equal.
  * Secret keys may differ in type, because a secret can be unwrapped as any type of the same length.
  */
-static bool may_fit(const struct key_record *a, const struct key_record *b)
+static bool have_compatible_types(const struct key_record *a, const struct key_record *b)
 {
-	const struct key_spec *x = &key_real(a)->spec, *y = &key_real(b)->spec;
+	const struct key_spec *x = &key_real_record(a)->spec, *y = &key_real_record(b)->spec;
 
 	return a->class == b->class && (x->type == y->type || a->class == KEY_CLASS_SECRET) &&
 	       (size_of(x) == size_of(y) || size_of(x) == 0 || size_of(y) == 0);
@@ -74,7 +74,7 @@ bool key_has_fingerprint(const struct key_record *key)
  * always proof: keys with the same reference in cloned clusters get the same dummy material, even
  * if the inventory doesn't show that the real keys are equal.
  */
-static bool fingerprints_prove(const struct key_record *a, const struct key_record *b)
+static bool fingerprints_prove_match(const struct key_record *a, const struct key_record *b)
 {
 	if (memcmp(a->fingerprint, b->fingerprint, KEY_FINGERPRINT_LEN) != 0 ||
 	    !key_has_fingerprint(a))
@@ -83,17 +83,18 @@ static bool fingerprints_prove(const struct key_record *a, const struct key_reco
 		return true;
 	if (a->provenance == PROVENANCE_UNRECORDED)
 		return a->spec.type != KEY_GENERIC_SECRET;
-	return key_real(a) == key_real(b) || (key_evidence(a).digits && key_evidence(b).digits);
+	return key_real_record(a) == key_real_record(b) ||
+	       (key_evidence(a).digits && key_evidence(b).digits);
 }
 
-static bool is_from_here(const struct key_record *key)
+static bool was_generated_locally(const struct key_record *key)
 {
 	return key->provenance == PROVENANCE_OWN && key->is_generated;
 }
 
 static bool was_never_wrapped(const struct key_record *key)
 {
-	const struct key_record *real = key_real(key);
+	const struct key_record *real = key_real_record(key);
 
 	return real->is_generated && real->provenance == PROVENANCE_LISTED &&
 	       (real->known & real->flags & FACT(ATTR_NEVER_EXTRACTABLE)) &&
@@ -104,21 +105,21 @@ static bool was_never_wrapped(const struct key_record *key)
  * Returns true if two keys can't be copies of each other because they were generated separately. A
  * generated key can exist twice only through replication, which preserves its reference and type.
  */
-static bool were_generated_apart(const struct key_record *a, const struct key_record *b)
+static bool were_generated_separately(const struct key_record *a, const struct key_record *b)
 {
-	const struct key_record *x = key_real(a), *y = key_real(b);
+	const struct key_record *x = key_real_record(a), *y = key_real_record(b);
 	const bool would_be_replicas =
 	    (x->is_generated && y->is_generated) || was_never_wrapped(a) || was_never_wrapped(b);
 
 	return (would_be_replicas &&
 		   (x->reference != y->reference || x->spec.type != y->spec.type)) ||
-	       is_from_here(a) || is_from_here(b);
+	       was_generated_locally(a) || was_generated_locally(b);
 }
 
-static enum key_match match_by_lists(
+static enum key_match match_by_saved_values(
     const struct key_record *a, const struct key_record *b, const char **reason)
 {
-	const struct key_record *x = key_real(a), *y = key_real(b);
+	const struct key_record *x = key_real_record(a), *y = key_real_record(b);
 	const struct key_evidence one = key_evidence(a), other = key_evidence(b);
 
 	if (one.digits && other.digits && x->spec.type == y->spec.type) {
@@ -129,7 +130,7 @@ static enum key_match match_by_lists(
 		return unknown(reason,
 		    "The key check values match, but 24 bits are too few to identify a key");
 	}
-	if (were_generated_apart(a, b))
+	if (were_generated_separately(a, b))
 		return MATCH_DIFFERENT;
 	if (x->spec.type == KEY_GENERIC_SECRET || y->spec.type == KEY_GENERIC_SECRET)
 		return unknown(reason,
@@ -143,12 +144,13 @@ static enum key_match match_by_lists(
 enum key_match key_same_material(
     const struct key_record *a, const struct key_record *b, const char **reason)
 {
-	if (!key_knows(key_real(a), KIND_FACTS) || !key_knows(key_real(b), KIND_FACTS))
+	if (!key_knows(key_real_record(a), KIND_FACTS) ||
+	    !key_knows(key_real_record(b), KIND_FACTS))
 		return unknown(reason,
 		    "The inventory doesn't show the key's type, key check value, or public key");
-	if (!may_fit(a, b))
+	if (!have_compatible_types(a, b))
 		return MATCH_DIFFERENT;
-	if (fingerprints_prove(a, b))
+	if (fingerprints_prove_match(a, b))
 		return MATCH_SAME;
 	if (a->provenance == PROVENANCE_UNRECORDED || b->provenance == PROVENANCE_UNRECORDED)
 		return unknown(reason,
@@ -156,5 +158,5 @@ enum key_match key_same_material(
 		    "key check values or public keys. Create the twin again");
 	if (a->provenance == PROVENANCE_OWN && b->provenance == PROVENANCE_OWN)
 		return MATCH_DIFFERENT;
-	return match_by_lists(a, b, reason);
+	return match_by_saved_values(a, b, reason);
 }

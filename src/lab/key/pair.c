@@ -24,19 +24,20 @@ void key_pair(struct key_slot *original, struct key_slot *copy)
 	copy->partner = original;
 }
 
-static bool is_free(const struct key_slot *slot)
+static bool is_unpaired(const struct key_slot *slot)
 {
 	return slot->key && !slot->partner;
 }
 
 /* The context for searching for one original key's copy during a round. */
-struct turn {
+struct round_search {
 	const struct key_pairing *pairing;
 	const struct key_round *round;
 	size_t original;
 };
 
-static bool passes(enum material_test test, const struct key_record *a, const struct key_record *b)
+static bool passes_material_test(
+    enum material_test test, const struct key_record *a, const struct key_record *b)
 {
 	if (test == ANY_MATERIAL || test == EQUAL_FINGERPRINT)
 		return true;
@@ -44,38 +45,41 @@ static bool passes(enum material_test test, const struct key_record *a, const st
 	       (test == SAME_MATERIAL ? MATCH_SAME : MATCH_UNKNOWN);
 }
 
-static enum key_verdict judge(const struct key_search *search, const struct key_entry *entry)
+static enum candidate_result check_candidate(
+    const struct key_search *search, const struct key_entry *entry)
 {
-	const struct turn *turn = search->context;
-	const struct key_pairing *pairing = turn->pairing;
+	const struct round_search *current = search->context;
+	const struct key_pairing *pairing = current->pairing;
 
 	if (pairing->copies[entry->position].partner)
-		return KEY_TAKEN;
-	if (!passes(turn->round->material, search->key, entry->key) ||
-	    (pairing->accepts &&
-		!pairing->accepts(pairing->context, turn->round, turn->original, entry->position)))
-		return KEY_REFUSED;
-	return KEY_FOUND;
+		return CANDIDATE_PAIRED;
+	if (!passes_material_test(current->round->material, search->key, entry->key) ||
+	    (pairing->accepts && !pairing->accepts(pairing->context, current->round,
+				     current->original, entry->position)))
+		return CANDIDATE_REJECTED;
+	return CANDIDATE_ACCEPTED;
 }
 
 static void run_round(struct pool *pool, struct key_pairing *pairing, const struct key_round *round)
 {
 	struct key_index index = {*round};
-	struct turn turn = {pairing, round};
+	struct round_search current = {pairing, round};
 
-	while (turn.original < pairing->n_originals && !is_free(&pairing->originals[turn.original]))
-		turn.original++;
-	for (size_t i = 0; turn.original < pairing->n_originals && i < pairing->n_copies; i++) {
-		if (is_free(&pairing->copies[i]) &&
+	while (current.original < pairing->n_originals &&
+	       !is_unpaired(&pairing->originals[current.original]))
+		current.original++;
+	for (size_t i = 0; current.original < pairing->n_originals && i < pairing->n_copies; i++) {
+		if (is_unpaired(&pairing->copies[i]) &&
 		    (!pairing->offers || pairing->offers(pairing->context, round, i)))
 			key_index_add_at(pool, &index, pairing->copies[i].key, i);
 	}
 	key_index_sort(&index);
-	for (; index.count > 0 && turn.original < pairing->n_originals; turn.original++) {
-		struct key_slot *original = &pairing->originals[turn.original];
-		const struct key_search search = {original->key, round->material, judge, &turn};
+	for (; index.count > 0 && current.original < pairing->n_originals; current.original++) {
+		struct key_slot *original = &pairing->originals[current.original];
+		const struct key_search search = {
+		    original->key, round->material, check_candidate, &current};
 		const struct key_entry *found =
-		    is_free(original) ? key_index_search(&index, &search) : NULL;
+		    is_unpaired(original) ? key_index_search(&index, &search) : NULL;
 
 		if (found)
 			key_pair(original, &pairing->copies[found->position]);

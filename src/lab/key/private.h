@@ -8,7 +8,7 @@
  * Returns the record of the real key if 'key' is a dummy key or a copy of one. Otherwise returns
  * 'key' itself.
  */
-static inline const struct key_record *key_real(const struct key_record *key)
+static inline const struct key_record *key_real_record(const struct key_record *key)
 {
 	return key->listed ? key->listed : key;
 }
@@ -23,13 +23,13 @@ struct key_entry {
 	 */
 	uint64_t facts;
 	unsigned group;
-	unsigned char mark[KEY_FINGERPRINT_LEN];
+	unsigned char lookup_value[KEY_FINGERPRINT_LEN];
 	size_t position; /* Breaks ties between entries that are otherwise equal. */
 	/* Number of consecutive entries, starting with this one, that are known to be paired. */
-	size_t taken;
+	size_t n_paired;
 };
 
-enum key_verdict { KEY_REFUSED, KEY_FOUND, KEY_TAKEN };
+enum candidate_result { CANDIDATE_REJECTED, CANDIDATE_ACCEPTED, CANDIDATE_PAIRED };
 
 struct key_search {
 	const struct key_record *key;
@@ -37,7 +37,8 @@ struct key_search {
 	/*
 	 * Evaluates a candidate. If it returns CANDIDATE_PAIRED, all later searches skip the entry.
 	 */
-	enum key_verdict (*judge)(const struct key_search *search, const struct key_entry *entry);
+	enum candidate_result (*check_candidate)(
+	    const struct key_search *search, const struct key_entry *entry);
 	void *context;
 };
 

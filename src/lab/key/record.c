@@ -26,7 +26,7 @@ _Static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS,
     "KEY_TEXTS must equal the number of bits in TEXT_FACTS");
 
 /* Returns a property's index in key_record.texts. The property must be in TEXT_FACTS. */
-#define PLACE(fact) __builtin_popcountll(TEXT_FACTS &(FACT(fact) - 1))
+#define TEXT_INDEX(fact) __builtin_popcountll(TEXT_FACTS &(FACT(fact) - 1))
 
 const char *key_fact_name(unsigned fact)
 {
@@ -113,7 +113,7 @@ static const char *text_of(
 	}
 }
 
-static void take_sharees(struct pool *pool, struct key_record *key, const struct key_view *view)
+static void copy_sharees(struct pool *pool, struct key_record *key, const struct key_view *view)
 {
 	static const char *const nobody[] = {NULL};
 	const char **names = NULL;
@@ -176,10 +176,10 @@ void key_record_make(
 	key->name = key->label[0] != '\0'
 			? key->label
 			: pool_text(pool, key_reference_text(view->reference, reference));
-	take_sharees(pool, key, view);
+	copy_sharees(pool, key, view);
 	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
 		if (key->known & TEXT_FACTS & FACT(fact))
-			key->texts[PLACE(fact)] = text_of(pool, key, view, fact);
+			key->texts[TEXT_INDEX(fact)] = text_of(pool, key, view, fact);
 	}
 	/*
 	 * After an allocation failure, the strings are placeholders without a "0x" prefix, so mark
@@ -193,7 +193,7 @@ void key_record_make(
 void key_record_set_label(struct key_record *key, const char *label)
 {
 	key->known |= FACT(ATTR_LABEL);
-	key->texts[PLACE(ATTR_LABEL)] = key->label = label;
+	key->texts[TEXT_INDEX(ATTR_LABEL)] = key->label = label;
 	if (label[0] != '\0')
 		key->name = label;
 }
@@ -201,56 +201,57 @@ void key_record_set_label(struct key_record *key, const char *label)
 void key_record_set_owner(struct key_record *key, const char *owner)
 {
 	key->known |= FACT(FACT_OWNER);
-	key->texts[PLACE(FACT_OWNER)] = key->owner = owner;
+	key->texts[TEXT_INDEX(FACT_OWNER)] = key->owner = owner;
 }
 
-static void take_members(struct key_record *key, const struct key_record *other, uint64_t taken)
+static void copy_fields(struct key_record *key, const struct key_record *other, uint64_t copied)
 {
-	if (taken & FACT(ATTR_LABEL))
+	if (copied & FACT(ATTR_LABEL))
 		key_record_set_label(key, other->label);
-	if (taken & FACT(ATTR_KEY_TYPE))
+	if (copied & FACT(ATTR_KEY_TYPE))
 		key->spec.type = other->spec.type;
-	if (taken & FACT(ATTR_CLASS))
+	if (copied & FACT(ATTR_CLASS))
 		key->class = other->class;
-	if (taken & FACT(ATTR_CURVE))
+	if (copied & FACT(ATTR_CURVE))
 		key->spec.curve = other->spec.curve;
-	if (taken & FACT(ATTR_MLDSA_ALGORITHM))
+	if (copied & FACT(ATTR_MLDSA_ALGORITHM))
 		key->spec.mldsa_algorithm = other->spec.mldsa_algorithm;
 	if (key->spec.size == 0)
 		key->spec.size = other->spec.size;
-	if (taken & (FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT)))
+	if (copied & (FACT(ATTR_MODULUS) | FACT(ATTR_EC_POINT)))
 		key->public_digits = other->public_digits;
-	if (taken & FACT(ATTR_LOCAL))
+	if (copied & FACT(ATTR_LOCAL))
 		key->is_generated = other->is_generated;
-	if (taken & FACT(FACT_OWNER))
+	if (copied & FACT(FACT_OWNER))
 		key->owner = other->owner;
-	if (taken & FACT(FACT_SHAREES)) {
+	if (copied & FACT(FACT_SHAREES)) {
 		key->sharees = other->sharees;
 		key->n_sharees = other->n_sharees;
 	}
-	if (taken & FACT(FACT_MANAGE_QUORUM))
+	if (copied & FACT(FACT_MANAGE_QUORUM))
 		key->manage_quorum = other->manage_quorum;
-	if (taken & FACT(FACT_USE_QUORUM))
+	if (copied & FACT(FACT_USE_QUORUM))
 		key->use_quorum = other->use_quorum;
 }
 
 void key_record_complete(struct key_record *key, const struct key_record *other, uint64_t facts)
 {
-	const uint64_t taken = facts & other->known & ~key->known;
+	const uint64_t copied = facts & other->known & ~key->known;
 
-	key->known |= taken;
-	key->flags = (key->flags & ~taken) | (other->flags & taken);
+	key->known |= copied;
+	key->flags = (key->flags & ~copied) | (other->flags & copied);
 	for (unsigned fact = 0; fact < KEY_FACTS; fact++) {
-		if (taken & TEXT_FACTS & FACT(fact))
-			key->texts[PLACE(fact)] = other->texts[PLACE(fact)];
+		if (copied & TEXT_FACTS & FACT(fact))
+			key->texts[TEXT_INDEX(fact)] = other->texts[TEXT_INDEX(fact)];
 	}
-	take_members(key, other, taken);
+	copy_fields(key, other, copied);
 }
 
-static void respell(struct pool *pool, struct key_record *key, unsigned fact, const char *digits)
+static void replace_digits(
+    struct pool *pool, struct key_record *key, unsigned fact, const char *digits)
 {
 	if (digits && digits != key_value(key, fact) + PREFIX_LEN)
-		key->texts[PLACE(fact)] = pool_format(pool, HEX_PREFIX "%s", digits);
+		key->texts[TEXT_INDEX(fact)] = pool_format(pool, HEX_PREFIX "%s", digits);
 }
 
 void key_record_normalize(struct pool *pool, struct key_record *key)
@@ -258,11 +259,11 @@ void key_record_normalize(struct pool *pool, struct key_record *key)
 	const char *exponent = key_value(key, ATTR_PUBLIC_EXPONENT);
 
 	if (key_knows(key, FACT(ATTR_MODULUS)))
-		respell(pool, key, ATTR_MODULUS, key->public_digits);
+		replace_digits(pool, key, ATTR_MODULUS, key->public_digits);
 	if (key_knows(key, FACT(ATTR_EC_POINT)))
-		respell(pool, key, ATTR_EC_POINT, key->public_digits);
+		replace_digits(pool, key, ATTR_EC_POINT, key->public_digits);
 	if (exponent)
-		respell(pool, key, ATTR_PUBLIC_EXPONENT, significant_digits(exponent));
+		replace_digits(pool, key, ATTR_PUBLIC_EXPONENT, significant_digits(exponent));
 	/*
 	 * The length and key check value of an asymmetric key depend on how the HSM encodes the
 	 * key.
@@ -351,15 +352,15 @@ const char *key_value(const struct key_record *key, unsigned fact)
 		return NULL;
 	if (FLAG_FACTS & FACT(fact))
 		return key->flags & FACT(fact) ? "true" : "false";
-	return key->texts[PLACE(fact)];
+	return key->texts[TEXT_INDEX(fact)];
 }
 
 /* Compares two keys by the lowest-numbered property in 'facts', which must not be empty. */
 static int order_first_text(const struct key_record *a, const struct key_record *b, uint64_t facts)
 {
-	const int place = PLACE(__builtin_ctzll(facts));
+	const int index = TEXT_INDEX(__builtin_ctzll(facts));
 
-	return a->texts[place] == b->texts[place] ? 0 : strcmp(a->texts[place], b->texts[place]);
+	return a->texts[index] == b->texts[index] ? 0 : strcmp(a->texts[index], b->texts[index]);
 }
 
 uint64_t key_differences(const struct key_record *a, const struct key_record *b, uint64_t facts)

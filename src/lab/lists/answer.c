@@ -16,7 +16,8 @@ static bool has_array(const struct json *object, const char *member)
 	return has(object, member) && json_type_of(json_member(object, member)) == JSON_ARRAY;
 }
 
-static void take_key(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
+static void parse_key(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	lists_add_key(lists, cluster, object);
 }
@@ -27,15 +28,15 @@ static void take_key(struct lists *lists, struct listed_cluster *cluster, const 
  */
 static const struct {
 	const char *members[2];
-	void (*take)(
+	void (*parse)(
 	    struct lists *lists, struct listed_cluster *cluster, const struct json *object);
 } entries[] = {
-    {{"key-reference", "key-reference"}, take_key},
-    {{"username", "role"}, lists_take_user},
-    {{"certificate-reference", "certificate"}, lists_take_anchor},
-    {{"mtls-enforcement-level", "mtls-enforcement-level"}, lists_take_enforcement},
-    {{"serial-number", "model"}, lists_take_hsm_info},
-    {{"user", "quorum"}, lists_take_quorum},
+    {{"key-reference", "key-reference"}, parse_key},
+    {{"username", "role"}, lists_parse_user},
+    {{"certificate-reference", "certificate"}, lists_parse_anchor},
+    {{"mtls-enforcement-level", "mtls-enforcement-level"}, lists_parse_enforcement},
+    {{"serial-number", "model"}, lists_parse_hsm_info},
+    {{"user", "quorum"}, lists_parse_quorum},
 };
 
 /*
@@ -50,7 +51,7 @@ static void check_label(struct lists_source *source, const struct json *entry)
 		lists_report(source, FINDING_MASKED, 0);
 }
 
-static bool take_entry(struct lists_source *source, const struct json *object)
+static bool parse_entry(struct lists_source *source, const struct json *object)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(entries); i++) {
 		struct listed_cluster *cluster;
@@ -59,7 +60,7 @@ static bool take_entry(struct lists_source *source, const struct json *object)
 			continue;
 		cluster = source->reader->clusters_only ? NULL : lists_source_cluster(source);
 		if (cluster)
-			entries[i].take(source->lists, cluster, object);
+			entries[i].parse(source->lists, cluster, object);
 		check_label(source, object);
 		return true;
 	}
@@ -67,7 +68,7 @@ static bool take_entry(struct lists_source *source, const struct json *object)
 }
 
 /* Parses 'object' if it describes a cluster or a backup. Returns false for any other object. */
-static bool take_resource(struct lists_source *source, const struct json *object)
+static bool parse_resource(struct lists_source *source, const struct json *object)
 {
 	bool is_backup =
 	    has(object, "BackupId") || has(object, "BackupArn") || has(object, "BackupState");
@@ -75,10 +76,10 @@ static bool take_resource(struct lists_source *source, const struct json *object
 	if (!is_backup && (!has(object, "ClusterId") || has(object, "HsmId")))
 		return false;
 	if (is_backup && !source->reader->clusters_only)
-		lists_take_backup(source->lists, object);
+		lists_parse_backup(source->lists, object);
 	if (!is_backup && source->reader->clusters_only) {
-		lists_take_cluster(source->lists, object);
-		lists_describe_in(
+		lists_parse_cluster(source->lists, object);
+		lists_record_description(
 		    source, lists_find_cluster(source->lists, json_text(object, "ClusterId")));
 	}
 	source->has_list = true;
@@ -90,13 +91,14 @@ static bool take_resource(struct lists_source *source, const struct json *object
  * listed it. The keys themselves are parsed separately.
  */
 
-static void take_key_list(struct lists_source *source, const struct json *data)
+static void parse_key_list(struct lists_source *source, const struct json *data)
 {
 	struct listed_cluster *cluster = lists_source_cluster(source);
 	struct lists_page *page = NULL, *parts = &source->parts;
 	uint64_t number = 0;
 
-	for (const struct json *at = lists_first(data, LISTS_KEYS_MEMBER); at; at = json_next(at)) {
+	for (const struct json *at = lists_first_item(data, LISTS_KEYS_MEMBER); at;
+	     at = json_next(at)) {
 		parts->is_verbose = parts->is_verbose || has(at, "key-info");
 		if (lists_number(at, "key-reference", &number))
 			lists_page_add_key(source->lists, parts, number);
@@ -115,9 +117,9 @@ static void take_key_list(struct lists_source *source, const struct json *data)
 		return;
 	page->is_last = !lists_number(data, "next_token", &number);
 	page->is_merged = has(data, "listed_by");
-	page->is_admins = page->is_merged && lists_truth(data, "admin_list_is_whole");
+	page->is_verified_by_admin = page->is_merged && lists_is_true(data, "admin_list_is_whole");
 	page->first_lister = cluster->evidence->n_listed_by;
-	for (const struct json *at = lists_first(data, "listed_by"); at; at = json_next(at)) {
+	for (const struct json *at = lists_first_item(data, "listed_by"); at; at = json_next(at)) {
 		if (json_string(at))
 			lists_add_text(source->lists, &cluster->evidence->listed_by,
 			    &cluster->evidence->n_listed_by, json_string(at));
@@ -125,67 +127,67 @@ static void take_key_list(struct lists_source *source, const struct json *data)
 	page->n_listers = cluster->evidence->n_listed_by - page->first_lister;
 }
 
-static void take_user_list(struct lists_source *source, const struct json *data)
+static void parse_user_list(struct lists_source *source, const struct json *data)
 {
 	struct listed_cluster *cluster = lists_source_cluster(source);
-	bool is_whole = lists_first(data, "users") != NULL;
+	bool is_complete = lists_first_item(data, "users") != NULL;
 
-	for (const struct json *at = lists_first(data, "users"); at; at = json_next(at))
-		is_whole = is_whole && has(at, "username") && has(at, "role");
-	if (cluster && (has(data, LISTS_CUT_MEMBER) || !lists_first(data, "users")))
-		cluster->evidence->users_are_cut = true;
-	else if (cluster && is_whole)
+	for (const struct json *at = lists_first_item(data, "users"); at; at = json_next(at))
+		is_complete = is_complete && has(at, "username") && has(at, "role");
+	if (cluster && (has(data, LISTS_TRUNCATED_MEMBER) || !lists_first_item(data, "users")))
+		cluster->evidence->users_are_truncated = true;
+	else if (cluster && is_complete)
 		cluster->evidence->has_users = true;
 }
 
-static void take_anchor_list(struct lists_source *source, const struct json *data)
+static void parse_anchor_list(struct lists_source *source, const struct json *data)
 {
 	struct listed_cluster *cluster = lists_source_cluster(source);
 
-	if (cluster && has(data, LISTS_CUT_MEMBER))
-		cluster->evidence->anchors_are_cut = true;
-	else if (cluster && !lists_first(data, "trust_anchors"))
+	if (cluster && has(data, LISTS_TRUNCATED_MEMBER))
+		cluster->evidence->anchors_are_truncated = true;
+	else if (cluster && !lists_first_item(data, "trust_anchors"))
 		cluster->evidence->has_anchors = true;
 }
 
-static void take_paging(struct lists_paging *paging, const char *path, const struct json *answer)
+static void parse_paging(struct lists_paging *paging, const char *path, const struct json *response)
 {
-	if (json_text(answer, "NextToken")[0] != '\0')
+	if (json_text(response, "NextToken")[0] != '\0')
 		paging->continued = path;
 	else
 		paging->has_last = true;
 }
 
-static void take_cluster_list(struct lists_source *source, const struct json *answer)
+static void parse_cluster_list(struct lists_source *source, const struct json *response)
 {
-	take_paging(&source->reader->clusters, source->path, answer);
+	parse_paging(&source->reader->clusters, source->path, response);
 }
 
-static void take_backup_list(struct lists_source *source, const struct json *answer)
+static void parse_backup_list(struct lists_source *source, const struct json *response)
 {
-	take_paging(&source->reader->backups, source->path, answer);
+	parse_paging(&source->reader->backups, source->path, response);
 }
 
 static const struct {
 	const char *member;
-	void (*take)(struct lists_source *source, const struct json *object);
-} takers[] = {
-    {LISTS_KEYS_MEMBER, take_key_list},
-    {"users", take_user_list},
-    {"trust_anchors", take_anchor_list},
-    {"Clusters", take_cluster_list},
-    {"Backups", take_backup_list},
-    {"CustomKeyStores", lists_take_key_stores},
-    {"collect-gaps", lists_take_collect_gaps},
+	void (*parse)(struct lists_source *source, const struct json *object);
+} list_parsers[] = {
+    {LISTS_KEYS_MEMBER, parse_key_list},
+    {"users", parse_user_list},
+    {"trust_anchors", parse_anchor_list},
+    {"Clusters", parse_cluster_list},
+    {"Backups", parse_backup_list},
+    {"CustomKeyStores", lists_parse_key_stores},
+    {"collect-gaps", lists_parse_collect_gaps},
 };
 
-static bool take_lists(struct lists_source *source, const struct json *object)
+static bool parse_lists(struct lists_source *source, const struct json *object)
 {
 	bool found = false;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(takers); i++) {
-		if (has_array(object, takers[i].member)) {
-			takers[i].take(source, object);
+	for (size_t i = 0; i < ARRAY_LENGTH(list_parsers); i++) {
+		if (has_array(object, list_parsers[i].member)) {
+			list_parsers[i].parse(source, object);
 			source->has_list = found = true;
 		}
 	}
@@ -196,10 +198,10 @@ static bool take_lists(struct lists_source *source, const struct json *object)
  * Handles the collect script's own files, whose fields must not be mistaken for command output. The
  * list of KMS keys is skipped, because only 'localhsm verify' reads it.
  */
-static bool take_own_file(struct lists_source *source, const struct json *object)
+static bool parse_collect_file(struct lists_source *source, const struct json *object)
 {
 	if (has(object, "collect-origin"))
-		lists_take_origin(source, json_member(object, "collect-origin"));
+		lists_parse_origin(source, json_member(object, "collect-origin"));
 	else if (!has(object, "kms-keys"))
 		return false;
 	source->has_list = true;
@@ -210,21 +212,21 @@ static bool take_own_file(struct lists_source *source, const struct json *object
  * Handles the error, login, and logout responses of cloudhsm-cli. An error adds only a note,
  * because any data that is missing as a result is reported later.
  */
-static bool take_status(struct lists_source *source, const struct json *answer)
+static bool parse_status(struct lists_source *source, const struct json *response)
 {
-	const struct json *data = json_member(answer, "data");
+	const struct json *data = json_member(response, "data");
 	uint64_t code = 0;
 
-	if (!lists_number(answer, "error_code", &code))
+	if (!lists_number(response, "error_code", &code))
 		return false;
 	if (code != 0) {
 		source->has_error = true;
 		lists_note(source->lists, NULL, source->path, "a command failed: %s",
-		    json_text(answer, "data"));
+		    json_text(response, "data"));
 		return true;
 	}
 	if (has(data, "username") && has(data, "role")) {
-		lists_copy(json_text(data, "username"), source->login, sizeof(source->login));
+		lists_copy_text(json_text(data, "username"), source->login, sizeof(source->login));
 		return true;
 	}
 	return json_string(data) != NULL;
@@ -233,7 +235,7 @@ static bool take_status(struct lists_source *source, const struct json *answer)
 /*
  * Returns true if SSM, Ansible, or a log service uses this field name for lines of command output.
  */
-static bool holds_lines(const char *name)
+static bool is_output_field(const char *name)
 {
 	static const char *const names[] = {"log", "message", "@message", "msg"};
 
@@ -241,7 +243,7 @@ static bool holds_lines(const char *name)
 			   strstr(name, "stdout_lines"));
 }
 
-static bool take_string(struct lists_source *source, const char *text, bool is_line)
+static bool parse_string(struct lists_source *source, const char *text, bool is_line)
 {
 	size_t len = strlen(text);
 
@@ -255,7 +257,7 @@ static bool take_string(struct lists_source *source, const char *text, bool is_l
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the JSON and YAML parsers limit the depth */
-static bool take(struct lists_source *source, const struct json *value, bool is_line)
+static bool parse(struct lists_source *source, const struct json *value, bool is_line)
 {
 	/* Ansible includes the same output in both "stdout" and "stdout_lines". */
 	const struct json *repeated =
@@ -263,24 +265,24 @@ static bool take(struct lists_source *source, const struct json *value, bool is_
 	bool is_used = false;
 
 	if (json_string(value))
-		return take_string(source, json_string(value), is_line);
-	if (take_own_file(source, value) || take_resource(source, value) ||
-	    take_entry(source, value))
+		return parse_string(source, json_string(value), is_line);
+	if (parse_collect_file(source, value) || parse_resource(source, value) ||
+	    parse_entry(source, value))
 		return true;
 	if (!source->reader->clusters_only) {
-		if (take_status(source, value))
+		if (parse_status(source, value))
 			return true;
-		is_used = take_lists(source, value);
+		is_used = parse_lists(source, value);
 	}
 	for (const struct json *at = json_first(value); at; at = json_next(at)) {
 		if (at != repeated &&
-		    take(source, at, json_name(at) ? holds_lines(json_name(at)) : is_line))
+		    parse(source, at, json_name(at) ? is_output_field(json_name(at)) : is_line))
 			is_used = true;
 	}
 	return is_used;
 }
 
-bool lists_take_value(struct lists_source *source, const struct json *value)
+bool lists_parse_value(struct lists_source *source, const struct json *value)
 {
-	return take(source, value, false);
+	return parse(source, value, false);
 }

@@ -32,7 +32,7 @@ static struct item *list_items(const struct lists *lists, size_t *count)
 	return items;
 }
 
-static void unite(struct lists *lists, size_t one, size_t other)
+static void merge_lineages(struct lists *lists, size_t one, size_t other)
 {
 	for (size_t i = 0; i < lists->n_clusters; i++) {
 		if (lists->clusters[i].lineage == other)
@@ -44,7 +44,8 @@ static void unite(struct lists *lists, size_t one, size_t other)
  * Returns true if 'cluster' was restored from a backup of 'other', or if both were restored from
  * the same backup.
  */
-static bool descends(const struct listed_cluster *cluster, const struct listed_cluster *other)
+static bool is_related_by_backup(
+    const struct listed_cluster *cluster, const struct listed_cluster *other)
 {
 	if (cluster->source_backup_id[0] == '\0')
 		return false;
@@ -81,20 +82,20 @@ static bool has_certificate_of(
  * known. This isn't proof, because a key that was imported into both clusters may have the same
  * reference by chance.
  */
-static void presume_clones(struct lists *lists, const struct item *one, const struct item *other)
+static void assume_clones(struct lists *lists, const struct item *one, const struct item *other)
 {
-	const size_t mine = one->cluster->lineage, yours = other->cluster->lineage;
+	const size_t lineage_a = one->cluster->lineage, lineage_b = other->cluster->lineage;
 
-	if (mine == yours || (one->cluster->certificate && other->cluster->certificate))
+	if (lineage_a == lineage_b || (one->cluster->certificate && other->cluster->certificate))
 		return;
 	lists_note(lists, other->cluster, "clones",
 	    "the inventory is missing a cluster certificate, so it doesn't show whether this "
 	    "cluster is a clone of cluster %s. localhsm assumes that the two clusters are clones, "
 	    "because both have a key with the same reference and key check value",
 	    one->cluster->cluster_id);
-	unite(lists, mine, yours);
+	merge_lineages(lists, lineage_a, lineage_b);
 	for (size_t i = 0; i < lists->n_clusters; i++) {
-		if (lists->clusters[i].lineage == mine)
+		if (lists->clusters[i].lineage == lineage_a)
 			lists->clusters[i].shown &= ~(unsigned)SHOWN_CLONES;
 	}
 }
@@ -109,9 +110,9 @@ static void find_clones(struct lists *lists, struct item *items, size_t count)
 	}
 	for (size_t i = 0; i < lists->n_clusters; i++) {
 		for (size_t j = 0; j < lists->n_clusters; j++) {
-			if (i != j && (descends(&clusters[i], &clusters[j]) ||
+			if (i != j && (is_related_by_backup(&clusters[i], &clusters[j]) ||
 					  has_certificate_of(&clusters[i], &clusters[j])))
-				unite(lists, clusters[i].lineage, clusters[j].lineage);
+				merge_lineages(lists, clusters[i].lineage, clusters[j].lineage);
 		}
 	}
 	qsort(items, count, sizeof(*items), by_identity);
@@ -119,7 +120,7 @@ static void find_clones(struct lists *lists, struct item *items, size_t count)
 		if (key_has_check_value(&items[i].key->view) &&
 		    key_has_check_value(&items[i - 1].key->view) &&
 		    by_identity(&items[i - 1], &items[i]) == 0)
-			presume_clones(lists, &items[i - 1], &items[i]);
+			assume_clones(lists, &items[i - 1], &items[i]);
 	}
 }
 

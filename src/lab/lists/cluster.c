@@ -29,7 +29,7 @@ struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluste
 
 	if (lists->pool.failed)
 		return NULL;
-	lists_copy(cluster_id, cluster->cluster_id, sizeof(cluster->cluster_id));
+	lists_copy_text(cluster_id, cluster->cluster_id, sizeof(cluster->cluster_id));
 	cluster->evidence = evidence;
 	cluster->type = HSM_TYPE_HSM2M_MEDIUM;
 	for (size_t i = 0; i < QUORUM_VALUES; i++)
@@ -102,12 +102,13 @@ static bool is_id(const char *text)
 static void copy_member(struct lists *lists, const struct listed_cluster *cluster,
     const struct json *object, const char *member, char *to, size_t size)
 {
-	if (!lists_copy(json_text(object, member), to, size))
+	if (!lists_copy_text(json_text(object, member), to, size))
 		lists_gap(lists, cluster, member,
 		    "the value was ignored because it is longer than %zu bytes", size - 1);
 }
 
-static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
+static void parse_hsm(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *id = json_text(object, "HsmId"), *state = json_text(object, "State");
 	struct listed_hsm *hsm;
@@ -138,26 +139,28 @@ static void take_hsm(struct lists *lists, struct listed_cluster *cluster, const 
 		    "from the inventory");
 }
 
-static void take_subnet(
+static void parse_subnet(
     struct lists *lists, struct listed_cluster *cluster, const struct json *member)
 {
 	struct subnet_view subnet = {0};
 	const char *zone = json_name(member), *id = json_string(member);
 
-	if (zone && id && lists_copy(zone, subnet.zone, sizeof(subnet.zone)) &&
-	    lists_copy(id, subnet.subnet_id, sizeof(subnet.subnet_id)))
+	if (zone && id && lists_copy_text(zone, subnet.zone, sizeof(subnet.zone)) &&
+	    lists_copy_text(id, subnet.subnet_id, sizeof(subnet.subnet_id)))
 		*POOL_ADD(&lists->pool, cluster->subnets, cluster->n_subnets) = subnet;
 	else
 		lists_gap(lists, cluster, "a subnet",
 		    "the subnet was ignored because its Availability Zone or ID can't be parsed");
 }
 
-static void take_tag(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
+static void parse_tag(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	struct tag tag = {0};
 
-	if (lists_copy(json_text(object, "Key"), tag.key, sizeof(tag.key)) && tag.key[0] != '\0' &&
-	    lists_copy(json_text(object, "Value"), tag.value, sizeof(tag.value)))
+	if (lists_copy_text(json_text(object, "Key"), tag.key, sizeof(tag.key)) &&
+	    tag.key[0] != '\0' &&
+	    lists_copy_text(json_text(object, "Value"), tag.value, sizeof(tag.value)))
 		*POOL_ADD(&lists->pool, cluster->tags, cluster->n_tags) = tag;
 	else
 		lists_gap(lists, cluster, "a tag",
@@ -169,7 +172,7 @@ static void take_tag(struct lists *lists, struct listed_cluster *cluster, const 
  * format. A copy without whitespace is kept for comparisons, because whitespace differs between
  * output formats.
  */
-static void take_certificate(
+static void parse_certificate(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *pem = json_text(json_member(object, "Certificates"), "ClusterCertificate");
@@ -228,7 +231,7 @@ static void note_members(
 }
 
 /* Reads the NetworkType field, which older versions of the AWS CLI omit. */
-static void take_network_type(
+static void parse_network_type(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *type = json_text(object, "NetworkType");
@@ -271,18 +274,19 @@ static void fill_cluster(
 	if (lists_number(json_member(object, "BackupRetentionPolicy"), "Value", &days) &&
 	    days <= UINT16_MAX)
 		cluster->retention_days = (unsigned)days;
-	for (const struct json *at = lists_first(object, "Hsms"); at; at = json_next(at))
-		take_hsm(lists, cluster, at);
-	for (const struct json *at = lists_first(object, "SubnetMapping"); at; at = json_next(at))
-		take_subnet(lists, cluster, at);
-	for (const struct json *at = lists_first(object, "TagList"); at; at = json_next(at))
-		take_tag(lists, cluster, at);
-	take_network_type(lists, cluster, object);
-	take_certificate(lists, cluster, object);
+	for (const struct json *at = lists_first_item(object, "Hsms"); at; at = json_next(at))
+		parse_hsm(lists, cluster, at);
+	for (const struct json *at = lists_first_item(object, "SubnetMapping"); at;
+	     at = json_next(at))
+		parse_subnet(lists, cluster, at);
+	for (const struct json *at = lists_first_item(object, "TagList"); at; at = json_next(at))
+		parse_tag(lists, cluster, at);
+	parse_network_type(lists, cluster, object);
+	parse_certificate(lists, cluster, object);
 	note_members(lists, cluster, object);
 }
 
-void lists_take_cluster(struct lists *lists, const struct json *object)
+void lists_parse_cluster(struct lists *lists, const struct json *object)
 {
 	const char *id = json_text(object, "ClusterId"), *state = json_text(object, "State");
 	struct listed_cluster *cluster = lists_find_cluster(lists, id);
@@ -314,13 +318,13 @@ static struct listed_backup read_backup(
 {
 	struct listed_backup backup = {
 	    .created = lists_time(lists, cluster, object, "CreateTimestamp"),
-	    .never_expires = lists_truth(object, "NeverExpires"),
+	    .never_expires = lists_is_true(object, "NeverExpires"),
 	    .is_copy = json_text(object, "SourceRegion")[0] != '\0'};
 	struct arn arn;
 
-	lists_copy(json_text(object, "BackupId"), backup.backup_id, sizeof(backup.backup_id));
+	lists_copy_text(json_text(object, "BackupId"), backup.backup_id, sizeof(backup.backup_id));
 	if (arn_parse(json_text(object, "BackupArn"), &arn))
-		lists_copy(arn.region, backup.region, sizeof(backup.region));
+		lists_copy_text(arn.region, backup.region, sizeof(backup.region));
 	return backup;
 }
 
@@ -370,7 +374,7 @@ static void add_backup(
 		    type);
 }
 
-void lists_take_backup(struct lists *lists, const struct json *object)
+void lists_parse_backup(struct lists *lists, const struct json *object)
 {
 	const char *id = json_text(object, "BackupId"), *state = json_text(object, "BackupState");
 	const char *cluster_id = json_text(object, "ClusterId");
@@ -396,7 +400,7 @@ void lists_take_backup(struct lists *lists, const struct json *object)
  * Parses one HSM in 'cluster hsm-info' output. It supplies the HSM type and cluster mode if the
  * describe-clusters output doesn't have them.
  */
-void lists_take_hsm_info(
+void lists_parse_hsm_info(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	struct lists_evidence *evidence = cluster->evidence;

@@ -4,20 +4,20 @@
 #include "base/files.h"
 #include "json/json.h"
 
-void lists_take_origin(struct lists_source *source, const struct json *origin)
+void lists_parse_origin(struct lists_source *source, const struct json *origin)
 {
 	struct listed_cluster *cluster;
 	int64_t date;
 
 	if (source->reader->clusters_only) {
-		lists_name_folder(source, json_text(origin, "ClusterId"));
+		lists_record_folder(source, json_text(origin, "ClusterId"));
 		return;
 	}
 	cluster = lists_source_cluster(source);
 	if (!cluster)
 		return;
 	cluster->evidence->is_collected = true;
-	cluster->evidence->is_by_address = lists_truth(origin, "ConfiguredByAddress");
+	cluster->evidence->is_by_address = lists_is_true(origin, "ConfiguredByAddress");
 	date = lists_time(source->lists, cluster, origin, "Date");
 	/* If the files come from several runs, use the date of the oldest run. */
 	if (date > 0 && (cluster->listed_at == 0 || date < cluster->listed_at))
@@ -45,7 +45,7 @@ static enum gap_cause cause_of(const char *reason)
 	return starts_with(reason, "only an admin saw ") ? GAP_PRESUMED : GAP_DAMAGED;
 }
 
-static void take_gap(struct lists_source *source, const struct json *entry)
+static void parse_gap(struct lists_source *source, const struct json *entry)
 {
 	const char *file = json_text(entry, "file");
 	const int folder_len = (int)file_directory_length(source->path);
@@ -65,10 +65,11 @@ static void take_gap(struct lists_source *source, const struct json *entry)
 	bytes_done(&path);
 }
 
-void lists_take_collect_gaps(struct lists_source *source, const struct json *object)
+void lists_parse_collect_gaps(struct lists_source *source, const struct json *object)
 {
-	for (const struct json *at = lists_first(object, "collect-gaps"); at; at = json_next(at))
-		take_gap(source, at);
+	for (const struct json *at = lists_first_item(object, "collect-gaps"); at;
+	     at = json_next(at))
+		parse_gap(source, at);
 }
 
 static void add_key_store(
@@ -76,13 +77,14 @@ static void add_key_store(
 {
 	struct listed_key_store store = {0};
 
-	if (!lists_copy(json_text(object, "CustomKeyStoreId"), store.id, sizeof(store.id)) ||
-	    !lists_copy(json_text(object, "CustomKeyStoreName"), store.name, sizeof(store.name)))
+	if (!lists_copy_text(json_text(object, "CustomKeyStoreId"), store.id, sizeof(store.id)) ||
+	    !lists_copy_text(
+		json_text(object, "CustomKeyStoreName"), store.name, sizeof(store.name)))
 		lists_gap(lists, cluster, "a key store",
 		    "the key store's ID or name is too long: the limits are %zu and %zu bytes",
 		    sizeof(store.id) - 1, sizeof(store.name) - 1);
-	lists_copy(json_text(object, "ConnectionState"), store.state, sizeof(store.state));
-	lists_copy(json_text(object, "ConnectionErrorCode"), store.error, sizeof(store.error));
+	lists_copy_text(json_text(object, "ConnectionState"), store.state, sizeof(store.state));
+	lists_copy_text(json_text(object, "ConnectionErrorCode"), store.error, sizeof(store.error));
 	for (size_t i = 0; i < cluster->n_key_stores; i++) {
 		if (strcmp(cluster->key_stores[i].id, store.id) == 0)
 			return;
@@ -99,8 +101,8 @@ static void add_unmatched_store(
 	if (!lists_is_cluster_id(cluster_id, strlen(cluster_id)) ||
 	    text_is_among(cluster_id, lists->idle, lists->n_idle))
 		return;
-	lists_copy(cluster_id, store.cluster_id, sizeof(store.cluster_id));
-	lists_copy(json_text(object, "CustomKeyStoreId"), store.id, sizeof(store.id));
+	lists_copy_text(cluster_id, store.cluster_id, sizeof(store.cluster_id));
+	lists_copy_text(json_text(object, "CustomKeyStoreId"), store.id, sizeof(store.id));
 	for (size_t i = 0; i < lists->n_unmatched_stores; i++) {
 		if (strcmp(lists->unmatched_stores[i].id, store.id) == 0)
 			return;
@@ -146,20 +148,21 @@ void lists_find_orphaned_stores(const struct lists_reader *reader)
  * Returns true if a list of key stores applies to the cluster. The list doesn't name its Region, so
  * it is assumed to apply to the clusters that are described in the same directory.
  */
-static bool covers(const struct lists_source *source, const struct listed_cluster *cluster)
+static bool applies_to_cluster(
+    const struct lists_source *source, const struct listed_cluster *cluster)
 {
 	return source->lists->n_clusters == 1 ||
 	       lists_is_described_in(cluster, source->path, file_directory_length(source->path));
 }
 
-void lists_take_key_stores(struct lists_source *source, const struct json *answer)
+void lists_parse_key_stores(struct lists_source *source, const struct json *response)
 {
 	struct lists *lists = source->lists;
-	const bool is_whole = !lists_truth(answer, "Truncated") &&
-			      json_text(answer, "NextMarker")[0] == '\0' &&
-			      json_text(answer, "NextToken")[0] == '\0';
+	const bool is_complete = !lists_is_true(response, "Truncated") &&
+				 json_text(response, "NextMarker")[0] == '\0' &&
+				 json_text(response, "NextToken")[0] == '\0';
 
-	for (const struct json *at = lists_first(answer, "CustomKeyStores"); at;
+	for (const struct json *at = lists_first_item(response, "CustomKeyStores"); at;
 	     at = json_next(at)) {
 		const char *id = json_text(at, "CloudHsmClusterId");
 		struct listed_cluster *cluster =
@@ -176,9 +179,9 @@ void lists_take_key_stores(struct lists_source *source, const struct json *answe
 			add_unmatched_store(lists, id, at);
 		}
 	}
-	for (size_t i = 0; is_whole && i < lists->n_clusters; i++) {
+	for (size_t i = 0; is_complete && i < lists->n_clusters; i++) {
 		if (lists->clusters[i].evidence->is_described &&
-		    covers(source, &lists->clusters[i]))
+		    applies_to_cluster(source, &lists->clusters[i]))
 			lists->clusters[i].has_key_stores = true;
 	}
 }

@@ -21,9 +21,9 @@
 struct user_tally {
 	size_t visible; /* Number of non-public keys in the cluster that the user can see. */
 	size_t on_page; /* Number of non-public keys on the current page that the user can see. */
-	size_t candidates; /* Number of final pages that this user might have listed. */
+	size_t candidate_pages; /* Number of final pages that this user might have listed. */
 	/* Largest number of users who might have listed one of the candidate pages. */
-	size_t rivals;
+	size_t candidate_users;
 	bool is_listed;
 	/*
 	 * The total of the last key list that was reported as incomplete, to avoid duplicate
@@ -44,7 +44,7 @@ struct census {
 	 * keys.
 	 */
 	bool *admin_saw;
-	bool is_admin_whole;
+	bool is_admin_list_complete;
 };
 
 struct lists_page *lists_add_page(
@@ -197,7 +197,7 @@ static struct user_tally *named_lister(struct census *census, const struct lists
 	return sees_page(census, index) ? &census->users[index] : NULL;
 }
 
-static void take_admin_page(struct census *census, const struct lists_page *page)
+static void mark_seen_by_admin(struct census *census, const struct lists_page *page)
 {
 	for (size_t i = 0; i < page->count; i++) {
 		const struct listed_key *key = search_key(census->cluster, page->references[i]);
@@ -211,9 +211,9 @@ static void take_admin_page(struct census *census, const struct lists_page *page
  * Returns true if the admin's list proves that no keys are missing. Every key must have a known
  * owner, because a key without one could belong to a user whose list is missing.
  */
-static bool is_admin_whole(const struct census *census)
+static bool is_admin_list_complete(const struct census *census)
 {
-	bool is_wide = false;
+	bool has_non_public_key = false;
 
 	for (size_t i = 0; i < census->cluster->n_keys; i++) {
 		const struct listed_key *key = &census->cluster->keys[i];
@@ -222,9 +222,9 @@ static bool is_admin_whole(const struct census *census)
 			return false;
 		if (!(key->absent & FACT(ATTR_CLASS)) &&
 		    (key->view.class == KEY_CLASS_SECRET || key->view.class == KEY_CLASS_PRIVATE))
-			is_wide = true;
+			has_non_public_key = true;
 	}
-	return is_wide;
+	return has_non_public_key;
 }
 
 /*
@@ -234,8 +234,8 @@ static bool is_admin_whole(const struct census *census)
 static void check_common_page(struct census *census, const struct lists_page *page)
 {
 	if (check_total(census, page, &census->all) &&
-	    (page->is_merged ? page->is_admins : !page->is_verbose))
-		take_admin_page(census, page);
+	    (page->is_merged ? page->is_verified_by_admin : !page->is_verbose))
+		mark_seen_by_admin(census, page);
 	if (!page->is_verbose || page->is_merged || page->is_filtered || page->count != page->total)
 		return;
 	/*
@@ -265,19 +265,19 @@ static bool fits_admin(const struct census *census, const struct lists_page *pag
 
 static void check_unnamed_page(struct census *census, const struct lists_page *page)
 {
-	struct user_tally *richest = NULL;
+	struct user_tally *best_match = NULL;
 	size_t fitting = 0;
 
 	for (size_t i = 0; i < census->cluster->n_users; i++) {
 		fitting += fits_page(census, page, i);
 		if (sees_page(census, i) &&
-		    (!richest || census->users[i].visible > richest->visible))
-			richest = &census->users[i];
+		    (!best_match || census->users[i].visible > best_match->visible))
+			best_match = &census->users[i];
 	}
-	if (fitting == 0 && (!richest || !page->is_verbose))
+	if (fitting == 0 && (!best_match || !page->is_verbose))
 		check_common_page(census, page);
 	else if (fitting == 0)
-		check_total(census, page, richest);
+		check_total(census, page, best_match);
 	fitting += fits_admin(census, page);
 	for (size_t i = 0; i < census->cluster->n_users; i++) {
 		struct user_tally *tally = &census->users[i];
@@ -285,9 +285,9 @@ static void check_unnamed_page(struct census *census, const struct lists_page *p
 		if (!fits_page(census, page, i))
 			continue;
 		tally->is_listed = tally->is_listed || fitting == 1;
-		tally->candidates += page->is_last;
-		if (page->is_last && fitting > tally->rivals)
-			tally->rivals = fitting;
+		tally->candidate_pages += page->is_last;
+		if (page->is_last && fitting > tally->candidate_users)
+			tally->candidate_users = fitting;
 	}
 }
 
@@ -333,7 +333,7 @@ static void check_page(struct census *census, const struct lists_page *page)
 		lister->is_listed = true;
 }
 
-static void take_listed_by(struct census *census)
+static void mark_listed_users(struct census *census)
 {
 	const struct listed_cluster *cluster = census->cluster;
 
@@ -356,7 +356,7 @@ static void check_user(
 	if (user->role != ROLE_CRYPTO_USER || tally->is_listed || tally->reported > 0)
 		return;
 	lists_user_name(user->name, name);
-	if (census->is_admin_whole) {
+	if (census->is_admin_list_complete) {
 		census->cluster->evidence->relies_on_admin = true;
 		lists_note(census->lists, census->cluster, name,
 		    "the inventory has no key list for this user. localhsm assumes that none of "
@@ -364,13 +364,14 @@ static void check_user(
 		    "complete and contains only keys that other users listed");
 		return;
 	}
-	user->is_unlisted = tally->candidates == 0 || tally->candidates < tally->rivals;
+	user->is_unlisted =
+	    tally->candidate_pages == 0 || tally->candidate_pages < tally->candidate_users;
 	if (!user->is_unlisted) {
 		lists_note(census->lists, census->cluster, name,
 		    "localhsm can't tell which users saved %zu of the key lists. This user could "
 		    "have saved one of them, so localhsm assumes that the inventory includes this "
 		    "user's keys",
-		    tally->candidates);
+		    tally->candidate_pages);
 		return;
 	}
 	if (strcmp(user->name, KMS_USER) == 0)
@@ -419,10 +420,10 @@ void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster)
 		return;
 	cluster->evidence->has_admin_list = census.has_admin_list = has_admin_list(cluster);
 	count_visible(&census);
-	take_listed_by(&census);
+	mark_listed_users(&census);
 	for (size_t i = 0; i < cluster->evidence->n_pages; i++)
 		check_page(&census, &cluster->evidence->pages[i]);
-	census.is_admin_whole = is_admin_whole(&census);
+	census.is_admin_list_complete = is_admin_list_complete(&census);
 	for (size_t i = 0; i < cluster->n_users; i++)
 		check_user(&census, &cluster->users[i], &users[i]);
 	find_only_unlisted(&census);

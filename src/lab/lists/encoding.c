@@ -151,13 +151,13 @@ void lists_decode(const void *data, size_t len, struct bytes *text, const struct
 
 	while (len > 0) {
 		const struct encoding *detected = detect_wide(at, len);
-		size_t taken;
+		size_t consumed;
 
 		if (detected || (wide && !stays_wide(at, len)))
 			wide = detected;
-		taken =
+		consumed =
 		    wide ? decode_wide(wide, at, len, text) : decode_narrow(at, len, text, sink);
-		at += taken;
-		len -= taken;
+		at += consumed;
+		len -= consumed;
 	}
 }

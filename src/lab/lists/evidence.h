@@ -22,11 +22,12 @@ struct lists_evidence {
 	bool has_unfinished_backup;
 	bool has_type, has_mode, has_network_type, has_hsms, has_users, has_anchors;
 	/* True if the saved list of users or of trust anchors is truncated. */
-	bool users_are_cut, anchors_are_cut;
-	const char *certificate; /* The cluster certificate in its original PEM form. */
-	uint64_t torn_anchors;  /* Bit mask of the trust anchors that are missing from some HSMs. */
-	const char **two_roles; /* Names of the users whose role differs between HSMs. */
-	size_t n_two_roles;
+	bool users_are_truncated, anchors_are_truncated;
+	const char *certificate;       /* The cluster certificate in its original PEM form. */
+	uint64_t inconsistent_anchors; /* Bit mask of the trust anchors that are missing from some
+					  HSMs. */
+	const char **mixed_role_users; /* Names of the users whose role differs between HSMs. */
+	size_t n_mixed_role_users;
 	size_t described_hsms;
 	unsigned quorum_services; /* Bit mask of the services whose quorum value is known. */
 	struct lists_page *pages;
@@ -58,8 +59,8 @@ struct lists_evidence {
 	 * empty.
 	 */
 	char only_unlisted[USERNAME_MAX + 1];
-	struct sdk3_answer *answers;
-	size_t n_answers;
+	struct sdk3_response *responses;
+	size_t n_responses;
 	/* The path of a file whose name was interpreted as a key handle or user ID, or NULL. */
 	const char *numbered_file;
 	uint64_t sdk3_users;   /* Number of users in the most recent listUsers output. */

@@ -92,7 +92,7 @@ static void on_finding(void *source, enum lists_finding finding, size_t line)
 
 static bool on_value(void *source, const struct json *value)
 {
-	return lists_take_value(source, value);
+	return lists_parse_value(source, value);
 }
 
 static void on_line(void *context, const char *text, size_t line)
@@ -122,7 +122,7 @@ static void read_text(
 	if (lists_split_lines(text, &lines) &&
 	    lists_strip_prefixes(&lines, &source->reader->prefixes)) {
 		lists_scan_json(&lines, sink);
-		sdk3_end_answer(source);
+		sdk3_end_response(source);
 		lists_scan_yaml(&lines, sink);
 		lists_scan_rows(&lines, sink);
 	} else {

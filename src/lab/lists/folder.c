@@ -11,7 +11,7 @@
 
 static const char unnamed_folder[] = "cluster/";
 
-void lists_describe_in(struct lists_source *source, const struct listed_cluster *cluster)
+void lists_record_description(struct lists_source *source, const struct listed_cluster *cluster)
 {
 	if (cluster)
 		lists_add_text(source->lists, &cluster->evidence->described_in,
@@ -39,7 +39,7 @@ bool lists_is_in_unnamed_folder(const char *path)
 	       (len == name_len || path[len - name_len - 1] == '/');
 }
 
-void lists_name_folder(struct lists_source *source, const char *cluster_id)
+void lists_record_folder(struct lists_source *source, const char *cluster_id)
 {
 	struct lists_reader *reader = source->reader;
 	struct lists_folder *folder = NULL;
@@ -49,7 +49,7 @@ void lists_name_folder(struct lists_source *source, const char *cluster_id)
 		folder = POOL_ADD(&source->lists->pool, reader->folders, reader->n_folders);
 	if (folder) {
 		folder->path = source->path;
-		lists_copy(cluster_id, folder->cluster_id, sizeof(folder->cluster_id));
+		lists_copy_text(cluster_id, folder->cluster_id, sizeof(folder->cluster_id));
 	}
 }
 
@@ -58,7 +58,7 @@ void lists_name_folder(struct lists_source *source, const char *cluster_id)
  * run of the collect script count only if they were assigned to the cluster, because they may be
  * outdated.
  */
-static bool is_listed_elsewhere(
+static bool has_files_elsewhere(
     const struct lists_reader *reader, const char *cluster_id, const char *path, size_t run_len)
 {
 	for (size_t i = 0; i < reader->n_folders; i++) {
@@ -88,7 +88,7 @@ static const struct listed_cluster *find_remaining(
 		const struct listed_cluster *cluster = &reader->lists->clusters[i];
 
 		if (!lists_is_described_in(cluster, path, run_len) ||
-		    is_listed_elsewhere(reader, cluster->cluster_id, path, run_len))
+		    has_files_elsewhere(reader, cluster->cluster_id, path, run_len))
 			continue;
 		if (found)
 			return NULL;
@@ -111,7 +111,7 @@ struct listed_cluster *lists_cluster_of_folder(struct lists_reader *reader, cons
 	return NULL;
 }
 
-static void presume_folder(struct lists_reader *reader, const char *path)
+static void assume_folder(struct lists_reader *reader, const char *path)
 {
 	const struct listed_cluster *cluster = find_remaining(reader, path);
 	struct lists_folder *folder =
@@ -128,7 +128,7 @@ static void presume_folder(struct lists_reader *reader, const char *path)
 	    (int)file_directory_length(path), path);
 }
 
-void lists_presume_folders(struct lists_reader *reader)
+void lists_assign_folders(struct lists_reader *reader)
 {
 	const char *last = "";
 
@@ -140,6 +140,6 @@ void lists_presume_folders(struct lists_reader *reader)
 			continue;
 		last = path;
 		if (!lists_cluster_of_folder(reader, path))
-			presume_folder(reader, path);
+			assume_folder(reader, path);
 	}
 }

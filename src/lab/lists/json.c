@@ -26,21 +26,21 @@ struct json *lists_parse_json(struct pool *pool, const void *text, size_t len)
 	return json;
 }
 
-const struct json *lists_first(const struct json *object, const char *member)
+const struct json *lists_first_item(const struct json *object, const char *member)
 {
 	return json_first(json_member(object, member));
 }
 
-bool lists_is(const struct json *value, bool truth)
+bool lists_equals_bool(const struct json *value, bool truth)
 {
 	if (json_string(value))
 		return strcasecmp(json_string(value), truth ? "true" : "false") == 0;
 	return json_type_of(value) == JSON_BOOL && json_bool(value) == truth;
 }
 
-bool lists_truth(const struct json *object, const char *member)
+bool lists_is_true(const struct json *object, const char *member)
 {
-	return lists_is(json_member(object, member), true);
+	return lists_equals_bool(json_member(object, member), true);
 }
 
 bool lists_number(const struct json *object, const char *member, uint64_t *number)
@@ -58,7 +58,7 @@ bool lists_number(const struct json *object, const char *member, uint64_t *numbe
 	return errno == 0 && *end == '\0';
 }
 
-bool lists_copy(const char *text, char *to, size_t size)
+bool lists_copy_text(const char *text, char *to, size_t size)
 {
 	size_t len = strlen(text);
 

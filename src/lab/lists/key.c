@@ -11,9 +11,9 @@ static const char inconsistent[] = "inconsistent";
 /*
  * A static string that explains why a key is unusable, or NULL if the key was parsed successfully.
  */
-typedef const char *refusal;
+typedef const char *key_problem;
 
-static refusal read_hex(
+static key_problem read_hex(
     struct pool *pool, const struct json *attributes, const char *member, struct bytes *bytes)
 {
 	const char *text = json_text(attributes, member);
@@ -27,9 +27,9 @@ static refusal read_hex(
 	return is_valid ? NULL : "one of the key's attribute values is not valid hexadecimal";
 }
 
-static refusal read_rsa(struct pool *pool, const struct json *attributes, struct key_view *view)
+static key_problem read_rsa(struct pool *pool, const struct json *attributes, struct key_view *view)
 {
-	refusal reason = read_hex(pool, attributes, "modulus", &view->modulus);
+	key_problem reason = read_hex(pool, attributes, "modulus", &view->modulus);
 	uint64_t bits = 0;
 
 	if (!reason)
@@ -44,11 +44,11 @@ static refusal read_rsa(struct pool *pool, const struct json *attributes, struct
 	return bits ? NULL : "the key's modulus is missing from the inventory";
 }
 
-static refusal read_ec(struct pool *pool, const struct json *attributes, struct listed_key *key)
+static key_problem read_ec(struct pool *pool, const struct json *attributes, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	struct bytes *point = &view->ec_point;
-	refusal reason = read_hex(pool, attributes, "ec-point", point);
+	key_problem reason = read_hex(pool, attributes, "ec-point", point);
 	struct key_number bare;
 
 	if (reason)
@@ -63,7 +63,8 @@ static refusal read_ec(struct pool *pool, const struct json *attributes, struct 
 	return NULL;
 }
 
-static refusal read_kind(struct pool *pool, const struct json *attributes, struct listed_key *key)
+static key_problem read_type(
+    struct pool *pool, const struct json *attributes, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	uint64_t length = 0;
@@ -101,12 +102,13 @@ static refusal read_kind(struct pool *pool, const struct json *attributes, struc
 	return view->key_length_bytes > 0 ? NULL : "the key's length is missing from the inventory";
 }
 
-static refusal read_words(struct pool *pool, const struct json *attributes, struct key_view *view)
+static key_problem read_identifiers(
+    struct pool *pool, const struct json *attributes, struct key_view *view)
 {
 	struct bytes value = BYTES_INIT;
-	refusal reason = NULL;
+	key_problem reason = NULL;
 
-	if (!lists_copy(json_text(attributes, "label"), view->label, sizeof(view->label)))
+	if (!lists_copy_text(json_text(attributes, "label"), view->label, sizeof(view->label)))
 		return "the key's label is too long: the limit is " DIGITS_OF(
 		    KEY_LABEL_MAX) " characters";
 	reason = read_hex(pool, attributes, "id", &value);
@@ -134,9 +136,9 @@ static void read_flags(const struct json *attributes, struct listed_key *key)
 		if (key_attribute_kind(attribute) != ATTRIBUTE_BOOL)
 			continue;
 		value = json_member(attributes, key_attribute_name(attribute));
-		if (lists_is(value, true))
+		if (lists_equals_bool(value, true))
 			key->view.flags |= ATTRIBUTE_BIT(attribute);
-		else if (!lists_is(value, false))
+		else if (!lists_equals_bool(value, false))
 			key->absent |= ATTRIBUTE_BIT(attribute);
 	}
 	key->view.flags |= key->absent & key_default_flags(key->view.class);
@@ -166,7 +168,8 @@ static void find_absent_values(const struct json *attributes, struct listed_key 
 		key->absent |= ATTRIBUTE_BIT(ATTR_PUBLIC_EXPONENT);
 }
 
-static refusal read_people(struct lists *lists, const struct json *info, struct listed_key *key)
+static key_problem read_key_info(
+    struct lists *lists, const struct json *info, struct listed_key *key)
 {
 	struct key_view *view = &key->view;
 	const struct json *owners = json_member(info, "key-owners"),
@@ -202,26 +205,26 @@ static refusal read_people(struct lists *lists, const struct json *info, struct 
  * Parses a key, and returns the reason if it is unusable. Parsing continues after a problem,
  * because the partial data of an unusable key is stored too.
  */
-static refusal read_key(struct lists *lists, const struct json *object, struct listed_key *key)
+static key_problem read_key(struct lists *lists, const struct json *object, struct listed_key *key)
 {
 	const struct json *info = json_member(object, "key-info"),
 			  *attributes = json_member(object, "attributes");
-	refusal people = read_people(lists, info, key);
-	refusal kind = read_kind(&lists->pool, attributes, key);
-	refusal words = read_words(&lists->pool, attributes, &key->view);
+	key_problem info_problem = read_key_info(lists, info, key);
+	key_problem type_problem = read_type(&lists->pool, attributes, key);
+	key_problem identifier_problem = read_identifiers(&lists->pool, attributes, &key->view);
 
 	read_flags(attributes, key);
 	find_absent_values(attributes, key);
-	if (words)
+	if (identifier_problem)
 		key->absent |= ATTRIBUTE_BIT(ATTR_ID);
-	if (words && key->view.label[0] == '\0')
+	if (identifier_problem && key->view.label[0] == '\0')
 		key->absent |= ATTRIBUTE_BIT(ATTR_LABEL);
 	if (!info || !attributes)
 		return "the inventory has only part of the key's data. Run 'key list --verbose' as "
 		       "the key's owner";
-	if (people)
-		return people;
-	return kind ? kind : words;
+	if (info_problem)
+		return info_problem;
+	return type_problem ? type_problem : identifier_problem;
 }
 
 /*

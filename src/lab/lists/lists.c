@@ -111,7 +111,7 @@ static void cluster_done(struct listed_cluster *cluster)
 		key_view_done(&cluster->keys[i].view);
 	for (size_t i = 0; i < cluster->n_omitted; i++)
 		key_view_done(&cluster->omitted[i].view);
-	sdk3_answers_done(cluster->evidence->answers, cluster->evidence->n_answers);
+	sdk3_responses_done(cluster->evidence->responses, cluster->evidence->n_responses);
 }
 
 void lists_done(struct lists *lists)

@@ -153,7 +153,7 @@ static void omit_key(struct lists *lists, struct listed_cluster *cluster, struct
 		key_view_done(&key->view);
 }
 
-void lists_sift_keys(struct lists *lists, struct listed_cluster *cluster)
+void lists_filter_keys(struct lists *lists, struct listed_cluster *cluster)
 {
 	size_t kept = 0;
 

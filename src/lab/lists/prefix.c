@@ -101,7 +101,7 @@ static const char *skip_similar(const char *line, const char *prefix)
  * Detects an unfamiliar log prefix. The text before an opening brace is a prefix if the next line
  * repeats that text before a JSON field name.
  */
-static void learn(const char *line, const char *next, char prefix[PREFIX_MAX])
+static void detect_prefix(const char *line, const char *next, char prefix[PREFIX_MAX])
 {
 	const char *start = lists_skip_blanks(line), *rest;
 	size_t len = strcspn(start, "{\"");
@@ -125,7 +125,7 @@ static void strip_repeated(struct lists_lines *lines)
 		const char *rest = prefix[0] != '\0' ? skip_similar(lines->items[i], prefix) : NULL;
 
 		if (!rest && i + 1 < lines->count)
-			learn(lines->items[i], lines->items[i + 1], prefix);
+			detect_prefix(lines->items[i], lines->items[i + 1], prefix);
 		if (rest)
 			lines->items[i] = rest;
 	}

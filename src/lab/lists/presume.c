@@ -6,7 +6,7 @@
 
 #include "localhsm/hsm-rules.h"
 
-static void presume_user(struct lists *lists, struct listed_cluster *cluster, const char *username,
+static void assume_user(struct lists *lists, struct listed_cluster *cluster, const char *username,
     enum user_role role, const char *reason)
 {
 	char name[LISTS_NAME_SIZE];
@@ -18,7 +18,7 @@ static void presume_user(struct lists *lists, struct listed_cluster *cluster, co
 	lists_gap_presumed(lists, cluster, lists_user_name(username, name), "%s", reason);
 }
 
-static void presume_users(struct lists *lists, struct listed_cluster *cluster)
+static void assume_users(struct lists *lists, struct listed_cluster *cluster)
 {
 	static const char has_keys[] = "this user has access to keys but is missing from the user "
 				       "list, so localhsm assumes that the user is a crypto user";
@@ -33,18 +33,18 @@ static void presume_users(struct lists *lists, struct listed_cluster *cluster)
 	for (size_t i = 0; i < cluster->n_keys; i++) {
 		const struct key_view *key = &cluster->keys[i].view;
 
-		presume_user(lists, cluster, key->owner, ROLE_CRYPTO_USER, has_keys);
+		assume_user(lists, cluster, key->owner, ROLE_CRYPTO_USER, has_keys);
 		for (size_t j = 0; j < key->n_sharees; j++)
-			presume_user(
+			assume_user(
 			    lists, cluster, key->sharees[j].username, ROLE_CRYPTO_USER, has_keys);
 	}
 	if (!has_admin)
-		presume_user(lists, cluster, "admin", ROLE_ADMIN,
+		assume_user(lists, cluster, "admin", ROLE_ADMIN,
 		    "the inventory doesn't show any admins, so localhsm assumes that this admin "
 		    "exists");
 }
 
-static void presume_hardware(struct lists *lists, struct listed_cluster *cluster)
+static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)
 {
 	const struct lists_evidence *evidence = cluster->evidence;
 
@@ -94,13 +94,13 @@ static void find_region(struct lists *lists, struct listed_cluster *cluster)
 		cluster->shown |= SHOWN_REGION;
 		return;
 	}
-	lists_copy(estate_region_at(0), cluster->region, sizeof(cluster->region));
+	lists_copy_text(estate_region_at(0), cluster->region, sizeof(cluster->region));
 	lists_note(lists, cluster, "region",
 	    "the inventory doesn't show the cluster's Region, so localhsm assumes %s",
 	    cluster->region);
 }
 
-static void presume_policies(struct lists *lists, const struct listed_cluster *cluster)
+static void assume_policies(struct lists *lists, const struct listed_cluster *cluster)
 {
 	const unsigned needed = 1U << QUORUM_USER | 1U << QUORUM_QUORUM;
 	size_t approvers = 0;
@@ -124,7 +124,7 @@ static void presume_policies(struct lists *lists, const struct listed_cluster *c
  * Reports the real cluster's mutual TLS enforcement and KMS key stores. The local replica omits
  * both, so that it can be used without real client certificates or KMS.
  */
-static void note_bindings(struct lists *lists, const struct listed_cluster *cluster)
+static void note_mtls_and_key_stores(struct lists *lists, const struct listed_cluster *cluster)
 {
 	if (!(cluster->shown & SHOWN_MTLS))
 		lists_note(lists, cluster, "mutual TLS",
@@ -195,14 +195,14 @@ static void find_shown(struct listed_cluster *cluster)
 		cluster->shown |= facts[i].is_shown ? facts[i].fact : 0;
 }
 
-void lists_presume(struct lists *lists, struct listed_cluster *cluster)
+void lists_assume_defaults(struct lists *lists, struct listed_cluster *cluster)
 {
 	find_shown(cluster);
-	presume_hardware(lists, cluster);
+	assume_hardware(lists, cluster);
 	find_region(lists, cluster);
-	presume_users(lists, cluster);
-	presume_policies(lists, cluster);
-	note_bindings(lists, cluster);
+	assume_users(lists, cluster);
+	assume_policies(lists, cluster);
+	note_mtls_and_key_stores(lists, cluster);
 	if (cluster->n_backups > 0)
 		lists_note_backups(lists, cluster,
 		    "an inventory doesn't show the contents of backups, so localhsm assumes that "

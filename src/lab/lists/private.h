@@ -26,7 +26,7 @@ struct lists_page {
 	bool is_last, is_verbose, is_filtered;
 	bool is_merged; /* True if the collect script merged several users' lists into this page. */
 	/* True if the collect script verified that an admin's list contains all of these keys. */
-	bool is_admins;
+	bool is_verified_by_admin;
 	/* The range of evidence->listed_by that names the users whose lists were merged. */
 	size_t first_lister, n_listers;
 };
@@ -122,9 +122,9 @@ const struct listed_user *lists_user_of_path(
     const struct listed_cluster *cluster, const char *path);
 
 /* Records that the current file's directory contains a description of the cluster. */
-void lists_describe_in(struct lists_source *source, const struct listed_cluster *cluster);
+void lists_record_description(struct lists_source *source, const struct listed_cluster *cluster);
 /* Records that the current file's directory belongs to the cluster with this ID. */
-void lists_name_folder(struct lists_source *source, const char *cluster_id);
+void lists_record_folder(struct lists_source *source, const char *cluster_id);
 /*
  * Returns true if a directory contains a description of the cluster. The directory is the first
  * 'len' bytes of 'path'.
@@ -144,27 +144,27 @@ bool lists_is_in_unnamed_folder(const char *path);
  * Assigns a cluster to each directory named "cluster" whose files don't identify one. Call it
  * between the two passes.
  */
-void lists_presume_folders(struct lists_reader *reader);
+void lists_assign_folders(struct lists_reader *reader);
 
 /* Parses any command output in a JSON value. Returns true if it recognized anything. */
-bool lists_take_value(struct lists_source *source, const struct json *value);
+bool lists_parse_value(struct lists_source *source, const struct json *value);
 
 /*
  * These functions parse origin.json, gaps.json, and describe-custom-key-stores output,
  * respectively.
  */
-void lists_take_origin(struct lists_source *source, const struct json *origin);
-void lists_take_collect_gaps(struct lists_source *source, const struct json *object);
-void lists_take_key_stores(struct lists_source *source, const struct json *answer);
+void lists_parse_origin(struct lists_source *source, const struct json *origin);
+void lists_parse_collect_gaps(struct lists_source *source, const struct json *object);
+void lists_parse_key_stores(struct lists_source *source, const struct json *response);
 
 /*
  * Returns the first element of an array or object field, or NULL if the field is missing or empty.
  */
-const struct json *lists_first(const struct json *object, const char *member);
+const struct json *lists_first_item(const struct json *object, const char *member);
 /* Returns true if the field is the Boolean true or the string "true", which older clients print. */
-bool lists_truth(const struct json *object, const char *member);
+bool lists_is_true(const struct json *object, const char *member);
 /* Returns true if the value equals 'truth', either as a JSON Boolean or as a string. */
-bool lists_is(const struct json *value, bool truth);
+bool lists_equals_bool(const struct json *value, bool truth);
 /*
  * Reads an unsigned integer from a JSON number, or from a decimal or hexadecimal string. Returns
  * false if the field has any other value.
@@ -174,7 +174,7 @@ MUST_CHECK bool lists_number(const struct json *object, const char *member, uint
  * Copies a string into a buffer. If the string is too long, returns false and leaves the buffer
  * unchanged.
  */
-bool lists_copy(const char *text, char *to, size_t size);
+bool lists_copy_text(const char *text, char *to, size_t size);
 /*
  * Returns a timestamp field as microseconds since 1970, or 0 if the field is missing. If the field
  * has an unknown format, the function also records a gap for the cluster, which may be NULL.
@@ -189,18 +189,18 @@ int64_t lists_time(struct lists *lists, const struct listed_cluster *cluster,
 struct listed_key *lists_add_key(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
 /* Each of the following functions parses one entry of a command's output. */
-void lists_take_user(
+void lists_parse_user(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
-void lists_take_anchor(
+void lists_parse_anchor(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
-void lists_take_quorum(
+void lists_parse_quorum(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
-void lists_take_enforcement(
+void lists_parse_enforcement(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
-void lists_take_hsm_info(
+void lists_parse_hsm_info(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object);
-void lists_take_cluster(struct lists *lists, const struct json *object);
-void lists_take_backup(struct lists *lists, const struct json *object);
+void lists_parse_cluster(struct lists *lists, const struct json *object);
+void lists_parse_backup(struct lists *lists, const struct json *object);
 
 /*
  * Adds an empty cluster. If 'cluster_id' is empty, an ID is generated when the local replica is
@@ -235,14 +235,14 @@ void lists_page_add_key(struct lists *lists, struct lists_page *page, uint64_t r
 /* Sorts the keys by reference, and keeps only the most complete description of each key. */
 void lists_merge_keys(struct listed_cluster *cluster);
 /* Fills in default values for missing settings and users, and adds a note for each assumption. */
-void lists_presume(struct lists *lists, struct listed_cluster *cluster);
+void lists_assume_defaults(struct lists *lists, struct listed_cluster *cluster);
 /* Reports incomplete key lists, and crypto users who have no key list. */
 void lists_count_keys(struct lists *lists, const struct listed_cluster *cluster);
 /*
  * Removes session keys and unusable keys, and reports the attributes that the remaining keys are
  * missing.
  */
-void lists_sift_keys(struct lists *lists, struct listed_cluster *cluster);
+void lists_filter_keys(struct lists *lists, struct listed_cluster *cluster);
 /* Determines which key stores refer to a cluster that no longer exists. */
 void lists_find_orphaned_stores(const struct lists_reader *reader);
 /* Gives clusters that are clones of each other the same lineage number. */

@@ -44,9 +44,9 @@ static void finish(const struct lists_reader *reader)
 		sdk3_compare_servers(cluster);
 		sdk3_make_keys(lists, cluster);
 		lists_merge_keys(cluster);
-		lists_presume(lists, cluster);
+		lists_assume_defaults(lists, cluster);
 		lists_count_keys(lists, cluster);
-		lists_sift_keys(lists, cluster);
+		lists_filter_keys(lists, cluster);
 		backups += cluster->n_backups;
 	}
 	lists->has_backups =
@@ -71,7 +71,7 @@ int lists_read_files(struct lists_file *files, size_t count, struct lists *lists
 			lists->modified = files[i].modified;
 		lists_read_file(&reader, &files[i]);
 	}
-	lists_presume_folders(&reader);
+	lists_assign_folders(&reader);
 	reader.clusters_only = false;
 	for (size_t i = 0; i < count; i++)
 		lists_read_file(&reader, &files[i]);

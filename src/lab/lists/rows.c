@@ -49,7 +49,7 @@ static const struct text_column {
 struct parser {
 	const struct lists_sink *sink;
 	size_t line;
-	struct json *answer;
+	struct json *response;
 	/* The cluster that the following rows belong to, or NULL. It is owned by 'response'. */
 	struct json *cluster;
 };
@@ -190,23 +190,23 @@ static void end_cluster(struct parser *parser)
 	parser->cluster = NULL;
 }
 
-static void end_answer(struct parser *parser)
+static void end_response(struct parser *parser)
 {
 	end_cluster(parser);
-	if (parser->answer)
-		parser->sink->value(parser->sink->context, parser->answer);
-	json_free(parser->answer);
-	parser->answer = NULL;
+	if (parser->response)
+		parser->sink->value(parser->sink->context, parser->response);
+	json_free(parser->response);
+	parser->response = NULL;
 }
 
 static struct json *add_item(struct parser *parser, const char *list)
 {
 	end_cluster(parser);
-	if (!json_member(parser->answer, list)) {
-		end_answer(parser);
-		parser->answer = json_new_object();
+	if (!json_member(parser->response, list)) {
+		end_response(parser);
+		parser->response = json_new_object();
 	}
-	return add_element(parser, parser->answer, list);
+	return add_element(parser, parser->response, list);
 }
 
 static void read_cluster_part(const struct parser *parser, const char *row, const char *at)
@@ -231,15 +231,15 @@ static void read_cluster_part(const struct parser *parser, const char *row, cons
 static bool ends_within_id(const char *at)
 {
 	char word[WORD_MAX];
-	bool is_cut = false;
+	bool is_truncated = false;
 
 	while (next_word(&at, word)) {
 		size_t digits = strlen(word) - strcspn(word, "-") - 1;
 
-		is_cut = (starts_with(word, "vpc-") || starts_with(word, "subnet-")) &&
-			 digits != 8 && digits != 17;
+		is_truncated = (starts_with(word, "vpc-") || starts_with(word, "subnet-")) &&
+			       digits != 8 && digits != 17;
 	}
-	return is_cut;
+	return is_truncated;
 }
 
 static void read_row(struct parser *parser, const char *row, const char *at)
@@ -253,9 +253,9 @@ static void read_row(struct parser *parser, const char *row, const char *at)
 		fill(parser, parser->cluster, row, at);
 	} else if (strcmp(row, "BACKUPS") == 0 && (strstr(at, "backup-") || strstr(at, "arn:"))) {
 		fill(parser, add_item(parser, "Backups"), row, at);
-	} else if (strcmp(row, "NEXTTOKEN") == 0 && parser->answer) {
-		set(parser, parser->answer, "NextToken", json_new_string(at));
-		end_answer(parser);
+	} else if (strcmp(row, "NEXTTOKEN") == 0 && parser->response) {
+		set(parser, parser->response, "NextToken", json_new_string(at));
+		end_response(parser);
 	} else if (parser->cluster) {
 		read_cluster_part(parser, row, at);
 	} else if (strcmp(row, "HSMS") == 0 && strstr(at, "hsm-")) {
@@ -274,5 +274,5 @@ void lists_scan_rows(const struct lists_lines *lines, const struct lists_sink *s
 		if (next_word(&at, row))
 			read_row(&parser, row, at);
 	}
-	end_answer(&parser);
+	end_response(&parser);
 }

@@ -32,7 +32,7 @@ struct state {
 	/*
 	 * Text offset and nesting depth at the end of the outermost array's last complete element.
 	 */
-	size_t whole_len, whole_depth;
+	size_t complete_len, complete_depth;
 };
 
 struct scanner {
@@ -76,8 +76,8 @@ static bool close_container(struct state *state, char c, size_t len)
 	state->depth--;
 	state->expected = EXPECT_COMMA;
 	if (state->array_depth > 0 && state->depth == state->array_depth) {
-		state->whole_len = len + 1;
-		state->whole_depth = state->depth;
+		state->complete_len = len + 1;
+		state->complete_depth = state->depth;
 	}
 	return true;
 }
@@ -189,7 +189,7 @@ static void deliver_part(struct scanner *scanner)
 	static const char head[] = "\"" LISTS_KEYS_MEMBER "\": [";
 	struct state *state = &scanner->state;
 	struct bytes *text = &scanner->text, part = BYTES_INIT;
-	const size_t start = state->array_start, end = state->whole_len, head_len = strlen(head);
+	const size_t start = state->array_start, end = state->complete_len, head_len = strlen(head);
 
 	if (state->array_depth == 0 || end < start + PART_BYTES || bytes_failed(text) ||
 	    start < head_len || memcmp(text->data + start - head_len, head, head_len) != 0)
@@ -205,17 +205,17 @@ static void deliver_part(struct scanner *scanner)
 		report(scanner, FINDING_NO_MEMORY, 0);
 	/* Replace the parsed keys with a 0, so that the array is still valid if a comma follows. */
 	text->data[start] = '0';
-	state->whole_len = start + 1;
+	state->complete_len = start + 1;
 	memmove(text->data + start + 1, text->data + end, text->len - end);
-	text->len -= end - state->whole_len;
+	text->len -= end - state->complete_len;
 }
 
-static void keep_whole_elements(struct scanner *scanner)
+static void keep_complete_elements(struct scanner *scanner)
 {
-	scanner->text.len = scanner->state.whole_len;
-	for (size_t i = 0; i < scanner->state.whole_depth; i++) {
+	scanner->text.len = scanner->state.complete_len;
+	for (size_t i = 0; i < scanner->state.complete_depth; i++) {
 		if (i == 1 && scanner->state.array_depth > 0)
-			bytes_append_text(&scanner->text, ", \"" LISTS_CUT_MEMBER "\": true");
+			bytes_append_text(&scanner->text, ", \"" LISTS_TRUNCATED_MEMBER "\": true");
 		bytes_append_char(&scanner->text, i == 0 ? ']' : '}');
 	}
 }
@@ -229,7 +229,7 @@ static void end_text(struct scanner *scanner)
 	else if (state->has_member && scanner->narrowest_wrapped < scanner->widest)
 		report(scanner, FINDING_UNEVEN_WRAP, scanner->first_line);
 	if (state->depth > 0 && !bytes_failed(&scanner->text))
-		keep_whole_elements(scanner);
+		keep_complete_elements(scanner);
 	if (bytes_failed(&scanner->text))
 		report(scanner, FINDING_NO_MEMORY, 0);
 	else if (scanner->text.len > 0)

@@ -13,7 +13,7 @@
 /* The combined data from all responses for one key. */
 struct facts {
 	uint64_t handle, owner;
-	const struct sdk3_answer *info; /* The getKeyInfo response, or NULL. */
+	const struct sdk3_response *info; /* The getKeyInfo response, or NULL. */
 	/* The unparsed attribute values. Missing values are NULL. */
 	const char *values[ATTR_COUNT];
 	bool has_conflict, is_owner_listed;
@@ -37,14 +37,14 @@ static void mark_listed(struct lists *lists, const struct listed_cluster *cluste
 
 static int by_file(const void *a, const void *b)
 {
-	return strcmp(((const struct sdk3_answer *)a)->subject.file,
-	    ((const struct sdk3_answer *)b)->subject.file);
+	return strcmp(((const struct sdk3_response *)a)->subject.file,
+	    ((const struct sdk3_response *)b)->subject.file);
 }
 
 static int by_number(const void *a, const void *b)
 {
-	uint64_t one = ((const struct sdk3_answer *)a)->subject.number,
-		 other = ((const struct sdk3_answer *)b)->subject.number;
+	uint64_t one = ((const struct sdk3_response *)a)->subject.number,
+		 other = ((const struct sdk3_response *)b)->subject.number;
 
 	return (one > other) - (one < other);
 }
@@ -52,16 +52,16 @@ static int by_number(const void *a, const void *b)
 /* Sorts the responses, and calls visit() for each group of responses that compare as equal. */
 static void each_group(struct lists *lists, struct listed_cluster *cluster,
     int (*compare)(const void *, const void *),
-    void (*visit)(struct lists *, struct listed_cluster *, struct sdk3_answer *, size_t))
+    void (*visit)(struct lists *, struct listed_cluster *, struct sdk3_response *, size_t))
 {
-	struct sdk3_answer *answers = cluster->evidence->answers;
-	const size_t count = cluster->evidence->n_answers;
+	struct sdk3_response *responses = cluster->evidence->responses;
+	const size_t count = cluster->evidence->n_responses;
 
-	qsort(answers, count, sizeof(*answers), compare);
+	qsort(responses, count, sizeof(*responses), compare);
 	for (size_t first = 0, end = 0; first < count; first = end) {
-		while (end < count && compare(&answers[first], &answers[end]) == 0)
+		while (end < count && compare(&responses[first], &responses[end]) == 0)
 			end++;
-		visit(lists, cluster, answers + first, end - first);
+		visit(lists, cluster, responses + first, end - first);
 	}
 }
 
@@ -70,31 +70,32 @@ static void each_group(struct lists *lists, struct listed_cluster *cluster,
  * number comes from the commands that wrote the file, or else from the file name if that contains
  * exactly one number.
  */
-static uint64_t subject_of_file(const struct sdk3_answer *answers, size_t count, bool *is_by_name)
+static uint64_t subject_of_file(
+    const struct sdk3_response *responses, size_t count, bool *is_by_name)
 {
-	const char *name = answers->subject.file;
+	const char *name = responses->subject.file;
 	uint64_t number = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		if (answers[i].kind != SDK3_OUTPUT)
+		if (responses[i].kind != SDK3_OUTPUT)
 			continue;
-		if (number > 0 && number != answers[i].subject.number)
+		if (number > 0 && number != responses[i].subject.number)
 			return 0;
-		number = answers[i].subject.number;
+		number = responses[i].subject.number;
 	}
 	*is_by_name = number == 0 && sdk3_count_numbers(name) == 1 && !strcasestr(name, "sdk3") &&
 		      sdk3_next_number(&name, &number);
 	return number;
 }
 
-static void resolve_file(
-    struct lists *lists, struct listed_cluster *cluster, struct sdk3_answer *answers, size_t count)
+static void resolve_file(struct lists *lists, struct listed_cluster *cluster,
+    struct sdk3_response *responses, size_t count)
 {
 	bool is_by_name = false;
-	const uint64_t number = subject_of_file(answers, count, &is_by_name);
+	const uint64_t number = subject_of_file(responses, count, &is_by_name);
 	const char *reported = NULL;
 
-	for (struct sdk3_answer *at = answers; at < answers + count; at++) {
+	for (struct sdk3_response *at = responses; at < responses + count; at++) {
 		if (at->subject.number > 0 || at->kind == SDK3_FOUND_KEYS ||
 		    (at->kind == SDK3_USER_KEYS && at->subject.is_all_users))
 			continue;
@@ -116,26 +117,27 @@ static void resolve_file(
  * adding responses can reallocate their array.
  */
 static void expand_list(
-    struct lists *lists, const struct listed_cluster *cluster, struct sdk3_answer list)
+    struct lists *lists, const struct listed_cluster *cluster, struct sdk3_response list)
 {
 	const char *at = bytes_text(&list.numbers);
-	const bool is_whole = list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
+	const bool is_complete =
+	    list.kind == SDK3_USER_KEYS && sdk3_count_numbers(at) >= list.count;
 
 	/*
 	 * If the list marks owned keys with "(o)", its user is identified later from those keys'
 	 * owner, which is more reliable than a file name.
 	 */
-	if (is_whole && !strstr(at, "(o"))
+	if (is_complete && !strstr(at, "(o"))
 		mark_listed(lists, cluster, list.subject.number);
-	for (size_t i = 0; is_whole && list.subject.is_all_users && i < cluster->n_users; i++)
+	for (size_t i = 0; is_complete && list.subject.is_all_users && i < cluster->n_users; i++)
 		mark_listed(lists, cluster, cluster->users[i].id);
 	for (uint64_t handle; sdk3_next_number(&at, &handle);) {
-		struct sdk3_answer *entry = POOL_ADD(
-		    &lists->pool, cluster->evidence->answers, cluster->evidence->n_answers);
+		struct sdk3_response *entry = POOL_ADD(
+		    &lists->pool, cluster->evidence->responses, cluster->evidence->n_responses);
 
 		entry->kind = SDK3_HANDLE;
 		entry->subject.number = handle;
-		entry->is_owner_listed = is_whole && starts_with(at, "(o");
+		entry->is_owner_listed = is_complete && starts_with(at, "(o");
 		entry->owner = starts_with(at, "(o)") ? list.subject.number : 0;
 	}
 }
@@ -163,21 +165,21 @@ static bool is_same(enum key_attribute attribute, const char *one, const char *o
 		   number_of(one) == number_of(other));
 }
 
-static void gather(struct facts *facts, const struct sdk3_answer *answer)
+static void gather(struct facts *facts, const struct sdk3_response *response)
 {
-	const struct sdk3_answer *info = facts->info;
+	const struct sdk3_response *info = facts->info;
 
-	facts->handle = answer->subject.number;
-	facts->is_owner_listed = facts->is_owner_listed || answer->is_owner_listed;
-	if (answer->owner > 0 && !info)
-		facts->owner = answer->owner;
-	if (answer->kind == SDK3_KEY_INFO && !info)
-		facts->info = answer;
-	else if (answer->kind == SDK3_KEY_INFO &&
-		 (info->owner != answer->owner || info->quorum != answer->quorum ||
-		     strcmp(bytes_text(&info->numbers), bytes_text(&answer->numbers)) != 0))
+	facts->handle = response->subject.number;
+	facts->is_owner_listed = facts->is_owner_listed || response->is_owner_listed;
+	if (response->owner > 0 && !info)
+		facts->owner = response->owner;
+	if (response->kind == SDK3_KEY_INFO && !info)
+		facts->info = response;
+	else if (response->kind == SDK3_KEY_INFO &&
+		 (info->owner != response->owner || info->quorum != response->quorum ||
+		     strcmp(bytes_text(&info->numbers), bytes_text(&response->numbers)) != 0))
 		facts->has_conflict = true;
-	for (const struct json *at = json_first(answer->attributes); at; at = json_next(at)) {
+	for (const struct json *at = json_first(response->attributes); at; at = json_next(at)) {
 		enum key_attribute attribute = key_attribute_from_name(json_name(at));
 
 		if (!facts->values[attribute])
@@ -309,15 +311,15 @@ static struct listed_key *add_key(
 	return key;
 }
 
-static void make_key(
-    struct lists *lists, struct listed_cluster *cluster, struct sdk3_answer *answers, size_t count)
+static void make_key(struct lists *lists, struct listed_cluster *cluster,
+    struct sdk3_response *responses, size_t count)
 {
 	struct facts facts = {0};
 	struct listed_key *key;
 
 	for (size_t i = 0; i < count; i++) {
-		if (answers[i].kind >= SDK3_KEY_INFO)
-			gather(&facts, &answers[i]);
+		if (responses[i].kind >= SDK3_KEY_INFO)
+			gather(&facts, &responses[i]);
 	}
 	key = facts.handle > 0 ? add_key(lists, cluster, &facts) : NULL;
 	if (!key)
@@ -338,7 +340,7 @@ static void make_key(
 
 void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)
 {
-	const size_t count = cluster->evidence->n_answers;
+	const size_t count = cluster->evidence->n_responses;
 
 	if (count == 0)
 		return;
@@ -348,10 +350,10 @@ void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)
 		    "the file doesn't include the command that produced it, so localhsm assumes "
 		    "that the number in the file name is the key handle or user ID");
 	for (size_t i = 0; i < count; i++) {
-		const struct sdk3_answer *answer = &cluster->evidence->answers[i];
+		const struct sdk3_response *response = &cluster->evidence->responses[i];
 
-		if (answer->kind == SDK3_FOUND_KEYS || answer->kind == SDK3_USER_KEYS)
-			expand_list(lists, cluster, *answer);
+		if (response->kind == SDK3_FOUND_KEYS || response->kind == SDK3_USER_KEYS)
+			expand_list(lists, cluster, *response);
 	}
 	each_group(lists, cluster, by_number, make_key);
 }

@@ -30,7 +30,7 @@ static void split(const char *line, struct sdk3_words *words)
 	char *rest = NULL;
 
 	words->count = 0;
-	if (!lists_copy(line, words->text, sizeof(words->text)))
+	if (!lists_copy_text(line, words->text, sizeof(words->text)))
 		return;
 	for (const char *word = strtok_r(words->text, separators, &rest);
 	     word && words->count < WORDS_MAX; word = strtok_r(NULL, separators, &rest))
@@ -84,7 +84,7 @@ static void copy_file_name(const char *path, struct sdk3_subject *subject)
 {
 	const char *slash = strrchr(path, '/');
 
-	lists_copy(slash ? slash + 1 : path, subject->file, sizeof(subject->file));
+	lists_copy_text(slash ? slash + 1 : path, subject->file, sizeof(subject->file));
 }
 
 /*
@@ -102,22 +102,22 @@ static struct listed_cluster *find_cluster(struct lists_source *source)
 	return cluster;
 }
 
-static void answer_done(struct sdk3_answer *answer)
+static void response_done(struct sdk3_response *response)
 {
-	bytes_done(&answer->numbers);
-	json_free(answer->attributes);
+	bytes_done(&response->numbers);
+	json_free(response->attributes);
 }
 
-void sdk3_answers_done(struct sdk3_answer *answers, size_t count)
+void sdk3_responses_done(struct sdk3_response *responses, size_t count)
 {
 	for (size_t i = 0; i < count; i++)
-		answer_done(&answers[i]);
+		response_done(&responses[i]);
 }
 
 static void end_value(struct lists_source *source)
 {
 	struct sdk3_parser *parser = source->sdk3;
-	struct json *attributes = parser->answer.attributes;
+	struct json *attributes = parser->response.attributes;
 
 	if (parser->attribute && parser->value_lines > 0 &&
 	    (!attributes || bytes_failed(&parser->value) ||
@@ -133,7 +133,7 @@ static void end_users(
     struct lists *lists, const struct listed_cluster *cluster, const struct sdk3_parser *parser)
 {
 	struct lists_evidence *evidence = cluster->evidence;
-	const uint64_t count = parser->answer.count;
+	const uint64_t count = parser->response.count;
 
 	if (evidence->sdk3_users > 0 && evidence->sdk3_users != count)
 		lists_note(lists, cluster, "users",
@@ -163,54 +163,54 @@ void sdk3_compare_servers(struct listed_cluster *cluster)
  * Records findKey output as a page of a key list, because findKey shows the same keys as 'key
  * list'.
  */
-static void add_page(
-    struct lists_source *source, struct listed_cluster *cluster, const struct sdk3_answer *answer)
+static void add_page(struct lists_source *source, struct listed_cluster *cluster,
+    const struct sdk3_response *response)
 {
-	struct lists_page *page = lists_add_page(source, cluster, answer->count);
-	const char *at = bytes_text(&answer->numbers);
+	struct lists_page *page = lists_add_page(source, cluster, response->count);
+	const char *at = bytes_text(&response->numbers);
 
 	for (uint64_t handle; page && sdk3_next_number(&at, &handle);)
 		lists_page_add_key(source->lists, page, handle);
 }
 
-void sdk3_end_answer(struct lists_source *source)
+void sdk3_end_response(struct lists_source *source)
 {
 	struct sdk3_parser *parser = source->sdk3;
-	struct sdk3_answer *answer = &parser->answer, *kept = NULL;
-	struct listed_cluster *cluster = answer->kind == SDK3_NONE ? NULL : find_cluster(source);
+	struct sdk3_response *response = &parser->response, *kept = NULL;
+	struct listed_cluster *cluster = response->kind == SDK3_NONE ? NULL : find_cluster(source);
 
 	end_value(source);
-	if (bytes_failed(&answer->numbers))
+	if (bytes_failed(&response->numbers))
 		source->lists->pool.failed = true;
-	if (parser->users + sdk3_count_numbers(bytes_text(&answer->numbers)) < answer->count)
+	if (parser->users + sdk3_count_numbers(bytes_text(&response->numbers)) < response->count)
 		lists_report(source, FINDING_SHORT_LIST, parser->line);
-	if (cluster && answer->kind == SDK3_FOUND_KEYS)
-		add_page(source, cluster, answer);
-	if (cluster && answer->kind == SDK3_USERS)
+	if (cluster && response->kind == SDK3_FOUND_KEYS)
+		add_page(source, cluster, response);
+	if (cluster && response->kind == SDK3_USERS)
 		end_users(source->lists, cluster, parser);
 	else if (cluster)
-		kept = POOL_ADD(
-		    &source->lists->pool, cluster->evidence->answers, cluster->evidence->n_answers);
+		kept = POOL_ADD(&source->lists->pool, cluster->evidence->responses,
+		    cluster->evidence->n_responses);
 	if (kept && !source->lists->pool.failed)
-		*kept = *answer;
+		*kept = *response;
 	else
-		answer_done(answer);
-	*answer = (struct sdk3_answer){0};
+		response_done(response);
+	*response = (struct sdk3_response){0};
 	parser->users = 0;
 }
 
-static struct sdk3_answer *begin_answer(
+static struct sdk3_response *begin_response(
     struct lists_source *source, enum sdk3_kind kind, size_t line)
 {
 	struct sdk3_parser *parser = source->sdk3;
 
-	sdk3_end_answer(source);
+	sdk3_end_response(source);
 	parser->line = line;
-	parser->answer =
-	    (struct sdk3_answer){.kind = kind, .subject = parser->subject, .path = source->path};
+	parser->response =
+	    (struct sdk3_response){.kind = kind, .subject = parser->subject, .path = source->path};
 	if (parser->subject.file[0] == '\0')
-		copy_file_name(source->path, &parser->answer.subject);
-	return &parser->answer;
+		copy_file_name(source->path, &parser->response.subject);
+	return &parser->response;
 }
 
 /* The commands whose arguments identify a key or user. */
@@ -250,7 +250,7 @@ static void read_command_at(
 	const char *next = word_at(words, at + 1);
 
 	if (strcmp(words->items[at], "cat") == 0) {
-		sdk3_end_answer(source);
+		sdk3_end_response(source);
 		copy_file_name(next, &shown);
 		if (strcmp(shown.file, subject->file) != 0)
 			*subject = shown;
@@ -262,10 +262,10 @@ static void read_command_at(
 	for (size_t i = 0; i < ARRAY_LENGTH(commands) && !isalpha((unsigned char)next[0]); i++) {
 		if (strcasecmp(words->items[at], commands[i].name) != 0)
 			continue;
-		sdk3_end_answer(source);
+		sdk3_end_response(source);
 		*subject = read_arguments(words, at + 1, commands[i].file);
 		if (subject->number > 0 && subject->file[0] != '\0')
-			begin_answer(source, SDK3_OUTPUT, line);
+			begin_response(source, SDK3_OUTPUT, line);
 	}
 }
 
@@ -319,7 +319,7 @@ static bool read_user(struct lists_source *source, const char *text)
 
 static bool read_handles(struct lists_source *source, const char *text)
 {
-	struct bytes *handles = &source->sdk3->answer.numbers;
+	struct bytes *handles = &source->sdk3->response.numbers;
 
 	if (consists_of(text, LISTS_DIGITS LISTS_BLANKS ",(os)")) {
 		bytes_append_text(handles, text);
@@ -328,19 +328,19 @@ static bool read_handles(struct lists_source *source, const char *text)
 	if (text[0] == '\0' || strcasestr(text, "keys matched") || strstr(text, "matching keys"))
 		bytes_append_char(handles, ',');
 	else
-		sdk3_end_answer(source);
+		sdk3_end_response(source);
 	return false;
 }
 
-static bool read_key_info(struct sdk3_answer *answer, const char *text)
+static bool read_key_info(struct sdk3_response *response, const char *text)
 {
-	if (answer->count > 0 && consists_of(text, LISTS_DIGITS LISTS_BLANKS ",")) {
-		bytes_append_format(&answer->numbers, ",%s", text);
+	if (response->count > 0 && consists_of(text, LISTS_DIGITS LISTS_BLANKS ",")) {
+		bytes_append_format(&response->numbers, ",%s", text);
 		return true;
 	}
 	if (strstr(text, " Users need to approve"))
-		return sdk3_next_number(&text, &answer->quorum);
-	return read_heading(text, "also, shared to following", &answer->count);
+		return sdk3_next_number(&text, &response->quorum);
+	return read_heading(text, "also, shared to following", &response->count);
 }
 
 /*
@@ -368,7 +368,7 @@ static void join_overflow(struct lists_source *source, const char *next_attribut
 	if (bytes_failed(&parser->overflow))
 		source->lists->pool.failed = true;
 	if (parser->overflow.len == 0 || strcmp(parser->attribute, next_attribute) == 0 ||
-	    json_member(parser->answer.attributes, next_attribute))
+	    json_member(parser->response.attributes, next_attribute))
 		return;
 	bytes_append(&parser->value, parser->overflow.data, parser->overflow.len);
 	lists_report(source, FINDING_WRAPPED_VALUE, line - 1);
@@ -416,23 +416,24 @@ static bool read_attribute_name(struct lists_source *source, const char *text, s
 	 */
 	parser->value_lines++;
 	end_value(source);
-	if (parser->answer.kind != SDK3_ATTRIBUTES || json_member(parser->answer.attributes, name))
-		begin_answer(source, SDK3_ATTRIBUTES, line)->attributes = json_new_object();
+	if (parser->response.kind != SDK3_ATTRIBUTES ||
+	    json_member(parser->response.attributes, name))
+		begin_response(source, SDK3_ATTRIBUTES, line)->attributes = json_new_object();
 	parser->attribute = name;
 	parser->is_padded = lists_trimmed_length(text) < strlen(text);
 	return true;
 }
 
-static bool continue_answer(struct lists_source *source, const char *text)
+static bool continue_response(struct lists_source *source, const char *text)
 {
-	switch ((int)source->sdk3->answer.kind) {
+	switch ((int)source->sdk3->response.kind) {
 	case SDK3_USERS:
 		return read_user(source, text);
 	case SDK3_FOUND_KEYS:
 	case SDK3_USER_KEYS:
 		return read_handles(source, text);
 	case SDK3_KEY_INFO:
-		return read_key_info(&source->sdk3->answer, lists_skip_blanks(text));
+		return read_key_info(&source->sdk3->response, lists_skip_blanks(text));
 	case SDK3_ATTRIBUTES:
 		return read_value(source, text);
 	default:
@@ -463,15 +464,15 @@ static bool read_first_line(struct lists_source *source, const char *text, size_
 	if (read_heading(text, "Users on server", &number)) {
 		source->sdk3->next_server = number < SERVERS_MAX ? UINT64_C(1) << number : 0;
 	} else if (read_heading(text, "Number of users found", &number)) {
-		begin_answer(source, SDK3_USERS, line)->count = number;
+		begin_response(source, SDK3_USERS, line)->count = number;
 		source->sdk3->server = source->sdk3->next_server;
 		source->sdk3->next_server = 0;
 	} else if (read_heading(text, "Number of keys found", &number)) {
-		begin_answer(source, SDK3_USER_KEYS, line)->count = number;
+		begin_response(source, SDK3_USER_KEYS, line)->count = number;
 	} else if (read_heading(text, "Total number of keys present", &number)) {
-		begin_answer(source, SDK3_FOUND_KEYS, line)->count = number;
+		begin_response(source, SDK3_FOUND_KEYS, line)->count = number;
 	} else if (read_heading(text, "Owned by user", &number)) {
-		begin_answer(source, SDK3_KEY_INFO, line)->owner = number;
+		begin_response(source, SDK3_KEY_INFO, line)->owner = number;
 	} else if (read_heading(text, "MValue of service", &number)) {
 		read_m_value(source, number, text);
 	} else {
@@ -485,7 +486,7 @@ bool sdk3_read_line(struct lists_source *source, const char *text, size_t line)
 	const char *start = lists_skip_blanks(text);
 	struct sdk3_words words;
 
-	if (read_attribute_name(source, start, line) || continue_answer(source, text) ||
+	if (read_attribute_name(source, start, line) || continue_response(source, text) ||
 	    read_first_line(source, start, line))
 		return true;
 	split(text, &words);

@@ -33,7 +33,7 @@ enum sdk3_kind {
 	SDK3_HANDLE, /* One key handle from findKey or findAllKeys output. */
 };
 
-struct sdk3_answer {
+struct sdk3_response {
 	enum sdk3_kind kind;
 	struct sdk3_subject subject;
 	const char *path;
@@ -53,10 +53,10 @@ struct sdk3_answer {
 
 /* The parser's state while it reads one piece of Client SDK 3 output. */
 struct sdk3_parser {
-	struct sdk3_subject subject; /* The key or user that the most recent command queried. */
-	struct sdk3_answer answer;   /* The response that is being parsed. */
-	size_t line;                 /* Line number at which the response began. */
-	size_t users;                /* Number of listUsers rows that have been read. */
+	struct sdk3_subject subject;   /* The key or user that the most recent command queried. */
+	struct sdk3_response response; /* The response that is being parsed. */
+	size_t line;                   /* Line number at which the response began. */
+	size_t users;                  /* Number of listUsers rows that have been read. */
 	/*
 	 * The mask bits of the HSMs that the next and the current listUsers responses come from.
 	 * Each is 0 if no heading named an HSM.
@@ -80,12 +80,12 @@ struct sdk3_parser {
 /* Parses one line. Returns true if the line is part of a Client SDK 3 response. */
 bool sdk3_read_line(struct lists_source *source, const char *text, size_t line);
 /* Finishes the current response. The caller must also call it at the end of the input. */
-void sdk3_end_answer(struct lists_source *source);
+void sdk3_end_response(struct lists_source *source);
 /*
  * Marks the users that listUsers shows on only some HSMs. Call it after all files have been read.
  */
 void sdk3_compare_servers(struct listed_cluster *cluster);
-void sdk3_answers_done(struct sdk3_answer *answers, size_t count);
+void sdk3_responses_done(struct sdk3_response *responses, size_t count);
 /*
  * Reads the next decimal number in a string, and advances *at past it. Returns false if there are
  * no more numbers.

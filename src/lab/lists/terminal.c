@@ -41,7 +41,7 @@ static void move_left(struct replayed_screen *screen, size_t count)
 }
 
 /* Removes the character at the cursor, and appends it to 'kept' unless 'kept' is NULL. */
-static void take_character(struct replayed_screen *screen, struct bytes *kept)
+static void remove_character(struct replayed_screen *screen, struct bytes *kept)
 {
 	while (screen->ahead.len > 0) {
 		screen->ahead.len--;
@@ -57,7 +57,7 @@ static void move_right(struct replayed_screen *screen, size_t count)
 	for (; count > 0; count--) {
 		if (screen->ahead.len == 0)
 			bytes_append_char(screen->out, ' ');
-		take_character(screen, screen->out);
+		remove_character(screen, screen->out);
 	}
 }
 
@@ -68,7 +68,7 @@ static void end_line(struct replayed_screen *screen)
 	while (erased < screen->ahead.len && screen->ahead.data[erased] == ' ')
 		erased++;
 	while (screen->ahead.len > erased)
-		take_character(screen, screen->out);
+		remove_character(screen, screen->out);
 	bytes_append_char(screen->out, '\0');
 	screen->ahead.len = 0;
 	screen->has_return = false;
@@ -90,7 +90,7 @@ static void put_text(struct replayed_screen *screen, const char *text, size_t le
 	finish_return(screen);
 	for (size_t i = 0; i < len && screen->ahead.len > 0 && !screen->is_inserting; i++) {
 		if (!is_continuation((unsigned char)text[i]))
-			take_character(screen, NULL);
+			remove_character(screen, NULL);
 	}
 	bytes_append(screen->out, text, len);
 }
@@ -107,7 +107,7 @@ static void edit_line(struct replayed_screen *screen, char function, size_t coun
 		break;
 	case 'P':
 		for (; count > 0; count--)
-			take_character(screen, NULL);
+			remove_character(screen, NULL);
 		break;
 	case 'D':
 		move_left(screen, count);

@@ -45,7 +45,7 @@ enum lists_finding {
 #define LISTS_KEYS_MEMBER "matched_keys"
 #define LISTS_PART_MEMBER "more_keys_follow"
 /* The scanner adds this field next to an array that was truncated. */
-#define LISTS_CUT_MEMBER "array_is_cut_off"
+#define LISTS_TRUNCATED_MEMBER "array_is_cut_off"
 
 /*
  * Callbacks that receive the parsers' results. Line numbers start at 1, and 0 refers to the whole

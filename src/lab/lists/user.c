@@ -15,7 +15,7 @@ static const char inconsistent[] = "inconsistent";
  */
 static bool has_status(const struct json *object, const char *member, const char *status)
 {
-	for (const struct json *at = lists_first(object, member); at; at = json_next(at)) {
+	for (const struct json *at = lists_first_item(object, member); at; at = json_next(at)) {
 		if (strcmp(json_text(at, "status"), status) == 0)
 			return true;
 	}
@@ -67,15 +67,15 @@ static bool merge_user(struct listed_user *known, const struct listed_user *user
  * Handles conflicting descriptions of a user that came from different HSMs. The cluster is then
  * inconsistent, but the inventory files are not damaged.
  */
-static void take_other_server(struct lists *lists, const struct listed_cluster *cluster,
+static void record_hsm_conflict(struct lists *lists, const struct listed_cluster *cluster,
     struct listed_user *known, const struct listed_user *user)
 {
 	known->is_inconsistent = true;
 	known->mfa_differs = known->mfa_differs || known->mfa != user->mfa;
 	known->quorum_differs = known->quorum_differs || known->quorum != user->quorum;
 	if (known->role != user->role)
-		lists_add_text(lists, &cluster->evidence->two_roles,
-		    &cluster->evidence->n_two_roles, known->name);
+		lists_add_text(lists, &cluster->evidence->mixed_role_users,
+		    &cluster->evidence->n_mixed_role_users, known->name);
 	lists_mark_cause(lists, GAP_PRESUMED);
 }
 
@@ -96,7 +96,7 @@ void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const c
 		    "the inventory files disagree about this user, so localhsm used the first "
 		    "description");
 		if (is_other_server)
-			take_other_server(lists, cluster, known, user);
+			record_hsm_conflict(lists, cluster, known, user);
 		else
 			known->is_presumed = true;
 	} else if (!lists_copy_username(name, named.name)) {
@@ -143,11 +143,12 @@ static void note_user(struct lists *lists, const struct listed_cluster *cluster,
 		    "so the twin omits that registration");
 }
 
-void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const struct json *object)
+void lists_parse_user(
+    struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *name = json_text(object, "username"), *role = json_text(object, "role");
 	const struct listed_user user = {.role = user_role_from_name(role),
-	    .is_locked = lists_truth(object, "locked"),
+	    .is_locked = lists_is_true(object, "locked"),
 	    .lock_differs = strcmp(json_text(object, "locked"), inconsistent) == 0,
 	    .is_inconsistent = is_inconsistent(object) || has_inconsistent_registration(object),
 	    .is_partial = strcmp(json_text(object, "cluster-coverage"), inconsistent) == 0,
@@ -164,7 +165,7 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 	 * list wasn't filtered.
 	 */
 	if (strcmp(role, user_role_name(ROLE_APPLIANCE_USER)) == 0) {
-		cluster->evidence->has_users |= !cluster->evidence->users_are_cut;
+		cluster->evidence->has_users |= !cluster->evidence->users_are_truncated;
 	} else if (user.role == ROLE_NONE && strcmp(role, inconsistent) != 0) {
 		lists_gap(lists, cluster, what,
 		    "this version of localhsm doesn't recognize the role %s", role);
@@ -174,8 +175,8 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 		    "which a twin can't reproduce",
 		    role);
 		if (lists_copy_username(name, kept))
-			lists_add_text(lists, &cluster->evidence->two_roles,
-			    &cluster->evidence->n_two_roles, kept);
+			lists_add_text(lists, &cluster->evidence->mixed_role_users,
+			    &cluster->evidence->n_mixed_role_users, kept);
 	} else {
 		if (!lists_find_user(cluster, name))
 			note_user(lists, cluster, object, what);
@@ -183,10 +184,10 @@ void lists_take_user(struct lists *lists, struct listed_cluster *cluster, const 
 	}
 }
 
-void lists_take_anchor(
+void lists_parse_anchor(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
-	cluster->evidence->has_anchors |= !cluster->evidence->anchors_are_cut;
+	cluster->evidence->has_anchors |= !cluster->evidence->anchors_are_truncated;
 	if (!lists_add_text(
 		lists, &cluster->anchors, &cluster->n_anchors, json_text(object, "certificate")) ||
 	    strcmp(json_text(object, "cluster-coverage"), inconsistent) != 0)
@@ -195,10 +196,10 @@ void lists_take_anchor(
 	    "the trust anchor is missing from some of the real cluster's HSMs, but every HSM in "
 	    "the twin has it");
 	if (cluster->n_anchors <= 64)
-		cluster->evidence->torn_anchors |= UINT64_C(1) << (cluster->n_anchors - 1);
+		cluster->evidence->inconsistent_anchors |= UINT64_C(1) << (cluster->n_anchors - 1);
 }
 
-void lists_take_enforcement(
+void lists_parse_enforcement(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	const char *name = json_text(object, "mtls-enforcement-level");
@@ -236,7 +237,7 @@ void lists_set_quorum(struct lists *lists, struct listed_cluster *cluster,
 	cluster->evidence->quorum_services |= bit;
 }
 
-void lists_take_quorum(
+void lists_parse_quorum(
     struct lists *lists, struct listed_cluster *cluster, const struct json *object)
 {
 	for (enum quorum_service service = 0; service < QUORUM_VALUES; service++) {

@@ -25,7 +25,7 @@ void twin_passwords_done(struct twin_passwords *passwords)
 	*passwords = (struct twin_passwords)TWIN_PASSWORDS_INIT;
 }
 
-static const struct twin_password *find_person(
+static const struct twin_password *find_entry(
     const struct twin_passwords *passwords, enum user_role role, const char *name)
 {
 	for (size_t i = 0; i < passwords->count; i++) {
@@ -37,16 +37,16 @@ static const struct twin_password *find_person(
 	return NULL;
 }
 
-static int add_person(struct twin_passwords *passwords, enum user_role role, const char *name,
+static int add_entry(struct twin_passwords *passwords, enum user_role role, const char *name,
     const char *password, struct error *err)
 {
-	struct twin_password person = {.role = role}, *items;
+	struct twin_password entry = {.role = role}, *items;
 	const struct twin_password *known;
 
 	/* Ignore an invalid username, as lines for all other nonexistent users are ignored. */
-	if (user_name_normalise(name, person.username, &(struct error)ERROR_INIT) != 0)
+	if (user_name_normalise(name, entry.username, &(struct error)ERROR_INIT) != 0)
 		return 0;
-	known = find_person(passwords, role, person.username);
+	known = find_entry(passwords, role, entry.username);
 	if (known && strcmp(secret_text(&known->password), password) != 0)
 		return error_raise(
 		    err, ERR_LAB, "An earlier line specifies a different password for this user");
@@ -57,7 +57,7 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
 		return error_raise(err, ERR_MEMORY);
 	passwords->items = items;
 	items += passwords->count - 1;
-	*items = person;
+	*items = entry;
 	return secret_set_text(&items->password, password) == 0 ? 0 : error_raise(err, ERR_MEMORY);
 }
 
@@ -65,7 +65,7 @@ static int add_person(struct twin_passwords *passwords, enum user_role role, con
  * Parses a line of the form "ROLE USERNAME:PASSWORD", modifying the line in place. Error messages
  * never quote the line, because it contains a password.
  */
-static int read_person(struct twin_passwords *passwords, char *line, struct error *err)
+static int read_entry(struct twin_passwords *passwords, char *line, struct error *err)
 {
 	char *after_role = line + strcspn(line, BLANKS);
 	char *name = after_role + strspn(after_role, BLANKS);
@@ -78,7 +78,7 @@ static int read_person(struct twin_passwords *passwords, char *line, struct erro
 	    colon[1] == '\0' || strchr(colon, '\r'))
 		return error_raise(err, ERR_LAB, "Expected the format 'ROLE USERNAME:PASSWORD'");
 	*colon = '\0';
-	return add_person(passwords, role, name, colon + 1, err);
+	return add_entry(passwords, role, name, colon + 1, err);
 }
 
 static bool is_ascii(const char *line)
@@ -103,7 +103,7 @@ static int read_line(struct twin_passwords *passwords, char *line, bool is_utf16
 		return error_raise(err, ERR_LAB,
 		    "A UTF-16 credentials file can contain only ASCII characters. Save the "
 		    "file as UTF-8");
-	return read_person(passwords, line, err);
+	return read_entry(passwords, line, err);
 }
 
 /* Removes all NUL bytes, which converts ASCII text from UTF-16 to single bytes. */
@@ -150,12 +150,12 @@ int twin_read_passwords(const char *path, struct twin_passwords *passwords, stru
 static const struct secret *find_password(
     const struct twin_passwords *passwords, const struct listed_user *user)
 {
-	const struct twin_password *person = find_person(passwords, user->role, user->name);
+	const struct twin_password *entry = find_entry(passwords, user->role, user->name);
 
-	if (!person)
-		person = find_person(passwords, ROLE_NONE, user->name);
-	if (person)
-		return &person->password;
+	if (!entry)
+		entry = find_entry(passwords, ROLE_NONE, user->name);
+	if (entry)
+		return &entry->password;
 	return passwords->common.len > 0 ? &passwords->common : NULL;
 }
 
@@ -163,7 +163,7 @@ static const struct secret *find_password(
  * Returns true if the password has surrounding blanks, surrounding quotes, or a trailing comment.
  * Many file formats strip those, so the user may not have meant them as part of the password.
  */
-static bool looks_decorated(const struct secret *password)
+static bool has_suspicious_characters(const struct secret *password)
 {
 	const char *text = secret_text(password);
 	const char first = text[0], last = text[password->len - 1];
@@ -172,7 +172,7 @@ static bool looks_decorated(const struct secret *password)
 	       strstr(text, "\t#") || (password->len > 1 && first == last && strchr("\"'", first));
 }
 
-static int give_passwords(
+static int assign_passwords(
     struct listed_cluster *cluster, const struct twin_passwords *passwords, struct error *err)
 {
 	int rc = 0;
@@ -202,12 +202,12 @@ int twin_give_passwords(
 
 	for (size_t i = 0; i < passwords->count; i++) {
 		(void)snprintf(name, sizeof(name), "user %s", passwords->items[i].username);
-		if (looks_decorated(&passwords->items[i].password))
+		if (has_suspicious_characters(&passwords->items[i].password))
 			lists_note(twin, NULL, name,
 			    "this user's line in the credentials file has spaces, quotes, or a "
 			    "comment, which are treated as part of the password");
 	}
 	for (size_t i = 0; rc == 0 && i < twin->n_clusters; i++)
-		rc = give_passwords(&twin->clusters[i], passwords, err);
+		rc = assign_passwords(&twin->clusters[i], passwords, err);
 	return rc == 0 && twin->pool.failed ? error_raise(err, ERR_MEMORY) : rc;
 }

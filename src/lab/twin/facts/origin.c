@@ -24,16 +24,16 @@ static int by_fingerprint(const void *key, const void *item)
 static const struct key_record *find_by_fingerprint(
     const struct twin_facts *facts, const struct key_record *key)
 {
-	const struct key_record *const *keys = facts->by_fingerprint, *other_half = NULL;
+	const struct key_record *const *keys = facts->by_fingerprint, *counterpart = NULL;
 	size_t at = array_lower_bound(key, (const void *)keys, facts->n_fingerprints,
 	    sizeof(const struct key_record *), by_fingerprint);
 
 	for (; at < facts->n_fingerprints && compare_fingerprints(keys[at], key) == 0; at++) {
 		if (keys[at]->class == key->class)
 			return keys[at];
-		other_half = keys[at];
+		counterpart = keys[at];
 	}
-	return other_half;
+	return counterpart;
 }
 
 void twin_find_origin(

@@ -19,11 +19,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct cluster_making {
+struct cluster_builder {
 	struct estate *estate;
-	struct listed_cluster *shape;
+	struct listed_cluster *listed;
 	const struct twin_materials *materials;
-	const struct twin_refusals *refusals;
+	const struct twin_rejections *rejections;
 	struct cluster_row row;
 	/* Storage of the first HSM, which is copied to the other HSMs. */
 	struct partition partition;
@@ -43,36 +43,36 @@ static bool has_subnet(const struct subnet_row *rows, size_t count, const char *
  * Chooses a /24 CIDR block around the address of an HSM in the Availability Zone, because the
  * inventory doesn't include subnet ranges.
  */
-static void guess_range(const struct listed_cluster *shape, const char *zone, char cidr[20])
+static void guess_range(const struct listed_cluster *listed, const char *zone, char cidr[20])
 {
 	const char *ip = "10.0.0.0", *end;
 
-	for (size_t i = 0; i < shape->n_hsms; i++) {
-		if (strcmp(shape->hsms[i].zone, zone) == 0 && shape->hsms[i].ip[0] != '\0')
-			ip = shape->hsms[i].ip;
+	for (size_t i = 0; i < listed->n_hsms; i++) {
+		if (strcmp(listed->hsms[i].zone, zone) == 0 && listed->hsms[i].ip[0] != '\0')
+			ip = listed->hsms[i].ip;
 	}
 	end = strrchr(ip, '.');
 	(void)snprintf(cidr, 20, "%.*s.0/24", end ? (int)(end - ip) : 0, ip);
 }
 
-static int add_subnets(struct cluster_making *making, struct error *err)
+static int add_subnets(struct cluster_builder *builder, struct error *err)
 {
-	const struct listed_cluster *shape = making->shape;
-	struct store *store = making->estate->store;
+	const struct listed_cluster *listed = builder->listed;
+	struct store *store = builder->estate->store;
 	struct subnet_row *rows = NULL;
 	size_t count = 0;
 	char cidr[20];
 	int rc = store_subnet_list(store, &rows, &count, err);
 
-	for (size_t i = 0; rc == 0 && i < shape->n_subnets; i++) {
-		const struct subnet_view *subnet = &shape->subnets[i];
+	for (size_t i = 0; rc == 0 && i < listed->n_subnets; i++) {
+		const struct subnet_view *subnet = &listed->subnets[i];
 
-		guess_range(shape, subnet->zone, cidr);
+		guess_range(listed, subnet->zone, cidr);
 		if (!has_subnet(rows, count, subnet->subnet_id))
 			rc = store_subnet_put(store, subnet->subnet_id, subnet->zone, cidr, err);
 		if (rc == 0)
 			rc = store_cluster_subnet_put(
-			    store, shape->cluster_id, subnet->subnet_id, err);
+			    store, listed->cluster_id, subnet->subnet_id, err);
 	}
 	free(rows);
 	return rc;
@@ -92,20 +92,20 @@ static const struct subnet_row *choose_subnet(
 	return &rows[index % count];
 }
 
-static int hash_password(struct cluster_making *making, const struct secret *password,
+static int hash_password(struct cluster_builder *builder, const struct secret *password,
     struct user_row *row, struct error *err)
 {
-	int rc = partition_password_cost(making->estate->store, &row->verifier.cost, err);
+	int rc = partition_password_cost(builder->estate->store, &row->verifier.cost, err);
 
 	if (rc == 0)
 		rc = estate_random(
-		    making->estate, row->verifier.salt, sizeof(row->verifier.salt), err);
+		    builder->estate, row->verifier.salt, sizeof(row->verifier.salt), err);
 	return rc == 0 ? crypto_password_verifier(password, row->verifier.salt, row->verifier.cost,
 			     row->verifier.hash, err)
 		       : rc;
 }
 
-static int make_user(struct cluster_making *making, const struct listed_user *user,
+static int make_user(struct cluster_builder *builder, const struct listed_user *user,
     const struct user_row *before, const struct secret *password_before, struct user_row *row,
     struct error *err)
 {
@@ -118,7 +118,7 @@ static int make_user(struct cluster_making *making, const struct listed_user *us
 	    .id = user->id};
 	memcpy(row->name, user->name, sizeof(row->name));
 	if (user->material > 0) {
-		const struct bytes *key = &making->materials->items[user->material - 1].public_half;
+		const struct bytes *key = &builder->materials->items[user->material - 1].public_key;
 
 		if (key->len > sizeof(row->public_key))
 			return error_raise(err, ERR_INTERNAL, "a user's public key is too long");
@@ -132,37 +132,37 @@ static int make_user(struct cluster_making *making, const struct listed_user *us
 	if (before && password_before == user->password)
 		row->verifier = before->verifier;
 	else
-		rc = hash_password(making, user->password, row, err);
+		rc = hash_password(builder, user->password, row, err);
 	while (user->is_locked && !partition_user_is_locked(row))
 		row->failures++;
 	return rc;
 }
 
-static int fill_users(struct cluster_making *making, struct error *err)
+static int fill_users(struct cluster_builder *builder, struct error *err)
 {
-	const struct listed_cluster *shape = making->shape;
-	struct user_row *rows = calloc(shape->n_users + 1, sizeof(*rows));
+	const struct listed_cluster *listed = builder->listed;
+	struct user_row *rows = calloc(listed->n_users + 1, sizeof(*rows));
 	int rc = 0;
 
 	if (!rows)
 		return error_raise(err, ERR_MEMORY);
-	for (size_t i = 0; rc == 0 && i < shape->n_users; i++)
-		rc = make_user(making, &shape->users[i], i > 0 ? &rows[i - 1] : NULL,
-		    i > 0 ? shape->users[i - 1].password : NULL, &rows[i], err);
+	for (size_t i = 0; rc == 0 && i < listed->n_users; i++)
+		rc = make_user(builder, &listed->users[i], i > 0 ? &rows[i - 1] : NULL,
+		    i > 0 ? listed->users[i - 1].password : NULL, &rows[i], err);
 	if (rc == 0)
-		rc = partition_fill_users(&making->partition, rows, shape->n_users, err);
+		rc = partition_fill_users(&builder->partition, rows, listed->n_users, err);
 	free(rows);
 	return rc;
 }
 
 /* Builds a key object that has the real key's attributes and dummy key material. */
 
-static int make_key(struct cluster_making *making, const struct listed_key *from,
+static int make_key(struct cluster_builder *builder, const struct listed_key *from,
     struct key_object *key, struct error *err)
 {
-	const struct twin_material *material = &making->materials->items[from->material - 1];
+	const struct twin_material *material = &builder->materials->items[from->material - 1];
 	struct secret secret = SECRET_INIT;
-	struct bytes public_half = BYTES_INIT;
+	struct bytes public_key = BYTES_INIT;
 	int rc = key_view_copy(&key->view, &from->view, err);
 
 	key->view.inconsistent = 0;
@@ -173,56 +173,57 @@ static int make_key(struct cluster_making *making, const struct listed_key *from
 	if (rc == 0 && key->view.class != KEY_CLASS_PUBLIC &&
 	    secret_copy(&secret, &material->secret) != 0)
 		rc = error_raise(err, ERR_MEMORY);
-	bytes_append(&public_half, material->public_half.data, material->public_half.len);
-	if (rc == 0 && bytes_failed(&public_half))
+	bytes_append(&public_key, material->public_key.data, material->public_key.len);
+	if (rc == 0 && bytes_failed(&public_key))
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = key_object_set_material(
-		    key, &secret, key->view.class == KEY_CLASS_SECRET ? NULL : &public_half, err);
+		    key, &secret, key->view.class == KEY_CLASS_SECRET ? NULL : &public_key, err);
 	secret_done(&secret);
-	bytes_done(&public_half);
+	bytes_done(&public_key);
 	return rc;
 }
 
 /*
  * Returns the error's hint if it has one, because the hint is more specific than the error message.
  */
-static const char *reason_of(const struct error *refusal)
+static const char *reason_of(const struct error *failure)
 {
-	return refusal->hint[0] != '\0' ? refusal->hint : refusal->text;
+	return failure->hint[0] != '\0' ? failure->hint : failure->text;
 }
 
-static void refuse_key(struct cluster_making *making, struct listed_key *key, const char *reason)
+static void skip_key(struct cluster_builder *builder, struct listed_key *key, const char *reason)
 {
 	char name[sizeof("key 0x") + 16];
 
 	key->is_omitted = true;
-	making->shape->n_refused++;
+	builder->listed->n_refused++;
 	(void)snprintf(name, sizeof(name), "key 0x%016" PRIx64, key->view.reference);
-	making->refusals->refuse(making->refusals->to, making->shape, name, reason);
+	builder->rejections->report_rejection(
+	    builder->rejections->context, builder->listed, name, reason);
 }
 
 /* Stores one dummy key. If the HSM rejects the key, the key is skipped and reported. */
-static int fill_key(struct cluster_making *making, struct listed_key *from, struct error *err)
+static int fill_key(struct cluster_builder *builder, struct listed_key *from, struct error *err)
 {
-	const char *refusal = making->materials->items[from->material - 1].refusal;
+	const char *failure = builder->materials->items[from->material - 1].failure;
 	struct error reason = ERROR_INIT;
 	struct key_object key;
 	int rc;
 
-	if (refusal) {
-		refuse_key(making, from, refusal);
+	if (failure) {
+		skip_key(builder, from, failure);
 		return 0;
 	}
 	key_object_init(&key);
-	rc = make_key(making, from, &key, &reason);
+	rc = make_key(builder, from, &key, &reason);
 	if (rc == 0)
-		rc = partition_fill_key(&making->partition, &key, &reason);
+		rc = partition_fill_key(&builder->partition, &key, &reason);
 	if (rc == 0)
-		rc = key_fingerprint(making->estate->store, &key, from->fingerprint, &reason);
+		rc = key_fingerprint(builder->estate->store, &key, from->fingerprint, &reason);
 	key_object_done(&key);
 	if (rc != 0 && !error_is_fault((enum error_code)rc)) {
-		refuse_key(making, from, reason_of(&reason));
+		skip_key(builder, from, reason_of(&reason));
 		return 0;
 	}
 	if (rc != 0)
@@ -230,19 +231,19 @@ static int fill_key(struct cluster_making *making, struct listed_key *from, stru
 	return rc;
 }
 
-static int fill_anchors(struct cluster_making *making, struct error *err)
+static int fill_anchors(struct cluster_builder *builder, struct error *err)
 {
-	const struct listed_cluster *shape = making->shape;
+	const struct listed_cluster *listed = builder->listed;
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < shape->n_anchors; i++) {
+	for (size_t i = 0; rc == 0 && i < listed->n_anchors; i++) {
 		struct error reason = ERROR_INIT;
 
 		rc = partition_fill_anchor(
-		    &making->partition, (unsigned)i + 1, shape->anchors[i], &reason);
+		    &builder->partition, (unsigned)i + 1, listed->anchors[i], &reason);
 		if (rc != 0 && !error_is_fault((enum error_code)rc)) {
-			making->refusals->refuse(
-			    making->refusals->to, shape, "a trust anchor", reason_of(&reason));
+			builder->rejections->report_rejection(builder->rejections->context, listed,
+			    "a trust anchor", reason_of(&reason));
 			rc = 0;
 		} else if (rc != 0) {
 			*err = reason;
@@ -251,22 +252,22 @@ static int fill_anchors(struct cluster_making *making, struct error *err)
 	return rc;
 }
 
-static int fill(struct cluster_making *making, struct error *err)
+static int fill(struct cluster_builder *builder, struct error *err)
 {
-	const struct listed_cluster *shape = making->shape;
-	int rc = partition_create(making->estate->store, making->row.type, making->row.mode,
-	    making->row.lineage, &making->partition, err);
+	const struct listed_cluster *listed = builder->listed;
+	int rc = partition_create(builder->estate->store, builder->row.type, builder->row.mode,
+	    builder->row.lineage, &builder->partition, err);
 
 	if (rc == 0)
-		rc = fill_users(making, err);
+		rc = fill_users(builder, err);
 	if (rc == 0)
-		rc = partition_fill_quorum(&making->partition, shape->quorum, err);
+		rc = partition_fill_quorum(&builder->partition, listed->quorum, err);
 	if (rc == 0)
-		rc = fill_anchors(making, err);
-	for (size_t i = 0; rc == 0 && i < shape->n_keys; i++) {
+		rc = fill_anchors(builder, err);
+	for (size_t i = 0; rc == 0 && i < listed->n_keys; i++) {
 		ports_progress(
-		    store_ports(making->estate->store), "Writing keys", i, shape->n_keys);
-		rc = fill_key(making, &shape->keys[i], err);
+		    store_ports(builder->estate->store), "Writing keys", i, listed->n_keys);
+		rc = fill_key(builder, &listed->keys[i], err);
 	}
 	return rc;
 }
@@ -276,15 +277,16 @@ static int fill(struct cluster_making *making, struct error *err)
  * address.
  */
 static int keep_address(
-    struct cluster_making *making, const char *ip, struct hsm_row *row, struct error *err)
+    struct cluster_builder *builder, const char *ip, struct hsm_row *row, struct error *err)
 {
 	struct hsm_row other;
 	bool taken = false;
 	int rc =
-	    ip[0] == '\0' ? 0 : store_hsm_by_ip(making->estate->store, ip, &other, &taken, err);
+	    ip[0] == '\0' ? 0 : store_hsm_by_ip(builder->estate->store, ip, &other, &taken, err);
 
 	if (rc == 0 && taken)
-		making->refusals->refuse(making->refusals->to, making->shape, ip,
+		builder->rejections->report_rejection(builder->rejections->context, builder->listed,
+		    ip,
 		    "another simulated HSM already uses this IP address, so the twin's HSM "
 		    "has a different address");
 	else if (rc == 0)
@@ -292,14 +294,14 @@ static int keep_address(
 	return rc;
 }
 
-static int name_hsm(struct cluster_making *making, const struct listed_hsm *shape,
+static int name_hsm(struct cluster_builder *builder, const struct listed_hsm *listed,
     struct hsm_row *row, const struct subnet_row *subnet, struct error *err)
 {
-	struct estate *estate = making->estate;
-	int rc = keep_address(making, shape->ip, row, err);
+	struct estate *estate = builder->estate;
+	int rc = keep_address(builder, listed->ip, row, err);
 
-	memcpy(row->hsm_id, shape->hsm_id, sizeof(row->hsm_id));
-	memcpy(row->eni_id, shape->eni_id, sizeof(row->eni_id));
+	memcpy(row->hsm_id, listed->hsm_id, sizeof(row->hsm_id));
+	memcpy(row->eni_id, listed->eni_id, sizeof(row->eni_id));
 	if (rc == 0 && row->hsm_id[0] == '\0')
 		rc = estate_new_id(estate, "hsm-", row->hsm_id, err);
 	if (rc == 0 && row->eni_id[0] == '\0')
@@ -309,19 +311,20 @@ static int name_hsm(struct cluster_making *making, const struct listed_hsm *shap
 	return rc;
 }
 
-static int add_hsm(
-    struct cluster_making *making, size_t index, const struct subnet_row *subnet, struct error *err)
+static int add_hsm(struct cluster_builder *builder, size_t index, const struct subnet_row *subnet,
+    struct error *err)
 {
-	struct store *store = making->estate->store;
-	struct hsm_row row = {.state = HSM_ACTIVE, .created = making->row.created};
-	struct partition copy = making->partition;
-	int rc = name_hsm(making, &making->shape->hsms[index], &row, subnet, err);
+	struct store *store = builder->estate->store;
+	struct hsm_row row = {.state = HSM_ACTIVE, .created = builder->row.created};
+	struct partition copy = builder->partition;
+	int rc = name_hsm(builder, &builder->listed->hsms[index], &row, subnet, err);
 
-	memcpy(row.cluster_id, making->row.cluster_id, sizeof(row.cluster_id));
+	memcpy(row.cluster_id, builder->row.cluster_id, sizeof(row.cluster_id));
 	memcpy(row.zone, subnet->zone, sizeof(row.zone));
 	memcpy(row.subnet_id, subnet->subnet_id, sizeof(row.subnet_id));
 	if (rc == 0 && index > 0)
-		rc = partition_copy(store, making->partition.row.id, making->row.type, &copy, err);
+		rc =
+		    partition_copy(store, builder->partition.row.id, builder->row.type, &copy, err);
 	row.partition = copy.row.id;
 	if (rc == 0)
 		rc = store_hsm_put(store, &row, err);
@@ -330,18 +333,19 @@ static int add_hsm(
 		   : rc;
 }
 
-static int add_hsms(struct cluster_making *making, struct error *err)
+static int add_hsms(struct cluster_builder *builder, struct error *err)
 {
-	const struct listed_cluster *shape = making->shape;
+	const struct listed_cluster *listed = builder->listed;
 	struct subnet_row *subnets = NULL;
 	size_t count = 0;
 	int rc = store_cluster_subnet_list(
-	    making->estate->store, making->row.cluster_id, &subnets, &count, err);
+	    builder->estate->store, builder->row.cluster_id, &subnets, &count, err);
 
 	if (rc == 0 && count == 0)
 		rc = error_raise(err, ERR_INTERNAL, "the cluster has no subnets");
-	for (size_t i = 0; rc == 0 && i < shape->n_hsms; i++)
-		rc = add_hsm(making, i, choose_subnet(subnets, count, shape->hsms[i].zone, i), err);
+	for (size_t i = 0; rc == 0 && i < listed->n_hsms; i++)
+		rc = add_hsm(
+		    builder, i, choose_subnet(subnets, count, listed->hsms[i].zone, i), err);
 	free(subnets);
 	return rc;
 }
@@ -349,7 +353,7 @@ static int add_hsms(struct cluster_making *making, struct error *err)
 /*
  * Converts a wall-clock time to the monotonic time that the database stores. A time of 0 means now.
  */
-static int stamp(struct store *store, int64_t shown, int64_t *monotonic, struct error *err)
+static int to_stored_time(struct store *store, int64_t shown, int64_t *monotonic, struct error *err)
 {
 	return store_stamp(store, shown > 0 ? shown - store_now(store) : 0, monotonic, err);
 }
@@ -358,25 +362,26 @@ static int stamp(struct store *store, int64_t shown, int64_t *monotonic, struct 
  * Creates the cluster's backups. The contents of the real backups are unknown, so each backup gets
  * the cluster's current users and keys.
  */
-static int add_backups(struct cluster_making *making, struct error *err)
+static int add_backups(struct cluster_builder *builder, struct error *err)
 {
-	const struct listed_cluster *shape = making->shape;
-	struct estate *estate = making->estate;
+	const struct listed_cluster *listed = builder->listed;
+	struct estate *estate = builder->estate;
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < shape->n_backups; i++) {
+	for (size_t i = 0; rc == 0 && i < listed->n_backups; i++) {
 		struct backup_row row = {.state = BACKUP_READY,
-		    .type = making->row.type,
-		    .mode = making->row.mode,
-		    .never_expires = shape->backups[i].never_expires};
+		    .type = builder->row.type,
+		    .mode = builder->row.mode,
+		    .never_expires = listed->backups[i].never_expires};
 
-		memcpy(row.backup_id, shape->backups[i].backup_id, sizeof(row.backup_id));
-		memcpy(row.cluster_id, making->row.cluster_id, sizeof(row.cluster_id));
-		memcpy(row.region, making->row.region, sizeof(row.region));
-		rc = estate_freeze(estate, &making->row, making->partition.row.id,
+		memcpy(row.backup_id, listed->backups[i].backup_id, sizeof(row.backup_id));
+		memcpy(row.cluster_id, builder->row.cluster_id, sizeof(row.cluster_id));
+		memcpy(row.region, builder->row.region, sizeof(row.region));
+		rc = estate_freeze(estate, &builder->row, builder->partition.row.id,
 		    BACKUP_OF_CLUSTER, &row.partition, err);
 		if (rc == 0)
-			rc = stamp(estate->store, shape->backups[i].created, &row.created, err);
+			rc = to_stored_time(
+			    estate->store, listed->backups[i].created, &row.created, err);
 		if (rc == 0)
 			rc = store_backup_put(estate->store, &row, err);
 		if (rc == 0)
@@ -386,8 +391,8 @@ static int add_backups(struct cluster_making *making, struct error *err)
 }
 
 /* Issues the cluster certificate, as a customer's CA does when a cluster is initialized. */
-static int claim(struct estate *estate, struct hsm_identity *identity, struct cluster_row *row,
-    struct error *err)
+static int issue_certificate(struct estate *estate, struct hsm_identity *identity,
+    struct cluster_row *row, struct error *err)
 {
 	struct bytes anchor = BYTES_INIT, certificate = BYTES_INIT;
 	int rc = estate_sign_csr(estate, bytes_text(&identity->csr), &anchor, &certificate, err);
@@ -421,119 +426,120 @@ static int inherit(
 	return rc;
 }
 
-static int make_row(struct cluster_making *making, const char *clone_of,
+static int make_row(struct cluster_builder *builder, const char *clone_of,
     struct hsm_identity *identity, struct error *err)
 {
-	const struct listed_cluster *shape = making->shape;
-	struct estate *estate = making->estate;
-	struct cluster_row *row = &making->row;
+	const struct listed_cluster *listed = builder->listed;
+	struct estate *estate = builder->estate;
+	struct cluster_row *row = &builder->row;
 	int rc = clone_of ? inherit(estate, clone_of, row, err)
 			  : estate_random(estate, row->lineage, sizeof(row->lineage), err);
 
 	if (rc == 0 && !clone_of)
-		rc = claim(estate, identity, row, err);
-	memcpy(row->cluster_id, shape->cluster_id, sizeof(row->cluster_id));
-	memcpy(row->source_backup_id, shape->source_backup_id, sizeof(row->source_backup_id));
-	memcpy(row->security_group, shape->security_group, sizeof(row->security_group));
-	memcpy(row->vpc_id, shape->vpc_id, sizeof(row->vpc_id));
+		rc = issue_certificate(estate, identity, row, err);
+	memcpy(row->cluster_id, listed->cluster_id, sizeof(row->cluster_id));
+	memcpy(row->source_backup_id, listed->source_backup_id, sizeof(row->source_backup_id));
+	memcpy(row->security_group, listed->security_group, sizeof(row->security_group));
+	memcpy(row->vpc_id, listed->vpc_id, sizeof(row->vpc_id));
 	memcpy(row->region, estate->region, sizeof(row->region));
-	row->type = shape->type;
-	row->mode = shape->mode;
-	row->dual_stack = shape->is_dual_stack;
+	row->type = listed->type;
+	row->mode = listed->mode;
+	row->dual_stack = listed->is_dual_stack;
 	row->state = CLUSTER_ACTIVE;
 	if (rc == 0)
-		rc = stamp(estate->store, shape->created, &row->created, err);
+		rc = to_stored_time(estate->store, listed->created, &row->created, err);
 	row->retention_days =
-	    shape->retention_days ? shape->retention_days : RETENTION_DAYS_DEFAULT;
+	    listed->retention_days ? listed->retention_days : RETENTION_DAYS_DEFAULT;
 	if (rc == 0 && row->cluster_id[0] == '\0') {
 		rc = estate_new_id(estate, "cluster-", row->cluster_id, err);
-		memcpy(making->shape->cluster_id, row->cluster_id, sizeof(row->cluster_id));
+		memcpy(builder->listed->cluster_id, row->cluster_id, sizeof(row->cluster_id));
 	}
 	if (rc == 0)
-		rc = network_choose_subnets(estate, shape->vpc_id, &making->chosen, err);
+		rc = network_choose_subnets(estate, listed->vpc_id, &builder->chosen, err);
 	if (rc != 0)
 		return rc;
 	return estate_complete_network(estate,
-	    shape->n_subnets > 0 ? shape->subnets[0].subnet_id : making->chosen.ids[0], row, err);
+	    listed->n_subnets > 0 ? listed->subnets[0].subnet_id : builder->chosen.ids[0], row,
+	    err);
 }
 
 /*
  * Attaches the subnets from the inventory to the cluster, or the Region's default subnets if the
  * inventory has none.
  */
-static int add_network(struct cluster_making *making, struct error *err)
+static int add_network(struct cluster_builder *builder, struct error *err)
 {
 	int rc;
 
-	if (making->shape->n_subnets > 0)
-		return add_subnets(making, err);
-	rc = estate_network_make(making->estate, err);
-	for (size_t i = 0; rc == 0 && i < making->chosen.count; i++)
+	if (builder->listed->n_subnets > 0)
+		return add_subnets(builder, err);
+	rc = estate_network_make(builder->estate, err);
+	for (size_t i = 0; rc == 0 && i < builder->chosen.count; i++)
 		rc = store_cluster_subnet_put(
-		    making->estate->store, making->row.cluster_id, making->chosen.ids[i], err);
+		    builder->estate->store, builder->row.cluster_id, builder->chosen.ids[i], err);
 	return rc;
 }
 
-static int add(struct cluster_making *making, const char *clone_of, struct hsm_identity *identity,
+static int add(struct cluster_builder *builder, const char *clone_of, struct hsm_identity *identity,
     struct error *err)
 {
-	struct estate *estate = making->estate;
-	struct cluster_row standing;
+	struct estate *estate = builder->estate;
+	struct cluster_row existing;
 	bool found = false;
 	int rc =
-	    store_cluster_get(estate->store, making->shape->cluster_id, &standing, &found, err);
+	    store_cluster_get(estate->store, builder->listed->cluster_id, &existing, &found, err);
 
 	if (rc == 0 && found) {
-		cluster_row_done(&standing);
+		cluster_row_done(&existing);
 		return error_raisef(err, ERR_LAB,
 		    "Cluster %s already exists in this estate (simulated AWS account). To create "
 		    "the twin in a separate account, set LOCALHSM_HOME and LOCALHSM_CLIENT to new "
 		    "directories",
-		    making->shape->cluster_id);
+		    builder->listed->cluster_id);
 	}
 	if (rc == 0)
-		rc = make_row(making, clone_of, identity, err);
+		rc = make_row(builder, clone_of, identity, err);
 	if (rc == 0)
-		rc = store_cluster_put(estate->store, &making->row, err);
+		rc = store_cluster_put(estate->store, &builder->row, err);
 	if (rc == 0)
-		rc = add_network(making, err);
+		rc = add_network(builder, err);
 	if (rc == 0)
-		rc = estate_put_tags(estate, making->row.cluster_id, making->shape->tags,
-		    making->shape->n_tags, err);
+		rc = estate_put_tags(estate, builder->row.cluster_id, builder->listed->tags,
+		    builder->listed->n_tags, err);
 	if (rc == 0)
-		rc = fill(making, err);
+		rc = fill(builder, err);
 	if (rc == 0)
-		rc = add_hsms(making, err);
-	if (rc == 0 && !making->shape->skips_backups)
-		rc = add_backups(making, err);
+		rc = add_hsms(builder, err);
+	if (rc == 0 && !builder->listed->skips_backups)
+		rc = add_backups(builder, err);
 	/*
 	 * Record a client connection, because a client connected to the real cluster to collect the
 	 * inventory.
 	 */
 	if (rc == 0)
-		rc = estate_record_client(estate, &making->row, err);
+		rc = estate_record_client(estate, &builder->row, err);
 	if (rc == 0)
 		rc = estate_note_change(estate,
-		    &(struct change_note){CHANGE_TWIN, making->row.cluster_id,
-			making->row.cluster_id, making->shape->n_hsms},
+		    &(struct change_note){CHANGE_TWIN, builder->row.cluster_id,
+			builder->row.cluster_id, builder->listed->n_hsms},
 		    err);
-	return rc == 0 ? estate_begin_routine(estate, making->row.cluster_id, err) : rc;
+	return rc == 0 ? estate_begin_routine(estate, builder->row.cluster_id, err) : rc;
 }
 
 int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
     const struct twin_materials *materials, const char *clone_of,
-    const struct twin_refusals *refusals, struct error *err)
+    const struct twin_rejections *rejections, struct error *err)
 {
-	struct cluster_making making = {
-	    .estate = estate, .shape = cluster, .materials = materials, .refusals = refusals};
+	struct cluster_builder builder = {
+	    .estate = estate, .listed = cluster, .materials = materials, .rejections = rejections};
 	struct hsm_identity identity = HSM_IDENTITY_INIT;
 	int rc = clone_of ? 0 : hsm_identity_make(estate, cluster->mode, &identity, err);
 
 	if (rc == 0)
 		rc = store_begin(estate->store, STORE_FLUSH, err);
 	if (rc == 0)
-		rc = estate_finish(estate, add(&making, clone_of, &identity, err), err);
-	cluster_row_done(&making.row);
+		rc = estate_finish(estate, add(&builder, clone_of, &identity, err), err);
+	cluster_row_done(&builder.row);
 	hsm_identity_done(&identity);
 	return rc;
 }

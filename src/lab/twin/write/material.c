@@ -17,8 +17,8 @@ void twin_materials_done(struct twin_materials *materials)
 {
 	for (size_t i = 0; i < materials->count; i++) {
 		secret_done(&materials->items[i].secret);
-		bytes_done(&materials->items[i].public_half);
-		free(materials->items[i].refusal);
+		bytes_done(&materials->items[i].public_key);
+		free(materials->items[i].failure);
 	}
 	free(materials->items);
 	*materials = (struct twin_materials)TWIN_MATERIALS_INIT;
@@ -116,8 +116,8 @@ int twin_make_materials(
 	rc = crypto_generate_many(jobs, count, store_ports(estate->store), err);
 	for (size_t i = 0; i < count; i++) {
 		secret_move(&materials->items[i].secret, &jobs[i].material);
-		materials->items[i].public_half = jobs[i].public_material;
-		materials->items[i].refusal = jobs[i].refusal;
+		materials->items[i].public_key = jobs[i].public_material;
+		materials->items[i].failure = jobs[i].refusal;
 	}
 	free(jobs);
 	return rc;

@@ -15,8 +15,8 @@ struct twin_materials {
 	struct twin_material {
 		struct secret secret; /* The secret key or private key. */
 		/* The public key as a SubjectPublicKeyInfo. Empty for a secret key. */
-		struct bytes public_half;
-		char *refusal; /* Why the key couldn't be generated, or NULL on success. */
+		struct bytes public_key;
+		char *failure; /* Why the key couldn't be generated, or NULL on success. */
 	} * items;
 	size_t count;
 };
@@ -35,10 +35,10 @@ MUST_CHECK int twin_make_materials(
     struct estate *estate, struct lists *twin, struct twin_materials *materials, struct error *err);
 
 /* A callback that receives each item that the simulated HSMs reject, along with the reason. */
-struct twin_refusals {
-	void (*refuse)(
-	    void *to, const struct listed_cluster *cluster, const char *what, const char *reason);
-	void *to;
+struct twin_rejections {
+	void (*report_rejection)(void *context, const struct listed_cluster *cluster,
+	    const char *what, const char *reason);
+	void *context;
 };
 
 /*
@@ -50,6 +50,6 @@ struct twin_refusals {
  */
 MUST_CHECK int twin_write_cluster(struct estate *estate, struct listed_cluster *cluster,
     const struct twin_materials *materials, const char *clone_of,
-    const struct twin_refusals *refusals, struct error *err);
+    const struct twin_rejections *rejections, struct error *err);
 
 #endif

@@ -65,43 +65,43 @@ static int by_name(const void *left, const void *right)
  * Returns the root of a set in a union-find structure. Each element of 'parents' is a lower index
  * with the same key material, or its own index for a root.
  */
-static size_t find_leader(size_t *leaders, size_t number)
+static size_t find_root(size_t *parents, size_t number)
 {
-	while (leaders[number] != number) {
-		leaders[number] = leaders[leaders[number]];
-		number = leaders[number];
+	while (parents[number] != number) {
+		parents[number] = parents[parents[number]];
+		number = parents[number];
 	}
 	return number;
 }
 
-static void join_copies(struct shared_key *items, size_t count, size_t *leaders)
+static void join_copies(struct shared_key *items, size_t count, size_t *parents)
 {
 	array_sort(items, count, sizeof(*items), by_name);
 	for (size_t i = 1; i < count; i++) {
-		const size_t one = find_leader(leaders, *items[i - 1].material);
-		const size_t other = find_leader(leaders, *items[i].material);
+		const size_t one = find_root(parents, *items[i - 1].material);
+		const size_t other = find_root(parents, *items[i].material);
 
 		if (by_name(&items[i - 1], &items[i]) == 0 &&
 		    key_same_material(&items[i - 1].record, &items[i].record, NULL) == MATCH_SAME)
-			leaders[one > other ? one : other] = one > other ? other : one;
+			parents[one > other ? one : other] = one > other ? other : one;
 	}
 }
 
 static void number_materials(struct pool *pool, struct shared_key *items, size_t count)
 {
-	size_t *leaders = pool_array(pool, count + 1, sizeof(*leaders));
+	size_t *parents = pool_array(pool, count + 1, sizeof(*parents));
 	size_t *numbers = pool_array(pool, count + 1, sizeof(*numbers)), n = 0, last = 0;
 
-	if (!leaders || !numbers)
+	if (!parents || !numbers)
 		return;
 	array_sort(items, count, sizeof(*items), by_material);
 	for (size_t i = 0; i < count; i++) {
 		n += i == 0 || by_material(&items[i - 1], &items[i]) != 0;
-		*items[i].material = leaders[n] = n;
+		*items[i].material = parents[n] = n;
 	}
-	join_copies(items, count, leaders);
+	join_copies(items, count, parents);
 	for (size_t i = 1; i <= n; i++)
-		numbers[i] = leaders[i] == i ? ++last : numbers[leaders[i]];
+		numbers[i] = parents[i] == i ? ++last : numbers[parents[i]];
 	for (size_t i = 0; i < count; i++)
 		*items[i].material = numbers[*items[i].material];
 }

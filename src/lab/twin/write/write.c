@@ -23,7 +23,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct making {
+struct twin_builder {
 	const struct lab *lab;
 	struct lists *twin;
 	struct twin_materials materials;
@@ -33,24 +33,24 @@ struct making {
 	size_t n_files;
 };
 
-static void refuse(
-    void *to, const struct listed_cluster *cluster, const char *what, const char *reason)
+static void report_rejection(
+    void *context, const struct listed_cluster *cluster, const char *what, const char *reason)
 {
-	lists_gap(to, cluster, what, "%s", reason);
+	lists_gap(context, cluster, what, "%s", reason);
 }
 
 /* Remembers a file so that it can be removed on failure. Takes ownership of 'path'. */
-static int keep_file(struct making *making, char *path, struct error *err)
+static int keep_file(struct twin_builder *builder, char *path, struct error *err)
 {
-	char **files = array_add(making->files, &making->n_files, sizeof(*files));
+	char **files = array_add(builder->files, &builder->n_files, sizeof(*files));
 
 	if (!files) {
 		(void)unlink(path);
 		free(path);
 		return error_raise(err, ERR_MEMORY);
 	}
-	making->files = files;
-	files[making->n_files - 1] = path;
+	builder->files = files;
+	files[builder->n_files - 1] = path;
 	return 0;
 }
 
@@ -64,7 +64,7 @@ static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 	int rc = estate_quotas(estate, &quotas, err);
 	const struct {
 		const char *name;
-		uint64_t is, needed;
+		uint64_t current, needed;
 	} raised[] = {
 	    {"quota-clusters", quotas.clusters, quotas.clusters_used + 1},
 	    {"quota-hsms", quotas.hsms, quotas.hsms_used + hsms},
@@ -75,7 +75,7 @@ static int raise_quotas(struct estate *estate, size_t hsms, struct error *err)
 		char number[24];
 
 		(void)snprintf(number, sizeof(number), "%" PRIu64, raised[i].needed);
-		if (raised[i].needed > raised[i].is)
+		if (raised[i].needed > raised[i].current)
 			rc = estate_set(estate, raised[i].name, number, err);
 	}
 	return rc;
@@ -97,7 +97,7 @@ static void replace_unknown_region(struct lists *twin, struct listed_cluster *cl
 
 /* Saves the private signing keys that the cluster's users need for MFA and quorum approval. */
 static int write_user_keys(
-    struct making *making, const struct listed_cluster *cluster, struct error *err)
+    struct twin_builder *builder, const struct listed_cluster *cluster, struct error *err)
 {
 	int rc = 0;
 
@@ -106,9 +106,9 @@ static int write_user_keys(
 
 		if (user->material == 0)
 			continue;
-		rc = kept_key_write(making->lab->home, cluster->cluster_id, user->name,
-		    &making->materials.items[user->material - 1].secret, making->lab->owner, err);
-		making->n_user_keys += rc == 0;
+		rc = kept_key_write(builder->lab->home, cluster->cluster_id, user->name,
+		    &builder->materials.items[user->material - 1].secret, builder->lab->owner, err);
+		builder->n_user_keys += rc == 0;
 	}
 	return rc;
 }
@@ -117,15 +117,15 @@ static int write_user_keys(
  * Removes the signing key files that this run wrote. Their directories may also contain keys of
  * other replica clusters, which must be kept.
  */
-static void remove_user_keys(struct making *making)
+static void remove_user_keys(struct twin_builder *builder)
 {
-	for (const struct listed_cluster *at = making->twin->clusters; making->n_user_keys > 0;
+	for (const struct listed_cluster *at = builder->twin->clusters; builder->n_user_keys > 0;
 	     at++) {
-		for (size_t i = 0; i < at->n_users && making->n_user_keys > 0; i++) {
+		for (size_t i = 0; i < at->n_users && builder->n_user_keys > 0; i++) {
 			if (at->users[i].material == 0)
 				continue;
-			kept_keys_remove(making->lab->home, at->cluster_id, at->users[i].name);
-			making->n_user_keys--;
+			kept_keys_remove(builder->lab->home, at->cluster_id, at->users[i].name);
+			builder->n_user_keys--;
 		}
 	}
 }
@@ -143,57 +143,58 @@ static const char *find_clone(const struct lists *twin, const struct listed_clus
 	return NULL;
 }
 
-static int make_cluster(struct making *making, struct listed_cluster *cluster, struct error *err)
+static int make_cluster(
+    struct twin_builder *builder, struct listed_cluster *cluster, struct error *err)
 {
-	const struct twin_refusals refusals = {refuse, making->twin};
-	struct lab lab = *making->lab;
+	const struct twin_rejections rejections = {report_rejection, builder->twin};
+	struct lab lab = *builder->lab;
 	char *ca_file = NULL;
 	int rc;
 
-	replace_unknown_region(making->twin, cluster);
-	rc = estate_in_region(making->lab->estate, cluster->region, &lab.estate, err);
+	replace_unknown_region(builder->twin, cluster);
+	rc = estate_in_region(builder->lab->estate, cluster->region, &lab.estate, err);
 	if (rc == 0)
 		rc = raise_quotas(lab.estate, cluster->n_hsms, err);
 	if (rc == 0)
-		rc = twin_write_cluster(lab.estate, cluster, &making->materials,
-		    find_clone(making->twin, cluster), &refusals, err);
-	if (rc == 0 && making->twin->pool.failed)
+		rc = twin_write_cluster(lab.estate, cluster, &builder->materials,
+		    find_clone(builder->twin, cluster), &rejections, err);
+	if (rc == 0 && builder->twin->pool.failed)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = twin_write_gaps(
-		    lab.estate, cluster, lists_count_gaps(making->twin, cluster), err);
+		    lab.estate, cluster, lists_count_gaps(builder->twin, cluster), err);
 	if (rc == 0)
 		rc = twin_write_facts(lab.estate, cluster, err);
 	if (rc == 0)
 		rc = lab_enter_cluster(&lab, cluster->cluster_id, &ca_file, err);
 	if (rc == 0 && ca_file)
-		rc = keep_file(making, ca_file, err);
-	return rc == 0 ? write_user_keys(making, cluster, err) : rc;
+		rc = keep_file(builder, ca_file, err);
+	return rc == 0 ? write_user_keys(builder, cluster, err) : rc;
 }
 
 static int make_all(
-    struct making *making, struct bytes *text, struct file_draft **config, struct error *err)
+    struct twin_builder *builder, struct bytes *text, struct file_draft **config, struct error *err)
 {
-	const struct lab *lab = making->lab;
+	const struct lab *lab = builder->lab;
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < making->twin->n_clusters; i++) {
-		rc = make_cluster(making, &making->twin->clusters[i], err);
+	for (size_t i = 0; rc == 0 && i < builder->twin->n_clusters; i++) {
+		rc = make_cluster(builder, &builder->twin->clusters[i], err);
 		if (rc == 0)
 			rc = ports_check_interrupt(lab->ports, err);
 	}
 	return rc == 0 ? config_draft(lab->config, lab->owner, text, config, err) : rc;
 }
 
-static int make_at_once(struct making *making, struct error *err)
+static int make_in_transaction(struct twin_builder *builder, struct error *err)
 {
 	struct bytes text = BYTES_INIT;
 	struct file_draft *config = NULL;
-	int rc = estate_bundle_begin(making->lab->estate, err);
+	int rc = estate_bundle_begin(builder->lab->estate, err);
 
 	if (rc != 0)
 		return rc;
-	rc = estate_bundle_end(making->lab->estate, make_all(making, &text, &config, err), err);
+	rc = estate_bundle_end(builder->lab->estate, make_all(builder, &text, &config, err), err);
 	if (rc == 0 && file_draft_place(config, err) != 0) {
 		error_after_change(err);
 		rc = error_raisef(err, ERR_LAB,
@@ -207,10 +208,10 @@ static int make_at_once(struct making *making, struct error *err)
 		 * If the outcome of the commit is unknown, keep the files. The clusters may exist,
 		 * and these files are the only copies of the users' signing keys.
 		 */
-		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < making->n_files; i++)
-			(void)unlink(making->files[i]);
+		for (size_t i = 0; rc != ERR_ESTATE_DOUBT && i < builder->n_files; i++)
+			(void)unlink(builder->files[i]);
 		if (rc != ERR_ESTATE_DOUBT)
-			remove_user_keys(making);
+			remove_user_keys(builder);
 	}
 	bytes_done(&text);
 	return rc;
@@ -218,7 +219,7 @@ static int make_at_once(struct making *making, struct error *err)
 
 int twin_write(const struct lab *lab, struct lists *twin, struct error *err)
 {
-	struct making making = {.lab = lab, .twin = twin};
+	struct twin_builder builder = {.lab = lab, .twin = twin};
 	int rc = lab_check_config(lab->config, err);
 
 	if (rc == 0)
@@ -228,12 +229,12 @@ int twin_write(const struct lab *lab, struct lists *twin, struct error *err)
 	 * transaction blocks other processes.
 	 */
 	if (rc == 0)
-		rc = twin_make_materials(lab->estate, twin, &making.materials, err);
+		rc = twin_make_materials(lab->estate, twin, &builder.materials, err);
 	if (rc == 0)
-		rc = make_at_once(&making, err);
-	for (size_t i = 0; i < making.n_files; i++)
-		free(making.files[i]);
-	free(making.files);
-	twin_materials_done(&making.materials);
+		rc = make_in_transaction(&builder, err);
+	for (size_t i = 0; i < builder.n_files; i++)
+		free(builder.files[i]);
+	free(builder.files);
+	twin_materials_done(&builder.materials);
 	return rc;
 }
