@@ -252,6 +252,7 @@ struct key_index {
 	struct key_entry *entries;
 	size_t count;
 	unsigned groups; /* Bit mask of the internal groups that contain entries. */
+	bool needs_sort; /* True if keys were added after the last key_index_sort(). */
 };
 /* Adds a key to the index. Call key_index_sort() after adding keys and before searching. */
 void key_index_add(struct pool *pool, struct key_index *index, const struct key_record *key);

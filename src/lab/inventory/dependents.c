@@ -16,6 +16,7 @@
 #include "store/rows/estate.h"
 #include "store/rows/summary.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -217,6 +218,7 @@ int inventory_read_dependents(
 {
 	int rc = 0;
 
+	assert(inventory->step == INVENTORY_SETTINGS_READ);
 	if (inventory->client.is_known) {
 		find_known_hsms(inventory, config);
 		rc = find_rejecting_hsms(inventory, config, err);

@@ -8,6 +8,7 @@
 #include "localhsm/quota.h"
 #include "store/rows/estate.h"
 
+#include <assert.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,7 +60,8 @@ int inventory_open(struct pool *pool, struct estate *estate, const struct cluste
 	    .retention_days = row->retention_days,
 	    .certificate = pool_text(pool, row->cluster_certificate),
 	    .ca_certificate = pool_text(pool, row->trust_anchor),
-	    .store = store};
+	    .store = store,
+	    .step = INVENTORY_OPENED};
 	SET_TEXT(inventory->cluster_id, row->cluster_id);
 	SET_TEXT(inventory->region, row->region);
 	SET_TEXT(inventory->vpc_id, row->vpc_id);
@@ -284,9 +286,12 @@ int inventory_read_surroundings(struct inventory *inventory, struct estate *esta
 {
 	static int (*const parts[])(struct inventory *, struct error *) = {read_tags, read_subnets,
 	    read_backups, read_key_stores, read_certificates, read_lag, inventory_read_anchors};
-	int rc = client_entry_find(
-	    inventory->store, config, inventory->cluster_id, &inventory->client, err);
+	int rc;
 
+	assert(inventory->step == INVENTORY_OPENED);
+	inventory->step = INVENTORY_SETTINGS_READ;
+	rc = client_entry_find(
+	    inventory->store, config, inventory->cluster_id, &inventory->client, err);
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(parts); i++)
 		rc = parts[i](inventory, err);
 	if (rc == 0)
@@ -304,6 +309,8 @@ void inventory_use_facts(struct inventory *inventory, const struct twin_facts *f
 {
 	const struct twin_record *twin = twin_record_of(facts, inventory->cluster_id);
 
+	assert(inventory->step == INVENTORY_OPENED || inventory->step == INVENTORY_SETTINGS_READ);
+	inventory->step = INVENTORY_FACTS_APPLIED;
 	inventory->facts = facts;
 	inventory->twin = twin;
 	if (!twin)

@@ -8,6 +8,7 @@
 #include "partition/gather/gather.h"
 #include "store/rows/summary.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -219,6 +220,7 @@ int inventory_read_history(struct inventory *inventory, struct error *err)
 	bool users_differ = false, keys_differ = false, lacks_keys = false, values_differ = false;
 	int rc = 0;
 
+	assert(inventory->step == INVENTORY_KEYS_READ);
 	for (size_t i = 0; i < inventory->n_users; i++)
 		users_differ |= inventory->users[i].spread.differs ||
 				inventory->users[i].spread.missing_on != 0;

@@ -184,6 +184,15 @@ struct inventory_lists {
 	int64_t modified; /* When the newest file was last modified, or 0 if that is unknown. */
 };
 
+/* The steps of reading a simulated cluster, in the order in which they must be called. */
+enum inventory_step {
+	INVENTORY_NOT_OPEN, /* Also the value for a saved inventory, which has no steps. */
+	INVENTORY_OPENED,
+	INVENTORY_SETTINGS_READ,
+	INVENTORY_FACTS_APPLIED,
+	INVENTORY_KEYS_READ,
+};
+
 struct inventory {
 	struct pool *pool; /* Owns the inventory's arrays and strings. */
 	char cluster_id[RESOURCE_ID_MAX + 1], region[REGION_MAX + 1];
@@ -268,6 +277,7 @@ struct inventory {
 	 * transaction ends.
 	 */
 	struct store *store;
+	enum inventory_step step; /* The last step that was started. Used only in assertions. */
 	unsigned char lineage[16];
 	struct partition *partitions; /* The storage of each ACTIVE HSM. */
 	size_t *places; /* For each entry in 'partitions', the index of its HSM in 'hsms'. */

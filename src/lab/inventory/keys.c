@@ -9,6 +9,7 @@
 #include "localhsm/key-difference.h"
 #include "partition/key/trace.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* Properties that depend on the key material, so a dummy key has the wrong values for them. */
@@ -76,6 +77,7 @@ int inventory_open_key(
 int inventory_outline_key(
     const struct inventory *inventory, size_t index, struct key_object *object, struct error *err)
 {
+	assert(inventory->step == INVENTORY_KEYS_READ);
 	key_object_init(object);
 	memcpy(object->lineage, inventory->lineage, sizeof(object->lineage));
 	return key_record_view(&inventory->keys[index], &object->view, err);
@@ -153,6 +155,8 @@ static int compare_holders(const struct inventory *cluster, size_t first, struct
 
 void inventory_share_keys(struct inventory *a, struct inventory *b)
 {
+	assert(a->store == b->store && a->pool == b->pool);
+	assert(a->step != INVENTORY_KEYS_READ && b->step != INVENTORY_KEYS_READ);
 	if (a->facts && a->facts->count > 0)
 		return;
 	a->clone = b;
@@ -271,6 +275,8 @@ int inventory_read_keys(struct inventory *inventory, struct store *fingerprints,
 	struct pool *pool = inventory->pool;
 	int rc;
 
+	assert(inventory->step != INVENTORY_NOT_OPEN);
+	inventory->step = INVENTORY_KEYS_READ;
 	inventory->keys =
 	    pool_array(pool, count + count_omitted(inventory->twin), sizeof(*inventory->keys));
 	inventory->key_spreads = pool_array(pool, count, sizeof(*inventory->key_spreads));

@@ -10,6 +10,7 @@
 #include "base/array.h"
 #include "base/pool.h"
 
+#include <assert.h>
 #include <string.h>
 
 enum group {
@@ -70,6 +71,7 @@ static void add(struct pool *pool, struct key_index *index, const struct key_rec
 	*entry = entry_of(index, key, group);
 	entry->position = position;
 	index->groups |= 1U << group;
+	index->needs_sort = true;
 }
 
 void key_index_add_at(
@@ -120,6 +122,7 @@ static int by_position(const void *left, const void *right)
 void key_index_sort(struct key_index *index)
 {
 	array_sort(index->entries, index->count, sizeof(*index->entries), by_position);
+	index->needs_sort = false;
 }
 
 /*
@@ -186,6 +189,7 @@ const struct key_entry *key_index_search(
 	    GROUP_COMPARABLE, GROUP_COMPARABLE_GENERATED, GROUP_OTHER};
 	const struct key_entry *found;
 
+	assert(!index->needs_sort);
 	if (search->material == ANY_MATERIAL)
 		return search_group(index, search, GROUP_OTHER, false);
 	found = search_group(index, search, GROUP_FINGERPRINTS, true);

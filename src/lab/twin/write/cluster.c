@@ -14,6 +14,7 @@
 #include "partition/partition.h"
 #include "store/rows/audit.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -111,6 +112,7 @@ static int make_user(struct cluster_builder *builder, const struct listed_user *
 {
 	int rc = 0;
 
+	assert(user->password);
 	*row = (struct user_row){.role = user->role,
 	    .mfa = user->mfa,
 	    .quorum = user->quorum,
