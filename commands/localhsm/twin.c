@@ -49,13 +49,14 @@ static const struct option_spec options[] = {
 	    .type = OPTION_PATH,
 	    .metavar = "FILE",
 	    .help =
-		"File of passwords, with a line such as 'crypto-user alice:secret' for each user",
+		"Password file that has one line for each user, such as 'crypto-user alice:secret'",
 	},
     [OPT_OUTPUT] = OUTPUT_OPTION_JSON(formats),
 };
 
 static const struct example examples[] = {
-    {"Create twins of the clusters in a saved inventory", "twin lists --password Passw0rd!"},
+    {"Create a local replica of each cluster that a saved inventory describes",
+	"twin lists --password Passw0rd!"},
 };
 
 static const struct reply_node cluster_fields[] = {
@@ -143,10 +144,9 @@ static void warn_about_gaps(struct command_context *context, const struct lists 
 	if (gaps == 0)
 		return;
 	(void)snprintf(text, sizeof(text),
-	    "The twin is incomplete, because localhsm found %zu %s with missing or unusable data "
-	    "in the inventory. A script that works on the twin might fail on the real cluster. For "
-	    "details, see \"%s\" in the output",
-	    COUNTED(gaps, "item"), is_text ? "Missing data" : "differences");
+	    "The twin is incomplete because of %zu %s with the inventory data. A script that works "
+	    "on the twin might fail on the real cluster. For details, see \"%s\" in the output",
+	    COUNTED(gaps, "problem"), is_text ? "Missing data" : "differences");
 	context_warn(context, text);
 	for (size_t i = 0, shown = 0; i < twin->n_notes && shown < WARNED_GAPS_MAX; i++) {
 		const struct lists_note *note = &twin->notes[i];
@@ -215,7 +215,8 @@ static void start_journal(struct command_context *context, struct estate *estate
 	if (estate_journal_start(estate, movement_begin, &err) == 0)
 		return;
 	error_after_change(&err);
-	error_prefix(&err, "The twin was created, but the journal couldn't be started");
+	error_prefix(&err, "The twin was created, but localhsm couldn't start recording commands "
+			   "for 'localhsm report'");
 	context_warn(context, err.text);
 }
 
@@ -272,14 +273,14 @@ static int run(struct command_context *context, const struct args *args, struct 
 
 const struct command command_twin = {
     .path = "twin",
-    .summary = "Create local replicas of real clusters, with dummy keys, from an inventory",
+    .summary = "Create local test replicas of real clusters from a saved inventory",
     .description =
 	"Reads an inventory of real clusters and creates a twin of each: a local replica with "
 	"dummy keys. A twin has the same HSM type, mode, HSM IDs, IP addresses, users, quorum "
-	"values, trust anchors, and backups as the real cluster. The twin's keys have the same "
-	"references, attributes, owners, and shared users as the real keys. Only the key material "
-	"and the passwords are new, so scripts that were written for the real cluster run "
-	"unchanged on the twin.\n\n"
+	"values, trust anchors, and backups as the real cluster. Each dummy key has the same "
+	"reference, attributes, and owner as the real key, and is shared with the same users. Only "
+	"the key material and the passwords are new, so scripts that were written for the real "
+	"cluster run unchanged on the twin.\n\n"
 	"To save an inventory, run the collect script on a client host of the real cluster. The "
 	"script is installed in share/localhsm and uses only read-only commands; see "
 	"localhsm-lists(7). To save an inventory manually, put the output of 'aws cloudhsmv2 "
@@ -287,32 +288,37 @@ const struct command command_twin = {
 	"the cluster ID, put the output of 'user list', 'cluster hsm-info', and 'quorum token-sign "
 	"list-quorum-values'. For hsm2m.medium, add the output of 'cluster mtls "
 	"list-trust-anchors' and 'cluster mtls get-enforcement'. Then run 'key list --verbose "
-	"--max-items 20000' as each crypto user, and save the output in the same subdirectory as "
-	"<username>.json. Without --max-items, 'key list' returns only 10 keys.\n\n"
+	"--max-items 20000' as each crypto user. Save each user's output in the cluster's "
+	"subdirectory, in a file named <username>.json. Without --max-items, 'key list' returns "
+	"only 10 keys.\n\n"
 	"A file can contain the output of several commands, mixed with other text. The twin "
 	"command reads terminal and CI logs, SSM and Ansible output, the AWS CLI's text and YAML "
 	"formats, and UTF-16 files. It also reads the output of the Client SDK 3 commands "
 	"listUsers, findAllKeys, findKey, getKeyInfo, getAttribute, and getMValue. The output of "
 	"getKeyInfo and getAttribute doesn't identify the key, so include the command line in the "
 	"saved file, or put the key handle in the file name.\n\n"
-	"If the inventory is missing data, the clusters are still created, but the command prints "
-	"a warning and sets the 'complete' field to false. For example, data is missing if a key "
-	"list is shorter than its total_key_count, a crypto user's keys weren't listed, a file "
-	"can't be parsed, or the simulated HSMs reject a key. The 'differences' field lists the "
-	"missing data first, followed by everything that was assumed or skipped. An inventory "
-	"doesn't show the contents of a backup, so each of the twin's backups contains the "
-	"cluster's current users and keys.\n\n"
-	"localhsm records what the inventory showed, so that the compare, plan, and report "
-	"commands can distinguish real values from assumed ones. localhsm also records the mutual "
-	"TLS enforcement level and any KMS custom key stores, although the twin doesn't reproduce "
+	"If the inventory is missing data, the command still creates the twins, but prints a "
+	"warning. In the JSON output, the 'complete' field is then false. Common causes are a "
+	"truncated key list, a crypto user whose keys weren't listed, and a file that can't be "
+	"parsed. A twin is also incomplete if its simulated HSMs reject a key. The 'differences' "
+	"field lists the missing data first, followed by everything that was assumed or skipped. "
+	"AWS provides no way to list the contents of a backup, so each of the twin's backups "
+	"contains the cluster's current users and keys.\n\n"
+	"localhsm records which of the twin's values came from the inventory and which were "
+	"assumed. The commands 'localhsm compare', 'localhsm plan', and 'localhsm report' use that "
+	"record to avoid presenting an assumed value as real. localhsm also records the mutual TLS "
+	"enforcement level and any KMS custom key stores, although the twin doesn't reproduce "
 	"them.\n\n"
 	"Two real clusters are clones if they have the same cluster certificate, or if one was "
 	"restored from the other's backup. In that case, localhsm creates their twins as clones of "
 	"each other. Each user who has registered a key for MFA or quorum approval gets a dummy "
-	"RSA signing key. The private keys are saved as <cluster-id>/<username>.pem in the "
-	"directory that is shown in the 'user-keys' field of the output.\n\n"
-	"This command also starts the journal, which records later commands for 'localhsm report'. "
-	"If any step fails, no clusters are created and the client configuration is unchanged.",
+	"RSA signing key. The private keys are saved in files named <cluster-id>/<username>.pem. "
+	"The 'user-keys' field of the JSON output shows the directory that contains those "
+	"files.\n\n"
+	"After creating the twins, localhsm starts recording the commands that you run against "
+	"them. To see a summary of those commands, run 'localhsm report'. If any twin can't be "
+	"created, no "
+	"clusters are created and the client configuration is unchanged.",
     .options = options,
     .n_options = ARRAY_LENGTH(options),
     .examples = examples,

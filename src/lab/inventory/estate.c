@@ -107,7 +107,8 @@ int inventory_open_active(struct pool *pool, struct estate *estate, const char *
 	if (rc != 0)
 		return rc;
 	if (inventory->state == CLUSTER_DELETED && in_snapshot)
-		return error_raisef(err, ERR_LAB, "The snapshot doesn't contain cluster %s", id);
+		return error_raisef(
+		    err, ERR_LAB, "The --source-snapshot file doesn't contain cluster %s", id);
 	if (inventory->state == CLUSTER_DELETED)
 		return cluster_refuse_unknown(id, err);
 	if (inventory->state != CLUSTER_ACTIVE)

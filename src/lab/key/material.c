@@ -127,15 +127,14 @@ static enum key_match match_by_saved_values(
 			return MATCH_DIFFERENT;
 		if (one.is_public || x->reference == y->reference || strcmp(x->name, y->name) == 0)
 			return MATCH_SAME;
-		return unknown(reason,
-		    "The key check values match, but 24 bits are too few to identify a key");
+		return unknown(reason, "The key check values match, but the keys could still "
+				       "differ, because a key check value has only 24 bits");
 	}
 	if (were_generated_separately(a, b))
 		return MATCH_DIFFERENT;
 	if (x->spec.type == KEY_GENERIC_SECRET || y->spec.type == KEY_GENERIC_SECRET)
-		return unknown(reason,
-		    "An inventory has no key check value for a generic secret, so the key "
-		    "material can't be compared");
+		return unknown(reason, "The key material can't be compared, because the inventory "
+				       "has no key check value for a generic secret key");
 	return unknown(reason,
 	    "The inventory has no key check value or public key that can be used to compare the "
 	    "key material");
@@ -153,9 +152,9 @@ enum key_match key_same_material(
 	if (fingerprints_prove_match(a, b))
 		return MATCH_SAME;
 	if (a->provenance == PROVENANCE_UNRECORDED || b->provenance == PROVENANCE_UNRECORDED)
-		return unknown(reason,
-		    "An earlier version of localhsm created the twin and didn't record the real "
-		    "key check values or public keys. Create the twin again");
+		return unknown(reason, "An earlier version of localhsm created this twin (local "
+				       "replica). That version didn't record the key check values "
+				       "or public keys of the real cluster. Create the twin again");
 	if (a->provenance == PROVENANCE_OWN && b->provenance == PROVENANCE_OWN)
 		return MATCH_DIFFERENT;
 	return match_by_saved_values(a, b, reason);

@@ -23,7 +23,8 @@
 #define EC_FACTS (FACT(ATTR_EC_POINT) | FACT(ATTR_CURVE))
 
 _Static_assert(__builtin_popcountll(TEXT_FACTS) == KEY_TEXTS,
-    "KEY_TEXTS must equal the number of bits in TEXT_FACTS");
+    "A key record needs one string for each non-Boolean key attribute. Update the array size in "
+    "lab/key.h");
 
 /* Returns a property's index in key_record.texts. The property must be in TEXT_FACTS. */
 #define TEXT_INDEX(fact) __builtin_popcountll(TEXT_FACTS &(FACT(fact) - 1))

@@ -89,9 +89,10 @@ static void assume_clones(struct lists *lists, const struct item *one, const str
 	if (lineage_a == lineage_b || (one->cluster->certificate && other->cluster->certificate))
 		return;
 	lists_note(lists, other->cluster, "clones",
-	    "the inventory is missing a cluster certificate, so it doesn't show whether this "
-	    "cluster is a clone of cluster %s. localhsm assumes that the two clusters are clones, "
-	    "because both have a key with the same reference and key check value",
+	    "localhsm assumes that this cluster is a clone of cluster %s, because both have a key "
+	    "with the same reference and key check value. Identical cluster certificates would "
+	    "confirm that the clusters are clones, but the inventory is missing a cluster "
+	    "certificate",
 	    one->cluster->cluster_id);
 	merge_lineages(lists, lineage_a, lineage_b);
 	for (size_t i = 0; i < lists->n_clusters; i++) {

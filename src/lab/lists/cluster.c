@@ -9,17 +9,24 @@
 
 #define LISTED_MAX 12
 
-/* Fields that a cluster description should have, and the consequence if each one is missing. */
+/* Fields that a cluster description should have, and the message for each missing field. */
 static const struct {
 	const char *member;
 	bool is_gap;
-	const char *consequence;
+	const char *message;
 } expected_members[] = {
-    {"State", true, "the output was truncated or filtered, so other fields might be missing too"},
-    {"SubnetMapping", false, "localhsm assumes the Region's default subnets"},
-    {"VpcId", false, "localhsm assumes the default VPC"},
+    {"State", true,
+	"this field is missing from the cluster's description. The output was truncated or "
+	"filtered, so other fields might be missing too"},
+    {"SubnetMapping", false,
+	"this field is missing from the cluster's description, so localhsm assumes the Region's "
+	"default subnets"},
+    {"VpcId", false,
+	"this field is missing from the cluster's description, so localhsm assumes the default "
+	"VPC"},
     {"SecurityGroup", false,
-	"localhsm gives the twin a new security group, as it does for a new cluster"},
+	"this field is missing from the cluster's description, so localhsm creates a new security "
+	"group for the twin"},
 };
 
 struct listed_cluster *lists_add_cluster(struct lists *lists, const char *cluster_id)
@@ -66,7 +73,7 @@ const char *lists_name_clusters(const struct lists *lists, struct bytes *ids)
 		const char *id = lists->clusters[i].cluster_id;
 
 		bytes_append_format(
-		    ids, "%s%s", i > 0 ? ", " : "", *id ? id : "a cluster without an ID");
+		    ids, "%s%s", i > 0 ? ", " : "", *id ? id : "a cluster whose ID is unknown");
 	}
 	bytes_append_text(ids, lists->n_clusters > LISTED_MAX ? " and more" : "");
 	return bytes_text(ids);
@@ -121,7 +128,7 @@ static void parse_hsm(
 	}
 	if (state[0] != '\0' && strcmp(state, hsm_state_name(HSM_ACTIVE)) != 0)
 		lists_note(lists, cluster, id,
-		    "the real HSM's state is %s, but the twin's HSM is ACTIVE", state);
+		    "the real HSM's state is %s, but the simulated HSM's state is ACTIVE", state);
 	hsm = POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 	hsm->state = strcmp(state, hsm_state_name(HSM_CREATE_IN_PROGRESS)) == 0
 			 ? HSM_CREATE_IN_PROGRESS
@@ -211,9 +218,7 @@ static void note_members(
 	for (size_t i = 0; i < ARRAY_LENGTH(expected_members); i++) {
 		if (!json_member(object, expected_members[i].member))
 			(expected_members[i].is_gap ? lists_gap : lists_note)(lists, cluster,
-			    expected_members[i].member,
-			    "this field is missing from the cluster's description; %s",
-			    expected_members[i].consequence);
+			    expected_members[i].member, "%s", expected_members[i].message);
 	}
 	if (cluster->created == 0)
 		lists_note(lists, cluster, "CreateTimestamp",
@@ -226,7 +231,7 @@ static void note_members(
 	if (json_member(object, "State") &&
 	    strcmp(json_text(object, "State"), cluster_state_name(CLUSTER_ACTIVE)) != 0)
 		lists_note(lists, cluster, "State",
-		    "the real cluster's state is %s, but its twin is ACTIVE",
+		    "the real cluster's state is %s, but the twin's state is ACTIVE",
 		    json_text(object, "State"));
 }
 
@@ -297,8 +302,8 @@ void lists_parse_cluster(struct lists *lists, const struct json *object)
 		if (strcmp(json_text(object, "HsmType"), hsm_type_name(cluster->type)) != 0 ||
 		    json_count(json_member(object, "Hsms")) != cluster->evidence->described_hsms)
 			lists_gap(lists, cluster, "HSMs",
-			    "the inventory files disagree about the type or number of HSMs, so "
-			    "localhsm used the first description");
+			    "the inventory files disagree about the type or number of HSMs. "
+			    "localhsm used the values that it read first");
 	} else if (!is_serving(state)) {
 		lists_note(
 		    lists, NULL, id, "the cluster was skipped because its state is %s", state);
@@ -369,8 +374,8 @@ static void add_backup(
 		    "the current time");
 	if (type[0] != '\0' && strcmp(type, hsm_type_name(cluster->type)) != 0)
 		lists_note(lists, cluster, id,
-		    "the real backup has the HSM type %s, but the twin's backup has the cluster's "
-		    "current HSM type",
+		    "the real backup has the HSM type %s. The simulated backup uses the real "
+		    "cluster's current HSM type instead",
 		    type);
 }
 

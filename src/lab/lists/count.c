@@ -148,7 +148,7 @@ static bool check_total(
 		tally->reported = page->total;
 		lists_gap(census->lists, census->cluster, page->path,
 		    "the inventory has only %zu of the %" PRIu64
-		    " keys that this file reports. Run 'key list' again with --max-items %" PRIu64
+		    " keys in this key list. Run 'key list' again with --max-items %" PRIu64
 		    ", or save every page",
 		    known, page->total, page->total);
 	}
@@ -312,7 +312,8 @@ static void check_listers(const struct census *census, const struct lists_page *
 			continue;
 		lists_gap(census->lists, cluster, page->path,
 		    "this key list for user %s is missing keys that another file shows. The two "
-		    "files were probably saved at different times. Remove the outdated files",
+		    "files were probably saved at different times. Remove the older file from the "
+		    "inventory",
 		    user->name);
 		return;
 	}
@@ -359,18 +360,18 @@ static void check_user(
 	if (census->is_admin_list_complete) {
 		census->cluster->evidence->relies_on_admin = true;
 		lists_note(census->lists, census->cluster, name,
-		    "the inventory has no key list for this user. localhsm assumes that none of "
-		    "this user's keys are missing, because the admin's key list appears to be "
-		    "complete and contains only keys that other users listed");
+		    "the inventory has no key list for this user. The admin's key list appears to "
+		    "be complete, and every key in it was also listed by a crypto user. localhsm "
+		    "therefore assumes that none of this user's keys are missing");
 		return;
 	}
 	user->is_unlisted =
 	    tally->candidate_pages == 0 || tally->candidate_pages < tally->candidate_users;
 	if (!user->is_unlisted) {
 		lists_note(census->lists, census->cluster, name,
-		    "localhsm can't tell which users saved %zu of the key lists. This user could "
-		    "have saved one of them, so localhsm assumes that the inventory includes this "
-		    "user's keys",
+		    "%zu of the key lists don't show which user they belong to. One of those lists "
+		    "might belong to this user, so localhsm assumes that the inventory includes "
+		    "this user's keys",
 		    tally->candidate_pages);
 		return;
 	}

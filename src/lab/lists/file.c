@@ -23,32 +23,35 @@ static const struct {
     [FINDING_DAMAGED] = {true, "the saved output is truncated or damaged, so entries might be "
 			       "missing. Save the output again"},
     [FINDING_TRUNCATED] = {true,
-	"SSM truncated the output. Download the complete output from S3, or request smaller pages"},
+	"SSM truncated the output. Download the complete output from S3, or run 'key list' with a "
+	"smaller --max-items value and save every page"},
     [FINDING_TABLE] = {true,
 	"localhsm can't read the AWS CLI's table format. Save the output with --output json"},
     [FINDING_AWS_ERROR] = {true,
 	"the file contains an AWS CLI error message instead of the expected output"},
-    [FINDING_NO_CLUSTER] = {true, "localhsm can't tell which cluster this file belongs to. Move "
-				  "the file to a directory named after the cluster ID, and save "
-				  "the 'describe-clusters' output for the cluster's Region"},
+    [FINDING_NO_CLUSTER] = {true,
+	"localhsm can't tell which cluster this file belongs to. Move the file to a directory "
+	"named after the cluster ID. Also make sure that the inventory includes the "
+	"'describe-clusters' output for that cluster"},
     [FINDING_SHORT_LIST] = {true,
 	"the output has fewer entries than its header reports. Save the output again"},
     [FINDING_UNKNOWN_JSON] = {false,
 	"localhsm skipped JSON data in this file that it doesn't recognize"},
-    [FINDING_UNEVEN_WRAP] = {true,
-	"some JSON strings are split across lines of different widths. localhsm joined the lines, "
-	"but a value such as a key label might be missing spaces or include stray log output"},
-    [FINDING_WRAPPED_VALUE] = {false, "a value spans several lines. localhsm joined the lines, "
-				      "because a terminal probably wrapped the value"},
+    [FINDING_UNEVEN_WRAP] = {true, "some JSON strings are split across lines irregularly, so their "
+				   "original text can't be restored reliably. A value such as a "
+				   "key label might be missing spaces or include stray log output"},
+    [FINDING_WRAPPED_VALUE] = {false,
+	"a value spans several lines, probably because the terminal window was too narrow. "
+	"localhsm joined the lines into one value"},
     [FINDING_MASKED] = {false,
 	"a key label contains ***, [MASKED], or the Unicode replacement character, so a logging "
 	"system might have altered the label. localhsm used the label unchanged"},
     [FINDING_WINDOWS_1252] = {false,
 	"the file is not valid Unicode, so localhsm assumes that it is encoded in Windows-1252"},
     [FINDING_ZONE] = {false,
-	"the AWS CLI's text format doesn't show the Availability Zone of a subnet that has no HSM, "
-	"so localhsm assumes that the subnets are in consecutive Availability Zones, such as "
-	"us-east-1a and us-east-1b"},
+	"the AWS CLI's text format shows a subnet's Availability Zone only if the subnet has an "
+	"HSM. localhsm assigned zones to the remaining subnets in alphabetical order, such as "
+	"us-east-1a and then us-east-1b"},
 };
 
 static const struct {

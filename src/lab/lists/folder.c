@@ -122,9 +122,9 @@ static void assume_folder(struct lists_reader *reader, const char *path)
 	folder->path = path;
 	memcpy(folder->cluster_id, cluster->cluster_id, sizeof(folder->cluster_id));
 	lists_note(reader->lists, cluster, "cluster",
-	    "the directory %.*s is not named after a cluster ID. localhsm assumes that its files "
-	    "belong to this cluster, because every other cluster in the inventory already has its "
-	    "own files",
+	    "the directory %.*s is not named after a cluster ID. localhsm assumes that the "
+	    "directory belongs to this cluster, because this is the only cluster that has no files "
+	    "elsewhere",
 	    (int)file_directory_length(path), path);
 }
 

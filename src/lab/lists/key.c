@@ -39,7 +39,8 @@ static key_problem read_rsa(struct pool *pool, const struct json *attributes, st
 	if (!lists_number(attributes, "modulus-size-bits", &bits))
 		bits = 8 * view->modulus.len;
 	if (bits > RSA_BITS_MAX)
-		return "the key's modulus is larger than HSMs support";
+		return "the key's modulus is too large: the limit is " DIGITS_OF(
+		    RSA_BITS_MAX) " bits";
 	view->modulus_size_bits = (uint32_t)bits;
 	return bits ? NULL : "the key's modulus is missing from the inventory";
 }

@@ -103,18 +103,20 @@ static bool check_key(
 	}
 	if (key->has_conflict)
 		lists_gap(lists, cluster, name,
-		    "the inventory files disagree about this key, so localhsm used only one of its "
-		    "descriptions. Remove outdated files and files from other clusters");
+		    "the inventory files disagree about this key, so localhsm used the data from "
+		    "only one file. Make sure that all files are current and come from the same "
+		    "cluster");
 	if (key->is_inconsistent)
 		lists_note(lists, cluster, name,
-		    "the key is inconsistent across the real cluster's HSMs, but every HSM in the "
-		    "twin has the same copy");
+		    "the key is inconsistent across the real cluster's HSMs, but it is identical "
+		    "on every HSM in the twin");
 	else if (strcmp(key->view.label, "inconsistent") == 0)
 		lists_note(lists, cluster, name,
-		    "localhsm assumes that the key's label is literally 'inconsistent', but "
-		    "cloudhsm-cli also prints that word when the HSMs have different labels for a "
-		    "key. To check, run 'key list --filter attr.label=inconsistent'. If the key "
-		    "isn't listed, the labels differ");
+		    "the key's label is shown as 'inconsistent', and localhsm assumes that this is "
+		    "the actual label. However, cloudhsm-cli prints the same word when a key's "
+		    "label differs between HSMs. To check, run 'key list --filter "
+		    "attr.label=inconsistent'. If that command doesn't list the key, the key's "
+		    "label differs between HSMs");
 	return true;
 }
 
@@ -132,7 +134,7 @@ static void note_absent(
 		return;
 	(OPTIONAL_ATTRIBUTES & ATTRIBUTE_BIT(attribute) ? lists_note : lists_gap)(lists, cluster,
 	    key_attribute_name(attribute),
-	    "the inventory is missing this attribute for %zu of %zu keys (for example, key %s), so "
+	    "the inventory is missing this attribute for %zu of %zu keys (for example, %s), so "
 	    "localhsm assumes the attribute's default value",
 	    count, cluster->n_keys, first);
 	lists_mark_cause(lists, GAP_PRESUMED);

@@ -40,8 +40,8 @@ static void assume_users(struct lists *lists, struct listed_cluster *cluster)
 	}
 	if (!has_admin)
 		assume_user(lists, cluster, "admin", ROLE_ADMIN,
-		    "the inventory doesn't show any admins, so localhsm assumes that this admin "
-		    "exists");
+		    "the inventory doesn't show any admins. Every active cluster has an admin, so "
+		    "localhsm assumes that there is one with the default name");
 }
 
 static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)
@@ -66,7 +66,8 @@ static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)
 		if (evidence->n_serials > cluster->n_hsms)
 			lists_gap(lists, cluster, "HSMs",
 			    "'cluster hsm-info' shows %zu HSMs, but 'describe-clusters' shows only "
-			    "%zu. Remove outdated files and files from other clusters",
+			    "%zu. Make sure that all files are current and come from the same "
+			    "cluster",
 			    evidence->n_serials, cluster->n_hsms);
 		return;
 	}
@@ -75,8 +76,8 @@ static void assume_hardware(struct lists *lists, struct listed_cluster *cluster)
 		    "the inventory doesn't show any HSMs, so the twin has one HSM with a new ID");
 	else if (evidence->is_described)
 		lists_gap_presumed(lists, cluster, "HSMs",
-		    "the HSMs appear only in the 'cluster hsm-info' output, so the twin's HSMs "
-		    "get new IDs and IP addresses");
+		    "the HSMs' IDs and IP addresses are missing from the 'describe-clusters' "
+		    "output, so the twin's HSMs get new IDs and IP addresses");
 	for (size_t i = 0; i == 0 || i < evidence->n_serials; i++)
 		POOL_ADD(&lists->pool, cluster->hsms, cluster->n_hsms);
 }
@@ -110,8 +111,8 @@ static void assume_policies(struct lists *lists, const struct listed_cluster *cl
 	if ((cluster->evidence->quorum_services & needed) != needed) {
 		(approvers >= QUORUM_MIN ? lists_gap : lists_note)(lists, cluster, "quorum values",
 		    "the inventory is missing the output of 'quorum token-sign list-quorum-values' "
-		    "(in Client SDK 3, 'getMValue 3' and 'getMValue 4'). If a service's quorum "
-		    "value is unknown, localhsm assumes that the service requires no quorum");
+		    "(in Client SDK 3, 'getMValue 3' and 'getMValue 4'). For each missing quorum "
+		    "value, localhsm assumes that no quorum is required");
 		lists_mark_cause(lists, GAP_PRESUMED);
 	}
 	if (!cluster->evidence->has_anchors && cluster->type != HSM_TYPE_HSM1_MEDIUM)
@@ -205,14 +206,15 @@ void lists_assume_defaults(struct lists *lists, struct listed_cluster *cluster)
 	note_mtls_and_key_stores(lists, cluster);
 	if (cluster->n_backups > 0)
 		lists_note_backups(lists, cluster,
-		    "an inventory doesn't show the contents of backups, so localhsm assumes that "
+		    "AWS provides no way to list the contents of backups, so localhsm assumes that "
 		    "each backup contains the cluster's current users and keys");
 	for (size_t i = 0; i < cluster->evidence->n_folders; i++) {
 		const char *folder = cluster->evidence->folders[i];
 
 		if (!lists_user_of_path(cluster, folder))
 			lists_note(lists, cluster, folder,
-			    "this directory is not named after a cluster ID, so localhsm assumes "
-			    "that its files belong to the only cluster in the inventory");
+			    "this directory is not named after a cluster ID. The inventory has "
+			    "only one cluster, so localhsm assumes that the directory belongs to "
+			    "that cluster");
 	}
 }

@@ -106,9 +106,9 @@ static void resolve_file(struct lists *lists, struct listed_cluster *cluster,
 			continue;
 		reported = at->path;
 		lists_gap(lists, cluster, at->path,
-		    "the getKeyInfo or getAttribute output in this file doesn't identify its key. "
-		    "Include the command line in the saved file, or put the key handle in the file "
-		    "name");
+		    "the getKeyInfo or getAttribute output in this file doesn't show which key it "
+		    "describes. Include the command line in the saved file, or put the key handle "
+		    "in the file name");
 	}
 }
 
@@ -347,8 +347,9 @@ void sdk3_make_keys(struct lists *lists, struct listed_cluster *cluster)
 	each_group(lists, cluster, by_file, resolve_file);
 	if (cluster->evidence->numbered_file)
 		lists_note(lists, cluster, cluster->evidence->numbered_file,
-		    "the file doesn't include the command that produced it, so localhsm assumes "
-		    "that the number in the file name is the key handle or user ID");
+		    "the file doesn't include the command that produced it. localhsm assumes that "
+		    "the number in the file name identifies the key or user that the command "
+		    "queried");
 	for (size_t i = 0; i < count; i++) {
 		const struct sdk3_response *response = &cluster->evidence->responses[i];
 

@@ -93,8 +93,8 @@ void lists_add_user(struct lists *lists, struct listed_cluster *cluster, const c
 		if (merge_user(known, user))
 			return;
 		lists_gap(lists, cluster, what,
-		    "the inventory files disagree about this user, so localhsm used the first "
-		    "description");
+		    "the inventory files disagree about this user. localhsm used the settings that "
+		    "it read first");
 		if (is_other_server)
 			record_hsm_conflict(lists, cluster, known, user);
 		else
@@ -139,8 +139,8 @@ static void note_user(struct lists *lists, const struct listed_cluster *cluster,
 		    "user exists on every HSM and is not locked");
 	if (has_inconsistent_registration(object))
 		lists_note(lists, cluster, what,
-		    "the user's MFA or quorum registration differs across the real cluster's HSMs, "
-		    "so the twin omits that registration");
+		    "the user's signing key for MFA or quorum approval differs across the real "
+		    "cluster's HSMs. In the twin, that signing key is not registered");
 }
 
 void lists_parse_user(

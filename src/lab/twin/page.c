@@ -52,9 +52,9 @@ void twin_write_page(struct bytes *out, const struct lists *twin, const char *us
 		page_say(&page, "The twin was created from a complete inventory.");
 	else
 		page_say(&page,
-		    "The twin was created, but it is incomplete: localhsm found %zu %s with "
-		    "missing or unusable data in the inventory.",
-		    COUNTED(gaps, "item"));
+		    "The twin was created, but it is incomplete because of %zu %s with the "
+		    "inventory data.",
+		    COUNTED(gaps, "problem"));
 	page_banner(&page, gaps == 0 ? PAGE_GOOD : PAGE_WARNING);
 	page_put(&page, PAGE_PARAGRAPH,
 	    "The twin has the real cluster's IDs, users, and key attributes, but its key material "

@@ -109,7 +109,7 @@ class CollectTest(Case):
         for program, script, gap in (
                 ("cloudhsm-cli", f'[ "$1" != quorum ] || {refusal}', "list-quorum-values' failed: No"),
                 ("cloudhsm-cli", '[ "$1" != key ] || { cloudhsm-cli "$@" | head -n 20; exit; }',
-                 "alice: the command failed"),
+                 "alice: the 'key list' command failed"),
                 ("cloudhsm-cli", "exit 1", "the cluster did not respond"),
                 ("cloudhsm-cli", "kill -KILL $COLLECT_PID", "did not finish"),
                 ("cp", 'case $1 in */keys.json) head -c 9 "$1" >"$2"; exit 1; esac', "did not finish"),
@@ -125,17 +125,17 @@ class CollectTest(Case):
         first = self.keys()["matched_keys"][0]["key-reference"]
         self.wrap("cloudhsm-cli", SMALL_PAGES + f"""case $* in *--verbose*--starting-token*)
             cloudhsm-cli key delete --filter key-reference={first} >&2; cloudhsm-cli {GENERATE} late >&2; esac""")
-        self.assertGap(self.collect("new"), "alice: the key list changed", "new")
+        self.assertGap(self.collect("new"), "alice: the key list is incomplete", "new")
         self.assertEqual(self.keys("new")["listed_by"], ["bob"])
 
     def test_token_that_repeats(self):
         self.wrap("cloudhsm-cli", '[ "$1" != key ] || set -- key list --verbose --max-items 1')
-        self.assertGap(self.collect("new"), "fewer keys than its reported total", "new")
+        self.assertGap(self.collect("new"), "the key list is incomplete", "new")
         self.assertEqual((self.keys("new")["returned_key_count"], self.keys("new")["total_key_count"]), (2, 3))
 
     def test_a_line_for_an_unknown_user_is_a_gap_only_if_it_may_be_a_slip(self):
         stale = f"admin officer:{PASSWORD}\n"
-        self.assertGap(self.collect("new", people=ALICE + BOB + stale), "(admin) that doesn't exist", "new")
+        self.assertGap(self.collect("new", people=ALICE + BOB + stale), "role admin who doesn't exist", "new")
         self.assertWhole(self.collect("new", people=ALICE + BOB + ADMIN + stale), "new")
 
     def test_missing_user(self):
@@ -183,7 +183,7 @@ class CollectTest(Case):
         self.estate.run("lose-hsm", "--mend", check=True)
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         result = self.collect("new", ALICE + BOB + "crypto-user carol:mistaken\n")
-        self.assertGap(result, "carol: the command failed, and the user is missing", "new")
+        self.assertGap(result, "carol: the 'key list' command failed, possibly because the user", "new")
         self.assertGap(result, "bob: the user is locked", "new")
         self.assertNotIn("check the password", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice", b"carol"])
@@ -211,7 +211,7 @@ class CollectTest(Case):
         self.estate.write("state", "")
         result = self.collect(people=people)
         self.assertWhole(result)
-        self.assertIn("might log in as kmsuser again", result.stderr)
+        self.assertIn("might repeat a failed login as kmsuser", result.stderr)
 
     def test_two_regions(self):
         other = self.estate.up("other", "--region", "eu-west-1")["cluster-id"]
@@ -310,7 +310,7 @@ class CollectTest(Case):
         self.wrap("cloudhsm-cli", NOTE_LOGINS)
         result = self.collect(f"--cluster-id {self.cluster} --cluster-id {other} new",
                               2 * "crypto-user alice:mistaken\n" + BOB)
-        self.assertGap(result, "alice: the command failed: Incorrect authentication credentials", "new")
+        self.assertGap(result, "alice: the 'key list' command failed: Incorrect authentication credentials", "new")
         self.assertIn("lock the user out", result.stderr)
         self.assertEqual(self.estate.read("logins").split(), [b"alice"] + 3 * [b"bob"])
         self.assertGap(self.collect(f"--cluster-id {self.cluster} new"), "alice: the login was skipped", "new")
@@ -329,7 +329,9 @@ class CollectTest(Case):
         self.assertEqual((logins, self.keys("new")["listed_by"]), (1, ["alice", "bob"]))
         self.assertGap(result, "an earlier login was rejected", "new")
         marker = pathlib.Path(re.search("until you modify nightly or remove (.*)", result.stderr)[1])
-        self.assertRegex(marker.read_text(), r"\ARejected with the credentials: inode \d+, modified [-\d:.T]+\n\Z")
+        self.assertRegex(marker.read_text(),
+                         r"\AA login was rejected with this version of the credentials file: "
+                         r"inode \d+, modified [-\d:.T]+\n\Z")
         marker.unlink()
         self.assertEqual([night()[1], night()[1]], [2, 2])
         # Nothing shows whether the password in a pipe has changed.
@@ -351,7 +353,7 @@ class CollectTest(Case):
             with self.subTest(script=script):
                 self.estate.shell("rm -f down")
                 self.wrap("cloudhsm-cli", script)
-                self.assertGap(self.collect(people=ALICE), "alice: the command failed")
+                self.assertGap(self.collect(people=ALICE), "alice: the 'key list' command failed")
                 self.assertEqual(os.path.exists(self.estate.path("state")), is_remembered)
 
     def test_log_lines_in_local_time(self):
@@ -380,7 +382,7 @@ class CollectTest(Case):
         self.wrap("aws", f"""env >new/environment; cp -r tmp new
             aws "$@" | sed 's/"BackupPolicy"/"PreCoPassword": "{PASSWORD}", &/'; exit""")
         result = self.collect("new", shell="sh -ax")
-        self.assertGap(result, "bob: the command failed: the error message is hidden", "new")
+        self.assertGap(result, "bob: the 'key list' command failed: the error message is hidden", "new")
         self.assertNotIn(PASSWORD, result.stderr + "".join(self.files("new").values()))
 
     def test_mask(self):
@@ -416,12 +418,14 @@ class KeyStore(Case):
         self.wrap("aws", NO_KMS)
         for number, directory in enumerate(("lists", "lists", "other")):
             result = self.collect(directory, ADMIN + KMS_USER)
-            self.assertGap(result, "kmsuser: the command failed", directory)
+            self.assertGap(result, "kmsuser: the 'key list' command failed", directory)
             self.assertEqual(self.marks(directory), 2 * ["kmsuser"])
-            self.assertEqual("lock KMS out" in result.stderr.partition("kmsuser: the command failed")[0], number == 0)
+            before_failure = result.stderr.partition("kmsuser: the 'key list' command failed")[0]
+            self.assertEqual("lock KMS out" in before_failure, number == 0)
         shutil.rmtree(self.estate.path("state"))
         self.wrap("aws", "export AWS_REGION=eu-west-1")
-        self.assertGap(self.collect(people=ADMIN + KMS_USER), "kmsuser: the command failed in an earlier run")
+        self.assertGap(self.collect(people=ADMIN + KMS_USER),
+                       "kmsuser: the 'key list' command failed in an earlier run")
         self.assertEqual(self.estate.read("logins").count(b"kmsuser"), 1)
 
 
@@ -465,11 +469,12 @@ class SecondFactor(Case):
     def test_failures(self):
         self.estate.shell("mkdir -p wrong broken && cp bob.key wrong/alice.pem && cp bob.pub broken/alice.pem")
         for words, gap in (("", "directory has no private key"), ("--signing-keys broken", "openssl cannot sign"),
-                           ("--signing-keys wrong", "alice: the command failed: Incorrect authentication credentials")):
+                           ("--signing-keys wrong",
+                            "alice: the 'key list' command failed: Incorrect authentication credentials")):
             self.assertGap(self.collect(f"{words} lists", self.ALICE + BOB), gap)
         self.wrap("sleep", "exit 0")
         for script, gap in ((f"exec {shutil.which('sleep')} 600", "did not write an MFA token file"),
-                            ("exit 1", "alice: the command failed")):
+                            ("exit 1", "alice: the 'key list' command failed")):
             self.wrap("cloudhsm-cli", f'[ "$1" != interactive ] || {script}')
             self.assertGap(self.collect("--signing-keys keys lists", self.ALICE + BOB), gap)
 

@@ -198,7 +198,7 @@ class Lists(LabTest):
             "long-label": {"log": re.sub("(Schl.{26})", "\\1\n", cmu)},
         }, {
             "only-handles": ({"log": officer}, "missing the key's attributes"),
-            "no-commands": ({"log": re.sub("aws-cloudhsm>.*", "", cmu)}, "doesn't identify its key"),
+            "no-commands": ({"log": re.sub("aws-cloudhsm>.*", "", cmu)}, "which key it describes"),
             "lost-user": ({"log": re.sub(".* CU  +bob.*", "", cmu)}, "fewer entries"),
         })
         estate.run("configure", "-a", description("other-ids", 7)["Hsms"][0]["EniIp"], check=True)

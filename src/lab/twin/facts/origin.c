@@ -9,7 +9,7 @@
 #include <string.h>
 
 _Static_assert(KEY_FINGERPRINT_LEN == FINGERPRINT_LEN,
-    "key fingerprints and journal fingerprints must have the same length");
+    "The headers lab/key.h and partition/key/trace.h must define the same key fingerprint length");
 
 static int compare_fingerprints(const struct key_record *a, const struct key_record *b)
 {

@@ -422,7 +422,8 @@ static int inherit(
 	if (rc != 0)
 		return rc;
 	if (!found)
-		return error_raise(err, ERR_INTERNAL, "the cluster to be cloned doesn't exist");
+		return error_raise(err, ERR_INTERNAL,
+		    "a cluster that was just created is missing from the database");
 	rc = estate_inherit(&source, row, err);
 	cluster_row_done(&source);
 	return rc;
@@ -494,8 +495,8 @@ static int add(struct cluster_builder *builder, const char *clone_of, struct hsm
 	if (rc == 0 && found) {
 		cluster_row_done(&existing);
 		return error_raisef(err, ERR_LAB,
-		    "Cluster %s already exists in this estate (simulated AWS account). To create "
-		    "the twin in a separate account, set LOCALHSM_HOME and LOCALHSM_CLIENT to new "
+		    "Cluster %s already exists in this simulated AWS account. To create the twin "
+		    "in a separate account, set LOCALHSM_HOME and LOCALHSM_CLIENT to new "
 		    "directories",
 		    builder->listed->cluster_id);
 	}
