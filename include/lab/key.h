@@ -88,12 +88,11 @@ struct key_record {
 	unsigned manage_quorum, use_quorum;
 	enum key_provenance provenance;
 	const char *label, *owner;
-	const char
-	    /*
-	     * The key's label. If the label is empty, this is the key reference as text, because a
-	     * migration uses the reference as the new label.
-	     */
-	    *name;
+	/*
+	 * The key's label. If the label is empty, this is the key reference as text, because a
+	 * migration uses the reference as the new label.
+	 */
+	const char *name;
 	/* Sorted, NULL-terminated names of the users that the key is shared with. */
 	const char *const *sharees;
 	size_t n_sharees;

@@ -168,12 +168,10 @@ struct listed_cluster {
 	struct listed_key *keys;
 	size_t n_keys;
 	size_t n_refused; /* Number of keys that the simulated HSMs rejected. */
-	struct listed_key
-	    /*
-	     * Token keys whose data is too incomplete to create dummy keys, sorted by key
-	     * reference.
-	     */
-	    *omitted;
+	/*
+	 * Token keys whose data is too incomplete to create dummy keys, sorted by key reference.
+	 */
+	struct listed_key *omitted;
 	size_t n_omitted;
 	struct listed_backup *backups;
 	size_t n_backups;

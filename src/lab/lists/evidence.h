@@ -47,12 +47,11 @@ struct lists_evidence {
 	 */
 	const char **folders;
 	size_t n_folders;
-	const char *
-	    /*
-	     * Directories that contain describe-clusters output for this cluster. Each path
-	     * includes its trailing slash.
-	     */
-	    *described_in;
+	/*
+	 * Directories that contain describe-clusters output for this cluster. Each path includes
+	 * its trailing slash.
+	 */
+	const char **described_in;
 	size_t n_described_in;
 	/*
 	 * If exactly one crypto user has no key list, this is the user's name. Otherwise it is
