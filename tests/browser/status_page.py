@@ -193,7 +193,7 @@ class PageTest(lab.LabTest):
         sts = get(f"{self.server.endpoint}/?Action=GetCallerIdentity&X-Amz-Credential=test/20260101/us-east-1/sts/")
         self.assertIn("<Account>", sts.text)
         self.browser.open(self.server.endpoint)
-        self.assertIn("needs its token", self.browser.text())
+        self.assertIn("requires a valid access token", self.browser.text())
 
         with serve(self.estate, "--listen", "127.0.0.1", env={"LOCALHSM_SECRET_ACCESS_KEY": SECRET}) as other:
             self.assertNotEqual(other.page.partition("=")[2], page.partition("=")[2])
