@@ -152,8 +152,9 @@ class Compare(TwinTest):
         old = aes(3, "old client")
         del old["key-info"]["key-quorum-values"]
         own = aes(4, "own", destroyable=None, **{"key-length-bytes": 16})
-        self.pair([aes(1, "less", derive=None, trusted=None), aes(2, "none", **{"check-value": None}), old],
-                  [aes(1, "less", derive=True, sign=True), aes(2, "none"), old, own], certificate="one")
+        made = self.pair([aes(1, "less", derive=None, trusted=None), aes(2, "none", **{"check-value": None}), old],
+                         [aes(1, "less", derive=True, sign=True), aes(2, "none"), old, own], certificate="one")
+        self.assertIn("(for example, key 0x0000000000000001)", str(made["differences"]))
         self.assertEqual(self.compare(), [
             ("less", "unknown", "attribute", ""), ("less", "attribute", "sign", ""),
             ("none", "unknown", "material", ""), ("old client", "unknown", "attribute", ""), ("own", "key", None, "")])
