@@ -1,4 +1,4 @@
-/* The return codes of an HSM in Client SDK 3, and the errors of the engine that cause them. */
+/* Maps localhsm's internal errors to the HSM return codes that Client SDK 3 reports. */
 #include "commands/sdk3/sdk3.h"
 
 #define CAUSES(...) ((const enum error_code[]){__VA_ARGS__, ERR_OK})
@@ -6,7 +6,8 @@
 
 struct row {
 	struct sdk3_code code;
-	const enum error_code *causes; /* ends with ERR_OK; NULL: none */
+	/* Errors that map to this code, terminated by ERR_OK. May be NULL. */
+	const enum error_code *causes;
 };
 
 static const struct row rows[] = {
@@ -33,7 +34,10 @@ static const struct row rows[] = {
     {{0x30000085, "HSM CLUSTER ERROR", "Server in cluster is unavailable"},
 	CAUSES(ERR_KEY_AVAILABILITY, ERR_TOO_FEW_HSMS, ERR_ANSWER_LOST, ERR_HSM_REFUSED)},
 
-    /* The numbers below are guesses, and so are all texts but the first. */
+    /*
+     * The numbers of the remaining codes are unconfirmed. Of their messages, only
+     * RET_MXN_AUTH_FAILED is confirmed.
+     */
     {{0xe0, HSM_ERROR, "RET_MXN_AUTH_FAILED"},
 	CAUSES(ERR_QUORUM_REQUIRED, ERR_QUORUM_FAILED, ERR_QUORUM_SIGNATURE, ERR_QUORUM_TOO_FEW,
 	    ERR_QUORUM_NO_SIGNATURES, ERR_QUORUM_EXPIRED)},
@@ -47,11 +51,14 @@ static const struct row rows[] = {
     {{0xe5, HSM_ERROR, "The user owns keys"}, CAUSES(ERR_USER_OWNS_KEYS)},
     {{0xe6, HSM_ERROR, "The limit of the partition is reached"},
 	CAUSES(ERR_USER_LIMIT, ERR_KEY_LIMIT, ERR_QUORUM_TOKEN_LIMIT)},
-    /* Last: every other refusal. */
+    /* This row must be last. It is the fallback for all other HSM errors. */
     {{0xef, HSM_ERROR, "Invalid input is passed to this operation"}},
 };
 
-/* The errors of users, keys, cryptography and quorum, by their groups in errors.def. */
+/*
+ * Returns true if an HSM would report this error. The range covers the user, key, cryptography, and
+ * quorum errors in errors.def, except those about local files.
+ */
 static bool is_refusal(int rc)
 {
 	return rc >= ERR_CREDENTIALS && rc < ERR_API_INVALID_REQUEST && rc != ERR_PEM_INVALID &&

@@ -1,4 +1,7 @@
-/* What the dialects change in both tools: texts of codes, types of users, and attributes. */
+/*
+ * Defines the error messages, user types, and attribute lists that differ between older and newer
+ * releases of Client SDK 3.
+ */
 #include "commands/sdk3/dialect.h"
 
 #include "commands/sdk3/hsm.h"

@@ -1,4 +1,4 @@
-/* What both tools of Client SDK 3 print about an HSM. */
+/* Prints HSM and partition information, and saves HSM certificates, for both Client SDK 3 tools. */
 #include "commands/sdk3/hsm.h"
 
 #include "base/files.h"
@@ -24,7 +24,10 @@ const char *sdk3_yes_no(bool value)
 
 #define ROW "        %-21s:"
 
-/* Memory and temperature are not simulated: they are those of AWS's example. */
+/*
+ * Memory and temperature aren't simulated, so their values are copied from an example in AWS's
+ * documentation.
+ */
 static void print_hardware(struct reply *reply, const struct hsm_info *info)
 {
 	const char *minor = info->firmware_version_minor;

@@ -1,4 +1,4 @@
-/* HSMs, their certificates and their tokens, as both tools of Client SDK 3 show them. */
+/* Prints HSM information and quorum tokens, and saves certificates, for both Client SDK 3 tools. */
 #ifndef LOCALHSM_COMMANDS_SDK3_HSM_H
 #define LOCALHSM_COMMANDS_SDK3_HSM_H
 
@@ -7,10 +7,11 @@
 #include "localhsm/hsm-user.h"
 #include "localhsm/hsm.h"
 
-const char *sdk3_user_type(const struct hsm_user *user); /* "PCO", "CU" */
+/* Returns a user type such as "PCO" or "CU". */
+const char *sdk3_user_type(const struct hsm_user *user);
 const char *sdk3_yes_no(bool value);
 
-/* These functions ask the first HSM of the connection. */
+/* The next three functions query only the connection's first HSM. */
 MUST_CHECK int sdk3_print_hsm_info(
     struct reply *reply, struct connection *connection, struct error *err);
 MUST_CHECK int sdk3_print_partition_info(
@@ -21,12 +22,17 @@ void sdk3_print_token(struct reply *reply, const struct held_token *token, unsig
 
 #define SDK3_CERTIFICATES 5
 extern const struct option_choice sdk3_certificates[SDK3_CERTIFICATES];
+/* Writes a certificate to a PEM file. 'choice' is an index into sdk3_certificates. */
 MUST_CHECK int sdk3_save_certificate(
     struct connection *connection, int choice, const char *path, struct error *err);
 
-/* The value of a choice is the number of the service, and its help is the name. */
+/*
+ * In sdk3_services, each entry's 'value' is a quorum service number, and its 'help' is the service
+ * name. The services for crypto officers come first.
+ */
 enum { SDK3_CO_SERVICES = 2, SDK3_SERVICES = 4 };
 extern const struct option_choice sdk3_services[SDK3_SERVICES];
+/* Returns the quorum service for an index into sdk3_services. */
 enum quorum_service sdk3_service(int choice);
 
 #define SDK3_APPROVAL_FORMAT                                                                       \

@@ -1,4 +1,4 @@
-/* The OBJ_ATTR attributes of keys, and the users of a key. */
+/* Formats a key's attributes and users in the style of Client SDK 3. */
 #include "commands/sdk3/key.h"
 
 #include "base/error.h"
@@ -10,7 +10,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* What getAttribute counts, in bytes: for each attribute, and for a label or an id. */
+/*
+ * Byte counts for the total size that getAttribute reports. Each attribute adds HEAD_SIZE, and a
+ * label or ID always counts as TEXT_SIZE.
+ */
 #define HEAD_SIZE 8
 #define TEXT_SIZE 144
 
@@ -27,7 +30,7 @@ void sdk3_attributes_list(unsigned flags, struct bytes *out)
 	}
 }
 
-/* Each of these appends a value, and returns its size; 0 if the key has none. */
+/* The next two functions append a value in hexadecimal, and return its size in bytes. */
 
 static size_t put_number(struct bytes *out, unsigned number, int size)
 {
@@ -47,7 +50,10 @@ static struct key_number number_of(const struct bytes *bytes)
 	return (struct key_number){bytes->data, bytes->len};
 }
 
-/* small: the size of booleans, classes and types. */
+/*
+ * Appends an attribute's value. Returns its size in bytes, or 0 if the key doesn't have it.
+ * Booleans, classes, and key types are printed as 'scalar_size' bytes.
+ */
 static size_t put_value(
     struct bytes *out, const struct key_view *key, enum key_attribute attribute, int small)
 {

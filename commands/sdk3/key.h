@@ -1,4 +1,7 @@
-/* Keys as both tools of Client SDK 3 show them. A handle is the key's reference, in decimal. */
+/*
+ * Formats key attributes and key users for both Client SDK 3 tools. A key handle is the Client SDK
+ * 5 key reference, written in decimal.
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_H
 
@@ -7,20 +10,23 @@
 #include "localhsm/key.h"
 #include "localhsm/sdk3-numbers.h"
 
-/* Appends the answer of listAttributes: a heading, and the attributes that have all of flags. */
+/*
+ * Appends the output of listAttributes. Includes only the attributes that have all bits in 'flags'.
+ */
 void sdk3_attributes_list(unsigned flags, struct bytes *out);
 
 struct sdk3_attribute_total {
 	size_t count, size;
 };
 /*
- * Appends a line with the name and a line with the value, for one attribute or for all.
- * total may be NULL. ERR_ATTRIBUTE_ABSENT if the key has no such attribute.
+ * Appends an attribute's name and value on separate lines. If 'number' is SDK3_ATTRIBUTE_ALL,
+ * appends all attributes. Stores their count and size in 'total' unless it is NULL. Returns
+ * ERR_ATTRIBUTE_ABSENT if the key doesn't have the attribute.
  */
 MUST_CHECK int sdk3_attribute_print(enum sdk3_dialect dialect, const struct key_view *key,
     uint64_t number, struct bytes *out, struct sdk3_attribute_total *total, struct error *err);
 
-/* Appends the lines of getKeyInfo from "Owned by user" on. */
+/* Appends the key's owner, shared users, and quorum value in the format of getKeyInfo. */
 MUST_CHECK int sdk3_key_info(struct connection *connection, const struct key_view *key,
     struct bytes *out, struct error *err);
 

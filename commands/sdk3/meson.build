@@ -1,4 +1,4 @@
-# What the tools of Client SDK 3 share.
+# Source files that the Client SDK 3 tools share.
 
 sources = files(
   'code.c',

@@ -1,4 +1,4 @@
-/* The state of a tool of Client SDK 3, and the hooks that both tools use. */
+/* Implements the setup, cleanup, and help command that both Client SDK 3 tools use. */
 #include "commands/sdk3/sdk3.h"
 
 #include "base/bytes.h"

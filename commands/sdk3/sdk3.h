@@ -1,4 +1,9 @@
-/* What key_mgmt_util and cloudhsm_mgmt_util, the tools of Client SDK 3, have in common. */
+/*
+ * Declares the code that the two Client SDK 3 tools, key_mgmt_util and cloudhsm_mgmt_util, share.
+ *
+ * A tool calls sdk3_init() at startup, sdk3_open() before it connects to HSMs, and sdk3_done()
+ * before it exits.
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_SDK3_H
 #define LOCALHSM_COMMANDS_SDK3_SDK3_H
 
@@ -16,12 +21,13 @@
 	"LOCALHSM_HOME\tThe directory of the estate.\n"                                            \
 	"LOCALHSM_CLIENT\tThe directory of the client host, in place of /opt/cloudhsm."
 
-/* The first member of both programs' state. */
+/* The state that both tools have. It must be the first field of each tool's own state. */
 struct sdk3_app {
 	struct host host;
-	const char *name; /* of the program */
+	const char *name; /* The program's name. */
 	char *history_path;
-	enum sdk3_dialect dialect; /* of the estate when the tool connected */
+	/* The release to simulate, which is read once when the tool connects. */
+	enum sdk3_dialect dialect;
 };
 ASSERT_HOST_FIRST(struct sdk3_app);
 
@@ -29,31 +35,41 @@ void sdk3_init(struct sdk3_app *app, const char *name);
 void sdk3_done(struct sdk3_app *app);
 
 /*
- * Opens host.client, unless it is open. file NULL: with cloudhsm_client.cfg, which has one cluster.
- * Otherwise file is a cloudhsm_mgmt_util.cfg, and server N is cluster N of host.config, with one
- * address and its own CA file. Errors as host_open_sdk3.
+ * Opens app->host.client unless it is already open. Returns the same errors as host_open_sdk3().
+ *
+ * If 'file' is NULL, reads cloudhsm_client.cfg, which describes one cluster. Otherwise, 'file' is a
+ * cloudhsm_mgmt_util.cfg. Each server in that file becomes a separate cluster in host.config, with
+ * one address and its own CA file.
  */
 MUST_CHECK int sdk3_open(struct command_context *context, const char *file, struct error *err);
 
-/* Hooks of struct program. */
+/* Returns the path of the command history file, or NULL. This is a callback for struct program. */
 const char *sdk3_history_path(void *app);
 
-/* The role of a user type: CU, CO, PCO, PRECO, AU. ERR_USER_TYPE. */
+/*
+ * Converts a user type (CU, CO, PCO, PRECO, or AU) to a role. Returns ERR_USER_TYPE for any other
+ * string.
+ */
 MUST_CHECK int sdk3_role(const char *type, enum user_role *role, struct error *err);
 
-/* What an HSM returns. */
+/* An HSM return code and its message. */
 struct sdk3_code {
-	unsigned number;  /* 0xc6 */
-	const char *kind; /* "HSM Error" */
-	const char *text; /* "Key Access is denied" */
+	unsigned number;  /* For example, 0xc6. */
+	const char *kind; /* For example, "HSM Error". */
+	const char *text; /* For example, "Key Access is denied". */
 };
-/* For 0 or an error of the engine. NULL if no HSM has refused, as with a file that is missing. */
+/*
+ * Returns the HSM return code for 'rc', which is 0 or a localhsm error. Returns NULL if the error
+ * doesn't come from an HSM, such as a missing file.
+ */
 const struct sdk3_code *sdk3_code_of(int rc);
-/* Whether it is the code for invalid input, which names no cause. */
+/*
+ * Returns true for the generic "invalid input" code, which doesn't identify the cause of the error.
+ */
 bool sdk3_code_is_general(const struct sdk3_code *code);
-/* Whether its number, or the refusals that return it, are guesses. */
+/* Returns true if it is unconfirmed that AWS uses this number for the same errors as localhsm. */
 bool sdk3_code_is_guessed(const struct sdk3_code *code);
-/* NULL if there is no such number. */
+/* Looks up a return code by number. Returns NULL if the number is unknown. */
 const struct sdk3_code *sdk3_code_numbered(uint64_t number);
 
 extern const struct command sdk3_help;

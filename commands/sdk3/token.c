@@ -1,4 +1,4 @@
-/* Quorum services and tokens, as both tools of Client SDK 3 print them. */
+/* Defines the quorum service numbers and prints quorum tokens for both Client SDK 3 tools. */
 #include "commands/sdk3/hsm.h"
 
 #include <inttypes.h>

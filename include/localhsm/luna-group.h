@@ -1,7 +1,8 @@
 /*
- * Cloning between Luna partitions, and HA groups. The HSMs know nothing of a group: the client
- * clones each new object to the members that answer. Call functions that take a PIN outside of a
- * transaction; it is the Crypto Officer's. The others join the caller's.
+ * Clones objects between Luna partitions, and manages high-availability (HA) groups of partitions.
+ *
+ * HA groups exist only in the client, which clones each new object to every reachable member. These
+ * functions don't check passwords, and they join the caller's transaction if one is open.
  */
 #ifndef LOCALHSM_LUNA_GROUP_H
 #define LOCALHSM_LUNA_GROUP_H
@@ -12,31 +13,39 @@
 #define LUNA_GROUP_MAX 16
 
 /*
- * Clones all objects that the target lacks, or none. The caller has logged in to both partitions.
- * They need the same domain, firmware and FIPS policy, and policies that allow cloning.
+ * Copies the objects that the target partition is missing from the source partition. If any object
+ * can't be copied, none is. The caller must have logged in to both partitions. The partitions must
+ * allow cloning, and must have the same cloning domain, firmware, and FIPS policy.
  */
 MUST_CHECK int luna_clone(
     struct store *store, uint64_t source, uint64_t target, size_t *cloned, struct error *err);
 
-/* It is a slot of each host to which a member is assigned. */
+/*
+ * A high-availability group of partitions. The group appears as a PKCS #11 slot on every host that
+ * can use at least one of its members.
+ */
 struct luna_group {
 	int64_t row;
 	uint64_t serial;
 	char label[LUNA_NAME_MAX + 1];
-	uint64_t members[LUNA_GROUP_MAX]; /* partitions; an erased one is no member any more */
+	/* Serial numbers of the member partitions. Deleted partitions are omitted. */
+	uint64_t members[LUNA_GROUP_MAX];
 	size_t n_members;
 };
-/* Makes an empty group. Labels need not differ. */
+/* Creates an empty group. The label doesn't have to be unique. */
 MUST_CHECK int luna_group_create(
     struct store *store, const char *label, struct luna_group *group, struct error *err);
 MUST_CHECK int luna_group_delete(struct store *store, uint64_t serial, struct error *err);
-/* ERR_LUNA_MISSING. */
+/* Gets a group by serial number. Returns ERR_LUNA_MISSING if the group doesn't exist. */
 MUST_CHECK int luna_group_get(
     struct store *store, uint64_t serial, struct luna_group *group, struct error *err);
-/* Free with free(). */
+/* Lists all groups. The caller frees the array with free(). */
 MUST_CHECK int luna_group_list(
     struct store *store, struct luna_group **groups, size_t *count, struct error *err);
-/* Stores label and members, and asks no HSM. The next login to the group synchronizes them. */
+/*
+ * Saves a group's label and members without contacting any HSM. The members' objects are
+ * synchronized when the Crypto Officer next logs in to the group.
+ */
 MUST_CHECK int luna_group_update(
     struct store *store, const struct luna_group *group, struct error *err);
 

@@ -1,6 +1,9 @@
 /*
- * Sessions with a Luna partition or an HA group, and the objects in it, as PKCS #11 has them.
- * Call these functions outside of a transaction. luna_return_of tells Luna's code for an error.
+ * Provides PKCS #11-style sessions, objects, and cryptography for a Luna partition or a
+ * high-availability (HA) group of partitions.
+ *
+ * List the slots with luna_slots(), open a session on one of them, and log in. Call these functions
+ * outside a transaction. To convert an error to a PKCS #11 return code, use luna_return_of().
  */
 #ifndef LOCALHSM_LUNA_OBJECT_H
 #define LOCALHSM_LUNA_OBJECT_H
@@ -16,14 +19,17 @@ enum luna_code {
 #include "localhsm/luna-returns.def"
 #undef RETURN
 };
-/* Raises ERR_LUNA_REFUSED. */
+/* Raises ERR_LUNA_REFUSED with a PKCS #11 return code and a printf-style explanation. */
 int luna_refuse(struct error *err, enum luna_code code, const char *format, ...) PRINTF_LIKE(3, 4);
 
 struct luna_return {
-	const char *name; /* "CKR_PIN_INCORRECT" */
+	const char *name; /* For example, "CKR_PIN_INCORRECT". */
 	uint32_t number;
 };
-/* NULL for an error that no HSM reports, such as one of a file. */
+/*
+ * Returns the PKCS #11 return code for an error. Returns NULL if the error doesn't come from an
+ * HSM, such as a file error.
+ */
 const struct luna_return *luna_return_of(const struct error *err);
 
 /* Attributes */
@@ -34,9 +40,13 @@ enum luna_attribute {
 #undef ATTRIBUTE
 	LUNA_ATTRIBUTES
 };
-/* A flag is one byte, a number four in big endian, and a date YYYYMMDD or empty. */
+/*
+ * Types of attribute values. A flag is one byte, a number is four bytes in big-endian order, and a
+ * date is either YYYYMMDD or empty.
+ */
 enum luna_value { LUNA_IS_FLAG, LUNA_IS_NUMBER, LUNA_IS_TEXT, LUNA_IS_DATE, LUNA_IS_BYTES };
-const char *luna_attribute_name(enum luna_attribute attribute); /* "CKA_LABEL" */
+/* Returns a name such as "CKA_LABEL". */
+const char *luna_attribute_name(enum luna_attribute attribute);
 enum luna_value luna_attribute_value(enum luna_attribute attribute);
 
 enum luna_class {
@@ -54,9 +64,13 @@ enum luna_key_type {
 	LUNA_CKK_AES = 0x1f,
 };
 
-/* Begins as zeros. If memory runs out, the function that takes the template reports it. */
+/*
+ * A set of attribute values. Initialize it with zeros, and free it with luna_template_done(). If a
+ * setter runs out of memory, it sets 'failed', and the function that later uses the template
+ * reports the error.
+ */
 struct luna_template {
-	uint64_t present; /* a bit for each attribute */
+	uint64_t present; /* Bit n is set if attribute n has a value. */
 	struct secret values[LUNA_ATTRIBUTES];
 	bool failed;
 };
@@ -65,58 +79,73 @@ void luna_set(struct luna_template *to, enum luna_attribute which, const void *d
 void luna_set_text(struct luna_template *to, enum luna_attribute which, const char *text);
 void luna_set_flag(struct luna_template *to, enum luna_attribute which, bool flag);
 void luna_set_number(struct luna_template *to, enum luna_attribute which, uint32_t number);
-void luna_set_curve(struct luna_template *to, enum key_curve curve); /* CKA_ECDSA_PARAMS */
+void luna_set_curve(struct luna_template *to, enum key_curve curve); /* Sets CKA_ECDSA_PARAMS. */
 void luna_unset(struct luna_template *from, enum luna_attribute which);
 bool luna_has(const struct luna_template *template, enum luna_attribute which);
-/* false, 0 and "" for what is absent. */
+/* These getters return false, 0, or "" if the template doesn't have the attribute. */
 bool luna_flag(const struct luna_template *template, enum luna_attribute which);
 uint32_t luna_number(const struct luna_template *template, enum luna_attribute which);
 const char *luna_text(const struct luna_template *template, enum luna_attribute which);
-/* Sets the class, the type and the numbers of the key in a SubjectPublicKeyInfo. */
+/*
+ * Parses a SubjectPublicKeyInfo, and sets the template's class, key type, and public key
+ * components.
+ */
 MUST_CHECK int luna_set_public_key(
     struct luna_template *to, const void *spki, size_t len, struct error *err);
 
 /* Slots and sessions */
 
 struct luna_slot {
-	uint64_t serial; /* of the partition or the group */
+	uint64_t serial; /* Serial number of the partition or HA group. */
 	char label[LUNA_NAME_MAX + 1];
 	bool is_group;
 };
-/* The partitions of a host, and then its HA groups. The first is slot 1. Free with free(). */
+/*
+ * Lists the slots that 'host' can use: first its partitions, then its high-availability groups.
+ * Element 0 is slot 1. The caller frees the array with free().
+ */
 MUST_CHECK int luna_slots(struct store *store, const char *host, struct luna_slot **slots,
     size_t *count, struct error *err);
-/* The slot's partition, or the first member of its group that answers. */
+/* Gets the partition in a slot. For a high-availability group, gets the first reachable member. */
 MUST_CHECK int luna_slot_partition(struct store *store, const char *host,
     const struct luna_slot *slot, struct luna_partition *partition, struct error *err);
 
-/* NULL is refused as a session that is not open. */
+/* An open session. Operations on a NULL session fail with CKR_SESSION_HANDLE_INVALID. */
 struct luna_session;
-/* The session borrows store and host. host is NULL on the appliance itself. */
+/*
+ * Opens a session. 'store' and 'host' must outlive the session. Pass NULL for 'host' if the caller
+ * runs on the appliance itself.
+ */
 MUST_CHECK int luna_session_open(struct store *store, const char *host,
     const struct luna_slot *slot, struct luna_session **session, struct error *err);
-void luna_session_close(struct luna_session *session); /* takes NULL */
+void luna_session_close(struct luna_session *session); /* Does nothing if 'session' is NULL. */
 MUST_CHECK int luna_session_login(
     struct luna_session *session, enum luna_role role, const struct secret *pin, struct error *err);
 MUST_CHECK int luna_session_logout(struct luna_session *session, struct error *err);
-/* Of the role that is logged in, or else of the Crypto Officer. */
+/* Changes the PIN of the logged-in role, or the Crypto Officer's PIN if nobody is logged in. */
 MUST_CHECK int luna_session_change_pin(struct luna_session *session, const struct secret *old_pin,
     const struct secret *new_pin, struct error *err);
-/* The SO sets and unlocks the PIN of the Crypto Officer. */
+/* Sets the Crypto Officer's PIN and unlocks that role. The security officer must be logged in. */
 MUST_CHECK int luna_session_init_pin(
     struct luna_session *session, const struct secret *pin, struct error *err);
 
 struct luna_session_info {
 	bool is_logged_in;
 	enum luna_role role;
-	size_t n_members; /* the partitions that it still reaches */
+	size_t n_members; /* Number of partitions that the session is still connected to. */
 };
 MUST_CHECK int luna_session_info(
     struct luna_session *session, struct luna_session_info *info, struct error *err);
 
-/* Objects. Flags that a template leaves out are false, except PRIVATE, SENSITIVE and MODIFIABLE. */
+/*
+ * Objects. If a template omits a Boolean attribute, the attribute defaults to false. The exceptions
+ * are CKA_PRIVATE, CKA_SENSITIVE, and CKA_MODIFIABLE, which default to true.
+ */
 
-/* Data, a certificate or a public key. Other keys come in only wrapped. */
+/*
+ * Creates a data object, certificate, or public key. To import a secret or private key, use
+ * luna_unwrap().
+ */
 MUST_CHECK int luna_object_create(struct luna_session *session,
     const struct luna_template *template, uint64_t *handle, struct error *err);
 MUST_CHECK int luna_object_copy(struct luna_session *session, uint64_t handle,
@@ -125,35 +154,49 @@ MUST_CHECK int luna_object_set(struct luna_session *session, uint64_t handle,
     const struct luna_template *changes, struct error *err);
 MUST_CHECK int luna_object_destroy(
     struct luna_session *session, uint64_t handle, struct error *err);
-/* Adds all attributes that can be read. */
+/* Adds all of the object's readable attributes to 'attributes'. */
 MUST_CHECK int luna_object_get(struct luna_session *session, uint64_t handle,
     struct luna_template *attributes, struct error *err);
-/* Refuses an attribute that luna_object_get has left out, as sensitive or as invalid. */
+/*
+ * Checks that the result of luna_object_get() contains an attribute. Fails with
+ * CKR_ATTRIBUTE_SENSITIVE if the value is secret, or CKR_ATTRIBUTE_TYPE_INVALID if the object has
+ * no such attribute.
+ */
 MUST_CHECK int luna_check_readable(
     const struct luna_template *attributes, enum luna_attribute which, struct error *err);
+/* Gets the number of bytes of partition storage that an object uses. */
 MUST_CHECK int luna_object_size(
     struct luna_session *session, uint64_t handle, uint64_t *size, struct error *err);
-/* Appends the SubjectPublicKeyInfo of either half of a pair. */
+/* Appends the SubjectPublicKeyInfo of a public or private key to 'spki'. */
 MUST_CHECK int luna_object_public(
     struct luna_session *session, uint64_t handle, struct bytes *spki, struct error *err);
-/* Shows each object that has all attributes of filter. show must not use the session. */
+/*
+ * luna_object_find() calls this function for each object that matches all attributes in 'filter'.
+ * The callback must not use the session.
+ */
 typedef void luna_show_fn(void *context, uint64_t handle, const struct luna_template *attributes);
 MUST_CHECK int luna_object_find(struct luna_session *session, const struct luna_template *filter,
     luna_show_fn *show, void *context, struct error *err);
 
 /* Keys */
 
-/* The template has KEY_TYPE, and except for 3DES, VALUE_LEN. */
+/*
+ * Generates a secret key. The template must contain CKA_KEY_TYPE. It must also contain
+ * CKA_VALUE_LEN, except for a 3DES key.
+ */
 MUST_CHECK int luna_generate_key(struct luna_session *session, const struct luna_template *template,
     uint64_t *handle, struct error *err);
-/* The public template has KEY_TYPE, and MODULUS_BITS and PUBLIC_EXPONENT, or ECDSA_PARAMS. */
+/*
+ * Generates a key pair. The public template must contain CKA_KEY_TYPE. It also needs
+ * CKA_MODULUS_BITS and CKA_PUBLIC_EXPONENT for RSA, or CKA_ECDSA_PARAMS for EC.
+ */
 MUST_CHECK int luna_generate_pair(struct luna_session *session,
     const struct luna_template *public_template, const struct luna_template *private_template,
     uint64_t *public_handle, uint64_t *private_handle, struct error *err);
 
 /* Mechanisms */
 
-/* PKCS #11's flags. */
+/* Operations that a mechanism supports. The values are the CKF_* mechanism flags of PKCS #11. */
 enum luna_function {
 	LUNA_ENCRYPTS = 0x100,
 	LUNA_DECRYPTS = 0x200,
@@ -167,39 +210,48 @@ enum luna_function {
 	LUNA_DERIVES = 0x80000,
 };
 struct luna_mechanism {
-	const char *name; /* NULL ends the table */
+	const char *name; /* NULL marks the end of the luna_mechanisms table. */
 	uint32_t number;
 	unsigned functions;
 	enum luna_key_type key_type;
 	enum cipher_mechanism cipher;
 	enum hash_function hash;
-	unsigned block; /* a key is filled with zeros to a multiple of this before it is wrapped */
-	bool hashes;    /* it signs the hash of the data */
+	/*
+	 * If nonzero, a key is padded with zeros to a multiple of this size before it is wrapped.
+	 */
+	unsigned block;
+	bool hashes; /* True if the mechanism hashes the data before signing it. */
 	bool is_non_fips;
 };
 extern const struct luna_mechanism luna_mechanisms[];
+/* Returns false if the HSM is in FIPS mode and the mechanism isn't FIPS-approved. */
 bool luna_supports(const struct luna_partition *partition, const struct luna_mechanism *mechanism);
 
 struct luna_key_sizes {
 	enum luna_key_type luna_type;
 	enum key_type type;
-	unsigned min, max, step; /* bytes of a secret key, bits of others */
+	/* Sizes are in bytes for secret keys, and in bits for key pairs. */
+	unsigned min, max, step;
 	bool is_pair;
 };
-/* NULL for a type that is not simulated. */
+/* Returns the allowed sizes for a CKK_* key type, or NULL if the type isn't simulated. */
 const struct luna_key_sizes *luna_key_sizes(uint32_t type);
 
-/* All borrowed. */
+/* Parameters of a cryptographic operation. The caller owns all memory that the fields point to. */
 struct luna_call {
-	const char *mechanism; /* "CKM_SHA256_RSA_PKCS", "CKM_ECDSA_SHA256" */
+	const char *mechanism; /* For example, "CKM_SHA256_RSA_PKCS". */
 	uint64_t key;
-	const unsigned char *iv; /* CBC: 16 bytes, of which 3DES takes 8; NULL: zeros */
-	const void *source;      /* OAEP: its label */
+	/* A 16-byte IV for CBC mode, or NULL for an all-zero IV. 3DES uses the first 8 bytes. */
+	const unsigned char *iv;
+	const void *source; /* The OAEP label, which PKCS #11 calls source data. */
 	size_t source_len;
 	const void *data;
 	size_t len;
 };
-/* Results are appended. A signature of ECDSA is r and s. */
+/*
+ * The following functions append their results to 'out'. An ECDSA signature is the concatenation of
+ * r and s.
+ */
 MUST_CHECK int luna_sign(struct luna_session *session, const struct luna_call *call,
     struct bytes *out, struct error *err);
 MUST_CHECK int luna_verify(struct luna_session *session, const struct luna_call *call,
@@ -211,13 +263,19 @@ MUST_CHECK int luna_decrypt(struct luna_session *session, const struct luna_call
 MUST_CHECK int luna_digest(struct luna_session *session, const struct luna_call *call,
     struct bytes *out, struct error *err);
 MUST_CHECK int luna_random(struct luna_session *session, void *data, size_t len, struct error *err);
-/* Only secret keys leave. */
+/* Wraps the key whose handle is 'payload'. Only secret keys can be wrapped. */
 MUST_CHECK int luna_wrap(struct luna_session *session, const struct luna_call *call,
     uint64_t payload, struct bytes *out, struct error *err);
-/* The template has KEY_TYPE. VALUE_LEN cuts off the zeros of a mechanism without padding. */
+/*
+ * Unwraps a key. The template must contain CKA_KEY_TYPE. If the key was padded with zeros for
+ * wrapping, set CKA_VALUE_LEN to remove the padding.
+ */
 MUST_CHECK int luna_unwrap(struct luna_session *session, const struct luna_call *call,
     const struct luna_template *template, uint64_t *handle, struct error *err);
-/* The template is that of luna_generate_key. The data of ECDH is the other side's point. */
+/*
+ * Derives a secret key. The template needs the same attributes as for luna_generate_key(). For
+ * ECDH, call->data is the peer's public point.
+ */
 MUST_CHECK int luna_derive(struct luna_session *session, const struct luna_call *call,
     const struct luna_template *template, uint64_t *handle, struct error *err);
 

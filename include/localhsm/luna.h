@@ -1,9 +1,15 @@
 /*
- * The Luna SA appliances of CloudHSM Classic: their HSM, its partitions, and registered clients.
+ * Simulates the Luna SA appliances of CloudHSM Classic. Each appliance has one HSM, which a
+ * security officer (SO) divides into partitions. Registered clients can use the partitions that are
+ * assigned to them. For the keys in a partition, see luna-object.h.
  *
- * The store is that of estate_store. Each function joins the caller's transaction, or has its own.
- * Call those that check a password outside of a transaction: they count failures. Appliances and
- * partitions are named by their serial numbers. No struct owns memory; free lists with free().
+ * To set up an appliance, call luna_appliance_create(), luna_hsm_init(), luna_so_login(),
+ * luna_partition_create(), luna_client_register(), and luna_client_assign(), in that order. Pass
+ * the store that estate_store() returns. Appliances and partitions are identified by serial number.
+ *
+ * Each function joins the caller's transaction, or starts its own if none is open. Call functions
+ * that check a password outside a transaction, because a rollback would undo their count of failed
+ * logins. The structs own no memory. Free the arrays that list functions return with free().
  */
 #ifndef LOCALHSM_LUNA_H
 #define LOCALHSM_LUNA_H
@@ -19,7 +25,7 @@ struct secret;
 struct store;
 
 #define LUNA_SOFTWARE "5.3.13"
-#define LUNA_STORAGE 2097152 /* bytes, for all partitions */
+#define LUNA_STORAGE 2097152 /* Total bytes of storage that an HSM's partitions share. */
 #define LUNA_PARTITIONS_MAX 20
 #define LUNA_LABEL_MAX 32
 #define LUNA_NAME_MAX 64
@@ -28,21 +34,21 @@ struct store;
 #define LUNA_PIN_MIN 7
 #define LUNA_PIN_MAX 255
 #define LUNA_DOMAIN_MAX 128
-#define LUNA_SYSLOG_MAX 2000 /* older lines are dropped */
+#define LUNA_SYSLOG_MAX 2000 /* Maximum number of syslog lines. Older lines are deleted. */
 #define LUNA_SO_ATTEMPTS 3
 #define LUNA_LOCAL_CLIENT "localhost"
 
-/* Policies, by Luna's codes. */
+/* The values of the next two enums are the policy codes that a real Luna uses. */
 
 enum luna_hsm_policy {
 	LUNA_ALLOW_CLONING = 7,
 	LUNA_ALLOW_NON_FIPS = 12,
 	LUNA_SO_RESETS_PIN = 15,
-	LUNA_ALLOW_REPLICATION = 16, /* cloning over the network */
+	LUNA_ALLOW_REPLICATION = 16, /* Allows objects to be cloned over the network. */
 };
 enum luna_partition_policy {
 	LUNA_PRIVATE_CLONING = 0,
-	LUNA_PRIVATE_WRAPPING = 1, /* always off */
+	LUNA_PRIVATE_WRAPPING = 1, /* This policy can't be turned on. */
 	LUNA_PRIVATE_UNWRAPPING = 2,
 	LUNA_SECRET_CLONING = 4,
 	LUNA_SECRET_WRAPPING = 5,
@@ -50,18 +56,21 @@ enum luna_partition_policy {
 	LUNA_MULTIPURPOSE_KEYS = 10,
 	LUNA_CHANGE_ATTRIBUTES = 11,
 	LUNA_MAX_FAILED_LOGINS = 20,
-	LUNA_MIN_PIN_INVERTED = 25, /* 255 less the length */
+	LUNA_MIN_PIN_INVERTED = 25, /* The value is 255 minus the minimum PIN length. */
 };
 #define LUNA_POLICY_CODES 40
 
 struct luna_policy {
-	const char *description; /* NULL ends a table */
+	const char *description; /* NULL marks the end of a policy table. */
 	unsigned char code;
-	unsigned char min, max; /* a new HSM or partition has max */
-	bool is_destructive;    /* a change erases all partitions */
+	unsigned char min, max; /* Allowed range. A new HSM or partition starts with 'max'. */
+	bool is_destructive;    /* True if changing the policy erases all partitions. */
 };
 extern const struct luna_policy luna_hsm_policies[], luna_partition_policies[];
-/* Finds a policy that can have the value. ERR_LUNA_INPUT. */
+/*
+ * Looks up a policy by code. Returns ERR_LUNA_INPUT if the code is unknown, or if 'value' is
+ * outside the policy's range.
+ */
 MUST_CHECK int luna_policy_find(const struct luna_policy *table, uint64_t code, uint64_t value,
     const struct luna_policy **policy, struct error *err);
 
@@ -72,72 +81,110 @@ const char *luna_firmware_name(enum luna_firmware firmware);
 
 struct luna_appliance {
 	int64_t row;
-	uint64_t serial; /* six digits */
+	uint64_t serial; /* A six-digit number. */
 	char address[LUNA_ADDRESS_MAX + 1];
 	char label[LUNA_LABEL_MAX + 1];
 	enum luna_firmware firmware;
-	bool is_initialized; /* false: zeroized */
-	bool was_reset;      /* zeroized by a factory reset */
+	bool is_initialized; /* False if the HSM is zeroized (erased). */
+	bool was_reset;      /* True if a factory reset zeroized the HSM. */
 	bool has_auditor;
 	bool is_reachable;
-	bool is_cut_off; /* by LUNA_FAULT_UNREACHABLE */
+	bool is_cut_off; /* True while an injected LUNA_FAULT_UNREACHABLE fault is active. */
 	unsigned so_attempts_left;
-	uint64_t epoch; /* changes when all logins end: at a restart, and when the HSM is erased */
+	/*
+	 * A counter that is incremented to invalidate all logins, for example when the appliance
+	 * restarts or the HSM is erased.
+	 */
+	uint64_t epoch;
 	unsigned char policies[LUNA_POLICY_CODES];
 };
 
-/* Adds a zeroized appliance, which answers from ready on (by store_monotonic_now; 0: at once). */
+/*
+ * Creates an appliance with an uninitialized (zeroized) HSM. The appliance is unreachable until the
+ * store_monotonic_now() clock reaches 'ready'. Pass 0 to make it reachable immediately.
+ */
 MUST_CHECK int luna_appliance_create(struct store *store, const char *address, int64_t ready,
     struct luna_appliance *appliance, struct error *err);
 MUST_CHECK int luna_appliance_delete(struct store *store, uint64_t serial, struct error *err);
+/* Changes an appliance's IP address, which ends all logins to the appliance. */
 MUST_CHECK int luna_appliance_move(
     struct store *store, uint64_t serial, const char *address, struct error *err);
-/* These three also return appliances that cannot be reached. ERR_LUNA_MISSING. */
+/*
+ * The get, find, and list functions also return unreachable appliances. The get and find functions
+ * return ERR_LUNA_MISSING if there is no match.
+ */
 MUST_CHECK int luna_appliance_get(
     struct store *store, uint64_t serial, struct luna_appliance *appliance, struct error *err);
-/* name is an address, a serial number or a label; NULL: the only appliance. */
+/*
+ * Finds an appliance by address, serial number, or label. If 'name' is NULL, there must be exactly
+ * one appliance.
+ */
 MUST_CHECK int luna_appliance_find(
     struct store *store, const char *name, struct luna_appliance *appliance, struct error *err);
 MUST_CHECK int luna_appliance_list(
     struct store *store, struct luna_appliance **appliances, size_t *count, struct error *err);
-/* ERR_LUNA_UNREACHABLE, as from every function that changes an appliance or logs in to it. */
+/*
+ * Returns ERR_LUNA_UNREACHABLE if the appliance is still starting or is cut off from the network.
+ * Functions that log in to an appliance or administer it also make this check.
+ */
 MUST_CHECK int luna_appliance_reach(const struct luna_appliance *appliance, struct error *err);
 
 enum luna_fault { LUNA_FAULT_NONE, LUNA_FAULT_UNREACHABLE, LUNA_FAULT_TAMPER };
+/*
+ * Injects a failure. LUNA_FAULT_TAMPER erases the HSM and restarts the appliance, which takes 10
+ * minutes. LUNA_FAULT_NONE restores the network link.
+ */
 MUST_CHECK int luna_appliance_fault(
     struct store *store, uint64_t serial, enum luna_fault fault, struct error *err);
 
 /* The HSM and its security officer (SO) */
 
-/* An appliance, and the login of its SO. Functions that need the login: ERR_LUNA_LOGIN. */
+/*
+ * Represents a security officer's login to an appliance. Functions that take this struct return
+ * ERR_LUNA_LOGIN unless the login is valid.
+ */
 struct luna_so {
 	uint64_t serial;
-	uint64_t epoch; /* of the appliance at the login; 0: not logged in */
+	uint64_t epoch; /* The appliance's 'epoch' counter at login time, or 0 if not logged in. */
 };
-/* Whether the login still holds. ERR_LUNA_ZEROIZED, ERR_LUNA_LOGIN. */
+/*
+ * Checks that the security officer is still logged in. Returns ERR_LUNA_ZEROIZED if the HSM is
+ * uninitialized, or ERR_LUNA_LOGIN if there is no valid login.
+ */
 MUST_CHECK int luna_so_check(
     const struct luna_so *so, const struct luna_appliance *appliance, struct error *err);
-/* Whether a new password of any role has a length that HSMs take. ERR_LUNA_PIN_LENGTH. */
+/*
+ * Checks the length of a new password. Returns ERR_LUNA_PIN_LENGTH if it is too short or too long.
+ */
 MUST_CHECK int luna_pin_check(const struct secret *password, struct error *err);
-/* The third failure in a row zeroizes the HSM. ERR_LUNA_PIN, ERR_LUNA_ZEROIZED. */
+/*
+ * Logs in as the security officer. Returns ERR_LUNA_PIN for a wrong password, or ERR_LUNA_ZEROIZED
+ * if the HSM is uninitialized. Three consecutive wrong passwords erase the HSM.
+ */
 MUST_CHECK int luna_so_login(struct store *store, uint64_t serial, const struct secret *password,
     struct luna_so *so, struct error *err);
 MUST_CHECK int luna_so_set_password(struct store *store, const struct luna_so *so,
     const struct secret *password, struct error *err);
 /*
- * A zeroized HSM gets the password and the domain. Any other needs its SO's password, keeps its
- * domain (which may then be NULL), and loses all partitions.
+ * Initializes the HSM. If the HSM is zeroized, this sets the security officer's password and the
+ * cloning domain. Otherwise, 'password' must be the current password, 'domain' is ignored and may
+ * be NULL, and all partitions are erased.
  */
 MUST_CHECK int luna_hsm_init(struct store *store, uint64_t serial, const char *label,
     const struct secret *password, const struct secret *domain, struct error *err);
-/* Zeroizes the HSM. Its policies and its auditor stay, and so do the clients. */
+/* Erases (zeroizes) the HSM, but keeps its policies, its auditor, and the registered clients. */
 MUST_CHECK int luna_hsm_factory_reset(struct store *store, uint64_t serial, struct error *err);
+/* Sets an HSM policy. Changing a destructive policy erases all partitions and ends all logins. */
 MUST_CHECK int luna_hsm_set_policy(struct store *store, const struct luna_so *so, uint64_t code,
     uint64_t value, struct error *err);
-/* Going back to the older firmware zeroizes the HSM. */
+/*
+ * Installs a firmware version and ends all logins. Rolling back to the older version also erases
+ * the HSM.
+ */
 MUST_CHECK int luna_hsm_set_firmware(
     struct store *store, const struct luna_so *so, enum luna_firmware firmware, struct error *err);
 
+/* Creates the auditor role, or replaces the auditor's password if the role exists. */
 MUST_CHECK int luna_auditor_init(
     struct store *store, uint64_t serial, const struct secret *password, struct error *err);
 MUST_CHECK int luna_auditor_login(
@@ -146,27 +193,29 @@ MUST_CHECK int luna_auditor_login(
 /* Partitions */
 
 struct luna_partition {
-	int64_t row;     /* the owner of its objects */
-	uint64_t serial; /* the appliance's, and three more digits */
+	int64_t row;     /* Database row ID, which the partition's objects use as their parent. */
+	uint64_t serial; /* The appliance's serial number, followed by three more digits. */
 	char name[LUNA_NAME_MAX + 1];
-	uint64_t size;  /* bytes for objects */
-	bool is_locked; /* the Crypto Officer is locked out */
+	uint64_t size;  /* Number of bytes available for objects. */
+	bool is_locked; /* True if the Crypto Officer is locked out. */
 	unsigned attempts_left;
 	bool has_crypto_user;
-	unsigned char domain[32]; /* a keyed digest: equal for equal cloning domains */
+	/* MAC of the cloning domain. Partitions in the same domain have the same MAC. */
+	unsigned char domain[32];
 	unsigned char policies[LUNA_POLICY_CODES];
 	struct luna_appliance appliance;
 };
 
-/* What each partition takes of LUNA_STORAGE in addition to its size. */
+/* Bytes of HSM storage that each partition uses in addition to its 'size'. */
 #define LUNA_PARTITION_OVERHEAD 2156
+/* Pass this value as a partition size to use all of the HSM's remaining storage. */
 #define LUNA_ALL_FREE_STORAGE UINT64_MAX
 
 struct luna_new_partition {
 	const char *name;
 	const struct secret *password;
-	const struct secret *domain; /* NULL: the HSM's */
-	uint64_t size;               /* 0: a twentieth of the HSM */
+	const struct secret *domain; /* Cloning domain, or NULL to use the HSM's domain. */
+	uint64_t size; /* Size in bytes, or 0 for one twentieth of the HSM's storage. */
 };
 MUST_CHECK int luna_partition_create(struct store *store, const struct luna_so *so,
     const struct luna_new_partition *wanted, struct luna_partition *partition, struct error *err);
@@ -176,30 +225,45 @@ MUST_CHECK int luna_partition_resize(struct store *store, const struct luna_so *
     uint64_t size, struct error *err);
 MUST_CHECK int luna_partition_set_policy(struct store *store, const struct luna_so *so,
     uint64_t serial, uint64_t code, uint64_t value, struct error *err);
-/* Erases all objects. password is the Crypto Officer's. */
+/* Deletes all objects in a partition. Requires the Crypto Officer's password. */
 MUST_CHECK int luna_partition_clear(
     struct store *store, uint64_t serial, const struct secret *password, struct error *err);
 
-/* These also work if the appliance cannot be reached. ERR_LUNA_MISSING. */
+/*
+ * The next four functions work even if the appliance is unreachable. The get and find functions
+ * return ERR_LUNA_MISSING if the partition doesn't exist.
+ */
 MUST_CHECK int luna_partition_get(
     struct store *store, uint64_t serial, struct luna_partition *partition, struct error *err);
 MUST_CHECK int luna_partition_find(struct store *store, uint64_t appliance, const char *name,
     struct luna_partition *partition, struct error *err);
 MUST_CHECK int luna_partition_list(struct store *store, uint64_t appliance,
     struct luna_partition **partitions, size_t *count, struct error *err);
+/* Counts the objects in a partition and the bytes that they use. */
 MUST_CHECK int luna_partition_usage(struct store *store, const struct luna_partition *partition,
     uint64_t *objects, uint64_t *bytes, struct error *err);
 
-/* In the order of ckdemo's menu. The first and the last are those of the partition's HSM. */
+/*
+ * Login roles, in the order of ckdemo's login menu. The security officer (SO) and the auditor
+ * belong to the HSM, and the other two roles belong to a partition.
+ */
 enum luna_role { LUNA_SO, LUNA_CRYPTO_OFFICER, LUNA_CRYPTO_USER, LUNA_AUDITOR };
 
-/* ERR_LUNA_PIN, ERR_LUNA_LOCKED, ERR_LUNA_NO_ROLE. */
+/*
+ * Checks a role's PIN. Returns ERR_LUNA_PIN if the PIN is wrong, ERR_LUNA_LOCKED if the role is
+ * locked out, or ERR_LUNA_NO_ROLE if the role hasn't been created.
+ */
 MUST_CHECK int luna_partition_login(struct store *store, uint64_t serial, enum luna_role role,
     const struct secret *pin, struct error *err);
-/* The same errors, and ERR_LUNA_PIN_LENGTH. */
+/*
+ * Changes a role's PIN. Fails like luna_partition_login() if 'old_pin' isn't accepted, and returns
+ * ERR_LUNA_PIN_LENGTH if 'new_pin' is too short or too long.
+ */
 MUST_CHECK int luna_partition_change_pin(struct store *store, uint64_t serial, enum luna_role role,
     const struct secret *old_pin, const struct secret *new_pin, struct error *err);
-/* Sets and unlocks the PIN of the Crypto Officer, or of the Crypto User, who exists from then on.
+/*
+ * Lets the security officer set the PIN of the Crypto Officer or the Crypto User. This unlocks the
+ * role, and creates the Crypto User if necessary.
  */
 MUST_CHECK int luna_partition_reset_pin(struct store *store, const struct luna_so *so,
     uint64_t serial, enum luna_role role, const struct secret *pin, struct error *err);
@@ -209,16 +273,21 @@ MUST_CHECK int luna_partition_reset_pin(struct store *store, const struct luna_s
 struct luna_client {
 	int64_t row;
 	char name[LUNA_NAME_MAX + 1];
-	char host[LUNA_HOST_MAX + 1]; /* a host name or an address */
+	char host[LUNA_HOST_MAX + 1]; /* The client's host name or IP address. */
 	uint64_t partitions[LUNA_PARTITIONS_MAX];
 	size_t n_partitions;
 };
-/* ERR_LUNA_EXISTS if the appliance has a client of that name or that host. */
+/*
+ * Registers a client. Returns ERR_LUNA_EXISTS if the appliance already has a client with the same
+ * name or host.
+ */
 MUST_CHECK int luna_client_register(
     struct store *store, uint64_t appliance, const char *name, const char *host, struct error *err);
 MUST_CHECK int luna_client_delete(
     struct store *store, uint64_t appliance, const char *name, struct error *err);
-/* ERR_LUNA_EXISTS if the client has the partition already. */
+/*
+ * Gives a client access to a partition. Returns ERR_LUNA_EXISTS if the client already has access.
+ */
 MUST_CHECK int luna_client_assign(
     struct store *store, const char *name, uint64_t partition, struct error *err);
 MUST_CHECK int luna_client_revoke(
@@ -228,17 +297,22 @@ MUST_CHECK int luna_client_get(struct store *store, uint64_t appliance, const ch
 MUST_CHECK int luna_client_list(struct store *store, uint64_t appliance,
     struct luna_client **clients, size_t *count, struct error *err);
 
-/* The host that this process is to appliances: $LOCALHSM_LUNA_CLIENT, or LUNA_LOCAL_CLIENT. */
+/*
+ * Returns the host name by which appliances identify this process. The name is the value of
+ * LOCALHSM_LUNA_CLIENT, or "localhost" by default.
+ */
 const char *host_luna_client(void);
-/* The partitions that are assigned to a host, on appliances that answer. The first is slot 1. The
- * shell of an appliance passes NULL, and gets all partitions. */
+/*
+ * Lists the partitions that 'host' can use on all reachable appliances. The first partition is PKCS
+ * #11 slot 1. If 'host' is NULL, lists all partitions, as the appliance's own shell requires.
+ */
 MUST_CHECK int luna_client_slots(struct store *store, const char *host,
     struct luna_partition **partitions, size_t *count, struct error *err);
 
-/* The syslog of an appliance */
+/* Syslog */
 
 struct luna_log_entry {
-	int64_t at; /* by the estate's clock */
+	int64_t at; /* Time of the entry, on the simulated clock. */
 	char text[384];
 };
 MUST_CHECK int luna_syslog_read(struct store *store, uint64_t appliance,

@@ -1,4 +1,7 @@
-/* Appliances as their provider sees them: added, found, moved, broken and removed. */
+/*
+ * Implements the operations that AWS performs on a Luna appliance, such as creating it, deleting
+ * it, and changing its address. Also looks up appliances and injects failures.
+ */
 #include "luna/record.h"
 
 #include "base/time.h"
@@ -94,7 +97,10 @@ int luna_appliance_list(
 	return rc;
 }
 
-/* How well a name fits: a label must not hide the serial number or address of another appliance. */
+/*
+ * Scores how well 'name' matches an appliance, from 0 to 2. A serial number or address scores
+ * higher than a label, so that one appliance's label can't hide another appliance.
+ */
 static int fit(const struct luna_appliance *appliance, const char *name)
 {
 	char serial[24];

@@ -1,4 +1,7 @@
-/* The clients that an appliance knows, and the partitions that each of them sees. */
+/*
+ * Manages the clients that are registered on an appliance, and the partitions that are assigned to
+ * each client.
+ */
 #include "luna/record.h"
 
 #include "base/array.h"
@@ -91,7 +94,10 @@ static bool has_host(const struct luna_client *client, const char *host)
 	return strcasecmp(canonical(client->host), canonical(host)) == 0;
 }
 
-/* The host comes first: scripts recognize a repeated registration by the words of that refusal. */
+/*
+ * Rejects a duplicate client. The host is checked before the name, because existing scripts detect
+ * a repeated registration by matching the duplicate-host message.
+ */
 static int check_unique(const struct luna_client *all, size_t count, const char *name,
     const char *host, struct error *err)
 {
@@ -148,7 +154,10 @@ int luna_client_delete(struct store *store, uint64_t appliance, const char *name
 	return appliance_txn_save(&txn, rc, err, "Client %s deleted", name);
 }
 
-/* Removes a partition from the client, or all for 0. Returns whether there was any. */
+/*
+ * Removes a partition from the client's list, or all partitions if 'partition' is 0. Returns true
+ * if the list changed.
+ */
 static bool drop(struct luna_client *client, uint64_t partition)
 {
 	size_t before = client->n_partitions;

@@ -1,4 +1,4 @@
-/* The HSM of an appliance: initialized and zeroized, its policies and its firmware. */
+/* Initializes and erases (zeroizes) an appliance's HSM, and changes its policies and firmware. */
 #include "luna/record.h"
 
 #include "base/guess.h"

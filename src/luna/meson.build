@@ -1,4 +1,4 @@
-# The Luna appliances of CloudHSM Classic.
+# Source files that simulate the Luna appliances of CloudHSM Classic.
 
 sources = files(
   'appliance.c',

@@ -1,4 +1,4 @@
-/* The partitions of an HSM, and how they share its storage. */
+/* Manages the partitions of an HSM, and divides the HSM's storage among them. */
 #include "luna/record.h"
 
 #include <inttypes.h>
@@ -68,7 +68,9 @@ int luna_partition_usage(struct store *store, const struct luna_partition *parti
 	return store_luna_usage(store, LUNA_ROW_OBJECT, partition->row, objects, bytes, err);
 }
 
-/* Gives the partition of the transaction a size, if the other partitions leave room for it. */
+/*
+ * Sets the size of the transaction's partition. Fails if the HSM doesn't have enough free storage.
+ */
 static int allot(struct appliance_txn *txn, uint64_t size, struct error *err)
 {
 	struct luna_partition *view = &txn->partition.view;
@@ -87,7 +89,10 @@ static int allot(struct appliance_txn *txn, uint64_t size, struct error *err)
 	return 0;
 }
 
-/* Checks that the HSM can have another partition of that name, and chooses its serial number. */
+/*
+ * Assigns a serial number to a new partition. Fails if the name is already in use, or if the HSM
+ * has the maximum number of partitions.
+ */
 static int admit(struct appliance_txn *txn, const char *name, struct error *err)
 {
 	const struct luna_appliance *hsm = &txn->hsm.view;

@@ -1,4 +1,7 @@
-/* The passwords of the four roles: how they are set and checked, and what failures lead to. */
+/*
+ * Sets and verifies the passwords of the four Luna roles, and locks out a role or erases data after
+ * too many failed logins.
+ */
 #include "luna/record.h"
 
 #include "base/guess.h"
@@ -18,7 +21,7 @@ static const char *const role_names[] = {
 
 struct account {
 	uint64_t appliance;
-	uint64_t partition; /* 0: none */
+	uint64_t partition; /* Serial number of the partition, or 0 if no partition is involved. */
 	enum luna_role role;
 };
 
@@ -91,7 +94,7 @@ static int save_event(
 	return appliance_txn_save(txn, rc, err, "%s: %s", role_names[role], event);
 }
 
-/* Begins a transaction, and checks that the role can log in. */
+/* Begins a transaction, and checks that the role exists and isn't locked out. */
 static int begin_account(struct store *store, enum luna_access access,
     const struct account *account, struct appliance_txn *txn, struct error *err)
 {
@@ -111,7 +114,7 @@ static int begin_account(struct store *store, enum luna_access access,
 	return pin->is_locked ? error_raise(err, ERR_LUNA_LOCKED, role_names[account->role]) : 0;
 }
 
-/* Counts a wrong password, and ends the transaction. */
+/* Records a failed login, applies the penalty if the limit is reached, and ends the transaction. */
 static int fail_login(struct appliance_txn *txn, enum luna_role role, struct error *err)
 {
 	struct luna_pin *pin = pin_of(txn, role);
@@ -138,7 +141,10 @@ static int fail_login(struct appliance_txn *txn, enum luna_role role, struct err
 	return rc == 0 ? error_raise(err, ERR_LUNA_PIN) : rc;
 }
 
-/* Leaves a transaction for writing open if the password is right, and only then. */
+/*
+ * Verifies a password. On success, leaves a write transaction open for the caller to end. On
+ * failure, no transaction is left open.
+ */
 static int authenticate(struct store *store, const struct account *account,
     const struct secret *password, struct appliance_txn *txn, struct error *err)
 {
@@ -146,7 +152,7 @@ static int authenticate(struct store *store, const struct account *account,
 	struct luna_pin *pin = pin_of(txn, account->role), tried = *pin;
 
 	rc = appliance_txn_end(txn, rc, err);
-	/* An empty password does not reach the HSM, so it is not counted. */
+	/* An empty password is never sent to the HSM, so it doesn't count as a failed login. */
 	if (rc == 0 && password->len == 0)
 		rc = error_raise(err, ERR_LUNA_PIN);
 	if (rc == 0)
@@ -155,7 +161,7 @@ static int authenticate(struct store *store, const struct account *account,
 	if (rc != 0)
 		return rc;
 	rc = begin_account(store, LUNA_WRITE, account, txn, err);
-	/* Another process may have set the password between the two transactions. */
+	/* Hash again if another process changed the password between the two transactions. */
 	if (rc == 0 && memcmp(tried.salt, pin->salt, sizeof(tried.salt)) != 0)
 		rc = crypto_password_verifier(password, pin->salt, pin->cost, tried.verifier, err);
 	if (rc != 0)
@@ -199,7 +205,10 @@ int luna_partition_login(struct store *store, uint64_t serial, enum luna_role ro
 	    store, &(struct account){serial / LUNA_SERIAL_SPAN, serial, role}, pin, NULL, err);
 }
 
-/* Ends the transaction. made is what luna_pin_make has made of password. */
+/*
+ * Saves a new password and ends the transaction. 'hashed' is the result of luna_pin_hash() for
+ * 'password'.
+ */
 static int save_pin(struct appliance_txn *txn, enum luna_role role, const struct secret *password,
     const struct luna_pin *made, int rc, struct error *err)
 {

@@ -1,4 +1,6 @@
-/* What an HSM allows: the policies that localhsm enforces, names, and firmware versions. */
+/*
+ * Defines the Luna policies that localhsm enforces, the firmware versions, and the rules for names.
+ */
 #include "luna/record.h"
 
 #include <inttypes.h>

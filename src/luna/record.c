@@ -1,4 +1,7 @@
-/* Writes and reads the records of appliances and partitions. New members go to the end. */
+/*
+ * Serializes and parses the stored records of appliances and partitions. Add new fields only at the
+ * end of a record.
+ */
 #include "luna/record.h"
 
 #include <inttypes.h>
@@ -27,7 +30,10 @@ static void read_pin(struct bytes_reader *reader, struct luna_pin *pin)
 	pin->is_locked = bytes_read_u32(reader) != 0;
 }
 
-/* The name of a row is its serial number. */
+/*
+ * Looks up an appliance or partition row, whose name is the serial number. 'owner' is 0 for an
+ * appliance.
+ */
 static int fetch(
     struct store *store, int64_t owner, uint64_t serial, struct luna_row *row, struct error *err)
 {
@@ -122,7 +128,9 @@ static void complete_partition(struct partition_record *partition)
 		 failures = partition->officer.failures;
 
 	view->is_locked = partition->officer.is_locked;
-	/* The SO may have lowered the limit below the failures so far. */
+	/*
+	 * The security officer might have lowered the limit below the current number of failures.
+	 */
 	view->attempts_left = allowed > failures ? allowed - failures : 1;
 	if (view->is_locked)
 		view->attempts_left = 0;

@@ -1,4 +1,11 @@
-/* Appliances and partitions as they are stored, and how they are changed. */
+/*
+ * Declares the stored records of Luna appliances and partitions, and the transactions that modify
+ * them.
+ *
+ * To make a change, call one of the appliance_txn_begin functions, modify the records in the struct
+ * appliance_txn, and call appliance_txn_save(). To finish without saving, call appliance_txn_end().
+ * Call one of those two functions even if the begin function fails.
+ */
 #ifndef LOCALHSM_LUNA_RECORD_H
 #define LOCALHSM_LUNA_RECORD_H
 
@@ -7,13 +14,17 @@
 #include "localhsm/luna.h"
 #include "store/rows/luna.h"
 
-/* A partition's serial number is its appliance's times this, plus a number of its own. */
+/*
+ * A partition's serial number is the appliance's serial number multiplied by this value, plus a
+ * per-appliance counter.
+ */
 #define LUNA_SERIAL_SPAN 1000
 
+/* The password hash and the lockout state of one role. */
 struct luna_pin {
-	uint64_t cost; /* of scrypt; 0: the role does not exist */
+	uint64_t cost; /* The scrypt cost parameter, or 0 if the role doesn't exist. */
 	unsigned char salt[16], verifier[32];
-	unsigned failures; /* in a row */
+	unsigned failures; /* Number of consecutive failed logins. */
 	bool is_locked;
 };
 
@@ -21,7 +32,8 @@ struct appliance_record {
 	struct luna_appliance view;
 	struct luna_pin so, auditor;
 	unsigned char domain[32];
-	int64_t silent_until; /* by store_monotonic_now */
+	/* The appliance is unreachable until this time on the store_monotonic_now() clock. */
+	int64_t silent_until;
 };
 
 struct partition_record {
@@ -29,7 +41,11 @@ struct partition_record {
 	struct luna_pin officer, user;
 };
 
-/* record.c: all within a transaction. Saving also updates the view. */
+/*
+ * Call the functions in record.c inside a transaction. The read functions decode a row, and the
+ * load functions look up a row by serial number. The save functions also update the computed fields
+ * in the record's 'view'.
+ */
 MUST_CHECK int luna_appliance_read(struct store *store, const struct luna_row *row,
     struct appliance_record *hsm, struct error *err);
 MUST_CHECK int luna_appliance_load(
@@ -42,63 +58,95 @@ MUST_CHECK int luna_partition_load(struct store *store, const struct luna_applia
     uint64_t serial, struct partition_record *partition, struct error *err);
 MUST_CHECK int luna_partition_save(
     struct store *store, struct partition_record *partition, struct error *err);
+/* Returns ERR_ESTATE_ALTERED if decoding a record failed. */
 MUST_CHECK int luna_record_end(const struct bytes_reader *reader, struct error *err);
 
-/* transaction.c: a transaction with one appliance, and perhaps one of its partitions. */
+/* A transaction on one appliance and, optionally, one of its partitions. See transaction.c. */
 struct appliance_txn {
 	struct store *store;
 	struct luna_transaction base;
 	struct appliance_record hsm;
-	struct partition_record partition; /* view.row is 0 without one */
+	struct partition_record partition; /* partition.view.row is 0 if no partition is loaded. */
 };
-/* Each of these four is followed by appliance_txn_end or appliance_txn_save, even if it fails. */
+/*
+ * Begins a transaction and loads an appliance. Always call appliance_txn_end() or
+ * appliance_txn_save() afterward, even on failure.
+ */
 MUST_CHECK int appliance_txn_begin(struct store *store, enum luna_access access, uint64_t appliance,
     struct appliance_txn *txn, struct error *err);
-/* To change an appliance that answers. */
+/* Begins a write transaction, loads an appliance, and checks that it is reachable. */
 MUST_CHECK int appliance_txn_reach(
     struct store *store, uint64_t appliance, struct appliance_txn *txn, struct error *err);
+/* Works like appliance_txn_begin_write(), and also loads a partition. */
 MUST_CHECK int appliance_txn_partition(
     struct store *store, uint64_t partition, struct appliance_txn *txn, struct error *err);
-/* The same for the SO. partition may be 0. */
+/*
+ * Works like appliance_txn_begin_write(), and also checks that the security officer is logged in.
+ * Loads a partition unless 'partition' is 0.
+ */
 MUST_CHECK int appliance_txn_as_so(struct store *store, const struct luna_so *so,
     uint64_t partition, struct appliance_txn *txn, struct error *err);
 MUST_CHECK int appliance_txn_enter(
     struct appliance_txn *txn, uint64_t partition, struct error *err);
+/* Ends the transaction without saving the records. Returns 'rc', or the error from the commit. */
 MUST_CHECK int appliance_txn_end(const struct appliance_txn *txn, int rc, struct error *err);
-/* If rc is 0, saves the records, adds a line to the syslog, and commits. */
+/*
+ * If 'rc' is 0, saves the records, adds the formatted message to the syslog, and commits.
+ * Otherwise, ends the transaction and returns 'rc'.
+ */
 MUST_CHECK int appliance_txn_save(struct appliance_txn *txn, int rc, struct error *err,
     const char *format, ...) PRINTF_LIKE(4, 5);
 
-/* Lists the rows of a kind that an appliance owns; serial 0: those without an owner. */
+/*
+ * Tells appliance_txn_list() which type of row to list, and how to decode each row into an array
+ * element of 'size' bytes.
+ */
 struct luna_lister {
 	enum luna_kind kind;
 	size_t size;
 	int (*read)(const struct appliance_txn *txn, const struct luna_row *row, void *item,
 	    struct error *err);
 };
+/*
+ * Lists the rows that belong to an appliance, or the top-level rows if 'serial' is 0. The caller
+ * frees the array with free().
+ */
 MUST_CHECK int appliance_txn_list(struct store *store, uint64_t serial,
     const struct luna_lister *lister, void **items, size_t *count, struct error *err);
 
 /* pin.c */
-/* Slow, so it comes before the transaction. ERR_LUNA_PIN_LENGTH. */
+/*
+ * Hashes a new password. Hashing is slow, so call this before you begin a transaction. Returns
+ * ERR_LUNA_PIN_LENGTH if the password is too short or too long.
+ */
 MUST_CHECK int luna_pin_make(
     struct store *store, const struct secret *password, struct luna_pin *pin, struct error *err);
+/* Computes the MAC that is stored instead of a cloning domain, because the domain is a secret. */
 MUST_CHECK int luna_domain_digest(
     struct store *store, const struct secret *domain, unsigned char digest[32], struct error *err);
 
-/* hsm.c */
+/* Erases the security officer, the label, the cloning domain, and all partitions. */
 MUST_CHECK int luna_zeroize(struct appliance_txn *txn, struct error *err);
-/* partition.c: removes the partition of the transaction. */
+/* Deletes the transaction's partition, and revokes it from all clients. */
 MUST_CHECK int luna_partition_erase(struct appliance_txn *txn, struct error *err);
-/* client.c: takes a partition from all clients; 0: every partition. */
+/*
+ * Revokes a partition from all clients of the appliance. If 'partition' is 0, revokes all
+ * partitions.
+ */
 MUST_CHECK int luna_clients_forget(
     const struct appliance_txn *txn, uint64_t partition, struct error *err);
-/* syslog.c: an appliance that is starting writes the line when it answers again. */
+/*
+ * Adds a line to the syslog. If the appliance is restarting, the line is dated at the end of the
+ * restart.
+ */
 MUST_CHECK int luna_syslog_add(
     const struct appliance_txn *txn, const char *text, struct error *err);
-/* policies.c */
+/* Sets every policy in the table to its default value. */
 void luna_policies_reset(const struct luna_policy *table, unsigned char values[LUNA_POLICY_CODES]);
-/* ERR_LUNA_INPUT unless it has 1 to max letters, digits and characters of others. */
+/*
+ * Returns ERR_LUNA_INPUT unless 'name' has 1 to 'max' characters, each of which is a letter, a
+ * digit, or a character in 'others'.
+ */
 MUST_CHECK int luna_name_check(
     const char *what, const char *name, size_t max, const char *others, struct error *err);
 #define LUNA_NAME_SIGNS " !#$%'()*+,-./:=@[]^_{}~"

@@ -1,4 +1,4 @@
-/* The syslog of an appliance. It outlives the contents of the HSM. */
+/* Stores an appliance's syslog, which is kept even when the HSM is erased. */
 #include "luna/record.h"
 
 int luna_syslog_add(const struct appliance_txn *txn, const char *text, struct error *err)

@@ -1,4 +1,7 @@
-/* A transaction with one appliance: loads it, checks who asks, saves it, and logs the change. */
+/*
+ * Implements transactions on one appliance. A transaction loads the appliance, checks the login,
+ * saves the changes, and writes to the syslog.
+ */
 #include "luna/record.h"
 
 #include <stdarg.h>

@@ -1,4 +1,7 @@
-/* Questions. A wrong answer is never shown: it may be a PIN of a script that is out of step. */
+/*
+ * Prompts the user for input. Invalid input is never echoed, because a script that is out of sync
+ * with the prompts might have sent a PIN.
+ */
 #include "commands/classic/ckdemo/demo.h"
 
 #include <errno.h>

@@ -1,4 +1,7 @@
-/* Entries that encrypt, sign and hash. Results go to files with fixed names. */
+/*
+ * Implements the menu items that encrypt, decrypt, sign, verify, and hash data. Results are written
+ * to files with fixed names.
+ */
 #include "commands/classic/ckdemo/demo.h"
 
 #include <string.h>

@@ -1,6 +1,9 @@
 /*
- * The state of ckdemo, and the entries of its menu. An entry asks all its questions before it does
- * anything, so that a script stays in step after a refusal.
+ * Declares the state and the menu items of ckdemo, Luna's menu-driven PKCS #11 client.
+ *
+ * Each menu item has an 'ask' function that collects input in a struct form, and an 'act' function
+ * that performs the operation. All prompts come before the operation, so a script's input stays in
+ * sync with the prompts even if the HSM rejects the operation.
  */
 #ifndef LOCALHSM_COMMANDS_CLASSIC_CKDEMO_DEMO_H
 #define LOCALHSM_COMMANDS_CLASSIC_CKDEMO_DEMO_H
@@ -12,15 +15,18 @@
 
 #define DEMO_SESSIONS 64
 
-/* The answers to one entry, and its data. */
+/* The user's input for one menu item, and the buffers that the operation uses. */
 struct form {
-	uint64_t number; /* a role, a length, a key type or a mechanism, as it was typed */
+	/* The role, length, key type, or mechanism number that the user entered. */
+	uint64_t number;
 	uint64_t object;
-	struct luna_slot slot; /* its serial is 0 if there is none */
+	/* The selected slot. Its serial number is 0 if no valid slot was selected. */
+	struct luna_slot slot;
 	struct luna_call call;
 	struct luna_template template, public_template;
-	struct secret text;   /* a PIN, a path, or data */
-	struct secret second; /* the new PIN, a label, or the path of OAEP's source data */
+	struct secret text; /* A PIN, a file path, or data to sign. */
+	/* A new PIN, an HSM label, or the path of the file with the OAEP source data. */
+	struct secret second;
 	struct bytes in, source, out;
 };
 
@@ -29,23 +35,31 @@ struct demo {
 	struct store *store;
 	struct command_context *context;
 	struct reply *reply;
-	/* Sessions of one slot share their login and their objects: they have the same pointer. */
+	/*
+	 * The open sessions. As in PKCS #11, sessions on the same slot share their login and
+	 * objects, so they point to the same luna_session.
+	 */
 	struct demo_session {
-		struct luna_session *session; /* NULL: not open */
+		struct luna_session *session; /* NULL if this session isn't open. */
 		struct luna_slot slot;
-		enum luna_role
-		    role; /* whom it was opened for; the Crypto Officer stands for both users */
+		/*
+		 * The role that the session was opened for. LUNA_CRYPTO_OFFICER also allows the
+		 * Crypto User to log in.
+		 */
+		enum luna_role role;
 	} sessions[DEMO_SESSIONS];
-	size_t chosen;                /* the index of the session that the entry uses */
-	struct luna_session *session; /* that session, or NULL */
-	struct error stop;            /* why no more questions can be asked */
+	size_t chosen;                /* Index of the session that the current menu item uses. */
+	struct luna_session *session; /* The selected session, or NULL if it isn't open. */
+	/* Set when an error, such as the end of the input, prevents further prompts. */
+	struct error stop;
 };
 ASSERT_HOST_FIRST(struct demo);
 
+/* Describes one item in the main menu. */
 struct entry {
 	unsigned number;
-	const char *title;                                 /* NULL ends a table */
-	void (*ask)(struct demo *demo, struct form *form); /* may be NULL */
+	const char *title; /* NULL marks the end of a table of menu items. */
+	void (*ask)(struct demo *demo, struct form *form); /* NULL if the item has no prompts. */
 	int (*act)(struct demo *demo, struct form *form, struct error *err);
 	bool is_sessionless;
 };
@@ -56,36 +70,50 @@ extern const struct entry session_entries[], info_entries[], object_entries[], d
 int demo_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 
-/* ask.c: a question is repeated until its answer is valid. After demo->stop is set, all answers are
- * 0 or empty. */
+/*
+ * The prompt functions in ask.c repeat a prompt until the input is valid. Once demo->fatal_error is
+ * set, they return 0 or an empty value without prompting.
+ */
 bool ask_text(struct demo *demo, const char *question, struct secret *answer);
 void ask_pin(struct demo *demo, const char *question, struct secret *pin);
 void ask_hex(struct demo *demo, const char *question, struct bytes *data);
+/*
+ * Parses a decimal number, or a hexadecimal number with a 0x prefix. Returns false if it is
+ * invalid.
+ */
 bool demo_parse_number(const struct secret *answer, int64_t *number);
 int64_t ask_number(struct demo *demo, const char *question, int64_t min, int64_t max);
 bool ask_flag(struct demo *demo, const char *question);
+/* Prompts for an object handle. If the user enters -1, lists the objects and prompts again. */
 uint64_t ask_handle(struct demo *demo, const char *question);
 
 /* session.c */
+/* Selects the session for the current menu item, and prompts the user if several are open. */
 void ask_session(struct demo *demo);
 void demo_close_session(struct demo *demo, size_t index);
 
 /* info.c */
 void ask_slot(struct demo *demo, struct form *form);
+/* Fails with CKR_SLOT_ID_INVALID unless the user selected an existing slot. */
 MUST_CHECK int demo_check_slot(const struct form *form, struct error *err);
+/* Gets the partition in the slot that the user selected. */
 MUST_CHECK int demo_partition(const struct demo *demo, const struct form *form,
     struct luna_partition *partition, struct error *err);
 
 /* template.c */
+/*
+ * Lets the user add and remove attributes. Prompts for their values only if 'with_values' is set.
+ */
 void ask_template(
     struct demo *demo, const char *operation, bool with_values, struct luna_template *template);
 void demo_print_attribute(
     const struct demo *demo, const struct luna_template *attributes, enum luna_attribute which);
 void demo_print_template(const struct demo *demo, const struct luna_template *template);
-/* Ends the line. */
+/* Prints data in hexadecimal, followed by a newline. */
 void demo_print_hex(const struct demo *demo, const unsigned char *data, size_t len);
 
 /* object.c */
+/* Prints the handle and label of each object that matches 'filter'. */
 MUST_CHECK int demo_list(struct demo *demo, const struct luna_template *filter, struct error *err);
 void demo_print_handle(const struct demo *demo, const char *what, uint64_t handle);
 
@@ -95,9 +123,12 @@ void ask_mechanism(
     struct demo *demo, enum mechanism_menu menu, const char *question, struct form *form);
 
 /* data.c */
-/* Completes form->call with the file at path (NULL: none) and OAEP's source data. */
+/*
+ * Loads the input file and the OAEP source data into form->call. 'path' is NULL if there is no
+ * input file.
+ */
 MUST_CHECK int demo_read_files(struct form *form, const char *path, struct error *err);
-/* Writes form->out to a file, and says so. */
+/* Writes form->out to a file, and prints a confirmation. */
 MUST_CHECK int demo_save(const struct demo *demo, const struct form *form, const char *what,
     const char *path, struct error *err);
 

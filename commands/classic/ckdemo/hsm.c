@@ -1,4 +1,4 @@
-/* Entries that administer and test the HSM. */
+/* Implements the menu items that administer and test the HSM. */
 #include "commands/classic/ckdemo/demo.h"
 
 #include "base/guess.h"
@@ -47,7 +47,7 @@ static int refuse_reset(struct demo *demo UNUSED, struct form *form UNUSED, stru
 	    "only the serial console can do this; use 'hsm factoryReset' of lunash");
 }
 
-/* Checks SHA-256 against NIST's example, and that two random blocks differ. */
+/* Checks SHA-256 against a NIST test vector, and checks that two random blocks differ. */
 static int self_test(struct demo *demo, struct form *form, struct error *err)
 {
 	static const char known[] =

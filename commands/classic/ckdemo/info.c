@@ -1,4 +1,4 @@
-/* Entries that describe slots, tokens, sessions and mechanisms. */
+/* Implements the menu items that describe slots, tokens, sessions, and mechanisms. */
 #include "commands/classic/ckdemo/demo.h"
 
 #include <inttypes.h>

@@ -1,11 +1,11 @@
-/* Entries that generate, wrap, unwrap and derive keys. */
+/* Implements the menu items that generate, wrap, unwrap, and derive keys. */
 #include "commands/classic/ckdemo/demo.h"
 
 #include <stdio.h>
 
 #define RANDOM_MAX 16384
 
-/* By their numbers in the real menu, which has more types. */
+/* The simulated key types, indexed by their numbers in the real ckdemo menu. */
 static const struct {
 	const char *name;
 	enum luna_key_type type;
@@ -17,10 +17,14 @@ static const struct {
     [16] = {"AES", LUNA_CKK_AES},
 };
 
-/* What an answer sets in each half of a pair. A secret key gets both. */
+/*
+ * Maps each prompt to the attribute that it sets on the private key and on the public key. For a
+ * secret key, a prompt sets both attributes.
+ */
 static const struct {
 	const char *question;
-	enum luna_attribute of_private, of_public; /* LUNA_ATTRIBUTES: none */
+	/* The public attribute is LUNA_ATTRIBUTES if the prompt doesn't apply to public keys. */
+	enum luna_attribute of_private, of_public;
 } flags[] = {
     {"Enter Is Token Attribute [0-1]: ", LUNA_CKA_TOKEN, LUNA_CKA_TOKEN},
     {"Enter Is Sensitive Attribute [0-1]: ", LUNA_CKA_SENSITIVE, LUNA_ATTRIBUTES},
@@ -96,7 +100,7 @@ static void ask_generate(struct demo *demo, struct form *form)
 	ask_flags(demo, form);
 }
 
-/* Shows the handle of the new key, if rc is 0. */
+/* Prints the new key's handle if 'rc' is 0, and returns 'rc'. */
 static int report(const struct demo *demo, const struct form *form, int rc)
 {
 	if (rc == 0)

@@ -1,4 +1,4 @@
-/* ckdemo: the PKCS #11 functions of a Luna HSM, as a menu. */
+/* Starts ckdemo, which provides the PKCS #11 functions of a Luna HSM through a menu. */
 #include "commands/classic/ckdemo/demo.h"
 #include "commands/programs.h"
 

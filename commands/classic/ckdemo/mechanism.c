@@ -1,4 +1,4 @@
-/* The menus of mechanisms. */
+/* Displays the menus from which the user selects a mechanism. */
 #include "commands/classic/ckdemo/demo.h"
 
 #include "base/guess.h"
@@ -8,7 +8,7 @@
 #define CBC_IV "1234567812345678"
 #define OAEP "CKM_RSA_PKCS_OAEP"
 
-/* The real menu, with mechanisms that are not simulated. */
+/* The cipher menu of the real ckdemo. It includes mechanisms that localhsm doesn't simulate. */
 static const char cipher_text[] =
     "[1]DES-ECB        [2]DES-CBC        [3]DES3-ECB       [4]DES3-CBC  [7]CAST3-ECB      "
     "[8]CAST3-CBC\n"
@@ -39,9 +39,9 @@ static const char *const derivations[] = {
     NULL, "CKM_ECDH1_DERIVE", "CKM_DES3_ECB_ENCRYPT_DATA", "CKM_AES_ECB_ENCRYPT_DATA"};
 
 static const struct menu {
-	const char *const *names; /* by their numbers in the menu */
+	const char *const *names; /* Mechanism names, indexed by menu number. */
 	size_t count;
-	const char *text; /* NULL: the names */
+	const char *text; /* The menu text, or NULL to generate the menu from 'names'. */
 } menus[] = {
     [MENU_CIPHER] = {ciphers, ARRAY_LENGTH(ciphers), cipher_text},
     [MENU_SIGNATURE] = {signatures, ARRAY_LENGTH(signatures)},

@@ -1,4 +1,4 @@
-/* The main menu, and the status line after each entry. */
+/* Runs ckdemo's main menu, and prints a status line after each operation. */
 #include "commands/classic/ckdemo/demo.h"
 
 #include "localhsm/estate.h"
@@ -46,7 +46,7 @@ static const struct entry *find_entry(int64_t number)
 	return NULL;
 }
 
-/* NULL: the user has quit, or the input has ended. */
+/* Prompts for a menu item. Returns NULL if the user quits or the input ends. */
 static const struct entry *ask_entry(struct demo *demo)
 {
 	const struct entry *entry = NULL;

@@ -1,4 +1,4 @@
-# The commands of ckdemo.
+# Source files of the ckdemo program.
 
 sources = files(
   'ask.c',

@@ -1,9 +1,9 @@
-/* Entries that create, find, show, change and destroy objects. */
+/* Implements the menu items that create, find, display, modify, and destroy objects. */
 #include "commands/classic/ckdemo/demo.h"
 
 #include <inttypes.h>
 
-/* The choices before these are the classes. */
+/* Choices in the Find Object menu. Choices 1 to 5 select an object class. */
 enum search { SEARCH_ALL = 6, SEARCH_TEMPLATE };
 
 void demo_print_handle(const struct demo *demo, const char *what, uint64_t handle)

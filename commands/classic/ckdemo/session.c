@@ -1,4 +1,4 @@
-/* Entries for sessions, logins and PINs. */
+/* Implements the menu items for sessions, logins, and PIN changes. */
 #include "commands/classic/ckdemo/demo.h"
 
 void ask_session(struct demo *demo)
@@ -39,7 +39,7 @@ void demo_close_session(struct demo *demo, size_t index)
 	luna_session_close(session);
 }
 
-/* A session of the slot that is still connected, or NULL. */
+/* Returns an open session that is still connected to the slot, or NULL if there is none. */
 static struct luna_session *session_of(const struct demo *demo, const struct luna_slot *slot)
 {
 	struct luna_session_info info;

@@ -1,4 +1,4 @@
-/* The program ckdemo, and its manual. */
+/* Defines the ckdemo program and its man page. */
 #include "commands/programs.h"
 
 #include "commands/classic/ckdemo/demo.h"

@@ -1,4 +1,4 @@
-/* Shows attributes, and lets the user edit a template. */
+/* Prints object attributes, and lets the user edit an attribute template. */
 #include "commands/classic/ckdemo/demo.h"
 
 enum edit { EDIT_ACCEPT, EDIT_ADD, EDIT_REMOVE };

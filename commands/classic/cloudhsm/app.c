@@ -1,4 +1,4 @@
-/* What happens around each command of cloudhsm: its warning, its answer and its record. */
+/* Runs a cloudhsm command: reads its options, asks for confirmation, and prints its JSON output. */
 #include "commands/classic/cloudhsm/app.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,11 @@
-/* The state of cloudhsm, and what its commands share. */
+/*
+ * Declares the state and helpers of the cloudhsm program, which simulates the CloudHSM Classic CLI
+ * tools. Its commands call the Classic API, and some also administer Luna appliances and their
+ * high-availability partition groups (HAPGs).
+ *
+ * For each command, tool_prepare() reads the options, tool_run() runs the command's action, and
+ * tool_finish() frees the state.
+ */
 #ifndef LOCALHSM_COMMANDS_CLASSIC_CLOUDHSM_APP_H
 #define LOCALHSM_COMMANDS_CLASSIC_CLOUDHSM_APP_H
 
@@ -17,17 +24,19 @@ struct tool {
 	const struct command *command;
 	struct reply *reply;
 	struct error *err;
-	struct json *settings; /* for each option that has values, the list of them */
-	struct json *answers;  /* of the service: they last until the command ends */
+	struct json *settings; /* Maps each option name to an array of its values. */
+	struct json *answers;  /* API responses, which are kept until the command ends. */
 	struct secret so_password, password, domain;
 };
 ASSERT_HOST_FIRST(struct tool);
 
-/* The data of each command. */
+/* Describes what a command does. The 'data' field of struct command points to this struct. */
 struct tool_action {
 	int (*run)(struct tool *tool);
-	const char *warning;   /* the user confirms it, or gives --force */
-	const char *operation; /* of a command that is one call of the API */
+	/* A warning that the user must confirm unless --force is specified, or NULL. */
+	const char *warning;
+	/* The API operation, if the command is a single API call. Otherwise NULL. */
+	const char *operation;
 };
 
 /* clang-format off */
@@ -58,7 +67,9 @@ struct tool_action {
 #define OPTIONS(...) \
 	.options = (const struct option_spec[]){__VA_ARGS__}, \
 	.n_options = sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)
-/* words are the options of the example. */
+/*
+ * Sets the fields that all commands have. 'words' contains the options for the command's example.
+ */
 #define TOOL_COMMAND(name, text, words) \
 	.path = (name), .summary = (text), .style = ANSWER_LINES, .run = tool_run, \
 	.examples = &(const struct example){(text), name " -r us-east-1" words}, .n_examples = 1
@@ -72,43 +83,63 @@ int tool_prepare(struct command_context *context, const struct command *command,
 int tool_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 void tool_finish(struct command_context *context, const struct command *command);
-/* Shows a warning, and fails unless the user gives the expected answer to the question. */
+/*
+ * Prints a warning and a prompt. Fails unless the user's response matches 'expected', ignoring
+ * case.
+ */
 MUST_CHECK int tool_confirm(
     struct tool *tool, const char *warning, const char *question, const char *expected);
-/* Prints an object with its members sorted by name. */
+/* Prints a JSON object with its fields sorted by name. */
 MUST_CHECK int tool_print(struct tool *tool, const struct json *object);
-/* Prints {"Status": …} if rc is 0, and returns rc. */
+/*
+ * If 'rc' is 0, prints the formatted message as the Status field of a JSON object. Otherwise,
+ * returns 'rc'.
+ */
 MUST_CHECK int tool_status(struct tool *tool, int rc, const char *format, ...) PRINTF_LIKE(3, 4);
 
 /* settings.c */
+/* Merges the command line with the configuration file, and checks for required options. */
 MUST_CHECK int tool_read_settings(struct tool *tool, const struct args *args);
-/* The value of an option: "" for a flag, and NULL if it has none. */
+/* Returns an option's first value, "" for a flag that is set, or NULL if the option isn't set. */
 const char *tool_text(const struct tool *tool, const char *option);
 
 /* service.c */
-/* Adds a member and takes both over. Returns NULL if either is NULL, or memory runs out. */
+/*
+ * Adds a field to a JSON object and returns the object. Takes ownership of 'object' and 'value'. If
+ * either is NULL or memory runs out, frees both and returns NULL.
+ */
 struct json *tool_with(struct json *object, const char *name, struct json *value);
-/* An object with one text. */
+/* Creates a JSON object with one string field. Returns NULL if memory runs out. */
 struct json *tool_object(const char *name, const char *text);
-/* Takes the input over; NULL is ERR_MEMORY. The answer is borrowed. */
+/*
+ * Calls a Classic API operation and frees 'input'. Returns ERR_MEMORY if 'input' is NULL. The
+ * response is valid until the command ends, and the caller must not free it.
+ */
 MUST_CHECK int tool_call(
     struct tool *tool, const char *operation, struct json *input, const struct json **answer);
-/* Finds the appliance of an HSM, which must answer. */
+/* Finds the appliance for an HSM ARN. Fails if the appliance is unreachable. */
 MUST_CHECK int tool_find_hsm(struct tool *tool, const char *arn, struct luna_appliance *appliance);
 MUST_CHECK int tool_find_hapg(struct tool *tool, const char *arn, struct luna_group *group);
+/* Gets the label for a client ARN. The label is valid until the command ends. */
 MUST_CHECK int tool_find_client(struct tool *tool, const char *arn, const char **label);
 
 /* member.c */
 MUST_CHECK int tool_check_initialized(
     struct tool *tool, const char *arn, const struct luna_appliance *appliance);
-/* The name of a group's partition on an appliance: hapg-1a2b3c4d_150001. */
+/* Formats the name of a group's partition on an appliance, such as hapg-1a2b3c4d_150001. */
 void tool_member_name(const char *hapg_arn, uint64_t appliance, char name[LUNA_NAME_MAX + 1]);
-/* Makes the partition the group's member on the appliance; 0: it has none there. */
+/*
+ * Adds 'partition' to the group, replacing any member on the same appliance. If 'partition' is 0,
+ * only removes that member.
+ */
 MUST_CHECK int tool_set_member(
     struct tool *tool, const char *hapg_arn, uint64_t appliance, uint64_t partition);
 
 /* client.c */
-/* Registers the client and assigns the partition to it, unless that has been done. */
+/*
+ * Registers the client on the appliance and assigns the partition to it. Skips steps that are
+ * already done.
+ */
 MUST_CHECK int tool_assign(
     struct tool *tool, const char *label, const struct luna_partition *partition);
 

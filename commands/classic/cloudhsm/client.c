@@ -1,4 +1,7 @@
-/* Gives clients access to HA partition groups, and writes their configuration. */
+/*
+ * Grants and revokes client access to high-availability partition groups, and writes client
+ * configuration files.
+ */
 #include "commands/classic/cloudhsm/app.h"
 
 #include "base/guess.h"
@@ -6,7 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A client that is not registered is all zeros. */
+/*
+ * Gets a client and checks whether the partition is assigned to it. If the client isn't registered,
+ * zeroes *client and succeeds.
+ */
 static int look_up(struct tool *tool, const char *label, const struct luna_partition *partition,
     struct luna_client *client, bool *is_assigned)
 {
@@ -106,7 +112,7 @@ static const char *directory_of(const struct tool *tool, size_t file)
 	return given ? given : ".";
 }
 
-/* Places neither file before both are written. */
+/* Writes both files under temporary names first, so that a failed write replaces neither file. */
 static int write_files(struct tool *tool, const struct json *config)
 {
 	struct file_draft *drafts[ARRAY_LENGTH(files)] = {NULL};

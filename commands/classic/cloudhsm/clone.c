@@ -1,7 +1,9 @@
 /*
- * clone-hsm and clone-hapg. The real tools synchronize source and destination as one temporary HA
- * group, so objects go both ways. Logins come before the bundle, which would undo the count of
- * failures.
+ * Implements the clone-hsm and clone-hapg commands.
+ *
+ * The real tools put the source and the destination in a temporary high-availability group, so
+ * objects are copied in both directions. All logins happen before the transaction begins, because a
+ * rollback would undo the count of failed logins.
  */
 #include "commands/classic/cloudhsm/app.h"
 
@@ -19,7 +21,7 @@ static int log_in(struct tool *tool, uint64_t partition, const struct secret *pa
 	    tool->store, partition, LUNA_CRYPTO_OFFICER, password, tool->err);
 }
 
-/* Gathers all objects in the first partition, and hands them out from there. */
+/* Copies all objects to the first partition, and then from there to the other partitions. */
 static int synchronize(struct tool *tool, const uint64_t *partitions, size_t count)
 {
 	size_t cloned = 0;
@@ -79,10 +81,11 @@ static int clone_hapg(struct tool *tool)
 	    target);
 }
 
-/* What a partition becomes on the destination. */
+/* Describes the copy of one source partition on the destination HSM. */
 struct copy {
 	const struct luna_partition *original;
-	const char *hapg; /* whose member it is by its name, or NULL */
+	/* ARN of the partition group that the original's name refers to, or NULL. */
+	const char *hapg;
 	char name[LUNA_NAME_MAX + 1];
 	struct secret password, domain;
 	struct luna_partition partition;
@@ -92,7 +95,7 @@ struct copy {
 struct cloning {
 	struct luna_appliance source, target;
 	struct luna_so so;
-	const struct json *hapgs, *clients; /* the service's lists */
+	const struct json *hapgs, *clients; /* Responses from ListHapgs and ListLunaClients. */
 	struct luna_partition *originals;
 	struct copy copies[LUNA_PARTITIONS_MAX];
 	size_t count;
@@ -200,7 +203,10 @@ static int assign_copies(
 	return rc;
 }
 
-/* Registering a client takes its certificate, which the tools can only get from the service. */
+/*
+ * Assigns the copied partitions to a client. The real tools need the client's certificate from the
+ * Classic API to register it, so a client that the API doesn't know is skipped with a warning.
+ */
 static int copy_client(
     struct tool *tool, const struct cloning *cloning, const struct luna_client *client)
 {

@@ -1,4 +1,4 @@
-/* cloudhsm: the CLI tools of CloudHSM Classic. */
+/* Starts the cloudhsm program, which simulates the CloudHSM Classic CLI tools. */
 #include "commands/classic/cloudhsm/app.h"
 #include "commands/programs.h"
 

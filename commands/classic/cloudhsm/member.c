@@ -1,4 +1,7 @@
-/* Initializes HSMs, and adds them to HA partition groups or removes them. */
+/*
+ * Implements the commands that initialize an HSM, add it to a high-availability partition group,
+ * and remove it from a group.
+ */
 #include "commands/classic/cloudhsm/app.h"
 
 #include <inttypes.h>
@@ -25,7 +28,10 @@ int tool_check_initialized(
 	    arn, appliance->address);
 }
 
-/* Takes the list over. Returns NULL if it is NULL, or memory runs out. */
+/*
+ * Appends a serial number to a JSON array and returns the array. Frees the array and returns NULL
+ * if memory runs out. Also returns NULL if 'list' is NULL.
+ */
 static struct json *with_serial(struct json *list, uint64_t serial)
 {
 	char text[24];
@@ -104,7 +110,10 @@ static int find_membership(struct tool *tool, struct membership *it)
 	return 0;
 }
 
-/* The login comes before the bundle, which would undo the count of failures. */
+/*
+ * Adds the HSM to the group or removes it. The login happens before the transaction begins, because
+ * a rollback would undo the count of failed logins.
+ */
 static int change(struct tool *tool, struct membership *it, bool joins)
 {
 	const struct luna_new_partition wanted = {it->name, &tool->password, &tool->domain, 0};

@@ -1,4 +1,4 @@
-# The commands of cloudhsm.
+# Source files of the cloudhsm program.
 
 sources = files(
   'app.c',

@@ -1,4 +1,4 @@
-/* The commands that make one call of the API, and print its answer. */
+/* Implements the commands that make a single API call and print the response. */
 #include "commands/classic/cloudhsm/app.h"
 
 #include "base/utf8.h"
@@ -44,7 +44,7 @@ static int call(struct tool *tool)
 	return call_with(tool, json_new_object());
 }
 
-/* Reads the file of an option, without the blanks at its end. */
+/* Reads the text file that an option specifies, and strips trailing whitespace. */
 static int read_text(struct tool *tool, const char *option, struct secret *text)
 {
 	int rc = file_read_secret_any(tool_text(tool, option), TEXT_FILE_MAX, text, tool->err);

@@ -1,4 +1,4 @@
-/* Calls the Classic API, and finds what its ARNs stand for. */
+/* Calls the CloudHSM Classic API, and resolves ARNs to appliances, groups, and clients. */
 #include "commands/classic/cloudhsm/app.h"
 
 #include "localhsm/api-model.h"
@@ -21,7 +21,10 @@ struct json *tool_object(const char *name, const char *text)
 	return tool_with(json_new_object(), name, json_new_string(text));
 }
 
-/* The tools exit with 1 where AWS CLI has a status of its own. */
+/*
+ * Converts an API error to a tool error, because the Classic tools exit with status 1 instead of
+ * the AWS CLI's status for API errors.
+ */
 static int report_exception(struct tool *tool)
 {
 	const struct error refusal = *tool->err;

@@ -1,4 +1,7 @@
-/* The values of options: from the command line, or else from the file of --conf_file. */
+/*
+ * Reads option values from the command line and from the configuration file (--conf_file). The
+ * command line takes precedence.
+ */
 #include "commands/classic/cloudhsm/app.h"
 
 #include "cli/args.h"
@@ -24,7 +27,10 @@ static int add_value(struct tool *tool, const char *option, const char *value)
 	return error_raise(tool->err, ERR_MEMORY);
 }
 
-/* One file serves all commands, so it may have options that this one lacks. */
+/*
+ * Applies one line of the configuration file. All commands share the file, so options that the
+ * current command doesn't have are ignored.
+ */
 static int take_line(
     struct tool *tool, const struct args *args, struct ini *ini, enum ini_line line)
 {

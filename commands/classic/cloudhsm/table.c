@@ -1,4 +1,4 @@
-/* cloudhsm: its commands and its manual. */
+/* Defines the cloudhsm program, its command table, and its man page. */
 #include "commands/programs.h"
 
 #include "base/guess.h"

@@ -1,4 +1,7 @@
-/* Runs a command of cmu: the choice of a token, the login, and the HSM's code for a refusal. */
+/*
+ * Runs a cmu command: selects a token, logs in, and adds the PKCS #11 return code to error
+ * messages.
+ */
 #include "commands/classic/cmu/app.h"
 
 #include "localhsm/estate.h"
@@ -30,7 +33,7 @@ int cmu_run(struct command_context *context, const struct args *args, struct rep
 	call->reply = reply;
 	rc = action->run(call);
 	code = rc != 0 && call->session ? luna_return_of(err) : NULL;
-	/* A refusal of the library has the name already. */
+	/* An ERR_LUNA_REFUSED message already begins with the name of the return code. */
 	if (code && err->code != ERR_LUNA_REFUSED)
 		error_prefix(err, code->name);
 	return rc;
@@ -50,7 +53,7 @@ uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t ot
 	return args_number(call->args, args_option(call->args, option), otherwise);
 }
 
-/* *slot is 0 if the answer is not a number. */
+/* Lists the tokens and prompts for one. Sets *slot to 0 if the input isn't a number. */
 static int ask_slot(
     struct cmu_call *call, const struct luna_slot *slots, size_t count, uint64_t *slot)
 {

@@ -1,4 +1,9 @@
-/* The state of cmu, and what its commands share. */
+/*
+ * Declares the state and helpers of cmu, Luna's Certificate Management Utility.
+ *
+ * cmu_prepare() converts the options to an attribute template, and cmu_run() runs the command's
+ * action. The action calls cmu_log_in() to open a session, which cmu_finish() closes.
+ */
 #ifndef LOCALHSM_COMMANDS_CLASSIC_CMU_APP_H
 #define LOCALHSM_COMMANDS_CLASSIC_CMU_APP_H
 
@@ -14,17 +19,17 @@ struct cmu_call {
 	struct reply *reply;
 	struct error *err;
 	struct luna_session *session;
-	struct luna_template given;  /* the attributes that options name */
-	struct luna_template object; /* those that cmu_get has read */
+	struct luna_template given;  /* Attributes that the user specified as options. */
+	struct luna_template object; /* Attributes of the object that cmu_get_object() read. */
 };
 ASSERT_HOST_FIRST(struct cmu_call);
 
-/* The data of each command. */
+/* Describes what a command does. The 'data' field of struct command points to this struct. */
 struct cmu_action {
 	int (*run)(struct cmu_call *call);
 };
 
-/* False and true in this order, and classes by their numbers. */
+/* Allowed values of options. The index of a Boolean or class choice is also its PKCS #11 value. */
 extern const struct option_choice cmu_truths[2], cmu_classes[5], cmu_key_types[4];
 
 /* clang-format off */
@@ -39,7 +44,10 @@ extern const struct option_choice cmu_truths[2], cmu_classes[5], cmu_key_types[4
 	 .n_choices = (count), .flags = OPTION_ANY_CASE}
 #define TRUTH(word) CHOICE(word, "boolean", "the attribute " word, cmu_truths, 2)
 #define HANDLE NUMBER("handle", "handle of the object", 0, UINT32_MAX, OPTION_REQUIRED)
-/* An option that has the name of an attribute sets it in given. */
+/*
+ * An option that is named after an attribute sets that attribute in the 'given' template of struct
+ * cmu_call.
+ */
 #define NAMES TEXT("label", "label", "the label"), TEXT("id", "hex", "the ID")
 #define KEY_ATTRIBUTES \
 	NAMES, TRUTH("encrypt"), TRUTH("decrypt"), TRUTH("sign"), TRUTH("verify"), TRUTH("wrap"), \
@@ -60,22 +68,34 @@ int cmu_prepare(struct command_context *context, const struct command *command,
 int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 void cmu_finish(struct command_context *context, const struct command *command);
+/* Returns the value of a numeric option, or 'otherwise' if the option isn't specified. */
 uint64_t cmu_number(const struct cmu_call *call, const char *option, uint64_t otherwise);
-/* Opens the session as the Crypto Officer. Asks for what -slot and -password do not say. */
+/*
+ * Opens a session and logs in as the Crypto Officer. Prompts for the slot and the password if they
+ * aren't specified as options.
+ */
 MUST_CHECK int cmu_log_in(struct cmu_call *call);
-/* Logs in, and reads the object of -handle. */
+/*
+ * Logs in, and reads the attributes of the object that the -handle option specifies into
+ * call->object.
+ */
 MUST_CHECK int cmu_get(struct cmu_call *call);
 
 /* attribute.c */
+/* Stores the options that are named after attributes in call->given. */
 MUST_CHECK int cmu_read_attributes(struct cmu_call *call, const struct command *command);
-#define CMU_HANDLE LUNA_ATTRIBUTES /* shown like an attribute */
+/* A pseudo-attribute that selects the object's handle for display. */
+#define CMU_HANDLE LUNA_ATTRIBUTES
 struct cmu_columns {
 	enum luna_attribute at[LUNA_ATTRIBUTES + 1];
 	size_t count;
 };
-/* Reads names that are divided by commas. ERR_USAGE. */
+/*
+ * Parses a comma-separated list of attribute names. Returns ERR_USAGE if a name is unknown or the
+ * list is too long.
+ */
 MUST_CHECK int cmu_read_columns(const char *names, struct cmu_columns *columns, struct error *err);
-/* Appends "name=value", with the value escaped. */
+/* Appends an attribute to 'out' as "name=value". Control characters in the value are escaped. */
 void cmu_format(uint64_t handle, const struct luna_template *object, enum luna_attribute which,
     struct bytes *out);
 

@@ -1,4 +1,7 @@
-/* Attributes as cmu reads and writes them: CKA_KEY_TYPE is keytype, in either case. */
+/*
+ * Parses and formats attributes for cmu. Attribute names are case-insensitive and omit the prefix
+ * and underscores, so CKA_KEY_TYPE is written "keytype".
+ */
 #include "commands/classic/cmu/app.h"
 
 #include "base/bytes.h"

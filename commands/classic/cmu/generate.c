@@ -1,4 +1,4 @@
-/* generatekeypair. */
+/* Implements the 'cmu generatekeypair' command. */
 #include "commands/classic/cmu/app.h"
 
 static const struct option_choice exponents[] = {{"3"}, {"17"}, {"65537"}};
@@ -14,7 +14,10 @@ static const enum luna_attribute public_only[] = {LUNA_CKA_ENCRYPT, LUNA_CKA_VER
 static const enum luna_attribute private_only[] = {
     LUNA_CKA_DECRYPT, LUNA_CKA_SIGN, LUNA_CKA_UNWRAP, LUNA_CKA_EXTRACTABLE};
 
-/* Copies the given attributes, except those of the other half. */
+/*
+ * Builds the template for one key of the pair from the command's options. Omits the attributes in
+ * 'excluded', which apply only to the other key.
+ */
 static void fill_half(const struct cmu_call *call, const char *label_option,
     const enum luna_attribute *others, size_t n_others, struct luna_template *half)
 {

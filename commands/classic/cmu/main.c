@@ -1,4 +1,4 @@
-/* cmu: the certificate management utility of the Luna client. */
+/* Starts cmu, the Certificate Management Utility of the Luna client. */
 #include "commands/classic/cmu/app.h"
 #include "commands/programs.h"
 

@@ -1,4 +1,4 @@
-# The commands of cmu.
+# Source files of the cmu program.
 
 sources = files(
   'app.c',

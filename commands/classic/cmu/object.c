@@ -1,4 +1,4 @@
-/* list, getattribute, setattribute and delete. */
+/* Implements the cmu commands list, getattribute, setattribute, and delete. */
 #include "commands/classic/cmu/app.h"
 
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-/* cmu: its commands and its manual. */
+/* Defines the cmu program, its command table, and its man page. */
 #include "commands/programs.h"
 
 #include "commands/classic/cmu/app.h"

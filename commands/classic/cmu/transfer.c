@@ -1,4 +1,4 @@
-/* import and export: certificates and public keys in files. */
+/* Implements the cmu commands that import and export certificates and public keys. */
 #include "commands/classic/cmu/app.h"
 
 #include "base/guess.h"

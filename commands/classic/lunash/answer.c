@@ -1,7 +1,10 @@
-/* The last lines of each answer: the verdict, and "Command Result". */
+/*
+ * Prints the success or error message and the "Command Result" line that end each lunash command's
+ * output.
+ */
 #include "commands/classic/lunash/app.h"
 
-/* Whether the running command has zeroized the HSM. */
+/* Returns true if the current command erased (zeroized) the HSM. */
 static bool has_zeroized(const struct lunash_app *app)
 {
 	struct error ignored = ERROR_INIT;
@@ -12,7 +15,10 @@ static bool has_zeroized(const struct lunash_app *app)
 	       !now.is_initialized;
 }
 
-/* Few return codes are known. Other refusals show localhsm's text. */
+/*
+ * Returns the reason to print for a failure. Only a few of Luna's return codes are known, so other
+ * errors use localhsm's own message.
+ */
 static const char *reason(const struct lunash_app *app, const struct error *err)
 {
 	if (app->lacks_client)
@@ -28,7 +34,10 @@ void lunash_trailer(struct command_context *context, const struct command *comma
 {
 	const struct lunash_app *app = context->app;
 
-	/* An appliance that was not reached says nothing. */
+	/*
+	 * Print nothing for a built-in shell command, or if the appliance is missing or
+	 * unreachable.
+	 */
 	if (!command->data || app->so.serial == 0 || !app->appliance.is_reachable)
 		return;
 	if (!err) {

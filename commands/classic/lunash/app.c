@@ -1,4 +1,6 @@
-/* Finds the appliance and the partition of a command, and checks the login. */
+/*
+ * Prepares and runs a lunash command. Finds the appliance and the partition, and checks the login.
+ */
 #include "commands/classic/lunash/app.h"
 
 #include "localhsm/estate.h"

@@ -1,4 +1,10 @@
-/* The state of lunash, and what its commands share. */
+/*
+ * Declares the state and helpers of lunash, the administration shell of a Luna appliance.
+ *
+ * For each command, lunash_prepare() loads the appliance and checks the command's requirements
+ * (enum lunash_need). Then lunash_run() runs the action, and lunash_trailer() prints the result
+ * line.
+ */
 #ifndef LOCALHSM_COMMANDS_CLASSIC_LUNASH_APP_H
 #define LOCALHSM_COMMANDS_CLASSIC_LUNASH_APP_H
 
@@ -11,27 +17,31 @@
 
 enum lunash_need {
 	LUNASH_APPLIANCE = 1U << 0,
-	LUNASH_SO = 1U << 1,        /* the HSM Administrator is logged in */
-	LUNASH_PARTITION = 1U << 2, /* the one that -partition names */
-	LUNASH_CONFIRMS = 1U << 3,  /* the answer ends with "'<command>' successful." */
+	LUNASH_SO = 1U << 1,        /* The HSM Administrator must be logged in. */
+	LUNASH_PARTITION = 1U << 2, /* Load the partition that the -partition option specifies. */
+	LUNASH_CONFIRMS = 1U << 3,  /* Print "'<command>' successful." after the output. */
 };
 
 struct lunash_app {
 	struct host host;
 	struct store *store;
-	struct luna_so so; /* a session stays with the appliance that it has begun with */
+	/*
+	 * The administrator's login. Its serial number ties the session to the first appliance
+	 * used.
+	 */
+	struct luna_so so;
 
-	/* Of the running command: */
+	/* The remaining fields apply only to the current command. */
 	const struct args *args;
 	struct reply *reply;
 	struct luna_appliance appliance;
 	struct luna_partition partition;
-	bool lacks_client; /* the command names a client that is not registered */
+	bool lacks_client; /* True if the command specified a client that isn't registered. */
 	struct secret password, new_password, domain;
 };
 ASSERT_HOST_FIRST(struct lunash_app);
 
-/* The data of each command. */
+/* Describes what a command does. The 'data' field of struct command points to this struct. */
 struct lunash_action {
 	int (*run)(struct lunash_app *app, struct error *err);
 };
@@ -70,8 +80,11 @@ int lunash_prepare(struct command_context *context, const struct command *comman
 int lunash_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 void lunash_prompt(void *app, char *buffer, size_t size);
+/* Formats the appliance's host name, such as "hsm-10-0-0-20". */
 void lunash_hostname(const struct lunash_app *app, char *buffer, size_t size);
+/* Returns the value of an option of the current command, or NULL if it isn't specified. */
 const char *lunash_text(const struct lunash_app *app, const char *option);
+/* Returns the value of a numeric option, or 'otherwise' if the option isn't specified. */
 uint64_t lunash_number(const struct lunash_app *app, const char *option, uint64_t otherwise);
 
 /* answer.c */
@@ -79,16 +92,19 @@ void lunash_trailer(struct command_context *context, const struct command *comma
     struct reply *reply, const struct error *err);
 
 /* ask.c */
-/* Takes the value of an option, or asks "Please enter <what>:". */
+/* Gets a secret from an option. If the option is missing, prompts with "Please enter <what>:". */
 MUST_CHECK int lunash_ask(struct lunash_app *app, const char *option, const char *what,
     struct secret *value, struct error *err);
-/* The same for a new value, which the user types twice. */
+/* Works like lunash_ask(), but prompts twice to confirm a new password or cloning domain. */
 MUST_CHECK int lunash_ask_new(struct lunash_app *app, const char *option, const char *what,
     struct secret *value, struct error *err);
-/* Unless -force is given, prints the question, and fails if the user answers 'quit'. */
+/* Prints a confirmation prompt unless -force is specified. Fails if the user enters 'quit'. */
 MUST_CHECK int lunash_proceed(struct lunash_app *app, struct error *err, const char *format, ...)
     PRINTF_LIKE(3, 4);
-/* Warns before a wrong password would zeroize the HSM. */
+/*
+ * Gets the HSM Administrator's password into app->password. If one more wrong password would erase
+ * the HSM, asks for confirmation first.
+ */
 MUST_CHECK int lunash_ask_so(struct lunash_app *app, const char *option, struct error *err);
 
 #define COMMAND(name) extern const struct command name;

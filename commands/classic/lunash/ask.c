@@ -1,4 +1,4 @@
-/* The questions of lunash: passwords, domains, and 'proceed'. */
+/* Implements lunash's prompts for passwords, cloning domains, and confirmations. */
 #include "commands/classic/lunash/app.h"
 
 #include <stdarg.h>

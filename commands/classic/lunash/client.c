@@ -1,4 +1,4 @@
-/* The commands for clients and their partitions. */
+/* Implements the lunash commands that register clients and assign partitions to them. */
 #include "commands/classic/lunash/app.h"
 
 #include <arpa/inet.h>

@@ -1,4 +1,4 @@
-/* partition showContents. */
+/* Implements the lunash command 'partition showContents'. */
 #include "commands/classic/lunash/app.h"
 
 #include "base/guess.h"

@@ -1,4 +1,4 @@
-/* hsm init, factoryReset, update firmware and firmware rollback. */
+/* Implements the lunash commands that initialize the HSM, reset it, and change its firmware. */
 #include "commands/classic/lunash/app.h"
 
 #include "base/guess.h"

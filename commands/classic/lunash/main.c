@@ -1,4 +1,4 @@
-/* lunash: the shell of a Luna SA appliance. */
+/* Starts lunash, the administration shell of a Luna SA appliance. */
 #include "commands/classic/lunash/app.h"
 #include "commands/programs.h"
 

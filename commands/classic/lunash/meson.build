@@ -1,4 +1,4 @@
-# The commands of lunash.
+# Source files of the lunash program.
 
 sources = files(
   'answer.c',

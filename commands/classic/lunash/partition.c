@@ -1,4 +1,4 @@
-/* partition create, delete, clear and resize. */
+/* Implements the lunash commands that create, delete, clear, and resize partitions. */
 #include "commands/classic/lunash/app.h"
 
 #include "base/guess.h"

@@ -1,4 +1,4 @@
-/* Logins, and the passwords of all roles. */
+/* Implements the lunash commands that log in, log out, and set the password of each role. */
 #include "commands/classic/lunash/app.h"
 
 #include "base/guess.h"

@@ -1,4 +1,4 @@
-/* showPolicies and changePolicy, of the HSM and of a partition. */
+/* Implements the lunash commands that show and change HSM policies and partition policies. */
 #include "commands/classic/lunash/app.h"
 
 #include "base/guess.h"

@@ -1,4 +1,4 @@
-/* hsm show, partition list and partition show. */
+/* Implements the lunash commands 'hsm show', 'partition list', and 'partition show'. */
 #include "commands/classic/lunash/app.h"
 
 #include "base/guess.h"
@@ -88,7 +88,10 @@ const struct command lunash_hsm_show = {
 typedef void show_fn(
     struct reply *reply, const struct luna_partition *partition, uint64_t objects, uint64_t used);
 
-/* Shows the partition that -partition names, or all. */
+/*
+ * Prints the partition that the -partition option specifies, or all partitions if the option is
+ * omitted.
+ */
 static int show_each(
     const struct lunash_app *app, const char *head, show_fn *show, struct error *err)
 {

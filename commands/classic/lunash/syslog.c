@@ -1,4 +1,4 @@
-/* syslog tail and syslog cleanup. */
+/* Implements the lunash commands 'syslog tail' and 'syslog cleanup'. */
 #include "commands/classic/lunash/app.h"
 
 #include "base/guess.h"

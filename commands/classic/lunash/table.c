@@ -1,4 +1,4 @@
-/* lunash: its line style, its commands, and its manual. */
+/* Defines the lunash program, its command syntax, and its man page. */
 #include "commands/programs.h"
 
 #include "commands/classic/lunash/app.h"

@@ -1,4 +1,4 @@
-/* The servers of a session of cloudhsm_mgmt_util. */
+/* Manages the HSM connections (servers) of a cloudhsm_mgmt_util session. */
 #include "commands/sdk3/cloudhsm_mgmt_util/app.h"
 
 #include <inttypes.h>

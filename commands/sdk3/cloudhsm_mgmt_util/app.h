@@ -1,4 +1,11 @@
-/* The state of cloudhsm_mgmt_util, and how a command goes to one server after the other. */
+/*
+ * Declares the state and helpers of cloudhsm_mgmt_util (CMU), the Client SDK 3 tool for managing
+ * users.
+ *
+ * CMU calls each HSM a server, and has a separate connection and login for each one. A command
+ * defines a struct cmu_step, which cmu_for_each_server() runs on the servers in order. In server
+ * mode, the step runs only on the selected server.
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_APP_H
 #define LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_APP_H
 
@@ -14,82 +21,109 @@
 struct cmu_server {
 	size_t number;
 	const char *address;
-	char label[64];                /* "0(10.0.2.9)" */
-	struct connection *connection; /* NULL: it did not answer at the start */
+	char label[64];                /* The server's number and address, such as "0(10.0.2.9)". */
+	struct connection *connection; /* NULL if the HSM was unreachable when the tool started. */
 };
 
 struct cmu_app {
 	struct sdk3_app base;
 	struct cmu_server *servers;
 	size_t n_servers;
-	const struct cmu_server *chosen; /* in server mode; otherwise NULL */
-	const struct command *command;   /* the one that runs */
+	/* The selected server in server mode, or NULL otherwise. */
+	const struct cmu_server *chosen;
+	const struct command *command; /* The command that is currently running. */
 };
 void cmu_done(struct cmu_app *app);
 
-/* Bits of a command's needs and roles, besides those of roles.h. */
+/*
+ * CMU_SERVER_MODE is a flag for the 'needs' field of struct command. CMU_ANY_LOGIN is a flag for
+ * its 'roles' field, in addition to the flags in roles.h.
+ */
 #define CMU_SERVER_MODE (1U << 8)
 #define CMU_ANY_LOGIN (1U << 8)
 
-/* Hooks of struct program. */
+/* These functions are callbacks for struct program. */
 int cmu_prepare(struct command_context *context, const struct command *command,
     const struct args *args, struct error *err);
 void cmu_prompt(void *app, char *buffer, size_t size);
 
-/* Whether commands go to the server now, and to how many servers they go. */
+/*
+ * Returns true if commands currently run on this server. The server must be connected, and in
+ * server mode it must also be selected.
+ */
 bool cmu_is_addressed(const struct cmu_app *app, const struct cmu_server *server);
+/* Returns the number of servers on which commands currently run. */
 size_t cmu_count(const struct cmu_app *app);
-/* ERR_SERVER_UNKNOWN, also for one that is not connected. */
+/* Finds a server by number. Returns ERR_SERVER_UNKNOWN if it doesn't exist or isn't connected. */
 MUST_CHECK int cmu_find_server(const struct cmu_app *app, uint64_t number,
     const struct cmu_server **server, struct error *err);
-/* Reads the status, and refuses an HSM that has become an hsm2m.medium meanwhile. */
+/*
+ * Gets an HSM's status. Fails if the HSM is unreachable, or if it has been migrated to
+ * hsm2m.medium, which Client SDK 3 doesn't support.
+ */
 MUST_CHECK int cmu_reach(
     const struct cmu_server *server, struct hsm_status *status, struct error *err);
 
-/* One run of a command. */
+/* The state of one invocation of a command. */
 struct cmu_call {
 	struct cmu_app *app;
 	const struct args *args;
 	struct reply *reply;
-	void *data;       /* the command's own */
-	struct bytes out; /* safe text for cmu_each_to */
-	/* For each server: */
+	void *data; /* Command-specific data for the step function. */
+	/* Output for cmu_for_each_server_to(). Untrusted text must already be escaped. */
+	struct bytes out;
+	/* The remaining fields are updated for each server. */
 	const struct cmu_server *server;
 	struct connection *connection;
 	struct hsm_status status;
-	size_t succeeded; /* servers before this one */
+	size_t succeeded; /* Number of servers on which the command has succeeded so far. */
 };
 
-/* What the tool asks after a server has refused. */
+/* Selects the choices that the user is offered when a command fails on a server. */
 enum cmu_recovery { CMU_GO_ON, CMU_RETRY_IGNORE_ABORT, CMU_RETRY_ROLLBACK_IGNORE };
 
-/* What a command does on one server. It is the data of the command's entry. */
+/*
+ * Describes what a command does on one server. The 'data' field of struct command points to this
+ * struct.
+ */
 struct cmu_step {
 	int (*run)(struct cmu_call *call, struct error *err);
-	bool says_success;  /* "<command> success on server …" */
-	bool is_no_request; /* no fault counts it */
+	bool says_success;  /* If true, prints "<command> success on server ..." after the step. */
+	bool is_no_request; /* If true, the step doesn't count as a request for fault injection. */
 	enum cmu_recovery recovery;
-	bool is_recovery_known; /* from AWS's documentation */
-	const char *doing; /* "<doing> on server … failed"; NULL: "<command> failed on server …" */
+	bool is_recovery_known; /* True if AWS documents the 'recovery' choices for this command. */
+	/*
+	 * Replaces the default error line, "<command> failed on server ...", with "<action> on
+	 * server ... failed". May be NULL.
+	 */
+	const char *doing;
 };
 #define CMU_STEP(...) (&(const struct cmu_step){__VA_ARGS__})
 
 /*
- * Runs the step on each server whose login has one of the command's roles. What one server has done
- * stays done, whatever the next one answers. Returns the first refusal.
+ * Runs the command's step on each server, after checking that the user who is logged in there has a
+ * permitted role. A failure on one server doesn't undo the changes on earlier servers. Returns the
+ * first error.
  */
 MUST_CHECK int cmu_each(struct cmu_call *call, struct error *err);
-/* The same for a step that appends to call->out, which goes to a file; path NULL: to the answer. */
+/*
+ * Works like cmu_for_each_server(), for a step that appends output to call->out. Writes the output
+ * to 'path', or prints it if 'path' is NULL.
+ */
 MUST_CHECK int cmu_each_to(struct cmu_call *call, const char *path, struct error *err);
-/* Shows the banner, except in server mode, and asks whether to continue. */
+/*
+ * Prints the CAUTION banner and asks whether to continue. In server mode, sets *agreed without
+ * asking.
+ */
 MUST_CHECK int cmu_confirm(const struct cmu_call *call, bool *agreed, struct error *err);
+/* Calls cmu_confirm(), and then cmu_for_each_server() if the user agrees. */
 MUST_CHECK int cmu_each_confirmed(struct cmu_call *call, struct error *err);
-/* The run of a command that only has a step. */
+/* The 'run' callback for a command that only needs to run its step on each server. */
 int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
-/* Prints "<command> success on server …". */
+/* Prints "<command> success on server ..." for the current server. */
 void cmu_say_success(const struct cmu_call *call);
-/* Moves text to the answer. */
+/* Prints 'text' as command output, and then frees it. */
 MUST_CHECK int cmu_show(struct reply *reply, struct bytes *text, struct error *err);
 
 #endif

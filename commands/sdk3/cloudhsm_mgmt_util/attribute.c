@@ -1,4 +1,4 @@
-/* getAttribute, setAttribute and listAttributes. */
+/* Implements the getAttribute, setAttribute, and listAttributes commands of cloudhsm_mgmt_util. */
 #include "base/guess.h"
 #include "base/secret.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
@@ -69,7 +69,10 @@ static int set_attribute(struct cmu_call *call, struct error *err)
 	return rc;
 }
 
-/* Asks for a value that the line does not have. typed holds the answer. */
+/*
+ * Gets the attribute's new value, and prompts for it if it isn't on the command line. The value can
+ * point into 'typed', which the caller frees.
+ */
 static int read_value(const struct cmu_call *call, struct secret *typed, struct error *err)
 {
 	struct attribute_value *value = call->data;

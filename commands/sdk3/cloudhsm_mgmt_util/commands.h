@@ -1,4 +1,4 @@
-/* The commands of cloudhsm_mgmt_util, and the parts that their entries share. */
+/* Declares the commands of cloudhsm_mgmt_util, and the macros that are used to define them. */
 #ifndef LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_COMMANDS_H
 #define LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_COMMANDS_H
 

@@ -1,6 +1,6 @@
 /*
- * The two dialects of cloudhsm_mgmt_util. The later words are from AWS's user guide and from its
- * users' transcripts and scripts.
+ * Defines the output of older and newer releases of cloudhsm_mgmt_util. The wording of the newer
+ * releases comes from AWS's user guide and from customers' transcripts and scripts.
  */
 #include "commands/sdk3/cloudhsm_mgmt_util/dialect.h"
 
@@ -28,7 +28,10 @@ static const char *late_ask_to_sign(struct reply *reply, const char *path, bool 
 	return "Enter filename:";
 }
 
-/* This tool prints no numbers, so the cause can stand in for a code that says nothing. */
+/*
+ * Prints an HSM error. This tool doesn't print numeric codes, so localhsm can replace the generic
+ * "invalid input" message with the specific cause.
+ */
 static void early_refusal(
     struct reply *reply, const struct sdk3_code *code, const struct error *refusal)
 {

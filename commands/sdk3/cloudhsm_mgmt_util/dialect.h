@@ -1,26 +1,45 @@
-/* What differs between the early and the later builds of cloudhsm_mgmt_util. */
+/*
+ * Describes how older and newer releases of cloudhsm_mgmt_util differ. Each variant is called a
+ * dialect.
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_DIALECT_H
 #define LOCALHSM_COMMANDS_SDK3_CLOUDHSM_MGMT_UTIL_DIALECT_H
 
 #include "commands/sdk3/cloudhsm_mgmt_util/app.h"
 
-/* The questions of -hpswd. second is NULL if the password is asked for once. */
+/*
+ * The password prompts for the -hpswd option. 'second' is NULL if the tool doesn't ask the user to
+ * retype the password.
+ */
 struct cmu_prompts {
 	const char *first, *second;
 };
 
 struct cmu_dialect {
-	const char *greeting;       /* the lines before those about connections */
-	const char *missing_server; /* ends the program if a server does not answer; NULL: go on */
-	bool enables_e2e;           /* at the start */
-	/* In createUser and changePswd: */
+	const char *greeting; /* Text to print at startup, before connecting. */
+	/*
+	 * Message to print before exiting if an HSM is unreachable at startup. If NULL, the tool
+	 * continues without that HSM.
+	 */
+	const char *missing_server;
+	/* True if the tool reports end-to-end encryption as enabled at startup. */
+	bool enables_e2e;
+	/* These prompts and the three flags below apply to createUser and changePswd. */
 	struct cmu_prompts create, change;
-	bool confirms_passwords;   /* each server has a line of success */
-	bool servers_check_input;  /* they refuse a bad type, name or password, after the banner */
-	bool announces_before_2fa; /* "Creating User …" comes before the question of -2fa */
-	/* Tells the user to sign the file of -2fa, and returns the question for the signed file. */
+	bool confirms_passwords; /* True if a success message is printed for each server. */
+	/*
+	 * True if each server rejects an invalid user type, name, or password after the
+	 * confirmation prompt. Otherwise, the tool rejects invalid input before the prompt.
+	 */
+	bool servers_check_input;
+	/* True if "Creating User ..." is printed before the -2fa prompt. */
+	bool announces_before_2fa;
+	/*
+	 * Prints instructions for signing the two-factor authentication file. Returns the prompt
+	 * for the signed file's path.
+	 */
 	const char *(*ask_to_sign)(struct reply *reply, const char *path, bool needs_key);
-	/* Prints what follows "<command> failed: " if an HSM has refused. */
+	/* Prints the error text that follows "<command> failed: " when an HSM rejects a command. */
 	void (*say_refusal)(
 	    struct reply *reply, const struct sdk3_code *code, const struct error *refusal);
 };

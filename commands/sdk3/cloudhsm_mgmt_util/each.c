@@ -1,4 +1,7 @@
-/* A command goes to one server after the other: the banner before, and the questions between. */
+/*
+ * Runs a command on each HSM in turn. Also prints the confirmation banner, and asks how to proceed
+ * if the command fails on an HSM.
+ */
 #include "commands/sdk3/cloudhsm_mgmt_util/app.h"
 
 #include "base/files.h"
@@ -64,7 +67,10 @@ static int attempt(struct cmu_call *call, struct error *err)
 	return rc;
 }
 
-/* Other errors are those of this machine, and end the command. */
+/*
+ * Returns true if the error came from the HSM or its connection. Any other error is local, and
+ * aborts the command.
+ */
 static bool is_of_the_server(int rc)
 {
 	return sdk3_code_of(rc) || rc == ERR_HSM_DISCONNECTED || rc == ERR_SDK3_HSM_TYPE;
@@ -94,7 +100,7 @@ enum decision { RETRY, NEXT_SERVER, STOP };
 
 static int decide(const struct cmu_call *call, enum decision *decision, struct error *err)
 {
-	/* The answers are in the order of enum decision. */
+	/* Each prompt lists its valid responses in the order of enum decision. */
 	static const struct question questions[] = {
 	    [CMU_RETRY_IGNORE_ABORT] = {"\nRetry/Ignore/Abort?(R/I/A):", "R I A",
 		"Invalid option, please type 'R', 'I' or 'A'\n"},
@@ -115,7 +121,11 @@ static int decide(const struct cmu_call *call, enum decision *decision, struct e
 	return rc;
 }
 
-/* Returns an error only if the command cannot go on. first keeps the first lasting refusal. */
+/*
+ * Runs the command on one server, and retries if the user asks to. Records the HSM's error in
+ * 'first' unless an earlier server already failed. Returns an error only if the whole command must
+ * stop.
+ */
 static int visit(
     struct cmu_call *call, enum decision *decision, struct error *first, struct error *err)
 {

@@ -1,4 +1,7 @@
-/* findAllKeys: the keys of one user or of all, and a hash by which servers can be compared. */
+/*
+ * Implements findAllKeys, which lists the keys of one user or of all users. It can also print a
+ * hash for checking whether HSMs are in sync.
+ */
 #include "base/guess.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 #include "localhsm/digest.h"
@@ -18,12 +21,13 @@ static const struct option_spec options[] = {
 };
 
 struct search {
-	struct hsm_user user;   /* its id is ALL_USERS, or that of a user */
-	struct hsm_user *users; /* all of the server */
+	struct hsm_user user;   /* The user to search for. An ID of ALL_USERS matches every key. */
+	struct hsm_user *users; /* All users on the server. */
 	size_t n_users;
 	size_t count;
-	struct bytes handles; /* as they are printed */
-	struct bytes hashed;  /* the owner and the sharees of every key, and all users */
+	struct bytes handles; /* The matching handles, formatted for output. */
+	/* Input to the hash: all users, and each key's owner and shared users. */
+	struct bytes hashed;
 };
 
 static bool is_sharee(const struct key_view *key, const struct hsm_user *user)
@@ -46,7 +50,9 @@ static void note_key(void *context, const struct key_view *key)
 	struct search *search = context;
 
 	bytes_append_format(&search->hashed, "\nkey %" PRIu64 " %s", key->reference, key->owner);
-	/* In order of id: the order in which a key was shared makes no difference. */
+	/*
+	 * Hash the shared users in ID order, so that the order of sharing doesn't affect the hash.
+	 */
 	for (size_t i = 0; key->n_sharees > 0 && i < search->n_users; i++) {
 		if (is_sharee(key, &search->users[i]))
 			bytes_append_format(&search->hashed, " %u", search->users[i].id);

@@ -1,4 +1,4 @@
-/* getHSMInfo, getPartitionInfo and getCert. */
+/* Implements the getHSMInfo, getPartitionInfo, and getCert commands of cloudhsm_mgmt_util. */
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 
 #include "base/guess.h"

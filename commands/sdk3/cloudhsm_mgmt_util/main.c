@@ -1,4 +1,4 @@
-/* cloudhsm_mgmt_util: the tool of Client SDK 3 for users. */
+/* Starts cloudhsm_mgmt_util, the Client SDK 3 tool for managing users. */
 #include "commands/programs.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/app.h"
 

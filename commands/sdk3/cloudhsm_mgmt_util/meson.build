@@ -1,4 +1,4 @@
-# The commands of cloudhsm_mgmt_util.
+# Source files of the cloudhsm_mgmt_util program.
 
 sources = files(
   'app.c',

@@ -1,4 +1,7 @@
-/* loginHSM, createUser and changePswd: the commands that take a password and a second factor. */
+/*
+ * Implements loginHSM, createUser, and changePswd, which all accept a password and optional
+ * two-factor authentication.
+ */
 #include "base/guess.h"
 #include "base/secret.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
@@ -24,8 +27,9 @@ struct credentials {
 	const char *name;
 	enum user_role role;
 	struct secret password;
-	struct hsm_account *account; /* of a new password */
-	struct error refusal;        /* why there is no account, for the servers to answer */
+	struct hsm_account *account; /* The user record with the new password. NULL for loginHSM. */
+	/* A deferred validation error, which each server reports if 'account' is NULL. */
+	struct error refusal;
 	struct authdata *authdata;
 };
 
@@ -147,7 +151,10 @@ const struct command cmu_login = {
     .run = run_login,
 };
 
-/* Leaves a refusal of the input to the servers, if the dialect does. */
+/*
+ * Newer releases of the tool let each HSM reject invalid input. To simulate that, saves a
+ * validation error for later and returns 0.
+ */
 static int defer_refusal(const struct cmu_call *call, int rc, struct error *err)
 {
 	struct credentials *given = call->data;
@@ -181,7 +188,7 @@ static void announce(const struct cmu_call *call, const char *doing)
 	    args_text(call->args, OPT_TYPE), cmu_count(call->app));
 }
 
-/* The shared part of createUser and changePswd. */
+/* Implements the steps that createUser and changePswd have in common. */
 static int set_password(
     struct cmu_call call, const char *doing, const struct cmu_prompts *prompts, struct error *err)
 {

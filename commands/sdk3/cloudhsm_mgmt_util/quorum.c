@@ -1,4 +1,7 @@
-/* registerQuorumPubKey, setMValue and getMValue: the setup of a quorum of COs. */
+/*
+ * Implements registerQuorumPubKey, setMValue, and getMValue, which configure quorum authentication
+ * for crypto officers.
+ */
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 
 enum { OPT_TYPE, OPT_NAME, OPT_TOKEN, OPT_SIGNATURE, OPT_PUBLIC_KEY };

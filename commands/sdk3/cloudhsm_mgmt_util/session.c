@@ -1,4 +1,7 @@
-/* The start and the end of a session, and the commands about its servers. */
+/*
+ * Starts and ends a cloudhsm_mgmt_util session, and implements the commands that select and
+ * describe servers.
+ */
 #include "base/guess.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/dialect.h"

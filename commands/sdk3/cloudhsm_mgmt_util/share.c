@@ -1,4 +1,4 @@
-/* getKeyInfo and shareKey: who can use a key. */
+/* Implements getKeyInfo and shareKey, which show and change who can use a key. */
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 #include "commands/sdk3/key.h"
 
@@ -18,7 +18,9 @@ static int get_info(struct cmu_call *call, struct error *err)
 
 	if (rc != 0)
 		return rc;
-	/* Session keys belong to other processes: this tool sees none. */
+	/*
+	 * The key is always a token key, because this tool can't see other processes' session keys.
+	 */
 	bytes_append_format(
 	    &call->out, "Key Info on server %s:\n\n\tToken/Flash Key,\n\n", call->server->label);
 	rc = sdk3_key_info(call->connection, &key, &call->out, err);

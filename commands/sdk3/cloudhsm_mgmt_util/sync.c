@@ -1,4 +1,7 @@
-/* syncKey and syncUser: copies from one server to another that is its clone. */
+/*
+ * Implements syncKey and syncUser, which copy a key or a user to another HSM in the same cluster or
+ * in a cloned cluster.
+ */
 #include "base/guess.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 #include "localhsm/key.h"

@@ -1,4 +1,4 @@
-/* cloudhsm_mgmt_util: its line style, and its commands in the order of its help. */
+/* Defines the cloudhsm_mgmt_util program, its help layout, and its man page. */
 #include "commands/programs.h"
 
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"

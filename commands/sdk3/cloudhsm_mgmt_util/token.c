@@ -1,4 +1,7 @@
-/* getToken, approveToken, listTokens and delToken. */
+/*
+ * Implements the quorum token commands of cloudhsm_mgmt_util: getToken, approveToken, listTokens,
+ * and delToken.
+ */
 #include "base/files.h"
 #include "base/guess.h"
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
@@ -29,7 +32,9 @@ static int get_token(struct cmu_call *call, struct error *err)
 	return 0;
 }
 
-/* The file is opened first, so that a wrong path leaves no token. */
+/*
+ * Opens the output file first, so that an invalid path doesn't leave an unused token on the HSMs.
+ */
 static int run_get(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {

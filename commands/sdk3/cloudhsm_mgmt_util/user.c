@@ -1,4 +1,4 @@
-/* logoutHSM, deleteUser and listUsers. */
+/* Implements the logoutHSM, deleteUser, and listUsers commands of cloudhsm_mgmt_util. */
 #include "commands/sdk3/cloudhsm_mgmt_util/commands.h"
 
 #include "commands/sdk3/dialect.h"

@@ -1,4 +1,7 @@
-/* configure: writes the configuration of key_mgmt_util and cloudhsm_mgmt_util. */
+/*
+ * Implements the 'configure' program, which writes the configuration files for key_mgmt_util and
+ * cloudhsm_mgmt_util.
+ */
 #include "commands/sdk3/configure/configure.h"
 
 #include "cli/args.h"
@@ -110,7 +113,7 @@ static int set_identity(
 	return rc;
 }
 
-/* The active HSMs of the cluster that has an address. */
+/* Collects the addresses of all active HSMs in the cluster that contains the HSM at 'address'. */
 struct peers {
 	const char *address;
 	char cluster_id[RESOURCE_ID_MAX + 1];
@@ -158,7 +161,10 @@ static int find_peers(struct host *host, struct peers *peers, struct error *err)
 	return rc;
 }
 
-/* 'localhsm up' gives each further cluster a CA file of its own. */
+/*
+ * Returns the path of the cluster's CA certificate, which the caller frees. 'localhsm up' writes a
+ * separate CA file for each additional cluster, so that file is preferred to the default.
+ */
 static char *ca_file_of(const struct host *host, const char *cluster_id)
 {
 	char *path = host_find_ca_file(host, cluster_id);
@@ -187,7 +193,7 @@ static int set_servers(struct command_context *context, const char *address, boo
 {
 	struct peers peers = {.address = address};
 	struct error unknown = ERROR_INIT;
-	/* The service's -a asks no HSM, so it takes any address. */
+	/* The real -a option doesn't contact an HSM, so an unknown address only causes a hint. */
 	int rc = find_peers(context->app, &peers, only_cmu ? err : &unknown);
 
 	if (rc == ERR_MEMORY)

@@ -1,4 +1,4 @@
-/* configure: writes the configuration of the tools of Client SDK 3 on a client host. */
+/* Starts the 'configure' program, which sets up the Client SDK 3 tools on a client host. */
 #include "cli/command.h"
 #include "commands/programs.h"
 #include "localhsm/host.h"

@@ -1,4 +1,4 @@
-# The commands of configure.
+# Source files of the configure program.
 
 sources = files(
   'configure.c',

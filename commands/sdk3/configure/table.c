@@ -1,4 +1,4 @@
-/* configure: its command and its man page. */
+/* Defines the Client SDK 3 'configure' program and its man page. */
 #include "commands/programs.h"
 
 #include "commands/common/journal-entry.h"

@@ -1,4 +1,7 @@
-/* The lines that most answers have: what a call returned, and the state of each HSM. */
+/*
+ * Prints the parts of the output that most key_mgmt_util commands share: the return code and the
+ * status of each HSM.
+ */
 #include "commands/sdk3/key_mgmt_util/app.h"
 
 #include "base/guess.h"
@@ -45,7 +48,7 @@ static int node_result(const struct kmu_app *app, uint32_t logins, uint32_t node
 		return ERR_KEY_NOT_SINGLE;
 	if (rc == 0 && (connection_refusals(app->connection) & node))
 		return ERR_HSM_REFUSED;
-	/* The tool shows all HSMs as unavailable after a violation of the policy. */
+	/* After a policy violation, the real tool reports every HSM as unavailable. */
 	return sdk3_code_of(rc) == sdk3_code_of(ERR_POLICY) ? ERR_KEY_AVAILABILITY : rc;
 }
 
@@ -79,7 +82,10 @@ void kmu_trailer(struct command_context *context, const struct command *command,
 		return;
 	if (rc != 0)
 		say_code(app, reply, rc);
-	/* The code for invalid input names no cause, so the shell adds it on standard error. */
+	/*
+	 * Mark the error as reported, unless its code is the generic "invalid input". In that case,
+	 * the shell prints the specific cause to standard error.
+	 */
 	if (rc != 0 && !sdk3_code_is_general(code))
 		reply_refused(reply);
 	if ((app->call.layout & KMU_NODES) && code != sdk3_code_of(ERR_KEY_NOT_OWNER))

@@ -1,4 +1,7 @@
-/* Opens what a command of key_mgmt_util needs, and checks who is logged in. */
+/*
+ * Connects to the cluster and checks the user's role before each key_mgmt_util command, and prints
+ * any warning afterward.
+ */
 #include "commands/sdk3/key_mgmt_util/app.h"
 
 #include "localhsm/client.h"

@@ -1,4 +1,4 @@
-/* getAttribute, setAttribute and listAttributes. */
+/* Implements the getAttribute, setAttribute, and listAttributes commands of key_mgmt_util. */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/secret.h"

@@ -1,4 +1,7 @@
-/* Keys and data that are in clear on the client host, and travel under an AES key. */
+/*
+ * Implements the commands that import, export, and wrap plaintext keys and data. Keys are wrapped
+ * with an AES key on their way between the client host and the HSM.
+ */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/files.h"
@@ -9,13 +12,16 @@
 #include "localhsm/held-token.h"
 #include "localhsm/key-sdk3.h"
 
-#define DATA_MAX 4095 /* bytes that aesWrapUnwrap takes */
+#define DATA_MAX 4095 /* Maximum input size of aesWrapUnwrap, in bytes. */
 #define BYTES_IN_ROW 8
 
 static const struct wrap_parameters transport = {.mechanism = WRAP_AES_PKCS5_PAD};
 static const struct option_choice mechanisms[] = {{"4", "AES_KEY_WRAP_PAD_PKCS5"}};
 
-/* With the key in the file of -wk, or else with that of -w. */
+/*
+ * Wraps or unwraps data. Uses the key in the file that -wk specifies, or otherwise the HSM key
+ * whose handle -w specifies.
+ */
 static int wrap_data(const struct kmu_app *app, const struct args *args, bool unwraps,
     const struct secret *in, struct secret *out, struct error *err)
 {
@@ -295,7 +301,10 @@ static int aes_wrap(struct command_context *context, const struct args *args, st
 		rc = kmu_check_output(path, err);
 	if (rc == 0)
 		rc = wrap_data(app, args, unwraps, &in, &out, err);
-	/* The tool leaves an empty file when the HSM refuses. */
+	/*
+	 * Write the file even if the HSM rejected the request, because the real tool leaves an
+	 * empty file in that case.
+	 */
 	if (sdk3_code_of(rc) && file_write(path, secret_text(&out), out.len, 0600, NULL, err) != 0)
 		rc = (int)err->code;
 	if (rc == 0) {

@@ -1,4 +1,4 @@
-/* The commands of key_mgmt_util. */
+/* Declares the commands of key_mgmt_util. */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_COMMANDS_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_COMMANDS_H
 

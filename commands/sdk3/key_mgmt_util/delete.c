@@ -1,4 +1,4 @@
-/* deleteKey. */
+/* Implements the deleteKey command of key_mgmt_util. */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "commands/sdk3/key_mgmt_util/dialect.h"

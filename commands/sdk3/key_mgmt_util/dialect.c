@@ -1,7 +1,9 @@
 /*
- * The two dialects of key_mgmt_util. The commands are written in the words of the early builds.
- * The later words are from AWS's user guide and from its users' transcripts and scripts. What only
- * other services with the same HSMs show is a guess.
+ * Defines the output of older and newer releases of key_mgmt_util. The commands use the older
+ * wording, and this file translates it.
+ *
+ * The newer wording comes from AWS's user guide and from customers' transcripts and scripts.
+ * Wording that was seen only at other cloud providers with the same HSMs is marked GUESSED.
  */
 #include "commands/sdk3/key_mgmt_util/dialect.h"
 
@@ -11,7 +13,10 @@
 
 enum evidence { SEEN, GUESSED };
 
-/* The late form of a call's name includes "returned:", which not all of them have. */
+/*
+ * Maps older wording to newer wording. For API function names, the newer text includes the
+ * "returned:" suffix, because newer releases omit it for some functions.
+ */
 static const struct rewording {
 	const char *command, *early, *late;
 	enum evidence evidence;
@@ -35,7 +40,10 @@ static const struct rewording {
     {"sign", "Cfm3Sign", "Cfm3Sign: sign returned:", SEEN},
 };
 
-/* Scripts take these numbers for these refusals. The lines of the HSMs keep the HSM's own code. */
+/*
+ * Return codes that differ in newer releases, according to customers' scripts. The HSM status lines
+ * still show the original code.
+ */
 static const struct {
 	const char *command;
 	unsigned early, late;
@@ -49,7 +57,9 @@ static bool is_late_in(const struct kmu_app *app, const char *command)
 	return app->base.dialect == SDK3_LATE && strcmp(app->command->path, command) == 0;
 }
 
-/* NULL if the words stay. */
+/*
+ * Returns the newer wording for 'early', or NULL if the simulated release uses the older wording.
+ */
 static const char *reword(const struct kmu_app *app, const char *early)
 {
 	for (size_t i = 0; i < ARRAY_LENGTH(rewordings); i++) {
@@ -156,7 +166,7 @@ static const struct kmu_dialect dialects[] = {
 	    .node_state = "status:",
 	    .ignored_layout = KMU_FLUSH | KMU_NODES_FLUSH,
 	    .missing_key = "Cfm3DeleteKey",
-	    .is_verified = "\tSignature verifition successful", /* the tool's own spelling */
+	    .is_verified = "\tSignature verifition successful", /* The real tool has this typo. */
 	    .say_found = late_found,
 	    .say_attributes = late_attributes,
 	    .say_signed = late_signed,

@@ -1,4 +1,6 @@
-/* What differs between the early and the later builds of key_mgmt_util. */
+/*
+ * Describes how older and newer releases of key_mgmt_util differ. Each variant is called a dialect.
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_DIALECT_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_DIALECT_H
 
@@ -6,23 +8,28 @@
 #include "commands/sdk3/key_mgmt_util/app.h"
 
 struct kmu_dialect {
-	const char *nodes_head;  /* the line above the states of the HSMs */
-	const char *node_state;  /* between the number of an HSM and its code */
-	unsigned ignored_layout; /* bits of enum kmu_layout */
-	const char *missing_key; /* the call that deleteKey names if there is no such key */
-	const char *is_verified; /* the first line of verify */
-	/* handles: as they are printed. */
+	const char *nodes_head;  /* Heading above the HSM status lines. */
+	const char *node_state;  /* Text between an HSM's node ID and its return code. */
+	unsigned ignored_layout; /* Flags of enum kmu_layout that this release ignores. */
+	const char *missing_key; /* API function that deleteKey reports if the key doesn't exist. */
+	const char *is_verified; /* First line of output after a signature is verified. */
+	/* Prints the result of findKey. 'handles' is a list that is already formatted. */
 	void (*say_found)(struct reply *reply, size_t count, const char *handles);
-	/* total is NULL if one attribute was asked for. */
+	/*
+	 * Prints the result of getAttribute. 'total' is NULL if only one attribute was requested.
+	 */
 	void (*say_attributes)(
 	    struct reply *reply, const struct sdk3_attribute_total *total, const char *path);
 	void (*say_signed)(struct kmu_app *app, struct reply *reply, const char *path);
 };
 const struct kmu_dialect *kmu_dialect(const struct kmu_app *app);
 
-/* The dialect's words for those of the early builds, in the running command. */
+/*
+ * Translates a message from the wording of older releases to the wording of the simulated release.
+ * Returns 'early' itself if the wording is the same.
+ */
 const char *kmu_words(const struct kmu_app *app, const char *early);
-/* Prints "<call> returned: <number>" for app->call, as the dialect has it. */
+/* Prints "<function> returned: <number>" for app->call, in the format of the simulated release. */
 void kmu_say_returned(const struct kmu_app *app, struct reply *reply, unsigned number);
 
 #endif

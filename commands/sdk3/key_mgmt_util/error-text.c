@@ -1,4 +1,4 @@
-/* Error2String. */
+/* Implements the Error2String command, which prints the message for a return code. */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "commands/sdk3/dialect.h"

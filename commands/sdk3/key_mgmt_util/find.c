@@ -1,4 +1,4 @@
-/* findKey, findSingleKey and getKeyInfo. */
+/* Implements the findKey, findSingleKey, and getKeyInfo commands of key_mgmt_util. */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/guess.h"
@@ -18,9 +18,9 @@ struct search {
 	struct key_filter filter;
 	struct kmu_users users;
 	struct bytes id, modulus, check_value;
-	struct bytes handles; /* as they are printed */
+	struct bytes handles; /* The matching handles, formatted for output. */
 	size_t count;
-	const char *cause; /* why nothing was found; may be NULL or "" */
+	const char *cause; /* A hint that explains why no key was found. May be NULL or empty. */
 };
 
 static void add_conditions(const struct args *args, struct search *search)
@@ -79,7 +79,7 @@ static int search_keys(struct connection *connection, const struct args *args,
 		rc = kmu_modulus(args, &search->modulus, err);
 	if (rc == 0)
 		rc = kmu_users_read(connection, args, &search->users, err);
-	/* RC4 can be asked for, but no key has that type. */
+	/* The -t option accepts RC4, but RC4 keys can't exist, so that search finds nothing. */
 	if (rc != 0 || !key_type_from_pkcs11(kmu_number(args, "t"), &type))
 		return rc;
 	bytes_append_text(&search->id, id ? id : "");

@@ -1,4 +1,4 @@
-/* The commands that generate keys, and the list of curves. */
+/* Implements the commands that generate keys, and the command that lists elliptic curves. */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/guess.h"
@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* The id of a curve is its index + 1. HSMs in FIPS mode refuse those with CURVE_NONE. */
+/* A curve's ID is its index plus 1. CURVE_NONE marks the curves that HSMs reject in FIPS mode. */
 static const struct {
 	const char *name;
 	enum key_curve curve;
@@ -208,7 +208,9 @@ static int gen_ecc(struct command_context *context, const struct args *args, str
 {
 	uint64_t id = kmu_number(args, "i");
 
-	/* The ids from 3 to 12 are the binary curves. */
+	/*
+	 * AWS's behavior is unconfirmed for the binary curves (IDs 3 to 12) and for IDs 13 and 15.
+	 */
 	if ((id >= 3 && id <= 13) || id == 15)
 		guess_record(GUESS_KMU_CURVES);
 	return generate_pair(context->app, KEY_EC, args, reply, err);

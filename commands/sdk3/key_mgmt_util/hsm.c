@@ -1,4 +1,7 @@
-/* getHSMInfo, getPartitionInfo, listUsers and getCert: what the first HSM reports. */
+/*
+ * Implements getHSMInfo, getPartitionInfo, listUsers, and getCert, which query only the cluster's
+ * first HSM.
+ */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/guess.h"

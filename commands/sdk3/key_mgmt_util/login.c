@@ -1,4 +1,4 @@
-/* loginHSM, logoutHSM and loginStatus. */
+/* Implements the loginHSM, logoutHSM, and loginStatus commands of key_mgmt_util. */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/guess.h"

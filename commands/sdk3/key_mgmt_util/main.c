@@ -1,4 +1,4 @@
-/* key_mgmt_util: the tool of Client SDK 3 for keys. */
+/* Starts key_mgmt_util, the Client SDK 3 tool for managing keys. */
 #include "commands/programs.h"
 #include "commands/sdk3/key_mgmt_util/app.h"
 

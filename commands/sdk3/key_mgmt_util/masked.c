@@ -1,4 +1,7 @@
-/* extractMaskedObject and insertMaskedObject. */
+/*
+ * Implements extractMaskedObject and insertMaskedObject, which save a key to an encrypted file and
+ * restore it.
+ */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/guess.h"

@@ -1,4 +1,4 @@
-# The commands of key_mgmt_util.
+# Source files of the key_mgmt_util program.
 
 sources = files(
   'answer.c',

@@ -1,4 +1,4 @@
-/* Turns the options of a command into the template of a new key. */
+/* Converts a command's options to the attribute template for a new key. */
 #include "commands/sdk3/key_mgmt_util/new-key.h"
 
 #include "commands/sdk3/key_mgmt_util/dialect.h"
@@ -110,7 +110,10 @@ int kmu_new_key_unwrap(const struct kmu_app *app, const struct args *args,
 	return rc;
 }
 
-/* There is no firmware that could sign its answer: the key is read back and compared. */
+/*
+ * Simulates the -attest check. There is no firmware to sign the response, so this reads the key
+ * back and compares its flags and key check value instead.
+ */
 static int attest(
     const struct kmu_app *app, struct reply *reply, const struct key_view *made, struct error *err)
 {
@@ -133,7 +136,7 @@ int kmu_say_new_key(const struct kmu_app *app, const struct args *args, struct r
 	const char *words = kmu_words(app, text);
 
 	kmu_say_call(app, reply);
-	/* The lines that a dialect rewords are all indented. */
+	/* Newer releases always indent the messages that they word differently. */
 	reply_print(
 	    reply, (app->call.layout & KMU_FLUSH) && words == text ? "\n%s" : "\n\t%s", words);
 	reply_print(reply, ": %" PRIu64 "\n", key->made.reference);

@@ -1,38 +1,58 @@
-/* What all commands share that make a key. */
+/*
+ * Declares helpers for the commands that generate, import, or unwrap a key.
+ *
+ * A command builds the template with kmu_new_key(), creates the key, prints the result with
+ * kmu_print_new_key(), and finally calls kmu_new_key_done().
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_NEW_KEY_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_NEW_KEY_H
 
 #include "commands/sdk3/key_mgmt_util/options.h"
 
-/* Starts as zeros, is never copied, and ends with kmu_new_key_done. */
+/*
+ * The state of a key that is being created. Initialize it with zeros, and free it with
+ * kmu_new_key_done(). Don't copy it, because 'template' points to other fields.
+ */
 struct new_key {
-	struct key_view wanted; /* type, class, flags, label and id */
+	struct key_view wanted; /* The requested type, class, flags, label, and ID. */
 	struct key_template template;
-	struct key_view made; /* for the engine to fill */
-	/* What template points to: */
+	struct key_view made; /* Receives the key that the HSM created. */
+	/* The remaining fields store the data that 'template' points to. */
 	struct attribute_value values[ATTR_COUNT];
 	struct attribute_list attributes;
 	struct kmu_users sharees;
 };
 
-/* The check of such a command. */
+/* Checks that -m_value is used with -u, and that -timeout is used with -min_srv. */
 MUST_CHECK int kmu_check_new_key(const struct args *args, struct error *err);
-/* Waits for the HSMs that -min_srv and the configuration ask for. */
+/*
+ * Waits until enough HSMs are available to satisfy both the -min_srv option and the client
+ * configuration.
+ */
 MUST_CHECK int kmu_await_servers(
     const struct kmu_app *app, const struct args *args, struct error *err);
 
-/* Fills key->template from key->wanted and the options, and waits for the HSMs. */
+/*
+ * Builds key->template from key->requested and the command's options. Then waits until enough HSMs
+ * are available.
+ */
 MUST_CHECK int kmu_new_key_as_wanted(
     const struct kmu_app *app, const struct args *args, struct new_key *key, struct error *err);
-/* The same, with the attributes that the tool gives to keys of this type and class. */
+/*
+ * Sets key->requested to the tool's default attributes for the type and class, and then calls
+ * kmu_new_key_as_requested().
+ */
 MUST_CHECK int kmu_new_key(const struct kmu_app *app, const struct args *args, enum key_type type,
     enum key_class class, struct new_key *key, struct error *err);
-/* Makes the key by unwrapping data with the key of -w. */
+/* Creates the key by unwrapping 'data' with the key that the -w option specifies. */
 MUST_CHECK int kmu_new_key_unwrap(const struct kmu_app *app, const struct args *args,
     const struct wrap_parameters *parameters, const void *data, size_t len, struct new_key *key,
     struct error *err);
 
-/* Prints the call's success, text and the handle of the key, and the result of -attest. */
+/*
+ * Prints the success message, followed by 'text' and the new key's handle. With -attest, also
+ * prints the result of the attestation check.
+ */
 MUST_CHECK int kmu_say_new_key(const struct kmu_app *app, const struct args *args,
     struct reply *reply, const char *text, const struct new_key *key, struct error *err);
 void kmu_new_key_done(struct new_key *key);

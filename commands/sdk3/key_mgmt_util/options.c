@@ -1,4 +1,4 @@
-/* Reads the values of options, and the files that they name. */
+/* Reads the values of key_mgmt_util options, and the files that the options specify. */
 #include "commands/sdk3/key_mgmt_util/options.h"
 
 #include "base/array.h"
@@ -93,7 +93,10 @@ int kmu_check_output(const char *path, struct error *err)
 	struct stat status;
 	int rc;
 
-	/* The reader of a pipe would take the attempt for the end of the data. */
+	/*
+	 * Don't test a named pipe, because its reader would see end-of-file when the test closes
+	 * it.
+	 */
 	if (stat(path, &status) == 0 && S_ISFIFO(status.st_mode))
 		return 0;
 	rc = file_draft_make(path, "", 0, 0600, NULL, &draft, err);

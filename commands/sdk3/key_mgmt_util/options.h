@@ -1,4 +1,4 @@
-/* Parts of command entries that several commands share, and reading options by their names. */
+/* Provides macros that define key_mgmt_util options, and functions that read options by name. */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_OPTIONS_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_OPTIONS_H
 
@@ -25,7 +25,7 @@
 #define IN_OPTION(text) FILE_OPTION("f", "the file with " text, OPTION_REQUIRED)
 #define OUT_OPTION(text) FILE_OPTION("out", "the file to write " text " to", OPTION_REQUIRED)
 
-/* Of commands that make keys: see new-key.h. */
+/* The following options belong to the commands that create keys. See new-key.h. */
 #define SERVER_OPTIONS \
 	NUMBER_OPTION("min_srv", "count", "how many HSMs the key must reach", 1, 32, 0), \
 	NUMBER_OPTION("timeout", "seconds", "how long to wait for -min_srv HSMs", 0, UINT32_MAX, 0)
@@ -42,38 +42,62 @@
 	SHARE_OPTION, QUORUM_OPTION, FLAG_OPTION("nex", "makes the key non-extractable"), ATTEST_OPTION
 /* clang-format on */
 
-/* The value of an option that is a number, or a choice of numbers; 0 if it is not given. */
+/* Returns the value of a numeric option, or 0 if the option isn't specified. */
 uint64_t kmu_number(const struct args *args, const char *name);
-/* The index of a choice; 0 if it is not given. */
+/* Returns the index of the selected choice, or 0 if the option isn't specified. */
 size_t kmu_choice(const struct args *args, const char *name);
-/* The value of a choice of key types, and of classes. */
+/* These functions convert an option's PKCS #11 number to a key type or a key class. */
 enum key_type kmu_type(const struct args *args, const char *name);
 enum key_class kmu_class(const struct args *args, const char *name);
 
-/* ERR_USAGE if the option is given although it is not valid: "-name is valid only with <what>". */
+/*
+ * Returns ERR_USAGE if the option is specified and 'is_valid' is false. The error message is
+ * "-<name> is valid only with <what>".
+ */
 MUST_CHECK int kmu_only_with(
     const struct args *args, const char *name, bool is_valid, const char *what, struct error *err);
 
-/* These append nothing if the option is not given. */
+/*
+ * Appends the contents of the file that an option specifies. Does nothing if the option isn't
+ * specified.
+ */
 MUST_CHECK int kmu_read(
     const struct args *args, const char *name, struct bytes *out, struct error *err);
-/* ERR_USAGE unless the value is len bytes in hex. */
+/*
+ * Decodes and appends a hexadecimal option, if it is specified. Returns ERR_USAGE unless the value
+ * is exactly 'len' bytes long.
+ */
 MUST_CHECK int kmu_hex(
     const struct args *args, const char *name, size_t len, struct bytes *out, struct error *err);
-/* The file of -m: in hex, as getAttribute writes it, or binary. */
+/*
+ * Appends the RSA modulus from the file that -m specifies, if any. The file can be binary, or
+ * hexadecimal as written by getAttribute.
+ */
 MUST_CHECK int kmu_modulus(const struct args *args, struct bytes *out, struct error *err);
 
-/* Writes the file of -out, which holds no secret. */
+/*
+ * Writes data to the file that -out specifies. The file has default permissions, so don't use this
+ * function for secrets.
+ */
 MUST_CHECK int kmu_write(const struct args *args, const struct bytes *data, struct error *err);
-/* Tries the path without changing it, so that a wrong one does not use up an approved token. */
+/*
+ * Checks that a file can be written, without modifying it. Call this first, so that an invalid path
+ * doesn't waste a single-use quorum token.
+ */
 MUST_CHECK int kmu_check_output(const char *path, struct error *err);
 
-/* The users of -u. Starts as zeros, and ends with kmu_users_done. */
+/*
+ * The names of the users that the -u option specifies. Initialize this struct with zeros, and free
+ * it with kmu_users_done().
+ */
 struct kmu_users {
 	char **names;
 	size_t count;
 };
-/* ERR_USAGE, ERR_USER_UNKNOWN. */
+/*
+ * Resolves the user IDs in the -u option to names. Returns ERR_USAGE if the list is malformed, or
+ * ERR_USER_UNKNOWN if a user doesn't exist.
+ */
 MUST_CHECK int kmu_users_read(struct connection *connection, const struct args *args,
     struct kmu_users *users, struct error *err);
 void kmu_users_done(struct kmu_users *users);

@@ -1,4 +1,7 @@
-/* Files without secrets: public keys, and references to private keys. */
+/*
+ * Implements the commands for public keys and for fake PEM files, which contain a private key's
+ * handle instead of its value.
+ */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/guess.h"

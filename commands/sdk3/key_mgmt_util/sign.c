@@ -1,4 +1,4 @@
-/* sign and verify. */
+/* Implements the sign and verify commands of key_mgmt_util. */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/guess.h"

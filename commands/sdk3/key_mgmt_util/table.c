@@ -1,10 +1,10 @@
-/* key_mgmt_util: its line style, and its commands in the order of its help. */
+/* Defines the key_mgmt_util program, its help layout, and its man page. */
 #include "commands/programs.h"
 
 #include "commands/sdk3/key_mgmt_util/app.h"
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
-/* kmu_prepare has connected. */
+/* There is nothing to do at startup, because kmu_prepare() has already connected to the cluster. */
 static int run_start(struct command_context *context UNUSED, const struct args *args UNUSED,
     struct reply *reply UNUSED, struct error *err UNUSED)
 {

@@ -1,4 +1,7 @@
-/* getToken, delToken, approveToken and listTokens, for keys that have a quorum. */
+/*
+ * Implements getToken, delToken, approveToken, and listTokens for keys that require quorum
+ * approval.
+ */
 #include "commands/sdk3/key_mgmt_util/commands.h"
 
 #include "base/files.h"

@@ -1,6 +1,7 @@
 /*
- * The header has a mark with its version, the key's class, type and flags; then the IV of GCM, the
- * id and the label, each after its length; and zeros. Numbers are big endian.
+ * Implements the header of wrapKey files. The header contains a magic number that includes the
+ * format version, and the key's class, type, and flags. The GCM IV, the key ID, and the label
+ * follow, each prefixed with its length. The rest is zero padding. Integers are big-endian.
  */
 #include "commands/sdk3/key_mgmt_util/wrap-header.h"
 
@@ -9,7 +10,7 @@
 
 #include <string.h>
 
-#define MARK UINT64_C(0x4c48534d4b4d5531) /* LHSMKMU1 */
+#define MARK UINT64_C(0x4c48534d4b4d5531) /* "LHSMKMU1" in ASCII. */
 
 int kmu_header_write(
     const struct key_view *key, const unsigned char *iv, struct bytes *file, struct error *err)

@@ -1,4 +1,7 @@
-/* The header that wrapKey puts before a wrapped key. Only its length is that of the real tool. */
+/*
+ * Reads and writes the header that wrapKey puts before a wrapped key. The header has the same
+ * length as the real tool's header, but its format is specific to localhsm.
+ */
 #ifndef LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_WRAP_HEADER_H
 #define LOCALHSM_COMMANDS_SDK3_KEY_MGMT_UTIL_WRAP_HEADER_H
 
@@ -7,10 +10,16 @@
 
 #define WRAP_HEADER_LEN 267
 
-/* file is empty at first. iv: WRAP_IV_LEN bytes. ERR_KEY_LABEL for a label that does not fit. */
+/*
+ * Writes the header to 'file', which must be empty. 'iv' must be WRAP_IV_LEN bytes long. Returns
+ * ERR_KEY_LABEL if the key's label doesn't fit.
+ */
 MUST_CHECK int kmu_header_write(
     const struct key_view *key, const unsigned char *iv, struct bytes *file, struct error *err);
-/* Sets type, class, flags, label and id of key. *iv points into file. ERR_WRAP_HEADER. */
+/*
+ * Parses the header into the key's type, class, flags, label, and ID. Sets *iv to point into
+ * 'file'. Returns ERR_WRAP_HEADER if the header is invalid.
+ */
 MUST_CHECK int kmu_header_read(
     const struct bytes *file, struct key_view *key, const unsigned char **iv, struct error *err);
 

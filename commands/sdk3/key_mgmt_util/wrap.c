@@ -1,4 +1,4 @@
-/* wrapKey and unWrapKey. */
+/* Implements the wrapKey and unWrapKey commands of key_mgmt_util. */
 #include "commands/sdk3/key_mgmt_util/wrap.h"
 
 #include "base/files.h"
@@ -28,7 +28,7 @@ static const enum wrap_mechanism mechanisms[] = {
     [11] = WRAP_CLOUDHSM_AES_GCM,
     [12] = WRAP_RSA_PKCS,
 };
-/* The first is the default. */
+/* The first choice, SHA1, is the default. */
 static const struct option_choice hash_choices[] = {
     {"2", "SHA1"}, {"3", "SHA256"}, {"4", "SHA384"}, {"5", "SHA512"}, {"6", "SHA224"}};
 static const enum hash_function hashes[] = {
@@ -71,13 +71,14 @@ static int check_mechanism(const struct args *args, struct error *err)
 	return rc;
 }
 
-/* What either command holds while it runs. */
+/* The working state of a wrapKey or unWrapKey command. */
 struct transfer {
 	const struct args *args;
 	struct wrap_parameters parameters;
 	struct bytes aad, iv, file;
 	struct key_view payload;
-	struct file_draft *drafts[2]; /* of -iv_file and of -out */
+	/* Temporary output files for -iv_file and -out, in that order. */
+	struct file_draft *drafts[2];
 };
 
 static int transfer_begin(const struct args *args, struct transfer *transfer, struct error *err)
@@ -185,7 +186,7 @@ static int wrap_key(struct command_context *context, const struct args *args, st
 		transfer.drafts[i] = NULL;
 	}
 	if (rc == 0) {
-		/* The real tool omits the closing quote, too. */
+		/* The closing quotation mark is missing on purpose, as in the real tool. */
 		reply_print(reply,
 		    "\tKey Wrapped.\n\n\tWrapped Key written to file \"%s length %zu\n\n",
 		    args_text_by_name(args, "out"), transfer.file.len);

@@ -1,4 +1,7 @@
-/* Cloning: the only way by which a private key gets into another partition. */
+/*
+ * Clones objects between partitions. Cloning is the only way to copy a private key out of a
+ * partition.
+ */
 #include "luna/object/object.h"
 
 #include <inttypes.h>

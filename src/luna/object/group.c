@@ -1,4 +1,4 @@
-/* HA groups and their members. */
+/* Stores high-availability (HA) groups and their member partitions. */
 #include "luna/object/object.h"
 
 #include <inttypes.h>
@@ -6,7 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Serial numbers of groups have ten digits, and those of partitions nine. */
+/*
+ * Group serial numbers have ten digits, so they can't collide with nine-digit partition serial
+ * numbers.
+ */
 #define SERIAL_BASE 1000000000
 
 bool luna_group_has(const struct luna_group *group, uint64_t partition)
@@ -18,7 +21,10 @@ bool luna_group_has(const struct luna_group *group, uint64_t partition)
 	return false;
 }
 
-/* The record has the row of each member, which no later partition gets. */
+/*
+ * Reads one member, and adds it to the group if the partition still exists. The lookup uses the row
+ * ID because, unlike a serial number, it is never reused.
+ */
 static int read_member(
     struct store *store, struct bytes_reader *reader, struct luna_group *group, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* New objects: generated keys, and objects that are created from their values. */
+/* Generates keys, and creates objects from attribute templates. */
 #include "luna/object/object.h"
 
 #include "base/guess.h"

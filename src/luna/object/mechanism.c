@@ -1,4 +1,7 @@
-/* The mechanisms and key types of a Luna HSM, and those that its FIPS policy takes away. */
+/*
+ * Lists the mechanisms and key sizes that the simulated Luna HSM supports, and marks the mechanisms
+ * that FIPS mode disables.
+ */
 #include "luna/object/object.h"
 
 #include "base/guess.h"

@@ -1,4 +1,7 @@
-/* The objects that a session sees. A change goes to each member of its slot. */
+/*
+ * Finds, reads, modifies, and destroys a session's objects. For a high-availability group, each
+ * change is applied to every connected partition.
+ */
 #include "luna/object/object.h"
 
 #include "base/array.h"
@@ -6,7 +9,10 @@
 
 #include <inttypes.h>
 
-/* A clone has another handle than its original. An HA group shows that of the original. */
+/*
+ * Computes an object's handle. A cloned object has a different handle from the original, but a
+ * high-availability group always reports the original's handle.
+ */
 static uint64_t handle_of(const struct luna_session *session, const struct luna_object *object)
 {
 	return 2 * object->number +
@@ -23,7 +29,10 @@ static bool is_token(const struct luna_object *object)
 	return luna_flag(&object->attributes, LUNA_CKA_TOKEN);
 }
 
-/* n_objects if it is no session object. */
+/*
+ * Returns the index of a session object, or session->n_objects if no session object has this
+ * number.
+ */
 static size_t index_of(const struct luna_session *session, uint64_t number)
 {
 	size_t i = 0;
@@ -118,7 +127,10 @@ static int set_fingerprint(struct luna_object *object, enum luna_attribute which
 	return rc;
 }
 
-/* The OUID is the object's number and the HSM's serial number, both in little endian. */
+/*
+ * Assigns a new object's number, unique ID (CKA_OUID), and fingerprints. The unique ID is the
+ * object's number followed by the HSM's serial number, both little-endian.
+ */
 static int identify(
     const struct luna_session *session, struct luna_object *object, struct error *err)
 {

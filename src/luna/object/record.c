@@ -1,4 +1,4 @@
-/* Objects as rows of the store. The name of a row is the object's number. */
+/* Stores Luna objects as database rows. Each row is named after the object's number. */
 #include "luna/object/object.h"
 
 #include <inttypes.h>
@@ -27,7 +27,10 @@ int luna_object_duplicate(struct luna_object *to, const struct luna_object *from
 	return check_memory(to, secret_copy(&to->material, &from->material), err);
 }
 
-/* The material comes last, so that a growing buffer leaves no copy of it. */
+/*
+ * Serializes an object. The key material is appended last, so that reallocating the buffer can't
+ * leave a copy of it in freed memory.
+ */
 static void encode(const struct luna_object *object, struct bytes *record)
 {
 	const struct luna_template *attributes = &object->attributes;
@@ -68,7 +71,10 @@ int luna_object_decode(const struct luna_row *row, struct luna_object *object, s
 	return check_memory(object, secret_set(&object->material, data, len), err);
 }
 
-/* A row that is not found is ready to be added. */
+/*
+ * Looks up an object's row. If the row doesn't exist, initializes 'row' so that the caller can
+ * insert it.
+ */
 static int find_row(struct store *store, const struct luna_partition *partition, uint64_t number,
     struct luna_row *row, bool *found, struct error *err)
 {

@@ -1,4 +1,4 @@
-/* The return codes of Luna's library, and the errors that they stand for. */
+/* Maps localhsm errors to the PKCS #11 return codes of Luna's client library. */
 #include "luna/object/object.h"
 
 #include <stdarg.h>

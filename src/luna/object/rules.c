@@ -1,11 +1,17 @@
-/* Which attributes an object has, when they can be set, and how much room it takes. */
+/*
+ * Determines which attributes an object has, when they can be set, and how much storage the object
+ * uses.
+ */
 #include "luna/object/object.h"
 
 #include <string.h>
 
 #define DATE_LEN 8
 #define VALUE_MAX 65536
-/* With this, 2 MB hold about 14,000 AES keys, 1,200 RSA-2048 pairs, or 4,000 to 6,000 EC pairs. */
+/*
+ * Bytes of storage overhead per object. With this value, a 2 MB HSM fits about 14,000 AES keys,
+ * 1,200 RSA-2048 key pairs, or 4,000 to 6,000 EC key pairs.
+ */
 #define OBJECT_OVERHEAD 100
 
 enum objects {
@@ -23,15 +29,17 @@ enum objects {
 	OF_ALL = OF_DATA | OF_CERTIFICATE | OF_KEYS,
 };
 
+/* Specifies when a template can set an attribute. */
 enum change {
-	COMPUTED, /* never */
-	MATERIAL, /* when an object is created from its values */
-	MADE,     /* when it is created, generated, unwrapped or derived */
-	COPIED,   /* then, and in a copy */
-	OPTIONAL, /* once; it is absent until then */
+	COMPUTED, /* Only the HSM sets the attribute. */
+	MATERIAL, /* The attribute can be set when the object is created from explicit values. */
+	/* The attribute can be set when the object is created, generated, unwrapped, or derived. */
+	MADE,
+	COPIED,   /* The attribute can be set when the object is created or copied. */
+	OPTIONAL, /* The attribute is absent until it is set, and can't be changed afterward. */
 	ONLY_ON,
 	ONLY_OFF,
-	FUNCTION, /* if the partition's policy allows it */
+	FUNCTION, /* The attribute can be changed only if the partition's policy allows it. */
 	FREE,
 };
 
@@ -111,7 +119,10 @@ int luna_check_policy(const struct luna_partition *partition, enum luna_partitio
 	    (int)policy, partition->name);
 }
 
-/* NULL for a good value. */
+/*
+ * Returns NULL if the value is valid for its type. Otherwise, returns a description of the expected
+ * format.
+ */
 static const char *wanted_instead(enum luna_value kind, const struct secret *value)
 {
 	switch (kind) {
@@ -194,7 +205,7 @@ static void add_defaults(struct luna_template *attributes)
 		else if (rules[i].change == FREE)
 			luna_set_text(attributes, i, "");
 		else if (i == LUNA_CKA_CERTIFICATE_TYPE)
-			luna_set_number(attributes, i, 0); /* X.509 */
+			luna_set_number(attributes, i, 0); /* CKC_X_509 */
 	}
 }
 
@@ -245,7 +256,9 @@ uint64_t luna_room_of(const struct luna_object *object)
 		if (rules[i].change == FREE || i == LUNA_CKA_VALUE)
 			size += object->attributes.values[i].len;
 	}
-	/* An HSM keeps only the secret number, which is half as long as the point. */
+	/*
+	 * An HSM stores only an EC key's private scalar, which is half as long as the public point.
+	 */
 	if (kind_of(&object->attributes) == OF_EC_PRIVATE)
 		return size + object->spki.len / 2;
 	return size + (object->material.len > 0 ? object->material.len : object->spki.len);

@@ -1,4 +1,7 @@
-/* Slots, sessions and logins. A session treats a single partition as a group of one. */
+/*
+ * Implements slots, sessions, and logins. A session treats a single partition as a
+ * high-availability group with one member.
+ */
 #include "luna/object/object.h"
 
 #include "base/guess.h"
@@ -61,7 +64,10 @@ static bool is_connected(const struct luna_session *session, const struct luna_p
 	return false;
 }
 
-/* Reads the members again. Without connects, none is added. */
+/*
+ * Refreshes the session's list of reachable partitions. Adds new partitions only if 'may_connect'
+ * is true.
+ */
 static int find_members(struct luna_session *session, bool connects, struct error *err)
 {
 	struct luna_group group = {.members = {session->slot.serial}, .n_members = 1};

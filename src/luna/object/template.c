@@ -1,4 +1,4 @@
-/* Sets of attributes. */
+/* Implements templates, which are sets of PKCS #11 attribute values. */
 #include "luna/object/object.h"
 
 #include "crypto/crypto.h"

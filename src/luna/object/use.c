@@ -1,4 +1,6 @@
-/* Operations on data: encrypting, signing and hashing. */
+/*
+ * Implements encryption, decryption, signing, verification, hashing, and random number generation.
+ */
 #include "luna/object/object.h"
 
 #include "crypto/crypto.h"

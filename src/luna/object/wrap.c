@@ -1,4 +1,4 @@
-/* Keys under other keys: wrapping, unwrapping and deriving. */
+/* Implements key wrapping, unwrapping, and derivation. */
 #include "luna/object/object.h"
 
 #include "base/guess.h"
@@ -51,7 +51,10 @@ int luna_wrap(struct luna_session *session, const struct luna_call *call, uint64
 	return rc;
 }
 
-/* Whatever is wrong with the data, the refusal is the same. */
+/*
+ * Decrypts and validates a wrapped key. All invalid input produces the same error, so the error
+ * reveals nothing about the plaintext.
+ */
 static int decrypt_material(const struct luna_use *use, struct luna_object *key, struct error *err)
 {
 	const struct luna_key_sizes *sizes = luna_sizes_of(key);
