@@ -59,7 +59,7 @@ static const struct row rows[] = {
  * Returns true if an HSM would report this error. The range covers the user, key, cryptography, and
  * quorum errors in errors.def, except those about local files.
  */
-static bool is_refusal(int rc)
+static bool is_hsm_error(int rc)
 {
 	return rc >= ERR_CREDENTIALS && rc < ERR_API_INVALID_REQUEST && rc != ERR_PEM_INVALID &&
 	       rc != ERR_TOKEN_FILE && rc != ERR_APPROVAL_FILE;
@@ -75,7 +75,7 @@ const struct sdk3_code *sdk3_code_of(int rc)
 				return &rows[i].code;
 		}
 	}
-	return is_refusal(rc) ? &rows[ARRAY_LENGTH(rows) - 1].code : NULL;
+	return is_hsm_error(rc) ? &rows[ARRAY_LENGTH(rows) - 1].code : NULL;
 }
 
 const struct sdk3_code *sdk3_code_numbered(uint64_t number)
@@ -93,7 +93,7 @@ bool sdk3_code_is_guessed(const struct sdk3_code *code)
 	       (code->number >= 0xe0 && code->number <= 0xef);
 }
 
-bool sdk3_code_is_general(const struct sdk3_code *code)
+bool sdk3_code_is_generic(const struct sdk3_code *code)
 {
 	return code == &rows[ARRAY_LENGTH(rows) - 1].code;
 }

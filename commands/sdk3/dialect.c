@@ -10,7 +10,7 @@ const char *sdk3_code_text(enum sdk3_dialect dialect, const struct sdk3_code *co
 {
 	if (dialect == SDK3_LATE && code == sdk3_code_of(ERR_USER_EXISTS))
 		return "This user is already created";
-	if (dialect == SDK3_LATE && sdk3_code_is_general(code))
+	if (dialect == SDK3_LATE && sdk3_code_is_generic(code))
 		return "Invalid input data/params";
 	return code->text;
 }

@@ -55,16 +55,16 @@ static struct key_number number_of(const struct bytes *bytes)
  * Booleans, classes, and key types are printed as 'scalar_size' bytes.
  */
 static size_t put_value(
-    struct bytes *out, const struct key_view *key, enum key_attribute attribute, int small)
+    struct bytes *out, const struct key_view *key, enum key_attribute attribute, int scalar_size)
 {
 	unsigned bits =
 	    key->type == KEY_EC ? key_curve_rows[key->curve].nid : key->modulus_size_bits;
 
 	switch ((int)attribute) {
 	case ATTR_CLASS:
-		return put_number(out, key_class_rows[key->class].pkcs11, small);
+		return put_number(out, key_class_rows[key->class].pkcs11, scalar_size);
 	case ATTR_KEY_TYPE:
-		return put_number(out, key_type_rows[key->type].pkcs11, small);
+		return put_number(out, key_type_rows[key->type].pkcs11, scalar_size);
 	case ATTR_LABEL:
 		visible_append_line(out, key->label);
 		return TEXT_SIZE;
@@ -88,16 +88,16 @@ static size_t put_value(
 	case ATTR_UNWRAP_TEMPLATE:
 		return 0;
 	default:
-		return put_number(out, key_view_flag(key, attribute), small);
+		return put_number(out, key_view_flag(key, attribute), scalar_size);
 	}
 }
 
-static void put_attribute(struct bytes *out, const struct key_view *key, uint64_t number, int small,
-    struct sdk3_attribute_total *total)
+static void put_attribute(struct bytes *out, const struct key_view *key, uint64_t number,
+    int scalar_size, struct sdk3_attribute_total *total)
 {
 	const struct sdk3_attribute *row = sdk3_attribute_find(number);
 	struct bytes value = BYTES_INIT;
-	size_t size = row ? put_value(&value, key, row->attribute, small) : 0;
+	size_t size = row ? put_value(&value, key, row->attribute, scalar_size) : 0;
 
 	if (row && size > 0) {
 		bytes_append_format(out, "OBJ_ATTR_%s\n%s\n", row->name, bytes_text(&value));

@@ -66,7 +66,7 @@ const struct sdk3_code *sdk3_code_of(int rc);
 /*
  * Returns true for the generic "invalid input" code, which doesn't identify the cause of the error.
  */
-bool sdk3_code_is_general(const struct sdk3_code *code);
+bool sdk3_code_is_generic(const struct sdk3_code *code);
 /* Returns true if it is unconfirmed that AWS uses this number for the same errors as localhsm. */
 bool sdk3_code_is_guessed(const struct sdk3_code *code);
 /* Looks up a return code by number. Returns NULL if the number is unknown. */

@@ -44,10 +44,10 @@ enum luna_attribute {
  * Types of attribute values. A flag is one byte, a number is four bytes in big-endian order, and a
  * date is either YYYYMMDD or empty.
  */
-enum luna_value { LUNA_IS_FLAG, LUNA_IS_NUMBER, LUNA_IS_TEXT, LUNA_IS_DATE, LUNA_IS_BYTES };
+enum luna_value_type { LUNA_IS_FLAG, LUNA_IS_NUMBER, LUNA_IS_TEXT, LUNA_IS_DATE, LUNA_IS_BYTES };
 /* Returns a name such as "CKA_LABEL". */
 const char *luna_attribute_name(enum luna_attribute attribute);
-enum luna_value luna_attribute_value(enum luna_attribute attribute);
+enum luna_value_type luna_attribute_type(enum luna_attribute attribute);
 
 enum luna_class {
 	LUNA_CKO_DATA,
@@ -168,15 +168,15 @@ MUST_CHECK int luna_check_readable(
 MUST_CHECK int luna_object_size(
     struct luna_session *session, uint64_t handle, uint64_t *size, struct error *err);
 /* Appends the SubjectPublicKeyInfo of a public or private key to 'spki'. */
-MUST_CHECK int luna_object_public(
+MUST_CHECK int luna_object_get_spki(
     struct luna_session *session, uint64_t handle, struct bytes *spki, struct error *err);
 /*
  * luna_object_find() calls this function for each object that matches all attributes in 'filter'.
  * The callback must not use the session.
  */
-typedef void luna_show_fn(void *context, uint64_t handle, const struct luna_template *attributes);
+typedef void luna_object_fn(void *context, uint64_t handle, const struct luna_template *attributes);
 MUST_CHECK int luna_object_find(struct luna_session *session, const struct luna_template *filter,
-    luna_show_fn *show, void *context, struct error *err);
+    luna_object_fn *callback, void *context, struct error *err);
 
 /* Keys */
 
@@ -220,7 +220,7 @@ struct luna_mechanism {
 	 * If nonzero, a key is padded with zeros to a multiple of this size before it is wrapped.
 	 */
 	unsigned block;
-	bool hashes; /* True if the mechanism hashes the data before signing it. */
+	bool hashes_data; /* True if the mechanism hashes the data before signing it. */
 	bool is_non_fips;
 };
 extern const struct luna_mechanism luna_mechanisms[];

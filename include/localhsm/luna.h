@@ -127,7 +127,8 @@ MUST_CHECK int luna_appliance_list(
  * Returns ERR_LUNA_UNREACHABLE if the appliance is still starting or is cut off from the network.
  * Functions that log in to an appliance or administer it also make this check.
  */
-MUST_CHECK int luna_appliance_reach(const struct luna_appliance *appliance, struct error *err);
+MUST_CHECK int luna_appliance_check_reachable(
+    const struct luna_appliance *appliance, struct error *err);
 
 enum luna_fault { LUNA_FAULT_NONE, LUNA_FAULT_UNREACHABLE, LUNA_FAULT_TAMPER };
 /*

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define SERIAL_BASE 150000
-#define TAMPER_SILENCE_US (10 * USEC_PER_MINUTE)
+#define TAMPER_RESTART_US (10 * USEC_PER_MINUTE)
 
 static int set_address(struct luna_appliance *view, const char *address, struct error *err)
 {
@@ -23,7 +23,7 @@ static int set_address(struct luna_appliance *view, const char *address, struct 
 int luna_appliance_create(struct store *store, const char *address, int64_t ready,
     struct luna_appliance *appliance, struct error *err)
 {
-	struct appliance_txn txn = {.store = store, .hsm.silent_until = ready};
+	struct appliance_txn txn = {.store = store, .hsm.unreachable_until = ready};
 	struct luna_appliance *view = &txn.hsm.view;
 	uint64_t number = 0;
 	int rc = store_luna_begin(store, LUNA_WRITE, &txn.base, err);
@@ -101,7 +101,7 @@ int luna_appliance_list(
  * Scores how well 'name' matches an appliance, from 0 to 2. A serial number or address scores
  * higher than a label, so that one appliance's label can't hide another appliance.
  */
-static int fit(const struct luna_appliance *appliance, const char *name)
+static int match_score(const struct luna_appliance *appliance, const char *name)
 {
 	char serial[24];
 
@@ -111,7 +111,7 @@ static int fit(const struct luna_appliance *appliance, const char *name)
 	return *name && strcmp(name, appliance->label) == 0;
 }
 
-static int not_single(const char *name, size_t matches, struct error *err)
+static int raise_no_unique_match(const char *name, size_t matches, struct error *err)
 {
 	if (name)
 		return error_raisef(err, ERR_LUNA_MISSING,
@@ -131,7 +131,7 @@ int luna_appliance_find(
 	int best = 1, rc = luna_appliance_list(store, &all, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		int score = fit(&all[i], name);
+		int score = match_score(&all[i], name);
 
 		if (score < best)
 			continue;
@@ -140,10 +140,10 @@ int luna_appliance_find(
 		*appliance = all[i];
 	}
 	free(all);
-	return rc == 0 && matches != 1 ? not_single(name, matches, err) : rc;
+	return rc == 0 && matches != 1 ? raise_no_unique_match(name, matches, err) : rc;
 }
 
-int luna_appliance_reach(const struct luna_appliance *appliance, struct error *err)
+int luna_appliance_check_reachable(const struct luna_appliance *appliance, struct error *err)
 {
 	return appliance->is_reachable ? 0
 				       : error_raise(err, ERR_LUNA_UNREACHABLE, appliance->address);
@@ -151,10 +151,10 @@ int luna_appliance_reach(const struct luna_appliance *appliance, struct error *e
 
 static int tamper(struct appliance_txn *txn, struct error *err)
 {
-	int64_t restart = store_monotonic_now(txn->store) + TAMPER_SILENCE_US;
+	int64_t restart = store_monotonic_now(txn->store) + TAMPER_RESTART_US;
 
-	if (txn->hsm.silent_until < restart)
-		txn->hsm.silent_until = restart;
+	if (txn->hsm.unreachable_until < restart)
+		txn->hsm.unreachable_until = restart;
 	return appliance_txn_save(
 	    txn, luna_zeroize(txn, err), err, "Tamper detected: HSM zeroized, appliance restarted");
 }
@@ -163,13 +163,14 @@ int luna_appliance_fault(
     struct store *store, uint64_t serial, enum luna_fault fault, struct error *err)
 {
 	struct appliance_txn txn;
-	bool cuts = fault == LUNA_FAULT_UNREACHABLE;
+	bool is_unreachable = fault == LUNA_FAULT_UNREACHABLE;
 	int rc = appliance_txn_begin(store, LUNA_WRITE, serial, &txn, err);
 
 	if (rc == 0 && fault == LUNA_FAULT_TAMPER)
 		return tamper(&txn, err);
-	txn.hsm.view.is_cut_off = cuts;
-	if (cuts)
+	txn.hsm.view.is_cut_off = is_unreachable;
+	if (is_unreachable)
 		txn.hsm.view.epoch++;
-	return appliance_txn_save(&txn, rc, err, "Network link is %s", cuts ? "down" : "up");
+	return appliance_txn_save(
+	    &txn, rc, err, "Network link is %s", is_unreachable ? "down" : "up");
 }

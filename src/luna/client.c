@@ -41,7 +41,7 @@ static int read_item(const struct appliance_txn *txn UNUSED, const struct luna_r
 		reader.failed = true;
 	for (size_t i = 0; !reader.failed && i < client->n_partitions; i++)
 		client->partitions[i] = bytes_read_u64(&reader);
-	return luna_record_end(&reader, err);
+	return luna_record_check(&reader, err);
 }
 
 int luna_client_list(struct store *store, uint64_t appliance, struct luna_client **clients,
@@ -123,7 +123,7 @@ int luna_client_register(
 	struct luna_client client = {.row = 0}, *all = NULL;
 	struct appliance_txn txn;
 	size_t count = 0;
-	int rc = appliance_txn_reach(store, appliance, &txn, err);
+	int rc = appliance_txn_begin_write(store, appliance, &txn, err);
 
 	if (rc == 0)
 		rc = luna_name_check("client name", name, LUNA_NAME_MAX, "-._", err);
@@ -145,7 +145,7 @@ int luna_client_delete(struct store *store, uint64_t appliance, const char *name
 {
 	struct luna_client client = {.row = 0};
 	struct appliance_txn txn;
-	int rc = appliance_txn_reach(store, appliance, &txn, err);
+	int rc = appliance_txn_begin_write(store, appliance, &txn, err);
 
 	if (rc == 0)
 		rc = load(&txn, name, &client, err);
@@ -158,7 +158,7 @@ int luna_client_delete(struct store *store, uint64_t appliance, const char *name
  * Removes a partition from the client's list, or all partitions if 'partition' is 0. Returns true
  * if the list changed.
  */
-static bool drop(struct luna_client *client, uint64_t partition)
+static bool remove_partition(struct luna_client *client, uint64_t partition)
 {
 	size_t before = client->n_partitions;
 
@@ -171,28 +171,28 @@ static bool drop(struct luna_client *client, uint64_t partition)
 }
 
 static int set_access(
-    struct store *store, const char *name, uint64_t partition, bool grants, struct error *err)
+    struct store *store, const char *name, uint64_t partition, bool is_grant, struct error *err)
 {
 	struct luna_client client = {.row = 0};
 	struct appliance_txn txn;
-	int rc = appliance_txn_partition(store, partition, &txn, err);
+	int rc = appliance_txn_begin_partition(store, partition, &txn, err);
 
 	if (rc == 0)
 		rc = load(&txn, name, &client, err);
-	if (rc == 0 && drop(&client, partition) == grants)
-		rc = grants ? error_raise(err, ERR_LUNA_EXISTS,
-				  "The client already has access to the specified partition")
-			    : error_raisef(err, ERR_LUNA_MISSING,
-				  "The partition '%s' is not assigned to the client '%s'",
-				  txn.partition.view.name, name);
-	if (rc == 0 && grants && client.n_partitions == LUNA_PARTITIONS_MAX)
+	if (rc == 0 && remove_partition(&client, partition) == is_grant)
+		rc = is_grant ? error_raise(err, ERR_LUNA_EXISTS,
+				    "The client already has access to the specified partition")
+			      : error_raisef(err, ERR_LUNA_MISSING,
+				    "The partition '%s' is not assigned to the client '%s'",
+				    txn.partition.view.name, name);
+	if (rc == 0 && is_grant && client.n_partitions == LUNA_PARTITIONS_MAX)
 		rc = error_raise(err, ERR_ESTATE_ALTERED, "a client has partitions that are gone");
-	else if (rc == 0 && grants)
+	else if (rc == 0 && is_grant)
 		client.partitions[client.n_partitions++] = partition;
 	if (rc == 0)
 		rc = save(&txn, &client, err);
 	return appliance_txn_save(&txn, rc, err, "Partition %s %s client %s",
-	    txn.partition.view.name, grants ? "assigned to" : "revoked from", name);
+	    txn.partition.view.name, is_grant ? "assigned to" : "revoked from", name);
 }
 
 int luna_client_assign(struct store *store, const char *name, uint64_t partition, struct error *err)
@@ -205,14 +205,14 @@ int luna_client_revoke(struct store *store, const char *name, uint64_t partition
 	return set_access(store, name, partition, false, err);
 }
 
-int luna_clients_forget(const struct appliance_txn *txn, uint64_t partition, struct error *err)
+int luna_clients_revoke(const struct appliance_txn *txn, uint64_t partition, struct error *err)
 {
 	struct luna_client *all = NULL;
 	size_t count = 0;
 	int rc = luna_client_list(txn->store, txn->hsm.view.serial, &all, &count, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		if (drop(&all[i], partition))
+		if (remove_partition(&all[i], partition))
 			rc = save(txn, &all[i], err);
 	}
 	free(all);

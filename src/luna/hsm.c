@@ -13,7 +13,7 @@ static int erase_partitions(struct appliance_txn *txn, struct error *err)
 
 	txn->hsm.view.epoch++;
 	txn->partition.view.row = 0;
-	return rc == 0 ? luna_clients_forget(txn, 0, err) : rc;
+	return rc == 0 ? luna_clients_revoke(txn, 0, err) : rc;
 }
 
 int luna_zeroize(struct appliance_txn *txn, struct error *err)
@@ -32,7 +32,7 @@ static int save_label(struct appliance_txn *txn, const char *label, int rc, stru
 	return appliance_txn_save(txn, rc, err, "HSM initialized with the label %s", label);
 }
 
-static int init_again(struct store *store, uint64_t serial, const char *label,
+static int reinitialize(struct store *store, uint64_t serial, const char *label,
     const struct secret *password, struct error *err)
 {
 	struct appliance_txn txn;
@@ -41,7 +41,7 @@ static int init_again(struct store *store, uint64_t serial, const char *label,
 
 	if (rc != 0)
 		return rc;
-	rc = appliance_txn_as_so(store, &so, 0, &txn, err);
+	rc = appliance_txn_begin_as_so(store, &so, 0, &txn, err);
 	return save_label(&txn, label, rc, err);
 }
 
@@ -51,17 +51,17 @@ int luna_hsm_init(struct store *store, uint64_t serial, const char *label,
 	struct luna_appliance before;
 	struct appliance_txn txn;
 	struct luna_pin pin;
-	int rc = luna_name_check("label", label, LUNA_LABEL_MAX, LUNA_NAME_SIGNS, err);
+	int rc = luna_name_check("label", label, LUNA_LABEL_MAX, LUNA_NAME_PUNCTUATION, err);
 
 	if (rc == 0)
 		rc = luna_appliance_get(store, serial, &before, err);
 	if (rc == 0 && before.is_initialized)
-		return init_again(store, serial, label, password, err);
+		return reinitialize(store, serial, label, password, err);
 	if (rc == 0)
-		rc = luna_pin_make(store, password, &pin, err);
+		rc = luna_pin_hash(store, password, &pin, err);
 	if (rc != 0)
 		return rc;
-	rc = appliance_txn_reach(store, serial, &txn, err);
+	rc = appliance_txn_begin_write(store, serial, &txn, err);
 	if (rc == 0 && txn.hsm.view.is_initialized)
 		rc = error_raise(
 		    err, ERR_LUNA_EXISTS, "Another session has just initialized the HSM");
@@ -75,7 +75,7 @@ int luna_hsm_init(struct store *store, uint64_t serial, const char *label,
 int luna_hsm_factory_reset(struct store *store, uint64_t serial, struct error *err)
 {
 	struct appliance_txn txn;
-	int rc = appliance_txn_reach(store, serial, &txn, err);
+	int rc = appliance_txn_begin_write(store, serial, &txn, err);
 
 	if (rc == 0)
 		rc = luna_zeroize(&txn, err);
@@ -88,7 +88,7 @@ int luna_hsm_set_policy(
 {
 	const struct luna_policy *policy = NULL;
 	struct appliance_txn txn;
-	int rc = appliance_txn_as_so(store, so, 0, &txn, err);
+	int rc = appliance_txn_begin_as_so(store, so, 0, &txn, err);
 
 	if (rc == 0)
 		rc = luna_policy_find(luna_hsm_policies, code, value, &policy, err);
@@ -108,16 +108,16 @@ int luna_hsm_set_firmware(
 {
 	const char *name = luna_firmware_name(firmware);
 	struct appliance_txn txn;
-	int rc = appliance_txn_as_so(store, so, 0, &txn, err);
-	bool goes_back = firmware < txn.hsm.view.firmware;
+	int rc = appliance_txn_begin_as_so(store, so, 0, &txn, err);
+	bool is_rollback = firmware < txn.hsm.view.firmware;
 
 	if (rc == 0 && firmware == txn.hsm.view.firmware)
 		rc =
 		    error_raisef(err, ERR_LUNA_EXISTS, "The HSM has the firmware %s already", name);
-	if (rc == 0 && goes_back)
+	if (rc == 0 && is_rollback)
 		rc = luna_zeroize(&txn, err);
 	txn.hsm.view.firmware = firmware;
 	txn.hsm.view.epoch++;
 	return appliance_txn_save(
-	    &txn, rc, err, "Firmware changed to %s%s", name, goes_back ? ": HSM zeroized" : "");
+	    &txn, rc, err, "Firmware changed to %s%s", name, is_rollback ? ": HSM zeroized" : "");
 }

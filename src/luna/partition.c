@@ -15,7 +15,7 @@ int luna_partition_get(
 	int rc = appliance_txn_begin(store, LUNA_READ, serial / LUNA_SERIAL_SPAN, &txn, err);
 
 	if (rc == 0)
-		rc = appliance_txn_enter(&txn, serial, err);
+		rc = appliance_txn_load_partition(&txn, serial, err);
 	if (rc == 0)
 		*partition = txn.partition.view;
 	return appliance_txn_end(&txn, rc, err);
@@ -71,21 +71,22 @@ int luna_partition_usage(struct store *store, const struct luna_partition *parti
 /*
  * Sets the size of the transaction's partition. Fails if the HSM doesn't have enough free storage.
  */
-static int allot(struct appliance_txn *txn, uint64_t size, struct error *err)
+static int set_size(struct appliance_txn *txn, uint64_t size, struct error *err)
 {
 	struct luna_partition *view = &txn->partition.view;
-	uint64_t count = 0, taken = 0, room;
+	uint64_t count = 0, used_by_others = 0, available;
 	int rc = store_luna_usage(
-	    txn->store, LUNA_ROW_PARTITION, txn->hsm.view.row, &count, &taken, err);
+	    txn->store, LUNA_ROW_PARTITION, txn->hsm.view.row, &count, &used_by_others, err);
 
 	if (rc != 0)
 		return rc;
-	taken = view->row ? taken - view->size : taken + LUNA_PARTITION_OVERHEAD;
-	room = taken < LUNA_STORAGE ? LUNA_STORAGE - taken : 0;
-	view->size = size == LUNA_ALL_FREE_STORAGE ? room : size;
-	if (room == 0 || view->size > room)
+	used_by_others =
+	    view->row ? used_by_others - view->size : used_by_others + LUNA_PARTITION_OVERHEAD;
+	available = used_by_others < LUNA_STORAGE ? LUNA_STORAGE - used_by_others : 0;
+	view->size = size == LUNA_ALL_FREE_STORAGE ? available : size;
+	if (available == 0 || view->size > available)
 		return error_raisef(err, ERR_LUNA_STORAGE,
-		    "The HSM has only %" PRIu64 " bytes for this partition", room);
+		    "The HSM has only %" PRIu64 " bytes for this partition", available);
 	return 0;
 }
 
@@ -93,7 +94,7 @@ static int allot(struct appliance_txn *txn, uint64_t size, struct error *err)
  * Assigns a serial number to a new partition. Fails if the name is already in use, or if the HSM
  * has the maximum number of partitions.
  */
-static int admit(struct appliance_txn *txn, const char *name, struct error *err)
+static int assign_serial(struct appliance_txn *txn, const char *name, struct error *err)
 {
 	const struct luna_appliance *hsm = &txn->hsm.view;
 	bool is_taken[LUNA_SERIAL_SPAN] = {true};
@@ -122,7 +123,7 @@ static int add(
     struct appliance_txn *txn, const struct luna_new_partition *wanted, struct error *err)
 {
 	struct luna_partition *view = &txn->partition.view;
-	int rc = admit(txn, wanted->name, err);
+	int rc = assign_serial(txn, wanted->name, err);
 
 	view->appliance = txn->hsm.view;
 	(void)snprintf(view->name, sizeof(view->name), "%s", wanted->name);
@@ -131,7 +132,7 @@ static int add(
 	if (rc == 0 && wanted->domain)
 		rc = luna_domain_digest(txn->store, wanted->domain, view->domain, err);
 	if (rc == 0)
-		rc = allot(txn, wanted->size ? wanted->size : DEFAULT_SIZE, err);
+		rc = set_size(txn, wanted->size ? wanted->size : DEFAULT_SIZE, err);
 	return rc == 0 ? luna_partition_save(txn->store, &txn->partition, err) : rc;
 }
 
@@ -140,14 +141,14 @@ int luna_partition_create(struct store *store, const struct luna_so *so,
 {
 	struct appliance_txn txn;
 	struct luna_pin pin;
-	int rc =
-	    luna_name_check("partition name", wanted->name, LUNA_NAME_MAX, LUNA_NAME_SIGNS, err);
+	int rc = luna_name_check(
+	    "partition name", wanted->name, LUNA_NAME_MAX, LUNA_NAME_PUNCTUATION, err);
 
 	if (rc == 0)
-		rc = luna_pin_make(store, wanted->password, &pin, err);
+		rc = luna_pin_hash(store, wanted->password, &pin, err);
 	if (rc != 0)
 		return rc;
-	rc = appliance_txn_as_so(store, so, 0, &txn, err);
+	rc = appliance_txn_begin_as_so(store, so, 0, &txn, err);
 	txn.partition.officer = pin;
 	if (rc == 0)
 		rc = add(&txn, wanted, err);
@@ -160,17 +161,17 @@ int luna_partition_erase(struct appliance_txn *txn, struct error *err)
 	int rc = store_luna_remove(txn->store, txn->partition.view.row, err);
 
 	txn->partition.view.row = 0;
-	return rc == 0 ? luna_clients_forget(txn, txn->partition.view.serial, err) : rc;
+	return rc == 0 ? luna_clients_revoke(txn, txn->partition.view.serial, err) : rc;
 }
 
 int luna_partition_delete(
     struct store *store, const struct luna_so *so, uint64_t serial, struct error *err)
 {
 	struct appliance_txn txn;
-	int rc = appliance_txn_as_so(store, so, 0, &txn, err);
+	int rc = appliance_txn_begin_as_so(store, so, 0, &txn, err);
 
 	if (rc == 0)
-		rc = appliance_txn_enter(&txn, serial, err);
+		rc = appliance_txn_load_partition(&txn, serial, err);
 	if (rc == 0)
 		rc = luna_partition_erase(&txn, err);
 	return appliance_txn_save(&txn, rc, err, "Partition %s deleted", txn.partition.view.name);
@@ -181,7 +182,7 @@ int luna_partition_resize(struct store *store, const struct luna_so *so, uint64_
 {
 	struct appliance_txn txn;
 	uint64_t objects = 0, used = 0;
-	int rc = appliance_txn_as_so(store, so, serial, &txn, err);
+	int rc = appliance_txn_begin_as_so(store, so, serial, &txn, err);
 	const struct luna_partition *view = &txn.partition.view;
 
 	if (rc == 0)
@@ -190,7 +191,7 @@ int luna_partition_resize(struct store *store, const struct luna_so *so, uint64_
 		rc = error_raisef(err, ERR_LUNA_INPUT,
 		    "The objects of the partition need %" PRIu64 " bytes", used);
 	if (rc == 0)
-		rc = allot(&txn, size, err);
+		rc = set_size(&txn, size, err);
 	return appliance_txn_save(
 	    &txn, rc, err, "Partition %s resized to %" PRIu64 " bytes", view->name, view->size);
 }
@@ -200,7 +201,7 @@ int luna_partition_set_policy(struct store *store, const struct luna_so *so, uin
 {
 	const struct luna_policy *policy = NULL;
 	struct appliance_txn txn;
-	int rc = appliance_txn_as_so(store, so, serial, &txn, err);
+	int rc = appliance_txn_begin_as_so(store, so, serial, &txn, err);
 
 	if (rc == 0)
 		rc = luna_policy_find(luna_partition_policies, code, value, &policy, err);
@@ -218,7 +219,7 @@ int luna_partition_clear(
 
 	if (rc != 0)
 		return rc;
-	rc = appliance_txn_partition(store, serial, &txn, err);
+	rc = appliance_txn_begin_partition(store, serial, &txn, err);
 	if (rc == 0)
 		rc = store_luna_clear(store, LUNA_ROW_OBJECT, txn.partition.view.row, 0, err);
 	return appliance_txn_save(&txn, rc, err, "Partition %s cleared", txn.partition.view.name);

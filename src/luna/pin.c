@@ -25,14 +25,14 @@ struct account {
 	enum luna_role role;
 };
 
-static bool is_of_partition(enum luna_role role)
+static bool is_partition_role(enum luna_role role)
 {
 	return role == LUNA_CRYPTO_OFFICER || role == LUNA_CRYPTO_USER;
 }
 
 static struct luna_pin *pin_of(struct appliance_txn *txn, enum luna_role role)
 {
-	if (is_of_partition(role))
+	if (is_partition_role(role))
 		return role == LUNA_CRYPTO_USER ? &txn->partition.user : &txn->partition.officer;
 	return role == LUNA_SO ? &txn->hsm.so : &txn->hsm.auditor;
 }
@@ -52,7 +52,7 @@ int luna_pin_check(const struct secret *password, struct error *err)
 	return check_length(password, LUNA_PIN_MIN, err);
 }
 
-int luna_pin_make(
+int luna_pin_hash(
     struct store *store, const struct secret *password, struct luna_pin *pin, struct error *err)
 {
 	int rc = luna_pin_check(password, err);
@@ -88,7 +88,7 @@ int luna_domain_digest(
 static int save_event(
     struct appliance_txn *txn, enum luna_role role, const char *event, int rc, struct error *err)
 {
-	if (is_of_partition(role))
+	if (is_partition_role(role))
 		return appliance_txn_save(txn, rc, err, "%s of %s: %s", role_names[role],
 		    txn->partition.view.name, event);
 	return appliance_txn_save(txn, rc, err, "%s: %s", role_names[role], event);
@@ -102,9 +102,9 @@ static int begin_account(struct store *store, enum luna_access access,
 	const struct luna_pin *pin = pin_of(txn, account->role);
 
 	if (rc == 0)
-		rc = luna_appliance_reach(&txn->hsm.view, err);
+		rc = luna_appliance_check_reachable(&txn->hsm.view, err);
 	if (rc == 0 && account->partition != 0)
-		rc = appliance_txn_enter(txn, account->partition, err);
+		rc = appliance_txn_load_partition(txn, account->partition, err);
 	if (rc != 0)
 		return rc;
 	if (pin->cost == 0)
@@ -210,13 +210,13 @@ int luna_partition_login(struct store *store, uint64_t serial, enum luna_role ro
  * 'password'.
  */
 static int save_pin(struct appliance_txn *txn, enum luna_role role, const struct secret *password,
-    const struct luna_pin *made, int rc, struct error *err)
+    const struct luna_pin *hashed, int rc, struct error *err)
 {
-	if (rc == 0 && is_of_partition(role))
+	if (rc == 0 && is_partition_role(role))
 		rc = check_length(password,
 		    LUNA_PIN_MAX - (size_t)txn->partition.view.policies[LUNA_MIN_PIN_INVERTED],
 		    err);
-	*pin_of(txn, role) = *made;
+	*pin_of(txn, role) = *hashed;
 	return save_event(txn, role, "password set", rc, err);
 }
 
@@ -225,31 +225,31 @@ int luna_partition_change_pin(struct store *store, uint64_t serial, enum luna_ro
 {
 	const struct account account = {serial / LUNA_SERIAL_SPAN, serial, role};
 	struct appliance_txn txn;
-	struct luna_pin made;
-	int rc = luna_pin_make(store, new_pin, &made, err);
+	struct luna_pin hashed;
+	int rc = luna_pin_hash(store, new_pin, &hashed, err);
 
 	if (rc == 0)
 		rc = authenticate(store, &account, old_pin, &txn, err);
-	return rc == 0 ? save_pin(&txn, role, new_pin, &made, 0, err) : rc;
+	return rc == 0 ? save_pin(&txn, role, new_pin, &hashed, 0, err) : rc;
 }
 
 int luna_partition_reset_pin(struct store *store, const struct luna_so *so, uint64_t serial,
     enum luna_role role, const struct secret *pin, struct error *err)
 {
 	struct appliance_txn txn;
-	struct luna_pin made;
-	int rc = luna_pin_make(store, pin, &made, err);
+	struct luna_pin hashed;
+	int rc = luna_pin_hash(store, pin, &hashed, err);
 
 	if (rc != 0)
 		return rc;
-	rc = appliance_txn_as_so(store, so, serial, &txn, err);
+	rc = appliance_txn_begin_as_so(store, so, serial, &txn, err);
 	if (rc == 0 && role == LUNA_AUDITOR)
 		rc = error_raise(
 		    err, ERR_LUNA_INPUT, "Only the auditor changes the auditor's password");
-	if (rc == 0 && is_of_partition(role) && pin_of(&txn, role)->cost != 0 &&
+	if (rc == 0 && is_partition_role(role) && pin_of(&txn, role)->cost != 0 &&
 	    !txn.hsm.view.policies[LUNA_SO_RESETS_PIN])
 		rc = error_raise(err, ERR_LUNA_HSM_POLICY, "SO can reset partition PIN");
-	return save_pin(&txn, role, pin, &made, rc, err);
+	return save_pin(&txn, role, pin, &hashed, rc, err);
 }
 
 int luna_so_set_password(
@@ -262,11 +262,11 @@ int luna_auditor_init(
     struct store *store, uint64_t serial, const struct secret *password, struct error *err)
 {
 	struct appliance_txn txn;
-	struct luna_pin made;
-	int rc = luna_pin_make(store, password, &made, err);
+	struct luna_pin hashed;
+	int rc = luna_pin_hash(store, password, &hashed, err);
 
 	if (rc != 0)
 		return rc;
-	rc = appliance_txn_reach(store, serial, &txn, err);
-	return save_pin(&txn, LUNA_AUDITOR, password, &made, rc, err);
+	rc = appliance_txn_begin_write(store, serial, &txn, err);
+	return save_pin(&txn, LUNA_AUDITOR, password, &hashed, rc, err);
 }

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-int luna_record_end(const struct bytes_reader *reader, struct error *err)
+int luna_record_check(const struct bytes_reader *reader, struct error *err)
 {
 	return reader->failed ? error_raise(err, ERR_ESTATE_ALTERED, "a row of table luna") : 0;
 }
@@ -56,7 +56,7 @@ static void complete_appliance(struct store *store, struct appliance_record *hsm
 	hsm->view.has_auditor = hsm->auditor.cost != 0;
 	hsm->view.so_attempts_left = LUNA_SO_ATTEMPTS - hsm->so.failures;
 	hsm->view.is_reachable =
-	    !hsm->view.is_cut_off && store_monotonic_now(store) >= hsm->silent_until;
+	    !hsm->view.is_cut_off && store_monotonic_now(store) >= hsm->unreachable_until;
 }
 
 int luna_appliance_save(struct store *store, struct appliance_record *hsm, struct error *err)
@@ -77,7 +77,7 @@ int luna_appliance_save(struct store *store, struct appliance_record *hsm, struc
 	write_pin(&record, &hsm->so);
 	write_pin(&record, &hsm->auditor);
 	bytes_append_blob(&record, hsm->domain, sizeof(hsm->domain));
-	bytes_append_u64(&record, (uint64_t)hsm->silent_until);
+	bytes_append_u64(&record, (uint64_t)hsm->unreachable_until);
 	bytes_append_u32(&record, view->was_reset);
 	rc = store_luna_write(store, &row, &record, err);
 	view->row = row.number;
@@ -103,10 +103,10 @@ int luna_appliance_read(struct store *store, const struct luna_row *row,
 	read_pin(&reader, &hsm->so);
 	read_pin(&reader, &hsm->auditor);
 	bytes_read_exactly(&reader, hsm->domain, sizeof(hsm->domain));
-	hsm->silent_until = (int64_t)bytes_read_u64(&reader);
+	hsm->unreachable_until = (int64_t)bytes_read_u64(&reader);
 	view->was_reset = bytes_read_u32(&reader) != 0;
 	complete_appliance(store, hsm);
-	return luna_record_end(&reader, err);
+	return luna_record_check(&reader, err);
 }
 
 int luna_appliance_load(
@@ -177,7 +177,7 @@ int luna_partition_read(const struct luna_appliance *appliance, const struct lun
 	read_pin(&reader, &partition->officer);
 	read_pin(&reader, &partition->user);
 	complete_partition(partition);
-	return luna_record_end(&reader, err);
+	return luna_record_check(&reader, err);
 }
 
 int luna_partition_load(struct store *store, const struct luna_appliance *appliance,

@@ -33,7 +33,7 @@ struct appliance_record {
 	struct luna_pin so, auditor;
 	unsigned char domain[32];
 	/* The appliance is unreachable until this time on the store_monotonic_now() clock. */
-	int64_t silent_until;
+	int64_t unreachable_until;
 };
 
 struct partition_record {
@@ -59,7 +59,7 @@ MUST_CHECK int luna_partition_load(struct store *store, const struct luna_applia
 MUST_CHECK int luna_partition_save(
     struct store *store, struct partition_record *partition, struct error *err);
 /* Returns ERR_ESTATE_ALTERED if decoding a record failed. */
-MUST_CHECK int luna_record_end(const struct bytes_reader *reader, struct error *err);
+MUST_CHECK int luna_record_check(const struct bytes_reader *reader, struct error *err);
 
 /* A transaction on one appliance and, optionally, one of its partitions. See transaction.c. */
 struct appliance_txn {
@@ -75,18 +75,18 @@ struct appliance_txn {
 MUST_CHECK int appliance_txn_begin(struct store *store, enum luna_access access, uint64_t appliance,
     struct appliance_txn *txn, struct error *err);
 /* Begins a write transaction, loads an appliance, and checks that it is reachable. */
-MUST_CHECK int appliance_txn_reach(
+MUST_CHECK int appliance_txn_begin_write(
     struct store *store, uint64_t appliance, struct appliance_txn *txn, struct error *err);
 /* Works like appliance_txn_begin_write(), and also loads a partition. */
-MUST_CHECK int appliance_txn_partition(
+MUST_CHECK int appliance_txn_begin_partition(
     struct store *store, uint64_t partition, struct appliance_txn *txn, struct error *err);
 /*
  * Works like appliance_txn_begin_write(), and also checks that the security officer is logged in.
  * Loads a partition unless 'partition' is 0.
  */
-MUST_CHECK int appliance_txn_as_so(struct store *store, const struct luna_so *so,
+MUST_CHECK int appliance_txn_begin_as_so(struct store *store, const struct luna_so *so,
     uint64_t partition, struct appliance_txn *txn, struct error *err);
-MUST_CHECK int appliance_txn_enter(
+MUST_CHECK int appliance_txn_load_partition(
     struct appliance_txn *txn, uint64_t partition, struct error *err);
 /* Ends the transaction without saving the records. Returns 'rc', or the error from the commit. */
 MUST_CHECK int appliance_txn_end(const struct appliance_txn *txn, int rc, struct error *err);
@@ -119,7 +119,7 @@ MUST_CHECK int appliance_txn_list(struct store *store, uint64_t serial,
  * Hashes a new password. Hashing is slow, so call this before you begin a transaction. Returns
  * ERR_LUNA_PIN_LENGTH if the password is too short or too long.
  */
-MUST_CHECK int luna_pin_make(
+MUST_CHECK int luna_pin_hash(
     struct store *store, const struct secret *password, struct luna_pin *pin, struct error *err);
 /* Computes the MAC that is stored instead of a cloning domain, because the domain is a secret. */
 MUST_CHECK int luna_domain_digest(
@@ -133,7 +133,7 @@ MUST_CHECK int luna_partition_erase(struct appliance_txn *txn, struct error *err
  * Revokes a partition from all clients of the appliance. If 'partition' is 0, revokes all
  * partitions.
  */
-MUST_CHECK int luna_clients_forget(
+MUST_CHECK int luna_clients_revoke(
     const struct appliance_txn *txn, uint64_t partition, struct error *err);
 /*
  * Adds a line to the syslog. If the appliance is restarting, the line is dated at the end of the
@@ -149,6 +149,6 @@ void luna_policies_reset(const struct luna_policy *table, unsigned char values[L
  */
 MUST_CHECK int luna_name_check(
     const char *what, const char *name, size_t max, const char *others, struct error *err);
-#define LUNA_NAME_SIGNS " !#$%'()*+,-./:=@[]^_{}~"
+#define LUNA_NAME_PUNCTUATION " !#$%'()*+,-./:=@[]^_{}~"
 
 #endif

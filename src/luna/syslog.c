@@ -4,7 +4,7 @@
 int luna_syslog_add(const struct appliance_txn *txn, const char *text, struct error *err)
 {
 	struct luna_row row = {.kind = LUNA_ROW_SYSLOG, .owner = txn->hsm.view.row};
-	int64_t wait = txn->hsm.silent_until - store_monotonic_now(txn->store);
+	int64_t wait = txn->hsm.unreachable_until - store_monotonic_now(txn->store);
 	struct bytes record = BYTES_INIT;
 	int rc;
 
@@ -24,7 +24,7 @@ static int read_item(const struct appliance_txn *txn UNUSED, const struct luna_r
 	bytes_reader_init(&reader, row->record.data, row->record.len);
 	entry->at = (int64_t)bytes_read_u64(&reader);
 	bytes_read_text(&reader, entry->text, sizeof(entry->text));
-	return luna_record_end(&reader, err);
+	return luna_record_check(&reader, err);
 }
 
 int luna_syslog_read(struct store *store, uint64_t appliance, struct luna_log_entry **entries,
@@ -41,7 +41,7 @@ int luna_syslog_read(struct store *store, uint64_t appliance, struct luna_log_en
 int luna_syslog_clear(struct store *store, uint64_t appliance, struct error *err)
 {
 	struct appliance_txn txn;
-	int rc = appliance_txn_reach(store, appliance, &txn, err);
+	int rc = appliance_txn_begin_write(store, appliance, &txn, err);
 
 	if (rc == 0)
 		rc = store_luna_clear(store, LUNA_ROW_SYSLOG, txn.hsm.view.row, 0, err);

@@ -18,25 +18,25 @@ int appliance_txn_begin(struct store *store, enum luna_access access, uint64_t a
 	return rc == 0 ? luna_appliance_load(store, appliance, &txn->hsm, err) : rc;
 }
 
-int appliance_txn_reach(
+int appliance_txn_begin_write(
     struct store *store, uint64_t appliance, struct appliance_txn *txn, struct error *err)
 {
 	int rc = appliance_txn_begin(store, LUNA_WRITE, appliance, txn, err);
 
-	return rc == 0 ? luna_appliance_reach(&txn->hsm.view, err) : rc;
+	return rc == 0 ? luna_appliance_check_reachable(&txn->hsm.view, err) : rc;
 }
 
-int appliance_txn_enter(struct appliance_txn *txn, uint64_t partition, struct error *err)
+int appliance_txn_load_partition(struct appliance_txn *txn, uint64_t partition, struct error *err)
 {
 	return luna_partition_load(txn->store, &txn->hsm.view, partition, &txn->partition, err);
 }
 
-int appliance_txn_partition(
+int appliance_txn_begin_partition(
     struct store *store, uint64_t partition, struct appliance_txn *txn, struct error *err)
 {
-	int rc = appliance_txn_reach(store, partition / LUNA_SERIAL_SPAN, txn, err);
+	int rc = appliance_txn_begin_write(store, partition / LUNA_SERIAL_SPAN, txn, err);
 
-	return rc == 0 ? appliance_txn_enter(txn, partition, err) : rc;
+	return rc == 0 ? appliance_txn_load_partition(txn, partition, err) : rc;
 }
 
 int luna_so_check(
@@ -47,14 +47,14 @@ int luna_so_check(
 	return so->epoch == appliance->epoch ? 0 : error_raise(err, ERR_LUNA_LOGIN);
 }
 
-int appliance_txn_as_so(struct store *store, const struct luna_so *so, uint64_t partition,
+int appliance_txn_begin_as_so(struct store *store, const struct luna_so *so, uint64_t partition,
     struct appliance_txn *txn, struct error *err)
 {
-	int rc = appliance_txn_reach(store, so->serial, txn, err);
+	int rc = appliance_txn_begin_write(store, so->serial, txn, err);
 
 	if (rc == 0)
 		rc = luna_so_check(so, &txn->hsm.view, err);
-	return rc == 0 && partition != 0 ? appliance_txn_enter(txn, partition, err) : rc;
+	return rc == 0 && partition != 0 ? appliance_txn_load_partition(txn, partition, err) : rc;
 }
 
 int appliance_txn_end(const struct appliance_txn *txn, int rc, struct error *err)

@@ -12,8 +12,8 @@
 
 static bool ask(struct demo *demo, const char *question, bool hidden, struct secret *answer)
 {
-	return demo->stop.code == ERR_OK &&
-	       reply_ask(demo->reply, question, hidden, answer, &demo->stop) == 0;
+	return demo->fatal_error.code == ERR_OK &&
+	       reply_ask(demo->reply, question, hidden, answer, &demo->fatal_error) == 0;
 }
 
 bool ask_text(struct demo *demo, const char *question, struct secret *answer)
@@ -39,7 +39,7 @@ void ask_hex(struct demo *demo, const char *question, struct bytes *data)
 	       !bytes_from_hex(data, secret_text(&answer), answer.len))
 		reply_print(demo->reply, "Please enter hexadecimal digits.\n");
 	if (bytes_failed(data))
-		error_raise(&demo->stop, ERR_MEMORY);
+		error_raise(&demo->fatal_error, ERR_MEMORY);
 	secret_done(&answer);
 }
 
@@ -67,7 +67,7 @@ int64_t ask_number(struct demo *demo, const char *question, int64_t min, int64_t
 		reply_print(demo->reply, "Please enter a number from %" PRId64 " to %" PRId64 ".\n",
 		    min, max);
 	secret_done(&answer);
-	return demo->stop.code == ERR_OK ? number : 0;
+	return demo->fatal_error.code == ERR_OK ? number : 0;
 }
 
 bool ask_flag(struct demo *demo, const char *question)

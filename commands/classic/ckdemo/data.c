@@ -11,7 +11,7 @@
 
 int demo_read_files(struct form *form, const char *path, struct error *err)
 {
-	const char *source = secret_text(&form->second);
+	const char *source = secret_text(&form->second_text);
 	int rc = path ? file_read(path, FILE_MAX, &form->in, err) : 0;
 
 	if (rc == 0 && source[0] != '\0' && strcmp(source, "0") != 0)

@@ -26,7 +26,7 @@ struct form {
 	struct luna_template template, public_template;
 	struct secret text; /* A PIN, a file path, or data to sign. */
 	/* A new PIN, an HSM label, or the path of the file with the OAEP source data. */
-	struct secret second;
+	struct secret second_text;
 	struct bytes in, source, out;
 };
 
@@ -48,10 +48,10 @@ struct demo {
 		 */
 		enum luna_role role;
 	} sessions[DEMO_SESSIONS];
-	size_t chosen;                /* Index of the session that the current menu item uses. */
+	size_t selected;              /* Index of the session that the current menu item uses. */
 	struct luna_session *session; /* The selected session, or NULL if it isn't open. */
 	/* Set when an error, such as the end of the input, prevents further prompts. */
-	struct error stop;
+	struct error fatal_error;
 };
 ASSERT_HOST_FIRST(struct demo);
 

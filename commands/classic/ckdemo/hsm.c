@@ -9,7 +9,7 @@ static void ask_token(struct demo *demo, struct form *form)
 {
 	ask_slot(demo, form);
 	reply_print(demo->reply, "This erases all partitions of the HSM.\n");
-	(void)ask_text(demo, "Enter HSM label    : ", &form->second);
+	(void)ask_text(demo, "Enter HSM label    : ", &form->second_text);
 	ask_pin(demo, "Enter SO PIN       : ", &form->text);
 }
 
@@ -24,7 +24,7 @@ static int init_token(struct demo *demo, struct form *form, struct error *err)
 		return luna_refuse(err, LUNA_CKR_FUNCTION_NOT_SUPPORTED,
 		    "an HA group has no SO; select the slot of a member");
 	guess_record(GUESS_CKDEMO_SO);
-	rc = luna_hsm_init(demo->store, partition.appliance.serial, secret_text(&form->second),
+	rc = luna_hsm_init(demo->store, partition.appliance.serial, secret_text(&form->second_text),
 	    &form->text, NULL, err);
 	return rc == ERR_LUNA_INPUT ? luna_refuse(err, LUNA_CKR_ARGUMENTS_BAD, "%s", err->text)
 				    : rc;

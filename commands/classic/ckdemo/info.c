@@ -26,7 +26,7 @@ void ask_slot(struct demo *demo, struct form *form)
 	struct luna_slot *slots = NULL;
 	size_t count = 0, number;
 
-	if (print_slots(demo, &slots, &count, &demo->stop) != 0)
+	if (print_slots(demo, &slots, &count, &demo->fatal_error) != 0)
 		return;
 	number = (size_t)ask_number(demo, "Select a slot: ", 0, UINT32_MAX);
 	if (number >= 1 && number <= count)
@@ -141,7 +141,7 @@ static int show_session(struct demo *demo, struct form *form UNUSED, struct erro
 
 	if (rc == 0)
 		reply_print(demo->reply, "Token: %s\nState: CKS_RW_%s\nConnected Partitions: %zu\n",
-		    demo->sessions[demo->chosen].slot.label,
+		    demo->sessions[demo->selected].slot.label,
 		    info.is_logged_in ? states[info.role] : "PUBLIC_SESSION", info.n_members);
 	return rc;
 }

@@ -24,7 +24,7 @@ static const struct {
 static const struct {
 	const char *question;
 	/* The public attribute is LUNA_ATTRIBUTES if the prompt doesn't apply to public keys. */
-	enum luna_attribute of_private, of_public;
+	enum luna_attribute private_attribute, public_attribute;
 } flags[] = {
     {"Enter Is Token Attribute [0-1]: ", LUNA_CKA_TOKEN, LUNA_CKA_TOKEN},
     {"Enter Is Sensitive Attribute [0-1]: ", LUNA_CKA_SENSITIVE, LUNA_ATTRIBUTES},
@@ -42,12 +42,13 @@ static bool is_pair(const struct form *form)
 	return luna_key_sizes(types[form->number].type)->is_pair;
 }
 
-static void name_key(struct luna_template *key, uint64_t type, const char *verb, const char *half)
+static void name_key(
+    struct luna_template *key, uint64_t type, const char *verb, const char *class_prefix)
 {
 	char label[64];
 
 	(void)snprintf(label, sizeof(label), "%s %s %sKey", verb,
-	    types[type].name ? types[type].name : "", half);
+	    types[type].name ? types[type].name : "", class_prefix);
 	luna_set_text(key, LUNA_CKA_LABEL, label);
 	luna_set_number(key, LUNA_CKA_KEY_TYPE, types[type].type);
 }
@@ -59,7 +60,7 @@ static void ask_type(struct demo *demo, const char *verb, struct form *form)
 		    "Select type of key\n[ 3] DES3   [ 6] Generic   [ 7] RSA   [15] ECDSA   [16] "
 		    "AES\n> ",
 		    1, ARRAY_LENGTH(types) - 1);
-		if (demo->stop.code != ERR_OK || types[form->number].name)
+		if (demo->fatal_error.code != ERR_OK || types[form->number].name)
 			break;
 		reply_print(demo->reply, "Please enter one of the listed types.\n");
 	}
@@ -75,10 +76,10 @@ static void ask_flags(struct demo *demo, struct form *form)
 	for (size_t i = 0; i < ARRAY_LENGTH(flags); i++) {
 		bool flag = ask_flag(demo, flags[i].question);
 
-		luna_set_flag(&form->template, flags[i].of_private, flag);
-		if (flags[i].of_public != LUNA_ATTRIBUTES)
+		luna_set_flag(&form->template, flags[i].private_attribute, flag);
+		if (flags[i].public_attribute != LUNA_ATTRIBUTES)
 			luna_set_flag(is_pair(form) ? &form->public_template : &form->template,
-			    flags[i].of_public, flag);
+			    flags[i].public_attribute, flag);
 	}
 }
 
@@ -101,7 +102,7 @@ static void ask_generate(struct demo *demo, struct form *form)
 }
 
 /* Prints the new key's handle if 'rc' is 0, and returns 'rc'. */
-static int report(const struct demo *demo, const struct form *form, int rc)
+static int print_new_key(const struct demo *demo, const struct form *form, int rc)
 {
 	if (rc == 0)
 		demo_print_handle(demo, luna_text(&form->template, LUNA_CKA_LABEL), form->object);
@@ -119,7 +120,7 @@ static int generate(struct demo *demo, struct form *form, struct error *err)
 	if (rc == 0 && is_pair(form))
 		demo_print_handle(
 		    demo, luna_text(&form->public_template, LUNA_CKA_LABEL), public_key);
-	return report(demo, form, rc);
+	return print_new_key(demo, form, rc);
 }
 
 static void ask_wrap(struct demo *demo, struct form *form)
@@ -153,7 +154,7 @@ static int unwrap(struct demo *demo, struct form *form, struct error *err)
 
 	if (rc == 0)
 		rc = luna_unwrap(demo->session, &form->call, &form->template, &form->object, err);
-	return report(demo, form, rc);
+	return print_new_key(demo, form, rc);
 }
 
 static void ask_random(struct demo *demo, struct form *form)
@@ -185,7 +186,7 @@ static void ask_derive(struct demo *demo, struct form *form)
 
 static int derive(struct demo *demo, struct form *form, struct error *err)
 {
-	return report(demo, form,
+	return print_new_key(demo, form,
 	    luna_derive(demo->session, &form->call, &form->template, &form->object, err));
 }
 

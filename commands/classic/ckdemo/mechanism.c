@@ -77,6 +77,6 @@ void ask_mechanism(
 	if (strstr(form->call.mechanism, "_CBC"))
 		guess_record(GUESS_CKDEMO_IV);
 	if (strcmp(form->call.mechanism, OAEP) == 0)
-		ask_text(
-		    demo, "\nEnter filename of OAEP Source Data [0 for none]: ", &form->second);
+		ask_text(demo,
+		    "\nEnter filename of OAEP Source Data [0 for none]: ", &form->second_text);
 }

@@ -60,8 +60,8 @@ static const struct entry *ask_entry(struct demo *demo)
 		if (!entry)
 			print_menu(demo->reply);
 	}
-	if (demo->stop.code == ERR_NO_ANSWER)
-		error_clear(&demo->stop);
+	if (demo->fatal_error.code == ERR_NO_ANSWER)
+		error_clear(&demo->fatal_error);
 	secret_done(&answer);
 	return entry;
 }
@@ -71,7 +71,7 @@ static void form_done(struct form *form)
 	luna_template_done(&form->template);
 	luna_template_done(&form->public_template);
 	secret_done(&form->text);
-	secret_done(&form->second);
+	secret_done(&form->second_text);
 	bytes_wipe(&form->in);
 	bytes_wipe(&form->out);
 	bytes_done(&form->source);
@@ -89,7 +89,7 @@ static void print_failure(struct demo *demo, const struct entry *entry, const st
 	} else if (err->code == ERR_FILE_READ || err->code == ERR_FILE_WRITE) {
 		reply_print(demo->reply, "\nStatus: %s\n", err->text);
 	} else {
-		demo->stop = *err;
+		demo->fatal_error = *err;
 	}
 }
 
@@ -102,7 +102,7 @@ static void run_entry(struct demo *demo, const struct entry *entry)
 		ask_session(demo);
 	if (entry->ask)
 		entry->ask(demo, &form);
-	if (demo->stop.code == ERR_OK) {
+	if (demo->fatal_error.code == ERR_OK) {
 		if (entry->act(demo, &form, &err) == 0)
 			reply_print(demo->reply, "\nStatus: Doing great, no errors (CKR_OK)\n");
 		else
@@ -126,10 +126,10 @@ int demo_run(struct command_context *context, const struct args *args UNUSED, st
 	demo->context = context;
 	demo->reply = reply;
 	print_menu(reply);
-	while (demo->stop.code == ERR_OK && (entry = ask_entry(demo)) != NULL)
+	while (demo->fatal_error.code == ERR_OK && (entry = ask_entry(demo)) != NULL)
 		run_entry(demo, entry);
 	for (size_t i = 0; i < DEMO_SESSIONS; i++)
 		demo_close_session(demo, i);
-	*err = demo->stop;
+	*err = demo->fatal_error;
 	return (int)err->code;
 }

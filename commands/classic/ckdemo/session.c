@@ -7,7 +7,7 @@ void ask_session(struct demo *demo)
 
 	for (size_t i = 0; i < DEMO_SESSIONS; i++) {
 		if (demo->sessions[i].session) {
-			demo->chosen = i;
+			demo->selected = i;
 			count++;
 		}
 	}
@@ -20,10 +20,10 @@ void ask_session(struct demo *demo)
 				reply_print(demo->reply, " session#%zu - %s\n", i + 1,
 				    demo->sessions[i].slot.label);
 		}
-		number = ask_number(demo, "Select a session: ", 1, (int64_t)demo->chosen + 1);
-		demo->chosen = number > 0 ? (size_t)number - 1 : 0;
+		number = ask_number(demo, "Select a session: ", 1, (int64_t)demo->selected + 1);
+		demo->selected = number > 0 ? (size_t)number - 1 : 0;
 	}
-	demo->session = demo->sessions[demo->chosen].session;
+	demo->session = demo->sessions[demo->selected].session;
 }
 
 void demo_close_session(struct demo *demo, size_t index)
@@ -85,7 +85,7 @@ static int close_session(struct demo *demo, struct form *form UNUSED, struct err
 {
 	if (!demo->session)
 		return luna_refuse(err, LUNA_CKR_SESSION_HANDLE_INVALID, "the session is not open");
-	demo_close_session(demo, demo->chosen);
+	demo_close_session(demo, demo->selected);
 	return 0;
 }
 
@@ -101,7 +101,7 @@ static int login(struct demo *demo, struct form *form, struct error *err)
 {
 	enum luna_role role = (enum luna_role)form->number;
 
-	if (demo->session && demo->sessions[demo->chosen].role !=
+	if (demo->session && demo->sessions[demo->selected].role !=
 				 (role == LUNA_CRYPTO_USER ? LUNA_CRYPTO_OFFICER : role))
 		return luna_refuse(
 		    err, LUNA_CKR_USER_TYPE_INVALID, "open a session for this kind of user");
@@ -116,12 +116,12 @@ static int logout(struct demo *demo, struct form *form UNUSED, struct error *err
 static void ask_pins(struct demo *demo, struct form *form)
 {
 	ask_pin(demo, "Enter old PIN      : ", &form->text);
-	ask_pin(demo, "Enter new PIN      : ", &form->second);
+	ask_pin(demo, "Enter new PIN      : ", &form->second_text);
 }
 
 static int change_pin(struct demo *demo, struct form *form, struct error *err)
 {
-	return luna_session_change_pin(demo->session, &form->text, &form->second, err);
+	return luna_session_change_pin(demo->session, &form->text, &form->second_text, err);
 }
 
 const struct entry session_entries[] = {

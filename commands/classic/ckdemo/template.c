@@ -12,8 +12,8 @@ void demo_print_hex(const struct demo *demo, const unsigned char *data, size_t l
 
 static bool is_text(enum luna_attribute which)
 {
-	return luna_attribute_value(which) == LUNA_IS_TEXT ||
-	       luna_attribute_value(which) == LUNA_IS_DATE;
+	return luna_attribute_type(which) == LUNA_IS_TEXT ||
+	       luna_attribute_type(which) == LUNA_IS_DATE;
 }
 
 void demo_print_attribute(
@@ -51,7 +51,7 @@ static void ask_value(struct demo *demo, enum luna_attribute which, struct luna_
 	struct secret text = SECRET_INIT;
 	struct bytes data = BYTES_INIT;
 
-	switch (luna_attribute_value(which)) {
+	switch (luna_attribute_type(which)) {
 	case LUNA_IS_FLAG:
 		luna_set_flag(template, which, ask_flag(demo, "Enter boolean value: "));
 		break;
@@ -76,9 +76,9 @@ static void ask_value(struct demo *demo, enum luna_attribute which, struct luna_
 void ask_template(
     struct demo *demo, const char *operation, bool with_values, struct luna_template *template)
 {
-	if (demo->stop.code == ERR_OK)
+	if (demo->fatal_error.code == ERR_OK)
 		reply_print(demo->reply, "\nEdit template for %s operation.\n", operation);
-	while (demo->stop.code == ERR_OK) {
+	while (demo->fatal_error.code == ERR_OK) {
 		enum luna_attribute which;
 		int64_t edit;
 

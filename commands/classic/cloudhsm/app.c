@@ -20,8 +20,8 @@ int tool_prepare(struct command_context *context, const struct command *command,
 	tool->command = command;
 	tool->err = err;
 	tool->settings = json_new_object();
-	tool->answers = json_new_array();
-	if (!tool->settings || !tool->answers)
+	tool->responses = json_new_array();
+	if (!tool->settings || !tool->responses)
 		return error_raise(err, ERR_MEMORY);
 	return tool_read_settings(tool, args);
 }
@@ -50,7 +50,7 @@ int tool_run(struct command_context *context, const struct args *args UNUSED, st
 	int rc = 0;
 
 	tool->reply = reply;
-	if (action->warning && !tool_text(tool, "force"))
+	if (action->warning && !tool_option(tool, "force"))
 		rc = tool_confirm(
 		    tool, action->warning, "Enter y to continue, anything else to cancel:", "y");
 	if (rc == 0)
@@ -66,13 +66,13 @@ void tool_finish(struct command_context *context, const struct command *command 
 	struct tool *tool = context->app;
 
 	json_free(tool->settings);
-	json_free(tool->answers);
+	json_free(tool->responses);
 	secret_done(&tool->so_password);
 	secret_done(&tool->password);
 	secret_done(&tool->domain);
 }
 
-static const struct json *member_after(const struct json *object, const char *name)
+static const struct json *next_field(const struct json *object, const char *name)
 {
 	const struct json *least = NULL;
 
@@ -90,9 +90,9 @@ int tool_print(struct tool *tool, const struct json *object)
 	struct bytes text = BYTES_INIT;
 	int rc = 0;
 
-	for (const struct json *at = member_after(object, ""); at;
-	     at = member_after(object, json_name(at)))
-		sorted = tool_with(sorted, json_name(at), json_copy(at));
+	for (const struct json *at = next_field(object, ""); at;
+	     at = next_field(object, json_name(at)))
+		sorted = tool_json_add(sorted, json_name(at), json_copy(at));
 	if (sorted)
 		json_print(sorted, 4, &text);
 	if (sorted && !bytes_failed(&text))
@@ -115,7 +115,7 @@ int tool_status(struct tool *tool, int rc, const char *format, ...)
 	va_start(list, format);
 	sentence_vprint(text, sizeof(text), format, list);
 	va_end(list);
-	answer = tool_object("Status", text);
+	answer = tool_json_object("Status", text);
 	rc = answer ? tool_print(tool, answer) : error_raise(tool->err, ERR_MEMORY);
 	json_free(answer);
 	return rc;

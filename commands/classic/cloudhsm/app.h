@@ -24,8 +24,8 @@ struct tool {
 	const struct command *command;
 	struct reply *reply;
 	struct error *err;
-	struct json *settings; /* Maps each option name to an array of its values. */
-	struct json *answers;  /* API responses, which are kept until the command ends. */
+	struct json *settings;  /* Maps each option name to an array of its values. */
+	struct json *responses; /* API responses, which are kept until the command ends. */
 	struct secret so_password, password, domain;
 };
 ASSERT_HOST_FIRST(struct tool);
@@ -43,15 +43,15 @@ struct tool_action {
 #define TEXT(letter, word, what, text, more) \
 	{.name = (word), .short_name = (letter), .type = OPTION_STRING, .metavar = (what), .help = (text), .flags = (more)}
 #define ARN(letter, word, text) TEXT(letter, word, "ARN", "ARN of " text, OPTION_REQUIRED)
-#define NEEDED(letter, word, kind, text) \
+#define REQUIRED_OPTION(letter, word, kind, text) \
 	{.name = (word), .short_name = (letter), .type = (kind), .help = (text), .flags = OPTION_REQUIRED}
 #define FLAG(letter, word, text, more) \
 	{.name = (word), .short_name = (letter), .type = OPTION_FLAG, .help = (text), .flags = (more)}
 #define HSM_ARN ARN('H', "hsm-arn", "the HSM")
 #define HAPG_ARN ARN('G', "hapg-arn", "the HA partition group")
 #define CLIENT_ARN ARN('C', "client-arn", "the client")
-#define SO_PASSWORD NEEDED(0, "so-password", OPTION_SECRET, "Password of the security officer")
-#define CLONING_DOMAIN NEEDED('d', "cloning-domain", OPTION_SECRET, "Cloning domain")
+#define SO_PASSWORD REQUIRED_OPTION(0, "so-password", OPTION_SECRET, "Password of the security officer")
+#define CLONING_DOMAIN REQUIRED_OPTION('d', "cloning-domain", OPTION_SECRET, "Cloning domain")
 #define FORCE FLAG('y', "force", "Do not ask for confirmation", 0)
 #define COMMON_OPTIONS \
 	TEXT('r', "aws-region", "REGION", "Region of the service", OPTION_REQUIRED), \
@@ -101,16 +101,16 @@ MUST_CHECK int tool_status(struct tool *tool, int rc, const char *format, ...) P
 /* Merges the command line with the configuration file, and checks for required options. */
 MUST_CHECK int tool_read_settings(struct tool *tool, const struct args *args);
 /* Returns an option's first value, "" for a flag that is set, or NULL if the option isn't set. */
-const char *tool_text(const struct tool *tool, const char *option);
+const char *tool_option(const struct tool *tool, const char *option);
 
 /* service.c */
 /*
  * Adds a field to a JSON object and returns the object. Takes ownership of 'object' and 'value'. If
  * either is NULL or memory runs out, frees both and returns NULL.
  */
-struct json *tool_with(struct json *object, const char *name, struct json *value);
+struct json *tool_json_add(struct json *object, const char *name, struct json *value);
 /* Creates a JSON object with one string field. Returns NULL if memory runs out. */
-struct json *tool_object(const char *name, const char *text);
+struct json *tool_json_object(const char *name, const char *text);
 /*
  * Calls a Classic API operation and frees 'input'. Returns ERR_MEMORY if 'input' is NULL. The
  * response is valid until the command ends, and the caller must not free it.

@@ -16,7 +16,7 @@
 static int look_up(struct tool *tool, const char *label, const struct luna_partition *partition,
     struct luna_client *client, bool *is_assigned)
 {
-	int rc = luna_appliance_reach(&partition->appliance, tool->err);
+	int rc = luna_appliance_check_reachable(&partition->appliance, tool->err);
 
 	*is_assigned = false;
 	if (rc == 0)
@@ -64,10 +64,10 @@ static int on_each_member(struct tool *tool,
 {
 	const char *label = NULL;
 	struct luna_group group;
-	int rc = tool_find_client(tool, tool_text(tool, "client-arn"), &label);
+	int rc = tool_find_client(tool, tool_option(tool, "client-arn"), &label);
 
 	if (rc == 0)
-		rc = tool_find_hapg(tool, tool_text(tool, "hapg-arn"), &group);
+		rc = tool_find_hapg(tool, tool_option(tool, "hapg-arn"), &group);
 	if (rc == 0)
 		rc = estate_bundle_begin_brief(tool->host.estate, tool->err);
 	if (rc != 0)
@@ -88,18 +88,18 @@ static int register_client(struct tool *tool)
 {
 	return tool_status(tool, on_each_member(tool, tool_assign),
 	    "Registration of the client %s to the HA partition group %s successful",
-	    tool_text(tool, "client-arn"), tool_text(tool, "hapg-arn"));
+	    tool_option(tool, "client-arn"), tool_option(tool, "hapg-arn"));
 }
 
 static int deregister_client(struct tool *tool)
 {
 	return tool_status(tool, on_each_member(tool, unassign),
 	    "Deregistration of the client %s from the HA partition group %s successful",
-	    tool_text(tool, "client-arn"), tool_text(tool, "hapg-arn"));
+	    tool_option(tool, "client-arn"), tool_option(tool, "hapg-arn"));
 }
 
 static const struct {
-	const char *option, *name, *member, *what;
+	const char *option, *name, *field, *what;
 } files[] = {
     {"config-directory", "Chrystoki.conf", "ConfigFile", "configuration file"},
     {"cert-directory", "CAFile.pem", "ConfigCred", "server certificate"},
@@ -107,7 +107,7 @@ static const struct {
 
 static const char *directory_of(const struct tool *tool, size_t file)
 {
-	const char *given = tool_text(tool, files[file].option);
+	const char *given = tool_option(tool, files[file].option);
 
 	return given ? given : ".";
 }
@@ -120,7 +120,7 @@ static int write_files(struct tool *tool, const struct json *config)
 	int rc = 0;
 
 	for (size_t i = 0; i < ARRAY_LENGTH(files) && rc == 0; i++) {
-		const char *text = json_string(json_member(config, files[i].member));
+		const char *text = json_string(json_member(config, files[i].field));
 
 		paths[i] = path_join(directory_of(tool, i), files[i].name);
 		rc = paths[i] ? file_draft_make(
@@ -142,14 +142,15 @@ static int write_files(struct tool *tool, const struct json *config)
 
 static int get_configuration(struct tool *tool)
 {
-	struct json *input = tool_object("ClientArn", tool_text(tool, "client-arn"));
-	const char *directory = tool_text(tool, "cert-directory");
+	struct json *input = tool_json_object("ClientArn", tool_option(tool, "client-arn"));
+	const char *directory = tool_option(tool, "cert-directory");
 	const struct json *config = NULL;
 	int rc;
 
-	input = tool_with(input, "ClientVersion",
+	input = tool_json_add(input, "ClientVersion",
 	    json_new_string(directory && strstr(directory, "lunasa") ? "5.1" : "5.3"));
-	input = tool_with(input, "HapgList", json_copy(json_member(tool->settings, "hapg-arns")));
+	input =
+	    tool_json_add(input, "HapgList", json_copy(json_member(tool->settings, "hapg-arns")));
 	rc = tool_call(tool, "GetConfig", input, &config);
 	return rc == 0 ? write_files(tool, config) : rc;
 }
@@ -177,7 +178,7 @@ const struct command tool_get_configuration = {
 	" -C <CLIENT_ARN> -G <HAPG_ARN>"),
     .description = "Writes Chrystoki.conf and CAFile.pem. The programs of localhsm do not read "
 		   "them: they see the partitions that are assigned to the client.",
-    OPTIONS(CLIENT_ARN, NEEDED('G', "hapg-arns", OPTION_LIST, "ARNs of the groups"),
+    OPTIONS(CLIENT_ARN, REQUIRED_OPTION('G', "hapg-arns", OPTION_LIST, "ARNs of the groups"),
 	TEXT('f', "cert-directory", "DIRECTORY", "Where to write CAFile.pem", OPTION_NOT_EMPTY),
 	TEXT('F', "config-directory", "DIRECTORY", "Where to write Chrystoki.conf",
 	    OPTION_NOT_EMPTY),

@@ -59,8 +59,8 @@ static int add_members(struct tool *tool, const char *arn, uint64_t *members, si
 
 static int clone_hapg(struct tool *tool)
 {
-	const char *source = tool_text(tool, "src-hapg-arn"),
-		   *target = tool_text(tool, "dest-hapg-arn");
+	const char *source = tool_option(tool, "src-hapg-arn"),
+		   *target = tool_option(tool, "dest-hapg-arn");
 	uint64_t members[2 * LUNA_GROUP_MAX] = {0};
 	size_t count = 0;
 	int rc = check_different(tool, source, target);
@@ -225,12 +225,12 @@ static int copy_client(
 	(void)snprintf(warning, sizeof(warning),
 	    "Unable to find the client certificate of %s. Register it on the clone with lunash.",
 	    client->name);
-	if (!tool_text(tool, "quiet"))
+	if (!tool_option(tool, "quiet"))
 		context_warn_after(tool->context, warning);
 	return 0;
 }
 
-static int carry_out(struct tool *tool, struct cloning *cloning)
+static int execute_plan(struct tool *tool, struct cloning *cloning)
 {
 	struct luna_client *clients = NULL;
 	size_t count = 0;
@@ -246,8 +246,8 @@ static int carry_out(struct tool *tool, struct cloning *cloning)
 
 static int clone_hsm(struct tool *tool)
 {
-	const char *source = tool_text(tool, "src-hsm-arn"),
-		   *target = tool_text(tool, "dest-hsm-arn");
+	const char *source = tool_option(tool, "src-hsm-arn"),
+		   *target = tool_option(tool, "dest-hsm-arn");
 	struct cloning cloning = {.count = 0};
 	int rc = check_different(tool, source, target);
 
@@ -256,7 +256,7 @@ static int clone_hsm(struct tool *tool)
 	if (rc == 0)
 		rc = estate_bundle_begin_brief(tool->host.estate, tool->err);
 	if (rc == 0)
-		rc = estate_bundle_end(tool->host.estate, carry_out(tool, &cloning), tool->err);
+		rc = estate_bundle_end(tool->host.estate, execute_plan(tool, &cloning), tool->err);
 	for (size_t i = 0; i < cloning.count; i++) {
 		secret_done(&cloning.copies[i].password);
 		secret_done(&cloning.copies[i].domain);
@@ -271,7 +271,7 @@ const struct command tool_clone_hapg = {
     .description = "Synchronizes the partitions of two groups, which need the same password and "
 		   "domain. The source also gets the objects of the destination.",
     OPTIONS(ARN('S', "src-hapg-arn", "the source"), ARN('D', "dest-hapg-arn", "the destination"),
-	NEEDED(0, "hapg-password", OPTION_SECRET, "Password of the partitions"), FORCE,
+	REQUIRED_OPTION(0, "hapg-password", OPTION_SECRET, "Password of the partitions"), FORCE,
 	COMMON_OPTIONS),
     ACTION(clone_hapg, WARNING),
 };

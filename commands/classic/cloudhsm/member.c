@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool is_on(uint64_t partition, uint64_t appliance)
+static bool is_on_appliance(uint64_t partition, uint64_t appliance)
 {
 	return partition / 1000 == appliance;
 }
@@ -32,7 +32,7 @@ int tool_check_initialized(
  * Appends a serial number to a JSON array and returns the array. Frees the array and returns NULL
  * if memory runs out. Also returns NULL if 'list' is NULL.
  */
-static struct json *with_serial(struct json *list, uint64_t serial)
+static struct json *append_serial(struct json *list, uint64_t serial)
 {
 	char text[24];
 
@@ -54,18 +54,19 @@ int tool_set_member(struct tool *tool, const char *hapg_arn, uint64_t appliance,
 		return rc;
 	serials = json_new_array();
 	for (size_t i = 0; i < group.n_members; i++) {
-		if (!is_on(group.members[i], appliance))
-			serials = with_serial(serials, group.members[i]);
+		if (!is_on_appliance(group.members[i], appliance))
+			serials = append_serial(serials, group.members[i]);
 	}
 	if (partition != 0)
-		serials = with_serial(serials, partition);
+		serials = append_serial(serials, partition);
 	return tool_call(tool, "ModifyHapg",
-	    tool_with(tool_object("HapgArn", hapg_arn), "PartitionSerialList", serials), &answer);
+	    tool_json_add(tool_json_object("HapgArn", hapg_arn), "PartitionSerialList", serials),
+	    &answer);
 }
 
 static int initialize(struct tool *tool)
 {
-	const char *arn = tool_text(tool, "hsm-arn");
+	const char *arn = tool_option(tool, "hsm-arn");
 	struct luna_appliance appliance;
 	int rc = tool_find_hsm(tool, arn, &appliance);
 
@@ -73,7 +74,7 @@ static int initialize(struct tool *tool)
 		rc = TOOL_REFUSE(
 		    tool, "HSM %s at IP address %s is not zeroized.", arn, appliance.address);
 	if (rc == 0)
-		rc = luna_hsm_init(tool->store, appliance.serial, tool_text(tool, "label"),
+		rc = luna_hsm_init(tool->store, appliance.serial, tool_option(tool, "label"),
 		    &tool->so_password, &tool->domain, tool->err);
 	return tool_status(tool, rc, "Initialization of the HSM successful");
 }
@@ -87,23 +88,25 @@ struct membership {
 	bool has_partition, is_member;
 };
 
-static int find_membership(struct tool *tool, struct membership *it)
+static int find_membership(struct tool *tool, struct membership *membership)
 {
 	struct luna_group group;
 	int rc;
 
-	*it = (struct membership){tool_text(tool, "hsm-arn"), tool_text(tool, "hapg-arn")};
-	rc = tool_find_hsm(tool, it->hsm, &it->appliance);
+	*membership =
+	    (struct membership){tool_option(tool, "hsm-arn"), tool_option(tool, "hapg-arn")};
+	rc = tool_find_hsm(tool, membership->hsm, &membership->appliance);
 	if (rc == 0)
-		rc = tool_find_hapg(tool, it->hapg, &group);
+		rc = tool_find_hapg(tool, membership->hapg, &group);
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; i < group.n_members; i++)
-		it->is_member = it->is_member || is_on(group.members[i], it->appliance.serial);
-	tool_member_name(it->hapg, it->appliance.serial, it->name);
-	rc = luna_partition_find(
-	    tool->store, it->appliance.serial, it->name, &it->partition, tool->err);
-	it->has_partition = rc == 0;
+		membership->is_member = membership->is_member || is_on_appliance(group.members[i],
+								     membership->appliance.serial);
+	tool_member_name(membership->hapg, membership->appliance.serial, membership->name);
+	rc = luna_partition_find(tool->store, membership->appliance.serial, membership->name,
+	    &membership->partition, tool->err);
+	membership->has_partition = rc == 0;
 	if (rc != ERR_LUNA_MISSING)
 		return rc;
 	error_clear(tool->err);
@@ -114,61 +117,66 @@ static int find_membership(struct tool *tool, struct membership *it)
  * Adds the HSM to the group or removes it. The login happens before the transaction begins, because
  * a rollback would undo the count of failed logins.
  */
-static int change(struct tool *tool, struct membership *it, bool joins)
+static int change_membership(struct tool *tool, struct membership *membership, bool is_add)
 {
-	const struct luna_new_partition wanted = {it->name, &tool->password, &tool->domain, 0};
-	bool needs_so = it->has_partition != joins;
+	const struct luna_new_partition wanted = {
+	    membership->name, &tool->password, &tool->domain, 0};
+	bool needs_so = membership->has_partition != is_add;
 	int rc = 0;
 
 	if (needs_so)
-		rc = luna_so_login(
-		    tool->store, it->appliance.serial, &tool->so_password, &it->so, tool->err);
+		rc = luna_so_login(tool->store, membership->appliance.serial, &tool->so_password,
+		    &membership->so, tool->err);
 	if (rc == 0)
 		rc = estate_bundle_begin_brief(tool->host.estate, tool->err);
 	if (rc != 0)
 		return rc;
-	if (needs_so && joins)
-		rc =
-		    luna_partition_create(tool->store, &it->so, &wanted, &it->partition, tool->err);
+	if (needs_so && is_add)
+		rc = luna_partition_create(
+		    tool->store, &membership->so, &wanted, &membership->partition, tool->err);
 	else if (needs_so)
-		rc = luna_partition_delete(tool->store, &it->so, it->partition.serial, tool->err);
+		rc = luna_partition_delete(
+		    tool->store, &membership->so, membership->partition.serial, tool->err);
 	if (rc == 0)
-		rc = tool_set_member(
-		    tool, it->hapg, it->appliance.serial, joins ? it->partition.serial : 0);
+		rc = tool_set_member(tool, membership->hapg, membership->appliance.serial,
+		    is_add ? membership->partition.serial : 0);
 	return estate_bundle_end(tool->host.estate, rc, tool->err);
 }
 
 static int add_hsm(struct tool *tool)
 {
-	struct membership it;
-	int rc = find_membership(tool, &it);
+	struct membership membership;
+	int rc = find_membership(tool, &membership);
 
 	if (rc == 0)
-		rc = tool_check_initialized(tool, it.hsm, &it.appliance);
-	if (rc == 0 && it.is_member) {
-		rc = TOOL_REFUSE(tool, "HSM %s is already a member of HAPG %s.", it.hsm, it.hapg);
+		rc = tool_check_initialized(tool, membership.hsm, &membership.appliance);
+	if (rc == 0 && membership.is_member) {
+		rc = TOOL_REFUSE(tool, "HSM %s is already a member of HAPG %s.", membership.hsm,
+		    membership.hapg);
 		error_advise(tool->err, "To add it again, run remove-hsm-from-hapg first.");
 	}
 	if (rc == 0)
-		rc = change(tool, &it, true);
-	return tool_status(tool, rc, "Addition of HSM %s to HAPG %s successful", it.hsm, it.hapg);
+		rc = change_membership(tool, &membership, true);
+	return tool_status(
+	    tool, rc, "Addition of HSM %s to HAPG %s successful", membership.hsm, membership.hapg);
 }
 
 static int remove_hsm(struct tool *tool)
 {
-	struct membership it;
-	int rc = find_membership(tool, &it);
+	struct membership membership;
+	int rc = find_membership(tool, &membership);
 
 	if (rc == 0)
-		rc = change(tool, &it, false);
-	return tool_status(tool, rc, "Removal of HSM %s from HAPG %s successful", it.hsm, it.hapg);
+		rc = change_membership(tool, &membership, false);
+	return tool_status(
+	    tool, rc, "Removal of HSM %s from HAPG %s successful", membership.hsm, membership.hapg);
 }
 
 const struct command tool_initialize = {
     TOOL_COMMAND("initialize-hsm", "Initialize an HSM",
 	" -H <NEW_HSM_ARN> --label hsm3 -d localhsm --so-password so-password"),
     .description = "Gives a zeroized HSM its label, its security officer and its cloning domain.",
-    OPTIONS(HSM_ARN, NEEDED('l', "label", OPTION_STRING, "Label of the HSM"), SO_PASSWORD,
+    OPTIONS(HSM_ARN, REQUIRED_OPTION('l', "label", OPTION_STRING, "Label of the HSM"), SO_PASSWORD,
 	CLONING_DOMAIN, COMMON_OPTIONS),
     ACTION(initialize),
 };
@@ -181,7 +189,7 @@ const struct command tool_add_hsm = {
 		   "members need the same password and domain, which this command does not check. "
 		   "Run register-client-to-hapg again afterwards.",
     OPTIONS(HSM_ARN, HAPG_ARN, SO_PASSWORD,
-	NEEDED(0, "partition-password", OPTION_SECRET, "Password of the new partition"),
+	REQUIRED_OPTION(0, "partition-password", OPTION_SECRET, "Password of the new partition"),
 	CLONING_DOMAIN, COMMON_OPTIONS),
     ACTION(add_hsm),
 };

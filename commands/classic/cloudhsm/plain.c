@@ -9,8 +9,8 @@
 #define TEXT_FILE_MAX 65536
 
 static const struct {
-	const char *option, *member;
-} members[] = {
+	const char *option, *field;
+} request_fields[] = {
     {"hsm-arn", "HsmArn"},
     {"hapg-arn", "HapgArn"},
     {"client-arn", "ClientArn"},
@@ -29,11 +29,12 @@ static int call_with(struct tool *tool, struct json *input)
 	const struct json *answer = NULL;
 	int rc;
 
-	for (size_t i = 0; i < ARRAY_LENGTH(members); i++) {
-		const char *value = tool_text(tool, members[i].option);
+	for (size_t i = 0; i < ARRAY_LENGTH(request_fields); i++) {
+		const char *value = tool_option(tool, request_fields[i].option);
 
 		if (value)
-			input = tool_with(input, members[i].member, json_new_string(value));
+			input =
+			    tool_json_add(input, request_fields[i].field, json_new_string(value));
 	}
 	rc = tool_call(tool, action->operation, input, &answer);
 	return rc == 0 ? tool_print(tool, answer) : rc;
@@ -47,14 +48,14 @@ static int call(struct tool *tool)
 /* Reads the text file that an option specifies, and strips trailing whitespace. */
 static int read_text(struct tool *tool, const char *option, struct secret *text)
 {
-	int rc = file_read_secret_any(tool_text(tool, option), TEXT_FILE_MAX, text, tool->err);
+	int rc = file_read_secret_any(tool_option(tool, option), TEXT_FILE_MAX, text, tool->err);
 
 	while (text->len > 0 && isspace(text->data[text->len - 1]))
 		text->data[--text->len] = '\0';
 	if (rc == 0 && (text->len == 0 || strlen(secret_text(text)) != text->len ||
 			   !utf8_is_text(secret_text(text))))
 		rc = TOOL_REFUSE(tool, "--%s takes a text file, and %s is empty or binary.", option,
-		    tool_text(tool, option));
+		    tool_option(tool, option));
 	return rc;
 }
 
@@ -68,7 +69,7 @@ static int create_hsm(struct tool *tool)
 		    "The real service charged $5,000 for each new HSM. localhsm charges nothing.",
 		    "Type 5000 to proceed, anything else to cancel:", "5000");
 	if (rc == 0)
-		rc = call_with(tool, tool_with(tool_object("SshKey", secret_text(&key)),
+		rc = call_with(tool, tool_json_add(tool_json_object("SshKey", secret_text(&key)),
 					 "SubscriptionType", json_new_string("PRODUCTION")));
 	secret_done(&key);
 	return rc;
@@ -80,7 +81,7 @@ static int create_client(struct tool *tool)
 	int rc = read_text(tool, "certificate-file", &pem);
 
 	if (rc == 0)
-		rc = call_with(tool, tool_object("Certificate", secret_text(&pem)));
+		rc = call_with(tool, tool_json_object("Certificate", secret_text(&pem)));
 	secret_done(&pem);
 	return rc;
 }
@@ -89,9 +90,10 @@ static int add_tag(struct tool *tool)
 {
 	struct json *list = json_new_array();
 
-	if (list && json_append(list, tool_with(tool_object("Key", tool_text(tool, "key")), "Value",
-					  json_new_string(tool_text(tool, "value")))))
-		return call_with(tool, tool_with(json_new_object(), "TagList", list));
+	if (list &&
+	    json_append(list, tool_json_add(tool_json_object("Key", tool_option(tool, "key")),
+				  "Value", json_new_string(tool_option(tool, "value")))))
+		return call_with(tool, tool_json_add(json_new_object(), "TagList", list));
 	json_free(list);
 	return error_raise(tool->err, ERR_MEMORY);
 }
@@ -100,7 +102,7 @@ static int remove_tags(struct tool *tool)
 {
 	struct json *keys = json_copy(json_member(tool->settings, "keys"));
 
-	return call_with(tool, tool_with(json_new_object(), "TagKeyList", keys));
+	return call_with(tool, tool_json_add(json_new_object(), "TagKeyList", keys));
 }
 
 #define RESOURCE_ARN ARN(0, "resource-arn", "the HSM")
@@ -119,7 +121,7 @@ const struct command tool_create_hsm = {
     .description =
 	"Creates a zeroized HSM after you type 5000. Run initialize-hsm when it is RUNNING.",
     OPTIONS(NETWORK_OPTIONS(OPTION_REQUIRED),
-	NEEDED(0, "ssh-public-key-file", OPTION_PATH, "Public SSH key of the manager"),
+	REQUIRED_OPTION(0, "ssh-public-key-file", OPTION_PATH, "Public SSH key of the manager"),
 	FLAG(0, "fips-certified", "Use firmware 6.10.9", OPTION_LATER),
 	TEXT(0, "software-version", NULL, "Software of the appliance", OPTION_LATER),
 	COMMON_OPTIONS),
@@ -158,7 +160,8 @@ const struct command tool_list_hsms = {
 const struct command tool_create_hapg = {
     TOOL_COMMAND("create-hapg", "Create an HA partition group", " --group-label payments"),
     .description = "Creates an empty group. Give it members with add-hsm-to-hapg.",
-    OPTIONS(NEEDED('l', "group-label", OPTION_STRING, "Label of the group"), COMMON_OPTIONS),
+    OPTIONS(
+	REQUIRED_OPTION('l', "group-label", OPTION_STRING, "Label of the group"), COMMON_OPTIONS),
     ACTION(call, NULL, "CreateHapg"),
 };
 
@@ -188,7 +191,8 @@ const struct command tool_create_client = {
     TOOL_COMMAND("create-client", "Create a client", " --certificate-file app.pem"),
     .description = "Gives the service the certificate of a client. Its common name is the host "
 		   "name of the client: localhost, or the value of LOCALHSM_LUNA_CLIENT.",
-    OPTIONS(NEEDED('t', "certificate-file", OPTION_PATH, "Certificate of the client, as PEM"),
+    OPTIONS(
+	REQUIRED_OPTION('t', "certificate-file", OPTION_PATH, "Certificate of the client, as PEM"),
 	COMMON_OPTIONS),
     ACTION(create_client, NULL, "CreateLunaClient"),
 };
@@ -219,8 +223,8 @@ const struct command tool_add_tag = {
     TOOL_COMMAND("add-tag-to-resource", "Tag an HSM",
 	" --resource-arn <HSM_ARN> --key team --value payments"),
     .description = "Adds a tag, or replaces its value.",
-    OPTIONS(RESOURCE_ARN, NEEDED(0, "key", OPTION_STRING, "Key of the tag"),
-	NEEDED(0, "value", OPTION_STRING, "Value of the tag"), COMMON_OPTIONS),
+    OPTIONS(RESOURCE_ARN, REQUIRED_OPTION(0, "key", OPTION_STRING, "Key of the tag"),
+	REQUIRED_OPTION(0, "value", OPTION_STRING, "Value of the tag"), COMMON_OPTIONS),
     ACTION(add_tag, NULL, "AddTagsToResource"),
 };
 
@@ -228,7 +232,8 @@ const struct command tool_remove_tags = {
     TOOL_COMMAND("remove-tags-from-resource", "Remove tags from an HSM",
 	" --resource-arn <HSM_ARN> --keys team"),
     .description = "Removes tags, and ignores keys that the HSM does not have.",
-    OPTIONS(RESOURCE_ARN, NEEDED(0, "keys", OPTION_LIST, "Keys of the tags"), COMMON_OPTIONS),
+    OPTIONS(
+	RESOURCE_ARN, REQUIRED_OPTION(0, "keys", OPTION_LIST, "Keys of the tags"), COMMON_OPTIONS),
     ACTION(remove_tags, NULL, "RemoveTagsFromResource"),
 };
 

@@ -11,7 +11,7 @@
 
 #define CONF_FILE_MAX ((size_t)1024 * 1024)
 
-const char *tool_text(const struct tool *tool, const char *option)
+const char *tool_option(const struct tool *tool, const char *option)
 {
 	const struct json *values = json_member(tool->settings, option);
 
@@ -31,7 +31,7 @@ static int add_value(struct tool *tool, const char *option, const char *value)
  * Applies one line of the configuration file. All commands share the file, so options that the
  * current command doesn't have are ignored.
  */
-static int take_line(
+static int apply_config_line(
     struct tool *tool, const struct args *args, struct ini *ini, enum ini_line line)
 {
 	unsigned option;
@@ -64,13 +64,13 @@ static int read_file(struct tool *tool, const struct args *args, const char *pat
 			    "[cloudhsmcli]",
 			    path, ini.line);
 		else if (line != INI_SECTION)
-			rc = take_line(tool, args, &ini, line);
+			rc = apply_config_line(tool, args, &ini, line);
 	}
 	secret_done(&text);
 	return rc;
 }
 
-static int take_argument(struct tool *tool, const struct args *args, unsigned index)
+static int add_argument(struct tool *tool, const struct args *args, unsigned index)
 {
 	const struct option_spec *option = &tool->command->options[index];
 	const char *const *words;
@@ -103,9 +103,10 @@ static int check_count(struct tool *tool, const struct option_spec *option)
 	return 0;
 }
 
-static bool take_secret(const struct tool *tool, const char *option, struct secret *secret)
+static bool copy_secret(const struct tool *tool, const char *option, struct secret *secret)
 {
-	return !tool_text(tool, option) || secret_set_text(secret, tool_text(tool, option)) == 0;
+	return !tool_option(tool, option) ||
+	       secret_set_text(secret, tool_option(tool, option)) == 0;
 }
 
 int tool_read_settings(struct tool *tool, const struct args *args)
@@ -115,14 +116,14 @@ int tool_read_settings(struct tool *tool, const struct args *args)
 
 	for (unsigned i = 0; i < tool->command->n_options && rc == 0; i++) {
 		if (args_has(args, i))
-			rc = take_argument(tool, args, i);
+			rc = add_argument(tool, args, i);
 		if (rc == 0)
 			rc = check_count(tool, &tool->command->options[i]);
 	}
-	if (rc == 0 && !(take_secret(tool, "so-password", &tool->so_password) &&
-			   take_secret(tool, "partition-password", &tool->password) &&
-			   take_secret(tool, "hapg-password", &tool->password) &&
-			   take_secret(tool, "cloning-domain", &tool->domain)))
+	if (rc == 0 && !(copy_secret(tool, "so-password", &tool->so_password) &&
+			   copy_secret(tool, "partition-password", &tool->password) &&
+			   copy_secret(tool, "hapg-password", &tool->password) &&
+			   copy_secret(tool, "cloning-domain", &tool->domain)))
 		rc = error_raise(tool->err, ERR_MEMORY);
 	return rc;
 }

@@ -119,7 +119,7 @@ int cmu_log_in(struct cmu_call *call)
 	return rc;
 }
 
-int cmu_get(struct cmu_call *call)
+int cmu_get_object(struct cmu_call *call)
 {
 	int rc = cmu_log_in(call);
 

@@ -30,7 +30,7 @@ struct cmu_action {
 };
 
 /* Allowed values of options. The index of a Boolean or class choice is also its PKCS #11 value. */
-extern const struct option_choice cmu_truths[2], cmu_classes[5], cmu_key_types[4];
+extern const struct option_choice cmu_booleans[2], cmu_classes[5], cmu_key_types[4];
 
 /* clang-format off */
 #define VALUE(word, kind, what, text, more) \
@@ -42,7 +42,7 @@ extern const struct option_choice cmu_truths[2], cmu_classes[5], cmu_key_types[4
 #define CHOICE(word, what, text, table, count) \
 	{.name = (word), .type = OPTION_ENUM, .metavar = (what), .help = (text), .choices = (table), \
 	 .n_choices = (count), .flags = OPTION_ANY_CASE}
-#define TRUTH(word) CHOICE(word, "boolean", "the attribute " word, cmu_truths, 2)
+#define BOOLEAN(word) CHOICE(word, "boolean", "the attribute " word, cmu_booleans, 2)
 #define HANDLE NUMBER("handle", "handle of the object", 0, UINT32_MAX, OPTION_REQUIRED)
 /*
  * An option that is named after an attribute sets that attribute in the 'given' template of struct
@@ -50,13 +50,13 @@ extern const struct option_choice cmu_truths[2], cmu_classes[5], cmu_key_types[4
  */
 #define NAMES TEXT("label", "label", "the label"), TEXT("id", "hex", "the ID")
 #define KEY_ATTRIBUTES \
-	NAMES, TRUTH("encrypt"), TRUTH("decrypt"), TRUTH("sign"), TRUTH("verify"), TRUTH("wrap"), \
-	TRUTH("unwrap"), TRUTH("derive"), TRUTH("extractable"), TRUTH("modifiable"), \
+	NAMES, BOOLEAN("encrypt"), BOOLEAN("decrypt"), BOOLEAN("sign"), BOOLEAN("verify"), BOOLEAN("wrap"), \
+	BOOLEAN("unwrap"), BOOLEAN("derive"), BOOLEAN("extractable"), BOOLEAN("modifiable"), \
 	TEXT("startDate", "YYYYMMDD", "the first day of use"), TEXT("endDate", "YYYYMMDD", "the last day of use")
 #define LOGIN \
 	NUMBER("slot", "slot of the token; asked for if left out", 0, UINT32_MAX, 0), \
 	VALUE("password", OPTION_SECRET, "password", "password of the token; asked for if left out", 0)
-#define RUNS(function, table, explanation, line) \
+#define COMMAND_BODY(function, table, explanation, line) \
 	.options = (table), .n_options = ARRAY_LENGTH(table), .style = ANSWER_LINES, .run = cmu_run, \
 	.examples = &(const struct example){explanation, line}, .n_examples = 1, \
 	.data = &(const struct cmu_action){function}
@@ -79,7 +79,7 @@ MUST_CHECK int cmu_log_in(struct cmu_call *call);
  * Logs in, and reads the attributes of the object that the -handle option specifies into
  * call->object.
  */
-MUST_CHECK int cmu_get(struct cmu_call *call);
+MUST_CHECK int cmu_get_object(struct cmu_call *call);
 
 /* attribute.c */
 /* Stores the options that are named after attributes in call->given. */

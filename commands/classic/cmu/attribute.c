@@ -15,7 +15,7 @@
 #define NAME_SIZE 32
 #define ALIASES(...) .aliases = ((const char *const[]){__VA_ARGS__, NULL})
 
-const struct option_choice cmu_truths[2] = {
+const struct option_choice cmu_booleans[2] = {
     {"false", ALIASES("0", "f")}, {"true", ALIASES("1", "t")}};
 const struct option_choice cmu_classes[5] = {
     {"data"}, {"certificate"}, {"public"}, {"private"}, {"secret"}};
@@ -49,12 +49,12 @@ static bool find_name(const char *word, size_t len, enum luna_attribute *which)
 	return false;
 }
 
-static int take_text(struct cmu_call *call, enum luna_attribute which, const char *text)
+static int set_from_text(struct cmu_call *call, enum luna_attribute which, const char *text)
 {
 	struct bytes value = BYTES_INIT;
 	char name[NAME_SIZE];
 
-	if (luna_attribute_value(which) != LUNA_IS_BYTES)
+	if (luna_attribute_type(which) != LUNA_IS_BYTES)
 		bytes_append_text(&value, text);
 	else if (!bytes_from_hex(&value, text, strlen(text)))
 		return error_raisef(
@@ -76,14 +76,14 @@ int cmu_read_attributes(struct cmu_call *call, const struct command *command)
 		if (!args_has(call->args, i) ||
 		    !find_name(option->name, strlen(option->name), &which))
 			continue;
-		if (option->choices == cmu_truths)
+		if (option->choices == cmu_booleans)
 			luna_set_flag(&call->given, which, args_choice(call->args, i) == 1);
 		else if (option->choices == cmu_classes)
 			luna_set_number(&call->given, which, (uint32_t)args_choice(call->args, i));
 		else if (option->choices == cmu_key_types)
 			luna_set_number(&call->given, which, key_types[args_choice(call->args, i)]);
 		else if (option->type == OPTION_STRING)
-			rc = take_text(call, which, args_text(call->args, i));
+			rc = set_from_text(call, which, args_text(call->args, i));
 	}
 	return rc;
 }
@@ -131,9 +131,9 @@ void cmu_format(uint64_t handle, const struct luna_template *object, enum luna_a
 		bytes_append_format(out, "%" PRIu64, handle);
 	if (which == CMU_HANDLE || !luna_has(object, which))
 		return;
-	switch (luna_attribute_value(which)) {
+	switch (luna_attribute_type(which)) {
 	case LUNA_IS_FLAG:
-		bytes_append_text(out, cmu_truths[luna_flag(object, which)].value);
+		bytes_append_text(out, cmu_booleans[luna_flag(object, which)].value);
 		break;
 	case LUNA_IS_NUMBER:
 		format_number(which, luna_number(object, which), out);

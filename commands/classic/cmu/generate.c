@@ -18,64 +18,66 @@ static const enum luna_attribute private_only[] = {
  * Builds the template for one key of the pair from the command's options. Omits the attributes in
  * 'excluded', which apply only to the other key.
  */
-static void fill_half(const struct cmu_call *call, const char *label_option,
-    const enum luna_attribute *others, size_t n_others, struct luna_template *half)
+static void fill_template(const struct cmu_call *call, const char *label_option,
+    const enum luna_attribute *excluded, size_t n_excluded, struct luna_template *template)
 {
 	const char *label = args_text_by_name(call->args, label_option);
 
-	*half = (struct luna_template){.failed = call->given.failed};
+	*template = (struct luna_template){.failed = call->given.failed};
 	for (enum luna_attribute which = 0; which < LUNA_ATTRIBUTES; which++) {
 		const struct secret *value = &call->given.values[which];
 
 		if (luna_has(&call->given, which))
-			luna_set(half, which, secret_text(value), value->len);
+			luna_set(template, which, secret_text(value), value->len);
 	}
-	for (size_t i = 0; i < n_others; i++)
-		luna_unset(half, others[i]);
+	for (size_t i = 0; i < n_excluded; i++)
+		luna_unset(template, excluded[i]);
 	if (label)
-		luna_set_text(half, LUNA_CKA_LABEL, label);
-	luna_set_flag(half, LUNA_CKA_TOKEN, true);
+		luna_set_text(template, LUNA_CKA_LABEL, label);
+	luna_set_flag(template, LUNA_CKA_TOKEN, true);
 }
 
-static int set_parameters(const struct cmu_call *call, struct luna_template *half)
+static int set_parameters(const struct cmu_call *call, struct luna_template *template)
 {
 	int exponent = args_choice(call->args, args_option(call->args, "publicExponent"));
 	int curve = args_choice(call->args, args_option(call->args, "curveType"));
 	uint32_t bits = (uint32_t)cmu_number(call, "modulusBits", 0);
 
-	if (luna_number(half, LUNA_CKA_KEY_TYPE) == LUNA_CKK_EC) {
+	if (luna_number(template, LUNA_CKA_KEY_TYPE) == LUNA_CKK_EC) {
 		if (curve < 0 || bits != 0 || exponent >= 0)
 			return error_raisef(call->err, ERR_USAGE,
 			    "ECDSA takes -curveType, and no -modulusBits or -publicExponent");
-		luna_set_curve(half, curves[curve]);
+		luna_set_curve(template, curves[curve]);
 		return 0;
 	}
 	if (curve >= 0 || bits == 0 || exponent < 0)
 		return error_raisef(call->err, ERR_USAGE,
 		    "RSA takes -modulusBits and -publicExponent; -curveType needs -keyType=ECDSA");
-	luna_set_number(half, LUNA_CKA_KEY_TYPE, LUNA_CKK_RSA);
-	luna_set_number(half, LUNA_CKA_MODULUS_BITS, bits);
-	luna_set(
-	    half, LUNA_CKA_PUBLIC_EXPONENT, exponent_bytes[exponent], exponent_lengths[exponent]);
+	luna_set_number(template, LUNA_CKA_KEY_TYPE, LUNA_CKK_RSA);
+	luna_set_number(template, LUNA_CKA_MODULUS_BITS, bits);
+	luna_set(template, LUNA_CKA_PUBLIC_EXPONENT, exponent_bytes[exponent],
+	    exponent_lengths[exponent]);
 	return 0;
 }
 
 static int generate(struct cmu_call *call)
 {
-	struct luna_template public_half, private_half;
+	struct luna_template public_template, private_template;
 	uint64_t public_handle = 0, private_handle = 0;
 	int rc;
 
-	fill_half(call, "labelPublic", private_only, ARRAY_LENGTH(private_only), &public_half);
-	fill_half(call, "labelPrivate", public_only, ARRAY_LENGTH(public_only), &private_half);
-	rc = set_parameters(call, &public_half);
+	fill_template(
+	    call, "labelPublic", private_only, ARRAY_LENGTH(private_only), &public_template);
+	fill_template(
+	    call, "labelPrivate", public_only, ARRAY_LENGTH(public_only), &private_template);
+	rc = set_parameters(call, &public_template);
 	if (rc == 0)
 		rc = cmu_log_in(call);
 	if (rc == 0)
-		rc = luna_generate_pair(call->session, &public_half, &private_half, &public_handle,
-		    &private_handle, call->err);
-	luna_template_done(&public_half);
-	luna_template_done(&private_half);
+		rc = luna_generate_pair(call->session, &public_template, &private_template,
+		    &public_handle, &private_handle, call->err);
+	luna_template_done(&public_template);
+	luna_template_done(&private_template);
 	return rc;
 }
 
@@ -97,6 +99,6 @@ const struct command cmu_generate = {
     .description =
 	"Generates a key pair on the token, and prints nothing: list shows the handles. Each half "
 	"gets the attributes that apply to it. Functions that you leave out are off.",
-    RUNS(generate, options, "Generate a pair for signatures",
+    COMMAND_BODY(generate, options, "Generate a pair for signatures",
 	"generatekeypair -modulusBits=2048 -publicExponent=65537 -label=ca -sign=1 -verify=1"),
 };

@@ -57,7 +57,7 @@ static int get_attribute(struct cmu_call *call)
 	int rc = names ? cmu_read_columns(names, columns, call->err) : 0;
 
 	if (rc == 0)
-		rc = cmu_get(call);
+		rc = cmu_get_object(call);
 	for (size_t i = 0; i < columns->count && rc == 0; i++) {
 		if (columns->at[i] != CMU_HANDLE)
 			rc = luna_check_readable(&call->object, columns->at[i], call->err);
@@ -92,7 +92,7 @@ static int destroy(struct cmu_call *call)
 	static const struct question sure = {"Are you sure you want to delete this object (y/n)? ",
 	    "y n yes no", "Answer y or n.\n"};
 	size_t choice = 0;
-	int rc = cmu_get(call);
+	int rc = cmu_get_object(call);
 
 	if (rc == 0 && !args_has_by_name(call->args, "force")) {
 		guess_record(GUESS_LUNA_DELETE_QUESTION);
@@ -117,7 +117,7 @@ const struct command cmu_list = {
     .path = "list",
     .summary = "List the objects of a token",
     .description = "Prints a line for each object that has all the given attributes.",
-    RUNS(list, list_options, "Find the handle of a key", "list -label classic_wrap"),
+    COMMAND_BODY(list, list_options, "Find the handle of a key", "list -label classic_wrap"),
 };
 
 static const struct option_spec get_options[] = {
@@ -131,7 +131,7 @@ const struct command cmu_get_attribute = {
     .summary = "Show the attributes of an object",
     .description =
 	"Prints a line for each attribute. The values of private and secret keys cannot be read.",
-    RUNS(get_attribute, get_options, "See whether a key can wrap",
+    COMMAND_BODY(get_attribute, get_options, "See whether a key can wrap",
 	"getattribute -handle=7 -attributes=wrap"),
 };
 
@@ -141,7 +141,8 @@ const struct command cmu_set_attribute = {
     .summary = "Change attributes of an object",
     .description = "Sets all the given attributes, or none. extractable and modifiable can only be "
 		   "turned off.",
-    RUNS(set_attribute, set_options, "Let a public key wrap", "setattribute -handle=7 -wrap=true"),
+    COMMAND_BODY(
+	set_attribute, set_options, "Let a public key wrap", "setattribute -handle=7 -wrap=true"),
 };
 
 static const struct option_spec delete_options[] = {
@@ -150,5 +151,5 @@ const struct command cmu_delete = {
     .path = "delete",
     .summary = "Delete an object",
     .description = "Deletes a key, a certificate or a data object. The other half of a pair stays.",
-    RUNS(destroy, delete_options, "Delete object 7", "delete -handle=7 -force"),
+    COMMAND_BODY(destroy, delete_options, "Delete object 7", "delete -handle=7 -force"),
 };

@@ -9,7 +9,7 @@
 #define INPUT_FILE_MAX ((size_t)1024 * 1024)
 #define CKC_X_509 0
 
-static int take_certificate(struct luna_template *to, const struct secret *file, struct error *err)
+static int read_certificate(struct luna_template *to, const struct secret *file, struct error *err)
 {
 	struct x509_parts parts;
 	int rc = x509_read(secret_text(file), file->len, &parts, err);
@@ -28,7 +28,7 @@ static int take_certificate(struct luna_template *to, const struct secret *file,
 	return rc;
 }
 
-static int take_public_key(
+static int read_public_key(
     struct luna_template *to, const char *path, const struct secret *file, struct error *err)
 {
 	struct bytes spki = BYTES_INIT;
@@ -50,10 +50,10 @@ static int import_object(struct cmu_call *call)
 	int rc = file_read_secret_any(path, INPUT_FILE_MAX, &file, call->err);
 
 	if (rc == 0)
-		rc = take_certificate(&call->given, &file, call->err);
+		rc = read_certificate(&call->given, &file, call->err);
 	if (rc == ERR_CERTIFICATE_INVALID && !strstr(secret_text(&file), "BEGIN CERTIFICATE-")) {
 		error_clear(call->err);
-		rc = take_public_key(&call->given, path, &file, call->err);
+		rc = read_public_key(&call->given, path, &file, call->err);
 	} else if (rc == ERR_CERTIFICATE_INVALID) {
 		error_prefix(call->err, path);
 	}
@@ -78,7 +78,7 @@ static int read_der(struct cmu_call *call, bool wants_key, struct bytes *der)
 		    wants_key ? "The object is a certificate. Leave out -key."
 			      : "The object is a public key. Add -key.");
 	if (wants_key)
-		return luna_object_public(
+		return luna_object_get_spki(
 		    call->session, cmu_number(call, "handle", 0), der, call->err);
 	bytes_append(der, value->data, value->len);
 	return bytes_failed(der) ? error_raise(call->err, ERR_MEMORY) : 0;
@@ -89,7 +89,7 @@ static int export_object(struct cmu_call *call)
 	struct bytes der = BYTES_INIT, pem = BYTES_INIT;
 	const struct bytes *out = args_has_by_name(call->args, "binary") ? &der : &pem;
 	bool wants_key = args_has_by_name(call->args, "key");
-	int rc = cmu_get(call);
+	int rc = cmu_get_object(call);
 
 	if (rc == 0)
 		rc = read_der(call, wants_key, &der);
@@ -107,7 +107,7 @@ static int export_object(struct cmu_call *call)
 static const struct option_spec import_options[] = {
     VALUE("inputFile", OPTION_PATH, "file", "file to read, PEM or DER", OPTION_REQUIRED),
     NAMES,
-    TRUTH("private"),
+    BOOLEAN("private"),
     LOGIN,
 };
 const struct command cmu_import = {
@@ -116,7 +116,7 @@ const struct command cmu_import = {
     .description = "Stores the first X.509 certificate of a file, or its public key. The default "
 		   "label of a certificate is its common name. A public key cannot wrap, encrypt "
 		   "or verify until you set that attribute.",
-    RUNS(import_object, import_options, "Import the wrapping key of a cluster",
+    COMMAND_BODY(import_object, import_options, "Import the wrapping key of a cluster",
 	"import -inputFile=wrapping_public.pem -label classic_wrap"),
 };
 
@@ -131,6 +131,6 @@ const struct command cmu_export = {
     .path = "export",
     .summary = "Export a certificate or a public key",
     .description = "Writes an X.509 certificate, or the SubjectPublicKeyInfo of a public key.",
-    RUNS(export_object, export_options, "Export a public key",
+    COMMAND_BODY(export_object, export_options, "Export a public key",
 	"export -key -handle=7 -outputFile=public.pem"),
 };

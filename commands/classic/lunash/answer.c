@@ -21,7 +21,7 @@ static bool has_zeroized(const struct lunash_app *app)
  */
 static const char *reason(const struct lunash_app *app, const struct error *err)
 {
-	if (app->lacks_client)
+	if (app->is_unknown_client)
 		return "C000040A : RC_OBJECT_NOT_IN_LIST";
 	if (err->code != ERR_LUNA_PIN)
 		return err->text;
@@ -41,13 +41,13 @@ void lunash_trailer(struct command_context *context, const struct command *comma
 	if (!command->data || app->so.serial == 0 || !app->appliance.is_reachable)
 		return;
 	if (!err) {
-		if (command->needs & LUNASH_CONFIRMS)
+		if (command->needs & LUNASH_PRINTS_SUCCESS)
 			reply_print(reply, "\n'%s' successful.\n", command->path);
 		reply_print(reply, "\nCommand Result : 0 (Success)\n");
 		return;
 	}
 	reply_print(reply, "\nError:  '%s' failed. (%s)\n", command->path, reason(app, err));
-	if (app->lacks_client)
+	if (app->is_unknown_client)
 		reply_print(reply, "\nError:  Specified client does not exist.\n");
 	reply_print(reply, "\nCommand Result : 65535 (Luna Shell execution)\n");
 	reply_refused(reply);

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int reach(struct lunash_app *app, struct error *err)
+static int load_appliance(struct lunash_app *app, struct error *err)
 {
 	const char *name = getenv("LOCALHSM_LUNA");
 	int rc = host_open_estate(&app->host, false, err);
@@ -25,7 +25,7 @@ static int reach(struct lunash_app *app, struct error *err)
 	if (rc != 0)
 		return rc;
 	app->so.serial = app->appliance.serial;
-	return luna_appliance_reach(&app->appliance, err);
+	return luna_appliance_check_reachable(&app->appliance, err);
 }
 
 int lunash_prepare(struct command_context *context, const struct command *command,
@@ -36,13 +36,13 @@ int lunash_prepare(struct command_context *context, const struct command *comman
 
 	host_begin_entry(&app->host);
 	app->args = args;
-	app->lacks_client = false;
-	rc = command->needs & LUNASH_APPLIANCE ? reach(app, err) : 0;
+	app->is_unknown_client = false;
+	rc = command->needs & LUNASH_APPLIANCE ? load_appliance(app, err) : 0;
 	if (rc == 0 && (command->needs & LUNASH_SO))
 		rc = luna_so_check(&app->so, &app->appliance, err);
-	if (rc == 0 && (command->needs & LUNASH_PARTITION) && lunash_text(app, "partition"))
-		rc = luna_partition_find(app->store, app->so.serial, lunash_text(app, "partition"),
-		    &app->partition, err);
+	if (rc == 0 && (command->needs & LUNASH_PARTITION) && lunash_option(app, "partition"))
+		rc = luna_partition_find(app->store, app->so.serial,
+		    lunash_option(app, "partition"), &app->partition, err);
 	return rc;
 }
 
@@ -76,7 +76,7 @@ void lunash_prompt(void *app, char *buffer, size_t size)
 	(void)snprintf(buffer, size, "[%s] lunash:>", name);
 }
 
-const char *lunash_text(const struct lunash_app *app, const char *option)
+const char *lunash_option(const struct lunash_app *app, const char *option)
 {
 	return args_text_by_name(app->args, option);
 }

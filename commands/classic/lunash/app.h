@@ -19,7 +19,7 @@ enum lunash_need {
 	LUNASH_APPLIANCE = 1U << 0,
 	LUNASH_SO = 1U << 1,        /* The HSM Administrator must be logged in. */
 	LUNASH_PARTITION = 1U << 2, /* Load the partition that the -partition option specifies. */
-	LUNASH_CONFIRMS = 1U << 3,  /* Print "'<command>' successful." after the output. */
+	LUNASH_PRINTS_SUCCESS = 1U << 3, /* Print "'<command>' successful." after the output. */
 };
 
 struct lunash_app {
@@ -36,7 +36,7 @@ struct lunash_app {
 	struct reply *reply;
 	struct luna_appliance appliance;
 	struct luna_partition partition;
-	bool lacks_client; /* True if the command specified a client that isn't registered. */
+	bool is_unknown_client; /* True if the command specified a client that isn't registered. */
 	struct secret password, new_password, domain;
 };
 ASSERT_HOST_FIRST(struct lunash_app);
@@ -51,11 +51,11 @@ struct lunash_action {
 	{                                                                                          \
 		function                                                                           \
 	}
-#define TAKES(...)                                                                                 \
+#define OPTIONS(...)                                                                               \
 	.options = (const struct option_spec[]){__VA_ARGS__},                                      \
 	.n_options =                                                                               \
 	    sizeof((const struct option_spec[]){__VA_ARGS__}) / sizeof(struct option_spec)
-#define FOR_EXAMPLE(explanation, line)                                                             \
+#define EXAMPLE(explanation, line)                                                                 \
 	.examples = &(const struct example){explanation, line}, .n_examples = 1
 
 #define NAME_OPTION(word, text)                                                                    \
@@ -83,7 +83,7 @@ void lunash_prompt(void *app, char *buffer, size_t size);
 /* Formats the appliance's host name, such as "hsm-10-0-0-20". */
 void lunash_hostname(const struct lunash_app *app, char *buffer, size_t size);
 /* Returns the value of an option of the current command, or NULL if it isn't specified. */
-const char *lunash_text(const struct lunash_app *app, const char *option);
+const char *lunash_option(const struct lunash_app *app, const char *option);
 /* Returns the value of a numeric option, or 'otherwise' if the option isn't specified. */
 uint64_t lunash_number(const struct lunash_app *app, const char *option, uint64_t otherwise);
 

@@ -21,21 +21,21 @@ static bool is_address(const char *host)
 static int find(struct lunash_app *app, struct luna_client *client, struct error *err)
 {
 	int rc =
-	    luna_client_get(app->store, app->so.serial, lunash_text(app, "client"), client, err);
+	    luna_client_get(app->store, app->so.serial, lunash_option(app, "client"), client, err);
 
-	app->lacks_client = rc == ERR_LUNA_MISSING;
+	app->is_unknown_client = rc == ERR_LUNA_MISSING;
 	return rc;
 }
 
 static int register_client(struct lunash_app *app, struct error *err)
 {
-	const char *ip = lunash_text(app, "ip");
+	const char *ip = lunash_option(app, "ip");
 
 	if (ip && !is_address(ip))
 		return error_raisef(
 		    err, ERR_LUNA_INPUT, "'%s' is no IPv4 address: use -hostname for a name", ip);
-	return luna_client_register(app->store, app->so.serial, lunash_text(app, "client"),
-	    ip ? ip : lunash_text(app, "hostname"), err);
+	return luna_client_register(app->store, app->so.serial, lunash_option(app, "client"),
+	    ip ? ip : lunash_option(app, "hostname"), err);
 }
 
 const struct command lunash_client_register = {
@@ -44,9 +44,9 @@ const struct command lunash_client_register = {
     .description = "Registers a host as a client. ckdemo and cmu run on the host localhost, or "
 		   "127.0.0.1, unless LOCALHSM_LUNA_CLIENT names another. A real appliance needs "
 		   "the certificate of the client first.",
-    TAKES(CLIENT_OPTION, HOST_OPTION("hostname", "name"), HOST_OPTION("ip", "address")),
-    FOR_EXAMPLE("Register a host", "client register -client web -hostname web.example.com"),
-    ACTION(register_client, LUNASH_CONFIRMS),
+    OPTIONS(CLIENT_OPTION, HOST_OPTION("hostname", "name"), HOST_OPTION("ip", "address")),
+    EXAMPLE("Register a host", "client register -client web -hostname web.example.com"),
+    ACTION(register_client, LUNASH_PRINTS_SUCCESS),
 };
 
 static int delete_client(struct lunash_app *app, struct error *err)
@@ -68,9 +68,9 @@ const struct command lunash_client_delete = {
     .path = "client delete",
     .summary = "Delete a client",
     .description = "Deletes the registration of a client. Its partitions stay on the HSM.",
-    TAKES(CLIENT_OPTION, FORCE_OPTION),
-    FOR_EXAMPLE("Delete a client", "client delete -client localhost -force"),
-    ACTION(delete_client, LUNASH_CONFIRMS),
+    OPTIONS(CLIENT_OPTION, FORCE_OPTION),
+    EXAMPLE("Delete a client", "client delete -client localhost -force"),
+    ACTION(delete_client, LUNASH_PRINTS_SUCCESS),
 };
 
 static int list(struct lunash_app *app, struct error *err)
@@ -92,7 +92,7 @@ const struct command lunash_client_list = {
     .path = "client list",
     .summary = "List the clients",
     .description = "Lists the names of the registered clients.",
-    FOR_EXAMPLE("List the clients", "client list"),
+    EXAMPLE("List the clients", "client list"),
     ACTION(list, 0),
 };
 
@@ -118,8 +118,8 @@ const struct command lunash_client_show = {
     .path = "client show",
     .summary = "Show a client",
     .description = "Shows the host of a client, and its partitions.",
-    TAKES(CLIENT_OPTION),
-    FOR_EXAMPLE("Show a client", "client show -client localhost"),
+    OPTIONS(CLIENT_OPTION),
+    EXAMPLE("Show a client", "client show -client localhost"),
     ACTION(show, 0),
 };
 
@@ -136,9 +136,9 @@ const struct command lunash_client_assign = {
     .path = "client assignPartition",
     .summary = "Assign a partition to a client",
     .description = "Lets a client see a partition as a slot.",
-    TAKES(CLIENT_OPTION, PARTITION_OPTION),
-    FOR_EXAMPLE("Assign a partition", "client assignPartition -client web -partition partition1"),
-    ACTION(assign, LUNASH_PARTITION | LUNASH_CONFIRMS),
+    OPTIONS(CLIENT_OPTION, PARTITION_OPTION),
+    EXAMPLE("Assign a partition", "client assignPartition -client web -partition partition1"),
+    ACTION(assign, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
 
 static int revoke_partition(struct lunash_app *app, struct error *err)
@@ -154,8 +154,7 @@ const struct command lunash_client_revoke = {
     .path = "client revokePartition",
     .summary = "Revoke a partition from a client",
     .description = "Removes a partition from a client's slots.",
-    TAKES(CLIENT_OPTION, PARTITION_OPTION),
-    FOR_EXAMPLE(
-	"Revoke a partition", "client revokePartition -client localhost -partition partition1"),
-    ACTION(revoke_partition, LUNASH_PARTITION | LUNASH_CONFIRMS),
+    OPTIONS(CLIENT_OPTION, PARTITION_OPTION),
+    EXAMPLE("Revoke a partition", "client revokePartition -client localhost -partition partition1"),
+    ACTION(revoke_partition, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };

@@ -29,7 +29,7 @@ static int init(struct lunash_app *app, struct error *err)
 		    "          to quit now.\n",
 		    app->appliance.is_initialized ? "re-" : "");
 	if (rc == 0)
-		rc = luna_hsm_init(app->store, app->so.serial, lunash_text(app, "label"),
+		rc = luna_hsm_init(app->store, app->so.serial, lunash_option(app, "label"),
 		    &app->password, &app->domain, err);
 	return rc;
 }
@@ -40,12 +40,12 @@ const struct command lunash_hsm_init = {
     .description = "Gives a zeroized HSM its label, its administrator's password and its cloning "
 		   "domain. An HSM that is initialized already needs its current password, loses "
 		   "all partitions, and keeps its domain and its policies.",
-    TAKES(NAME_OPTION("label", "label of the HSM"),
+    OPTIONS(NAME_OPTION("label", "label of the HSM"),
 	SECRET_OPTION("password", "password of the HSM Administrator"),
 	SECRET_OPTION("domain", "cloning domain of a zeroized HSM"), FORCE_OPTION),
-    FOR_EXAMPLE("Initialize the HSM without questions",
+    EXAMPLE("Initialize the HSM without questions",
 	"hsm init -label prod -password so-password -domain example -force"),
-    ACTION(init, LUNASH_CONFIRMS),
+    ACTION(init, LUNASH_PRINTS_SUCCESS),
 };
 
 static int factory_reset(struct lunash_app *app, struct error *err)
@@ -66,9 +66,9 @@ const struct command lunash_hsm_factory_reset = {
 		   "objects. It needs no login. The HSM's policies, the auditor, the clients and "
 		   "the syslog stay. A real appliance accepts this command only on its serial "
 		   "console: over SSH, fail 'hsm login' three times instead.",
-    TAKES(FORCE_OPTION),
-    FOR_EXAMPLE("Zeroize the HSM", "hsm factoryReset -force"),
-    ACTION(factory_reset, LUNASH_CONFIRMS),
+    OPTIONS(FORCE_OPTION),
+    EXAMPLE("Zeroize the HSM", "hsm factoryReset -force"),
+    ACTION(factory_reset, LUNASH_PRINTS_SUCCESS),
 };
 
 static int update(struct lunash_app *app, struct error *err)
@@ -86,9 +86,9 @@ const struct command lunash_hsm_update = {
     .summary = "Update the firmware to 6.20.2",
     .description = "Installs the firmware 6.20.2. All logins end, and the partitions stay. The HSM "
 		   "Administrator must be logged in.",
-    TAKES(FORCE_OPTION),
-    FOR_EXAMPLE("Update the firmware", "hsm update firmware -force"),
-    ACTION(update, LUNASH_SO | LUNASH_CONFIRMS),
+    OPTIONS(FORCE_OPTION),
+    EXAMPLE("Update the firmware", "hsm update firmware -force"),
+    ACTION(update, LUNASH_SO | LUNASH_PRINTS_SUCCESS),
 };
 
 static int rollback(struct lunash_app *app, struct error *err)
@@ -109,7 +109,7 @@ const struct command lunash_hsm_rollback = {
     .summary = "Go back to the firmware 6.10.9",
     .description = "Installs the FIPS-validated firmware 6.10.9, and zeroizes the HSM. The HSM "
 		   "Administrator must be logged in.",
-    TAKES(FORCE_OPTION),
-    FOR_EXAMPLE("Go back to the older firmware", "hsm firmware rollback -force"),
-    ACTION(rollback, LUNASH_SO | LUNASH_CONFIRMS),
+    OPTIONS(FORCE_OPTION),
+    EXAMPLE("Go back to the older firmware", "hsm firmware rollback -force"),
+    ACTION(rollback, LUNASH_SO | LUNASH_PRINTS_SUCCESS),
 };

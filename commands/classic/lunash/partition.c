@@ -34,7 +34,7 @@ static int check_size(const struct args *args, struct error *err)
 static int create(struct lunash_app *app, struct error *err)
 {
 	const struct luna_new_partition wanted = {
-	    lunash_text(app, "partition"), &app->password, &app->domain, size_of(app)};
+	    lunash_option(app, "partition"), &app->password, &app->domain, size_of(app)};
 	int rc =
 	    lunash_ask_new(app, "password", "a password for the partition", &app->password, err);
 
@@ -55,12 +55,12 @@ const struct command lunash_partition_create = {
     .description =
 	"Creates one of at most 20 partitions, by default with a twentieth of the storage. A "
 	"client sees it after 'client assignPartition'. The HSM Administrator must be logged in.",
-    TAKES(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"),
+    OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"),
 	SECRET_OPTION("domain", "cloning domain"), SIZE_OPTIONS(0), FORCE_OPTION),
-    FOR_EXAMPLE("Create a partition",
+    EXAMPLE("Create a partition",
 	"partition create -partition web -password web-password -domain example -force"),
     .check = check_size,
-    ACTION(create, LUNASH_SO | LUNASH_CONFIRMS),
+    ACTION(create, LUNASH_SO | LUNASH_PRINTS_SUCCESS),
 };
 
 static int delete_partition(struct lunash_app *app, struct error *err)
@@ -81,9 +81,9 @@ const struct command lunash_partition_delete = {
     .summary = "Delete a partition",
     .description = "Deletes a partition with its objects, and revokes it from all clients. The HSM "
 		   "Administrator must be logged in.",
-    TAKES(PARTITION_OPTION, FORCE_OPTION),
-    FOR_EXAMPLE("Delete a partition", "partition delete -partition partition1 -force"),
-    ACTION(delete_partition, LUNASH_SO | LUNASH_PARTITION | LUNASH_CONFIRMS),
+    OPTIONS(PARTITION_OPTION, FORCE_OPTION),
+    EXAMPLE("Delete a partition", "partition delete -partition partition1 -force"),
+    ACTION(delete_partition, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
 
 static int clear(struct lunash_app *app, struct error *err)
@@ -106,10 +106,9 @@ const struct command lunash_partition_clear = {
     .path = "partition clear",
     .summary = "Erase all objects of a partition",
     .description = "Erases all objects of a partition. Its passwords, policies and clients stay.",
-    TAKES(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"), FORCE_OPTION),
-    FOR_EXAMPLE(
-	"Empty a partition", "partition clear -partition partition1 -password password -force"),
-    ACTION(clear, LUNASH_PARTITION | LUNASH_CONFIRMS),
+    OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "PIN of the Crypto Officer"), FORCE_OPTION),
+    EXAMPLE("Empty a partition", "partition clear -partition partition1 -password password -force"),
+    ACTION(clear, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
 
 static int resize(struct lunash_app *app, struct error *err)
@@ -123,8 +122,8 @@ const struct command lunash_partition_resize = {
     .summary = "Change the size of a partition",
     .description = "Changes how much of the 2 MB of the HSM a partition may use. Its objects stay, "
 		   "and must fit. The HSM Administrator must be logged in.",
-    TAKES(PARTITION_OPTION, SIZE_OPTIONS(1), FORCE_OPTION),
-    FOR_EXAMPLE("Give a partition all free storage",
+    OPTIONS(PARTITION_OPTION, SIZE_OPTIONS(1), FORCE_OPTION),
+    EXAMPLE("Give a partition all free storage",
 	"partition resize -partition partition1 -allfreestorage"),
-    ACTION(resize, LUNASH_SO | LUNASH_PARTITION | LUNASH_CONFIRMS),
+    ACTION(resize, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };

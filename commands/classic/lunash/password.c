@@ -35,10 +35,10 @@ const struct command lunash_hsm_login = {
     .description = "Logs in the HSM Administrator (SO) for this session. Three wrong passwords in "
 		   "a row zeroize the HSM, and the last attempt asks for confirmation. Among the "
 		   "arguments of lunash, another command may follow this one.",
-    TAKES(SECRET_OPTION("password", "password of the HSM Administrator")),
-    FOR_EXAMPLE("Log in", "hsm login -password so-password"),
+    OPTIONS(SECRET_OPTION("password", "password of the HSM Administrator")),
+    EXAMPLE("Log in", "hsm login -password so-password"),
     .flags = COMMAND_LEADS,
-    ACTION(login, LUNASH_CONFIRMS),
+    ACTION(login, LUNASH_PRINTS_SUCCESS),
 };
 
 static int logout(struct lunash_app *app, struct error *err UNUSED)
@@ -51,8 +51,8 @@ const struct command lunash_hsm_logout = {
     .path = "hsm logout",
     .summary = "Log out the HSM Administrator",
     .description = "Ends the login of the HSM Administrator.",
-    FOR_EXAMPLE("Log out", "hsm logout"),
-    ACTION(logout, LUNASH_CONFIRMS),
+    EXAMPLE("Log out", "hsm logout"),
+    ACTION(logout, LUNASH_PRINTS_SUCCESS),
 };
 
 static int change_so(struct lunash_app *app, struct error *err)
@@ -70,9 +70,9 @@ const struct command lunash_hsm_change_pw = {
     .summary = "Change the HSM Administrator's password",
     .description = "Changes the password of the HSM Administrator. A wrong current password counts "
 		   "as a failed login.",
-    TAKES(OLD_OPTION, NEW_OPTION),
-    FOR_EXAMPLE("Change the password", "hsm changePw -oldpw so-password -newpw another-one"),
-    ACTION(change_so, LUNASH_CONFIRMS),
+    OPTIONS(OLD_OPTION, NEW_OPTION),
+    EXAMPLE("Change the password", "hsm changePw -oldpw so-password -newpw another-one"),
+    ACTION(change_so, LUNASH_PRINTS_SUCCESS),
 };
 
 static enum luna_role role_of(const struct lunash_app *app)
@@ -98,10 +98,10 @@ const struct command lunash_partition_change_pw = {
     .summary = "Change the password of a partition",
     .description = "Changes the PIN with which clients log in. A wrong current password counts as "
 		   "a failed login.",
-    TAKES(PARTITION_OPTION, CU_OPTION, OLD_OPTION, NEW_OPTION),
-    FOR_EXAMPLE("Change the PIN",
+    OPTIONS(PARTITION_OPTION, CU_OPTION, OLD_OPTION, NEW_OPTION),
+    EXAMPLE("Change the PIN",
 	"partition changePw -partition partition1 -oldpw password -newpw another-one"),
-    ACTION(change_pin, LUNASH_PARTITION | LUNASH_CONFIRMS),
+    ACTION(change_pin, LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
 
 static int set_pin(struct lunash_app *app, enum luna_role role, struct error *err)
@@ -126,10 +126,9 @@ const struct command lunash_partition_reset_pw = {
     .summary = "Reset the password of a partition",
     .description = "Sets a new PIN without the old one, and ends a lock-out. The HSM policy 15 "
 		   "must be on. The HSM Administrator must be logged in.",
-    TAKES(PARTITION_OPTION, CU_OPTION, SECRET_OPTION("password", "new password")),
-    FOR_EXAMPLE(
-	"Unlock a partition", "partition resetPw -partition partition1 -password another-one"),
-    ACTION(reset_pin, LUNASH_SO | LUNASH_PARTITION | LUNASH_CONFIRMS),
+    OPTIONS(PARTITION_OPTION, CU_OPTION, SECRET_OPTION("password", "new password")),
+    EXAMPLE("Unlock a partition", "partition resetPw -partition partition1 -password another-one"),
+    ACTION(reset_pin, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
 
 static int create_user(struct lunash_app *app, struct error *err)
@@ -145,10 +144,10 @@ const struct command lunash_partition_create_user = {
     .summary = "Create the Crypto User of a partition",
     .description = "Creates the Crypto User, who uses keys but does not manage them. The HSM "
 		   "Administrator must be logged in.",
-    TAKES(PARTITION_OPTION, SECRET_OPTION("password", "password of the Crypto User")),
-    FOR_EXAMPLE("Create the Crypto User",
+    OPTIONS(PARTITION_OPTION, SECRET_OPTION("password", "password of the Crypto User")),
+    EXAMPLE("Create the Crypto User",
 	"partition createUser -partition partition1 -password user-password"),
-    ACTION(create_user, LUNASH_SO | LUNASH_PARTITION | LUNASH_CONFIRMS),
+    ACTION(create_user, LUNASH_SO | LUNASH_PARTITION | LUNASH_PRINTS_SUCCESS),
 };
 
 static int init_auditor(struct lunash_app *app, struct error *err)
@@ -168,9 +167,9 @@ const struct command lunash_audit_init = {
     .summary = "Initialize the Audit role",
     .description = "Creates or replaces the auditor, who is independent of the HSM Administrator "
 		   "and outlives a factory reset.",
-    TAKES(SECRET_OPTION("password", "password of the auditor"), FORCE_OPTION),
-    FOR_EXAMPLE("Create the auditor", "audit init -password audit-password -force"),
-    ACTION(init_auditor, LUNASH_CONFIRMS),
+    OPTIONS(SECRET_OPTION("password", "password of the auditor"), FORCE_OPTION),
+    EXAMPLE("Create the auditor", "audit init -password audit-password -force"),
+    ACTION(init_auditor, LUNASH_PRINTS_SUCCESS),
 };
 
 static int change_auditor(struct lunash_app *app, struct error *err)
@@ -189,7 +188,7 @@ const struct command lunash_audit_change_pw = {
     .path = "audit changePwd",
     .summary = "Change the auditor's password",
     .description = "Changes the password of the auditor.",
-    TAKES(OLD_OPTION, NEW_OPTION),
-    FOR_EXAMPLE("Change the password", "audit changePwd -oldpw audit-password -newpw another-one"),
-    ACTION(change_auditor, LUNASH_CONFIRMS),
+    OPTIONS(OLD_OPTION, NEW_OPTION),
+    EXAMPLE("Change the password", "audit changePwd -oldpw audit-password -newpw another-one"),
+    ACTION(change_auditor, LUNASH_PRINTS_SUCCESS),
 };

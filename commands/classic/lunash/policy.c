@@ -60,7 +60,7 @@ const struct command lunash_hsm_show_policies = {
     .path = "hsm showPolicies",
     .summary = "Show the policies of the HSM",
     .description = "Lists the policies of the HSM that localhsm enforces, with their codes.",
-    FOR_EXAMPLE("List the policies", "hsm showPolicies"),
+    EXAMPLE("List the policies", "hsm showPolicies"),
     ACTION(show_hsm, 0),
 };
 
@@ -91,8 +91,8 @@ const struct command lunash_hsm_change_policy = {
     .summary = "Change a policy of the HSM",
     .description = "Sets a policy. Changing a destructive one erases all partitions, and ends the "
 		   "login. The HSM Administrator must be logged in.",
-    TAKES(POLICY_OPTIONS),
-    FOR_EXAMPLE("Turn on FIPS mode", "hsm changePolicy -policy 12 -value 0 -force"),
+    OPTIONS(POLICY_OPTIONS),
+    EXAMPLE("Turn on FIPS mode", "hsm changePolicy -policy 12 -value 0 -force"),
     ACTION(change_hsm, LUNASH_SO),
 };
 
@@ -109,8 +109,8 @@ const struct command lunash_partition_show_policies = {
     .path = "partition showPolicies",
     .summary = "Show the policies of a partition",
     .description = "Lists the policies of a partition that localhsm enforces, with their codes.",
-    TAKES(PARTITION_OPTION),
-    FOR_EXAMPLE("List the policies", "partition showPolicies -partition partition1"),
+    OPTIONS(PARTITION_OPTION),
+    EXAMPLE("List the policies", "partition showPolicies -partition partition1"),
     ACTION(show_partition, LUNASH_PARTITION),
 };
 
@@ -133,8 +133,8 @@ const struct command lunash_partition_change_policy = {
     .summary = "Change a policy of a partition",
     .description = "Sets a policy of a partition. The wrapping of private keys cannot be turned "
 		   "on. The HSM Administrator must be logged in.",
-    TAKES(PARTITION_OPTION, POLICY_OPTIONS),
-    FOR_EXAMPLE("Forbid the wrapping of secret keys",
+    OPTIONS(PARTITION_OPTION, POLICY_OPTIONS),
+    EXAMPLE("Forbid the wrapping of secret keys",
 	"partition changePolicy -partition partition1 -policy 5 -value 0"),
     ACTION(change_partition, LUNASH_SO | LUNASH_PARTITION),
 };

@@ -81,7 +81,7 @@ const struct command lunash_hsm_show = {
     .summary = "Show the state of the HSM",
     .description = "Shows the versions, the login attempts that are left, the partitions, the FIPS "
 		   "mode and the storage.",
-    FOR_EXAMPLE("Show the HSM", "hsm show"),
+    EXAMPLE("Show the HSM", "hsm show"),
     ACTION(show_hsm, 0),
 };
 
@@ -104,7 +104,7 @@ static int show_each(
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		uint64_t objects = 0, used = 0;
 
-		if (lunash_text(app, "partition") && all[i].serial != app->partition.serial)
+		if (lunash_option(app, "partition") && all[i].serial != app->partition.serial)
 			continue;
 		rc = luna_partition_usage(app->store, &all[i], &objects, &used, err);
 		if (rc == 0)
@@ -138,7 +138,7 @@ const struct command lunash_partition_list = {
     .summary = "List the partitions",
     .description =
 	"Lists the partitions with their serial numbers, numbers of objects and storage.",
-    FOR_EXAMPLE("List the partitions", "partition list"),
+    EXAMPLE("List the partitions", "partition list"),
     ACTION(list, 0),
 };
 
@@ -172,10 +172,10 @@ const struct command lunash_partition_show = {
     .summary = "Show the state of partitions",
     .description = "Shows the lock-out, the login attempts that are left and the storage of one "
 		   "partition, or of all.",
-    TAKES({.name = "partition",
+    OPTIONS({.name = "partition",
 	.type = OPTION_STRING,
 	.metavar = "name",
 	.help = "name of the partition"}),
-    FOR_EXAMPLE("Show a partition", "partition show -partition partition1"),
+    EXAMPLE("Show a partition", "partition show -partition partition1"),
     ACTION(show_partitions, LUNASH_PARTITION),
 };

@@ -23,7 +23,7 @@ static void show_entry(const struct lunash_app *app, const struct luna_log_entry
 static int tail(struct lunash_app *app, struct error *err)
 {
 	uint64_t wanted = lunash_number(app, "entries", ENTRIES_DEFAULT);
-	const char *search = lunash_text(app, "search");
+	const char *search = lunash_option(app, "search");
 	struct luna_log_entry *all = NULL;
 	size_t count = 0, found = 0;
 	int rc = luna_syslog_read(app->store, app->so.serial, &all, &count, err);
@@ -47,7 +47,7 @@ const struct command lunash_syslog_tail = {
     .summary = "Show the end of the syslog",
     .description = "Shows the latest logins, changes and tamper events. The log keeps " DIGITS_OF(
 	LUNA_SYSLOG_MAX) " lines.",
-    TAKES({.name = "logname", CHOICES(logs), .metavar = "name", .help = "log to show"},
+    OPTIONS({.name = "logname", CHOICES(logs), .metavar = "name", .help = "log to show"},
 	{.name = "entries",
 	    .type = OPTION_U64,
 	    .metavar = "number",
@@ -59,7 +59,7 @@ const struct command lunash_syslog_tail = {
 	    .type = OPTION_STRING,
 	    .metavar = "text",
 	    .help = "shows only lines whose message has this text"}),
-    FOR_EXAMPLE("Look for failed logins", "syslog tail -logname messages -search failed"),
+    EXAMPLE("Look for failed logins", "syslog tail -logname messages -search failed"),
     ACTION(tail, 0),
 };
 
@@ -81,7 +81,7 @@ const struct command lunash_syslog_cleanup = {
     .path = "syslog cleanup",
     .summary = "Delete the syslog",
     .description = "Deletes the syslog, which a factory reset leaves on the appliance.",
-    TAKES(FORCE_OPTION),
-    FOR_EXAMPLE("Delete the log", "syslog cleanup -force"),
+    OPTIONS(FORCE_OPTION),
+    EXAMPLE("Delete the log", "syslog cleanup -force"),
     ACTION(cleanup, 0),
 };

@@ -27,7 +27,7 @@ static const struct command end = {
     .path = "exit",
     .summary = "Exit the shell",
     .description = "Ends the session, and the login of the HSM Administrator.",
-    FOR_EXAMPLE("End the session", "exit"),
+    EXAMPLE("End the session", "exit"),
     .style = ANSWER_LINES,
     .run = leave,
 };
@@ -36,7 +36,7 @@ static const struct command help = {
     .path = "help",
     .summary = "Get help",
     .description = "Lists the commands of a group, or shows the syntax of a command.",
-    FOR_EXAMPLE("List the commands for partitions", "help partition"),
+    EXAMPLE("List the commands for partitions", "help partition"),
     .style = ANSWER_LINES,
     .flags = COMMAND_HELP,
 };

@@ -20,32 +20,32 @@ int cmu_prepare(struct command_context *context, const struct command *command,
 
 	app->command = command;
 	host_begin_entry(&app->base.host);
-	if ((command->needs & CMU_SERVER_MODE) != 0 && !app->chosen)
+	if ((command->needs & CMU_SERVER_MODE) != 0 && !app->selected)
 		return error_raise(err, ERR_SERVER_MODE);
 	return 0;
 }
 
 void cmu_prompt(void *app, char *buffer, size_t size)
 {
-	const struct cmu_server *chosen = ((struct cmu_app *)app)->chosen;
+	const struct cmu_server *selected = ((struct cmu_app *)app)->selected;
 
-	if (chosen)
-		(void)snprintf(buffer, size, "server%zu>", chosen->number);
+	if (selected)
+		(void)snprintf(buffer, size, "server%zu>", selected->number);
 	else
 		(void)snprintf(buffer, size, CMU_PROMPT);
 }
 
-bool cmu_is_addressed(const struct cmu_app *app, const struct cmu_server *server)
+bool cmu_is_target(const struct cmu_app *app, const struct cmu_server *server)
 {
-	return server->connection && (!app->chosen || app->chosen == server);
+	return server->connection && (!app->selected || app->selected == server);
 }
 
-size_t cmu_count(const struct cmu_app *app)
+size_t cmu_target_count(const struct cmu_app *app)
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < app->n_servers; i++)
-		count += cmu_is_addressed(app, &app->servers[i]);
+		count += cmu_is_target(app, &app->servers[i]);
 	return count;
 }
 
@@ -62,7 +62,7 @@ int cmu_find_server(
 	return error_raise(err, ERR_SERVER_UNKNOWN, text);
 }
 
-int cmu_reach(const struct cmu_server *server, struct hsm_status *status, struct error *err)
+int cmu_get_status(const struct cmu_server *server, struct hsm_status *status, struct error *err)
 {
 	int rc = server->connection ? hsm_get_status(server->connection, status, err)
 				    : error_raise(err, ERR_HSM_DISCONNECTED);

@@ -30,7 +30,7 @@ struct cmu_app {
 	struct cmu_server *servers;
 	size_t n_servers;
 	/* The selected server in server mode, or NULL otherwise. */
-	const struct cmu_server *chosen;
+	const struct cmu_server *selected;
 	const struct command *command; /* The command that is currently running. */
 };
 void cmu_done(struct cmu_app *app);
@@ -51,9 +51,9 @@ void cmu_prompt(void *app, char *buffer, size_t size);
  * Returns true if commands currently run on this server. The server must be connected, and in
  * server mode it must also be selected.
  */
-bool cmu_is_addressed(const struct cmu_app *app, const struct cmu_server *server);
+bool cmu_is_target(const struct cmu_app *app, const struct cmu_server *server);
 /* Returns the number of servers on which commands currently run. */
-size_t cmu_count(const struct cmu_app *app);
+size_t cmu_target_count(const struct cmu_app *app);
 /* Finds a server by number. Returns ERR_SERVER_UNKNOWN if it doesn't exist or isn't connected. */
 MUST_CHECK int cmu_find_server(const struct cmu_app *app, uint64_t number,
     const struct cmu_server **server, struct error *err);
@@ -61,7 +61,7 @@ MUST_CHECK int cmu_find_server(const struct cmu_app *app, uint64_t number,
  * Gets an HSM's status. Fails if the HSM is unreachable, or if it has been migrated to
  * hsm2m.medium, which Client SDK 3 doesn't support.
  */
-MUST_CHECK int cmu_reach(
+MUST_CHECK int cmu_get_status(
     const struct cmu_server *server, struct hsm_status *status, struct error *err);
 
 /* The state of one invocation of a command. */
@@ -80,7 +80,7 @@ struct cmu_call {
 };
 
 /* Selects the choices that the user is offered when a command fails on a server. */
-enum cmu_recovery { CMU_GO_ON, CMU_RETRY_IGNORE_ABORT, CMU_RETRY_ROLLBACK_IGNORE };
+enum cmu_recovery { CMU_CONTINUE, CMU_RETRY_IGNORE_ABORT, CMU_RETRY_ROLLBACK_IGNORE };
 
 /*
  * Describes what a command does on one server. The 'data' field of struct command points to this
@@ -88,15 +88,15 @@ enum cmu_recovery { CMU_GO_ON, CMU_RETRY_IGNORE_ABORT, CMU_RETRY_ROLLBACK_IGNORE
  */
 struct cmu_step {
 	int (*run)(struct cmu_call *call, struct error *err);
-	bool says_success;  /* If true, prints "<command> success on server ..." after the step. */
-	bool is_no_request; /* If true, the step doesn't count as a request for fault injection. */
+	bool prints_success; /* If true, prints "<command> success on server ..." after the step. */
+	bool skips_faults;   /* If true, the step doesn't count as a request for fault injection. */
 	enum cmu_recovery recovery;
 	bool is_recovery_known; /* True if AWS documents the 'recovery' choices for this command. */
 	/*
 	 * Replaces the default error line, "<command> failed on server ...", with "<action> on
 	 * server ... failed". May be NULL.
 	 */
-	const char *doing;
+	const char *action;
 };
 #define CMU_STEP(...) (&(const struct cmu_step){__VA_ARGS__})
 
@@ -105,25 +105,25 @@ struct cmu_step {
  * permitted role. A failure on one server doesn't undo the changes on earlier servers. Returns the
  * first error.
  */
-MUST_CHECK int cmu_each(struct cmu_call *call, struct error *err);
+MUST_CHECK int cmu_for_each_server(struct cmu_call *call, struct error *err);
 /*
  * Works like cmu_for_each_server(), for a step that appends output to call->out. Writes the output
  * to 'path', or prints it if 'path' is NULL.
  */
-MUST_CHECK int cmu_each_to(struct cmu_call *call, const char *path, struct error *err);
+MUST_CHECK int cmu_for_each_server_to(struct cmu_call *call, const char *path, struct error *err);
 /*
  * Prints the CAUTION banner and asks whether to continue. In server mode, sets *agreed without
  * asking.
  */
 MUST_CHECK int cmu_confirm(const struct cmu_call *call, bool *agreed, struct error *err);
 /* Calls cmu_confirm(), and then cmu_for_each_server() if the user agrees. */
-MUST_CHECK int cmu_each_confirmed(struct cmu_call *call, struct error *err);
+MUST_CHECK int cmu_confirm_and_run(struct cmu_call *call, struct error *err);
 /* The 'run' callback for a command that only needs to run its step on each server. */
 int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err);
 /* Prints "<command> success on server ..." for the current server. */
-void cmu_say_success(const struct cmu_call *call);
+void cmu_print_success(const struct cmu_call *call);
 /* Prints 'text' as command output, and then frees it. */
-MUST_CHECK int cmu_show(struct reply *reply, struct bytes *text, struct error *err);
+MUST_CHECK int cmu_print_output(struct reply *reply, struct bytes *text, struct error *err);
 
 #endif

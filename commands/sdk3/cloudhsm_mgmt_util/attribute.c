@@ -36,7 +36,7 @@ static int run_get(struct command_context *context, const struct args *args, str
 {
 	struct cmu_call call = {context->app, args, reply};
 
-	return cmu_each_to(&call, args_text(args, OPT_FILE), err);
+	return cmu_for_each_server_to(&call, args_text(args, OPT_FILE), err);
 }
 
 const struct command cmu_get_attribute = {
@@ -109,7 +109,7 @@ static int run_set(struct command_context *context, const struct args *args, str
 	value.attribute = row->attribute;
 	rc = read_value(&call, &typed, err);
 	if (rc == 0)
-		rc = cmu_each_confirmed(&call, err);
+		rc = cmu_confirm_and_run(&call, err);
 	secret_done(&typed);
 	return rc;
 }
@@ -122,7 +122,7 @@ const struct command cmu_set_attribute = {
 	"CO sets 134, OBJ_ATTR_TRUSTED. Setting the two templates is not simulated.",
     CMU_OPTIONS(set_options),
     .roles = BY_ADMIN | BY_CRYPTO_USER,
-    .data = CMU_STEP(set_attribute, .says_success = true),
+    .data = CMU_STEP(set_attribute, .prints_success = true),
     .run = run_set,
 };
 
@@ -133,7 +133,7 @@ static int run_list(struct command_context *context UNUSED, const struct args *a
 
 	reply_print(reply, "\n");
 	sdk3_attributes_list(0, &list);
-	return cmu_show(reply, &list, err);
+	return cmu_print_output(reply, &list, err);
 }
 
 const struct command cmu_list_attributes = {

@@ -32,27 +32,27 @@ static const char *late_ask_to_sign(struct reply *reply, const char *path, bool 
  * Prints an HSM error. This tool doesn't print numeric codes, so localhsm can replace the generic
  * "invalid input" message with the specific cause.
  */
-static void early_refusal(
+static void early_print_error(
     struct reply *reply, const struct sdk3_code *code, const struct error *refusal)
 {
-	if (sdk3_code_is_general(code))
+	if (sdk3_code_is_generic(code))
 		reply_print(reply, "%s\n", refusal->text);
 	else
 		reply_print(reply, "%s: %s\n", code->kind, code->text);
 }
 
-static void late_refusal(
+static void late_print_error(
     struct reply *reply, const struct sdk3_code *code, const struct error *refusal)
 {
 	const char *text = sdk3_code_text(SDK3_LATE, code);
 
-	if (sdk3_code_is_general(code) || refusal->code == ERR_USER_TYPE)
+	if (sdk3_code_is_generic(code) || refusal->code == ERR_USER_TYPE)
 		guess_record(GUESS_CMU_LATE_REFUSALS);
 	if (refusal->code == ERR_HSM_PASSWORD_LENGTH)
 		reply_print(reply, "%s: min pswd len 7 and max pswd len 32\n", code->kind);
 	else if (refusal->code == ERR_USER_TYPE)
 		reply_print(reply, "%s: invalid user type\n", code->kind);
-	else if (sdk3_code_is_general(code))
+	else if (sdk3_code_is_generic(code))
 		reply_print(reply, "%s: %s (%s)\n", code->kind, text, refusal->text);
 	else
 		reply_print(reply, "%s: %s\n", code->kind, text);
@@ -65,20 +65,20 @@ static const struct cmu_dialect dialects[] = {
 	    .create = {"Enter password:"},
 	    .change = {"Enter password:"},
 	    .ask_to_sign = early_ask_to_sign,
-	    .say_refusal = early_refusal,
+	    .print_error = early_print_error,
 	},
     [SDK3_LATE] =
 	{
 	    .greeting = "Ignoring E2E enable flag in the configuration file\n\n",
-	    .missing_server = "Connection to one of servers failed, exiting...",
+	    .missing_server_message = "Connection to one of servers failed, exiting...",
 	    .enables_e2e = true,
 	    .create = {"Enter password:", "Re-enter password:"},
 	    .change = {"Enter new password:", "Re-enter new password:"},
-	    .confirms_passwords = true,
+	    .prints_password_success = true,
 	    .servers_check_input = true,
 	    .announces_before_2fa = true,
 	    .ask_to_sign = late_ask_to_sign,
-	    .say_refusal = late_refusal,
+	    .print_error = late_print_error,
 	},
 };
 

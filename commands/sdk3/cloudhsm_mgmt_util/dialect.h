@@ -21,12 +21,12 @@ struct cmu_dialect {
 	 * Message to print before exiting if an HSM is unreachable at startup. If NULL, the tool
 	 * continues without that HSM.
 	 */
-	const char *missing_server;
+	const char *missing_server_message;
 	/* True if the tool reports end-to-end encryption as enabled at startup. */
 	bool enables_e2e;
 	/* These prompts and the three flags below apply to createUser and changePswd. */
 	struct cmu_prompts create, change;
-	bool confirms_passwords; /* True if a success message is printed for each server. */
+	bool prints_password_success; /* True if a success message is printed for each server. */
 	/*
 	 * True if each server rejects an invalid user type, name, or password after the
 	 * confirmation prompt. Otherwise, the tool rejects invalid input before the prompt.
@@ -40,7 +40,7 @@ struct cmu_dialect {
 	 */
 	const char *(*ask_to_sign)(struct reply *reply, const char *path, bool needs_key);
 	/* Prints the error text that follows "<command> failed: " when an HSM rejects a command. */
-	void (*say_refusal)(
+	void (*print_error)(
 	    struct reply *reply, const struct sdk3_code *code, const struct error *refusal);
 };
 const struct cmu_dialect *cmu_dialect(const struct cmu_app *app);

@@ -15,7 +15,7 @@ int cmu_confirm(const struct cmu_call *call, bool *agreed, struct error *err)
 	size_t choice = 0;
 	int rc = 0;
 
-	if (!call->app->chosen) {
+	if (!call->app->selected) {
 		reply_print(call->reply,
 		    "*************************CAUTION********************************\n"
 		    "This is a CRITICAL operation, should be done on all nodes in the\n"
@@ -42,7 +42,7 @@ static int check_role(unsigned roles, enum user_role role, struct error *err)
 	    err, (roles & BY_ADMIN) != 0 ? ERR_ADMIN_REQUIRED : ERR_CRYPTO_USER_REQUIRED);
 }
 
-void cmu_say_success(const struct cmu_call *call)
+void cmu_print_success(const struct cmu_call *call)
 {
 	reply_print(call->reply, "%s success on server %s\n", call->app->command->path,
 	    call->server->label);
@@ -52,17 +52,17 @@ static int attempt(struct cmu_call *call, struct error *err)
 {
 	const struct command *command = call->app->command;
 	const struct cmu_step *step = command->data;
-	int rc = cmu_reach(call->server, &call->status, err);
+	int rc = cmu_get_status(call->server, &call->status, err);
 
 	call->connection = call->server->connection;
 	if (rc == 0)
 		rc = check_role(command->roles, connection_role(call->connection), err);
-	if (rc == 0 && !step->is_no_request)
+	if (rc == 0 && !step->skips_faults)
 		rc = connection_request(call->connection, err);
 	if (rc == 0)
 		rc = step->run(call, err);
-	if (rc == 0 && step->says_success)
-		cmu_say_success(call);
+	if (rc == 0 && step->prints_success)
+		cmu_print_success(call);
 	call->succeeded += rc == 0;
 	return rc;
 }
@@ -71,12 +71,12 @@ static int attempt(struct cmu_call *call, struct error *err)
  * Returns true if the error came from the HSM or its connection. Any other error is local, and
  * aborts the command.
  */
-static bool is_of_the_server(int rc)
+static bool is_server_error(int rc)
 {
 	return sdk3_code_of(rc) || rc == ERR_HSM_DISCONNECTED || rc == ERR_SDK3_HSM_TYPE;
 }
 
-static void say_failure(const struct cmu_call *call, const struct error *refusal)
+static void print_failure(const struct cmu_call *call, const struct error *refusal)
 {
 	const struct sdk3_code *code = sdk3_code_of((int)refusal->code);
 	const struct cmu_step *step = call->app->command->data;
@@ -88,17 +88,17 @@ static void say_failure(const struct cmu_call *call, const struct error *refusal
 	else if (code == sdk3_code_of(ERR_QUORUM_REQUIRED))
 		reply_print(call->reply, "%s\n", code->text);
 	else
-		cmu_dialect(call->app)->say_refusal(call->reply, code, refusal);
-	if (step->doing)
+		cmu_dialect(call->app)->print_error(call->reply, code, refusal);
+	if (step->action)
 		reply_print(
-		    call->reply, "%s on server %s failed\n", step->doing, call->server->label);
+		    call->reply, "%s on server %s failed\n", step->action, call->server->label);
 	else
 		reply_print(call->reply, "%s failed on server %s\n", name, call->server->label);
 }
 
 enum decision { RETRY, NEXT_SERVER, STOP };
 
-static int decide(const struct cmu_call *call, enum decision *decision, struct error *err)
+static int ask_recovery(const struct cmu_call *call, enum decision *decision, struct error *err)
 {
 	/* Each prompt lists its valid responses in the order of enum decision. */
 	static const struct question questions[] = {
@@ -113,7 +113,7 @@ static int decide(const struct cmu_call *call, enum decision *decision, struct e
 
 	if (!step->is_recovery_known)
 		guess_record(GUESS_CMU_QUESTIONS);
-	if (step->recovery != CMU_GO_ON)
+	if (step->recovery != CMU_CONTINUE)
 		rc = reply_choose(call->reply, &questions[step->recovery], &choice, err);
 	*decision = (enum decision)choice;
 	if (step->recovery == CMU_RETRY_ROLLBACK_IGNORE && *decision == STOP)
@@ -126,7 +126,7 @@ static int decide(const struct cmu_call *call, enum decision *decision, struct e
  * 'first' unless an earlier server already failed. Returns an error only if the whole command must
  * stop.
  */
-static int visit(
+static int run_on_server(
     struct cmu_call *call, enum decision *decision, struct error *first, struct error *err)
 {
 	struct error refusal = ERROR_INIT;
@@ -137,19 +137,19 @@ static int visit(
 		rc = attempt(call, &refusal);
 		if (rc == 0)
 			return 0;
-		if (!is_of_the_server(rc)) {
+		if (!is_server_error(rc)) {
 			*err = refusal;
 			return rc;
 		}
-		say_failure(call, &refusal);
-		rc = decide(call, decision, err);
+		print_failure(call, &refusal);
+		rc = ask_recovery(call, decision, err);
 	} while (rc == 0 && *decision == RETRY);
 	if (first->code == ERR_OK)
 		*first = refusal;
 	return rc;
 }
 
-int cmu_show(struct reply *reply, struct bytes *text, struct error *err)
+int cmu_print_output(struct reply *reply, struct bytes *text, struct error *err)
 {
 	int rc = bytes_failed(text) ? error_raise(err, ERR_MEMORY) : 0;
 
@@ -158,7 +158,7 @@ int cmu_show(struct reply *reply, struct bytes *text, struct error *err)
 	return rc;
 }
 
-int cmu_each_to(struct cmu_call *call, const char *path, struct error *err)
+int cmu_for_each_server_to(struct cmu_call *call, const char *path, struct error *err)
 {
 	struct error first = ERROR_INIT;
 	enum decision decision = NEXT_SERVER;
@@ -166,10 +166,10 @@ int cmu_each_to(struct cmu_call *call, const char *path, struct error *err)
 
 	for (size_t i = 0; rc == 0 && decision != STOP && i < call->app->n_servers; i++) {
 		call->server = &call->app->servers[i];
-		if (cmu_is_addressed(call->app, call->server))
-			rc = visit(call, &decision, &first, err);
+		if (cmu_is_target(call->app, call->server))
+			rc = run_on_server(call, &decision, &first, err);
 		if (rc == 0 && (!path || bytes_failed(&call->out)))
-			rc = cmu_show(call->reply, &call->out, err);
+			rc = cmu_print_output(call->reply, &call->out, err);
 	}
 	if (rc == 0 && path && call->succeeded > 0)
 		rc = file_write(path, call->out.data, call->out.len, 0666, NULL, err);
@@ -183,17 +183,17 @@ int cmu_each_to(struct cmu_call *call, const char *path, struct error *err)
 	return (int)first.code;
 }
 
-int cmu_each(struct cmu_call *call, struct error *err)
+int cmu_for_each_server(struct cmu_call *call, struct error *err)
 {
-	return cmu_each_to(call, NULL, err);
+	return cmu_for_each_server_to(call, NULL, err);
 }
 
-int cmu_each_confirmed(struct cmu_call *call, struct error *err)
+int cmu_confirm_and_run(struct cmu_call *call, struct error *err)
 {
 	bool agreed = false;
 	int rc = cmu_confirm(call, &agreed, err);
 
-	return agreed ? cmu_each(call, err) : rc;
+	return agreed ? cmu_for_each_server(call, err) : rc;
 }
 
 int cmu_run(struct command_context *context, const struct args *args, struct reply *reply,
@@ -201,5 +201,5 @@ int cmu_run(struct command_context *context, const struct args *args, struct rep
 {
 	struct cmu_call call = {context->app, args, reply};
 
-	return cmu_each(&call, err);
+	return cmu_for_each_server(&call, err);
 }

@@ -30,7 +30,7 @@ struct search {
 	struct bytes hashed;
 };
 
-static bool is_sharee(const struct key_view *key, const struct hsm_user *user)
+static bool is_shared_with(const struct key_view *key, const struct hsm_user *user)
 {
 	for (size_t i = 0; i < key->n_sharees; i++) {
 		if (strcmp(key->sharees[i].username, user->name) == 0)
@@ -54,14 +54,14 @@ static void note_key(void *context, const struct key_view *key)
 	 * Hash the shared users in ID order, so that the order of sharing doesn't affect the hash.
 	 */
 	for (size_t i = 0; key->n_sharees > 0 && i < search->n_users; i++) {
-		if (is_sharee(key, &search->users[i]))
+		if (is_shared_with(key, &search->users[i]))
 			bytes_append_format(&search->hashed, " %u", search->users[i].id);
 	}
 	if (key->n_sharees > 0 && strcmp(key->owner, search->user.name) == 0)
 		guess_record(GUESS_CMU_SHARED_MARK);
 	if (search->user.id == ALL_USERS)
 		list_key(search, key, "");
-	else if (strcmp(key->owner, search->user.name) == 0 || is_sharee(key, &search->user))
+	else if (strcmp(key->owner, search->user.name) == 0 || is_shared_with(key, &search->user))
 		list_key(search, key, key->n_sharees > 0 ? "(s)" : "(o)");
 }
 
@@ -114,8 +114,9 @@ static int report(struct cmu_call *call, const struct search *search, struct err
 		    bytes_text(&search->handles));
 	if (search->count > 0 && with_hash)
 		rc = append_hash(&call->out, &search->hashed, err);
-	return rc != 0 || args_has(call->args, OPT_FILE) ? rc
-							 : cmu_show(call->reply, &call->out, err);
+	return rc != 0 || args_has(call->args, OPT_FILE)
+		   ? rc
+		   : cmu_print_output(call->reply, &call->out, err);
 }
 
 static int find(struct cmu_call *call, struct error *err)
@@ -143,7 +144,7 @@ static int run(struct command_context *context, const struct args *args, struct 
 {
 	struct cmu_call call = {context->app, args, reply};
 
-	return cmu_each_to(&call, args_text(args, OPT_FILE), err);
+	return cmu_for_each_server_to(&call, args_text(args, OPT_FILE), err);
 }
 
 const struct command cmu_find_all_keys = {
@@ -155,6 +156,6 @@ const struct command cmu_find_all_keys = {
 	"without keys gets no hash. The user id 0 lists the keys of all users, without marks.",
     CMU_OPTIONS(options),
     .roles = BY_ADMIN,
-    .data = CMU_STEP(find, .says_success = true),
+    .data = CMU_STEP(find, .prints_success = true),
     .run = run,
 };

@@ -3,38 +3,38 @@
 
 #include "base/guess.h"
 
-struct subject {
+struct info_type {
 	const char *name;
 	int (*print)(struct reply *reply, struct connection *connection, struct error *err);
 };
 
 static int describe(struct cmu_call *call, struct error *err)
 {
-	const struct subject *subject = call->data;
+	const struct info_type *info_type = call->data;
 	int rc;
 
 	reply_print(call->reply, "%16s*** Server %zu %s Info ***\n\n", "", call->server->number,
-	    subject->name);
-	rc = subject->print(call->reply, call->connection, err);
+	    info_type->name);
+	rc = info_type->print(call->reply, call->connection, err);
 	reply_print(call->reply, "\n");
 	return rc;
 }
 
 static int describe_all(struct cmu_call *call, struct error *err)
 {
-	const struct subject *subject = call->data;
+	const struct info_type *info_type = call->data;
 
-	reply_print(
-	    call->reply, "Getting %s Info on %zu nodes\n", subject->name, cmu_count(call->app));
-	return cmu_each(call, err);
+	reply_print(call->reply, "Getting %s Info on %zu nodes\n", info_type->name,
+	    cmu_target_count(call->app));
+	return cmu_for_each_server(call, err);
 }
 
 static int run_hsm_info(struct command_context *context, const struct args *args,
     struct reply *reply, struct error *err)
 {
-	struct subject subject = {"HSM", sdk3_print_hsm_info};
+	struct info_type info_type = {"HSM", sdk3_print_hsm_info};
 
-	return describe_all(&(struct cmu_call){context->app, args, reply, &subject}, err);
+	return describe_all(&(struct cmu_call){context->app, args, reply, &info_type}, err);
 }
 
 const struct command cmu_get_hsm_info = {
@@ -49,10 +49,10 @@ const struct command cmu_get_hsm_info = {
 static int run_partition_info(struct command_context *context, const struct args *args,
     struct reply *reply, struct error *err)
 {
-	struct subject subject = {"Partition", sdk3_print_partition_info};
+	struct info_type info_type = {"Partition", sdk3_print_partition_info};
 
 	guess_record(GUESS_CMU_PARTITION_INFO);
-	return describe_all(&(struct cmu_call){context->app, args, reply, &subject}, err);
+	return describe_all(&(struct cmu_call){context->app, args, reply, &info_type}, err);
 }
 
 const struct command cmu_get_partition_info = {

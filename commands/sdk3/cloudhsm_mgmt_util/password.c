@@ -29,28 +29,28 @@ struct credentials {
 	struct secret password;
 	struct hsm_account *account; /* The user record with the new password. NULL for loginHSM. */
 	/* A deferred validation error, which each server reports if 'account' is NULL. */
-	struct error refusal;
+	struct error deferred_error;
 	struct authdata *authdata;
 };
 
-static void credentials_done(struct credentials *given)
+static void credentials_done(struct credentials *credentials)
 {
-	secret_done(&given->password);
-	hsm_account_free(given->account);
-	authdata_free(given->authdata);
+	secret_done(&credentials->password);
+	hsm_account_free(credentials->account);
+	authdata_free(credentials->authdata);
 }
 
 static int ask_password(
     const struct cmu_call *call, const struct cmu_prompts *prompts, struct error *err)
 {
-	struct credentials *given = call->data;
+	struct credentials *credentials = call->data;
 	struct secret again = SECRET_INIT;
-	int rc = reply_ask(call->reply, prompts->first, true, &given->password, err);
+	int rc = reply_ask(call->reply, prompts->first, true, &credentials->password, err);
 
 	if (rc != 0 || !prompts->second)
 		return rc;
 	rc = reply_ask(call->reply, prompts->second, true, &again, err);
-	if (rc == 0 && !secret_equal(&again, &given->password))
+	if (rc == 0 && !secret_equal(&again, &credentials->password))
 		rc = error_raise(err, ERR_PASSWORD_MISMATCH);
 	secret_done(&again);
 	return rc;
@@ -59,12 +59,12 @@ static int ask_password(
 static int read_password(
     const struct cmu_call *call, const struct cmu_prompts *prompts, struct error *err)
 {
-	struct credentials *given = call->data;
+	struct credentials *credentials = call->data;
 
-	given->name = args_text(call->args, OPT_NAME);
+	credentials->name = args_text(call->args, OPT_NAME);
 	if (args_has(call->args, OPT_HIDDEN))
 		return ask_password(call, prompts, err);
-	return secret_copy(&given->password, args_secret(call->args, OPT_PASSWORD)) == 0
+	return secret_copy(&credentials->password, args_secret(call->args, OPT_PASSWORD)) == 0
 		   ? 0
 		   : error_raise(err, ERR_MEMORY);
 }
@@ -78,7 +78,7 @@ static int write_digests(const struct cmu_app *app, const char *path, struct err
 	if (!connections)
 		return error_raise(err, ERR_MEMORY);
 	for (size_t i = 0; i < app->n_servers; i++) {
-		if (cmu_is_addressed(app, &app->servers[i]))
+		if (cmu_is_target(app, &app->servers[i]))
 			connections[count++] = app->servers[i].connection;
 	}
 	rc = authdata_write(connections, count, path, err);
@@ -88,7 +88,7 @@ static int write_digests(const struct cmu_app *app, const char *path, struct err
 
 static int read_second_factor(const struct cmu_call *call, struct error *err)
 {
-	struct credentials *given = call->data;
+	struct credentials *credentials = call->data;
 	const char *path = args_text(call->args, OPT_2FA);
 	struct secret answer = SECRET_INIT;
 	const char *question;
@@ -99,30 +99,31 @@ static int read_second_factor(const struct cmu_call *call, struct error *err)
 	rc = write_digests(call->app, path, err);
 	if (rc != 0)
 		return rc;
-	question = cmu_dialect(call->app)->ask_to_sign(call->reply, path, given->account != NULL);
+	question =
+	    cmu_dialect(call->app)->ask_to_sign(call->reply, path, credentials->account != NULL);
 	rc = reply_ask(call->reply, question, false, &answer, err);
 	if (rc == 0)
 		rc = authdata_read(answer.len > 0 ? secret_text(&answer) : path,
-		    given->account != NULL, &given->authdata, err);
+		    credentials->account != NULL, &credentials->authdata, err);
 	secret_done(&answer);
 	return rc;
 }
 
 static int log_in(struct cmu_call *call, struct error *err)
 {
-	const struct credentials *given = call->data;
+	const struct credentials *credentials = call->data;
 
-	return hsm_login(
-	    call->connection, given->name, given->role, &given->password, given->authdata, err);
+	return hsm_login(call->connection, credentials->name, credentials->role,
+	    &credentials->password, credentials->authdata, err);
 }
 
 static int run_login(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
 	static const struct cmu_prompts prompts = {"Enter password:"};
-	struct credentials given = {0};
-	struct cmu_call call = {context->app, args, reply, &given};
-	int rc = sdk3_role(args_text(args, OPT_TYPE), &given.role, err);
+	struct credentials credentials = {0};
+	struct cmu_call call = {context->app, args, reply, &credentials};
+	int rc = sdk3_role(args_text(args, OPT_TYPE), &credentials.role, err);
 
 	if (rc == 0)
 		rc = read_password(&call, &prompts, err);
@@ -130,9 +131,9 @@ static int run_login(struct command_context *context, const struct args *args, s
 		rc = read_second_factor(&call, err);
 	if (rc == 0) {
 		reply_print(reply, "\n");
-		rc = cmu_each(&call, err);
+		rc = cmu_for_each_server(&call, err);
 	}
-	credentials_done(&given);
+	credentials_done(&credentials);
 	return rc;
 }
 
@@ -147,7 +148,7 @@ const struct command cmu_login = {
 	"each digest from base64, sign it with openssl pkeyutl -sign -pkeyopt digest:sha256, put "
 	"the result into Signature in base64, and enter the path of the file.",
     CMU_OPTIONS(options),
-    .data = CMU_STEP(log_in, .says_success = true, .is_no_request = true),
+    .data = CMU_STEP(log_in, .prints_success = true, .skips_faults = true),
     .run = run_login,
 };
 
@@ -155,13 +156,13 @@ const struct command cmu_login = {
  * Newer releases of the tool let each HSM reject invalid input. To simulate that, saves a
  * validation error for later and returns 0.
  */
-static int defer_refusal(const struct cmu_call *call, int rc, struct error *err)
+static int defer_error(const struct cmu_call *call, int rc, struct error *err)
 {
-	struct credentials *given = call->data;
+	struct credentials *credentials = call->data;
 
 	if (rc == 0 || !cmu_dialect(call->app)->servers_check_input || !sdk3_code_of(rc))
 		return rc;
-	given->refusal = *err;
+	credentials->deferred_error = *err;
 	error_clear(err);
 	return 0;
 }
@@ -169,47 +170,48 @@ static int defer_refusal(const struct cmu_call *call, int rc, struct error *err)
 static int read_account(
     const struct cmu_call *call, const struct cmu_prompts *prompts, struct error *err)
 {
-	struct credentials *given = call->data;
-	int rc =
-	    defer_refusal(call, sdk3_role(args_text(call->args, OPT_TYPE), &given->role, err), err);
+	struct credentials *credentials = call->data;
+	int rc = defer_error(
+	    call, sdk3_role(args_text(call->args, OPT_TYPE), &credentials->role, err), err);
 
 	if (rc == 0)
 		rc = read_password(call, prompts, err);
-	if (rc != 0 || given->refusal.code != ERR_OK)
+	if (rc != 0 || credentials->deferred_error.code != ERR_OK)
 		return rc;
-	rc = hsm_account_new(call->app->base.host.client, given->name, given->role,
-	    &given->password, &given->account, err);
-	return defer_refusal(call, rc, err);
+	rc = hsm_account_new(call->app->base.host.client, credentials->name, credentials->role,
+	    &credentials->password, &credentials->account, err);
+	return defer_error(call, rc, err);
 }
 
-static void announce(const struct cmu_call *call, const char *doing)
+static void announce(const struct cmu_call *call, const char *action)
 {
-	reply_print(call->reply, "%s %s(%s) on %zu nodes\n", doing, args_text(call->args, OPT_NAME),
-	    args_text(call->args, OPT_TYPE), cmu_count(call->app));
+	reply_print(call->reply, "%s %s(%s) on %zu nodes\n", action,
+	    args_text(call->args, OPT_NAME), args_text(call->args, OPT_TYPE),
+	    cmu_target_count(call->app));
 }
 
 /* Implements the steps that createUser and changePswd have in common. */
 static int set_password(
-    struct cmu_call call, const char *doing, const struct cmu_prompts *prompts, struct error *err)
+    struct cmu_call call, const char *action, const struct cmu_prompts *prompts, struct error *err)
 {
 	const bool announces_first = cmu_dialect(call.app)->announces_before_2fa;
-	struct credentials given = {0};
+	struct credentials credentials = {0};
 	bool agreed = false;
 	int rc;
 
-	call.data = &given;
+	call.data = &credentials;
 	rc = read_account(&call, prompts, err);
 	if (rc == 0)
 		rc = cmu_confirm(&call, &agreed, err);
 	if (agreed && announces_first)
-		announce(&call, doing);
-	if (agreed && given.account)
+		announce(&call, action);
+	if (agreed && credentials.account)
 		rc = read_second_factor(&call, err);
 	if (agreed && rc == 0 && !announces_first)
-		announce(&call, doing);
+		announce(&call, action);
 	if (agreed && rc == 0)
-		rc = cmu_each(&call, err);
-	credentials_done(&given);
+		rc = cmu_for_each_server(&call, err);
+	credentials_done(&credentials);
 	return rc;
 }
 
@@ -218,16 +220,16 @@ typedef int account_fn(struct connection *connection, const struct hsm_account *
 
 static int send_account(const struct cmu_call *call, account_fn *send, struct error *err)
 {
-	const struct credentials *given = call->data;
+	const struct credentials *credentials = call->data;
 	int rc;
 
-	if (!given->account) {
-		*err = given->refusal;
+	if (!credentials->account) {
+		*err = credentials->deferred_error;
 		return (int)err->code;
 	}
-	rc = send(call->connection, given->account, given->authdata, err);
-	if (rc == 0 && cmu_dialect(call->app)->confirms_passwords)
-		cmu_say_success(call);
+	rc = send(call->connection, credentials->account, credentials->authdata, err);
+	if (rc == 0 && cmu_dialect(call->app)->prints_password_success)
+		cmu_print_success(call);
 	return rc;
 }
 
@@ -258,7 +260,7 @@ const struct command cmu_create_user = {
     CMU_OPTIONS(options),
     .roles = BY_ADMIN,
     .data = CMU_STEP(create, .recovery = CMU_RETRY_IGNORE_ABORT, .is_recovery_known = true,
-	.doing = "creating user"),
+	.action = "creating user"),
     .run = run_create,
 };
 

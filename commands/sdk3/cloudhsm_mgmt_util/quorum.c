@@ -29,7 +29,7 @@ static int run_register(struct command_context *context, const struct args *args
 	    args_text(args, OPT_PUBLIC_KEY), &registration, err);
 
 	if (rc == 0)
-		rc = cmu_each_confirmed(
+		rc = cmu_confirm_and_run(
 		    &(struct cmu_call){context->app, args, reply, registration}, err);
 	hsm_registration_free(registration);
 	return rc;
@@ -44,7 +44,7 @@ const struct command cmu_register_key = {
 		   "A CO who has a second factor uses changePswd instead.",
     CMU_OPTIONS(register_options),
     .roles = BY_ADMIN,
-    .data = CMU_STEP(register_key, .says_success = true),
+    .data = CMU_STEP(register_key, .prints_success = true),
     .run = run_register,
 };
 
@@ -73,8 +73,8 @@ static int run_set(struct command_context *context, const struct args *args, str
 	if (!agreed)
 		return rc;
 	reply_print(reply, "Setting M Value(%s) for %s on %zu nodes\n", args_text(args, OPT_VALUE),
-	    args_text(args, OPT_SERVICE), cmu_count(call.app));
-	return cmu_each(&call, err);
+	    args_text(args, OPT_SERVICE), cmu_target_count(call.app));
+	return cmu_for_each_server(&call, err);
 }
 
 const struct command cmu_set_m_value = {

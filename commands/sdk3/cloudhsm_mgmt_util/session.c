@@ -30,8 +30,8 @@ static int connect_server(struct cmu_app *app, struct reply *reply, struct error
 	    rc == 0 ? "Connected" : "Failed to connect", address, address, CMU_PORT);
 	if (rc != ERR_HSM_DISCONNECTED)
 		return rc;
-	if (cmu_dialect(app)->missing_server) {
-		reply_print(reply, "%s\n", cmu_dialect(app)->missing_server);
+	if (cmu_dialect(app)->missing_server_message) {
+		reply_print(reply, "%s\n", cmu_dialect(app)->missing_server_message);
 		return rc;
 	}
 	guess_record(GUESS_CMU_MISSING_SERVER);
@@ -39,7 +39,7 @@ static int connect_server(struct cmu_app *app, struct reply *reply, struct error
 	return 0;
 }
 
-static void say_e2e(struct reply *reply, const struct cmu_server *server)
+static void print_e2e(struct reply *reply, const struct cmu_server *server)
 {
 	reply_print(reply, "E2E enabled on server %s\n", server->label);
 }
@@ -63,8 +63,8 @@ static int run_start(struct command_context *context, const struct args *args, s
 	while (rc == 0 && app->n_servers < count)
 		rc = connect_server(app, reply, err);
 	for (size_t i = 0; rc == 0 && cmu_dialect(app)->enables_e2e && i < count; i++)
-		say_e2e(reply, &app->servers[i]);
-	return rc == 0 && cmu_count(app) == 0 ? error_raise(err, ERR_HSM_DISCONNECTED) : rc;
+		print_e2e(reply, &app->servers[i]);
+	return rc == 0 && cmu_target_count(app) == 0 ? error_raise(err, ERR_HSM_DISCONNECTED) : rc;
 }
 
 static const struct option_spec start_options[] = {
@@ -108,7 +108,7 @@ static int run_server(struct command_context *context, const struct args *args, 
 
 	for (size_t i = 0; i < app->n_servers; i++)
 		is_logged_in = is_logged_in || has_login(&app->servers[i]);
-	rc = is_logged_in ? cmu_find_server(app, args_number(args, 0, 0), &app->chosen, err)
+	rc = is_logged_in ? cmu_find_server(app, args_number(args, 0, 0), &app->selected, err)
 			  : error_raise(err, ERR_USER_REQUIRED);
 	if (rc != 0)
 		return rc;
@@ -134,7 +134,7 @@ const struct command cmu_server = {
 static int run_exit(struct command_context *context, const struct args *args UNUSED,
     struct reply *reply UNUSED, struct error *err UNUSED)
 {
-	((struct cmu_app *)context->app)->chosen = NULL;
+	((struct cmu_app *)context->app)->selected = NULL;
 	return 0;
 }
 
@@ -149,7 +149,7 @@ const struct command cmu_exit = {
 static int print_info(struct reply *reply, const struct cmu_server *server, struct error *err)
 {
 	struct hsm_status status = {0};
-	int rc = cmu_reach(server, &status, err);
+	int rc = cmu_get_status(server, &status, err);
 
 	if (rc != 0 && rc != ERR_HSM_DISCONNECTED)
 		return rc;
@@ -195,9 +195,9 @@ const struct command cmu_info = {
     .run = run_info,
 };
 
-static int say_encrypted(struct cmu_call *call, struct error *err UNUSED)
+static int enable_e2e(struct cmu_call *call, struct error *err UNUSED)
 {
-	say_e2e(call->reply, call->server);
+	print_e2e(call->reply, call->server);
 	return 0;
 }
 
@@ -206,6 +206,6 @@ const struct command cmu_enable_e2e = {
     .summary = "Enables end-to-end encryption",
     .description = "Confirms that each server answers. Older versions of the tool needed this "
 		   "command first. This one verifies the cluster's certificate when it connects.",
-    .data = CMU_STEP(say_encrypted, .is_no_request = true),
+    .data = CMU_STEP(enable_e2e, .skips_faults = true),
     .run = cmu_run,
 };

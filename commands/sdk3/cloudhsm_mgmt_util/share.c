@@ -33,7 +33,7 @@ static int run_info(struct command_context *context, const struct args *args, st
 {
 	struct cmu_call call = {context->app, args, reply};
 
-	return cmu_each_to(&call, args_text(args, INFO_FILE), err);
+	return cmu_for_each_server_to(&call, args_text(args, INFO_FILE), err);
 }
 
 const struct command cmu_get_key_info = {
@@ -74,7 +74,7 @@ static int share(struct cmu_call *call, struct error *err)
 static int run_share(struct command_context *context, const struct args *args, struct reply *reply,
     struct error *err)
 {
-	return cmu_each_confirmed(&(struct cmu_call){context->app, args, reply}, err);
+	return cmu_confirm_and_run(&(struct cmu_call){context->app, args, reply}, err);
 }
 
 const struct command cmu_share_key = {
@@ -86,6 +86,6 @@ const struct command cmu_share_key = {
 	"A key with a quorum needs an approved token from key_mgmt_util.",
     CMU_OPTIONS(share_options),
     .roles = BY_CRYPTO_USER,
-    .data = CMU_STEP(share, .says_success = true),
+    .data = CMU_STEP(share, .prints_success = true),
     .run = run_share,
 };

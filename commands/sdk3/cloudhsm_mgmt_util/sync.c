@@ -21,7 +21,7 @@ static int find_destination(
 	if (rc != 0)
 		return rc;
 	*destination = server->connection;
-	rc = cmu_reach(server, &status, err);
+	rc = cmu_get_status(server, &status, err);
 	if (rc == 0 && connection_role(*destination) == ROLE_NONE)
 		rc = error_raise(err, ERR_USER_REQUIRED);
 	return rc;

@@ -44,7 +44,7 @@ static int run_get(struct command_context *context, const struct args *args, str
 
 	if (rc != 0)
 		return rc;
-	rc = cmu_each(&call, err);
+	rc = cmu_for_each_server(&call, err);
 	if (call.succeeded == 0 || (rc != 0 && !reply_is_refused(reply)))
 		file_draft_drop(file);
 	else if (file_draft_end(file, true, err) != 0)
@@ -84,7 +84,8 @@ static int run_approve(struct command_context *context, const struct args *args,
 	int rc = approval_file_read(args_text(args, 0), &approval, err);
 
 	if (rc == 0)
-		rc = cmu_each(&(struct cmu_call){context->app, args, reply, approval}, err);
+		rc = cmu_for_each_server(
+		    &(struct cmu_call){context->app, args, reply, approval}, err);
 	quorum_approval_free(approval);
 	return rc;
 }
@@ -95,7 +96,7 @@ const struct command cmu_approve_token = {
     .description = "Gives each server the signatures of a token.\n\n" SDK3_APPROVAL_FORMAT,
     CMU_OPTIONS(approve_options),
     .roles = BY_ADMIN,
-    .data = CMU_STEP(approve, .says_success = true),
+    .data = CMU_STEP(approve, .prints_success = true),
     .run = run_approve,
 };
 
@@ -143,6 +144,6 @@ const struct command cmu_delete_token = {
     .description = "Deletes one token, or all tokens, of the CO who is logged in.",
     CMU_OPTIONS(delete_options),
     .roles = BY_ADMIN,
-    .data = CMU_STEP(delete_token, .says_success = true),
+    .data = CMU_STEP(delete_token, .prints_success = true),
     .run = cmu_run,
 };

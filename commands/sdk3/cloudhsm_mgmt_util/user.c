@@ -15,7 +15,7 @@ const struct command cmu_logout = {
     .summary = "Logout from the HSMs",
     .description = "Logs out of each server, so that another user can log in.",
     .roles = CMU_ANY_LOGIN,
-    .data = CMU_STEP(log_out, .says_success = true, .is_no_request = true),
+    .data = CMU_STEP(log_out, .prints_success = true, .skips_faults = true),
     .run = cmu_run,
 };
 
@@ -41,7 +41,7 @@ static int run_delete(struct command_context *context, const struct args *args, 
     struct error *err)
 {
 	reply_print(reply, "Deleting user %s(%s) on %zu nodes\n", args_text(args, OPT_NAME),
-	    args_text(args, OPT_TYPE), cmu_count(context->app));
+	    args_text(args, OPT_TYPE), cmu_target_count(context->app));
 	return cmu_run(context, args, reply, err);
 }
 
@@ -52,7 +52,7 @@ const struct command cmu_delete_user = {
 		   "owns keys or is logged in.",
     CMU_OPTIONS(delete_options),
     .roles = BY_ADMIN,
-    .data = CMU_STEP(delete_user, .says_success = true, .recovery = CMU_RETRY_ROLLBACK_IGNORE,
+    .data = CMU_STEP(delete_user, .prints_success = true, .recovery = CMU_RETRY_ROLLBACK_IGNORE,
 	.is_recovery_known = true),
     .run = run_delete,
 };

@@ -121,7 +121,7 @@ struct peers {
 	size_t count;
 };
 
-static int take_cluster(void *to, const struct cluster_view *cluster, struct error *err)
+static int collect_addresses(void *to, const struct cluster_view *cluster, struct error *err)
 {
 	struct peers *peers = to;
 
@@ -155,7 +155,7 @@ static int find_peers(struct host *host, struct peers *peers, struct error *err)
 	if (rc == 0)
 		rc = estate_in_region(host->estate, region, &estate, err);
 	if (rc == 0)
-		rc = estate_each_cluster(estate, take_cluster, peers, err);
+		rc = estate_each_cluster(estate, collect_addresses, peers, err);
 	if (rc == 0 && peers->count == 0)
 		rc = error_raise(err, ERR_SDK3_ADDRESS, peers->address);
 	return rc;

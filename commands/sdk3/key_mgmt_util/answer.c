@@ -16,26 +16,26 @@ static void indent(const struct kmu_app *app, struct reply *reply, unsigned unle
 		reply_print(reply, "\t");
 }
 
-static void say_code(const struct kmu_app *app, struct reply *reply, int rc)
+static void print_code(const struct kmu_app *app, struct reply *reply, int rc)
 {
 	const struct sdk3_code *code = sdk3_code_of(rc);
 
 	if (sdk3_code_is_guessed(code))
 		guess_record(GUESS_KMU_RETURN_CODES);
-	indent(app, reply, KMU_FLUSH);
-	kmu_say_returned(app, reply, code->number);
+	indent(app, reply, KMU_NO_INDENT);
+	kmu_print_returned(app, reply, code->number);
 	reply_print(reply, rc == ERR_SIGNATURE ? "\n\n%s: %s\n" : " : %s: %s\n", code->kind,
 	    sdk3_code_text(app->base.dialect, code));
 }
 
-void kmu_say_call(const struct kmu_app *app, struct reply *reply)
+void kmu_print_success(const struct kmu_app *app, struct reply *reply)
 {
-	say_code(app, reply, 0);
+	print_code(app, reply, 0);
 }
 
 void kmu_next_call(struct kmu_app *app, struct reply *reply, const char *name)
 {
-	kmu_say_call(app, reply);
+	kmu_print_success(app, reply);
 	reply_print(reply, "\n");
 	app->call.name = name;
 }
@@ -44,7 +44,7 @@ static int node_result(const struct kmu_app *app, uint32_t logins, uint32_t node
 {
 	if (logins != 0 && !(logins & node))
 		return ERR_CREDENTIALS;
-	if (app->lacking & node)
+	if (app->missing_from & node)
 		return ERR_KEY_NOT_SINGLE;
 	if (rc == 0 && (connection_refusals(app->connection) & node))
 		return ERR_HSM_REFUSED;
@@ -52,19 +52,19 @@ static int node_result(const struct kmu_app *app, uint32_t logins, uint32_t node
 	return sdk3_code_of(rc) == sdk3_code_of(ERR_POLICY) ? ERR_KEY_AVAILABILITY : rc;
 }
 
-void kmu_say_nodes(const struct kmu_app *app, struct reply *reply, int rc)
+void kmu_print_nodes(const struct kmu_app *app, struct reply *reply, int rc)
 {
 	uint32_t logins = 0;
 	size_t count = connection_nodes(app->connection, &logins);
 
 	reply_print(reply, "\n");
-	indent(app, reply, KMU_NODES_FLUSH);
-	reply_print(reply, "%s\n", kmu_dialect(app)->nodes_head);
+	indent(app, reply, KMU_NODES_NO_INDENT);
+	reply_print(reply, "%s\n", kmu_dialect(app)->nodes_heading);
 	for (size_t i = 0; i < count; i++) {
 		const struct sdk3_code *code =
 		    sdk3_code_of(node_result(app, logins, UINT32_C(1) << i, rc));
 
-		indent(app, reply, KMU_NODES_FLUSH);
+		indent(app, reply, KMU_NODES_NO_INDENT);
 		reply_print(reply, "Node id %zu %s 0x%08x : %s: %s\n", i,
 		    kmu_dialect(app)->node_state, code->number, code->kind,
 		    sdk3_code_text(app->base.dialect, code));
@@ -81,15 +81,15 @@ void kmu_trailer(struct command_context *context, const struct command *command,
 	if (!command->data || !app->connection || !code || reply_is_refused(reply))
 		return;
 	if (rc != 0)
-		say_code(app, reply, rc);
+		print_code(app, reply, rc);
 	/*
 	 * Mark the error as reported, unless its code is the generic "invalid input". In that case,
 	 * the shell prints the specific cause to standard error.
 	 */
-	if (rc != 0 && !sdk3_code_is_general(code))
+	if (rc != 0 && !sdk3_code_is_generic(code))
 		reply_refused(reply);
 	if ((app->call.layout & KMU_NODES) && code != sdk3_code_of(ERR_KEY_NOT_OWNER))
-		kmu_say_nodes(app, reply, rc);
+		kmu_print_nodes(app, reply, rc);
 	if ((command->flags & COMMAND_LEADS) && !context->interactive)
 		reply_print(reply, "\n");
 }

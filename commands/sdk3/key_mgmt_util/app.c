@@ -26,7 +26,7 @@ int kmu_prepare(struct command_context *context, const struct command *command,
 	app->connection = NULL;
 	app->command = command;
 	app->call = call ? *call : (struct kmu_call){NULL, 0};
-	app->lacking = 0;
+	app->missing_from = 0;
 	if (!(command->needs & KMU_CLUSTER) && command->roles == 0)
 		return 0;
 	rc = sdk3_open(context, NULL, err);
@@ -36,7 +36,7 @@ int kmu_prepare(struct command_context *context, const struct command *command,
 		rc = connection_check_sdk3(app->connection, err);
 	if (rc == 0 && command->roles != 0)
 		rc = check_role(command, connection_role(app->connection), err);
-	if (rc == 0 && !(command->needs & KMU_NO_REQUEST))
+	if (rc == 0 && !(command->needs & KMU_SKIP_FAULTS))
 		rc = connection_request(app->connection, err);
 	return rc;
 }
@@ -44,10 +44,11 @@ int kmu_prepare(struct command_context *context, const struct command *command,
 void kmu_finish(struct command_context *context, const struct command *command UNUSED)
 {
 	const struct kmu_app *app = context->app;
-	bool passes = false;
-	char *warning = app->connection ? connection_take_warning(app->connection, &passes) : NULL;
+	bool is_transient = false;
+	char *warning =
+	    app->connection ? connection_take_warning(app->connection, &is_transient) : NULL;
 
-	if (warning && !passes)
+	if (warning && !is_transient)
 		context_warn(context, warning);
 	free(warning);
 }

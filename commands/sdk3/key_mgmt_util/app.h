@@ -20,13 +20,13 @@
  * its 'roles' field. Any role implies KMU_CLUSTER. A command with KMU_SKIP_FAULTS doesn't count as
  * a request for fault injection.
  */
-enum { KMU_CLUSTER = 1U << 0, KMU_NO_REQUEST = 1U << 1 };
+enum { KMU_CLUSTER = 1U << 0, KMU_SKIP_FAULTS = 1U << 1 };
 enum { KMU_CO = 1U << 0, KMU_CU = 1U << 1 };
 
 enum kmu_layout {
-	KMU_FLUSH = 1U << 0,       /* Don't indent the line with the return code. */
-	KMU_NODES = 1U << 1,       /* End the output with the status of each HSM. */
-	KMU_NODES_FLUSH = 1U << 2, /* Don't indent the HSM status lines. */
+	KMU_NO_INDENT = 1U << 0,       /* Don't indent the line with the return code. */
+	KMU_NODES = 1U << 1,           /* End the output with the status of each HSM. */
+	KMU_NODES_NO_INDENT = 1U << 2, /* Don't indent the HSM status lines. */
 };
 
 /* The HSM API function that a command's output mentions, and the layout of that output. */
@@ -42,8 +42,8 @@ struct kmu_app {
 	struct connection *connection;
 	/* The remaining fields apply only to the current command. */
 	const struct command *command;
-	struct kmu_call call; /* The API function in progress, which an error message mentions. */
-	uint32_t lacking;     /* Bit n is set if HSM n doesn't have the key. */
+	struct kmu_call call;  /* The API function in progress, which an error message mentions. */
+	uint32_t missing_from; /* Bit n is set if HSM n doesn't have the key. */
 };
 
 /* app.c */
@@ -61,13 +61,13 @@ void kmu_finish(struct command_context *context, const struct command *command);
 void kmu_trailer(struct command_context *context, const struct command *command,
     struct reply *reply, const struct error *err);
 /* Prints the success message for the current API function (app->call). */
-void kmu_say_call(const struct kmu_app *app, struct reply *reply);
+void kmu_print_success(const struct kmu_app *app, struct reply *reply);
 /*
  * Prints the success message for the current API function and a blank line. Then makes 'name' the
  * current function.
  */
 void kmu_next_call(struct kmu_app *app, struct reply *reply, const char *name);
 /* Prints the status of each HSM after an operation that returned 'rc'. */
-void kmu_say_nodes(const struct kmu_app *app, struct reply *reply, int rc);
+void kmu_print_nodes(const struct kmu_app *app, struct reply *reply, int rc);
 
 #endif

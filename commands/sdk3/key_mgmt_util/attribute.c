@@ -30,9 +30,9 @@ static int get_attribute(struct command_context *context, const struct args *arg
 	if (rc == 0)
 		rc = kmu_write(args, &text, err);
 	if (rc == 0) {
-		kmu_dialect(app)->say_attributes(reply,
+		kmu_dialect(app)->print_attributes(reply,
 		    number == SDK3_ATTRIBUTE_ALL ? &total : NULL, args_text_by_name(args, "out"));
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	key_view_done(&key);
 	bytes_done(&text);
@@ -77,7 +77,7 @@ static int set_attribute(struct command_context *context, const struct args *arg
 		    app->connection, KEY_HANDLE(kmu_number(args, "o")), &value, NULL, err);
 	}
 	if (rc == 0)
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	secret_done(&answer);
 	return rc;
 }

@@ -64,7 +64,7 @@ static int import_clear(struct kmu_app *app, const struct args *args, enum key_t
 		rc =
 		    kmu_new_key_unwrap(app, args, &transport, wrapped.data, wrapped.len, &key, err);
 	if (rc == 0)
-		rc = kmu_say_new_key(app, args, reply,
+		rc = kmu_print_new_key(app, args, reply,
 		    class == KEY_CLASS_SECRET ? "Symmetric Key Unwrapped.  Key Handle"
 					      : "Private Key Unwrapped.  Key Handle",
 		    &key, err);
@@ -107,7 +107,7 @@ const struct command kmu_import_private = {
     OPTIONS(import_private_options),
     EXAMPLE("Import a key under AES key 6", "importPrivateKey -f private.pem -w 6 -l imported"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3WrapHostKey", KMU_FLUSH | KMU_NODES),
+    .data = KMU_CALL("Cfm3WrapHostKey", KMU_NO_INDENT | KMU_NODES),
     .check = kmu_check_new_key,
     .run = import_private,
 };
@@ -192,7 +192,7 @@ static int export_clear(struct kmu_app *app, const struct args *args, enum key_c
 		rc = wrap_data(app, args, true, &wrapped, material, err);
 	}
 	if (rc == 0 && !args_has_by_name(args, "wk")) {
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 		reply_print(reply, "\n");
 	}
 	secret_done(&wrapped);
@@ -231,7 +231,7 @@ const struct command kmu_export_private = {
     OPTIONS(export_private_options),
     EXAMPLE("Export key 9 under AES key 6", "exportPrivateKey -k 9 -w 6 -out private.pem"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3WrapKey", KMU_FLUSH),
+    .data = KMU_CALL("Cfm3WrapKey", KMU_NO_INDENT),
     .run = export_private,
 };
 
@@ -247,7 +247,7 @@ static int export_secret(struct command_context *context, const struct args *arg
 		rc = file_write(path, material.data, material.len, 0600, NULL, err);
 	if (rc == 0)
 		reply_print(reply, "\n%s written to file \"%s\"\n",
-		    kmu_words(app, "Wrapped Symmetric Key"), path);
+		    kmu_dialect_text(app, "Wrapped Symmetric Key"), path);
 	secret_done(&material);
 	return rc;
 }
@@ -272,7 +272,7 @@ const struct command kmu_export_secret = {
     .run = export_secret,
 };
 
-static void say_result(struct reply *reply, const struct secret *result, const char *path)
+static void print_result(struct reply *reply, const struct secret *result, const char *path)
 {
 	reply_print(reply, "result data:");
 	for (size_t i = 0; i < result->len; i++)
@@ -308,8 +308,8 @@ static int aes_wrap(struct command_context *context, const struct args *args, st
 	if (sdk3_code_of(rc) && file_write(path, secret_text(&out), out.len, 0600, NULL, err) != 0)
 		rc = (int)err->code;
 	if (rc == 0) {
-		say_result(reply, &out, path);
-		kmu_say_call(app, reply);
+		print_result(reply, &out, path);
+		kmu_print_success(app, reply);
 	}
 	secret_done(&in);
 	secret_done(&out);

@@ -11,9 +11,9 @@ static int delete_key(struct command_context *context, const struct args *args, 
 	int rc = key_delete(app->connection, KEY_HANDLE(kmu_number(args, "k")), err);
 
 	if (rc == 0)
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	else if (rc == ERR_KEY_NOT_SINGLE)
-		app->call.name = kmu_dialect(app)->missing_key;
+		app->call.name = kmu_dialect(app)->missing_key_call;
 	return rc;
 }
 

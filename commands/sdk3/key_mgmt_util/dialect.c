@@ -74,7 +74,7 @@ static const char *reword(const struct kmu_app *app, const char *early)
 	return NULL;
 }
 
-const char *kmu_words(const struct kmu_app *app, const char *early)
+const char *kmu_dialect_text(const struct kmu_app *app, const char *early)
 {
 	const char *late = reword(app, early);
 
@@ -92,7 +92,7 @@ static unsigned renumber(const struct kmu_app *app, unsigned number)
 	return number;
 }
 
-void kmu_say_returned(const struct kmu_app *app, struct reply *reply, unsigned number)
+void kmu_print_returned(const struct kmu_app *app, struct reply *reply, unsigned number)
 {
 	const char *late = reword(app, app->call.name);
 
@@ -137,7 +137,7 @@ static void late_attributes(
 
 static void early_signed(struct kmu_app *app, struct reply *reply, const char *path)
 {
-	kmu_say_call(app, reply);
+	kmu_print_success(app, reply);
 	reply_print(reply, "\nsignature is written to file %s\n", path);
 }
 
@@ -145,31 +145,32 @@ static void late_signed(struct kmu_app *app, struct reply *reply, const char *pa
 {
 	reply_print(reply,
 	    "\tSignature creation successful\n\n\tsignature is written to file %s\n\n", path);
-	kmu_say_call(app, reply);
+	kmu_print_success(app, reply);
 	app->call.layout &= ~(unsigned)KMU_NODES;
 }
 
 static const struct kmu_dialect dialects[] = {
     [SDK3_EARLY] =
 	{
-	    .nodes_head = "Cluster Error Status",
+	    .nodes_heading = "Cluster Error Status",
 	    .node_state = "and err state",
-	    .missing_key = "Cfm3FindKey",
-	    .is_verified = "Signature verification successful",
-	    .say_found = early_found,
-	    .say_attributes = early_attributes,
-	    .say_signed = early_signed,
+	    .missing_key_call = "Cfm3FindKey",
+	    .verified_message = "Signature verification successful",
+	    .print_found = early_found,
+	    .print_attributes = early_attributes,
+	    .print_signed = early_signed,
 	},
     [SDK3_LATE] =
 	{
-	    .nodes_head = "Cluster Status:",
+	    .nodes_heading = "Cluster Status:",
 	    .node_state = "status:",
-	    .ignored_layout = KMU_FLUSH | KMU_NODES_FLUSH,
-	    .missing_key = "Cfm3DeleteKey",
-	    .is_verified = "\tSignature verifition successful", /* The real tool has this typo. */
-	    .say_found = late_found,
-	    .say_attributes = late_attributes,
-	    .say_signed = late_signed,
+	    .ignored_layout = KMU_NO_INDENT | KMU_NODES_NO_INDENT,
+	    .missing_key_call = "Cfm3DeleteKey",
+	    .verified_message =
+		"\tSignature verifition successful", /* The real tool has this typo. */
+	    .print_found = late_found,
+	    .print_attributes = late_attributes,
+	    .print_signed = late_signed,
 	},
 };
 

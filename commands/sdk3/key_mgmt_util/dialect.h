@@ -8,19 +8,20 @@
 #include "commands/sdk3/key_mgmt_util/app.h"
 
 struct kmu_dialect {
-	const char *nodes_head;  /* Heading above the HSM status lines. */
-	const char *node_state;  /* Text between an HSM's node ID and its return code. */
-	unsigned ignored_layout; /* Flags of enum kmu_layout that this release ignores. */
-	const char *missing_key; /* API function that deleteKey reports if the key doesn't exist. */
-	const char *is_verified; /* First line of output after a signature is verified. */
+	const char *nodes_heading; /* Heading above the HSM status lines. */
+	const char *node_state;    /* Text between an HSM's node ID and its return code. */
+	unsigned ignored_layout;   /* Flags of enum kmu_layout that this release ignores. */
+	const char
+	    *missing_key_call; /* API function that deleteKey reports if the key doesn't exist. */
+	const char *verified_message; /* First line of output after a signature is verified. */
 	/* Prints the result of findKey. 'handles' is a list that is already formatted. */
-	void (*say_found)(struct reply *reply, size_t count, const char *handles);
+	void (*print_found)(struct reply *reply, size_t count, const char *handles);
 	/*
 	 * Prints the result of getAttribute. 'total' is NULL if only one attribute was requested.
 	 */
-	void (*say_attributes)(
+	void (*print_attributes)(
 	    struct reply *reply, const struct sdk3_attribute_total *total, const char *path);
-	void (*say_signed)(struct kmu_app *app, struct reply *reply, const char *path);
+	void (*print_signed)(struct kmu_app *app, struct reply *reply, const char *path);
 };
 const struct kmu_dialect *kmu_dialect(const struct kmu_app *app);
 
@@ -28,8 +29,8 @@ const struct kmu_dialect *kmu_dialect(const struct kmu_app *app);
  * Translates a message from the wording of older releases to the wording of the simulated release.
  * Returns 'early' itself if the wording is the same.
  */
-const char *kmu_words(const struct kmu_app *app, const char *early);
+const char *kmu_dialect_text(const struct kmu_app *app, const char *early);
 /* Prints "<function> returned: <number>" for app->call, in the format of the simulated release. */
-void kmu_say_returned(const struct kmu_app *app, struct reply *reply, unsigned number);
+void kmu_print_returned(const struct kmu_app *app, struct reply *reply, unsigned number);
 
 #endif

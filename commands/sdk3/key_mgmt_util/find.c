@@ -103,10 +103,10 @@ static int find_key(struct command_context *context, const struct args *args, st
 	int rc = search_keys(app->connection, args, &search, err);
 
 	if (rc == 0) {
-		kmu_dialect(app)->say_found(reply, search.count, bytes_text(&search.handles));
-		kmu_say_nodes(app, reply, 0);
+		kmu_dialect(app)->print_found(reply, search.count, bytes_text(&search.handles));
+		kmu_print_nodes(app, reply, 0);
 		reply_print(reply, "\n");
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	if (rc == 0 && search.cause && search.cause[0] != '\0')
 		context_hint_after(context, search.cause);
@@ -155,8 +155,8 @@ static int find_single_key(struct command_context *context, const struct args *a
 	int rc = key_holders(app->connection, kmu_number(args, "k"), &holders, err);
 
 	if (rc == 0) {
-		app->lacking = ~holders;
-		kmu_say_call(app, reply);
+		app->missing_from = ~holders;
+		kmu_print_success(app, reply);
 	}
 	return rc;
 }
@@ -188,7 +188,7 @@ static int get_key_info(struct command_context *context, const struct args *args
 	if (rc == 0)
 		rc = sdk3_key_info(app->connection, &key, &text, err);
 	if (rc == 0) {
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 		reply_print_lines(reply, bytes_text(&text));
 	}
 	key_view_done(&key);

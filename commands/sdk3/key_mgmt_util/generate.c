@@ -38,10 +38,10 @@ static int refuse_in_fips(const char *what, struct error *err)
 static int generate_secret(
     struct connection *connection, uint64_t size, struct new_key *key, struct error *err)
 {
-	if (key->wanted.type == KEY_DES3 && size != DES3_BYTES)
+	if (key->requested.type == KEY_DES3 && size != DES3_BYTES)
 		return error_raise(err, ERR_KEY_SIZE, "a 3DES key has 24 bytes");
-	return key_generate(connection, SECRET_SPEC(key->wanted.type, size), &key->template,
-	    &key->made, NULL, NULL, err);
+	return key_generate(connection, SECRET_SPEC(key->requested.type, size), &key->template,
+	    &key->created, NULL, NULL, err);
 }
 
 enum { GENERIC_SECRET, RC4, DES3, AES };
@@ -64,7 +64,7 @@ static int gen_sym_key(struct command_context *context, const struct args *args,
 	if (rc == 0)
 		rc = generate_secret(app->connection, kmu_number(args, "s"), &key, err);
 	if (rc == 0)
-		rc = kmu_say_new_key(
+		rc = kmu_print_new_key(
 		    app, args, reply, "Symmetric Key Created.  Key Handle", &key, err);
 	kmu_new_key_done(&key);
 	return rc;
@@ -107,10 +107,11 @@ const struct command kmu_gen_pbe_key = {
     .run = gen_pbe_key,
 };
 
-static int generate_halves(struct connection *connection, const struct args *args,
+static int generate_keys(struct connection *connection, const struct args *args,
     struct new_key *public, struct new_key *private, struct error *err)
 {
-	struct key_spec spec = {public->wanted.type, kmu_number(args, "m"), kmu_number(args, "e")};
+	struct key_spec spec = {
+	    public->requested.type, kmu_number(args, "m"), kmu_number(args, "e")};
 
 	if (spec.type == KEY_EC) {
 		uint64_t id = kmu_number(args, "i");
@@ -119,8 +120,8 @@ static int generate_halves(struct connection *connection, const struct args *arg
 		if (spec.curve == CURVE_NONE)
 			return refuse_in_fips(curves[id - 1].name, err);
 	}
-	return key_generate(connection, &spec, &private->template, &private->made,
-	    &public->template, &public->made, err);
+	return key_generate(connection, &spec, &private->template, &private->created,
+	    &public->template, &public->created, err);
 }
 
 static int generate_pair(const struct kmu_app *app, enum key_type type, const struct args *args,
@@ -132,14 +133,14 @@ static int generate_pair(const struct kmu_app *app, enum key_type type, const st
 	if (rc == 0)
 		rc = kmu_new_key(app, args, type, KEY_CLASS_PUBLIC, &public, err);
 	if (rc == 0)
-		rc = generate_halves(app->connection, args, &public, &private, err);
+		rc = generate_keys(app->connection, args, &public, &private, err);
 	if (rc == 0) {
 		char text[96];
 
 		(void)snprintf(text, sizeof(text),
 		    "Cfm3GenerateKeyPair:    public key handle: %" PRIu64 "    private key handle",
-		    public.made.reference);
-		rc = kmu_say_new_key(app, args, reply, text, &private, err);
+		    public.created.reference);
+		rc = kmu_print_new_key(app, args, reply, text, &private, err);
 	}
 	kmu_new_key_done(&public);
 	kmu_new_key_done(&private);

@@ -11,11 +11,11 @@
 
 #include <stdlib.h>
 
-static int conclude(const struct kmu_app *app, struct reply *reply, int rc)
+static int finish_output(const struct kmu_app *app, struct reply *reply, int rc)
 {
 	if (rc == 0) {
 		reply_print(reply, "\n");
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	return rc;
 }
@@ -25,7 +25,7 @@ static int get_hsm_info(struct command_context *context, const struct args *args
 {
 	const struct kmu_app *app = context->app;
 
-	return conclude(app, reply, sdk3_print_hsm_info(reply, app->connection, err));
+	return finish_output(app, reply, sdk3_print_hsm_info(reply, app->connection, err));
 }
 
 const struct command kmu_get_hsm_info = {
@@ -44,7 +44,7 @@ static int get_partition_info(struct command_context *context, const struct args
 	const struct kmu_app *app = context->app;
 
 	guess_record(GUESS_KMU_PARTITION_INFO);
-	return conclude(app, reply, sdk3_print_partition_info(reply, app->connection, err));
+	return finish_output(app, reply, sdk3_print_partition_info(reply, app->connection, err));
 }
 
 const struct command kmu_get_partition_info = {
@@ -75,7 +75,7 @@ static int list_users(struct command_context *context, const struct args *args U
 		    "", sdk3_listed_type(app->base.dialect, &users[i]), users[i].name,
 		    sdk3_yes_no(users[i].quorum), users[i].failures, sdk3_yes_no(users[i].mfa));
 	free(users);
-	return conclude(app, reply, 0);
+	return finish_output(app, reply, 0);
 }
 
 const struct command kmu_list_users = {
@@ -112,6 +112,6 @@ const struct command kmu_get_cert = {
     OPTIONS(cert_options),
     EXAMPLE("Save the customer's root certificate", "getCert -f root.crt -s 4"),
     .roles = KMU_CU | KMU_CO,
-    .data = KMU_CALL("Cfm3GetCert", KMU_FLUSH),
+    .data = KMU_CALL("Cfm3GetCert", KMU_NO_INDENT),
     .run = get_cert,
 };

@@ -25,7 +25,7 @@ static int login(struct command_context *context, const struct args *args, struc
 		rc = hsm_login(app->connection, name, role, given ? given : &typed, NULL, err);
 	secret_done(&typed);
 	if (rc == 0)
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	return rc;
 }
 
@@ -49,9 +49,9 @@ const struct command kmu_login = {
     .description = "Logs in to all HSMs of the cluster. Most commands need a crypto user (CU).",
     OPTIONS(login_options),
     EXAMPLE("Log in as the crypto user alice", "loginHSM -u CU -s alice -p Passw0rd!"),
-    .needs = KMU_CLUSTER | KMU_NO_REQUEST,
+    .needs = KMU_CLUSTER | KMU_SKIP_FAULTS,
     .flags = COMMAND_LEADS,
-    .data = KMU_CALL("Cfm3LoginHSM", KMU_FLUSH | KMU_NODES | KMU_NODES_FLUSH),
+    .data = KMU_CALL("Cfm3LoginHSM", KMU_NO_INDENT | KMU_NODES | KMU_NODES_NO_INDENT),
     .run = login,
 };
 
@@ -62,7 +62,7 @@ static int logout(struct command_context *context, const struct args *args UNUSE
 	int rc = client_logout(app->connection, err);
 
 	if (rc == 0)
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	return rc;
 }
 
@@ -71,9 +71,9 @@ const struct command kmu_logout = {
     .summary = "Logout from the HSM",
     .description = "Ends the login, and deletes its session keys.",
     EXAMPLE("Log out", "logoutHSM"),
-    .needs = KMU_NO_REQUEST,
+    .needs = KMU_SKIP_FAULTS,
     .roles = KMU_CU | KMU_CO,
-    .data = KMU_CALL("Cfm3LogoutHSM", KMU_FLUSH | KMU_NODES | KMU_NODES_FLUSH),
+    .data = KMU_CALL("Cfm3LogoutHSM", KMU_NO_INDENT | KMU_NODES | KMU_NODES_NO_INDENT),
     .run = logout,
 };
 
@@ -97,6 +97,6 @@ const struct command kmu_login_status = {
     .summary = "Gets the Login Information",
     .description = "Shows the type and the name of the user who is logged in.",
     EXAMPLE("Show who is logged in", "loginStatus"),
-    .needs = KMU_CLUSTER | KMU_NO_REQUEST,
+    .needs = KMU_CLUSTER | KMU_SKIP_FAULTS,
     .run = login_status,
 };

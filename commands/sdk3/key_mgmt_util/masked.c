@@ -22,7 +22,7 @@ static int extract_masked(struct command_context *context, const struct args *ar
 	if (rc == 0) {
 		reply_print(reply, "Object was masked and written to file \"%s\"\n\n",
 		    args_text_by_name(args, "out"));
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	bytes_done(&masked);
 	return rc;
@@ -58,7 +58,7 @@ static int insert_masked(struct command_context *context, const struct args *arg
 	if (rc == 0)
 		rc = key_unmask(app->connection, &masked, &handle, err);
 	if (rc == 0) {
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 		reply_print(reply, "\tNew Key Handle: %" PRIu64 "\n", handle);
 	}
 	if (rc == 0 || rc == ERR_KEY_NOT_OWNER)
@@ -80,7 +80,7 @@ const struct command kmu_insert_masked = {
     OPTIONS(insert_masked_options),
     EXAMPLE("Restore a key", "insertMaskedObject -f masked.key"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3InsertMaskedObject", KMU_FLUSH | KMU_NODES),
+    .data = KMU_CALL("Cfm3InsertMaskedObject", KMU_NO_INDENT | KMU_NODES),
     .check = kmu_check_new_key,
     .run = insert_masked,
 };

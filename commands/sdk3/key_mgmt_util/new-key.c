@@ -27,7 +27,7 @@ int kmu_await_servers(const struct kmu_app *app, const struct args *args, struct
 	    kmu_number(args, "timeout"), err);
 }
 
-static uint64_t uses_of(enum key_type type, enum key_class class)
+static uint64_t default_usage(enum key_type type, enum key_class class)
 {
 	if (class == KEY_CLASS_PUBLIC)
 		return BIT(VERIFY) | (type == KEY_RSA ? BIT(ENCRYPT) | BIT(WRAP) : 0);
@@ -55,28 +55,28 @@ static int add_attributes(const struct args *args, struct new_key *key, struct e
 	if (id)
 		bytes_append_text(&key->values[0].binary, id);
 	else
-		bytes_append(&key->values[0].binary, key->wanted.id, key->wanted.id_len);
+		bytes_append(&key->values[0].binary, key->requested.id, key->requested.id_len);
 	for (size_t i = 0; i < ARRAY_LENGTH(flags); i++)
-		add_flag(key, flags[i], key_view_flag(&key->wanted, flags[i]));
-	if (key->wanted.class != KEY_CLASS_PUBLIC && args_has_by_name(args, "nex"))
+		add_flag(key, flags[i], key_view_flag(&key->requested, flags[i]));
+	if (key->requested.class != KEY_CLASS_PUBLIC && args_has_by_name(args, "nex"))
 		add_flag(key, ATTR_EXTRACTABLE, false);
 	return bytes_failed(&key->values[0].binary) ? error_raise(err, ERR_MEMORY) : 0;
 }
 
-int kmu_new_key_as_wanted(
+int kmu_new_key_as_requested(
     const struct kmu_app *app, const struct args *args, struct new_key *key, struct error *err)
 {
-	bool has_users = key->wanted.class != KEY_CLASS_PUBLIC;
+	bool has_users = key->requested.class != KEY_CLASS_PUBLIC;
 	unsigned quorum = has_users ? (unsigned)kmu_number(args, "m_value") : 0;
 	int rc = add_attributes(args, key, err);
 
 	if (rc == 0 && has_users)
-		rc = kmu_users_read(app->connection, args, &key->sharees, err);
+		rc = kmu_users_read(app->connection, args, &key->shared_users, err);
 	key->template = (struct key_template){
-	    .label = key->wanted.label[0] ? key->wanted.label : args_text_by_name(args, "l"),
+	    .label = key->requested.label[0] ? key->requested.label : args_text_by_name(args, "l"),
 	    .attributes = &key->attributes,
-	    .share_with = (const char *const *)key->sharees.names,
-	    .n_share_with = key->sharees.count,
+	    .share_with = (const char *const *)key->shared_users.names,
+	    .n_share_with = key->shared_users.count,
 	    .session = args_has_by_name(args, "sess"),
 	    .has_quorum = quorum > 1,
 	    .manage_quorum = quorum,
@@ -89,9 +89,9 @@ int kmu_new_key_as_wanted(
 int kmu_new_key(const struct kmu_app *app, const struct args *args, enum key_type type,
     enum key_class class, struct new_key *key, struct error *err)
 {
-	key->wanted =
-	    (struct key_view){.type = type, .class = class, .flags = uses_of(type, class)};
-	return kmu_new_key_as_wanted(app, args, key, err);
+	key->requested =
+	    (struct key_view){.type = type, .class = class, .flags = default_usage(type, class)};
+	return kmu_new_key_as_requested(app, args, key, err);
 }
 
 int kmu_new_key_unwrap(const struct kmu_app *app, const struct args *args,
@@ -104,8 +104,8 @@ int kmu_new_key_unwrap(const struct kmu_app *app, const struct args *args,
 
 	if (rc == 0)
 		rc = key_unwrap(app->connection, parameters, KEY_HANDLE(unwrapping),
-		    key->wanted.type, key->wanted.class, &key->template, data, len, approval,
-		    &key->made, err);
+		    key->requested.type, key->requested.class, &key->template, data, len, approval,
+		    &key->created, err);
 	quorum_approval_free(approval);
 	return rc;
 }
@@ -114,38 +114,38 @@ int kmu_new_key_unwrap(const struct kmu_app *app, const struct args *args,
  * Simulates the -attest check. There is no firmware to sign the response, so this reads the key
  * back and compares its flags and key check value instead.
  */
-static int attest(
-    const struct kmu_app *app, struct reply *reply, const struct key_view *made, struct error *err)
+static int attest(const struct kmu_app *app, struct reply *reply, const struct key_view *created,
+    struct error *err)
 {
 	struct key_view stored;
-	int rc = key_get(app->connection, KEY_HANDLE(made->reference), &stored, err);
+	int rc = key_get(app->connection, KEY_HANDLE(created->reference), &stored, err);
 	bool is_same;
 
 	if (rc != 0)
 		return rc;
-	is_same = stored.flags == made->flags &&
-		  memcmp(stored.check_value, made->check_value, sizeof(stored.check_value)) == 0;
+	is_same = stored.flags == created->flags &&
+		  memcmp(stored.check_value, created->check_value, sizeof(stored.check_value)) == 0;
 	reply_print(reply, "\n\tAttestation Check : [%s]\n", is_same ? "PASS" : "FAIL");
 	key_view_done(&stored);
 	return 0;
 }
 
-int kmu_say_new_key(const struct kmu_app *app, const struct args *args, struct reply *reply,
+int kmu_print_new_key(const struct kmu_app *app, const struct args *args, struct reply *reply,
     const char *text, const struct new_key *key, struct error *err)
 {
-	const char *words = kmu_words(app, text);
+	const char *words = kmu_dialect_text(app, text);
 
-	kmu_say_call(app, reply);
+	kmu_print_success(app, reply);
 	/* Newer releases always indent the messages that they word differently. */
 	reply_print(
-	    reply, (app->call.layout & KMU_FLUSH) && words == text ? "\n%s" : "\n\t%s", words);
-	reply_print(reply, ": %" PRIu64 "\n", key->made.reference);
-	return args_has_by_name(args, "attest") ? attest(app, reply, &key->made, err) : 0;
+	    reply, (app->call.layout & KMU_NO_INDENT) && words == text ? "\n%s" : "\n\t%s", words);
+	reply_print(reply, ": %" PRIu64 "\n", key->created.reference);
+	return args_has_by_name(args, "attest") ? attest(app, reply, &key->created, err) : 0;
 }
 
 void kmu_new_key_done(struct new_key *key)
 {
 	bytes_done(&key->values[0].binary);
-	kmu_users_done(&key->sharees);
-	key_view_done(&key->made);
+	kmu_users_done(&key->shared_users);
+	key_view_done(&key->created);
 }

@@ -14,13 +14,13 @@
  * kmu_new_key_done(). Don't copy it, because 'template' points to other fields.
  */
 struct new_key {
-	struct key_view wanted; /* The requested type, class, flags, label, and ID. */
+	struct key_view requested; /* The requested type, class, flags, label, and ID. */
 	struct key_template template;
-	struct key_view made; /* Receives the key that the HSM created. */
+	struct key_view created; /* Receives the key that the HSM created. */
 	/* The remaining fields store the data that 'template' points to. */
 	struct attribute_value values[ATTR_COUNT];
 	struct attribute_list attributes;
-	struct kmu_users sharees;
+	struct kmu_users shared_users;
 };
 
 /* Checks that -m_value is used with -u, and that -timeout is used with -min_srv. */
@@ -36,7 +36,7 @@ MUST_CHECK int kmu_await_servers(
  * Builds key->template from key->requested and the command's options. Then waits until enough HSMs
  * are available.
  */
-MUST_CHECK int kmu_new_key_as_wanted(
+MUST_CHECK int kmu_new_key_as_requested(
     const struct kmu_app *app, const struct args *args, struct new_key *key, struct error *err);
 /*
  * Sets key->requested to the tool's default attributes for the type and class, and then calls
@@ -53,7 +53,7 @@ MUST_CHECK int kmu_new_key_unwrap(const struct kmu_app *app, const struct args *
  * Prints the success message, followed by 'text' and the new key's handle. With -attest, also
  * prints the result of the attestation check.
  */
-MUST_CHECK int kmu_say_new_key(const struct kmu_app *app, const struct args *args,
+MUST_CHECK int kmu_print_new_key(const struct kmu_app *app, const struct args *args,
     struct reply *reply, const char *text, const struct new_key *key, struct error *err);
 void kmu_new_key_done(struct new_key *key);
 

@@ -21,9 +21,9 @@ static int create(const struct kmu_app *app, const struct args *args, enum key_t
 
 	if (rc == 0)
 		rc = key_create(app->connection, &key.template, type, KEY_CLASS_PUBLIC, numbers,
-		    &key.made, err);
+		    &key.created, err);
 	if (rc == 0)
-		rc = kmu_say_new_key(app, args, reply, "Public Key Handle", &key, err);
+		rc = kmu_print_new_key(app, args, reply, "Public Key Handle", &key, err);
 	kmu_new_key_done(&key);
 	return rc;
 }
@@ -62,7 +62,7 @@ const struct command kmu_create_public = {
     OPTIONS(create_public_options),
     EXAMPLE("Create a key from a modulus", "createPublicKey -m modulus.txt -e 65537 -l partner"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3CreatePublicKey", KMU_FLUSH | KMU_NODES),
+    .data = KMU_CALL("Cfm3CreatePublicKey", KMU_NO_INDENT | KMU_NODES),
     .check = kmu_check_new_key,
     .run = create_public,
 };
@@ -96,7 +96,7 @@ const struct command kmu_import_public = {
     OPTIONS(import_public_options),
     EXAMPLE("Import a public key", "importPubKey -f public.pem -l partner"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3CreatePublicKey", KMU_FLUSH | KMU_NODES),
+    .data = KMU_CALL("Cfm3CreatePublicKey", KMU_NO_INDENT | KMU_NODES),
     .check = kmu_check_new_key,
     .run = import_public,
 };
@@ -122,7 +122,7 @@ static int export_public(struct command_context *context, const struct args *arg
 	if (rc == 0) {
 		reply_print(reply, "PEM formatted public key is written to %s\n\n",
 		    args_text_by_name(args, "out"));
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	bytes_done(&pem);
 	return rc;
@@ -140,7 +140,7 @@ const struct command kmu_export_public = {
     OPTIONS(export_public_options),
     EXAMPLE("Export public key 8", "exportPubKey -k 8 -out public.pem"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3ExportPubKey", KMU_FLUSH),
+    .data = KMU_CALL("Cfm3ExportPubKey", KMU_NO_INDENT),
     .run = export_public,
 };
 
@@ -158,7 +158,7 @@ static int get_fake_pem(struct command_context *context, const struct args *args
 		context_warn_after(context, REFERENCE_PEM_WARNING);
 		reply_print(reply, "Private Key Handle is written to %s in fake PEM format\n\n",
 		    args_text_by_name(args, "out"));
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	bytes_done(&pem);
 	return rc;

@@ -84,7 +84,7 @@ static int sign(struct command_context *context, const struct args *args, struct
 	if (rc == 0)
 		rc = kmu_write(args, &signature, err);
 	if (rc == 0)
-		kmu_dialect(app)->say_signed(context->app, reply, args_text_by_name(args, "out"));
+		kmu_dialect(app)->print_signed(context->app, reply, args_text_by_name(args, "out"));
 	quorum_approval_free(approval);
 	bytes_done(&message);
 	bytes_done(&signature);
@@ -105,7 +105,7 @@ const struct command kmu_sign = {
     OPTIONS(sign_options),
     EXAMPLE("Sign with RSA key 9 and SHA-256", "sign -f message.txt -k 9 -m 1 -out message.sig"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3Sign", KMU_FLUSH | KMU_NODES | KMU_NODES_FLUSH),
+    .data = KMU_CALL("Cfm3Sign", KMU_NO_INDENT | KMU_NODES | KMU_NODES_NO_INDENT),
     .run = sign,
 };
 
@@ -123,9 +123,9 @@ static int verify(struct command_context *context, const struct args *args, stru
 		rc = key_verify(app->connection, &parameters, KEY_HANDLE(kmu_number(args, "k")),
 		    message.data, message.len, signature.data, signature.len, err);
 	if (rc == 0) {
-		reply_print_lines(reply, kmu_dialect(app)->is_verified);
+		reply_print_lines(reply, kmu_dialect(app)->verified_message);
 		reply_print(reply, "\n\n");
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	bytes_done(&message);
 	bytes_done(&signature);
@@ -146,6 +146,6 @@ const struct command kmu_verify = {
     OPTIONS(verify_options),
     EXAMPLE("Verify with RSA key 8 and SHA-256", "verify -f message.txt -s message.sig -k 8 -m 1"),
     .roles = KMU_CU,
-    .data = KMU_CALL("Cfm3Verify", KMU_FLUSH),
+    .data = KMU_CALL("Cfm3Verify", KMU_NO_INDENT),
     .run = verify,
 };

@@ -13,7 +13,7 @@ static int run_start(struct command_context *context UNUSED, const struct args *
 
 static const struct command start = {.path = "",
     .style = ANSWER_LINES,
-    .needs = KMU_CLUSTER | KMU_NO_REQUEST,
+    .needs = KMU_CLUSTER | KMU_SKIP_FAULTS,
     .flags = COMMAND_REPL,
     .run = run_start};
 

@@ -42,7 +42,7 @@ static int get_token(struct command_context *context, const struct args *args, s
 		rc = make_token(app->connection, args, file, &token, err);
 	if (rc != 0)
 		return rc;
-	kmu_say_call(app, reply);
+	kmu_print_success(app, reply);
 	sdk3_print_token(reply, &token, status.node);
 	return 0;
 }
@@ -81,7 +81,7 @@ static int delete_token(struct command_context *context, const struct args *args
 
 	guess_record(GUESS_KMU_TOKENS);
 	if (rc == 0)
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	return rc;
 }
 
@@ -112,7 +112,7 @@ static int approve_token(struct command_context *context, const struct args *arg
 		rc = held_token_approve(app->connection, approval, err);
 	quorum_approval_free(approval);
 	if (rc == 0)
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	return rc;
 }
 
@@ -137,7 +137,7 @@ static int list_tokens(struct command_context *context, const struct args *args 
 
 	guess_record(GUESS_KMU_TOKENS);
 	if (rc == 0)
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	return rc;
 }
 

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#define MARK UINT64_C(0x4c48534d4b4d5531) /* "LHSMKMU1" in ASCII. */
+#define MAGIC UINT64_C(0x4c48534d4b4d5531) /* "LHSMKMU1" in ASCII. */
 
 int kmu_header_write(
     const struct key_view *key, const unsigned char *iv, struct bytes *file, struct error *err)
@@ -18,7 +18,7 @@ int kmu_header_write(
 	static const unsigned char zeros[WRAP_HEADER_LEN];
 
 	guess_record(GUESS_KMU_WRAP_HEADER);
-	bytes_append_u64(file, MARK);
+	bytes_append_u64(file, MAGIC);
 	bytes_append_u32(file, key_class_rows[key->class].pkcs11);
 	bytes_append_u32(file, key_type_rows[key->type].pkcs11);
 	bytes_append_u64(file, key->flags);
@@ -45,7 +45,7 @@ int kmu_header_read(
 
 	guess_record(GUESS_KMU_WRAP_HEADER);
 	bytes_reader_init(&in, file->data, WRAP_HEADER_LEN);
-	if (file->len < WRAP_HEADER_LEN || bytes_read_u64(&in) != MARK ||
+	if (file->len < WRAP_HEADER_LEN || bytes_read_u64(&in) != MAGIC ||
 	    !key_class_from_pkcs11(bytes_read_u32(&in), &key->class) ||
 	    !key_type_from_pkcs11(bytes_read_u32(&in), &key->type))
 		return error_raise(err, ERR_WRAP_HEADER);

@@ -49,7 +49,7 @@ static const enum hash_function hashes[] = {
 static int check_mechanism(const struct args *args, struct error *err)
 {
 	enum wrap_mechanism m = mechanisms[kmu_number(args, "m")];
-	bool bare = args_has_by_name(args, "noheader");
+	bool no_header = args_has_by_name(args, "noheader");
 	bool gcm = m == WRAP_AES_GCM || m == WRAP_CLOUDHSM_AES_GCM;
 	const struct {
 		const char *option, *needs;
@@ -58,15 +58,15 @@ static int check_mechanism(const struct args *args, struct error *err)
 	    {"t", "-m 7 or 8", m == WRAP_RSA_AES || m == WRAP_RSA_OAEP},
 	    {"aad", "-m 10 or 11", gcm},
 	    {"i", "-noheader and -m 4 or 5",
-		bare && (m == WRAP_AES_PKCS5_PAD || m == WRAP_AES_NO_PAD)},
-	    {"iv_file", "-noheader and -m 10", bare && m == WRAP_AES_GCM},
-	    {"tag_size", "-noheader and -m 10 or 11", bare && gcm},
+		no_header && (m == WRAP_AES_PKCS5_PAD || m == WRAP_AES_NO_PAD)},
+	    {"iv_file", "-noheader and -m 10", no_header && m == WRAP_AES_GCM},
+	    {"tag_size", "-noheader and -m 10 or 11", no_header && gcm},
 	};
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(rules); i++)
 		rc = kmu_only_with(args, rules[i].option, rules[i].is_valid, rules[i].needs, err);
-	if (rc == 0 && bare && m == WRAP_AES_GCM && !args_has_by_name(args, "iv_file"))
+	if (rc == 0 && no_header && m == WRAP_AES_GCM && !args_has_by_name(args, "iv_file"))
 		rc = error_raise(err, ERR_USAGE, "-m 10 with -noheader needs -iv_file");
 	return rc;
 }
@@ -122,31 +122,32 @@ int kmu_wrap(const struct kmu_app *app, const struct args *args,
     const struct wrap_parameters *parameters, const struct wrap_keeper *keeper, struct error *err)
 {
 	uint64_t payload = kmu_number(args, "k"), wrapping = kmu_number(args, "w");
-	struct quorum_approval *of_payload = NULL, *of_wrapping = NULL;
+	struct quorum_approval *payload_approval = NULL, *wrapping_approval = NULL;
 	struct wrapped_key wrapped = WRAPPED_KEY_INIT;
-	int rc = held_approval(app->connection, QUORUM_KEY_MANAGEMENT, payload, &of_payload, err);
+	int rc =
+	    held_approval(app->connection, QUORUM_KEY_MANAGEMENT, payload, &payload_approval, err);
 
 	if (rc == 0)
 		rc = held_approval(
-		    app->connection, QUORUM_KEY_MANAGEMENT, wrapping, &of_wrapping, err);
+		    app->connection, QUORUM_KEY_MANAGEMENT, wrapping, &wrapping_approval, err);
 	if (rc == 0) {
-		const struct wrap_approvals approvals = {of_payload, of_wrapping};
+		const struct wrap_approvals approvals = {payload_approval, wrapping_approval};
 
 		rc = key_wrap(app->connection, parameters, KEY_HANDLE(payload),
 		    KEY_HANDLE(wrapping), &approvals, keeper, &wrapped, err);
 	}
 	wrapped_key_done(&wrapped);
-	quorum_approval_free(of_payload);
-	quorum_approval_free(of_wrapping);
+	quorum_approval_free(payload_approval);
+	quorum_approval_free(wrapping_approval);
 	return rc;
 }
 
 static int draft(
-    const char *path, const struct bytes *data, struct file_draft **made, struct error *err)
+    const char *path, const struct bytes *data, struct file_draft **created, struct error *err)
 {
 	if (bytes_failed(data))
 		return error_raise(err, ERR_MEMORY);
-	return file_draft_make(path, data->data, data->len, 0666, NULL, made, err);
+	return file_draft_make(path, data->data, data->len, 0666, NULL, created, err);
 }
 
 static int draft_files(void *context, const struct wrapped_key *wrapped, struct error *err)
@@ -190,7 +191,7 @@ static int wrap_key(struct command_context *context, const struct args *args, st
 		reply_print(reply,
 		    "\tKey Wrapped.\n\n\tWrapped Key written to file \"%s length %zu\n\n",
 		    args_text_by_name(args, "out"), transfer.file.len);
-		kmu_say_call(app, reply);
+		kmu_print_success(app, reply);
 	}
 	transfer_done(&transfer);
 	return rc;
@@ -220,13 +221,13 @@ const struct command kmu_wrap_key = {
 static int check_unwrap(const struct args *args, struct error *err)
 {
 	static const char *const required[] = {"l", "kc", "kt"};
-	bool bare = args_has_by_name(args, "noheader");
-	int rc = kmu_only_with(args, "id", bare, "-noheader", err);
+	bool no_header = args_has_by_name(args, "noheader");
+	int rc = kmu_only_with(args, "id", no_header, "-noheader", err);
 
 	for (size_t i = 0; rc == 0 && i < ARRAY_LENGTH(required); i++) {
-		if (bare && !args_has_by_name(args, required[i]))
+		if (no_header && !args_has_by_name(args, required[i]))
 			return error_raise(err, ERR_USAGE, "-noheader needs -l, -kc and -kt");
-		rc = kmu_only_with(args, required[i], bare, "-noheader", err);
+		rc = kmu_only_with(args, required[i], no_header, "-noheader", err);
 	}
 	if (rc == 0)
 		rc = check_mechanism(args, err);
@@ -236,9 +237,9 @@ static int check_unwrap(const struct args *args, struct error *err)
 static int key_of_header(
     const struct kmu_app *app, struct transfer *transfer, struct new_key *key, struct error *err)
 {
-	int rc = kmu_header_read(&transfer->file, &key->wanted, &transfer->parameters.iv, err);
+	int rc = kmu_header_read(&transfer->file, &key->requested, &transfer->parameters.iv, err);
 
-	return rc != 0 ? rc : kmu_new_key_as_wanted(app, transfer->args, key, err);
+	return rc != 0 ? rc : kmu_new_key_as_requested(app, transfer->args, key, err);
 }
 
 static int key_of_options(struct kmu_app *app, struct transfer *transfer, struct new_key *key,
@@ -250,7 +251,7 @@ static int key_of_options(struct kmu_app *app, struct transfer *transfer, struct
 	if (rc != 0)
 		return rc;
 	app->call.name = "Cfm3CreateUnwrapTemplate2";
-	kmu_say_call(app, reply);
+	kmu_print_success(app, reply);
 	app->call.name = "Cfm2UnWrapWithTemplate3";
 	if (args_has_by_name(args, "iv_file") && transfer->iv.len != WRAP_IV_LEN)
 		return error_raise(err, ERR_DATA_LENGTH, "the file of -iv_file must have 12 bytes");
@@ -262,8 +263,8 @@ static int unwrap_key(struct command_context *context, const struct args *args, 
     struct error *err)
 {
 	const struct kmu_app *app = context->app;
-	bool bare = args_has_by_name(args, "noheader");
-	size_t start = bare ? 0 : WRAP_HEADER_LEN;
+	bool no_header = args_has_by_name(args, "noheader");
+	size_t start = no_header ? 0 : WRAP_HEADER_LEN;
 	struct new_key key = {0};
 	struct transfer transfer;
 	int rc = transfer_begin(args, &transfer, err);
@@ -271,14 +272,15 @@ static int unwrap_key(struct command_context *context, const struct args *args, 
 	if (rc == 0)
 		rc = kmu_read(args, "f", &transfer.file, err);
 	if (rc == 0)
-		rc = bare ? key_of_options(context->app, &transfer, &key, reply, err)
-			  : key_of_header(app, &transfer, &key, err);
+		rc = no_header ? key_of_options(context->app, &transfer, &key, reply, err)
+			       : key_of_header(app, &transfer, &key, err);
 	if (rc == 0)
 		rc = kmu_new_key_unwrap(app, args, &transfer.parameters,
 		    bytes_text(&transfer.file) + start, transfer.file.len - start, &key, err);
 	if (rc == 0)
-		rc = kmu_say_new_key(app, args, reply,
-		    bare ? "Key Unwrapped. Key Handle" : "Key Unwrapped.  Key Handle", &key, err);
+		rc = kmu_print_new_key(app, args, reply,
+		    no_header ? "Key Unwrapped. Key Handle" : "Key Unwrapped.  Key Handle", &key,
+		    err);
 	kmu_new_key_done(&key);
 	transfer_done(&transfer);
 	return rc;

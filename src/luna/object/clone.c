@@ -6,11 +6,11 @@
 
 #include <inttypes.h>
 
-static int check_side(
+static int check_partition(
     const struct luna_partition *partition, const struct luna_object *object, struct error *err)
 {
 	const struct luna_appliance *appliance = &partition->appliance;
-	int rc = luna_appliance_reach(appliance, err);
+	int rc = luna_appliance_check_reachable(appliance, err);
 
 	if (rc != 0)
 		return rc;
@@ -41,10 +41,10 @@ int luna_check_cloning(const struct luna_partition *source, const struct luna_pa
     const struct luna_object *object, struct error *err)
 {
 	const char *differs = difference(source, target);
-	int rc = check_side(source, object, err);
+	int rc = check_partition(source, object, err);
 
 	if (rc == 0)
-		rc = check_side(target, object, err);
+		rc = check_partition(target, object, err);
 	if (rc == 0 && differs)
 		rc = luna_refuse(err, LUNA_CKR_FUNCTION_REJECTED,
 		    "the partitions %" PRIu64 " and %" PRIu64 " need the same %s", source->serial,
@@ -88,7 +88,7 @@ static int clone_all(struct store *store, const struct luna_partition *source,
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = clone_row(store, source, target, &rows[i], cloned, err);
 	luna_rows_free(rows, count);
-	return rc == 0 ? luna_check_room(store, target, err) : rc;
+	return rc == 0 ? luna_check_capacity(store, target, err) : rc;
 }
 
 int luna_clone(

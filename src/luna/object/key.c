@@ -6,19 +6,19 @@
 
 #define FIPS_EXPONENT_MIN 65537
 
-const struct luna_key_sizes *luna_sizes_of(const struct luna_object *key)
+const struct luna_key_sizes *luna_key_sizes_of(const struct luna_object *key)
 {
 	return luna_key_sizes(luna_number(&key->attributes, LUNA_CKA_KEY_TYPE));
 }
 
-static int take_type(
+static int copy_key_type(
     const struct luna_template *template, struct luna_object *key, struct error *err)
 {
 	int rc = luna_require(template, LUNA_CKA_KEY_TYPE, err);
 
 	luna_set_number(
 	    &key->attributes, LUNA_CKA_KEY_TYPE, luna_number(template, LUNA_CKA_KEY_TYPE));
-	if (rc == 0 && !luna_sizes_of(key))
+	if (rc == 0 && !luna_key_sizes_of(key))
 		rc = luna_refuse(err, LUNA_CKR_MECHANISM_INVALID,
 		    "localhsm simulates only AES, DES3, generic, RSA and ECDSA keys");
 	return rc;
@@ -28,7 +28,7 @@ static int begin(const struct luna_session *session, enum luna_step step, enum l
     const struct luna_template *template, struct luna_object *object, struct error *err)
 {
 	luna_set_number(&object->attributes, LUNA_CKA_CLASS, class);
-	return luna_apply(&session->members[0], step, template, &object->attributes, err);
+	return luna_apply_template(&session->members[0], step, template, &object->attributes, err);
 }
 
 int luna_key_begin(struct luna_session *session, const struct luna_template *template,
@@ -37,20 +37,20 @@ int luna_key_begin(struct luna_session *session, const struct luna_template *tem
 	int rc = luna_session_check(session, LUNA_OFFICER, err);
 
 	if (rc == 0)
-		rc = take_type(template, key, err);
+		rc = copy_key_type(template, key, err);
 	if (rc != 0)
 		return rc;
 	return begin(session, LUNA_MAKING_KEY,
-	    luna_sizes_of(key)->is_pair ? LUNA_CKO_PRIVATE_KEY : LUNA_CKO_SECRET_KEY, template, key,
-	    err);
+	    luna_key_sizes_of(key)->is_pair ? LUNA_CKO_PRIVATE_KEY : LUNA_CKO_SECRET_KEY, template,
+	    key, err);
 }
 
 static int begin_public(const struct luna_session *session, enum luna_step step,
     const struct luna_template *template, struct luna_object *key, struct error *err)
 {
-	int rc = take_type(template, key, err);
+	int rc = copy_key_type(template, key, err);
 
-	if (rc == 0 && !luna_sizes_of(key)->is_pair)
+	if (rc == 0 && !luna_key_sizes_of(key)->is_pair)
 		rc = luna_refuse(err, LUNA_CKR_TEMPLATE_INCONSISTENT,
 		    "a public key must be of type RSA or ECDSA");
 	return rc == 0 ? begin(session, step, LUNA_CKO_PUBLIC_KEY, template, key, err) : rc;
@@ -67,7 +67,7 @@ static int check_size(const struct luna_key_sizes *sizes, size_t size, struct er
 
 int luna_key_length(const struct luna_object *key, size_t *length, struct error *err)
 {
-	const struct luna_key_sizes *sizes = luna_sizes_of(key);
+	const struct luna_key_sizes *sizes = luna_key_sizes_of(key);
 
 	if (sizes->is_pair)
 		return luna_refuse(
@@ -96,7 +96,7 @@ static int check_curve(
 
 int luna_key_finish(const struct luna_session *session, struct luna_object *key, struct error *err)
 {
-	const struct luna_key_sizes *sizes = luna_sizes_of(key);
+	const struct luna_key_sizes *sizes = luna_key_sizes_of(key);
 	int rc = 0;
 
 	if (!sizes->is_pair) {
@@ -141,7 +141,7 @@ int luna_generate_key(struct luna_session *session, const struct luna_template *
 		rc = luna_key_length(&key, &length, err);
 	if (rc == 0)
 		rc = crypto_generate(
-		    SECRET_SPEC(luna_sizes_of(&key)->type, length), &key.material, NULL, err);
+		    SECRET_SPEC(luna_key_sizes_of(&key)->type, length), &key.material, NULL, err);
 	if (rc == 0)
 		rc = finish_generated(session, &key, err);
 	if (rc == 0)
@@ -155,17 +155,17 @@ static int generate_rsa(const struct luna_session *session, struct luna_object *
 {
 	const struct secret *given = &public_key->attributes.values[LUNA_CKA_PUBLIC_EXPONENT];
 	uint32_t bits = luna_number(&public_key->attributes, LUNA_CKA_MODULUS_BITS);
-	unsigned least = luna_is_fips(&session->members[0]) ? FIPS_EXPONENT_MIN : 3;
+	unsigned min_exponent = luna_is_fips(&session->members[0]) ? FIPS_EXPONENT_MIN : 3;
 	uint64_t exponent = 0;
-	int rc = check_size(luna_sizes_of(public_key), bits, err);
+	int rc = check_size(luna_key_sizes_of(public_key), bits, err);
 
 	for (size_t i = 0; i < given->len && given->len <= sizeof(exponent); i++)
 		exponent = exponent << 8 | given->data[i];
-	if (rc == 0 && exponent < least && exponent >= 3 && exponent % 2 == 1)
+	if (rc == 0 && exponent < min_exponent && exponent >= 3 && exponent % 2 == 1)
 		guess_record(GUESS_CKDEMO_FIPS);
-	if (rc == 0 && (exponent < least || exponent % 2 == 0))
+	if (rc == 0 && (exponent < min_exponent || exponent % 2 == 0))
 		rc = luna_refuse(err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID,
-		    "the public exponent must be odd, and at least %u on this HSM", least);
+		    "the public exponent must be odd, and at least %u on this HSM", min_exponent);
 	return rc == 0 ? crypto_generate(RSA_SPEC(bits, exponent), material, &public_key->spki, err)
 		       : rc;
 }
@@ -176,7 +176,7 @@ static int generate_material(const struct luna_session *session, struct luna_obj
 	enum key_curve curve = CURVE_NONE;
 	int rc;
 
-	if (luna_sizes_of(public_key)->type == KEY_RSA)
+	if (luna_key_sizes_of(public_key)->type == KEY_RSA)
 		return generate_rsa(session, public_key, material, err);
 	rc = luna_curve(&public_key->attributes, &curve, err);
 	return rc == 0 ? crypto_generate(EC_SPEC(curve), material, &public_key->spki, err) : rc;
@@ -186,24 +186,24 @@ int luna_generate_pair(struct luna_session *session, const struct luna_template 
     const struct luna_template *private_template, uint64_t *public_handle, uint64_t *private_handle,
     struct error *err)
 {
-	enum { PUBLIC, PRIVATE, HALVES };
-	struct luna_object keys[HALVES] = {{0}};
-	uint64_t handles[HALVES] = {0};
+	enum { PUBLIC, PRIVATE, KEYS_IN_PAIR };
+	struct luna_object keys[KEYS_IN_PAIR] = {{0}};
+	uint64_t handles[KEYS_IN_PAIR] = {0};
 	int rc = luna_session_check(session, LUNA_OFFICER, err);
 
 	if (rc == 0)
 		rc = begin_public(session, LUNA_MAKING_KEY, public_template, &keys[PUBLIC], err);
 	if (rc == 0)
-		rc = take_type(public_template, &keys[PRIVATE], err);
+		rc = copy_key_type(public_template, &keys[PRIVATE], err);
 	if (rc == 0)
 		rc = begin(session, LUNA_MAKING_KEY, LUNA_CKO_PRIVATE_KEY, private_template,
 		    &keys[PRIVATE], err);
 	if (rc == 0)
 		rc = generate_material(session, &keys[PUBLIC], &keys[PRIVATE].material, err);
-	for (size_t i = 0; rc == 0 && i < HALVES; i++)
+	for (size_t i = 0; rc == 0 && i < KEYS_IN_PAIR; i++)
 		rc = finish_generated(session, &keys[i], err);
 	if (rc == 0)
-		rc = luna_objects_add(session, keys, HALVES, handles, err);
+		rc = luna_objects_add(session, keys, KEYS_IN_PAIR, handles, err);
 	*public_handle = handles[PUBLIC];
 	*private_handle = handles[PRIVATE];
 	luna_object_done(&keys[PUBLIC]);
@@ -233,7 +233,7 @@ static int create_public(const struct luna_session *session, const struct luna_t
 		rc = is_rsa ? luna_require(template, LUNA_CKA_PUBLIC_EXPONENT, err)
 			    : luna_curve(template, &numbers.curve, err);
 	if (rc == 0)
-		rc = crypto_key_of_numbers(luna_sizes_of(key)->type, KEY_CLASS_PUBLIC, &numbers,
+		rc = crypto_key_of_numbers(luna_key_sizes_of(key)->type, KEY_CLASS_PUBLIC, &numbers,
 		    &key->material, &key->spki, err);
 	return rc == 0 ? luna_key_finish(session, key, err) : rc;
 }

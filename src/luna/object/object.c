@@ -102,7 +102,7 @@ static int save(struct luna_session *session, const struct luna_object *object, 
 	for (size_t i = 0; rc == 0 && i < session->n_members; i++) {
 		rc = luna_object_write(session->store, &members[i], object, err);
 		if (rc == 0)
-			rc = luna_check_room(session->store, &members[i], err);
+			rc = luna_check_capacity(session->store, &members[i], err);
 	}
 	return rc;
 }
@@ -131,7 +131,7 @@ static int set_fingerprint(struct luna_object *object, enum luna_attribute which
  * Assigns a new object's number, unique ID (CKA_OUID), and fingerprints. The unique ID is the
  * object's number followed by the HSM's serial number, both little-endian.
  */
-static int identify(
+static int assign_identity(
     const struct luna_session *session, struct luna_object *object, struct error *err)
 {
 	const struct luna_partition *partition = &session->members[0];
@@ -157,14 +157,14 @@ int luna_objects_add(struct luna_session *session, struct luna_object *objects, 
 	int rc = luna_session_begin(session, LUNA_OFFICER, LUNA_WRITE, &tx, err);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		rc = identify(session, &objects[i], err);
+		rc = assign_identity(session, &objects[i], err);
 		if (rc == 0)
 			rc = save(session, &objects[i], err);
 		handles[i] = handle_of(session, &objects[i]);
 	}
 	rc = store_luna_end(&tx, rc, err);
 	while (rc != 0 && session->n_objects > before)
-		luna_session_forget(session, before);
+		luna_session_destroy_object(session, before);
 	return rc;
 }
 
@@ -175,7 +175,7 @@ int luna_object_copy(struct luna_session *session, uint64_t handle,
 	int rc = luna_object_fetch(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, &object, err);
 
 	if (rc == 0)
-		rc = luna_apply(
+		rc = luna_apply_template(
 		    &session->members[0], LUNA_COPYING, changes, &object.attributes, err);
 	if (rc == 0)
 		rc = luna_objects_add(session, &object, 1, copy, err);
@@ -183,8 +183,8 @@ int luna_object_copy(struct luna_session *session, uint64_t handle,
 	return rc;
 }
 
-static int begin_change(struct luna_session *session, enum luna_need need, uint64_t handle,
-    struct luna_transaction *tx, struct luna_object *object, struct error *err)
+static int begin_change(struct luna_session *session, enum luna_required_login need,
+    uint64_t handle, struct luna_transaction *tx, struct luna_object *object, struct error *err)
 {
 	int rc = luna_session_begin(session, need, LUNA_WRITE, tx, err);
 
@@ -199,7 +199,7 @@ int luna_object_set(struct luna_session *session, uint64_t handle,
 	int rc = begin_change(session, LUNA_OFFICER, handle, &tx, &object, err);
 
 	if (rc == 0)
-		rc = luna_apply(
+		rc = luna_apply_template(
 		    &session->members[0], LUNA_SETTING, changes, &object.attributes, err);
 	if (rc == 0)
 		rc = save(session, &object, err);
@@ -232,7 +232,7 @@ int luna_object_destroy(struct luna_session *session, uint64_t handle, struct er
 	int rc = begin_change(session, LUNA_OFFICER, handle, &tx, &object, err);
 
 	if (rc == 0 && !is_token(&object))
-		luna_session_forget(session, index_of(session, object.number));
+		luna_session_destroy_object(session, index_of(session, object.number));
 	for (size_t i = 0; rc == 0 && is_token(&object) && i < session->n_members; i++)
 		rc = luna_object_erase(session->store, &session->members[i], object.number, err);
 	luna_object_done(&object);
@@ -258,12 +258,12 @@ int luna_object_size(
 	int rc = luna_object_fetch(session, handle, LUNA_CKR_OBJECT_HANDLE_INVALID, &object, err);
 
 	if (rc == 0)
-		*size = luna_room_of(&object);
+		*size = luna_storage_size(&object);
 	luna_object_done(&object);
 	return rc;
 }
 
-int luna_object_public(
+int luna_object_get_spki(
     struct luna_session *session, uint64_t handle, struct bytes *spki, struct error *err)
 {
 	struct luna_object key = {0};
@@ -278,15 +278,15 @@ int luna_object_public(
 	return bytes_failed(spki) ? error_raise(err, ERR_MEMORY) : rc;
 }
 
-static void show_match(const struct luna_session *session, const struct luna_object *object,
-    const struct luna_template *filter, luna_show_fn *show, void *context)
+static void report_if_match(const struct luna_session *session, const struct luna_object *object,
+    const struct luna_template *filter, luna_object_fn *callback, void *context)
 {
 	if (is_visible(session, object) && luna_template_matches(&object->attributes, filter))
-		show(context, handle_of(session, object), &object->attributes);
+		callback(context, handle_of(session, object), &object->attributes);
 }
 
 int luna_object_find(struct luna_session *session, const struct luna_template *filter,
-    luna_show_fn *show, void *context, struct error *err)
+    luna_object_fn *callback, void *context, struct error *err)
 {
 	struct luna_row *rows = NULL;
 	struct luna_transaction tx;
@@ -304,11 +304,11 @@ int luna_object_find(struct luna_session *session, const struct luna_template *f
 
 		rc = luna_object_decode(&rows[i], &object, err);
 		if (rc == 0)
-			show_match(session, &object, filter, show, context);
+			report_if_match(session, &object, filter, callback, context);
 		luna_object_done(&object);
 	}
 	for (size_t i = 0; rc == 0 && i < session->n_objects; i++)
-		show_match(session, &session->objects[i], filter, show, context);
+		report_if_match(session, &session->objects[i], filter, callback, context);
 	luna_rows_free(rows, count);
 	return rc;
 }

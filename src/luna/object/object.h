@@ -67,14 +67,14 @@ enum luna_step { LUNA_CREATING, LUNA_MAKING_KEY, LUNA_COPYING, LUNA_SETTING };
  * Checks that the template is allowed for this operation, merges it into 'attributes', and adds
  * defaults. The class and key type must already be set in 'attributes'.
  */
-MUST_CHECK int luna_apply(const struct luna_partition *partition, enum luna_step step,
+MUST_CHECK int luna_apply_template(const struct luna_partition *partition, enum luna_step step,
     const struct luna_template *template, struct luna_template *attributes, struct error *err);
 /* Fails with the return code 'refusal' if the partition policy is turned off. */
 MUST_CHECK int luna_check_policy(const struct luna_partition *partition,
     enum luna_partition_policy policy, enum luna_code refusal, struct error *err);
 bool luna_is_fips(const struct luna_partition *partition);
 /* Returns the number of bytes of partition storage that the object uses. */
-uint64_t luna_room_of(const struct luna_object *object);
+uint64_t luna_storage_size(const struct luna_object *object);
 
 /*
  * Call the database functions in record.c inside a transaction. The caller must free each output
@@ -94,7 +94,7 @@ MUST_CHECK int luna_object_write(struct store *store, const struct luna_partitio
 MUST_CHECK int luna_object_erase(struct store *store, const struct luna_partition *partition,
     uint64_t number, struct error *err);
 /* Fails with CKR_DEVICE_MEMORY if the partition's objects exceed its size. */
-MUST_CHECK int luna_check_room(
+MUST_CHECK int luna_check_capacity(
     struct store *store, const struct luna_partition *partition, struct error *err);
 
 /* Call the functions in clone.c inside a transaction. */
@@ -115,23 +115,23 @@ bool luna_group_has(const struct luna_group *group, uint64_t partition);
 
 /* session.c */
 
-enum luna_need { LUNA_ANYBODY, LUNA_ANY_USER, LUNA_OFFICER };
+enum luna_required_login { LUNA_ANYBODY, LUNA_ANY_USER, LUNA_OFFICER };
 /*
  * Begins a transaction, removes disconnected partitions from the session, and checks the login.
  * Always call store_luna_end() afterward, even on failure.
  */
-MUST_CHECK int luna_session_begin(struct luna_session *session, enum luna_need need,
+MUST_CHECK int luna_session_begin(struct luna_session *session, enum luna_required_login need,
     enum luna_access access, struct luna_transaction *tx, struct error *err);
 /*
  * Makes the same checks as luna_session_begin(), but doesn't leave a transaction open. Use it
  * before slow work, such as key generation.
  */
 MUST_CHECK int luna_session_check(
-    struct luna_session *session, enum luna_need need, struct error *err);
+    struct luna_session *session, enum luna_required_login need, struct error *err);
 /* Returns true if the Crypto Officer or the Crypto User is logged in. */
 bool luna_session_has_user(const struct luna_session *session);
 /* Destroys the session object at position 'index' in session->objects. */
-void luna_session_forget(struct luna_session *session, size_t index);
+void luna_session_destroy_object(struct luna_session *session, size_t index);
 
 /* object.c */
 
@@ -156,7 +156,7 @@ MUST_CHECK int luna_object_count_use(
  */
 MUST_CHECK int luna_key_begin(struct luna_session *session, const struct luna_template *template,
     struct luna_object *key, struct error *err);
-const struct luna_key_sizes *luna_sizes_of(const struct luna_object *key);
+const struct luna_key_sizes *luna_key_sizes_of(const struct luna_object *key);
 /* Gets the length in bytes that was requested for a new secret key, and checks that it is valid. */
 MUST_CHECK int luna_key_length(const struct luna_object *key, size_t *length, struct error *err);
 /*

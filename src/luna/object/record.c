@@ -110,7 +110,7 @@ int luna_object_write(struct store *store, const struct luna_partition *partitio
 	if (rc == 0)
 		rc = check_memory(object, 0, err);
 	if (rc == 0) {
-		row.size = luna_room_of(object);
+		row.size = luna_storage_size(object);
 		encode(object, &record);
 		rc = store_luna_write(store, &row, &record, err);
 	}
@@ -131,7 +131,8 @@ int luna_object_erase(
 	return rc;
 }
 
-int luna_check_room(struct store *store, const struct luna_partition *partition, struct error *err)
+int luna_check_capacity(
+    struct store *store, const struct luna_partition *partition, struct error *err)
 {
 	uint64_t count = 0, size = 0;
 	int rc = luna_partition_usage(store, partition, &count, &size, err);

@@ -34,18 +34,18 @@ enum change {
 	COMPUTED, /* Only the HSM sets the attribute. */
 	MATERIAL, /* The attribute can be set when the object is created from explicit values. */
 	/* The attribute can be set when the object is created, generated, unwrapped, or derived. */
-	MADE,
-	COPIED,   /* The attribute can be set when the object is created or copied. */
-	OPTIONAL, /* The attribute is absent until it is set, and can't be changed afterward. */
-	ONLY_ON,
-	ONLY_OFF,
-	FUNCTION, /* The attribute can be changed only if the partition's policy allows it. */
-	FREE,
+	AT_CREATION,
+	AT_COPY,  /* The attribute can be set when the object is created or copied. */
+	SET_ONCE, /* The attribute is absent until it is set, and can't be changed afterward. */
+	ONLY_TO_TRUE,
+	ONLY_TO_FALSE,
+	KEY_USAGE, /* The attribute can be changed only if the partition's policy allows it. */
+	ANY_TIME,
 };
 
 static const struct {
 	const char *name;
-	enum luna_value value;
+	enum luna_value_type value;
 	unsigned objects;
 	enum change change;
 } rules[] = {
@@ -59,7 +59,7 @@ const char *luna_attribute_name(enum luna_attribute attribute)
 	return rules[attribute].name;
 }
 
-enum luna_value luna_attribute_value(enum luna_attribute attribute)
+enum luna_value_type luna_attribute_type(enum luna_attribute attribute)
 {
 	return rules[attribute].value;
 }
@@ -123,7 +123,7 @@ int luna_check_policy(const struct luna_partition *partition, enum luna_partitio
  * Returns NULL if the value is valid for its type. Otherwise, returns a description of the expected
  * format.
  */
-static const char *wanted_instead(enum luna_value kind, const struct secret *value)
+static const char *expected_format(enum luna_value_type kind, const struct secret *value)
 {
 	switch (kind) {
 	case LUNA_IS_FLAG:
@@ -148,25 +148,25 @@ static bool can_set(enum luna_step step, enum luna_attribute which, bool flag,
 
 	if (step == LUNA_CREATING || step == LUNA_MAKING_KEY)
 		return change != COMPUTED && (change != MATERIAL || step == LUNA_CREATING);
-	if (change == COPIED)
+	if (change == AT_COPY)
 		return step == LUNA_COPYING;
 	if (!luna_flag(attributes, LUNA_CKA_MODIFIABLE))
 		return false;
 	switch (change) {
 	case MATERIAL:
 		return luna_is_class(attributes, LUNA_CKO_DATA);
-	case OPTIONAL:
+	case SET_ONCE:
 		return !luna_has(attributes, which);
-	case ONLY_ON:
+	case ONLY_TO_TRUE:
 		return flag;
-	case ONLY_OFF:
+	case ONLY_TO_FALSE:
 		return !flag || luna_flag(attributes, which);
-	case FUNCTION:
-	case FREE:
+	case KEY_USAGE:
+	case ANY_TIME:
 		return true;
 	case COMPUTED:
-	case MADE:
-	case COPIED:
+	case AT_CREATION:
+	case AT_COPY:
 	default:
 		return false;
 	}
@@ -176,17 +176,17 @@ static int check_attribute(enum luna_step step, const struct luna_template *temp
     enum luna_attribute which, const struct luna_template *attributes, struct error *err)
 {
 	const char *name = rules[which].name;
-	const char *wanted = wanted_instead(rules[which].value, &template->values[which]);
+	const char *expected = expected_format(rules[which].value, &template->values[which]);
 
 	if (!applies(attributes, which))
 		return refuse_type(which, err);
-	if (wanted)
+	if (expected)
 		return luna_refuse(
-		    err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID, "%s must be %s", name, wanted);
+		    err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID, "%s must be %s", name, expected);
 	if (!can_set(step, which, luna_flag(template, which), attributes))
 		return luna_refuse(err, LUNA_CKR_ATTRIBUTE_READ_ONLY,
 		    "%s of this object cannot be set to that value", name);
-	if (rules[which].change == MADE && luna_has(attributes, which) &&
+	if (rules[which].change == AT_CREATION && luna_has(attributes, which) &&
 	    !secret_equal(&attributes->values[which], &template->values[which]))
 		return luna_refuse(
 		    err, LUNA_CKR_TEMPLATE_INCONSISTENT, "%s does not fit the key", name);
@@ -202,7 +202,7 @@ static void add_defaults(struct luna_template *attributes)
 			luna_set_flag(attributes, i,
 			    i == LUNA_CKA_PRIVATE || i == LUNA_CKA_SENSITIVE ||
 				i == LUNA_CKA_MODIFIABLE);
-		else if (rules[i].change == FREE)
+		else if (rules[i].change == ANY_TIME)
 			luna_set_text(attributes, i, "");
 		else if (i == LUNA_CKA_CERTIFICATE_TYPE)
 			luna_set_number(attributes, i, 0); /* CKC_X_509 */
@@ -217,19 +217,19 @@ static int count_purposes(const struct luna_template *key)
 	       luna_flag(key, LUNA_CKA_DERIVE);
 }
 
-int luna_apply(const struct luna_partition *partition, enum luna_step step,
+int luna_apply_template(const struct luna_partition *partition, enum luna_step step,
     const struct luna_template *template, struct luna_template *attributes, struct error *err)
 {
-	bool sets_function = false;
+	bool sets_usage = false;
 	int rc = template->failed ? error_raise(err, ERR_MEMORY) : 0;
 
 	for (enum luna_attribute i = 0; rc == 0 && i < LUNA_ATTRIBUTES; i++) {
 		if (!luna_has(template, i))
 			continue;
 		rc = check_attribute(step, template, i, attributes, err);
-		sets_function = sets_function || rules[i].change == FUNCTION;
+		sets_usage = sets_usage || rules[i].change == KEY_USAGE;
 	}
-	if (rc == 0 && sets_function && (step == LUNA_COPYING || step == LUNA_SETTING))
+	if (rc == 0 && sets_usage && (step == LUNA_COPYING || step == LUNA_SETTING))
 		rc = luna_check_policy(
 		    partition, LUNA_CHANGE_ATTRIBUTES, LUNA_CKR_ATTRIBUTE_READ_ONLY, err);
 	if (rc != 0)
@@ -242,18 +242,18 @@ int luna_apply(const struct luna_partition *partition, enum luna_step step,
 	    !(luna_flag(attributes, LUNA_CKA_SENSITIVE) && luna_flag(attributes, LUNA_CKA_PRIVATE)))
 		return luna_refuse(err, LUNA_CKR_ATTRIBUTE_VALUE_INVALID,
 		    "secret and private keys need CKA_SENSITIVE and CKA_PRIVATE");
-	if (sets_function && count_purposes(attributes) > 1)
+	if (sets_usage && count_purposes(attributes) > 1)
 		return luna_check_policy(
 		    partition, LUNA_MULTIPURPOSE_KEYS, LUNA_CKR_TEMPLATE_INCONSISTENT, err);
 	return 0;
 }
 
-uint64_t luna_room_of(const struct luna_object *object)
+uint64_t luna_storage_size(const struct luna_object *object)
 {
 	uint64_t size = OBJECT_OVERHEAD;
 
 	for (enum luna_attribute i = 0; i < LUNA_ATTRIBUTES; i++) {
-		if (rules[i].change == FREE || i == LUNA_CKA_VALUE)
+		if (rules[i].change == ANY_TIME || i == LUNA_CKA_VALUE)
 			size += object->attributes.values[i].len;
 	}
 	/*

@@ -68,7 +68,7 @@ static bool is_connected(const struct luna_session *session, const struct luna_p
  * Refreshes the session's list of reachable partitions. Adds new partitions only if 'may_connect'
  * is true.
  */
-static int find_members(struct luna_session *session, bool connects, struct error *err)
+static int find_members(struct luna_session *session, bool may_connect, struct error *err)
 {
 	struct luna_group group = {.members = {session->slot.serial}, .n_members = 1};
 	struct luna_partition *partitions = NULL;
@@ -79,7 +79,7 @@ static int find_members(struct luna_session *session, bool connects, struct erro
 		rc = luna_group_get(session->store, session->slot.serial, &group, err);
 	for (size_t i = 0; rc == 0 && i < count && kept < LUNA_GROUP_MAX; i++) {
 		if (luna_group_has(&group, partitions[i].serial) &&
-		    (connects || is_connected(session, &partitions[i])))
+		    (may_connect || is_connected(session, &partitions[i])))
 			partitions[kept++] = partitions[i];
 	}
 	if (kept > 0)
@@ -123,7 +123,7 @@ int luna_session_open(struct store *store, const char *host, const struct luna_s
 	return rc;
 }
 
-void luna_session_forget(struct luna_session *session, size_t index)
+void luna_session_destroy_object(struct luna_session *session, size_t index)
 {
 	struct luna_object *object = &session->objects[index];
 
@@ -152,8 +152,8 @@ bool luna_session_has_user(const struct luna_session *session)
 	return session->is_logged_in && is_user(session->role);
 }
 
-int luna_session_begin(struct luna_session *session, enum luna_need need, enum luna_access access,
-    struct luna_transaction *tx, struct error *err)
+int luna_session_begin(struct luna_session *session, enum luna_required_login need,
+    enum luna_access access, struct luna_transaction *tx, struct error *err)
 {
 	int rc;
 
@@ -174,7 +174,8 @@ int luna_session_begin(struct luna_session *session, enum luna_need need, enum l
 	return 0;
 }
 
-int luna_session_check(struct luna_session *session, enum luna_need need, struct error *err)
+int luna_session_check(
+    struct luna_session *session, enum luna_required_login need, struct error *err)
 {
 	struct luna_transaction tx;
 	int rc = luna_session_begin(session, need, LUNA_READ, &tx, err);
@@ -227,7 +228,7 @@ int luna_session_logout(struct luna_session *session, struct error *err)
 	session->is_logged_in = false;
 	for (size_t i = session->n_objects; i-- > 0;) {
 		if (luna_flag(&session->objects[i].attributes, LUNA_CKA_PRIVATE))
-			luna_session_forget(session, i);
+			luna_session_destroy_object(session, i);
 	}
 	return 0;
 }

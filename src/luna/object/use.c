@@ -122,7 +122,7 @@ static int open_signer(const struct luna_use *use, struct key_use **signer, stru
 {
 	const struct sign_parameters parameters = {
 	    .mechanism = use->mechanism->key_type == LUNA_CKK_RSA ? SIGN_RSA_PKCS : SIGN_ECDSA,
-	    .data_type = use->mechanism->hashes ? SIGN_DATA_RAW : SIGN_DATA_ANY,
+	    .data_type = use->mechanism->hashes_data ? SIGN_DATA_RAW : SIGN_DATA_ANY,
 	    .hash = use->mechanism->hash,
 	};
 

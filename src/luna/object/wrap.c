@@ -4,7 +4,7 @@
 #include "base/guess.h"
 #include "crypto/crypto.h"
 
-static int check_leaving(
+static int check_wrappable(
     const struct luna_session *session, const struct luna_template *key, struct error *err)
 {
 	if (!luna_is_class(key, LUNA_CKO_SECRET_KEY))
@@ -18,7 +18,7 @@ static int check_leaving(
 	    &session->members[0], LUNA_SECRET_WRAPPING, LUNA_CKR_KEY_NOT_WRAPPABLE, err);
 }
 
-static size_t filled_length(const struct luna_use *use, size_t len)
+static size_t padded_length(const struct luna_use *use, size_t len)
 {
 	size_t block = use->mechanism->block;
 
@@ -35,10 +35,10 @@ int luna_wrap(struct luna_session *session, const struct luna_call *call, uint64
 	if (rc == 0)
 		rc = luna_object_fetch(session, payload, LUNA_CKR_KEY_HANDLE_INVALID, &key, err);
 	if (rc == 0)
-		rc = check_leaving(session, &key.attributes, err);
-	if (rc == 0 && filled_length(&use, key.material.len) != key.material.len)
+		rc = check_wrappable(session, &key.attributes, err);
+	if (rc == 0 && padded_length(&use, key.material.len) != key.material.len)
 		guess_record(GUESS_CKDEMO_PADDING);
-	if (rc == 0 && secret_resize(&key.material, filled_length(&use, key.material.len)) != 0)
+	if (rc == 0 && secret_resize(&key.material, padded_length(&use, key.material.len)) != 0)
 		rc = error_raise(err, ERR_MEMORY);
 	if (rc == 0)
 		rc = luna_use_cipher(
@@ -57,13 +57,13 @@ int luna_wrap(struct luna_session *session, const struct luna_call *call, uint64
  */
 static int decrypt_material(const struct luna_use *use, struct luna_object *key, struct error *err)
 {
-	const struct luna_key_sizes *sizes = luna_sizes_of(key);
+	const struct luna_key_sizes *sizes = luna_key_sizes_of(key);
 	size_t length = sizes->min == sizes->max
 			    ? sizes->min
 			    : luna_number(&key->attributes, LUNA_CKA_VALUE_LEN);
 	struct bytes plain = BYTES_INIT;
 	int rc = luna_use_cipher(use, KEY_TO_DECRYPT, use->call->data, use->call->len, &plain, err);
-	bool fits = rc == 0 && (length == 0 || filled_length(use, length) == plain.len);
+	bool fits = rc == 0 && (length == 0 || padded_length(use, length) == plain.len);
 
 	if (fits && secret_set(&key->material, plain.data, length > 0 ? length : plain.len) != 0)
 		rc = error_raise(err, ERR_MEMORY);
@@ -81,7 +81,7 @@ static int unwrap_material(const struct luna_session *session, const struct luna
     struct luna_object *key, struct error *err)
 {
 	int rc = luna_check_policy(&session->members[0],
-	    luna_sizes_of(key)->is_pair ? LUNA_PRIVATE_UNWRAPPING : LUNA_SECRET_UNWRAPPING,
+	    luna_key_sizes_of(key)->is_pair ? LUNA_PRIVATE_UNWRAPPING : LUNA_SECRET_UNWRAPPING,
 	    LUNA_CKR_FUNCTION_REJECTED, err);
 
 	return rc == 0 ? decrypt_material(use, key, err) : rc;
