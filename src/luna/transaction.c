@@ -4,6 +4,7 @@
  */
 #include "luna/record.h"
 
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,6 +73,7 @@ int appliance_txn_save(
 
 	if (rc != 0)
 		return appliance_txn_end(txn, rc, err);
+	assert(txn->base.access == LUNA_WRITE);
 	va_start(arguments, format);
 	(void)vsnprintf(entry.text, sizeof(entry.text), format, arguments);
 	va_end(arguments);

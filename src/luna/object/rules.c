@@ -4,6 +4,7 @@
  */
 #include "luna/object/object.h"
 
+#include <assert.h>
 #include <string.h>
 
 #define DATE_LEN 8
@@ -223,6 +224,7 @@ int luna_apply_template(const struct luna_partition *partition, enum luna_step s
 	bool sets_usage = false;
 	int rc = template->failed ? error_raise(err, ERR_MEMORY) : 0;
 
+	assert(luna_has(attributes, LUNA_CKA_CLASS));
 	for (enum luna_attribute i = 0; rc == 0 && i < LUNA_ATTRIBUTES; i++) {
 		if (!luna_has(template, i))
 			continue;

@@ -6,6 +6,7 @@
 
 #include "base/guess.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -127,6 +128,7 @@ void luna_session_destroy_object(struct luna_session *session, size_t index)
 {
 	struct luna_object *object = &session->objects[index];
 
+	assert(index < session->n_objects);
 	luna_object_done(object);
 	session->n_objects--;
 	memmove(object, object + 1, (session->n_objects - index) * sizeof(*object));
